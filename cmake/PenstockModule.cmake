@@ -9,6 +9,10 @@ function(penstock_target_name out path)
   set(${out} "penstock_${name}" PARENT_SCOPE)
 endfunction()
 
+# Reading these takes two of every five seconds of a common file, so a module of several files reads them once.
+set(PENSTOCK_COMMON_HEADERS <algorithm> <atomic> <chrono> <coroutine> <deque> <expected> <functional> <map> <memory>
+    <mutex> <optional> <set> <span> <string> <unordered_map> <variant> <vector> <fmt/format.h>)
+
 function(penstock_module path)
   cmake_parse_arguments(arg "" "" "DEPS;LIBS;SOURCES" ${ARGN})
   penstock_target_name(target ${path})
@@ -21,6 +25,10 @@ function(penstock_module path)
     # No symbol of ours is for a shared library to find: cpprest brings a copy of Asio of its own, and ours, with
     # other options, must not be taken for it at load time. Archive by archive, for a sanitizer's must stay visible.
     target_link_options(${target} INTERFACE "LINKER:--exclude-libs,lib${target}.a")
+    list(LENGTH sources count)
+    if(count GREATER 3)
+      penstock_precompile(${path} ${PENSTOCK_COMMON_HEADERS})
+    endif()
   else()
     add_library(${target} INTERFACE)
     set(scope INTERFACE)
@@ -35,7 +43,7 @@ function(penstock_module path)
   set_property(GLOBAL APPEND PROPERTY PENSTOCK_MODULE_EDGES "${path}:${deps}")
 endfunction()
 
-# Gives a module a precompiled header of the heavy headers it uses in most files.
+# Adds to a module's precompiled header the heavy headers that it uses in most files.
 function(penstock_precompile path)
   penstock_target_name(target ${path})
   target_compile_options(${target} PRIVATE "SHELL:-Xclang -fno-pch-timestamp")

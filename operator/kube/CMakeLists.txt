@@ -2,5 +2,7 @@
 penstock_submodules(object)
 penstock_module(operator/kube DEPS base base/aio operator/kube/object
                 LIBS nlohmann_json::nlohmann_json yaml-cpp cpprestsdk::cpprest Boost::system OpenSSL::SSL)
-set_source_files_properties(cpprest_transport.cc PROPERTIES COMPILE_OPTIONS "-std=c++20;-UBOOST_ASIO_NO_DEPRECATED;-Wno-shadow;-Wno-error")
+penstock_precompile(operator/kube <nlohmann/json.hpp>)
+set_source_files_properties(cpprest_transport.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON
+  COMPILE_OPTIONS "-std=c++20;-UBOOST_ASIO_NO_DEPRECATED;-Wno-shadow;-Wno-error")
 penstock_unit_tests(operator/kube DEPS base base/aio)

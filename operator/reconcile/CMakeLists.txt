@@ -10,7 +10,7 @@ file(GLOB step_files CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/steps/*.cc")
 penstock_module(operator/reconcile SOURCES ${step_files}
                 DEPS base base/aio kafka kafka/client operator/kube operator/kube/object operator/resources
                 LIBS nlohmann_json::nlohmann_json)
-penstock_precompile(operator/reconcile <nlohmann/json.hpp> <fmt/core.h> <string> <vector> <map> <functional>)
+penstock_precompile(operator/reconcile <nlohmann/json.hpp>)
 set_source_files_properties("${CMAKE_SOURCE_DIR}/tests/unit/operator/reconcile/bad_resources_test.cc"
                             "${CMAKE_SOURCE_DIR}/tests/unit/operator/reconcile/examples_test.cc" PROPERTIES
                             COMPILE_DEFINITIONS PENSTOCK_SOURCE_DIR="${CMAKE_SOURCE_DIR}")

@@ -1,2 +1,2 @@
-penstock_module(kafka/client DEPS kafka base/aio base)
+penstock_module(kafka/client DEPS kafka/tls kafka/sasl kafka base/aio base)
 penstock_unit_tests(kafka/client)

@@ -59,6 +59,9 @@ base::Result<> check_keystore(const SslConfig& config) {
   }
   if (has_key && !is_pem) return fail(bad("ssl.keystore.type", "must be PEM for ssl.keystore.key"));
   if (has_key && has_file) return fail(bad("ssl.keystore.location", "goes not with ssl.keystore.key"));
+  if (!config.key_location().empty() && !(is_pem && has_file)) {
+    return fail(bad("penstock.ssl.key.location", "needs ssl.keystore.type=PEM and ssl.keystore.location"));
+  }
   if (is_pem && has_password) {
     return fail(bad("ssl.keystore.password", "is not for PEM; the key's is ssl.key.password"));
   }
@@ -117,6 +120,8 @@ base::Result<std::pair<bool, bool>> use_ciphers(SSL_CTX* context, const std::vec
 base::Result<TlsContext::Files> TlsContext::read_files(const SslConfig& config, base::Disk& disk) {
   Files files;
   TRY_ASSIGN(files.keystore, read_store(disk, config.keystore_location, config.keystore_location()));
+  TRY_ASSIGN(const base::Bytes key, read_store(disk, config.key_location, config.key_location()));
+  files.keystore.insert(files.keystore.end(), key.begin(), key.end());
   TRY_ASSIGN(files.truststore, read_store(disk, config.truststore_location, config.truststore_location()));
   return files;
 }

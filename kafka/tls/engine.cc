@@ -32,7 +32,8 @@ struct EngineBio {
   }
   static int write(BIO* bio, const char* from, int size) {
     auto& out = static_cast<TlsEngine*>(BIO_get_data(bio))->out_;
-    out.insert(out.end(), from, from + size);
+    const auto* bytes = reinterpret_cast<const std::uint8_t*>(from);
+    out.insert(out.end(), bytes, bytes + size);
     return size;
   }
   static long control(BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1 : 0; }

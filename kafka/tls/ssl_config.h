@@ -33,6 +33,13 @@ struct SslConfig final : base::ConfigSection {
       Update::kReadOnly,
       "The file with the private key and its certificates. It is read again when "
       "it changes."};
+  Key<std::string> key_location{
+      this,
+      "penstock.ssl.key.location",
+      "",
+      {},
+      Update::kReadOnly,
+      "The file with the private key in PEM, where ssl.keystore.location has only the certificates."};
   Key<Secret> keystore_password{this, "ssl.keystore.password", {},
                                 {},   Update::kReadOnly,       "The password of a PKCS12 key store."};
   Key<Secret> key_password{this, "ssl.key.password", {},
@@ -84,7 +91,7 @@ struct SslConfig final : base::ConfigSection {
       this,
       "ssl.endpoint.identification.algorithm",
       "https",
-      {.one_of = {"https", ""}},
+      {.one_of = {"https", "HTTPS", ""}},
       Update::kReadOnly,
       "Whether who connects looks if the other side's certificate is for that host; empty "
       "for not."};

@@ -1,0 +1,199 @@
+#include "kafka/client/secure_transport.h"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/aio/sleep.h"
+#include "kafka/codec.h"
+#include "kafka/error_codes.h"
+#include "kafka/messages/request_header.h"
+#include "kafka/messages/sasl_authenticate_request.h"
+#include "kafka/messages/sasl_authenticate_response.h"
+#include "kafka/messages/sasl_handshake_request.h"
+#include "kafka/messages/sasl_handshake_response.h"
+#include "kafka/sasl/scram.h"
+#include "kafka/tls/engine.h"
+
+namespace penstock::kafka {
+
+using aio::Task;
+using base::Errc;
+using base::fail;
+using base::Result;
+
+namespace {
+
+constexpr std::size_t kReadBytes = 64 << 10;
+constexpr std::size_t kWriteBytesMax = 256 << 10;
+constexpr std::uint32_t kLoginAnswerBytesMax = 64 << 10;
+constexpr std::int16_t kLoginVersion = 1;  // Of both requests; Kafka has it since 2.2.
+
+class TlsStream final : public aio::Stream {
+ public:
+  TlsStream(std::unique_ptr<aio::Stream> inner, std::unique_ptr<TlsEngine> engine)
+      : inner_(std::move(inner)), engine_(std::move(engine)) {}
+
+  Task<Result<>> shake_hands() {
+    while (true) {
+      const auto is_done = engine_->handshake(unread_);
+      const auto sent = co_await send();
+      if (!is_done) co_return fail(is_done.error());
+      if (!sent || *is_done) co_return sent;
+      CO_TRY(co_await receive());
+      if (unread_.empty())
+        co_return fail(Errc::kUnavailable, "closed during the TLS handshake; is it a port for TLS?");
+    }
+  }
+
+  Task<Result<std::size_t>> read_some(std::span<std::uint8_t> buffer) override {
+    while (true) {
+      const auto count = engine_->read(unread_, buffer);
+      if (!count)
+        co_return fail(has_read_ ? Errc::kUnavailable : Errc::kPermissionDenied, count.error().what());
+      has_read_ = has_read_ || *count > 0;
+      if (*count > 0 || engine_->is_ended()) co_return *count;
+      CO_TRY(co_await receive());
+      if (unread_.empty()) co_return std::size_t{0};
+    }
+  }
+
+  Task<Result<>> write_all(base::ByteSpan bytes) override {
+    while (!bytes.empty()) {
+      const base::ByteSpan part = bytes.first(std::min(bytes.size(), kWriteBytesMax));
+      bytes = bytes.subspan(part.size());
+      CO_TRY(engine_->write(part));
+      CO_TRY(co_await send());
+    }
+    co_return Result<>();
+  }
+
+  void close() override { inner_->close(); }
+  void abort() override { inner_->abort(); }
+
+ private:
+  Task<Result<>> send() {
+    const base::Bytes out = std::exchange(engine_->out(), {});
+    if (out.empty()) co_return Result<>();
+    co_return co_await inner_->write_all(out);
+  }
+  Task<Result<>> receive() {
+    CO_TRY_ASSIGN(const std::size_t count, co_await inner_->read_some(buffer_));
+    unread_ = base::ByteSpan(buffer_).first(count);
+    co_return Result<>();
+  }
+
+  const std::unique_ptr<aio::Stream> inner_;
+  const std::unique_ptr<TlsEngine> engine_;
+  std::array<std::uint8_t, kReadBytes> buffer_;
+  base::ByteSpan unread_;  // Of the buffer.
+  bool has_read_ = false;
+};
+
+template <typename Request>
+Task<Result<typename Request::Response>> ask(aio::Stream& stream, Request request) {
+  base::ByteWriter frame;
+  frame.write_int32(0);
+  RequestHeader header;
+  header.request_api_key = static_cast<std::int16_t>(Request::kApiKey);
+  header.request_api_version = kLoginVersion;
+  CO_TRY(encode(header, request_header_version(Request::kApiKey, kLoginVersion), frame));
+  CO_TRY(encode(request, kLoginVersion, frame));
+  frame.patch_int32(0, static_cast<std::int32_t>(frame.size() - sizeof(std::int32_t)));
+  CO_TRY(co_await stream.write_all(frame.span()));
+  base::Bytes answer(sizeof(std::uint32_t));
+  CO_TRY(co_await aio::read_exactly(stream, answer));
+  const auto size = base::load_be<std::uint32_t>(answer.data());
+  if (size > kLoginAnswerBytesMax)
+    co_return fail(Errc::kCorrupt, "it is no Kafka broker, or the port wants TLS");
+  answer.resize(size);
+  CO_TRY(co_await aio::read_exactly(stream, answer));
+  base::ByteReader reader(answer);
+  reader.skip(sizeof header.correlation_id);
+  co_return decode<typename Request::Response>(reader, kLoginVersion);
+}
+
+Task<Result<>> log_in(aio::Reactor& reactor, aio::Stream& stream, SaslLogin login, std::string nonce) {
+  CO_TRY_ASSIGN(const auto offer, co_await ask(stream, SaslHandshakeRequest{.mechanism = login.mechanism}));
+  if (offer.error_code == to_wire(ErrorCode::kIllegalSaslState))
+    co_return fail(Errc::kPermissionDenied, "nobody logs in by SASL there");
+  if (offer.error_code != 0) {
+    co_return fail(Errc::kPermissionDenied, fmt::format("SASL mechanism {} is not enabled there, only {}",
+                                                        login.mechanism, fmt::join(offer.mechanisms, ", ")));
+  }
+  SaslClient client(std::move(login), std::move(nonce));
+  for (std::optional<std::string> message = client.first(); message;) {
+    SaslAuthenticateRequest request;
+    request.auth_bytes.assign(message->begin(), message->end());
+    CO_TRY_ASSIGN(const auto heard, co_await ask(stream, std::move(request)));
+    if (heard.error_code != 0)
+      co_return fail(Errc::kPermissionDenied, heard.error_message.value_or("Authentication failed"));
+    if (heard.auth_bytes.empty()) {
+      CO_TRY_ASSIGN(message, client.next({}));  // Nothing to work on: no vote waits for the pool.
+      continue;
+    }
+    auto next = [&] { return client.next(base::as_text(heard.auth_bytes)); };
+    CO_TRY_ASSIGN(message, co_await aio::run_blocking(reactor, std::move(next)));
+  }
+  co_return Result<>();
+}
+
+}  // namespace
+
+Result<ClientSecurity> client_security(const base::Properties& properties, base::Disk& disk) {
+  const auto value = [&](std::string_view name, std::string otherwise) {
+    const auto found = properties.find(name);
+    return found == properties.end() ? otherwise
+                                     : found->second.substr(0, found->second.find_last_not_of(" \t") + 1);
+  };
+  std::string protocol = value("security.protocol", "PLAINTEXT");
+  for (char& c : protocol) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  TRY(base::ConfigValue<std::string>::parse("security.protocol", protocol,
+                                            {.one_of = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}}));
+  ClientSecurity security;
+  if (protocol.ends_with("SSL")) {
+    SslConfig config;
+    TRY(config.load(properties));
+    TRY_ASSIGN(const auto files, TlsContext::read_files(config, disk));
+    TRY_ASSIGN(security.tls, TlsContext::for_client(config, files));
+    security.checks_host = !config.host_check().empty();
+  }
+  if (protocol.starts_with("SASL")) {
+    auto login = sasl_login(value("sasl.mechanism", "GSSAPI"), value("sasl.jaas.config", ""));
+    if (!login && login.error().code() == Errc::kUnsupported)
+      return fail(login.error().context("config sasl.mechanism"));
+    TRY_ASSIGN(security.login, std::move(login));
+  }
+  return security;
+}
+
+Task<Result<std::unique_ptr<aio::Stream>>> SecureTransport::connect(std::string host, std::uint16_t port,
+                                                                    base::MonoTime deadline) {
+  const ClientSecurity security = choose_(host);
+  CO_TRY_ASSIGN(std::unique_ptr<aio::Stream> stream, co_await inner_.connect(host, port, deadline));
+  if (!security.tls && !security.login) co_return stream;
+  bool is_late = false;
+  const aio::TimerId timer = reactor_.call_at(deadline, [&is_late, socket = stream.get()] {
+    is_late = true;
+    socket->close();
+  });
+  Result<> done;
+  if (security.tls) {
+    auto tls = std::make_unique<TlsStream>(
+        std::move(stream), TlsEngine::connect(security.tls, security.checks_host ? host : ""));
+    done = co_await tls->shake_hands();
+    stream = std::move(tls);
+  }
+  if (done && security.login)
+    done = co_await log_in(reactor_, *stream, *security.login, scram_nonce(random_));
+  reactor_.cancel(timer);
+  if (is_late) done = fail(Errc::kTimedOut, "not let in in time");
+  if (done) co_return stream;
+  stream->close();
+  co_return fail(done.error().context(fmt::format("connect to {}:{}", host, port)));
+}
+
+}  // namespace penstock::kafka

@@ -1,0 +1,44 @@
+// A client's side of SASL, without a socket, and the line of Java's that says who it is.
+//
+// Threads: values. Source: RFC 4616 (PLAIN), RFC 5802 (SCRAM), KIP-85 (sasl.jaas.config).
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/config.h"
+#include "base/error.h"
+#include "base/secret.h"
+
+namespace penstock::kafka {
+
+// The options of `some.LoginModule required name="value" ...;`.
+// ERRORS: kInvalidArgument, with nothing of the text: it has passwords.
+base::Result<base::Properties> parse_jaas(std::string_view text);
+
+struct SaslLogin {
+  std::string mechanism;  // PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512.
+  std::string user;
+  base::Secret password;
+};
+
+// ERRORS: kUnsupported for another mechanism, kInvalidArgument naming sasl.jaas.config.
+base::Result<SaslLogin> sasl_login(std::string_view mechanism, std::string_view jaas);
+
+class SaslClient {
+ public:
+  SaslClient(SaslLogin login, std::string nonce);
+
+  std::string first() const;
+  // What to send after the server's message; nullopt when the login is done. May take milliseconds.
+  // ERRORS: kPermissionDenied when the server does not keep to the rules, or does not know the password.
+  base::Result<std::optional<std::string>> next(std::string_view heard);
+
+ private:
+  const SaslLogin login_;
+  const std::string nonce_;
+  std::string awaited_;  // The server's last message, once ours has gone.
+};
+
+}  // namespace penstock::kafka

@@ -1,1 +1,1 @@
-penstock_submodules(kube resources reconcile local server)
+penstock_submodules(kube pki resources reconcile local server)

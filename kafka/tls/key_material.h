@@ -1,4 +1,4 @@
-// Private keys and certificates out of the bytes of key stores. Internal to kafka/tls.
+// Private keys and certificates out of the bytes of key stores. For who works with OpenSSL itself.
 //
 // Threads: pure functions.
 #pragma once

@@ -1,0 +1,29 @@
+#include "operator/pki/secrets.h"
+
+#include "base/base64.h"
+
+namespace penstock::pki {
+
+std::string entry_of(const kube::Json& secret, const std::string& name) {
+  return base::decode_base64(kube::member_text(kube::value_at(secret, "/data"), name));
+}
+
+KeyPair pair_of(const kube::Json& secret) {
+  return {entry_of(secret, kCertificateEntry), entry_of(secret, kKeyEntry)};
+}
+
+base::Result<Authority> read_authority(const kube::Json& secret) {
+  const std::string title = "Secret " + kube::read_meta(secret).key();
+  Authority authority{pair_of(secret), ""};
+  const auto signer = check_pair(authority.signer);
+  if (!signer) return base::fail(signer.error().context(title + ": tls.crt and tls.key"));
+  if (!signer->is_authority)
+    return base::fail(base::Errc::kInvalidArgument, title + ": tls.crt may not sign other certificates");
+  for (const char* name : {kTrustedEntry, kCertificateEntry}) {
+    for (const std::string& one : split(entry_of(secret, name)))
+      if (!authority.trusted.contains(one)) authority.trusted += one;
+  }
+  return authority;
+}
+
+}  // namespace penstock::pki

@@ -120,8 +120,7 @@ base::Result<std::pair<bool, bool>> use_ciphers(SSL_CTX* context, const std::vec
 base::Result<TlsContext::Files> TlsContext::read_files(const SslConfig& config, base::Disk& disk) {
   Files files;
   TRY_ASSIGN(files.keystore, read_store(disk, config.keystore_location, config.keystore_location()));
-  TRY_ASSIGN(const base::Bytes key, read_store(disk, config.key_location, config.key_location()));
-  files.keystore.insert(files.keystore.end(), key.begin(), key.end());
+  TRY_ASSIGN(files.key, read_store(disk, config.key_location, config.key_location()));
   TRY_ASSIGN(files.truststore, read_store(disk, config.truststore_location, config.truststore_location()));
   return files;
 }
@@ -134,9 +133,11 @@ base::Result<> TlsContext::use_key(const SslConfig& config, const Files& files) 
   if (!is_inline && config.keystore_location().empty()) return {};
   const std::string& password =
       config.keystore_type() == "PEM" ? config.key_password().text : config.keystore_password().text;
+  base::Bytes store = files.keystore;
+  store.insert(store.end(), files.key.begin(), files.key.end());
   auto found = is_inline
                    ? parse_pem(config.keystore_chain().text + "\n" + config.keystore_key().text, password)
-                   : parse_store(config.keystore_type(), files.keystore, password);
+                   : parse_store(config.keystore_type(), store, password);
   const std::string_view key = is_inline ? "ssl.keystore.key" : "ssl.keystore.location";
   const std::string where = is_inline ? std::string() : config.keystore_location() + ": ";
   if (!found) return fail(bad(key, where + found.error().what()));

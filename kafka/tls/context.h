@@ -25,6 +25,7 @@ class TlsContext {
   struct Files {
     base::Bytes keystore;
     base::Bytes truststore;
+    base::Bytes key;  // Where it has a file of its own.
     bool operator==(const Files&) const = default;
   };
   // Blocks. ERRORS: those of reading, naming the config.

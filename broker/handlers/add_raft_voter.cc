@@ -8,9 +8,8 @@ namespace penstock::handlers {
 using kafka::AddRaftVoterRequest;
 using kafka::AddRaftVoterResponse;
 
-extern const Handler add_raft_voter_handler = on_both_listeners(
-    make_handler<AddRaftVoterRequest, AddRaftVoterResponse,
-                 ask_controller<AddRaftVoterRequest, AddRaftVoterResponse, security::Operation::kAlter,
-                                &metadata::ControllerApi::add_raft_voter>>());
+extern const Handler add_raft_voter_handler =
+    on_both_listeners(make_handler<AddRaftVoterRequest, AddRaftVoterResponse,
+                                   ask_controller<AddRaftVoterRequest, security::Operation::kAlter>>());
 
 }  // namespace penstock::handlers

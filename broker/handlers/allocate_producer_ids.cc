@@ -10,8 +10,6 @@ using kafka::AllocateProducerIdsResponse;
 
 extern const Handler allocate_producer_ids_handler = on_controller_listener(
     make_handler<AllocateProducerIdsRequest, AllocateProducerIdsResponse,
-                 ask_controller<AllocateProducerIdsRequest, AllocateProducerIdsResponse,
-                                security::Operation::kClusterAction,
-                                &metadata::ControllerApi::allocate_producer_ids>>());
+                 ask_controller<AllocateProducerIdsRequest, security::Operation::kClusterAction>>());
 
 }  // namespace penstock::handlers

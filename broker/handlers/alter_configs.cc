@@ -7,7 +7,6 @@ namespace penstock::handlers {
 
 extern const Handler alter_configs_handler =
     on_both_listeners(make_handler<kafka::AlterConfigsRequest, kafka::AlterConfigsResponse,
-                                   alter_resources<kafka::AlterConfigsRequest, kafka::AlterConfigsResponse,
-                                                   &metadata::ControllerApi::alter_configs>>());
+                                   alter_resources<kafka::AlterConfigsRequest>>());
 
 }  // namespace penstock::handlers

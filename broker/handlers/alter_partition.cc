@@ -9,9 +9,7 @@ using kafka::AlterPartitionRequest;
 using kafka::AlterPartitionResponse;
 
 extern const Handler alter_partition_handler = on_controller_listener(
-    make_handler<
-        AlterPartitionRequest, AlterPartitionResponse,
-        ask_controller<AlterPartitionRequest, AlterPartitionResponse, security::Operation::kClusterAction,
-                       &metadata::ControllerApi::alter_partition>>());
+    make_handler<AlterPartitionRequest, AlterPartitionResponse,
+                 ask_controller<AlterPartitionRequest, security::Operation::kClusterAction>>());
 
 }  // namespace penstock::handlers

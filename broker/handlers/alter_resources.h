@@ -55,8 +55,8 @@ metadata::Refused check_broker_changes(const RequestContext& context, const Reso
   return {};
 }
 
-// `ask` is the controller's method for the request. The context is the caller's until the task ends.
-template <typename Request, typename Response, auto ask>
+// The context is the caller's until the task ends.
+template <typename Request, typename Response = typename Request::Response>
 aio::Task<Response> alter_resources(RequestContext& context, Request request) {
   using Result = typename Response::AlterConfigsResourceResponse;
   const auto refuse = [&context](const auto& resource) -> std::optional<Result> {
@@ -75,7 +75,7 @@ aio::Task<Response> alter_resources(RequestContext& context, Request request) {
     result.resource_name = resource.resource_name;
     return result;
   };
-  return ask_controller<ask, &Request::resources, &Response::responses>(context, std::move(request), refuse);
+  return ask_controller<&Request::resources, &Response::responses>(context, std::move(request), refuse);
 }
 
 }  // namespace penstock::handlers

@@ -10,8 +10,6 @@ using kafka::AssignReplicasToDirsResponse;
 
 extern const Handler assign_replicas_to_dirs_handler = on_controller_listener(
     make_handler<AssignReplicasToDirsRequest, AssignReplicasToDirsResponse,
-                 ask_controller<AssignReplicasToDirsRequest, AssignReplicasToDirsResponse,
-                                security::Operation::kClusterAction,
-                                &metadata::ControllerApi::assign_replicas_to_dirs>>());
+                 ask_controller<AssignReplicasToDirsRequest, security::Operation::kClusterAction>>());
 
 }  // namespace penstock::handlers

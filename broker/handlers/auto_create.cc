@@ -58,8 +58,7 @@ aio::Task<> create(RequestContext& context, std::vector<CreateTopicsRequest::Cre
   CreateTopicsRequest request;
   request.topics = std::move(topics);
   request.timeout_ms = kCreateTimeoutMs;
-  const auto response =
-      co_await context.services.controller->create_topics(context.reactor, std::move(request));
+  const auto response = co_await context.services.controller->ask(context.reactor, std::move(request));
   for (const auto& result : response.topics) {
     const auto error = static_cast<ErrorCode>(result.error_code);
     if (error == ErrorCode::kNone) {

@@ -9,9 +9,7 @@ using kafka::BrokerHeartbeatRequest;
 using kafka::BrokerHeartbeatResponse;
 
 extern const Handler broker_heartbeat_handler = on_controller_listener(
-    make_handler<
-        BrokerHeartbeatRequest, BrokerHeartbeatResponse,
-        ask_controller<BrokerHeartbeatRequest, BrokerHeartbeatResponse, security::Operation::kClusterAction,
-                       &metadata::ControllerApi::broker_heartbeat>>());
+    make_handler<BrokerHeartbeatRequest, BrokerHeartbeatResponse,
+                 ask_controller<BrokerHeartbeatRequest, security::Operation::kClusterAction>>());
 
 }  // namespace penstock::handlers

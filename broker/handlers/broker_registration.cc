@@ -9,9 +9,7 @@ using kafka::BrokerRegistrationRequest;
 using kafka::BrokerRegistrationResponse;
 
 extern const Handler broker_registration_handler = on_controller_listener(
-    make_handler<
-        BrokerRegistrationRequest, BrokerRegistrationResponse,
-        ask_controller<BrokerRegistrationRequest, BrokerRegistrationResponse,
-                       security::Operation::kClusterAction, &metadata::ControllerApi::register_broker>>());
+    make_handler<BrokerRegistrationRequest, BrokerRegistrationResponse,
+                 ask_controller<BrokerRegistrationRequest, security::Operation::kClusterAction>>());
 
 }  // namespace penstock::handlers

@@ -20,11 +20,11 @@ Response refuse_on_cluster() {
   return refused;
 }
 
-// `ask` is the controller's method for the request. The context is the caller's until the task ends.
-template <typename Request, typename Response, security::Operation operation, auto ask>
+// The context is the caller's until the task ends.
+template <typename Request, security::Operation operation, typename Response = typename Request::Response>
 aio::Task<Response> ask_controller(RequestContext& context, Request request) {
   if (!may_on_cluster(context, operation)) co_return refuse_on_cluster<Response>();
-  co_return co_await (context.services.controller->*ask)(context.reactor, std::move(request));
+  co_return co_await context.services.controller->ask(context.reactor, std::move(request));
 }
 
 }  // namespace penstock::handlers

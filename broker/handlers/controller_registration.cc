@@ -10,8 +10,6 @@ using kafka::ControllerRegistrationResponse;
 
 extern const Handler controller_registration_handler = on_controller_listener(
     make_handler<ControllerRegistrationRequest, ControllerRegistrationResponse,
-                 ask_controller<ControllerRegistrationRequest, ControllerRegistrationResponse,
-                                security::Operation::kClusterAction,
-                                &metadata::ControllerApi::register_controller>>());
+                 ask_controller<ControllerRegistrationRequest, security::Operation::kClusterAction>>());
 
 }  // namespace penstock::handlers

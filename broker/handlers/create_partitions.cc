@@ -36,8 +36,8 @@ aio::Task<CreatePartitionsResponse> handle(RequestContext& context, CreatePartit
     }
     return result;
   };
-  return ask_controller<&metadata::ControllerApi::create_partitions, &CreatePartitionsRequest::topics,
-                        &CreatePartitionsResponse::results>(context, std::move(request), refuse);
+  return ask_controller<&CreatePartitionsRequest::topics, &CreatePartitionsResponse::results>(
+      context, std::move(request), refuse);
 }
 
 }  // namespace

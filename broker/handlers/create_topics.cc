@@ -28,8 +28,8 @@ aio::Task<CreateTopicsResponse> handle(RequestContext& context, CreateTopicsRequ
     result.error_message = "Authorization failed.";
     return result;
   };
-  return ask_controller<&metadata::ControllerApi::create_topics, &CreateTopicsRequest::topics,
-                        &CreateTopicsResponse::topics>(context, std::move(request), refuse);
+  return ask_controller<&CreateTopicsRequest::topics, &CreateTopicsResponse::topics>(
+      context, std::move(request), refuse);
 }
 
 }  // namespace

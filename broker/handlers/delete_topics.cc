@@ -58,8 +58,8 @@ aio::Task<DeleteTopicsResponse> handle(RequestContext& context, DeleteTopicsRequ
     if (error == ErrorCode::kNone) return std::nullopt;
     return refused(state.name, state.topic_id, error);
   };
-  return ask_controller<&metadata::ControllerApi::delete_topics, &DeleteTopicsRequest::topics,
-                        &DeleteTopicsResponse::responses>(context, std::move(request), refuse);
+  return ask_controller<&DeleteTopicsRequest::topics, &DeleteTopicsResponse::responses>(
+      context, std::move(request), refuse);
 }
 
 }  // namespace

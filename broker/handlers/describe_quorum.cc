@@ -17,7 +17,7 @@ aio::Task<DescribeQuorumResponse> handle(RequestContext& context, DescribeQuorum
     refused.error_code = kafka::to_wire(kafka::ErrorCode::kClusterAuthorizationFailed);
     co_return refused;
   }
-  co_return co_await context.services.controller->describe_quorum(context.reactor, std::move(request));
+  co_return co_await context.services.controller->ask(context.reactor, std::move(request));
 }
 
 }  // namespace

@@ -7,7 +7,6 @@ namespace penstock::handlers {
 
 extern const Handler elect_leaders_handler = on_both_listeners(
     make_handler<kafka::ElectLeadersRequest, kafka::ElectLeadersResponse,
-                 ask_controller<kafka::ElectLeadersRequest, kafka::ElectLeadersResponse,
-                                security::Operation::kAlter, &metadata::ControllerApi::elect_leaders>>());
+                 ask_controller<kafka::ElectLeadersRequest, security::Operation::kAlter>>());
 
 }  // namespace penstock::handlers

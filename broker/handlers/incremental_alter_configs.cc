@@ -6,9 +6,7 @@
 namespace penstock::handlers {
 
 extern const Handler incremental_alter_configs_handler = on_both_listeners(
-    make_handler<
-        kafka::IncrementalAlterConfigsRequest, kafka::IncrementalAlterConfigsResponse,
-        alter_resources<kafka::IncrementalAlterConfigsRequest, kafka::IncrementalAlterConfigsResponse,
-                        &metadata::ControllerApi::incremental_alter_configs>>());
+    make_handler<kafka::IncrementalAlterConfigsRequest, kafka::IncrementalAlterConfigsResponse,
+                 alter_resources<kafka::IncrementalAlterConfigsRequest>>());
 
 }  // namespace penstock::handlers

@@ -7,8 +7,6 @@ namespace penstock::handlers {
 
 extern const Handler list_partition_reassignments_handler = on_both_listeners(
     make_handler<kafka::ListPartitionReassignmentsRequest, kafka::ListPartitionReassignmentsResponse,
-                 ask_controller<kafka::ListPartitionReassignmentsRequest,
-                                kafka::ListPartitionReassignmentsResponse, security::Operation::kDescribe,
-                                &metadata::ControllerApi::list_partition_reassignments>>());
+                 ask_controller<kafka::ListPartitionReassignmentsRequest, security::Operation::kDescribe>>());
 
 }  // namespace penstock::handlers

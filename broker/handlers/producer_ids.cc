@@ -16,8 +16,7 @@ aio::Task<ProducerIdBlock> ControllerProducerIds::allocate(aio::Reactor& home) {
   kafka::AllocateProducerIdsRequest request;
   request.broker_id = node_id_;
   request.broker_epoch = broker_epoch_();
-  const kafka::AllocateProducerIdsResponse response =
-      co_await controller_.allocate_producer_ids(home, std::move(request));
+  const kafka::AllocateProducerIdsResponse response = co_await controller_.ask(home, std::move(request));
   co_return ProducerIdBlock{.error = static_cast<ErrorCode>(response.error_code),
                             .first = response.producer_id_start,
                             .length = response.producer_id_len};

@@ -8,9 +8,8 @@ namespace penstock::handlers {
 using kafka::RemoveRaftVoterRequest;
 using kafka::RemoveRaftVoterResponse;
 
-extern const Handler remove_raft_voter_handler = on_both_listeners(
-    make_handler<RemoveRaftVoterRequest, RemoveRaftVoterResponse,
-                 ask_controller<RemoveRaftVoterRequest, RemoveRaftVoterResponse, security::Operation::kAlter,
-                                &metadata::ControllerApi::remove_raft_voter>>());
+extern const Handler remove_raft_voter_handler =
+    on_both_listeners(make_handler<RemoveRaftVoterRequest, RemoveRaftVoterResponse,
+                                   ask_controller<RemoveRaftVoterRequest, security::Operation::kAlter>>());
 
 }  // namespace penstock::handlers

@@ -7,7 +7,6 @@ namespace penstock::handlers {
 
 extern const Handler unregister_broker_handler = on_both_listeners(
     make_handler<kafka::UnregisterBrokerRequest, kafka::UnregisterBrokerResponse,
-                 ask_controller<kafka::UnregisterBrokerRequest, kafka::UnregisterBrokerResponse,
-                                security::Operation::kAlter, &metadata::ControllerApi::unregister_broker>>());
+                 ask_controller<kafka::UnregisterBrokerRequest, security::Operation::kAlter>>());
 
 }  // namespace penstock::handlers

@@ -6,9 +6,7 @@
 namespace penstock::handlers {
 
 extern const Handler unregister_controller_handler = on_both_listeners(
-    make_handler<
-        kafka::UnregisterControllerRequest, kafka::UnregisterControllerResponse,
-        ask_controller<kafka::UnregisterControllerRequest, kafka::UnregisterControllerResponse,
-                       security::Operation::kAlter, &metadata::ControllerApi::unregister_controller>>());
+    make_handler<kafka::UnregisterControllerRequest, kafka::UnregisterControllerResponse,
+                 ask_controller<kafka::UnregisterControllerRequest, security::Operation::kAlter>>());
 
 }  // namespace penstock::handlers

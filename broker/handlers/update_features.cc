@@ -20,7 +20,7 @@ aio::Task<UpdateFeaturesResponse> handle(RequestContext& context, UpdateFeatures
   for (auto& update : request.feature_updates) {
     if (context.api_version == 0 && update.allow_downgrade) update.upgrade_type = kSafeDowngrade;
   }
-  auto response = co_await context.services.controller->update_features(context.reactor, std::move(request));
+  auto response = co_await context.services.controller->ask(context.reactor, std::move(request));
   // From version 2 on there is only the answer for all of them.
   if (context.api_version >= 2) response.results.clear();
   co_return response;

@@ -7,5 +7,7 @@ string(REPLACE "\t" "\", \"" rows "${rows}")
 string(REGEX REPLACE "([^\n]+)\n" "{\"\\1\"},\n" rows "${rows}")
 file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/generated/broker/metadata/kafka_configs.inc" CONTENT "${rows}" @ONLY)
 
-penstock_module(broker/metadata DEPS broker/raft broker/storage kafka/client kafka base base/aio)
+file(GLOB decisions CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/decide/*.cc")
+penstock_module(broker/metadata SOURCES ${decisions}
+  DEPS broker/raft broker/storage kafka/client kafka base base/aio)
 penstock_unit_tests(broker/metadata DEPS tests/support)

@@ -95,7 +95,7 @@ aio::Task<base::Result<>> BrokerLifecycle::register_once() {
   request.log_dirs = options_.directories;
   if (options_.previous_epoch) request.previous_broker_epoch = options_.previous_epoch().value();
 
-  const auto response = co_await controller_.register_broker(reactor_, std::move(request));
+  const auto response = co_await controller_.ask(reactor_, std::move(request));
   const auto error = static_cast<ErrorCode>(response.error_code);
   if (error == ErrorCode::kNone) {
     // A process that registers again keeps its epoch, and stays in service.
@@ -141,7 +141,7 @@ aio::Task<> BrokerLifecycle::beat() {
   request.want_fence = !is_ready_;
   request.want_shut_down = wants_shutdown_;
   request.offline_log_dirs = lost_directories_;
-  const auto response = co_await controller_.broker_heartbeat(reactor_, std::move(request));
+  const auto response = co_await controller_.ask(reactor_, std::move(request));
   const auto error = static_cast<ErrorCode>(response.error_code);
   if (error != ErrorCode::kNotController && error != ErrorCode::kRequestTimedOut)
     answered_at_ = reactor_.now();

@@ -6,12 +6,8 @@
 
 #include "broker/metadata/features.h"
 #include "broker/metadata/min_isr.h"
-#include "broker/metadata/registration_fields.h"
 
 namespace penstock::metadata {
-
-using kafka::ErrorCode;
-using kafka::to_wire;
 
 Controller::Controller(ControllerOptions options, base::Random& random)
     : options_(std::move(options)),
@@ -82,7 +78,7 @@ DueWork Controller::due_work(const At& at) {
   if (DueWork work = relieve_resting(now); !work.records.empty()) return work;
   // A full round may have left some: then the next one follows at once.
   if (now >= next_balance_) {
-    Records records = balance_leaders(now);
+    Records records = balance_leaders(view(), heartbeats_, now);
     if (records.size() < kElectionsPerRound)
       next_balance_ = std::min(now + *options_.leader_balance_interval, heartbeats_.next_found(now));
     if (!records.empty()) {
@@ -91,7 +87,7 @@ DueWork Controller::due_work(const At& at) {
     }
   }
   if (now >= next_unclean_election_) {
-    Records records = elect_uncleanly();
+    Records records = elect_uncleanly(view());
     if (records.size() < kElectionsPerRound)
       next_unclean_election_ = now + options_.unclean_election_interval;
     if (!records.empty()) {
@@ -100,65 +96,6 @@ DueWork Controller::due_work(const At& at) {
     }
   }
   return {};
-}
-
-Records Controller::register_controller(const kafka::ControllerRegistrationRequest& request) const {
-  kafka::RegisterControllerRecord record;
-  record.controller_id = request.controller_id;
-  record.incarnation_id = request.incarnation_id;
-  record.zk_migration_ready = request.zk_migration_ready;
-  record.end_points = copy_endpoints<kafka::RegisterControllerRecord::ControllerEndpoint>(request.listeners);
-  record.features = copy_features<kafka::RegisterControllerRecord::ControllerFeature>(request.features);
-  return {record};
-}
-
-Decision<kafka::UnregisterControllerResponse> Controller::unregister_controller(
-    const kafka::UnregisterControllerRequest& request) const {
-  Decision<kafka::UnregisterControllerResponse> decision;
-  const auto refuse = [&](ErrorCode code, std::string message) {
-    decision.response.error_code = to_wire(code);
-    decision.response.error_message = std::move(message);
-    return std::move(decision);
-  };
-  decision.response.error_message.reset();
-  const kafka::NodeId id(request.controller_id);
-  if (id == options_.self) {
-    return refuse(ErrorCode::kInvalidRequest, "Controller cannot unregister itself while it is active.");
-  }
-  if (image().feature_level(kMetadataVersion) < kUnregisterControllerLevel) {
-    return refuse(ErrorCode::kUnsupportedVersion,
-                  "The current MetadataVersion is too old to support controller unregistration.");
-  }
-  if (!image().controllers().contains(id)) {
-    return refuse(ErrorCode::kControllerIdNotRegistered,
-                  fmt::format("Controller ID {} is not currently registered.", id));
-  }
-  kafka::UnregisterControllerRecord record;
-  record.controller_id = request.controller_id;
-  decision.records.emplace_back(record);
-  return decision;
-}
-
-Decision<kafka::AllocateProducerIdsResponse> Controller::allocate_producer_ids(
-    const kafka::AllocateProducerIdsRequest& request) const {
-  Decision<kafka::AllocateProducerIdsResponse> decision;
-  if (const Refused refused = check_broker_epoch(request.broker_id, request.broker_epoch)) {
-    decision.response.error_code = to_wire(refused.code);
-    return decision;
-  }
-  const std::int64_t start = image().next_producer_id();
-  if (start > INT64_MAX - kProducerIdBlock) {
-    decision.response.error_code = to_wire(ErrorCode::kUnknownServerError);
-    return decision;
-  }
-  kafka::ProducerIdsRecord record;
-  record.broker_id = request.broker_id;
-  record.broker_epoch = request.broker_epoch;
-  record.next_producer_id = start + kProducerIdBlock;
-  decision.records.emplace_back(record);
-  decision.response.producer_id_start = start;
-  decision.response.producer_id_len = kProducerIdBlock;
-  return decision;
 }
 
 }  // namespace penstock::metadata

@@ -7,22 +7,48 @@
 // ERRORS: in the response, as the protocol has them.
 #pragma once
 
+#include <utility>
+#include <variant>
+
 #include "base/aio/reactor.h"
 #include "base/aio/task.h"
 #include "broker/metadata/controller_messages.h"
 
 namespace penstock::metadata {
 
+template <typename Request>
+struct Call {
+  Request request;
+  typename Request::Response response{};
+};
+
+template <typename... Requests>
+using CallOf = std::variant<Call<Requests>*...>;
+// All that can be asked.
+using AnyCall =
+    CallOf<kafka::AddRaftVoterRequest, kafka::AllocateProducerIdsRequest, kafka::AlterConfigsRequest,
+           kafka::AlterPartitionRequest, kafka::AlterPartitionReassignmentsRequest,
+           kafka::AssignReplicasToDirsRequest, kafka::BrokerHeartbeatRequest,
+           kafka::BrokerRegistrationRequest, kafka::ControllerRegistrationRequest,
+           kafka::CreatePartitionsRequest, kafka::CreateTopicsRequest, kafka::DeleteTopicsRequest,
+           kafka::DescribeQuorumRequest, kafka::ElectLeadersRequest, kafka::IncrementalAlterConfigsRequest,
+           kafka::ListPartitionReassignmentsRequest, kafka::RemoveRaftVoterRequest,
+           kafka::UnregisterBrokerRequest, kafka::UnregisterControllerRequest, kafka::UpdateFeaturesRequest>;
+
 class ControllerApi {
  public:
   virtual ~ControllerApi() = default;
 
-#define PENSTOCK_CONTROLLER_CALL(method, Message, decision) \
-  virtual aio::Task<kafka::Message##Response> method(aio::Reactor& home, kafka::Message##Request request) = 0;
-  PENSTOCK_CONTROLLER_CALLS(PENSTOCK_CONTROLLER_CALL)
-  PENSTOCK_CONTROLLER_CALL(register_controller, ControllerRegistration, )
-  PENSTOCK_QUORUM_CALLS(PENSTOCK_CONTROLLER_CALL)
-#undef PENSTOCK_CONTROLLER_CALL
+  template <typename Request>
+  aio::Task<typename Request::Response> ask(aio::Reactor& home, Request request) {
+    Call<Request> call{std::move(request)};
+    co_await answer(home, &call);
+    co_return std::move(call.response);
+  }
+
+ private:
+  // Takes the call's request and sets its response. The call lives until the task ends.
+  virtual aio::Task<> answer(aio::Reactor& home, AnyCall call) = 0;
 };
 
 }  // namespace penstock::metadata

@@ -5,7 +5,6 @@
 
 #include "broker/metadata/broker_records.h"
 #include "broker/metadata/controller.h"
-#include "broker/metadata/features.h"
 #include "broker/metadata/registration_fields.h"
 #include "broker/metadata/request_bounds.h"
 
@@ -20,10 +19,6 @@ namespace {
 constexpr base::Duration kLateStop = base::seconds(1);
 constexpr base::Duration kLateWhereAllStop = base::milliseconds(500);
 
-bool is_reserved(const base::Uuid& directory) {
-  return directory.most_significant == 0 && directory.least_significant < 100;
-}
-
 // A broker that stops is not held up by a quorum that has lost its majority. Where all stop it goes with what
 // is on its disk, as one that found no controller; otherwise it asks again, or somebody else.
 Decision<kafka::BrokerHeartbeatResponse>::Late late_answer(kafka::BrokerHeartbeatResponse response,
@@ -35,18 +30,6 @@ Decision<kafka::BrokerHeartbeatResponse>::Late late_answer(kafka::BrokerHeartbea
 }
 
 }  // namespace
-
-Refused Controller::check_broker_epoch(std::int32_t id, std::int64_t epoch) const {
-  const auto* broker = image().broker(kafka::NodeId(id));
-  if (broker == nullptr) {
-    return {ErrorCode::kStaleBrokerEpoch, fmt::format("No broker registration found for broker id {}", id)};
-  }
-  if (broker->epoch != kafka::BrokerEpoch(epoch)) {
-    return {ErrorCode::kStaleBrokerEpoch,
-            fmt::format("Expected broker epoch {}, but got broker epoch {}", broker->epoch, epoch)};
-  }
-  return {};
-}
 
 Refused Controller::check_registration(const kafka::BrokerRegistrationRequest& request,
                                        base::MonoTime now) const {
@@ -66,8 +49,8 @@ Refused Controller::check_registration(const kafka::BrokerRegistrationRequest& r
   if (request.is_migrating_zk_broker) {
     return {ErrorCode::kBrokerIdNotRegistered, "Controller does not support registering ZK brokers."};
   }
-  if (auto refused = check_directories(request)) return refused;
-  return check_broker_features(request);
+  if (auto refused = check_directories(view(), request)) return refused;
+  return check_broker_features(view(), request);
 }
 
 bool Controller::may_replace(const BrokerRegistration& existing,
@@ -87,56 +70,9 @@ bool Controller::may_replace(const BrokerRegistration& existing,
          as_set(existing.directories) == as_set(request.log_dirs);
 }
 
-Refused Controller::check_directories(const kafka::BrokerRegistrationRequest& request) const {
-  const auto refuse = [](std::string message) {
-    return Refused{ErrorCode::kInvalidRegistration, std::move(message)};
-  };
-  if (request.log_dirs.empty()) return refuse("No directories specified in request");
-  std::set<base::Uuid> directories;
-  for (const auto& directory : request.log_dirs) {
-    if (is_reserved(directory)) return refuse("Reserved directory ID in request");
-    if (!directories.insert(directory).second) return refuse("Duplicate directory ID in request");
-  }
-  for (const auto& [id, broker] : image().brokers()) {
-    if (id.value() == request.broker_id) continue;
-    for (const auto& directory : broker->directories) {
-      if (!directories.contains(directory)) continue;
-      return refuse(
-          fmt::format("Broker {} is already registered with directory {}", id, directory.to_string()));
-    }
-  }
-  return {};
-}
-
-Refused Controller::check_broker_features(const kafka::BrokerRegistrationRequest& request) const {
-  const auto unsupported = [](std::string_view name, std::int16_t level) {
-    return Refused{ErrorCode::kUnsupportedVersion,
-                   fmt::format("Unable to register because the broker does not support finalized version {} "
-                               "of {}.",
-                               level, name)};
-  };
-  std::set<std::string_view> named;
-  for (const auto& range : request.features) {
-    named.insert(range.name);
-    // The level of kraft.version is in the quorum's control records; whoever fetches can read them.
-    if (range.name == kKraftVersionFeature) continue;
-    const std::int16_t level = image().feature_level(range.name);
-    if (level < range.min_supported_version || level > range.max_supported_version) {
-      return unsupported(range.name, level);
-    }
-  }
-  if (!named.contains(kMetadataVersion)) {
-    return {ErrorCode::kInvalidRegistration, "Request features do not contain 'metadata.version'"};
-  }
-  for (const auto& [name, level] : image().features()) {
-    if (level != 0 && !named.contains(name)) return unsupported(name, level);
-  }
-  return {};
-}
-
-Controller::RegisterBroker Controller::register_broker(const kafka::BrokerRegistrationRequest& request,
-                                                       const At& at) {
-  RegisterBroker decision;
+Decision<kafka::BrokerRegistrationResponse> Controller::decide(
+    const kafka::BrokerRegistrationRequest& request, const At& at) {
+  Decision<kafka::BrokerRegistrationResponse> decision;
   if (const Refused refused = check_registration(request, at.now)) {
     decision.response.error_code = to_wire(refused.code);
     return decision;
@@ -148,7 +84,7 @@ Controller::RegisterBroker Controller::register_broker(const kafka::BrokerRegist
     // The one who names the epoch of its last registration has stopped cleanly: its logs are whole.
     const bool is_clean = existing != nullptr && existing->epoch.value() == request.previous_broker_epoch;
     Leaving old{.epoch = existing == nullptr ? kafka::kNoBrokerEpoch : existing->epoch};
-    (is_elr_enabled() && !is_clean ? old.movement.lossy : old.movement.leaving) = request.broker_id;
+    (view().is_elr_enabled() && !is_clean ? old.movement.lossy : old.movement.leaving) = request.broker_id;
     if (!leave(id, old, at, decision.records)) {
       // It asks again.
       decision.response.error_code = to_wire(ErrorCode::kRequestTimedOut);
@@ -173,11 +109,11 @@ Controller::RegisterBroker Controller::register_broker(const kafka::BrokerRegist
   return decision;
 }
 
-Decision<kafka::BrokerHeartbeatResponse> Controller::broker_heartbeat(
-    const kafka::BrokerHeartbeatRequest& request, const At& at) {
+Decision<kafka::BrokerHeartbeatResponse> Controller::decide(const kafka::BrokerHeartbeatRequest& request,
+                                                            const At& at) {
   Decision<kafka::BrokerHeartbeatResponse> decision;
   auto& response = decision.response;
-  if (const Refused refused = check_broker_epoch(request.broker_id, request.broker_epoch)) {
+  if (const Refused refused = view().check_broker_epoch(request.broker_id, request.broker_epoch)) {
     response.error_code = to_wire(refused.code);
     return decision;
   }
@@ -277,8 +213,8 @@ DueWork Controller::fence_silent_broker(base::MonoTime now) {
   return work;
 }
 
-Decision<kafka::UnregisterBrokerResponse> Controller::unregister_broker(
-    const kafka::UnregisterBrokerRequest& request) {
+Decision<kafka::UnregisterBrokerResponse> Controller::decide(const kafka::UnregisterBrokerRequest& request,
+                                                             const At& /*at*/) {
   Decision<kafka::UnregisterBrokerResponse> decision;
   const kafka::NodeId id(request.broker_id);
   const auto* broker = image().broker(id);

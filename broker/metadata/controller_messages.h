@@ -1,4 +1,4 @@
-// The messages that the controller answers, and the list of its calls.
+// The messages that the controller answers.
 //
 // Threads: constants.
 #pragma once
@@ -43,29 +43,3 @@
 #include "kafka/messages/unregister_controller_response.h"
 #include "kafka/messages/update_features_request.h"
 #include "kafka/messages/update_features_response.h"
-
-// X(method, Message, decision): ControllerApi::method answers MessageRequest; `decision` is the call of
-// Controller that decides it, of `asked` at `when`.
-#define PENSTOCK_CONTROLLER_CALLS(X)                                                                  \
-  X(register_broker, BrokerRegistration, register_broker(asked, when))                                \
-  X(broker_heartbeat, BrokerHeartbeat, broker_heartbeat(asked, when))                                 \
-  X(create_topics, CreateTopics, create_topics(asked))                                                \
-  X(delete_topics, DeleteTopics, delete_topics(asked))                                                \
-  X(create_partitions, CreatePartitions, create_partitions(asked))                                    \
-  X(incremental_alter_configs, IncrementalAlterConfigs, incremental_alter_configs(asked))             \
-  X(alter_configs, AlterConfigs, alter_configs(asked))                                                \
-  X(allocate_producer_ids, AllocateProducerIds, allocate_producer_ids(asked))                         \
-  X(list_partition_reassignments, ListPartitionReassignments, list_partition_reassignments(asked))    \
-  X(alter_partition, AlterPartition, alter_partition(asked))                                          \
-  X(alter_partition_reassignments, AlterPartitionReassignments, alter_partition_reassignments(asked)) \
-  X(elect_leaders, ElectLeaders, elect_leaders(asked))                                                \
-  X(assign_replicas_to_dirs, AssignReplicasToDirs, assign_replicas_to_dirs(asked))                    \
-  X(unregister_broker, UnregisterBroker, unregister_broker(asked))                                    \
-  X(unregister_controller, UnregisterController, unregister_controller(asked))                        \
-  X(update_features, UpdateFeatures, update_features(asked))
-
-// What the leader of the metadata quorum answers without the controller; without decisions.
-#define PENSTOCK_QUORUM_CALLS(X)       \
-  X(describe_quorum, DescribeQuorum, ) \
-  X(add_raft_voter, AddRaftVoter, )    \
-  X(remove_raft_voter, RemoveRaftVoter, )

@@ -25,14 +25,14 @@ bool has_no_leader(const Partition& partition) { return partition.leader == kNoL
 
 bool Controller::move(const Movement& movement, const Concerns& concerns, Records& records,
                       std::size_t most) {
-  const TopicRules defaults = rules_of("");
+  const TopicRules defaults = view().rules_of("");
   return image().for_each_topic_from(look_from_, [&](const Topic& topic) {
     std::optional<TopicRules> rules;
     for (std::int32_t i = 0; i < topic.partition_count(); ++i) {
       const Partition* partition = topic.partition(kafka::PartitionId(i));
       if (partition == nullptr || !concerns(*partition)) continue;
-      if (!rules) rules = rules_of(topic, defaults);
-      auto record = build_change(start_change(topic, *rules, i, *partition, movement));
+      if (!rules) rules = view().rules_of(topic, defaults);
+      auto record = build_change(view().start_change(topic, *rules, i, *partition, movement));
       if (!record) continue;
       if (records.size() >= most) {
         look_from_ = topic.id;
@@ -140,6 +140,14 @@ DueWork Controller::go_on_leaving(const At& at) {
     }
   }
   return work;
+}
+
+bool Controller::has_leaderships(kafka::NodeId broker) const {
+  return !image().for_each_topic_from({}, [&](const Topic& topic) {
+    return std::ranges::none_of(topic.partitions, [&](const auto& partition) {
+      return partition && partition->leader == broker.value();
+    });
+  });
 }
 
 bool Controller::go_on_stopping(const BrokerRegistration& broker, const At& at, Records& records) {

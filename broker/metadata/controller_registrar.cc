@@ -27,7 +27,7 @@ aio::Task<> ControllerRegistrar::run() {
   co_await aio::yield(reactor_);
   while (is_wanted_ && !stopping_.is_cancelled()) {
     kafka::ControllerRegistrationRequest request = registration_;
-    const auto response = co_await controller_.register_controller(reactor_, std::move(request));
+    const auto response = co_await controller_.ask(reactor_, std::move(request));
     const auto error = static_cast<kafka::ErrorCode>(response.error_code);
     if (error != kafka::ErrorCode::kNone && error != kafka::ErrorCode::kNotController &&
         error != kafka::ErrorCode::kRequestTimedOut) {

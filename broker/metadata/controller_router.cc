@@ -117,7 +117,7 @@ ControllerRouter::Patience ControllerRouter::patience_for(kafka::ApiKey key) con
 }
 
 template <typename Request>
-aio::Task<typename Request::Response> ControllerRouter::route(Request request, LocalCall<Request> local) {
+aio::Task<typename Request::Response> ControllerRouter::route(Request request) {
   if (!gate_.enter()) co_return refuse_all(request, ErrorCode::kNotController);
   const Patience patience = patience_for(Request::kApiKey);
   const base::MonoTime deadline = options_.reactor->now() + patience_of(request, patience.time);
@@ -125,7 +125,7 @@ aio::Task<typename Request::Response> ControllerRouter::route(Request request, L
   while (!stopping_.is_cancelled()) {
     if (options_.leader() == options_.self) {
       Request copy = request;
-      response = co_await (options_.local->*local)(*options_.reactor, std::move(copy));
+      response = co_await options_.local->ask(*options_.reactor, std::move(copy));
     } else {
       response = co_await ask_leader(request, patience.lane, deadline);
     }
@@ -139,17 +139,14 @@ aio::Task<typename Request::Response> ControllerRouter::route(Request request, L
                        stopping_.is_cancelled() ? ErrorCode::kNotController : ErrorCode::kRequestTimedOut);
 }
 
-#define PENSTOCK_CONTROLLER_CALL(method, Message, decision)                                       \
-  aio::Task<kafka::Message##Response> ControllerRouter::method(aio::Reactor& home,                \
-                                                               kafka::Message##Request request) { \
-    auto make = [this, &request] {                                                                \
-      return route<kafka::Message##Request>(std::move(request), &ControllerApi::method);          \
-    };                                                                                            \
-    co_return co_await aio::call_on(home, *options_.reactor, std::move(make));                    \
-  }
-PENSTOCK_CONTROLLER_CALLS(PENSTOCK_CONTROLLER_CALL)
-PENSTOCK_CONTROLLER_CALL(register_controller, ControllerRegistration, )
-PENSTOCK_QUORUM_CALLS(PENSTOCK_CONTROLLER_CALL)
-#undef PENSTOCK_CONTROLLER_CALL
+template <typename Request>
+aio::Task<> ControllerRouter::serve(aio::Reactor& home, Call<Request>& call) {
+  auto make = [this, &call] { return route(std::move(call.request)); };
+  call.response = co_await aio::call_on(home, *options_.reactor, std::move(make));
+}
+
+aio::Task<> ControllerRouter::answer(aio::Reactor& home, AnyCall call) {
+  return std::visit([&](auto* typed) { return serve(home, *typed); }, call);
+}
 
 }  // namespace penstock::metadata

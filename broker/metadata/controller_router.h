@@ -42,20 +42,14 @@ class ControllerRouter final : public ControllerApi {
   // What was asked of the leader before is asked of the new one.
   void on_leader_changed();
 
-#define PENSTOCK_CONTROLLER_CALL(method, Message, decision) \
-  aio::Task<kafka::Message##Response> method(aio::Reactor& home, kafka::Message##Request request) override;
-  PENSTOCK_CONTROLLER_CALLS(PENSTOCK_CONTROLLER_CALL)
-  PENSTOCK_CONTROLLER_CALL(register_controller, ControllerRegistration, )
-  PENSTOCK_QUORUM_CALLS(PENSTOCK_CONTROLLER_CALL)
-#undef PENSTOCK_CONTROLLER_CALL
-
  private:
   // Requests of one connection are answered one after the other: a heartbeat waits for no topic.
   enum class Lane : std::uint8_t { kLifecycle, kPartitions, kAdmin };
   static constexpr std::size_t kLanes = 3;
 
+  aio::Task<> answer(aio::Reactor& home, AnyCall call) override;
   template <typename Request>
-  using LocalCall = aio::Task<typename Request::Response> (ControllerApi::*)(aio::Reactor&, Request);
+  aio::Task<> serve(aio::Reactor& home, Call<Request>& call);
   struct Patience {
     Lane lane = Lane::kAdmin;
     bool is_tried_again = true;
@@ -63,7 +57,7 @@ class ControllerRouter final : public ControllerApi {
   };
   Patience patience_for(kafka::ApiKey key) const;
   template <typename Request>
-  aio::Task<typename Request::Response> route(Request request, LocalCall<Request> local);
+  aio::Task<typename Request::Response> route(Request request);
   // nullopt: nobody answered; worth another try.
   template <typename Request>
   aio::Task<std::optional<typename Request::Response>> ask_leader(const Request& request, Lane lane,

@@ -304,7 +304,7 @@ aio::Task<> MetadataNode::write_activation(kafka::LeaderEpoch epoch) {
   Records records = controller_.activation_records(bootstrap_);
   co_await commit(std::move(records));
   if (!controller_.is_active() || epoch != epoch_) co_return;
-  Records registration = controller_.register_controller(registrar_->registration());
+  Records registration = controller_.decide(registrar_->registration(), at()).records;
   co_await commit(std::move(registration));
 }
 

@@ -106,13 +106,6 @@ class MetadataNode final : public ControllerApi, private raft::RaftListener {
   // Answers when the broker's fencing is committed.
   aio::Task<std::optional<DeadBroker>> fence_dead(kafka::NodeId broker, kafka::BrokerEpoch epoch);
 
-#define PENSTOCK_CONTROLLER_CALL(method, Message, decision) \
-  aio::Task<kafka::Message##Response> method(aio::Reactor& home, kafka::Message##Request request) override;
-  PENSTOCK_CONTROLLER_CALLS(PENSTOCK_CONTROLLER_CALL)
-  PENSTOCK_CONTROLLER_CALL(register_controller, ControllerRegistration, )
-  PENSTOCK_QUORUM_CALLS(PENSTOCK_CONTROLLER_CALL)
-#undef PENSTOCK_CONTROLLER_CALL
-
  private:
   // Decided and appended, not yet committed.
   struct Pending {
@@ -145,8 +138,11 @@ class MetadataNode final : public ControllerApi, private raft::RaftListener {
   void on_snapshot(const raft::OffsetAndEpoch& id) override;
   void on_failed(const base::Error& error) override;
 
-  template <typename Request, typename Decide>
-  aio::Task<typename Request::Response> run(Request request, Decide decide);
+  aio::Task<> answer(aio::Reactor& home, AnyCall call) override;
+  template <typename Request>
+  aio::Task<> serve(aio::Reactor& home, Call<Request>& call);
+  template <typename Request>
+  aio::Task<typename Request::Response> run(Request request);
   // True once the records are committed; false when the leadership was lost first.
   aio::Task<bool> commit(Records records);
   // Appends them; what it returns is set as commit() says. ERRORS: kInvalidArgument: a record cannot be

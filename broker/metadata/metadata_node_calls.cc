@@ -7,7 +7,6 @@
 #include "broker/metadata/features.h"
 #include "broker/metadata/metadata_node.h"
 #include "broker/metadata/refusals.h"
-#include "broker/metadata/request_bounds.h"
 
 namespace penstock::metadata {
 
@@ -73,13 +72,13 @@ base::Result<aio::Completion<bool>> MetadataNode::begin_commit(Records records) 
   return done;
 }
 
-template <typename Request, typename Decide>
-aio::Task<typename Request::Response> MetadataNode::run(Request request, Decide decide) {
+template <typename Request>
+aio::Task<typename Request::Response> MetadataNode::run(Request request) {
   using kafka::ErrorCode;
   if (!can_decide()) co_return refuse_all(request, ErrorCode::kNotController);
   if (pending_.size() >= kPendingMax) co_return refuse_all(request, ErrorCode::kRequestTimedOut);
   if (!gate_.enter()) co_return refuse_all(request, ErrorCode::kNotController);
-  auto decision = decide(controller_, request, at());
+  auto decision = controller_.decide(request, at());
   const auto done = begin_commit(std::move(decision.records));
   if (!done) {
     gate_.leave();
@@ -99,51 +98,23 @@ aio::Task<typename Request::Response> MetadataNode::run(Request request, Decide 
   co_return std::move(decision.response);
 }
 
-// Each call: to the control reactor, decide there, back with the answer.
-#define PENSTOCK_CONTROLLER_CALL(method, Message, decision)                                         \
-  aio::Task<kafka::Message##Response> MetadataNode::method(aio::Reactor& home,                      \
-                                                           kafka::Message##Request request) {       \
-    auto make = [this, &request] {                                                                  \
-      return run(std::move(request),                                                                \
-                 [](Controller& controller, const kafka::Message##Request& asked, const At& when) { \
-                   (void)when;                                                                      \
-                   return controller.decision;                                                      \
-                 });                                                                                \
-    };                                                                                              \
-    co_return co_await aio::call_on(home, *options_.reactor, std::move(make));                      \
+// The leader of the quorum answers for its voters; the rest is decided on the control reactor.
+template <typename Request>
+aio::Task<> MetadataNode::serve(aio::Reactor& home, Call<Request>& call) {
+  if constexpr (Request::kApiKey == kafka::ApiKey::kDescribeQuorum) {
+    call.response = co_await quorum_->describe(home, std::move(call.request));
+  } else if constexpr (Request::kApiKey == kafka::ApiKey::kAddRaftVoter) {
+    call.response = co_await quorum_->add_voter(home, std::move(call.request));
+  } else if constexpr (Request::kApiKey == kafka::ApiKey::kRemoveRaftVoter) {
+    call.response = co_await quorum_->remove_voter(home, std::move(call.request));
+  } else {
+    auto make = [this, &call] { return run(std::move(call.request)); };
+    call.response = co_await aio::call_on(home, *options_.reactor, std::move(make));
   }
-PENSTOCK_CONTROLLER_CALLS(PENSTOCK_CONTROLLER_CALL)
-#undef PENSTOCK_CONTROLLER_CALL
-
-aio::Task<kafka::ControllerRegistrationResponse> MetadataNode::register_controller(
-    aio::Reactor& home, kafka::ControllerRegistrationRequest request) {
-  auto make = [this, &request] {
-    return run(std::move(request),
-               [](Controller& controller, const kafka::ControllerRegistrationRequest& asked, const At&) {
-                 if (!is_modest(asked)) {
-                   return Decision<kafka::ControllerRegistrationResponse>{
-                       .response = refuse_all(asked, kafka::ErrorCode::kInvalidRegistration)};
-                 }
-                 return Decision<kafka::ControllerRegistrationResponse>{
-                     .response = {}, .records = controller.register_controller(asked)};
-               });
-  };
-  co_return co_await aio::call_on(home, *options_.reactor, std::move(make));
 }
 
-aio::Task<kafka::DescribeQuorumResponse> MetadataNode::describe_quorum(aio::Reactor& home,
-                                                                       kafka::DescribeQuorumRequest request) {
-  co_return co_await quorum_->describe(home, std::move(request));
-}
-
-aio::Task<kafka::AddRaftVoterResponse> MetadataNode::add_raft_voter(aio::Reactor& home,
-                                                                    kafka::AddRaftVoterRequest request) {
-  co_return co_await quorum_->add_voter(home, std::move(request));
-}
-
-aio::Task<kafka::RemoveRaftVoterResponse> MetadataNode::remove_raft_voter(
-    aio::Reactor& home, kafka::RemoveRaftVoterRequest request) {
-  co_return co_await quorum_->remove_voter(home, std::move(request));
+aio::Task<> MetadataNode::answer(aio::Reactor& home, AnyCall call) {
+  return std::visit([&](auto* typed) { return serve(home, *typed); }, call);
 }
 
 }  // namespace penstock::metadata

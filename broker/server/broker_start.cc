@@ -226,7 +226,7 @@ void Broker::Parts::connect_replicas() {
     links.transports.push_back(transports.back().get());
   }
   links.controller.alter_partition = [this](kafka::AlterPartitionRequest request) {
-    return metadata->controller().alter_partition(environment->control(), std::move(request));
+    return metadata->controller().ask(environment->control(), std::move(request));
   };
   links.controller.broker_epoch = [this] { return lifecycle->epoch(); };
   replicas->connect(environment->control(), std::move(links));

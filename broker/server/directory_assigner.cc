@@ -55,8 +55,7 @@ aio::Task<> DirectoryAssigner::run() {
     auto request = misplaced(*parts_.images.current(), parts_.self, parts_.directory);
     if (request.directories.empty()) co_return;
     request.broker_epoch = parts_.epoch().value();
-    const auto response =
-        co_await parts_.controller.assign_replicas_to_dirs(parts_.reactor, std::move(request));
+    const auto response = co_await parts_.controller.ask(parts_.reactor, std::move(request));
     if (response.error_code != 0) {
       log.info("the controller does not take where replicas live: {}",
                kafka::error_name(static_cast<kafka::ErrorCode>(response.error_code)));

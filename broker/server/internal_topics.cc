@@ -164,8 +164,7 @@ aio::Task<bool> InternalTopics::ask(std::string_view name,
                                     kafka::AlterPartitionReassignmentsRequest request) {
   const std::size_t count = request.topics.front().partitions.size();
   request.timeout_ms = kAskMs;
-  const auto response =
-      co_await parts_.controller.alter_partition_reassignments(parts_.reactor, std::move(request));
+  const auto response = co_await parts_.controller.ask(parts_.reactor, std::move(request));
   auto refusal = static_cast<kafka::ErrorCode>(response.error_code);
   for (const auto& topic : response.responses) {
     for (const auto& partition : topic.partitions) {

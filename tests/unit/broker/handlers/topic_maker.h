@@ -1,4 +1,4 @@
-// A controller that answers everything with nothing, and one that says yes to every topic.
+// A controller that answers with nothing unless a test says more, and one that says yes to every topic.
 #pragma once
 
 #include <string>
@@ -8,29 +8,29 @@
 
 namespace penstock::handlers {
 
-class EmptyController : public metadata::ControllerApi {
- public:
-#define EMPTY_ANSWER(method, Message, decision)                                                 \
-  aio::Task<kafka::Message##Response> method(aio::Reactor&, kafka::Message##Request) override { \
-    co_return kafka::Message##Response();                                                       \
+// Self::respond(request) answers what it takes.
+template <typename Self>
+class FakeController : public metadata::ControllerApi {
+  aio::Task<> answer(aio::Reactor& /*home*/, metadata::AnyCall call) override {
+    std::visit([this](auto* typed) { serve(static_cast<Self&>(*this), *typed); }, call);
+    co_return;
   }
-  PENSTOCK_CONTROLLER_CALLS(EMPTY_ANSWER)
-  EMPTY_ANSWER(register_controller, ControllerRegistration, )
-  PENSTOCK_QUORUM_CALLS(EMPTY_ANSWER)
-#undef EMPTY_ANSWER
+  template <typename Call>
+  static void serve(Self& self, Call& call) {
+    if constexpr (requires { self.respond(call.request); }) call.response = self.respond(call.request);
+  }
 };
 
-class TopicMaker final : public EmptyController {
+class TopicMaker final : public FakeController<TopicMaker> {
  public:
-  aio::Task<kafka::CreateTopicsResponse> create_topics(aio::Reactor&,
-                                                       kafka::CreateTopicsRequest request) override {
+  kafka::CreateTopicsResponse respond(const kafka::CreateTopicsRequest& request) {
     kafka::CreateTopicsResponse response;
     for (const auto& topic : request.topics) {
       asked.push_back(topic.name);
       response.topics.emplace_back().name = topic.name;
     }
     ++calls;
-    co_return response;
+    return response;
   }
   std::vector<std::string> asked;
   int calls = 0;

@@ -12,24 +12,22 @@ namespace {
 using kafka::ErrorCode;
 
 // Takes a broker in, or says why not; heartbeats count with the epoch that it gave last.
-class Registrar final : public handlers::EmptyController {
+class Registrar final : public handlers::FakeController<Registrar> {
  public:
-  aio::Task<kafka::BrokerRegistrationResponse> register_broker(
-      aio::Reactor& /*home*/, kafka::BrokerRegistrationRequest request) override {
+  kafka::BrokerRegistrationResponse respond(const kafka::BrokerRegistrationRequest& request) {
     kafka::BrokerRegistrationResponse response;
     response.error_code = kafka::to_wire(refusal);
     if (!keeps_epoch) ++epoch;
     response.broker_epoch = refusal == ErrorCode::kNone ? epoch : -1;
     if (refusal == ErrorCode::kNone) rack = request.rack.value_or("none");
     ++asked;
-    co_return response;
+    return response;
   }
-  aio::Task<kafka::BrokerHeartbeatResponse> broker_heartbeat(aio::Reactor& /*home*/,
-                                                             kafka::BrokerHeartbeatRequest request) override {
+  kafka::BrokerHeartbeatResponse respond(const kafka::BrokerHeartbeatRequest& request) {
     kafka::BrokerHeartbeatResponse response;
     if (request.broker_epoch != epoch) response.error_code = kafka::to_wire(ErrorCode::kStaleBrokerEpoch);
     response.is_fenced = false;
-    co_return response;
+    return response;
   }
   ErrorCode refusal = ErrorCode::kNone;
   std::int64_t epoch = 0;

@@ -70,10 +70,10 @@ class ControllerFixture : public testing::Test {
                                std::int64_t previous_epoch = -1) {
     auto request = registration(id, incarnation);
     request.previous_broker_epoch = previous_epoch;
-    auto decision = controller_.register_broker(request, at());
+    auto decision = controller_.decide(request, at());
     while (decision.response.error_code == to_wire(ErrorCode::kRequestTimedOut)) {
       apply(decision.records);
-      decision = controller_.register_broker(request, at());
+      decision = controller_.decide(request, at());
     }
     EXPECT_EQ(decision.response.error_code, 0);
     apply(decision.records);
@@ -87,7 +87,7 @@ class ControllerFixture : public testing::Test {
     request.current_metadata_offset = next_offset_ - 1;
     request.want_shut_down = want_shut_down;
     request.offline_log_dirs = std::move(lost_directories);
-    auto decision = controller_.broker_heartbeat(request, at());
+    auto decision = controller_.decide(request, at());
     apply(decision.records);
     return decision.response;
   }
@@ -100,7 +100,7 @@ class ControllerFixture : public testing::Test {
     topic.num_partitions = partitions;
     topic.replication_factor = replicas;
     request.topics.push_back(topic);
-    auto decision = controller_.create_topics(request);
+    auto decision = controller_.decide(request, at());
     apply(decision.records);
     return decision.response.topics.at(0);
   }
@@ -132,7 +132,7 @@ class ControllerFixture : public testing::Test {
       topic.configs.push_back(config);
     }
     request.topics.push_back(topic);
-    auto decision = controller_.create_topics(request);
+    auto decision = controller_.decide(request, at());
     ASSERT_EQ(decision.response.topics.at(0).error_code, 0);
     apply(decision.records);
   }
@@ -145,7 +145,7 @@ class ControllerFixture : public testing::Test {
     update.max_version_level = level;
     update.upgrade_type = upgrade_type;
     request.feature_updates.push_back(update);
-    auto decision = controller_.update_features(request);
+    auto decision = controller_.decide(request, at());
     apply(decision.records);
     return decision.response;
   }
@@ -161,7 +161,7 @@ class ControllerFixture : public testing::Test {
     config.value = value;
     asked.configs.push_back(config);
     request.resources.push_back(asked);
-    auto decision = controller_.incremental_alter_configs(request);
+    auto decision = controller_.decide(request, at());
     apply(decision.records);
     return decision.response.responses.at(0).error_code;
   }
@@ -182,7 +182,7 @@ class ControllerFixture : public testing::Test {
       state.broker_id = id;
       state.broker_epoch = epochs.at(id);
     }
-    auto decision = controller_.alter_partition(request);
+    auto decision = controller_.decide(request, at());
     apply(decision.records);
     if (decision.response.error_code != 0) return static_cast<ErrorCode>(decision.response.error_code);
     return static_cast<ErrorCode>(decision.response.topics.at(0).partitions.at(0).error_code);

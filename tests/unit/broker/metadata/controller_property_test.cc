@@ -217,7 +217,7 @@ class World : public ControllerFixture {
       target.replicas = some_brokers(1 + dice_.below(3));
       for (const std::int32_t id : *target.replicas) log_[topic].emplace(id, 0);
     }
-    apply(controller_.alter_partition_reassignments(request).records);
+    apply(controller_.decide(request, at()).records);
     // Whoever is no replica any more has deleted its log.
     const Partition& now = partition(name_of(topic));
     std::erase_if(log_[topic], [&](const auto& e) { return !now.has_replica(kafka::NodeId(e.first)); });
@@ -239,7 +239,7 @@ class World : public ControllerFixture {
     auto& asked = request.topic_partitions.emplace().emplace_back();
     asked.topic = name_of(topic);
     asked.partitions = {0};
-    apply(controller_.elect_leaders(request).records);
+    apply(controller_.decide(request, at()).records);
   }
   void set_min_isr(std::int32_t topic) {
     EXPECT_EQ(set_config({ResourceType::kTopic, name_of(topic)}, "min.insync.replicas",

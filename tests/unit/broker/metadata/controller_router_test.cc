@@ -1,9 +1,9 @@
 // How long the broker looks for a controller on behalf of a request.
 #include "broker/metadata/controller_router.h"
 
-#include <gtest/gtest.h>
-
 #include <optional>
+
+#include <gtest/gtest.h>
 
 #include "base/aio/sim_scheduler.h"
 #include "kafka/error_codes.h"
@@ -16,7 +16,7 @@ aio::Task<> create_topic(ControllerRouter& router, aio::Reactor& home, std::int3
   kafka::CreateTopicsRequest request;
   request.timeout_ms = timeout_ms;
   request.topics.emplace_back().name = "orders";
-  const auto response = co_await router.create_topics(home, std::move(request));
+  const auto response = co_await router.ask(home, std::move(request));
   error = response.topics.at(0).error_code;
 }
 

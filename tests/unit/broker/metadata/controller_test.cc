@@ -32,30 +32,27 @@ TEST_F(ControllerTest, HeartbeatUnfencesWhoHasReadItsRegistration) {
 
 TEST_F(ControllerTest, ASecondIncarnationIsRefusedWhileTheFirstIsAlive) {
   beat(2, register_broker(2));
-  const auto refused = controller_.register_broker(registration(2, 5), at());
+  const auto refused = controller_.decide(registration(2, 5), at());
   EXPECT_EQ(refused.response.error_code, to_wire(ErrorCode::kDuplicateBrokerRegistration));
   EXPECT_TRUE(refused.records.empty());
   now_ += base::seconds(10);
-  EXPECT_EQ(controller_.register_broker(registration(2, 5), at()).response.error_code, 0);
+  EXPECT_EQ(controller_.decide(registration(2, 5), at()).response.error_code, 0);
 }
 
 TEST_F(ControllerTest, RegistrationNeedsTheClusterTheFeaturesAndItsOwnDirectories) {
   auto request = registration(2, 1);
   request.cluster_id = "other";
-  EXPECT_EQ(controller_.register_broker(request, at()).response.error_code,
+  EXPECT_EQ(controller_.decide(request, at()).response.error_code,
             to_wire(ErrorCode::kInconsistentClusterId));
   request = registration(2, 1);
   request.features.clear();
-  EXPECT_EQ(controller_.register_broker(request, at()).response.error_code,
-            to_wire(ErrorCode::kInvalidRegistration));
+  EXPECT_EQ(controller_.decide(request, at()).response.error_code, to_wire(ErrorCode::kInvalidRegistration));
   request = registration(2, 1);
   request.features.at(0).max_supported_version = 29;
-  EXPECT_EQ(controller_.register_broker(request, at()).response.error_code,
-            to_wire(ErrorCode::kUnsupportedVersion));
+  EXPECT_EQ(controller_.decide(request, at()).response.error_code, to_wire(ErrorCode::kUnsupportedVersion));
   request = registration(2, 1);
   request.log_dirs = {kDirectory, kDirectory};
-  EXPECT_EQ(controller_.register_broker(request, at()).response.error_code,
-            to_wire(ErrorCode::kInvalidRegistration));
+  EXPECT_EQ(controller_.decide(request, at()).response.error_code, to_wire(ErrorCode::kInvalidRegistration));
 }
 
 TEST_F(ControllerTest, CreatesATopicOnActiveBrokers) {
@@ -145,7 +142,7 @@ TEST_F(ControllerTest, AlterPartitionChecksEpochsAndMembers) {
     ask.partition_epoch = partition_epoch;
     topic.partitions = {ask};
     request.topics = {topic};
-    auto decision = controller_.alter_partition(request);
+    auto decision = controller_.decide(request, at());
     apply(decision.records);
     return decision.response.topics.at(0).partitions.at(0);
   };
@@ -160,9 +157,9 @@ TEST_F(ControllerTest, ProducerIdBlocksNeverOverlap) {
   kafka::AllocateProducerIdsRequest request;
   request.broker_id = 1;
   request.broker_epoch = epoch;
-  auto first = controller_.allocate_producer_ids(request);
+  auto first = controller_.decide(request, at());
   apply(first.records);
-  auto second = controller_.allocate_producer_ids(request);
+  auto second = controller_.decide(request, at());
   EXPECT_EQ(first.response.producer_id_start, 0);
   EXPECT_EQ(second.response.producer_id_start, 1000);
 }
@@ -181,7 +178,7 @@ TEST_F(ControllerTest, AlterConfigsValidatesAndChangesLists) {
     config.value = value;
     resource.configs.push_back(config);
     request.resources.push_back(resource);
-    auto decision = controller_.incremental_alter_configs(request);
+    auto decision = controller_.decide(request, at());
     apply(decision.records);
     return decision.response.responses.at(0).error_code;
   };
@@ -225,7 +222,7 @@ TEST_F(ControllerTest, AnImageFromASnapshotIsToldAsWhatDiffers) {
   kafka::DeleteTopicsRequest::DeleteTopicState state;
   state.name = "deleted";
   request.topics.push_back(state);
-  apply(controller_.delete_topics(request).records);
+  apply(controller_.decide(request, at()).records);
   create("created", 1);
   kafka::PartitionChangeRecord change;
   change.topic_id = controller_.image().topic("changed")->id;

@@ -22,7 +22,7 @@ class ElectionsTest : public ControllerFixture {
       topic.topic = "orders";
       topic.partitions = {0};
     }
-    auto decision = controller_.elect_leaders(request);
+    auto decision = controller_.decide(request, at());
     apply(decision.records);
     return decision.response;
   }
@@ -37,7 +37,7 @@ class ElectionsTest : public ControllerFixture {
     auto& asked = into.topics.emplace_back();
     asked.topic_id = controller_.image().topic(topic)->id;
     asked.partitions.emplace_back().partition_index = 0;
-    auto decision = controller_.assign_replicas_to_dirs(ask);
+    auto decision = controller_.decide(ask, at());
     apply(decision.records);
     return static_cast<ErrorCode>(
         decision.response.directories.at(0).topics.at(0).partitions.at(0).error_code);
@@ -46,7 +46,7 @@ class ElectionsTest : public ControllerFixture {
   std::int64_t start_on_a_new_disk(std::int32_t id, std::uint64_t directory) {
     auto request = registration(id, 2);
     request.log_dirs = {{7, directory}};
-    auto registered = controller_.register_broker(request, at());
+    auto registered = controller_.decide(request, at());
     EXPECT_EQ(registered.response.error_code, 0);
     apply(registered.records);
     beat(id, registered.response.broker_epoch);
@@ -243,10 +243,10 @@ TEST_F(ElectionsTest, ABrokerThatIsUnregisteredIsNoLongerEligible) {
   create_on("orders", {1, 2, 3}, {{"min.insync.replicas", "3"}});
   kafka::UnregisterBrokerRequest request;
   request.broker_id = 9;
-  EXPECT_EQ(controller_.unregister_broker(request).response.error_code,
+  EXPECT_EQ(controller_.decide(request, at()).response.error_code,
             to_wire(ErrorCode::kBrokerIdNotRegistered));
   request.broker_id = 1;
-  apply(controller_.unregister_broker(request).records);
+  apply(controller_.decide(request, at()).records);
   EXPECT_EQ(controller_.image().broker(kafka::NodeId(1)), nullptr);
   EXPECT_EQ(partition("orders").leader, 2);
   EXPECT_EQ(partition("orders").isr, (Ids{2, 3}));
@@ -258,7 +258,7 @@ TEST_F(ElectionsTest, ALostDirectoryTakesItsReplicasAlong) {
   auto epochs = start_brokers(2);
   auto request = registration(3, 1);
   request.log_dirs = {{7, 3001}, {7, 3002}};
-  auto registered = controller_.register_broker(request, at());
+  auto registered = controller_.decide(request, at());
   apply(registered.records);
   epochs[3] = registered.response.broker_epoch;
   beat(3, epochs[3]);
@@ -274,11 +274,11 @@ TEST_F(ElectionsTest, ALostDirectoryTakesItsReplicasAlong) {
   heartbeat.broker_epoch = epochs[3];
   heartbeat.current_metadata_offset = next_offset_;
   heartbeat.offline_log_dirs = {{7, 3001}};
-  apply(controller_.broker_heartbeat(heartbeat, at()).records);
+  apply(controller_.decide(heartbeat, at()).records);
   EXPECT_EQ(partition("orders").leader, 1);
   EXPECT_EQ(partition("orders").isr, Ids{1});
   EXPECT_EQ(partition("events").leader, 3);
-  EXPECT_TRUE(controller_.broker_heartbeat(heartbeat, at()).records.empty());
+  EXPECT_TRUE(controller_.decide(heartbeat, at()).records.empty());
 }
 
 TEST_F(ElectionsTest, AReplicaOnANewDiskLeadsOnceItsBrokerSaysWhereItLives) {
@@ -343,7 +343,7 @@ TEST_F(ElectionsTest, FeaturesNeedEverybodysSupport) {
   EXPECT_EQ(controller_.image().feature_level(kElrVersion), 0);
   auto request = registration(4, 1);
   request.features.pop_back();
-  apply(controller_.register_broker(request, at()).records);
+  apply(controller_.decide(request, at()).records);
   const auto refused = set_feature(kElrVersion, 1);
   EXPECT_EQ(refused.error_code, to_wire(ErrorCode::kInvalidUpdateVersion));
   EXPECT_NE(refused.error_message->find("Broker 4 does not support this feature."), std::string::npos);

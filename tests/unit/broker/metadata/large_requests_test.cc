@@ -26,7 +26,7 @@ class LargeRequests : public ControllerFixture {
 
 TEST_F(LargeRequests, AreDoneAsAWholeOrNotAtAll) {
   for (const int count : {5001, 40'000}) {
-    const auto refused = controller_.create_topics(topics(count));
+    const auto refused = controller_.decide(topics(count), at());
     EXPECT_TRUE(refused.records.empty());
     ASSERT_EQ(refused.response.topics.size(), static_cast<std::size_t>(count));
     for (const auto& topic : refused.response.topics) {
@@ -34,7 +34,7 @@ TEST_F(LargeRequests, AreDoneAsAWholeOrNotAtAll) {
       ASSERT_EQ(topic.error_message, kTooLarge);
     }
   }
-  const auto created = controller_.create_topics(topics(5000));
+  const auto created = controller_.decide(topics(5000), at());
   EXPECT_EQ(created.records.size(), 10'000U);
   apply(created.records);
   EXPECT_EQ(controller_.image().topic_count(), 5000U);
@@ -54,16 +54,16 @@ TEST_F(LargeRequests, AreDoneAsAWholeOrNotAtAll) {
       resource.configs.back().value = "60000";
     }
   }
-  const auto grown = controller_.create_partitions(grow);
+  const auto grown = controller_.decide(grow, at());
   EXPECT_TRUE(grown.records.empty());
   EXPECT_EQ(grown.response.results.at(0).error_message, kTooLarge);
-  const auto altered = controller_.incremental_alter_configs(alter);
+  const auto altered = controller_.decide(alter, at());
   EXPECT_TRUE(altered.records.empty());
   EXPECT_EQ(altered.response.responses.at(0).error_message, kTooLarge);
 }
 
 TEST_F(LargeRequests, MayNotAppendToManyLongListsAtOnce) {
-  apply(controller_.create_topics(topics(300)).records);
+  apply(controller_.decide(topics(300), at()).records);
   const auto alter = [&](int from, int to, std::int8_t operation, const std::string& value) {
     kafka::IncrementalAlterConfigsRequest request;
     for (int i = from; i < to; ++i) {
@@ -75,7 +75,7 @@ TEST_F(LargeRequests, MayNotAppendToManyLongListsAtOnce) {
       config.config_operation = operation;
       config.value = value;
     }
-    auto decision = controller_.incremental_alter_configs(request);
+    auto decision = controller_.decide(request, at());
     apply(decision.records);
     return decision.response.responses.at(0).error_code;
   };
@@ -95,7 +95,7 @@ TEST_F(LargeRequests, ALongNameIsNotRepeatedForEachPartition) {
     auto& elected = elect.topic_partitions.emplace().emplace_back();
     elected.topic = name;
     elected.partitions.resize(static_cast<std::size_t>(count));
-    const auto election = controller_.elect_leaders(elect).response;
+    const auto election = controller_.decide(elect, at()).response;
     EXPECT_EQ(election.error_code, expected);
     for (const auto& topic : election.replica_election_results) {
       for (const auto& result : topic.partition_result) {
@@ -107,7 +107,7 @@ TEST_F(LargeRequests, ALongNameIsNotRepeatedForEachPartition) {
     auto& reassigned = reassign.topics.emplace_back();
     reassigned.name = name;
     reassigned.partitions.resize(static_cast<std::size_t>(count));
-    const auto reassignment = controller_.alter_partition_reassignments(reassign).response;
+    const auto reassignment = controller_.decide(reassign, at()).response;
     EXPECT_EQ(reassignment.error_code, expected);
     for (const auto& topic : reassignment.responses) {
       for (const auto& result : topic.partitions) {
@@ -124,7 +124,7 @@ TEST_F(LargeRequests, NamesOfOneRequestMayNotCollideEither) {
   request.topics.back().name = "t.0";
   auto& fine = request.topics.emplace_back(request.topics.front());
   fine.name = "t-0";
-  const auto decision = controller_.create_topics(request);
+  const auto decision = controller_.decide(request, at());
   EXPECT_EQ(decision.response.topics.at(0).error_code, 0);
   EXPECT_EQ(decision.response.topics.at(1).error_message, "Topic 't.0' collides with existing topic: t_0");
   EXPECT_EQ(decision.response.topics.at(2).error_code, 0);
@@ -134,7 +134,7 @@ TEST_F(LargeRequests, ANewTopicShowsItsConfigs) {
   auto request = topics(1);
   request.topics[0].configs.emplace_back().name = "retention.ms";
   request.topics[0].configs[0].value = "5000";
-  const auto decision = controller_.create_topics(request);
+  const auto decision = controller_.decide(request, at());
   std::map<std::string, kafka::CreateTopicsResponse::CreatableTopicConfigs> shown;
   for (const auto& config : *decision.response.topics.at(0).configs) shown.emplace(config.name, config);
   EXPECT_EQ(shown.at("retention.ms").value, "5000");

@@ -1,9 +1,9 @@
 // A whole metadata node over a simulated disk: what it answered is there after a power loss.
 #include "broker/metadata/metadata_node.h"
 
-#include <gtest/gtest.h>
-
 #include <algorithm>
+
+#include <gtest/gtest.h>
 
 #include "base/aio/gate.h"
 #include "base/aio/sim_scheduler.h"
@@ -54,7 +54,7 @@ void finalize_at_first(base::Disk& disk, const std::string& feature) {
 
 aio::Task<> store_created(MetadataNode& node, aio::Reactor& home, kafka::CreateTopicsRequest request,
                           std::vector<std::string>& acked) {
-  const auto response = co_await node.create_topics(home, std::move(request));
+  const auto response = co_await node.ask(home, std::move(request));
   for (const auto& topic : response.topics) {
     if (topic.error_code == 0) acked.push_back(topic.name);
   }
@@ -189,7 +189,7 @@ aio::Task<> store_registered(MetadataNode& node, aio::Reactor& home, std::string
   kafka::ControllerRegistrationRequest request;
   request.controller_id = 7;
   request.listeners.push_back({.name = "CONTROLLER", .host = std::move(host), .port = 9093});
-  code = (co_await node.register_controller(home, std::move(request))).error_code;
+  code = (co_await node.ask(home, std::move(request))).error_code;
 }
 
 TEST(MetadataNode, WhatADirectoryWasFormattedWithCountsOnlyUntilItsLogBegins) {

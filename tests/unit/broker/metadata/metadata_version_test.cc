@@ -1,8 +1,7 @@
 // Levels of metadata.version, and controllers that hold them back.
-#include "broker/metadata/features.h"
-
 #include <gtest/gtest.h>
 
+#include "broker/metadata/features.h"
 #include "controller_fixture.h"
 
 namespace penstock::metadata {
@@ -41,12 +40,12 @@ class MetadataVersionTest : public ControllerFixture {
     feature.name = kMetadataVersion;
     feature.min_supported_version = 7;
     feature.max_supported_version = level_max;
-    apply(controller_.register_controller(request));
+    apply(controller_.decide(request, at()).records);
   }
   ErrorCode unregister_controller(std::int32_t id) {
     kafka::UnregisterControllerRequest request;
     request.controller_id = id;
-    const auto decision = controller_.unregister_controller(request);
+    const auto decision = controller_.decide(request, at());
     apply(decision.records);
     return static_cast<ErrorCode>(decision.response.error_code);
   }
@@ -71,7 +70,7 @@ TEST_F(MetadataVersionTest, WaitsForEveryBroker) {
   begin_at(30);
   auto old = registration(4, 1);
   old.features.at(0).max_supported_version = 30;
-  const auto decision = controller_.register_broker(old, at());
+  const auto decision = controller_.decide(old, at());
   ASSERT_EQ(decision.response.error_code, 0);
   apply(decision.records);
   const auto refused = set_feature(kMetadataVersion, 33);
@@ -79,10 +78,9 @@ TEST_F(MetadataVersionTest, WaitsForEveryBroker) {
   EXPECT_NE(refused.error_message->find("Broker 4 only supports versions 7-30"), std::string::npos);
   kafka::UnregisterBrokerRequest gone;
   gone.broker_id = 4;
-  apply(controller_.unregister_broker(gone).records);
+  apply(controller_.decide(gone, at()).records);
   EXPECT_EQ(set_level(33), ErrorCode::kNone);
-  EXPECT_EQ(controller_.register_broker(old, at()).response.error_code,
-            to_wire(ErrorCode::kUnsupportedVersion));
+  EXPECT_EQ(controller_.decide(old, at()).response.error_code, to_wire(ErrorCode::kUnsupportedVersion));
 }
 
 TEST_F(MetadataVersionTest, AControllerThatIsUnregisteredHoldsNothingBack) {

@@ -113,7 +113,7 @@ TEST_F(MovesTest, TheNextIncarnationRegistersWhenTheLastIsOutOfTheIsrs) {
   now_ += base::seconds(10);
   beat(1, epochs_[1]);
   beat(3, epochs_[3]);
-  auto refused = controller_.register_broker(registration(2, 9), at());
+  auto refused = controller_.decide(registration(2, 9), at());
   EXPECT_EQ(refused.response.error_code, to_wire(ErrorCode::kRequestTimedOut)) << "it asks again";
   apply(refused.records);
   finish();

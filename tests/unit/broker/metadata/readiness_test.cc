@@ -62,7 +62,7 @@ TEST_F(ReadinessTest, WhatIsOnlyAddedIsNotWaitedFor) {
   create_on("orders", {2, 3});
   kafka::AlterPartitionReassignmentsRequest request;
   request.topics.push_back({.name = "orders", .partitions = {{.replicas = std::vector<std::int32_t>{2, 1}}}});
-  apply(controller_.alter_partition_reassignments(request).records);
+  apply(controller_.decide(request, at()).records);
   ASSERT_EQ(partition("orders").adding_replicas, std::vector<std::int32_t>{1});
   Readiness readiness = restart(1);
   EXPECT_EQ(why_not(readiness), "");

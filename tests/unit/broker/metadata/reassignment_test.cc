@@ -17,14 +17,14 @@ class ReassignmentTest : public ControllerFixture {
     auto& target = topic.partitions.emplace_back();
     target.partition_index = index;
     target.replicas = replicas;
-    auto decision = controller_.alter_partition_reassignments(request);
+    auto decision = controller_.decide(request, at());
     apply(decision.records);
     return static_cast<ErrorCode>(decision.response.responses.at(0).partitions.at(0).error_code);
   }
   std::size_t ongoing() const {
     kafka::ListPartitionReassignmentsRequest request;
     request.topics.reset();
-    return controller_.list_partition_reassignments(request).response.topics.size();
+    return controller_.decide(request, at()).response.topics.size();
   }
 };
 
@@ -108,7 +108,7 @@ TEST_F(ReassignmentTest, NewReplicasAreSpreadOverRacksAndBrokers) {
   for (std::int32_t id = 1; id <= 6; ++id) {
     auto request = registration(id, 1);
     request.rack = id <= 2 ? "a" : id <= 4 ? "b" : "c";
-    auto decision = controller_.register_broker(request, at());
+    auto decision = controller_.decide(request, at());
     apply(decision.records);
     beat(id, decision.response.broker_epoch);
   }
@@ -137,7 +137,7 @@ TEST_F(ReassignmentTest, NoNewReplicasOnBrokersThatTakeNoneAndOnThoseThatStopOnl
   heartbeat.broker_epoch = epochs.at(4);
   heartbeat.current_metadata_offset = next_offset_;
   heartbeat.cordoned_log_dirs = {{7, 1004}};
-  apply(controller_.broker_heartbeat(heartbeat, at()).records);
+  apply(controller_.decide(heartbeat, at()).records);
   create_on("held", {3, 1});
   EXPECT_FALSE(beat(3, epochs.at(3), true).should_shut_down);
   EXPECT_EQ(create("four", 1, 4).error_code, to_wire(ErrorCode::kInvalidReplicationFactor));

@@ -23,7 +23,7 @@ class RegistrationTest : public ControllerFixture {
     auto request = registration(id, incarnation);
     request.previous_broker_epoch = previous_epoch;
     if (directory != 0) request.log_dirs = {{7, directory}};
-    auto decision = controller_.register_broker(request, at());
+    auto decision = controller_.decide(request, at());
     apply(decision.records);
     return decision.response.error_code;
   }
@@ -100,7 +100,7 @@ class OwnNodeTest : public ControllerFixture {
     return options;
   }
   std::int16_t try_to_register(std::uint64_t incarnation) {
-    auto decision = controller_.register_broker(registration(1, incarnation), at());
+    auto decision = controller_.decide(registration(1, incarnation), at());
     apply(decision.records);
     return decision.response.error_code;
   }

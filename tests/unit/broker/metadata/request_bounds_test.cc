@@ -26,7 +26,7 @@ class RequestBoundsTest : public ControllerFixture {
     config.name = name;
     config.config_operation = operation;
     config.value = value;
-    auto decision = controller_.incremental_alter_configs(request);
+    auto decision = controller_.decide(request, at());
     apply(decision.records);
     return decision.response;
   }
@@ -65,17 +65,17 @@ TEST_F(RequestBoundsTest, ARefusalThatQuotesLongTextCanBeSent) {
   topic.name = text;
   topic.num_partitions = 1;
   topic.replication_factor = 1;
-  expect_encodes(controller_.create_topics(topics).response);
+  expect_encodes(controller_.decide(topics, at()).response);
 
   kafka::UpdateFeaturesRequest features;
   features.feature_updates.emplace_back().feature = text;
-  expect_encodes(controller_.update_features(features).response);
+  expect_encodes(controller_.decide(features, at()).response);
 }
 
 // What a broker says of itself is in every node's memory from then on, and read again at each start.
 TEST_F(RequestBoundsTest, ABrokerSaysOnlySoMuchOfItself) {
   const auto answer_to = [this](const kafka::BrokerRegistrationRequest& request) {
-    const auto decision = controller_.register_broker(request, at());
+    const auto decision = controller_.decide(request, at());
     EXPECT_EQ(decision.records.empty(), decision.response.error_code != 0);
     return static_cast<ErrorCode>(decision.response.error_code);
   };
@@ -112,7 +112,7 @@ TEST_F(RequestBoundsTest, ABrokerSaysWhereAReplicaIsOnceAndOfSoMany) {
   auto& topic = directory.topics.emplace_back();
   topic.topic_id = controller_.image().topic("orders")->id;
   topic.partitions.resize(3);
-  const auto twice = controller_.assign_replicas_to_dirs(request);
+  const auto twice = controller_.decide(request, at());
   EXPECT_EQ(twice.records.size(), 1U);
   const auto& results = twice.response.directories.at(0).topics.at(0).partitions;
   EXPECT_EQ(results.at(0).error_code, 0);
@@ -124,7 +124,7 @@ TEST_F(RequestBoundsTest, ABrokerSaysWhereAReplicaIsOnceAndOfSoMany) {
     all.topic_id = controller_.image().topic(name)->id;
     for (std::int32_t i = 0; i < 6000; ++i) all.partitions.push_back({.partition_index = i});
   }
-  const auto refused = controller_.assign_replicas_to_dirs(request);
+  const auto refused = controller_.decide(request, at());
   EXPECT_TRUE(refused.records.empty());
   EXPECT_EQ(refused.response.error_code, to_wire(ErrorCode::kPolicyViolation));
 }

@@ -42,7 +42,7 @@ TEST_F(RestingBrokersTest, LeadershipsLeaveItAndComeBack) {
   EXPECT_EQ(rest(1), "");
   now_ += base::seconds(2);
   EXPECT_EQ(do_due_work(), 0U);
-  EXPECT_TRUE(controller_.elect_leaders({}).records.empty());
+  EXPECT_TRUE(controller_.decide(kafka::ElectLeadersRequest(), at()).records.empty());
   EXPECT_TRUE(controller_.wake_leaders(NodeId(1), now_));
   EXPECT_EQ(do_due_work(), 1U);
   EXPECT_EQ(partition("orders").leader, 1);

@@ -180,7 +180,7 @@ TEST_F(StopsTest, TopicsAreMadeForAllBrokersWhileOneRestarts) {
   EXPECT_EQ(create("large", 1, 4).error_code, to_wire(ErrorCode::kInvalidReplicationFactor));
   kafka::CreatePartitionsRequest more;
   more.topics.push_back({.name = "orders", .count = 7, .assignments = std::nullopt});
-  const auto added = controller_.create_partitions(more);
+  const auto added = controller_.decide(more, at());
   EXPECT_EQ(added.response.results.at(0).error_code, 0);
   apply(added.records);
   restart(2, epochs);

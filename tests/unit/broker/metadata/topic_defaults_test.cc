@@ -85,7 +85,7 @@ class TopicDefaultsAtRunTime : public ControllerFixture {
     resource.resource_name = broker;
     resource.configs.emplace_back().name = name;
     resource.configs.back().value = value;
-    auto decision = controller_.incremental_alter_configs(request);
+    auto decision = controller_.decide(request, at());
     apply(decision.records);
     return decision.response.responses.at(0);
   }

@@ -60,7 +60,7 @@ TEST_F(WholeStopTest, OnlyWhereAllStopOneGoesWithoutACommit) {
     request.broker_id = id;
     request.broker_epoch = epochs[id];
     request.want_shut_down = want_shut_down;
-    auto decision = controller_.broker_heartbeat(request, at());
+    auto decision = controller_.decide(request, at());
     apply(decision.records);
     return decision;
   };

@@ -109,14 +109,14 @@ TEST_F(InternalTopicsTest, MovesAFewPartitionsAtATime) {
   EXPECT_EQ(missing(1).size(), InternalTopics::kMovesMax - 4);
 }
 
-class Controller final : public handlers::EmptyController {
+class Controller final : public handlers::FakeController<Controller> {
  public:
-  aio::Task<kafka::AlterPartitionReassignmentsResponse> alter_partition_reassignments(
-      aio::Reactor& /*home*/, kafka::AlterPartitionReassignmentsRequest /*request*/) override {
+  kafka::AlterPartitionReassignmentsResponse respond(
+      const kafka::AlterPartitionReassignmentsRequest& /*request*/) {
     ++asked;
     kafka::AlterPartitionReassignmentsResponse response;
     response.error_code = kafka::to_wire(answer);
-    co_return response;
+    return response;
   }
   kafka::ErrorCode answer = kafka::ErrorCode::kNone;
   int asked = 0;

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "broker/metadata/controller.h"
+#include "broker/metadata/decide/decide.h"
 #include "broker/metadata/refusals.h"
 
 namespace penstock::metadata {
@@ -71,10 +71,9 @@ auto count_names(const Items& items, Project project) {
   return counts;
 }
 
-}  // namespace
-
-Refused Controller::check_new_name(const std::string& name,
-                                   const std::map<std::string, std::string>& created) const {
+// `created` by the same request: names by their collision_key().
+Refused check_new_name(const ControllerView& view, const std::string& name,
+                       const std::map<std::string, std::string>& created) {
   if (name == kMetadataTopic) {
     return {ErrorCode::kInvalidRequest,
             fmt::format("Creation of internal topic {} is prohibited.", kMetadataTopic)};
@@ -82,22 +81,63 @@ Refused Controller::check_new_name(const std::string& name,
   if (const std::string fault = name_fault(name); !fault.empty()) {
     return {ErrorCode::kInvalidTopicException, "Topic name is invalid: " + fault};
   }
-  if (image().topic(name)) {
+  if (view.image.topic(name)) {
     return {ErrorCode::kTopicAlreadyExists, fmt::format("Topic '{}' already exists.", name)};
   }
   std::string other;
-  if (const auto topic = image().colliding_topic(name)) other = topic->name;
+  if (const auto topic = view.image.colliding_topic(name)) other = topic->name;
   if (const auto found = created.find(collision_key(name)); found != created.end()) other = found->second;
   if (other.empty()) return {};
   return {ErrorCode::kInvalidTopicException,
           fmt::format("Topic '{}' collides with existing topic: {}", name, other)};
 }
 
-Decision<kafka::CreateTopicsResponse> Controller::create_topics(const kafka::CreateTopicsRequest& request) {
+Refused create_topic(const ControllerView& view, const kafka::CreateTopicsRequest::CreatableTopic& topic,
+                     kafka::CreateTopicsResponse::CreatableTopicResult& result, Records& records) {
+  Configs configs;
+  std::set<std::string> touched;
+  for (const auto& config : topic.configs) {
+    if (!config.value) {
+      return {ErrorCode::kInvalidConfig, "Null value not supported for topic configs: " + config.name};
+    }
+    configs[config.name] = *config.value;
+    touched.insert(config.name);
+  }
+  const Resource resource{ResourceType::kTopic, topic.name};
+  if (auto refused = check_configs(view, resource, configs, touched)) return refused;
+  std::vector<std::vector<std::int32_t>> placement;
+  if (auto refused = place_new_topic(view, topic, placement)) return refused;
+  kafka::TopicRecord record;
+  record.name = topic.name;
+  record.topic_id = base::Uuid::random(view.random);
+  const base::Uuid id = record.topic_id;
+  records.emplace_back(std::move(record));
+  for (const auto& [name, value] : configs) {
+    kafka::ConfigRecord config;
+    config.resource_type = static_cast<std::int8_t>(ResourceType::kTopic);
+    config.resource_name = topic.name;
+    config.name = name;
+    config.value = value;
+    records.emplace_back(std::move(config));
+  }
+  for (std::size_t i = 0; i < placement.size(); ++i) {
+    if (auto refused = partition_record(view, id, static_cast<std::int32_t>(i), placement[i], records))
+      return refused;
+  }
+  result.topic_id = id;
+  result.num_partitions = static_cast<std::int32_t>(placement.size());
+  result.replication_factor = static_cast<std::int16_t>(placement.front().size());
+  return {};
+}
+
+}  // namespace
+
+Decision<kafka::CreateTopicsResponse> decide(const ControllerView& view,
+                                             const kafka::CreateTopicsRequest& request) {
   Decision<kafka::CreateTopicsResponse> decision;
   // A new topic is two records at least: what cannot fit costs no more than a look at the names.
-  const auto fresh =
-      std::ranges::count_if(request.topics, [this](const auto& topic) { return !image().topic(topic.name); });
+  const auto fresh = std::ranges::count_if(
+      request.topics, [&view](const auto& topic) { return !view.image.topic(topic.name); });
   if (2 * static_cast<std::size_t>(fresh) > kRecordsPerOperationMax)
     return {.response = refuse_too_large(request)};
   const auto counts = count_names(request.topics, [](const auto& topic) { return topic.name; });
@@ -111,9 +151,9 @@ Decision<kafka::CreateTopicsResponse> Controller::create_topics(const kafka::Cre
     if (counts.at(topic.name) > 1) {
       if (!answered.insert(topic.name).second) continue;
       refused = {ErrorCode::kInvalidRequest, "Duplicate topic name."};
-    } else if (refused = check_new_name(topic.name, created); !refused) {
+    } else if (refused = check_new_name(view, topic.name, created); !refused) {
       const std::size_t before = records.size();
-      refused = create_topic(topic, result, records);
+      refused = create_topic(view, topic, result, records);
       if (refused) records.resize(before);
     }
     if (records.size() > kRecordsPerOperationMax) return {.response = refuse_too_large(request)};
@@ -124,7 +164,7 @@ Decision<kafka::CreateTopicsResponse> Controller::create_topics(const kafka::Cre
       result.error_message = refused.message;
     } else {
       created.emplace(collision_key(topic.name), topic.name);
-      if (!defaults) defaults = show_defaults(configs(), image());
+      if (!defaults) defaults = show_defaults(view.configs, view.image);
       result.configs = show_configs(*defaults, topic);
       result.error_message.reset();
       if (request.validate_only) result.topic_id = {};
@@ -135,47 +175,8 @@ Decision<kafka::CreateTopicsResponse> Controller::create_topics(const kafka::Cre
   return decision;
 }
 
-Refused Controller::create_topic(const kafka::CreateTopicsRequest::CreatableTopic& topic,
-                                 kafka::CreateTopicsResponse::CreatableTopicResult& result,
-                                 Records& records) {
-  Configs configs;
-  std::set<std::string> touched;
-  for (const auto& config : topic.configs) {
-    if (!config.value) {
-      return {ErrorCode::kInvalidConfig, "Null value not supported for topic configs: " + config.name};
-    }
-    configs[config.name] = *config.value;
-    touched.insert(config.name);
-  }
-  const Resource resource{ResourceType::kTopic, topic.name};
-  if (auto refused = check_configs(resource, configs, touched)) return refused;
-  std::vector<std::vector<std::int32_t>> placement;
-  if (auto refused = place_new_topic(topic, placement)) return refused;
-  kafka::TopicRecord record;
-  record.name = topic.name;
-  record.topic_id = base::Uuid::random(random_);
-  const base::Uuid id = record.topic_id;
-  records.emplace_back(std::move(record));
-  for (const auto& [name, value] : configs) {
-    kafka::ConfigRecord config;
-    config.resource_type = static_cast<std::int8_t>(ResourceType::kTopic);
-    config.resource_name = topic.name;
-    config.name = name;
-    config.value = value;
-    records.emplace_back(std::move(config));
-  }
-  for (std::size_t i = 0; i < placement.size(); ++i) {
-    if (auto refused = partition_record(id, static_cast<std::int32_t>(i), placement[i], records))
-      return refused;
-  }
-  result.topic_id = id;
-  result.num_partitions = static_cast<std::int32_t>(placement.size());
-  result.replication_factor = static_cast<std::int16_t>(placement.front().size());
-  return {};
-}
-
-Decision<kafka::DeleteTopicsResponse> Controller::delete_topics(
-    const kafka::DeleteTopicsRequest& request) const {
+Decision<kafka::DeleteTopicsResponse> decide(const ControllerView& view,
+                                             const kafka::DeleteTopicsRequest& request) {
   Decision<kafka::DeleteTopicsResponse> decision;
   auto targets = request.topics;
   for (const auto& name : request.topic_names) {
@@ -193,13 +194,13 @@ Decision<kafka::DeleteTopicsResponse> Controller::delete_topics(
   };
   std::map<base::Uuid, int> seen;
   const auto resolve = [&](const auto& target) {
-    return target.name ? image().topic(*target.name) : image().topic(target.topic_id);
+    return target.name ? view.image.topic(*target.name) : view.image.topic(target.topic_id);
   };
   for (const auto& target : targets) {
     if (const auto topic = resolve(target)) ++seen[topic->id];
   }
   for (const auto& target : targets) {
-    if (!options_.is_topic_deletion_enabled) {
+    if (!view.options.is_topic_deletion_enabled) {
       refuse(target, ErrorCode::kTopicDeletionDisabled, "Topic deletion is disabled.");
       continue;
     }

@@ -1,7 +1,7 @@
 // AlterPartition: a leader says who is in sync. AssignReplicasToDirs: a broker says where a replica lives.
 #include <algorithm>
 
-#include "broker/metadata/controller.h"
+#include "broker/metadata/decide/decide.h"
 #include "broker/metadata/refusals.h"
 
 namespace penstock::metadata {
@@ -73,12 +73,36 @@ ErrorCode answer_change(const Partition& before, std::optional<kafka::PartitionC
   return is_leader_replaced ? ErrorCode::kNewLeaderElected : ErrorCode::kNone;
 }
 
+ErrorCode assign_replica(const ControllerView& view, std::int32_t broker, const base::Uuid& directory,
+                         const base::Uuid& topic_id, std::int32_t index, Records& records) {
+  const auto topic = view.image.topic(topic_id);
+  if (!topic) return ErrorCode::kUnknownTopicId;
+  const Partition* partition = topic->partition(kafka::PartitionId(index));
+  if (partition == nullptr) return ErrorCode::kUnknownTopicOrPartition;
+  if (!partition->has_replica(kafka::NodeId(broker))) return ErrorCode::kNotLeaderOrFollower;
+  // A replica that moved to a directory that is gone has lost its data.
+  const auto& online = view.image.broker(kafka::NodeId(broker))->directories;
+  const bool is_lost = std::ranges::find(online, directory) == online.end();
+  Movement movement;
+  if (is_lost) movement.lossy = broker;
+  auto change = view.start_change(*topic, view.rules_of(topic->name), index, *partition, movement);
+  change.directories[broker] = directory;
+  if (!is_lost) {
+    // From here on it may lead, if nobody does.
+    change.may_lead = [&view, broker, others = std::move(change.may_lead)](std::int32_t id) {
+      return id == broker ? view.is_active(broker) : others(id);
+    };
+  }
+  if (auto record = build_change(std::move(change))) records.emplace_back(std::move(*record));
+  return ErrorCode::kNone;
+}
+
 }  // namespace
 
-Decision<kafka::AlterPartitionResponse> Controller::alter_partition(
-    const kafka::AlterPartitionRequest& request) const {
+Decision<kafka::AlterPartitionResponse> decide(const ControllerView& view,
+                                               const kafka::AlterPartitionRequest& request) {
   Decision<kafka::AlterPartitionResponse> decision;
-  if (const Refused refused = check_broker_epoch(request.broker_id, request.broker_epoch)) {
+  if (const Refused refused = view.check_broker_epoch(request.broker_id, request.broker_epoch)) {
     decision.response.error_code = to_wire(refused.code);
     return decision;
   }
@@ -86,7 +110,7 @@ Decision<kafka::AlterPartitionResponse> Controller::alter_partition(
   for (const auto& asked_topic : request.topics) {
     kafka::AlterPartitionResponse::TopicData topic_result;
     topic_result.topic_id = asked_topic.topic_id;
-    const auto topic = image().topic(asked_topic.topic_id);
+    const auto topic = view.image.topic(asked_topic.topic_id);
     for (const auto& ask : asked_topic.partitions) {
       kafka::AlterPartitionResponse::PartitionData result;
       result.partition_index = ask.partition_index;
@@ -100,10 +124,10 @@ Decision<kafka::AlterPartitionResponse> Controller::alter_partition(
       } else if (!seen.emplace(topic->id, ask.partition_index).second) {
         error = ErrorCode::kInvalidUpdateVersion;  // Decided once already, one epoch on.
       } else {
-        error = check_isr(image(), *partition, ask, request.broker_id);
+        error = check_isr(view.image, *partition, ask, request.broker_id);
       }
       if (error == ErrorCode::kNone) {
-        auto change = start_change(*topic, rules_of(topic->name), ask.partition_index, *partition);
+        auto change = view.start_change(*topic, view.rules_of(topic->name), ask.partition_index, *partition);
         change.isr = isr_of(ask);
         change.recovery_state = ask.leader_recovery_state;
         error = answer_change(*partition, build_change(std::move(change)), result, decision.records);
@@ -116,10 +140,10 @@ Decision<kafka::AlterPartitionResponse> Controller::alter_partition(
   return decision;
 }
 
-Decision<kafka::AssignReplicasToDirsResponse> Controller::assign_replicas_to_dirs(
-    const kafka::AssignReplicasToDirsRequest& request) const {
+Decision<kafka::AssignReplicasToDirsResponse> decide(const ControllerView& view,
+                                                     const kafka::AssignReplicasToDirsRequest& request) {
   Decision<kafka::AssignReplicasToDirsResponse> decision;
-  if (const Refused refused = check_broker_epoch(request.broker_id, request.broker_epoch)) {
+  if (const Refused refused = view.check_broker_epoch(request.broker_id, request.broker_epoch)) {
     decision.response.error_code = to_wire(refused.code);
     return decision;
   }
@@ -135,38 +159,15 @@ Decision<kafka::AssignReplicasToDirsResponse> Controller::assign_replicas_to_dir
         result.partition_index = partition.partition_index;
         // Twice the same: the second would be decided on what the first has not made yet.
         const bool is_new = seen.emplace(topic.topic_id, partition.partition_index).second;
-        result.error_code = to_wire(is_new ? assign_replica(request.broker_id, directory.id, topic.topic_id,
-                                                            partition.partition_index, decision.records)
-                                           : ErrorCode::kInvalidRequest);
+        result.error_code =
+            to_wire(is_new ? assign_replica(view, request.broker_id, directory.id, topic.topic_id,
+                                            partition.partition_index, decision.records)
+                           : ErrorCode::kInvalidRequest);
         if (decision.records.size() > kRecordsPerOperationMax) return {.response = refuse_too_large(request)};
       }
     }
   }
   return decision;
-}
-
-ErrorCode Controller::assign_replica(std::int32_t broker, const base::Uuid& directory,
-                                     const base::Uuid& topic_id, std::int32_t index, Records& records) const {
-  const auto topic = image().topic(topic_id);
-  if (!topic) return ErrorCode::kUnknownTopicId;
-  const Partition* partition = topic->partition(kafka::PartitionId(index));
-  if (partition == nullptr) return ErrorCode::kUnknownTopicOrPartition;
-  if (!partition->has_replica(kafka::NodeId(broker))) return ErrorCode::kNotLeaderOrFollower;
-  // A replica that moved to a directory that is gone has lost its data.
-  const auto& online = image().broker(kafka::NodeId(broker))->directories;
-  const bool is_lost = std::ranges::find(online, directory) == online.end();
-  Movement movement;
-  if (is_lost) movement.lossy = broker;
-  auto change = start_change(*topic, rules_of(topic->name), index, *partition, movement);
-  change.directories[broker] = directory;
-  if (!is_lost) {
-    // From here on it may lead, if nobody does.
-    change.may_lead = [this, broker, others = std::move(change.may_lead)](std::int32_t id) {
-      return id == broker ? is_active(broker) : others(id);
-    };
-  }
-  if (auto record = build_change(std::move(change))) records.emplace_back(std::move(*record));
-  return ErrorCode::kNone;
 }
 
 }  // namespace penstock::metadata

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "broker/metadata/controller.h"
+#include "broker/metadata/decide/decide.h"
 #include "broker/metadata/features.h"
 #include "broker/metadata/min_isr.h"
 
@@ -44,14 +44,75 @@ std::string fault_of_any(const MetadataImage& image, kafka::NodeId self, std::st
   return fault;
 }
 
+// The ELR is counted by min.insync.replicas, which must then be the same wherever it is looked up.
+void make_safe_for_elr(const ControllerView& view, Records& records) {
+  if (!view.image.configs({ResourceType::kBroker, ""}).contains(kMinIsr)) {
+    records.push_back(cluster_min_isr_record(view.configs.topic_value(view.image, "", kMinIsr)));
+  }
+  for (const Resource& resource : view.image.configured_resources()) {
+    const bool is_one_broker = resource.type == ResourceType::kBroker && !resource.name.empty();
+    if (!is_one_broker || !view.image.configs(resource).contains(kMinIsr)) continue;
+    kafka::ConfigRecord record;
+    record.resource_type = static_cast<std::int8_t>(resource.type);
+    record.resource_name = resource.name;
+    record.name = kMinIsr;
+    record.value.reset();
+    records.emplace_back(std::move(record));
+  }
+}
+
+Refused update_feature(const ControllerView& view,
+                       const kafka::UpdateFeaturesRequest::FeatureUpdateKey& update, Records& records) {
+  const std::int16_t level = update.max_version_level;
+  const auto refuse = [&](std::string_view why) {
+    return Refused{ErrorCode::kInvalidUpdateVersion,
+                   fmt::format("Invalid update version {} for feature {}. {}", level, update.feature, why)};
+  };
+  const auto type = static_cast<UpgradeType>(update.upgrade_type);
+  if (type < UpgradeType::kUpgrade || type > UpgradeType::kUnsafeDowngrade) {
+    return refuse("The controller does not support the given upgrade type.");
+  }
+  if (!is_known_feature(update.feature)) return refuse("The controller does not support the given feature.");
+  if (level < 0) return refuse("A feature version cannot be less than 0.");
+  const bool is_kraft = update.feature == kKraftVersionFeature;
+  // Only the local range says something about kraft.version: its level is the quorum's.
+  const std::string fault = is_kraft ? fault_of(fmt::format("Local controller {}", view.options.self),
+                                                supported_features(), update.feature, level)
+                                     : fault_of_any(view.image, view.options.self, update.feature, level);
+  if (!fault.empty()) return refuse(fault);
+  const std::int16_t before = is_kraft ? kKraftVersionLevel : view.image.feature_level(update.feature);
+  if (level < before && type == UpgradeType::kUpgrade) {
+    return refuse(
+        "Can't downgrade the version of this feature without setting the upgrade type to either safe or "
+        "unsafe downgrade.");
+  }
+  if (level > before && type != UpgradeType::kUpgrade) return refuse("Can't downgrade to a newer version.");
+  if (level == before) return {};
+  if (update.feature == kMetadataVersion && may_lose_records(before, level)) {
+    return {ErrorCode::kInvalidUpdateVersion,
+            fmt::format("Unsupported metadata.version downgrade from {} to {}. {}", level_name(before),
+                        level_name(level),
+                        type == UpgradeType::kUnsafeDowngrade
+                            ? "Unsafe metadata downgrade is not supported in this version."
+                            : "Refusing to perform the requested downgrade because it might delete metadata "
+                              "information.")};
+  }
+  if (update.feature == kElrVersion && level > 0) make_safe_for_elr(view, records);
+  kafka::FeatureLevelRecord record;
+  record.name = update.feature;
+  record.feature_level = level;
+  records.emplace_back(std::move(record));
+  return {};
+}
+
 }  // namespace
 
-Decision<kafka::UpdateFeaturesResponse> Controller::update_features(
-    const kafka::UpdateFeaturesRequest& request) const {
+Decision<kafka::UpdateFeaturesResponse> decide(const ControllerView& view,
+                                               const kafka::UpdateFeaturesRequest& request) {
   Decision<kafka::UpdateFeaturesResponse> decision;
   Refused first;
   for (const auto& update : request.feature_updates) {
-    const Refused refused = update_feature(update, decision.records);
+    const Refused refused = update_feature(view, update, decision.records);
     kafka::UpdateFeaturesResponse::UpdatableFeatureResult result;
     result.feature = update.feature;
     result.error_code = to_wire(refused.code);
@@ -69,67 +130,6 @@ Decision<kafka::UpdateFeaturesResponse> Controller::update_features(
   }
   if (request.validate_only) decision.records.clear();
   return decision;
-}
-
-Refused Controller::update_feature(const kafka::UpdateFeaturesRequest::FeatureUpdateKey& update,
-                                   Records& records) const {
-  const std::int16_t level = update.max_version_level;
-  const auto refuse = [&](std::string_view why) {
-    return Refused{ErrorCode::kInvalidUpdateVersion,
-                   fmt::format("Invalid update version {} for feature {}. {}", level, update.feature, why)};
-  };
-  const auto type = static_cast<UpgradeType>(update.upgrade_type);
-  if (type < UpgradeType::kUpgrade || type > UpgradeType::kUnsafeDowngrade) {
-    return refuse("The controller does not support the given upgrade type.");
-  }
-  if (!is_known_feature(update.feature)) return refuse("The controller does not support the given feature.");
-  if (level < 0) return refuse("A feature version cannot be less than 0.");
-  const bool is_kraft = update.feature == kKraftVersionFeature;
-  // Only the local range says something about kraft.version: its level is the quorum's.
-  const std::string fault = is_kraft ? fault_of(fmt::format("Local controller {}", options_.self),
-                                                supported_features(), update.feature, level)
-                                     : fault_of_any(image(), options_.self, update.feature, level);
-  if (!fault.empty()) return refuse(fault);
-  const std::int16_t before = is_kraft ? kKraftVersionLevel : image().feature_level(update.feature);
-  if (level < before && type == UpgradeType::kUpgrade) {
-    return refuse(
-        "Can't downgrade the version of this feature without setting the upgrade type to either safe or "
-        "unsafe downgrade.");
-  }
-  if (level > before && type != UpgradeType::kUpgrade) return refuse("Can't downgrade to a newer version.");
-  if (level == before) return {};
-  if (update.feature == kMetadataVersion && may_lose_records(before, level)) {
-    return {ErrorCode::kInvalidUpdateVersion,
-            fmt::format("Unsupported metadata.version downgrade from {} to {}. {}", level_name(before),
-                        level_name(level),
-                        type == UpgradeType::kUnsafeDowngrade
-                            ? "Unsafe metadata downgrade is not supported in this version."
-                            : "Refusing to perform the requested downgrade because it might delete metadata "
-                              "information.")};
-  }
-  if (update.feature == kElrVersion && level > 0) make_safe_for_elr(records);
-  kafka::FeatureLevelRecord record;
-  record.name = update.feature;
-  record.feature_level = level;
-  records.emplace_back(std::move(record));
-  return {};
-}
-
-// The ELR is counted by min.insync.replicas, which must then be the same wherever it is looked up.
-void Controller::make_safe_for_elr(Records& records) const {
-  if (!image().configs({ResourceType::kBroker, ""}).contains(kMinIsr)) {
-    records.push_back(cluster_min_isr_record(configs().topic_value(image(), "", kMinIsr)));
-  }
-  for (const Resource& resource : image().configured_resources()) {
-    const bool is_one_broker = resource.type == ResourceType::kBroker && !resource.name.empty();
-    if (!is_one_broker || !image().configs(resource).contains(kMinIsr)) continue;
-    kafka::ConfigRecord record;
-    record.resource_type = static_cast<std::int8_t>(resource.type);
-    record.resource_name = resource.name;
-    record.name = kMinIsr;
-    record.value.reset();
-    records.emplace_back(std::move(record));
-  }
 }
 
 }  // namespace penstock::metadata

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "broker/metadata/broker_change.h"
-#include "broker/metadata/controller.h"
+#include "broker/metadata/decide/decide.h"
 #include "broker/metadata/min_isr.h"
 #include "broker/metadata/refusals.h"
 #include "broker/metadata/topic_config.h"
@@ -74,11 +74,9 @@ std::string change_list(Operation operation, const std::string& from, const std:
   return text;
 }
 
-}  // namespace
-
-Refused Controller::check_resource(const Resource& resource) const {
+Refused check_resource(const ControllerView& view, const Resource& resource) {
   if (resource.type == ResourceType::kTopic) {
-    if (image().topic(resource.name)) return {};
+    if (view.image.topic(resource.name)) return {};
     return {ErrorCode::kUnknownTopicOrPartition,
             fmt::format("The topic '{}' does not exist.", resource.name)};
   }
@@ -91,7 +89,7 @@ Refused Controller::check_resource(const Resource& resource) const {
       return {ErrorCode::kInvalidRequest,
               fmt::format("Unable to parse broker name '{}' as an integer.", resource.name)};
     }
-    if (image().broker(kafka::NodeId(id)) == nullptr) {
+    if (view.image.broker(kafka::NodeId(id)) == nullptr) {
       return {ErrorCode::kBrokerIdNotRegistered, fmt::format("No broker with id {} found.", id)};
     }
     return {};
@@ -100,70 +98,8 @@ Refused Controller::check_resource(const Resource& resource) const {
           fmt::format("Configs of resource type {} cannot be altered.", static_cast<int>(resource.type))};
 }
 
-Refused Controller::check_configs(const Resource& resource, const Configs& to,
-                                  const std::set<std::string>& touched) const {
-  for (const auto& name : touched) {
-    const auto value = to.find(name);
-    if (value == to.end() || value->second.size() <= kConfigValueBytesMax) continue;
-    return {ErrorCode::kInvalidConfig, fmt::format("The configuration value cannot be added because it "
-                                                   "exceeds the maximum value size of {} bytes.",
-                                                   kConfigValueBytesMax)};
-  }
-  if (resource.type == ResourceType::kTopic) {
-    if (auto valid = validate_topic_configs(to); !valid) {
-      return {ErrorCode::kInvalidConfig, valid.error().what()};
-    }
-    return {};
-  }
-  const Configs& from = image().configs(resource);
-  for (const auto& name : touched) {
-    if (name == kMinIsr && is_elr_enabled()) {
-      if (auto refused = check_min_isr_change(resource, !to.contains(name))) return refused;
-    }
-    // What is taken back, or stays as it was, needs nobody to apply it.
-    const auto value = to.find(name);
-    const auto before = from.find(name);
-    if (value == to.end() || (before != from.end() && before->second == value->second)) continue;
-    if (auto refused = check_broker_change(configs(), resource.name, name, value->second)) return refused;
-  }
-  return {};
-}
-
-Refused Controller::change_configs(const Resource& resource, const Configs& to,
-                                   const std::set<std::string>& touched, Records& records) const {
-  if (auto refused = check_configs(resource, to, touched)) return refused;
-  const Configs& from = image().configs(resource);
-  for (const auto& name : touched) {
-    const auto before = from.find(name);
-    const auto after = to.find(name);
-    const bool is_same =
-        before == from.end() ? after == to.end() : after != to.end() && after->second == before->second;
-    if (is_same) continue;
-    kafka::ConfigRecord record;
-    record.resource_type = static_cast<std::int8_t>(resource.type);
-    record.resource_name = resource.name;
-    record.name = name;
-    record.value.reset();
-    if (after != to.end()) record.value = after->second;
-    records.emplace_back(std::move(record));
-    if (name == kMinIsr && is_elr_enabled()) clear_elr(resource, records);
-  }
-  return {};
-}
-
-Refused Controller::check_min_isr_change(const Resource& resource, bool is_removal) const {
-  if (!resource.name.empty()) {
-    return {ErrorCode::kInvalidConfig,
-            "Broker-level min.insync.replicas cannot be altered while ELR is enabled."};
-  }
-  if (is_removal) {
-    return {ErrorCode::kInvalidConfig,
-            "Cluster-level min.insync.replicas cannot be removed while ELR is enabled."};
-  }
-  return {};
-}
-
-void Controller::clear_elr(const Resource& resource, Records& records) const {
+// ELRs were counted by the old min.insync.replicas.
+void clear_elr(const ControllerView& view, const Resource& resource, Records& records) {
   kafka::ClearElrRecord clear;
   if (resource.type == ResourceType::kTopic) clear.topic_name = resource.name;
   records.emplace_back(clear);
@@ -183,16 +119,50 @@ void Controller::clear_elr(const Resource& resource, Records& records) const {
     }
   };
   if (resource.type != ResourceType::kTopic) {
-    image().for_each_topic(keep);
-  } else if (const auto topic = image().topic(resource.name)) {
+    view.image.for_each_topic(keep);
+  } else if (const auto topic = view.image.topic(resource.name)) {
     keep(*topic);
   }
+}
+
+Refused change_configs(const ControllerView& view, const Resource& resource, const Configs& to,
+                       const std::set<std::string>& touched, Records& records) {
+  if (auto refused = check_configs(view, resource, to, touched)) return refused;
+  const Configs& from = view.image.configs(resource);
+  for (const auto& name : touched) {
+    const auto before = from.find(name);
+    const auto after = to.find(name);
+    const bool is_same =
+        before == from.end() ? after == to.end() : after != to.end() && after->second == before->second;
+    if (is_same) continue;
+    kafka::ConfigRecord record;
+    record.resource_type = static_cast<std::int8_t>(resource.type);
+    record.resource_name = resource.name;
+    record.name = name;
+    record.value.reset();
+    if (after != to.end()) record.value = after->second;
+    records.emplace_back(std::move(record));
+    if (name == kMinIsr && view.is_elr_enabled()) clear_elr(view, resource, records);
+  }
+  return {};
+}
+
+Refused check_min_isr_change(const Resource& resource, bool is_removal) {
+  if (!resource.name.empty()) {
+    return {ErrorCode::kInvalidConfig,
+            "Broker-level min.insync.replicas cannot be altered while ELR is enabled."};
+  }
+  if (is_removal) {
+    return {ErrorCode::kInvalidConfig,
+            "Cluster-level min.insync.replicas cannot be removed while ELR is enabled."};
+  }
+  return {};
 }
 
 // collect(asked, resource, to, touched) reads what is asked of one resource: its configs after the change and
 // the names that may differ.
 template <typename Response, typename Request, typename Collect>
-Decision<Response> Controller::alter_each(const Request& request, Collect collect) const {
+Decision<Response> alter_each(const ControllerView& view, const Request& request, Collect collect) {
   Decision<Response> decision;
   std::size_t bytes = 0;
   std::map<Resource, int> counts;
@@ -202,7 +172,7 @@ Decision<Response> Controller::alter_each(const Request& request, Collect collec
   for (const auto& asked : request.resources) ++counts[resource_of(asked)];
   for (const auto& asked : request.resources) {
     const Resource resource = resource_of(asked);
-    Refused refused = check_resource(resource);
+    Refused refused = check_resource(view, resource);
     if (counts[resource] > 1) {
       refused = {ErrorCode::kInvalidRequest, "Each resource must appear at most once."};
     }
@@ -210,7 +180,7 @@ Decision<Response> Controller::alter_each(const Request& request, Collect collec
     std::set<std::string> touched;
     Records records;
     if (!refused) refused = collect(asked, resource, to, touched);
-    if (!refused) refused = change_configs(resource, to, touched, records);
+    if (!refused) refused = change_configs(view, resource, to, touched, records);
     for (const auto& name : touched) bytes += refused || !to.contains(name) ? 0 : to.at(name).size();
     if (decision.records.size() + records.size() > kRecordsPerOperationMax || bytes > kConfigBytesMax) {
       return {.response = refuse_too_large(request)};
@@ -229,11 +199,42 @@ Decision<Response> Controller::alter_each(const Request& request, Collect collec
   return decision;
 }
 
-Decision<kafka::IncrementalAlterConfigsResponse> Controller::incremental_alter_configs(
-    const kafka::IncrementalAlterConfigsRequest& request) const {
-  const auto collect = [this](const auto& asked, const Resource& resource, Configs& to,
-                              std::set<std::string>& touched) -> Refused {
-    to = image().configs(resource);
+}  // namespace
+
+Refused check_configs(const ControllerView& view, const Resource& resource, const Configs& to,
+                      const std::set<std::string>& touched) {
+  for (const auto& name : touched) {
+    const auto value = to.find(name);
+    if (value == to.end() || value->second.size() <= kConfigValueBytesMax) continue;
+    return {ErrorCode::kInvalidConfig, fmt::format("The configuration value cannot be added because it "
+                                                   "exceeds the maximum value size of {} bytes.",
+                                                   kConfigValueBytesMax)};
+  }
+  if (resource.type == ResourceType::kTopic) {
+    if (auto valid = validate_topic_configs(to); !valid) {
+      return {ErrorCode::kInvalidConfig, valid.error().what()};
+    }
+    return {};
+  }
+  const Configs& from = view.image.configs(resource);
+  for (const auto& name : touched) {
+    if (name == kMinIsr && view.is_elr_enabled()) {
+      if (auto refused = check_min_isr_change(resource, !to.contains(name))) return refused;
+    }
+    // What is taken back, or stays as it was, needs nobody to apply it.
+    const auto value = to.find(name);
+    const auto before = from.find(name);
+    if (value == to.end() || (before != from.end() && before->second == value->second)) continue;
+    if (auto refused = check_broker_change(view.configs, resource.name, name, value->second)) return refused;
+  }
+  return {};
+}
+
+Decision<kafka::IncrementalAlterConfigsResponse> decide(
+    const ControllerView& view, const kafka::IncrementalAlterConfigsRequest& request) {
+  const auto collect = [&view](const auto& asked, const Resource& resource, Configs& to,
+                               std::set<std::string>& touched) -> Refused {
+    to = view.image.configs(resource);
     for (const auto& config : asked.configs) {
       const auto operation = static_cast<Operation>(config.config_operation);
       if (config.config_operation < 0 || config.config_operation > 3) {
@@ -255,25 +256,25 @@ Decision<kafka::IncrementalAlterConfigsResponse> Controller::incremental_alter_c
         to[config.name] = *config.value;
         continue;
       }
-      if (!is_list(resource, config.name, options_.configs)) {
+      if (!is_list(resource, config.name, view.options.configs)) {
         return {ErrorCode::kInvalidConfig,
                 fmt::format("Can't {} to key {} because its type is not LIST.",
                             operation == Operation::kAppend ? "APPEND" : "SUBTRACT", config.name)};
       }
-      const auto from = value_in_effect(image(), resource, config.name, options_.configs);
+      const auto from = value_in_effect(view.image, resource, config.name, view.options.configs);
       to[config.name] = change_list(operation, from, *config.value);
     }
     return {};
   };
-  return alter_each<kafka::IncrementalAlterConfigsResponse>(request, collect);
+  return alter_each<kafka::IncrementalAlterConfigsResponse>(view, request, collect);
 }
 
-Decision<kafka::AlterConfigsResponse> Controller::alter_configs(
-    const kafka::AlterConfigsRequest& request) const {
-  const auto collect = [this](const auto& asked, const Resource& resource, Configs& to,
-                              std::set<std::string>& touched) -> Refused {
+Decision<kafka::AlterConfigsResponse> decide(const ControllerView& view,
+                                             const kafka::AlterConfigsRequest& request) {
+  const auto collect = [&view](const auto& asked, const Resource& resource, Configs& to,
+                               std::set<std::string>& touched) -> Refused {
     // What is not named goes back to its default: that is what makes this API the old one.
-    for (const auto& [name, value] : image().configs(resource)) touched.insert(name);
+    for (const auto& [name, value] : view.image.configs(resource)) touched.insert(name);
     for (const auto& config : asked.configs) {
       if (!config.value) {
         return {ErrorCode::kInvalidRequest, "Null value not supported for : " + config.name};
@@ -283,7 +284,7 @@ Decision<kafka::AlterConfigsResponse> Controller::alter_configs(
     }
     return {};
   };
-  return alter_each<kafka::AlterConfigsResponse>(request, collect);
+  return alter_each<kafka::AlterConfigsResponse>(view, request, collect);
 }
 
 }  // namespace penstock::metadata

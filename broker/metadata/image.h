@@ -16,8 +16,8 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/cow_map.h"
 #include "base/uuid.h"
-#include "broker/metadata/cow_map.h"
 #include "kafka/ids.h"
 
 namespace penstock::metadata {
@@ -181,15 +181,15 @@ class MetadataImage {
   kafka::Offset last_offset_{-1};
   kafka::LeaderEpoch last_epoch_{-1};
   // All of it is shared with the images before and after: each commit makes a new one.
-  Cow<std::map<std::string, std::int16_t, std::less<>>> features_;
-  Cow<std::map<kafka::NodeId, std::shared_ptr<const BrokerRegistration>>> brokers_;
-  Cow<std::map<kafka::NodeId, std::shared_ptr<const ControllerRegistration>>> controllers_;
-  CowMap<base::Uuid, std::shared_ptr<Topic>> topics_by_id_;
-  CowMap<std::string, base::Uuid, TopicNameHash> topic_ids_;
-  CowMap<Resource, std::shared_ptr<Configs>, ResourceHash> configs_;
+  base::Cow<std::map<std::string, std::int16_t, std::less<>>> features_;
+  base::Cow<std::map<kafka::NodeId, std::shared_ptr<const BrokerRegistration>>> brokers_;
+  base::Cow<std::map<kafka::NodeId, std::shared_ptr<const ControllerRegistration>>> controllers_;
+  base::CowMap<base::Uuid, std::shared_ptr<Topic>> topics_by_id_;
+  base::CowMap<std::string, base::Uuid, TopicNameHash> topic_ids_;
+  base::CowMap<Resource, std::shared_ptr<Configs>, ResourceHash> configs_;
   std::int64_t next_producer_id_ = 0;
   // Records that this version only carries (quotas, ACLs, SCRAM, tokens), by what they replace.
-  CowMap<std::string, std::shared_ptr<const base::Bytes>> opaque_;
+  base::CowMap<std::string, std::shared_ptr<const base::Bytes>> opaque_;
 };
 
 using ImagePtr = std::shared_ptr<const MetadataImage>;

@@ -167,7 +167,7 @@ base::Result<Topic*> ImageBuilder::topic_for_change(const base::Uuid& id) {
     return base::fail(base::Errc::kCorrupt, fmt::format("there is no topic {}", id.to_string()));
   }
   changed_topics_.insert(id);
-  return &make_unique_for_change(*slot);
+  return &base::make_unique_for_change(*slot);
 }
 
 base::Result<> ImageBuilder::apply(const kafka::PartitionRecord& record) {
@@ -259,7 +259,7 @@ base::Result<> ImageBuilder::apply(const kafka::ConfigRecord& record) {
     image_.configs_.set(resource, nullptr);
     slot = image_.configs_.find_for_change(resource);
   }
-  Configs& configs = make_unique_for_change(*slot);
+  Configs& configs = base::make_unique_for_change(*slot);
   if (record.value) {
     configs[record.name] = *record.value;
   } else {
@@ -307,7 +307,7 @@ base::Result<> ImageBuilder::apply(const kafka::ClearElrRecord& record) {
     for (auto& slot : topic->partitions) {
       if (!has_elr(slot)) continue;
       if (is_last_epoch(slot->partition_epoch)) return misfit(topic->name + " has no epochs left");
-      Partition& partition = make_unique_for_change(slot);
+      Partition& partition = base::make_unique_for_change(slot);
       partition.elr.clear();
       partition.last_known_elr.clear();
       ++partition.partition_epoch;

@@ -1,4 +1,4 @@
-#include "broker/metadata/cow_map.h"
+#include "base/cow_map.h"
 
 #include <algorithm>
 #include <atomic>
@@ -13,7 +13,7 @@
 
 #include "base/random.h"
 
-namespace penstock::metadata {
+namespace penstock::base {
 namespace {
 
 using Map = CowMap<std::string, int>;
@@ -54,7 +54,7 @@ TEST(CowMap, WhatNobodyElseHoldsIsChangedInPlace) {
 }
 
 TEST(CowMap, HoldsWhatAnOrdinaryMapHoldsAndSoDoItsCopies) {
-  base::SeededRandom random(1);
+  SeededRandom random(1);
   CowMap<std::string, int> map;
   std::map<std::string, int> expected;
   std::vector<std::pair<CowMap<std::string, int>, std::map<std::string, int>>> copies;
@@ -168,4 +168,4 @@ TEST(CowMap, ACopyThatAnotherThreadGaveUpIsSeenAsGone) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::base

@@ -18,14 +18,14 @@
 
 #include "base/sole_owner.h"
 
-namespace penstock::metadata {
+namespace penstock::base {
 
 // The object behind `shared` for a change: the same one if nobody else holds it, else a copy.
 template <typename T>
 T& make_unique_for_change(std::shared_ptr<T>& shared) {
   if (!shared) {
     shared = std::make_shared<T>();
-  } else if (!base::is_sole_owner(shared)) {
+  } else if (!is_sole_owner(shared)) {
     shared = std::make_shared<T>(*shared);
   }
   return *shared;
@@ -220,4 +220,4 @@ class CowMap {
   std::size_t size_ = 0;
 };
 
-}  // namespace penstock::metadata
+}  // namespace penstock::base

@@ -1,1 +1,1 @@
-penstock_submodules(storage raft metadata replication coordinator security net handlers server)
+penstock_submodules(storage raft security metadata replication coordinator net handlers server)

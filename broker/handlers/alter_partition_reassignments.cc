@@ -5,8 +5,29 @@
 
 namespace penstock::handlers {
 
+namespace {
+
+using kafka::AlterPartitionReassignmentsRequest;
+using kafka::AlterPartitionReassignmentsResponse;
+using security::Operation;
+
+aio::Task<AlterPartitionReassignmentsResponse> handle(RequestContext& context,
+                                                      AlterPartitionReassignmentsRequest request) {
+  if (may_on_cluster(context, Operation::kAlter))
+    co_return co_await context.services.controller->ask(context.reactor, std::move(request));
+  auto refused = refuse_on_cluster(request);
+  for (auto& asked : request.topics) {
+    auto& results = refused.responses.emplace_back();
+    results.name = std::move(asked.name);
+    for (const auto& partition : asked.partitions)
+      results.partitions.push_back({partition.partition_index, refused.error_code, std::nullopt});
+  }
+  co_return refused;
+}
+
+}  // namespace
+
 extern const Handler alter_partition_reassignments_handler = on_both_listeners(
-    make_handler<kafka::AlterPartitionReassignmentsRequest, kafka::AlterPartitionReassignmentsResponse,
-                 ask_controller<kafka::AlterPartitionReassignmentsRequest, security::Operation::kAlter>>());
+    make_handler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, handle>());
 
 }  // namespace penstock::handlers

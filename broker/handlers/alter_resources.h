@@ -6,31 +6,13 @@
 #include <string>
 #include <utility>
 
-#include "broker/handlers/access.h"
 #include "broker/handlers/ask_controller.h"
+#include "broker/handlers/config_access.h"
 #include "broker/metadata/broker_change.h"
 #include "broker/metadata/image_source.h"
 #include "kafka/error_codes.h"
 
 namespace penstock::handlers {
-
-// None when the principal may alter the configs of the resource.
-inline kafka::ErrorCode check_alter_configs(const RequestContext& context, std::int8_t resource_type,
-                                            const std::string& resource_name) {
-  using kafka::ErrorCode;
-  using security::Operation;
-  switch (static_cast<metadata::ResourceType>(resource_type)) {
-    case metadata::ResourceType::kTopic:
-      if (may_on_topic(context, Operation::kAlterConfigs, resource_name)) return ErrorCode::kNone;
-      return ErrorCode::kTopicAuthorizationFailed;
-    case metadata::ResourceType::kGroup:
-      if (may_on_group(context, Operation::kAlterConfigs, resource_name)) return ErrorCode::kNone;
-      return ErrorCode::kGroupAuthorizationFailed;
-    default:
-      if (may_on_cluster(context, Operation::kAlterConfigs)) return ErrorCode::kNone;
-      return ErrorCode::kClusterAuthorizationFailed;
-  }
-}
 
 // Kafka's controllers leave it to the broker that is asked whether brokers can apply a change.
 template <typename Resource>
@@ -61,7 +43,8 @@ aio::Task<Response> alter_resources(RequestContext& context, Request request) {
   using Result = typename Response::AlterConfigsResourceResponse;
   const auto refuse = [&context](const auto& resource) -> std::optional<Result> {
     metadata::Refused refused;
-    refused.code = check_alter_configs(context, resource.resource_type, resource.resource_name);
+    refused.code = check_config_access(context, security::Operation::kAlterConfigs, resource.resource_type,
+                                       resource.resource_name);
     if (refused) {
       refused.message = kafka::error_message(refused.code);
     } else {

@@ -6,6 +6,7 @@
 #include "broker/coordinator/runtime/internal_topics.h"
 #include "broker/handlers/access.h"
 #include "broker/handlers/config.h"
+#include "broker/handlers/mutation_quota.h"
 #include "broker/metadata/controller_api.h"
 #include "broker/metadata/image_source.h"
 
@@ -54,11 +55,12 @@ CreateTopicsRequest::CreatableTopic topic_to_make(const RequestContext& context,
   return topic;
 }
 
-aio::Task<> create(RequestContext& context, std::vector<CreateTopicsRequest::CreatableTopic> topics) {
+aio::Task<kafka::CreateTopicsResponse> create(RequestContext& context,
+                                              std::vector<CreateTopicsRequest::CreatableTopic> topics) {
   CreateTopicsRequest request;
   request.topics = std::move(topics);
   request.timeout_ms = kCreateTimeoutMs;
-  const auto response = co_await context.services.controller->ask(context.reactor, std::move(request));
+  auto response = co_await context.services.controller->ask(context.reactor, std::move(request));
   for (const auto& result : response.topics) {
     const auto error = static_cast<ErrorCode>(result.error_code);
     if (error == ErrorCode::kNone) {
@@ -71,6 +73,7 @@ aio::Task<> create(RequestContext& context, std::vector<CreateTopicsRequest::Cre
                result.error_message.value_or(""));
     }
   }
+  co_return response;
 }
 
 aio::Task<> create_in_parts(RequestContext& context,
@@ -80,8 +83,14 @@ aio::Task<> create_in_parts(RequestContext& context,
   while (begin < topics.size() && context.reactor.now() < until) {
     const std::size_t end = std::min(begin + kCreatedAtOnce, topics.size());
     std::vector<CreateTopicsRequest::CreatableTopic> part;
-    for (; begin < end; ++begin) part.push_back(std::move(topics[begin]));
-    co_await create(context, std::move(part));
+    // What is over the quota gets its turn when the client asks again.
+    Mutations mutations(context, 0);
+    for (; begin < end; ++begin) {
+      if (mutations.admit_creation(topics[begin])) part.push_back(std::move(topics[begin]));
+    }
+    kafka::CreateTopicsResponse response;
+    if (!part.empty()) response = co_await create(context, std::move(part));
+    mutations.settle(response.topics, response.throttle_time_ms);
   }
 }
 
@@ -91,13 +100,14 @@ aio::Task<std::vector<std::pair<std::string, ErrorCode>>> answer_missing_topics(
     RequestContext& context, std::vector<std::string> names, bool may_create) {
   std::vector<std::pair<std::string, ErrorCode>> answers;
   std::vector<CreateTopicsRequest::CreatableTopic> wanted;
-  const bool may_create_any = may_on_cluster(context, security::Operation::kCreate);
+  const bool may_create_any =
+      may_create && !names.empty() && has_cluster_right(context, security::Operation::kCreate);
   for (std::string& name : names) {
     ErrorCode error = ErrorCode::kUnknownTopicOrPartition;
-    if (!is_name_allowed(name)) {
-      error = ErrorCode::kInvalidTopicException;
-    } else if (may_create && !may_create_any && !may_on_topic(context, security::Operation::kCreate, name)) {
+    if (may_create && !may_create_any && !may_on_topic(context, security::Operation::kCreate, name)) {
       error = ErrorCode::kTopicAuthorizationFailed;
+    } else if (!is_name_allowed(name)) {
+      error = ErrorCode::kInvalidTopicException;
     } else if (may_create && wanted.size() < kCreatedMax) {
       wanted.push_back(topic_to_make(context, name));
     }

@@ -26,6 +26,19 @@ struct HandlerConfig final : base::ConfigSection {
       {.min = 1},
       base::Update::kReadOnly,
       "The most partitions in one answer to DescribeTopicPartitions; whoever asked goes on from there."};
+  base::Key<std::int32_t> mutation_windows{
+      this,
+      "controller.quota.window.num",
+      11,
+      {.min = 1},
+      base::Update::kReadOnly,
+      "What controller_mutation_rate gives in so many windows may be used at once."};
+  base::Key<std::int32_t> mutation_window_seconds{this,
+                                                  "controller.quota.window.size.seconds",
+                                                  1,
+                                                  {.min = 1},
+                                                  base::Update::kReadOnly,
+                                                  "The length of a window of controller_mutation_rate."};
 };
 
 }  // namespace penstock::handlers

@@ -1,6 +1,6 @@
 // DescribeCluster on a controller listener: the controllers, for tools that were given
 // --bootstrap-controller.
-#include "broker/handlers/access.h"
+#include "broker/handlers/controller_call.h"
 #include "broker/handlers/endpoint_type.h"
 #include "broker/metadata/image_source.h"
 #include "broker/raft/quorum_service.h"
@@ -16,6 +16,7 @@ using kafka::DescribeClusterRequest;
 using kafka::DescribeClusterResponse;
 
 aio::Task<DescribeClusterResponse> handle(RequestContext& context, DescribeClusterRequest request) {
+  if (!may_on_cluster(context, security::Operation::kAlter)) co_return refuse_on_cluster(request);
   DescribeClusterResponse response = begin_describe_cluster(request.endpoint_type, kEndpointTypeControllers);
   response.cluster_id = context.services.cluster_id;
   if (response.error_code != kafka::to_wire(kafka::ErrorCode::kNone)) co_return response;
@@ -28,8 +29,7 @@ aio::Task<DescribeClusterResponse> handle(RequestContext& context, DescribeClust
   }
   response.controller_id = (co_await context.services.quorum->leader(context.reactor)).value();
   if (request.include_cluster_authorized_operations) {
-    response.cluster_authorized_operations =
-        authorized_operations(context, security::ResourceKind::kCluster, security::kClusterResource);
+    response.cluster_authorized_operations = cluster_operations(context);
   }
   co_return response;
 }

@@ -4,6 +4,7 @@
 #include "broker/coordinator/runtime/internal_topics.h"
 #include "broker/handlers/access.h"
 #include "broker/handlers/ask_controller.h"
+#include "broker/handlers/mutation_quota.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/create_partitions_request.h"
 #include "kafka/messages/create_partitions_response.h"
@@ -18,9 +19,13 @@ using kafka::ErrorCode;
 using security::Operation;
 using Result = CreatePartitionsResponse::CreatePartitionsTopicResult;
 
+constexpr std::int16_t kFirstVersionWithQuota = 3;
+
 aio::Task<CreatePartitionsResponse> handle(RequestContext& context, CreatePartitionsRequest request) {
+  const bool is_trial = request.validate_only;
+  Mutations mutations(context, kFirstVersionWithQuota);
   const auto refuse =
-      [&context](const CreatePartitionsRequest::CreatePartitionsTopic& topic) -> std::optional<Result> {
+      [&](const CreatePartitionsRequest::CreatePartitionsTopic& topic) -> std::optional<Result> {
     Result result;
     result.name = topic.name;
     if (!may_on_topic(context, Operation::kAlter, topic.name)) {
@@ -31,13 +36,19 @@ aio::Task<CreatePartitionsResponse> handle(RequestContext& context, CreatePartit
       result.error_message =
           "Groups and transactions are found by the number of partitions; with another one groups would lose "
           "their offsets.";
+    } else if (!is_trial && !mutations.admit_growth(topic.name, topic.count)) {
+      result.error_code = kafka::to_wire(ErrorCode::kThrottlingQuotaExceeded);
+      result.error_message = kafka::error_message(ErrorCode::kThrottlingQuotaExceeded);
     } else {
       return std::nullopt;
     }
     return result;
   };
-  return ask_controller<&CreatePartitionsRequest::topics, &CreatePartitionsResponse::results>(
-      context, std::move(request), refuse);
+  auto response =
+      co_await ask_controller<&CreatePartitionsRequest::topics, &CreatePartitionsResponse::results>(
+          context, std::move(request), refuse);
+  mutations.settle(response.results, response.throttle_time_ms);
+  co_return response;
 }
 
 }  // namespace

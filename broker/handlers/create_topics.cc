@@ -3,6 +3,7 @@
 
 #include "broker/handlers/access.h"
 #include "broker/handlers/ask_controller.h"
+#include "broker/handlers/mutation_quota.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/create_topics_request.h"
 #include "kafka/messages/create_topics_response.h"
@@ -17,19 +18,40 @@ using kafka::ErrorCode;
 using security::Operation;
 using Result = CreateTopicsResponse::CreatableTopicResult;
 
+constexpr std::int16_t kFirstVersionWithQuota = 6;
+
+Result refused(const std::string& name, ErrorCode error) {
+  return {.name = name,
+          .error_code = kafka::to_wire(error),
+          .error_message = std::string(kafka::error_message(error))};
+}
+
+// Who may make a topic need not be allowed to see its configs.
+void hide_configs(const RequestContext& context, Result& made) {
+  if (made.error_code != 0 ||
+      has_right(context, Operation::kDescribeConfigs, security::ResourceKind::kTopic, made.name))
+    return;
+  made.topic_config_error_code = kafka::to_wire(ErrorCode::kTopicAuthorizationFailed);
+  made.num_partitions = -1;
+  made.replication_factor = -1;
+  made.configs.emplace();
+}
+
 aio::Task<CreateTopicsResponse> handle(RequestContext& context, CreateTopicsRequest request) {
-  const bool may_create_any = may_on_cluster(context, Operation::kCreate);
-  const auto refuse =
-      [&context, may_create_any](const CreateTopicsRequest::CreatableTopic& topic) -> std::optional<Result> {
-    if (may_create_any || may_on_topic(context, Operation::kCreate, topic.name)) return std::nullopt;
-    Result result;
-    result.name = topic.name;
-    result.error_code = kafka::to_wire(ErrorCode::kTopicAuthorizationFailed);
-    result.error_message = "Authorization failed.";
-    return result;
+  const bool may_create_any = has_cluster_right(context, Operation::kCreate);
+  const bool is_trial = request.validate_only;
+  Mutations mutations(context, kFirstVersionWithQuota);
+  const auto refuse = [&](const CreateTopicsRequest::CreatableTopic& topic) -> std::optional<Result> {
+    if (!may_create_any && !may_on_topic(context, Operation::kCreate, topic.name))
+      return refused(topic.name, ErrorCode::kTopicAuthorizationFailed);
+    if (is_trial || mutations.admit_creation(topic)) return std::nullopt;
+    return refused(topic.name, ErrorCode::kThrottlingQuotaExceeded);
   };
-  return ask_controller<&CreateTopicsRequest::topics, &CreateTopicsResponse::topics>(
+  auto response = co_await ask_controller<&CreateTopicsRequest::topics, &CreateTopicsResponse::topics>(
       context, std::move(request), refuse);
+  mutations.settle(response.topics, response.throttle_time_ms);
+  for (Result& result : response.topics) hide_configs(context, result);
+  co_return response;
 }
 
 }  // namespace

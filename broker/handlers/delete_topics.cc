@@ -1,9 +1,11 @@
-// DeleteTopics: by name or, from version 6, by id. What may not be described is reported as unknown.
+// DeleteTopics: by name or, from version 6, by id. Who may not describe a topic learns neither its name nor
+// whether there is one of a name.
 #include <optional>
 
 #include "broker/handlers/access.h"
 #include "broker/handlers/ask_controller.h"
 #include "broker/handlers/config.h"
+#include "broker/handlers/mutation_quota.h"
 #include "broker/metadata/image_source.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/delete_topics_request.h"
@@ -20,6 +22,8 @@ using security::Operation;
 
 using Result = DeleteTopicsResponse::DeletableTopicResult;
 
+constexpr std::int16_t kFirstVersionWithQuota = 5;
+
 Result refused(std::optional<std::string> name, base::Uuid id, ErrorCode error) {
   Result result;
   result.name = std::move(name);
@@ -29,19 +33,26 @@ Result refused(std::optional<std::string> name, base::Uuid id, ErrorCode error) 
   return result;
 }
 
-// None when the topic may go to the controller.
-ErrorCode check(const RequestContext& context, const metadata::MetadataImage& image,
-                const DeleteTopicsRequest::DeleteTopicState& state) {
-  if (!context.services.handler_config->delete_topics()) return ErrorCode::kTopicDeletionDisabled;
-  if (state.name && !state.topic_id.is_zero()) return ErrorCode::kInvalidRequest;
-  std::string name = state.name.value_or("");
-  if (!state.name) {
-    const auto topic = image.topic(state.topic_id);
-    if (topic == nullptr) return ErrorCode::kUnknownTopicId;
-    name = topic->name;
+// nullopt when the topic may go to the controller.
+std::optional<Result> check(const RequestContext& context, const metadata::MetadataImage& image,
+                            const DeleteTopicsRequest::DeleteTopicState& state, Mutations& mutations) {
+  const auto refuse = [&](ErrorCode error) { return refused(state.name, state.topic_id, error); };
+  if (!context.services.handler_config->delete_topics()) return refuse(ErrorCode::kTopicDeletionDisabled);
+  if (state.name && !state.topic_id.is_zero()) return refuse(ErrorCode::kInvalidRequest);
+  const auto topic = state.name ? image.topic(*state.name) : image.topic(state.topic_id);
+  if (!state.name && !topic) return refuse(ErrorCode::kUnknownTopicId);
+  const std::string& name = state.name ? *state.name : topic->name;
+  if (!has_cluster_right(context, Operation::kDelete)) {
+    if (!may_on_topic(context, Operation::kDelete, name)) {
+      if (!sees_topic(context, name)) return refuse(ErrorCode::kTopicAuthorizationFailed);
+      return refused(name, state.topic_id,
+                     topic ? ErrorCode::kTopicAuthorizationFailed : ErrorCode::kUnknownTopicOrPartition);
+    }
+    if (state.name && !may_on_topic(context, Operation::kDescribe, name))
+      return refuse(ErrorCode::kTopicAuthorizationFailed);
   }
-  if (may_on_topic(context, Operation::kDelete, name)) return ErrorCode::kNone;
-  return ErrorCode::kTopicAuthorizationFailed;
+  if (!mutations.admit_deletion(name)) return refuse(ErrorCode::kThrottlingQuotaExceeded);
+  return std::nullopt;
 }
 
 aio::Task<DeleteTopicsResponse> handle(RequestContext& context, DeleteTopicsRequest request) {
@@ -52,14 +63,13 @@ aio::Task<DeleteTopicsResponse> handle(RequestContext& context, DeleteTopicsRequ
     request.topics.push_back(std::move(state));
   }
   request.topic_names.clear();
-  const auto refuse = [&context, image = context.services.images->current()](
-                          const DeleteTopicsRequest::DeleteTopicState& state) -> std::optional<Result> {
-    const ErrorCode error = check(context, *image, state);
-    if (error == ErrorCode::kNone) return std::nullopt;
-    return refused(state.name, state.topic_id, error);
-  };
-  return ask_controller<&DeleteTopicsRequest::topics, &DeleteTopicsResponse::responses>(
+  const metadata::ImagePtr image = context.services.images->current();
+  Mutations mutations(context, kFirstVersionWithQuota);
+  const auto refuse = [&](const auto& state) { return check(context, *image, state, mutations); };
+  auto response = co_await ask_controller<&DeleteTopicsRequest::topics, &DeleteTopicsResponse::responses>(
       context, std::move(request), refuse);
+  mutations.settle(response.responses, response.throttle_time_ms);
+  co_return response;
 }
 
 }  // namespace

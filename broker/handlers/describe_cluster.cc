@@ -31,8 +31,7 @@ aio::Task<DescribeClusterResponse> handle(RequestContext& context, DescribeClust
     }
   }
   if (request.include_cluster_authorized_operations) {
-    response.cluster_authorized_operations =
-        authorized_operations(context, security::ResourceKind::kCluster, security::kClusterResource);
+    response.cluster_authorized_operations = cluster_operations(context);
   }
   co_return response;
 }

@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "broker/handlers/access.h"
+#include "broker/handlers/config_access.h"
 #include "broker/metadata/config_view.h"
 #include "broker/metadata/image_source.h"
 #include "kafka/error_codes.h"
@@ -57,10 +57,6 @@ using Entries = std::expected<std::vector<metadata::ConfigEntry>, Result>;
 
 Entries broker_entries(const RequestContext& context, const metadata::MetadataImage& image,
                        const Wanted& wanted) {
-  if (!may_on_cluster(context, Operation::kDescribeConfigs)) {
-    return std::unexpected(
-        refused(wanted, ErrorCode::kClusterAuthorizationFailed, "Cluster authorization failed."));
-  }
   const metadata::BrokerConfigView& config = *context.services.config;
   if (wanted.resource_name.empty()) return config.describe_broker(image, std::nullopt);
   std::int32_t id = -1;
@@ -81,12 +77,12 @@ Entries broker_entries(const RequestContext& context, const metadata::MetadataIm
 }
 
 Entries entries(const RequestContext& context, const metadata::MetadataImage& image, const Wanted& wanted) {
+  const ErrorCode error =
+      check_config_access(context, Operation::kDescribeConfigs, wanted.resource_type, wanted.resource_name);
+  if (error != ErrorCode::kNone)
+    return std::unexpected(refused(wanted, error, std::string(kafka::error_message(error))));
   switch (static_cast<ResourceType>(wanted.resource_type)) {
     case ResourceType::kTopic:
-      if (!may_on_topic(context, Operation::kDescribeConfigs, wanted.resource_name)) {
-        return std::unexpected(
-            refused(wanted, ErrorCode::kTopicAuthorizationFailed, "Topic authorization failed."));
-      }
       if (image.topic(wanted.resource_name) == nullptr) {
         return std::unexpected(refused(wanted, ErrorCode::kUnknownTopicOrPartition,
                                        "This server does not host this topic-partition."));

@@ -91,7 +91,8 @@ aio::Task<DescribeTopicPartitionsResponse> handle(RequestContext& context,
                                  context.services.handler_config->described_partitions_max());
   for (const std::string& name : names) {
     const auto topic = image->topic(name);
-    if (!may_on_topic(context, security::Operation::kDescribe, name)) {
+    if (wants_all ? !sees_topic(context, name)
+                  : !may_on_topic(context, security::Operation::kDescribe, name)) {
       if (!wants_all) response.topics.push_back(refused(name, ErrorCode::kTopicAuthorizationFailed));
     } else if (topic == nullptr) {
       response.topics.push_back(refused(name, ErrorCode::kUnknownTopicOrPartition));

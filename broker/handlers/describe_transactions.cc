@@ -26,9 +26,7 @@ aio::Task<DescribeTransactionsResponse> handle(RequestContext& context, Describe
     }
     auto state =
         co_await context.services.transactions->ask(context.reactor, group_caller(context), std::move(asked));
-    std::erase_if(state.topics, [&](const auto& topic) {
-      return !may_on_topic(context, security::Operation::kDescribe, topic.topic);
-    });
+    std::erase_if(state.topics, [&](const auto& topic) { return !sees_topic(context, topic.topic); });
     response.transaction_states.push_back(std::move(state));
   }
   co_return response;

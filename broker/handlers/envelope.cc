@@ -1,8 +1,9 @@
 // Envelope: a broker passes on what a client asked of it (KIP-590). The request inside is served as if it had
-// come to this listener, for the principal that the broker names.
+// come to this listener, for the principal and the address that the broker names.
 #include "broker/handlers/access.h"
 #include "broker/handlers/handler_table.h"
 #include "broker/raft/quorum_service.h"
+#include "broker/security/address_range.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/default_principal_data.h"
 #include "kafka/messages/envelope_request.h"
@@ -55,18 +56,20 @@ aio::Task<EnvelopeResponse> handle(RequestContext& context, EnvelopeRequest requ
   base::ByteReader reader(inner);
   auto header =
       kafka::decode<kafka::RequestHeader>(reader, kafka::request_header_version(handler->key, version));
-  if (!header) co_return refuse(ErrorCode::kInvalidRequest);
+  auto host = security::address_text(request.client_host_address);
+  if (!header || !host) co_return refuse(ErrorCode::kInvalidRequest);
 
   RequestContext forwarded{.api_key = handler->key,
                            .api_version = version,
                            .client_id = std::move(header->client_id),
-                           .client_host = context.client_host,
+                           .client_host = std::move(*host),
                            .principal = std::move(*principal),
                            .listener_name = context.listener_name,
                            .reactor = context.reactor,
                            .services = context.services,
                            .disconnected = context.disconnected,
-                           .frame = nullptr};  // The bytes are those of `request`.
+                           .frame = nullptr,  // The bytes are those of `request`.
+                           .is_from_envelope = true};
   const Reply reply = co_await handler->handle(forwarded, reader.rest());
   if (reply.must_close || reply.is_silent || !reply.pieces.empty())
     co_return refuse(ErrorCode::kInvalidRequest);

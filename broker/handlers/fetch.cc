@@ -105,8 +105,10 @@ class Fetch {
 
   aio::Task<FetchResponse> run() {
     FetchSessions& sessions = *context_.services.fetch_sessions;
-    const FetchContext session =
-        co_await sessions.begin(context_.reactor, std::move(request_), context_.api_version);
+    context_.is_of_follower = terms_.is_follower() && may_on_cluster(context_, Operation::kClusterAction);
+    FetchContext session = co_await sessions.begin(context_.reactor, std::move(request_),
+                                                   context_.api_version, context_.principal);
+    session.is_follower = context_.is_of_follower;  // Saying so is not enough to push out others' sessions.
     const std::size_t cost = session.targets.size() * kPartitionCostBytes;
     const base::MemoryCharge charge(sessions.memory(), cost);
     FetchResponse response;
@@ -161,18 +163,24 @@ class Fetch {
 
   // Adds the target to the plan, or says why not.
   ErrorCode check(const FetchContext& session, const FetchTarget& target, replication::FetchPlan& plan) {
+    if (terms_.is_follower() && !context_.is_of_follower) return ErrorCode::kTopicAuthorizationFailed;
     const TopicLookup topic = look_up_topic(*image_, target.topic, target.topic_id, session.has_topic_ids);
     if (session.has_topic_ids && topic.error != ErrorCode::kNone) return topic.error;
     const std::string_view name = topic.topic ? std::string_view(topic.topic->name) : target.topic;
-    const bool is_allowed = terms_.is_follower() ? may_on_cluster(context_, Operation::kClusterAction)
-                                                 : may_on_topic(context_, Operation::kRead, name);
-    if (!is_allowed) return ErrorCode::kTopicAuthorizationFailed;
+    if (!terms_.is_follower() && !may_read(name)) return ErrorCode::kTopicAuthorizationFailed;
     if (topic.error != ErrorCode::kNone) return topic.error;
     const PartitionLookup found =
         look_up_partition(*topic.topic, target.partition.partition, context_.services.node_id);
     if (found.error == ErrorCode::kUnknownTopicOrPartition) return found.error;
     plan.items.push_back(item_of(target, found.key));
     return ErrorCode::kNone;
+  }
+
+  // Asked once for the partitions of a topic that follow each other.
+  bool may_read(std::string_view topic) {
+    if (readable_ != topic && !may_on_topic(context_, Operation::kRead, topic)) return false;
+    readable_ = topic;
+    return true;
   }
 
   replication::FetchItem item_of(const FetchTarget& target, const replication::PartitionKey& key) const {
@@ -251,6 +259,7 @@ class Fetch {
   const FetchTerms terms_;
   const std::string rack_;
   metadata::ImagePtr image_;
+  std::optional<std::string_view> readable_;  // Of the image, or of the session's targets.
   std::vector<PartitionData> results_;
   std::vector<std::int32_t> leaders_;  // Per target, who leads it when we do not; else -1.
 };

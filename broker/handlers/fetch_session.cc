@@ -101,20 +101,23 @@ FetchContext FetchSessionCache::refuse(ErrorCode error) const {
   return context;
 }
 
-FetchContext FetchSessionCache::begin(FetchRequest& request, std::int16_t version, base::MonoTime now) {
+FetchContext FetchSessionCache::begin(FetchRequest& request, std::int16_t version, base::MonoTime now,
+                                      std::string_view principal) {
   if (names_what_no_topic_is(request)) return refuse(ErrorCode::kInvalidTopicException);
   FetchContext context;
   context.is_follower = reader_of(request) >= 0;
   context.has_topic_ids = version >= kFirstVersionWithTopicIds;
+  context.principal = principal;
+  const auto found = sessions_.find(request.session_id);
+  const bool is_found = found != sessions_.end() && found->second.principal == principal;
   if (request.session_epoch == kInitialEpoch || request.session_epoch == kFinalEpoch) {
     // A full fetch ends the session that it names.
-    if (const auto named = sessions_.find(request.session_id); named != sessions_.end()) close(named);
+    if (is_found) close(found);
     context.kind = request.session_epoch == kFinalEpoch ? FetchKind::kSessionless : FetchKind::kFull;
     context.targets = targets_of(request);
     return context;
   }
-  const auto found = sessions_.find(request.session_id);
-  if (found == sessions_.end()) return refuse(ErrorCode::kFetchSessionIdNotFound);
+  if (!is_found) return refuse(ErrorCode::kFetchSessionIdNotFound);
   Session& session = found->second;
   if (session.epoch != request.session_epoch) return refuse(ErrorCode::kInvalidFetchSessionEpoch);
   if (session.has_topic_ids != context.has_topic_ids) return refuse(ErrorCode::kFetchSessionTopicIdError);
@@ -206,6 +209,7 @@ FetchAnswer FetchSessionCache::finish_full(const FetchContext& context,
   if (results.empty() || !make_room(context.is_follower, results.size(), now)) return answer;
   answer.session_id = new_id();
   Session& session = sessions_[answer.session_id];
+  session.principal = context.principal;
   session.has_topic_ids = context.has_topic_ids;
   session.is_privileged = context.is_follower;
   session.created_at = session.used_at = now;
@@ -298,9 +302,10 @@ FetchSessions::Part& FetchSessions::part_of(aio::Reactor& home, std::int32_t ses
   return found == parts_.end() ? parts_.front() : *found;
 }
 
-aio::Task<FetchContext> FetchSessions::begin(aio::Reactor& home, FetchRequest request, std::int16_t version) {
+aio::Task<FetchContext> FetchSessions::begin(aio::Reactor& home, FetchRequest request, std::int16_t version,
+                                             std::string_view principal) {
   Part& part = part_of(home, request.session_id);
-  auto open = [&] { return part.cache.begin(request, version, part.reactor->now()); };
+  auto open = [&] { return part.cache.begin(request, version, part.reactor->now(), principal); };
   co_return co_await aio::run_on(home, *part.reactor, std::move(open));
 }
 

@@ -44,6 +44,7 @@ struct FetchContext {
   std::int32_t session_epoch = 0;
   bool is_follower = false;
   bool has_topic_ids = false;
+  std::string_view principal;  // The request's.
   std::vector<FetchTarget> targets;
 };
 
@@ -66,8 +67,10 @@ class FetchSessionCache {
   FetchSessionCache(FetchSessionLimits limits, std::size_t reactor_index, std::size_t reactor_count,
                     std::uint64_t seed);
 
-  // Which partitions to read. Moves the request's topics.
-  FetchContext begin(kafka::FetchRequest& request, std::int16_t version, base::MonoTime now);
+  // Which partitions to read. Moves the request's topics. A session is there only for the principal that
+  // began it: it tells what that one reads.
+  FetchContext begin(kafka::FetchRequest& request, std::int16_t version, base::MonoTime now,
+                     std::string_view principal = {});
   // What to tell of `results`, one per target, in order. Makes the session of a full fetch.
   FetchAnswer finish(const FetchContext& context,
                      const std::vector<kafka::FetchResponse::PartitionData>& results, base::MonoTime now);
@@ -87,6 +90,7 @@ class FetchSessionCache {
     std::int64_t log_start_offset = -1;
   };
   struct Session {
+    std::string principal;
     std::int32_t epoch = 1;
     bool has_topic_ids = false;
     bool is_privileged = false;  // A follower's.
@@ -131,7 +135,8 @@ class FetchSessions {
   base::MemoryBudget* memory() const { return memory_; }
 
   // Both on the connection's reactor.
-  aio::Task<FetchContext> begin(aio::Reactor& home, kafka::FetchRequest request, std::int16_t version);
+  aio::Task<FetchContext> begin(aio::Reactor& home, kafka::FetchRequest request, std::int16_t version,
+                                std::string_view principal = {});
   aio::Task<FetchAnswer> finish(aio::Reactor& home, const FetchContext& context,
                                 const std::vector<kafka::FetchResponse::PartitionData>& results);
 

@@ -52,6 +52,9 @@ struct RequestContext {
   // Keeps the request's bytes alive: hold it as long as a span of the request is held, and no longer. It is a
   // whole receive buffer, and what a waiting request waits for may find no memory to be read into.
   std::shared_ptr<const void> frame;
+  std::int32_t fetch_bytes_max = INT32_MAX;  // What its quota leaves a consumer; 0: it is to wait.
+  bool is_of_follower = false;               // Set by Fetch: no client's quota counts it.
+  bool is_from_envelope = false;
 };
 
 // The encoded response body, ready to be framed.

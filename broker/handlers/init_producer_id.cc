@@ -25,11 +25,20 @@ InitProducerIdResponse refused(ErrorCode error) {
   return response;
 }
 
+// KIP-679.
+bool may_write_somewhere(const RequestContext& context) {
+  return context.services.authorizer->authorize({.principal = context.principal,
+                                                 .host = context.client_host,
+                                                 .operation = Operation::kWrite,
+                                                 .kind = security::ResourceKind::kTopic,
+                                                 .is_any_name = true});
+}
+
 ErrorCode check(const RequestContext& context, const InitProducerIdRequest& request) {
   if (request.transactional_id) {
     const ErrorCode error = check_transactional_id(context, Operation::kWrite, *request.transactional_id);
     if (error != ErrorCode::kNone) return error;
-  } else if (!may_on_cluster(context, Operation::kIdempotentWrite)) {
+  } else if (!has_cluster_right(context, Operation::kIdempotentWrite) && !may_write_somewhere(context)) {
     return ErrorCode::kClusterAuthorizationFailed;
   }
   // Both or neither: an id without its epoch says nothing.

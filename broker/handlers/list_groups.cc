@@ -13,9 +13,10 @@ using kafka::ListGroupsResponse;
 aio::Task<ListGroupsResponse> handle(RequestContext& context, ListGroupsRequest request) {
   auto response = co_await context.services.groups->list_groups(context.reactor, group_caller(context),
                                                                 std::move(request));
-  if (may_on_cluster(context, security::Operation::kDescribe)) co_return response;
+  if (has_cluster_right(context, security::Operation::kDescribe)) co_return response;
   std::erase_if(response.groups, [&](const auto& group) {
-    return !may_on_group(context, security::Operation::kDescribe, group.group_id);
+    return !has_right(context, security::Operation::kDescribe, security::ResourceKind::kGroup,
+                      group.group_id);
   });
   co_return response;
 }

@@ -20,8 +20,8 @@ aio::Task<ListTransactionsResponse> handle(RequestContext& context, ListTransact
       &ListTransactionsResponse::transaction_states);
   response.unknown_state_filters = (*filter)->unknown_states();
   std::erase_if(response.transaction_states, [&](const auto& state) {
-    return !may(context, security::Operation::kDescribe, security::ResourceKind::kTransactionalId,
-                state.transactional_id);
+    return !has_right(context, security::Operation::kDescribe, security::ResourceKind::kTransactionalId,
+                      state.transactional_id);
   });
   co_return response;
 }

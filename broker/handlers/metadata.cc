@@ -58,8 +58,7 @@ ResponseTopic refused(std::optional<std::string> name, base::Uuid id, ErrorCode 
 void add_all_topics(const RequestContext& context, const metadata::MetadataImage& image,
                     MetadataResponse& response) {
   for (const auto& topic : image.topics()) {
-    if (may_on_topic(context, Operation::kDescribe, topic->name))
-      response.topics.push_back(describe(context, image, *topic));
+    if (sees_topic(context, topic->name)) response.topics.push_back(describe(context, image, *topic));
   }
 }
 
@@ -94,14 +93,13 @@ void add_operations(const RequestContext& context, const MetadataRequest& reques
                     MetadataResponse& response) {
   if (request.include_topic_authorized_operations) {
     for (ResponseTopic& topic : response.topics) {
-      if (topic.name && topic.error_code == 0) {
+      if (topic.name && topic.error_code != kafka::to_wire(ErrorCode::kTopicAuthorizationFailed)) {
         topic.topic_authorized_operations = authorized_operations(context, ResourceKind::kTopic, *topic.name);
       }
     }
   }
   if (request.include_cluster_authorized_operations) {
-    response.cluster_authorized_operations =
-        authorized_operations(context, ResourceKind::kCluster, security::kClusterResource);
+    response.cluster_authorized_operations = cluster_operations(context);
   }
 }
 

@@ -122,7 +122,7 @@ GroupAnswer resolve_topics(const RequestContext& context, const metadata::Metada
 void filter_topics(const RequestContext& context, const metadata::MetadataImage& image, GroupAnswer& answer) {
   const bool has_ids = context.api_version >= kFirstVersionWithTopicIds;
   std::erase_if(answer.topics, [&](auto& topic) {
-    if (!may_on_topic(context, security::Operation::kDescribe, topic.name)) return true;
+    if (!sees_topic(context, topic.name)) return true;
     if (!has_ids) return false;
     const auto known = image.topic(topic.name);
     if (known == nullptr) return true;

@@ -43,8 +43,8 @@ aio::Task<OffsetForLeaderEpochResponse> handle(RequestContext& context, OffsetFo
   for (const auto& data : request.topics) {
     const TopicLookup topic = look_up_topic(*image, data.topic, {}, false);
     // Another broker's follower asks too.
-    const bool is_allowed = may_on_topic(context, Operation::kDescribe, data.topic) ||
-                            may_on_cluster(context, Operation::kClusterAction);
+    const bool is_allowed = has_cluster_right(context, Operation::kClusterAction) ||
+                            may_on_topic(context, Operation::kDescribe, data.topic);
     auto& result = response.topics.emplace_back();
     result.topic = data.topic;
     for (const auto& partition : data.partitions) {

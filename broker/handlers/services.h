@@ -32,6 +32,7 @@ class Authorizer;
 namespace penstock::handlers {
 
 class FetchSessions;
+class MutationQuotas;
 class ProducerIds;
 struct HandlerConfig;
 
@@ -50,6 +51,8 @@ struct Services {
   FetchSessions* fetch_sessions = nullptr;
   ProducerIds* producer_ids = nullptr;
   const security::Authorizer* authorizer = nullptr;
+  bool has_acls = false;                 // Whether the authorizer goes by them.
+  MutationQuotas* mutations = nullptr;   // Null: none are counted.
   base::MemoryBudget* memory = nullptr;  // That of the listener's connections; null: nothing is counted.
   const metadata::BrokerConfigView* config = nullptr;
   const HandlerConfig* handler_config = nullptr;

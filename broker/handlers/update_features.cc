@@ -14,7 +14,7 @@ constexpr std::int8_t kSafeDowngrade = 2;
 
 aio::Task<UpdateFeaturesResponse> handle(RequestContext& context, UpdateFeaturesRequest request) {
   if (!may_on_cluster(context, security::Operation::kAlter)) {
-    co_return refuse_on_cluster<UpdateFeaturesResponse>();
+    co_return refuse_on_cluster(request);
   }
   // Version 0 says it with a flag.
   for (auto& update : request.feature_updates) {

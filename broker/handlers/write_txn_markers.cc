@@ -27,7 +27,7 @@ WriteTxnMarkersResponse refused(const WriteTxnMarkersRequest& request, ErrorCode
 }
 
 aio::Task<WriteTxnMarkersResponse> handle(RequestContext& context, WriteTxnMarkersRequest request) {
-  if (!may_on_cluster(context, security::Operation::kAlter) &&
+  if (!has_cluster_right(context, security::Operation::kAlter) &&
       !may_on_cluster(context, security::Operation::kClusterAction))
     co_return refused(request, ErrorCode::kClusterAuthorizationFailed);
   co_return co_await write_markers(context.services, context.reactor, std::move(request));

@@ -9,5 +9,5 @@ file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/generated/broker/metadata/kafka_confi
 
 file(GLOB decisions CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/decide/*.cc")
 penstock_module(broker/metadata SOURCES ${decisions}
-  DEPS broker/raft broker/storage kafka/client kafka base base/aio)
+  DEPS broker/raft broker/security broker/storage kafka/client kafka/sasl kafka base base/aio)
 penstock_unit_tests(broker/metadata DEPS tests/support)

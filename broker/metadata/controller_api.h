@@ -26,14 +26,16 @@ template <typename... Requests>
 using CallOf = std::variant<Call<Requests>*...>;
 // All that can be asked.
 using AnyCall =
-    CallOf<kafka::AddRaftVoterRequest, kafka::AllocateProducerIdsRequest, kafka::AlterConfigsRequest,
-           kafka::AlterPartitionRequest, kafka::AlterPartitionReassignmentsRequest,
+    CallOf<kafka::AddRaftVoterRequest, kafka::AllocateProducerIdsRequest, kafka::AlterClientQuotasRequest,
+           kafka::AlterConfigsRequest, kafka::AlterPartitionReassignmentsRequest,
+           kafka::AlterPartitionRequest, kafka::AlterUserScramCredentialsRequest,
            kafka::AssignReplicasToDirsRequest, kafka::BrokerHeartbeatRequest,
-           kafka::BrokerRegistrationRequest, kafka::ControllerRegistrationRequest,
-           kafka::CreatePartitionsRequest, kafka::CreateTopicsRequest, kafka::DeleteTopicsRequest,
-           kafka::DescribeQuorumRequest, kafka::ElectLeadersRequest, kafka::IncrementalAlterConfigsRequest,
-           kafka::ListPartitionReassignmentsRequest, kafka::RemoveRaftVoterRequest,
-           kafka::UnregisterBrokerRequest, kafka::UnregisterControllerRequest, kafka::UpdateFeaturesRequest>;
+           kafka::BrokerRegistrationRequest, kafka::ControllerRegistrationRequest, kafka::CreateAclsRequest,
+           kafka::CreatePartitionsRequest, kafka::CreateTopicsRequest, kafka::DeleteAclsRequest,
+           kafka::DeleteTopicsRequest, kafka::DescribeQuorumRequest, kafka::ElectLeadersRequest,
+           kafka::IncrementalAlterConfigsRequest, kafka::ListPartitionReassignmentsRequest,
+           kafka::RemoveRaftVoterRequest, kafka::UnregisterBrokerRequest, kafka::UnregisterControllerRequest,
+           kafka::UpdateFeaturesRequest>;
 
 class ControllerApi {
  public:

@@ -35,6 +35,12 @@ bool says_not_controller(const Response& response) {
   const auto code = kafka::retriable_failure(response);
   return code && static_cast<ErrorCode>(*code) == ErrorCode::kNotController;
 }
+bool says_not_controller(const kafka::DeleteAclsResponse& response) {
+  return kafka::all_failed(response.filter_results) == kafka::to_wire(ErrorCode::kNotController);
+}
+bool says_not_controller(const kafka::AlterClientQuotasResponse& response) {
+  return kafka::all_failed(response.entries) == kafka::to_wire(ErrorCode::kNotController);
+}
 // What the leader of the quorum itself answers knows no controller.
 bool says_not_leader(std::int16_t code) {
   return static_cast<ErrorCode>(code) == ErrorCode::kNotLeaderOrFollower;

@@ -24,6 +24,7 @@ inline constexpr std::string_view kTransactionVersion = "transaction.version";
 // new cluster of 4.4 has. Their records are the same but for those that a level is needed for by name.
 inline constexpr std::int16_t kMetadataVersionMin = 30;         // 4.3-IV0
 inline constexpr std::int16_t kMetadataVersionNew = 33;         // 4.4-IV2, the highest.
+inline constexpr std::int16_t kAddressRangesLevel = 32;         // 4.4-IV1: as the hosts of ACLs.
 inline constexpr std::int16_t kUnregisterControllerLevel = 33;  // 4.4-IV2: UnregisterControllerRecord.
 
 // For ApiVersions, and for controllers' registrations.

@@ -97,4 +97,17 @@ std::vector<Resource> MetadataImage::configured_resources() const {
   return resources;
 }
 
+const kafka::ScramCredential* MetadataImage::find_scram(std::string_view user,
+                                                        kafka::ScramMechanism mechanism) const {
+  const auto* credentials = scram_users_.find(user);
+  if (credentials == nullptr) return nullptr;
+  const auto found = credentials->find(mechanism);
+  return found == credentials->end() ? nullptr : &found->second;
+}
+
+std::shared_ptr<const security::QuotaTable> MetadataImage::quotas() const {
+  static const auto kNone = std::make_shared<security::QuotaTable>();
+  return quotas_ ? quotas_ : kNone;
+}
+
 }  // namespace penstock::metadata

@@ -18,7 +18,10 @@
 #include "base/bytes.h"
 #include "base/cow_map.h"
 #include "base/uuid.h"
+#include "broker/security/acl_table.h"
+#include "broker/security/quota_table.h"
 #include "kafka/ids.h"
+#include "kafka/sasl/scram.h"
 
 namespace penstock::metadata {
 
@@ -125,6 +128,8 @@ struct TopicNameHash {
 };
 
 using Configs = std::map<std::string, std::string, std::less<>>;
+// By name; each has at least one credential.
+using ScramUsers = base::CowMap<std::string, std::map<kafka::ScramMechanism, kafka::ScramCredential>>;
 
 class MetadataImage {
  public:
@@ -172,6 +177,13 @@ class MetadataImage {
   // Every resource that has configs, sorted.
   std::vector<Resource> configured_resources() const;
 
+  const security::AclTable& acls() const { return acls_; }
+  const ScramUsers& scram_users() const { return scram_users_; }
+  // Null when there is none.
+  const kafka::ScramCredential* find_scram(std::string_view user, kafka::ScramMechanism mechanism) const;
+  // Never null; the same from image to image until a quota changes or a snapshot is loaded.
+  std::shared_ptr<const security::QuotaTable> quotas() const;
+
   // The first producer id that was never handed out.
   std::int64_t next_producer_id() const { return next_producer_id_; }
 
@@ -188,7 +200,10 @@ class MetadataImage {
   base::CowMap<std::string, base::Uuid, TopicNameHash> topic_ids_;
   base::CowMap<Resource, std::shared_ptr<Configs>, ResourceHash> configs_;
   std::int64_t next_producer_id_ = 0;
-  // Records that this version only carries (quotas, ACLs, SCRAM, tokens), by what they replace.
+  security::AclTable acls_;
+  ScramUsers scram_users_;
+  std::shared_ptr<security::QuotaTable> quotas_;  // Null before the first.
+  // Records that this version only carries, by what they replace.
   base::CowMap<std::string, std::shared_ptr<const base::Bytes>> opaque_;
 };
 

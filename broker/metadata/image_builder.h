@@ -41,8 +41,6 @@ class ImageBuilder {
                                    const std::function<base::Result<>(Record)>& take);
 
  private:
-  static base::Result<> take_opaque(const MetadataImage& image, std::string_view kind,
-                                    const std::function<base::Result<>(Record)>& take);
   base::Result<> apply(const kafka::RegisterBrokerRecord& record);
   base::Result<> apply(const kafka::UnregisterBrokerRecord& record);
   base::Result<> apply(const kafka::TopicRecord& record);
@@ -64,6 +62,12 @@ class ImageBuilder {
   base::Result<> apply(const kafka::ClearElrRecord& record);
   base::Result<> apply(const kafka::ZkMigrationStateRecord& record);
   base::Result<> apply(const OpaqueRecord& record);
+  // image_access.cc
+  base::Result<> apply(const kafka::AccessControlEntryRecord& record);
+  base::Result<> apply(const kafka::RemoveAccessControlEntryRecord& record);
+  base::Result<> apply(const kafka::UserScramCredentialRecord& record);
+  base::Result<> apply(const kafka::RemoveUserScramCredentialRecord& record);
+  base::Result<> apply(const kafka::ClientQuotaRecord& record);
 
   base::Result<Topic*> topic_for_change(const base::Uuid& id);
   base::Result<BrokerRegistration*> broker_for_change(std::int32_t id, std::int64_t epoch);

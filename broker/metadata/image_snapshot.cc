@@ -78,6 +78,17 @@ base::Result<> take_configs(const Resource& resource, const Configs& configs, co
   return {};
 }
 
+base::Result<> take_quotas(const security::QuotaTable& quotas, const Take& take) {
+  for (const auto& [entity, values] : quotas) {
+    for (const auto& [key, value] : values) {
+      kafka::ClientQuotaRecord record{.key = key, .value = value};
+      security::write_entity(entity, record.entity);
+      TRY(take(std::move(record)));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 base::Result<> ImageBuilder::take_apart(const MetadataImage& image, const Take& take) {
@@ -100,7 +111,7 @@ base::Result<> ImageBuilder::take_apart(const MetadataImage& image, const Take& 
   for (const Resource& resource : image.configured_resources()) {
     TRY(take_configs(resource, image.configs(resource), take));
   }
-  TRY(take_opaque(image, "quota/", take));
+  TRY(take_quotas(*image.quotas(), take));
   if (image.next_producer_id_ > 0) {
     kafka::ProducerIdsRecord record;
     record.broker_id = -1;
@@ -108,8 +119,21 @@ base::Result<> ImageBuilder::take_apart(const MetadataImage& image, const Take& 
     record.next_producer_id = image.next_producer_id_;
     TRY(take(record));
   }
-  for (const char* kind : {"acl/", "scram/", "token/"}) TRY(take_opaque(image, kind, take));
-  return {};
+  base::Result<> taken;
+  const auto take_next = [&](Record record) {
+    if (taken) taken = take(std::move(record));
+  };
+  image.acls().find({}, [&](const security::AclTable::Entry& entry) {
+    take_next(security::write_acl(entry.acl, kafka::AccessControlEntryRecord{.id = entry.id}));
+  });
+  image.scram_users().for_each([&](const std::string& user, const auto& credentials) {
+    for (const auto& [mechanism, credential] : credentials)
+      take_next(scram_record(user, mechanism, credential));
+  });
+  image.opaque_.for_each([&](const std::string& replaces, const auto& bytes) {
+    take_next(OpaqueRecord{replaces, false, *bytes});
+  });
+  return taken;
 }
 
 void ImageBuilder::become(const MetadataImage& image) {
@@ -135,16 +159,6 @@ void ImageBuilder::become(const MetadataImage& image) {
       [](const auto& a, const auto& b) { return a.first == b.first && *a.second == *b.second; });
   image_ = image;
   transaction_.reset();
-}
-
-base::Result<> ImageBuilder::take_opaque(const MetadataImage& image, std::string_view kind,
-                                         const Take& take) {
-  Records records;
-  image.opaque_.for_each([&](const std::string& replaces, const std::shared_ptr<const base::Bytes>& bytes) {
-    if (replaces.starts_with(kind)) records.emplace_back(OpaqueRecord{replaces, false, *bytes});
-  });
-  for (Record& record : records) TRY(take(std::move(record)));
-  return {};
 }
 
 }  // namespace penstock::metadata

@@ -245,6 +245,9 @@ bool MetadataNode::follow_piece(kafka::Offset high_watermark, const base::Result
     return true;
   }
   publish(committed_.publish());
+  // A broker serves from its registration on, also where a busy log is always a little ahead of it.
+  const BrokerRegistration* own = committed_.image().broker(options_.node);
+  if (is_latest || (own && own->incarnation_id == options_.broker_incarnation_id)) has_caught_up_ = true;
   if (registrar_ && !raft_->is_leader()) registrar_->on_image(*images_.current());
   write_snapshot_if_due();
   return next_to_replay_ >= high_watermark;
@@ -292,6 +295,7 @@ void MetadataNode::activate_if_due() {
 
 void MetadataNode::activate(kafka::LeaderEpoch epoch) {
   epoch_ = epoch;
+  has_caught_up_ = true;
   last_failover_.reset();
   controller_.activate(committed_, options_.reactor->now());
   log.info("active controller of epoch {} at offset {}", epoch, raft_->end_offset());

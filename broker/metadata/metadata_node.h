@@ -50,10 +50,12 @@ struct MetadataNodeOptions {
   bool is_controller = true;                     // Has the controller role; else it only follows.
   std::vector<Endpoint> controller_listeners{};  // As advertised; none without the controller role.
   aio::Transport* transport = nullptr;           // To the other nodes; null: there are none.
-  std::string inter_broker_listener{};           // Empty: each broker's first.
-  std::vector<kafka::Endpoint> bootstrap{};      // controller.quorum.bootstrap.servers
-  bool is_topic_deletion_enabled = true;         // delete.topic.enable
-  raft::Identify identify{};                     // Tells a copy of log_directory from its original.
+  // Without TLS and login: to see whether a broker listens. Null: `transport`.
+  aio::Transport* watch_transport = nullptr;
+  std::string inter_broker_listener{};       // Empty: each broker's first.
+  std::vector<kafka::Endpoint> bootstrap{};  // controller.quorum.bootstrap.servers
+  bool is_topic_deletion_enabled = true;     // delete.topic.enable
+  raft::Identify identify{};                 // Tells a copy of log_directory from its original.
   // The metadata log cannot go on (disk, corruption, a feature that we lack): the program should end.
   std::function<void(const base::Error&)> on_fatal;
 };
@@ -81,6 +83,8 @@ class MetadataNode final : public ControllerApi, private raft::RaftListener {
   ControllerApi& local_controller() { return *this; }
   raft::QuorumService& quorum() { return *quorum_; }
   bool has_failed() const { return is_failed_; }  // Any thread.
+  // Whether the images have all that was committed before this process began. Any thread.
+  bool has_caught_up() const { return has_caught_up_; }
   // So many of the voters refuse connections that the others are no majority: nothing is decided by now.
   bool is_quorum_gone() const;
   // What keeps this node from finding an active controller, for people.
@@ -192,6 +196,7 @@ class MetadataNode final : public ControllerApi, private raft::RaftListener {
   aio::TimerId timer_ = aio::TimerId::kNone;
   std::optional<LastFailover> last_failover_;
   std::atomic<bool> is_failed_ = false;
+  std::atomic<bool> has_caught_up_ = false;
   aio::Gate gate_;
 };
 

@@ -19,7 +19,7 @@ std::unique_ptr<BrokerWatch> MetadataNode::make_watch() {
   if (options_.transport == nullptr || !options_.config->fast_failover()) return nullptr;
   BrokerWatch::Options watch;
   watch.reactor = options_.reactor;
-  watch.transport = options_.transport;
+  watch.transport = options_.watch_transport != nullptr ? options_.watch_transport : options_.transport;
   watch.self = options_.node;
   watch.listener_name = options_.inter_broker_listener;
   watch.tell = [this](kafka::NodeId broker, kafka::BrokerEpoch epoch, BrokerWatch::Sign sign) {

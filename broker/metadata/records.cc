@@ -7,13 +7,8 @@
 
 #include "base/work.h"
 #include "kafka/codec.h"
-#include "kafka/messages/access_control_entry_record.h"
-#include "kafka/messages/client_quota_record.h"
 #include "kafka/messages/delegation_token_record.h"
-#include "kafka/messages/remove_access_control_entry_record.h"
 #include "kafka/messages/remove_delegation_token_record.h"
-#include "kafka/messages/remove_user_scram_credential_record.h"
-#include "kafka/messages/user_scram_credential_record.h"
 
 namespace penstock::metadata {
 namespace {
@@ -58,69 +53,10 @@ base::Result<T> decode_as(base::ByteReader& reader, const Frame& frame) {
   return kafka::decode<T>(reader, frame.version);
 }
 
-// Decodes when the type is T's; `describe` says what an opaque record replaces and whether it removes.
-template <typename T, typename Describe>
-bool try_opaque(base::ByteReader& reader, const Frame& frame, std::optional<base::Result<Record>>& out,
-                Describe describe) {
-  if (frame.type != T::kRecordKey) return false;
-  auto record = decode_as<T>(reader, frame);
-  if (!record) {
-    out = base::fail(record.error());
-    return true;
-  }
-  OpaqueRecord opaque;
-  opaque.bytes.assign(frame.whole.begin(), frame.whole.end());
-  describe(*record, opaque);
-  out = Record(std::move(opaque));
-  return true;
-}
-
-// Names may hold any character, so each goes behind its length: no two entities share a key.
-std::string quota_key(const kafka::ClientQuotaRecord& record) {
-  const auto sized = [](const std::string& text) { return fmt::format("{}:{}", text.size(), text); };
-  std::vector<std::string> parts;
-  for (const auto& entity : record.entity) {
-    const std::string name = entity.entity_name ? sized(*entity.entity_name) : "default";
-    parts.push_back(fmt::format("{}={}", sized(entity.entity_type), name));
-  }
-  std::ranges::sort(parts);
-  std::string key = "quota";
-  for (const auto& part : parts) key += "/" + part;
-  return key + "/" + record.key;
-}
-
-std::optional<base::Result<Record>> decode_opaque(base::ByteReader& reader, const Frame& frame) {
-  std::optional<base::Result<Record>> out;
-  const auto scram = [](const auto& r, OpaqueRecord& o, bool is_removal) {
-    o.replaces = fmt::format("scram/{}/{}", r.mechanism, r.name);
-    o.is_removal = is_removal;
-  };
-  const auto token = [](const auto& r, OpaqueRecord& o, bool is_removal) {
-    o.replaces = "token/" + r.token_id;
-    o.is_removal = is_removal;
-  };
-  const auto acl = [](const auto& r, OpaqueRecord& o, bool is_removal) {
-    o.replaces = "acl/" + r.id.to_string();
-    o.is_removal = is_removal;
-  };
-  (void)(try_opaque<kafka::ClientQuotaRecord>(reader, frame, out,
-                                              [](const kafka::ClientQuotaRecord& r, OpaqueRecord& o) {
-                                                o.replaces = quota_key(r);
-                                                o.is_removal = r.remove;
-                                              }) ||
-         try_opaque<kafka::UserScramCredentialRecord>(
-             reader, frame, out, [&](const auto& r, OpaqueRecord& o) { scram(r, o, false); }) ||
-         try_opaque<kafka::RemoveUserScramCredentialRecord>(
-             reader, frame, out, [&](const auto& r, OpaqueRecord& o) { scram(r, o, true); }) ||
-         try_opaque<kafka::DelegationTokenRecord>(
-             reader, frame, out, [&](const auto& r, OpaqueRecord& o) { token(r, o, false); }) ||
-         try_opaque<kafka::RemoveDelegationTokenRecord>(
-             reader, frame, out, [&](const auto& r, OpaqueRecord& o) { token(r, o, true); }) ||
-         try_opaque<kafka::AccessControlEntryRecord>(
-             reader, frame, out, [&](const auto& r, OpaqueRecord& o) { acl(r, o, false); }) ||
-         try_opaque<kafka::RemoveAccessControlEntryRecord>(
-             reader, frame, out, [&](const auto& r, OpaqueRecord& o) { acl(r, o, true); }));
-  return out;
+template <typename T>
+base::Result<Record> decode_token(base::ByteReader& reader, const Frame& frame, bool is_removal) {
+  TRY_ASSIGN(const T record, decode_as<T>(reader, frame));
+  return Record(OpaqueRecord{record.token_id, is_removal, {frame.whole.begin(), frame.whole.end()}});
 }
 
 template <std::size_t Index = 0>
@@ -131,13 +67,33 @@ base::Result<Record> decode_known(base::ByteReader& reader, const Frame& frame) 
     TRY_ASSIGN(auto record, decode_as<T>(reader, frame));
     return Record(std::move(record));
   } else {
-    if (auto opaque = decode_opaque(reader, frame)) return std::move(*opaque);
+    if (frame.type == kafka::DelegationTokenRecord::kRecordKey)
+      return decode_token<kafka::DelegationTokenRecord>(reader, frame, false);
+    if (frame.type == kafka::RemoveDelegationTokenRecord::kRecordKey)
+      return decode_token<kafka::RemoveDelegationTokenRecord>(reader, frame, true);
     return base::fail(base::Errc::kUnsupported,
                       fmt::format("the metadata log has a record of type {}", frame.type));
   }
 }
 
 }  // namespace
+
+kafka::UserScramCredentialRecord scram_record(std::string user, kafka::ScramMechanism mechanism,
+                                              const kafka::ScramCredential& credential) {
+  return {.name = std::move(user),
+          .mechanism = static_cast<std::int8_t>(mechanism),
+          .salt = credential.salt,
+          .stored_key = credential.stored_key,
+          .server_key = credential.server_key,
+          .iterations = credential.iterations};
+}
+
+std::optional<kafka::ScramMechanism> read_mechanism(std::int8_t number) {
+  const kafka::ScramMechanism mechanism{number};
+  if (mechanism == kafka::ScramMechanism::kSha256 || mechanism == kafka::ScramMechanism::kSha512)
+    return mechanism;
+  return std::nullopt;
+}
 
 std::string_view record_name(const Record& record) {
   return std::visit(

@@ -13,9 +13,11 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "kafka/messages/abort_transaction_record.h"
+#include "kafka/messages/access_control_entry_record.h"
 #include "kafka/messages/begin_transaction_record.h"
 #include "kafka/messages/broker_registration_change_record.h"
 #include "kafka/messages/clear_elr_record.h"
+#include "kafka/messages/client_quota_record.h"
 #include "kafka/messages/config_record.h"
 #include "kafka/messages/end_transaction_record.h"
 #include "kafka/messages/feature_level_record.h"
@@ -26,31 +28,41 @@
 #include "kafka/messages/producer_ids_record.h"
 #include "kafka/messages/register_broker_record.h"
 #include "kafka/messages/register_controller_record.h"
+#include "kafka/messages/remove_access_control_entry_record.h"
 #include "kafka/messages/remove_topic_record.h"
+#include "kafka/messages/remove_user_scram_credential_record.h"
 #include "kafka/messages/topic_record.h"
 #include "kafka/messages/unfence_broker_record.h"
 #include "kafka/messages/unregister_broker_record.h"
 #include "kafka/messages/unregister_controller_record.h"
+#include "kafka/messages/user_scram_credential_record.h"
 #include "kafka/messages/zk_migration_state_record.h"
+#include "kafka/sasl/scram.h"
 
 namespace penstock::metadata {
 
-// A record that this program does not act on but keeps: quotas, ACLs, SCRAM credentials, tokens.
+// A record that this program does not act on but keeps: those of delegation tokens.
 struct OpaqueRecord {
   std::string replaces;  // Records with the same text replace each other.
   bool is_removal = false;
   base::Bytes bytes;  // As it is in the log.
 };
 
-using Record =
-    std::variant<kafka::RegisterBrokerRecord, kafka::UnregisterBrokerRecord, kafka::TopicRecord,
-                 kafka::PartitionRecord, kafka::ConfigRecord, kafka::PartitionChangeRecord,
-                 kafka::FenceBrokerRecord, kafka::UnfenceBrokerRecord, kafka::RemoveTopicRecord,
-                 kafka::FeatureLevelRecord, kafka::ProducerIdsRecord, kafka::BrokerRegistrationChangeRecord,
-                 kafka::NoOpRecord, kafka::BeginTransactionRecord, kafka::EndTransactionRecord,
-                 kafka::AbortTransactionRecord, kafka::RegisterControllerRecord, kafka::ClearElrRecord,
-                 kafka::ZkMigrationStateRecord, kafka::UnregisterControllerRecord, OpaqueRecord>;
+using Record = std::variant<
+    kafka::RegisterBrokerRecord, kafka::UnregisterBrokerRecord, kafka::TopicRecord, kafka::PartitionRecord,
+    kafka::ConfigRecord, kafka::PartitionChangeRecord, kafka::FenceBrokerRecord, kafka::UnfenceBrokerRecord,
+    kafka::RemoveTopicRecord, kafka::FeatureLevelRecord, kafka::ProducerIdsRecord,
+    kafka::BrokerRegistrationChangeRecord, kafka::NoOpRecord, kafka::BeginTransactionRecord,
+    kafka::EndTransactionRecord, kafka::AbortTransactionRecord, kafka::RegisterControllerRecord,
+    kafka::ClearElrRecord, kafka::ZkMigrationStateRecord, kafka::UnregisterControllerRecord,
+    kafka::AccessControlEntryRecord, kafka::RemoveAccessControlEntryRecord, kafka::UserScramCredentialRecord,
+    kafka::RemoveUserScramCredentialRecord, kafka::ClientQuotaRecord, OpaqueRecord>;
 using Records = std::vector<Record>;
+
+kafka::UserScramCredentialRecord scram_record(std::string user, kafka::ScramMechanism mechanism,
+                                              const kafka::ScramCredential& credential);
+// nullopt: no mechanism has that number.
+std::optional<kafka::ScramMechanism> read_mechanism(std::int8_t number);
 
 // "TopicRecord", for errors.
 std::string_view record_name(const Record& record);

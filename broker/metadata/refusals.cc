@@ -1,5 +1,6 @@
 #include "broker/metadata/refusals.h"
 
+#include <set>
 #include <string>
 
 namespace penstock::metadata {
@@ -80,6 +81,50 @@ kafka::IncrementalAlterConfigsResponse refuse_all(const kafka::IncrementalAlterC
 kafka::AlterConfigsResponse refuse_all(const kafka::AlterConfigsRequest& request, kafka::ErrorCode code,
                                        std::string_view message) {
   return refuse_resources<kafka::AlterConfigsResponse>(request, code, message);
+}
+
+kafka::AlterClientQuotasResponse refuse_all(const kafka::AlterClientQuotasRequest& request,
+                                            kafka::ErrorCode code, std::string_view message) {
+  const Refused refused{code, text_of(code, message)};
+  kafka::AlterClientQuotasResponse response;
+  for (const auto& entry : request.entries) {
+    auto& result = response.entries.emplace_back();
+    refused.tell(result);
+    for (const auto& part : entry.entity) result.entity.push_back({part.entity_type, part.entity_name});
+  }
+  return response;
+}
+
+kafka::AlterUserScramCredentialsResponse refuse_all(const kafka::AlterUserScramCredentialsRequest& request,
+                                                    kafka::ErrorCode code, std::string_view message) {
+  const Refused refused{code, text_of(code, message)};
+  kafka::AlterUserScramCredentialsResponse response;
+  std::set<std::string_view> users;
+  for (const auto& deletion : request.deletions) users.insert(deletion.name);
+  for (const auto& upsertion : request.upsertions) users.insert(upsertion.name);
+  for (const std::string_view user : users) {
+    response.results.push_back({.user = std::string(user)});
+    refused.tell(response.results.back());
+  }
+  return response;
+}
+
+kafka::CreateAclsResponse refuse_all(const kafka::CreateAclsRequest& request, kafka::ErrorCode code,
+                                     std::string_view message) {
+  const Refused refused{code, text_of(code, message)};
+  kafka::CreateAclsResponse response;
+  response.results.resize(request.creations.size());
+  for (auto& result : response.results) refused.tell(result);
+  return response;
+}
+
+kafka::DeleteAclsResponse refuse_all(const kafka::DeleteAclsRequest& request, kafka::ErrorCode code,
+                                     std::string_view message) {
+  const Refused refused{code, text_of(code, message)};
+  kafka::DeleteAclsResponse response;
+  response.filter_results.resize(request.filters.size());
+  for (auto& result : response.filter_results) refused.tell(result);
+  return response;
 }
 
 }  // namespace penstock::metadata

@@ -16,6 +16,13 @@ struct Refused {
   kafka::ErrorCode code = kafka::ErrorCode::kNone;
   std::string message;
   explicit operator bool() const { return code != kafka::ErrorCode::kNone; }
+
+  // Sets the error of an answer, or of a part of one; also where there is none.
+  template <typename Result>
+  void tell(Result& result) const {
+    result.error_code = kafka::to_wire(code);
+    result.error_message = *this ? std::optional(message) : std::nullopt;
+  }
 };
 
 // `message` in place of the code's own. First the messages whose answer has one error code for all of it.
@@ -39,6 +46,14 @@ kafka::IncrementalAlterConfigsResponse refuse_all(const kafka::IncrementalAlterC
                                                   kafka::ErrorCode code, std::string_view message = {});
 kafka::AlterConfigsResponse refuse_all(const kafka::AlterConfigsRequest& request, kafka::ErrorCode code,
                                        std::string_view message = {});
+kafka::AlterClientQuotasResponse refuse_all(const kafka::AlterClientQuotasRequest& request,
+                                            kafka::ErrorCode code, std::string_view message = {});
+kafka::AlterUserScramCredentialsResponse refuse_all(const kafka::AlterUserScramCredentialsRequest& request,
+                                                    kafka::ErrorCode code, std::string_view message = {});
+kafka::CreateAclsResponse refuse_all(const kafka::CreateAclsRequest& request, kafka::ErrorCode code,
+                                     std::string_view message = {});
+kafka::DeleteAclsResponse refuse_all(const kafka::DeleteAclsRequest& request, kafka::ErrorCode code,
+                                     std::string_view message = {});
 
 // As Kafka answers when the records of one request are more than a batch has room for: none of it is done.
 template <typename Request>

@@ -8,7 +8,7 @@
 namespace penstock::metadata {
 namespace {
 
-constexpr std::string_view kAccess = "there is no access control: every client may do everything";
+constexpr std::string_view kAccess = "principals are named as by the default one";
 constexpr std::string_view kTls =
     "there is no TLS: nothing is encrypted, and nobody is known by a certificate";
 constexpr std::string_view kLogin = "there is no SASL: nobody has to log in";
@@ -30,9 +30,6 @@ constexpr std::string_view kQuotas = "there are no quotas yet";
 constexpr std::string_view kInner = "it is for Kafka's own tests and inner workings";
 
 constexpr UnservedConfig kBrokerRows[] = {
-    {"authorizer.class.name", kAccess, true},
-    {"super.users", kAccess, true},
-    {"allow.everyone.if.no.acl.found", kAccess, true, "true"},
     {"principal.builder.class", kAccess, true,
      "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder"},
     {"delegation.token.secret.key", kLogin, true},
@@ -102,7 +99,6 @@ constexpr UnservedConfig kBrokerRows[] = {
     {"alter.log.dirs.", kDirectories},
     {"log.dir.failure.timeout.ms", kDirectories},
     {"num.replica.alter.log.dirs.threads", kDirectories},
-    {"controller.quota.", kQuotas},
     {"quota.window.", kQuotas},
     {"replication.quota.", "the rate of throttled replicas is kept over one second"},
 

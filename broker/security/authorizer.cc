@@ -25,8 +25,9 @@ std::span<const Operation> operations_of(ResourceKind kind) {
       return kClusterOperations;
     case ResourceKind::kTransactionalId:
       return kTransactionalIdOperations;
+    default:
+      return {};
   }
-  return {};
 }
 
 }  // namespace
@@ -35,7 +36,8 @@ std::int32_t Authorizer::authorized_operations(std::string_view principal, std::
                                                ResourceKind kind, std::string_view name) const {
   std::int32_t bits = 0;
   for (const Operation operation : operations_of(kind)) {
-    if (authorize({principal, host, operation, kind, name})) bits |= 1 << static_cast<int>(operation);
+    if (authorize({principal, host, operation, kind, name, /*is_logged=*/false}))
+      bits |= 1 << static_cast<int>(operation);
   }
   return bits;
 }

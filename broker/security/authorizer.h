@@ -1,4 +1,4 @@
-// Who may do what. Every handler asks before it acts, so that ACLs can be added behind this one interface.
+// Who may do what. Every handler asks before it acts.
 //
 // Threads: authorize() from any reactor; implementations do not block.
 // Source: KIP-11 (operations and resources), KIP-430 (authorized operations in responses).
@@ -11,6 +11,8 @@ namespace penstock::security {
 
 // As the protocol numbers them (AclOperation).
 enum class Operation : std::int8_t {
+  kAny = 1,  // In filters.
+  kAll = 2,  // In ACLs.
   kRead = 3,
   kWrite = 4,
   kCreate = 5,
@@ -21,16 +23,29 @@ enum class Operation : std::int8_t {
   kDescribeConfigs = 10,
   kAlterConfigs = 11,
   kIdempotentWrite = 12,
+  kCreateTokens = 13,
+  kDescribeTokens = 14,
+  kTwoPhaseCommit = 15,
 };
 
-enum class ResourceKind : std::int8_t { kTopic = 2, kGroup = 3, kCluster = 4, kTransactionalId = 5 };
+enum class ResourceKind : std::int8_t {
+  kAny = 1,  // In filters.
+  kTopic = 2,
+  kGroup = 3,
+  kCluster = 4,
+  kTransactionalId = 5,
+  kDelegationToken = 6,
+  kUser = 7,
+};
 
 struct Access {
   std::string_view principal;  // "User:ANONYMOUS"
   std::string_view host;
   Operation operation;
   ResourceKind kind;
-  std::string_view name;  // "kafka-cluster" for the cluster.
+  std::string_view name;     // "kafka-cluster" for the cluster.
+  bool is_logged = true;     // False where a no refuses nothing: it shortens a list, or another right may do.
+  bool is_any_name = false;  // In place of `name`: is there any such resource for which it is allowed?
 };
 
 class Authorizer {

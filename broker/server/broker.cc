@@ -35,6 +35,7 @@ base::Result<> Broker::Parts::load() {
   for (const std::string& key : base::unknown_keys(properties, sections())) {
     TRY(metadata::check_unserved(key, properties.at(key)));
   }
+  TRY(open_access());
   TRY_ASSIGN(const base::LogLevel level, base::parse_log_level(server.log_level()));
   base::set_log_level(level);
   TRY_ASSIGN(directory, data_directory(server));

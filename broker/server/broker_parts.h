@@ -19,6 +19,7 @@
 #include "broker/coordinator/transaction/transaction_coordinators.h"
 #include "broker/handlers/config.h"
 #include "broker/handlers/fetch_session.h"
+#include "broker/handlers/mutation_quota.h"
 #include "broker/handlers/producer_ids.h"
 #include "broker/handlers/services.h"
 #include "broker/metadata/broker_lifecycle.h"
@@ -33,7 +34,7 @@
 #include "broker/replication/log_cleaner.h"
 #include "broker/replication/log_scrubber.h"
 #include "broker/replication/replica_manager.h"
-#include "broker/security/authorizer.h"
+#include "broker/security/standard_authorizer.h"
 #include "broker/server/admin_api.h"
 #include "broker/server/broker.h"
 #include "broker/server/broker_links.h"
@@ -66,12 +67,13 @@ struct Broker::Parts {
   coordinator::TransactionConfig transaction_config;
   coordinator::InternalTopicsConfig internal_topics_config;
   handlers::HandlerConfig handler_config;
+  security::AuthorizerConfig authorizer_config;
   // All that server.properties is read into: load() sets every one, and a key that none of them has is
   // unknown.
   const std::vector<base::ConfigSection*> loaded{
-      &server,        &metadata_config,    &replication_config,     &cleaner_config,
-      &group_config,  &transaction_config, &internal_topics_config, &handler_config,
-      &topic_defaults};
+      &server,         &metadata_config,    &replication_config,     &cleaner_config,
+      &group_config,   &transaction_config, &internal_topics_config, &handler_config,
+      &topic_defaults, &authorizer_config};
 
   bool is_broker = false;  // process.roles
   bool is_controller = false;
@@ -84,7 +86,8 @@ struct Broker::Parts {
   // One quarter is for controller listeners: votes and heartbeats wait for no client.
   std::shared_ptr<base::MemoryBudget> memory;
   std::shared_ptr<base::MemoryBudget> controller_memory;
-  security::AllowAll authorizer;
+  std::unique_ptr<security::Authorizer> authorizer;
+  std::unique_ptr<handlers::MutationQuotas> mutations;
   Metrics metrics;
   std::atomic<bool> is_ready = false;
   bool is_start_given_up = false;  // Control reactor.
@@ -128,6 +131,7 @@ struct Broker::Parts {
 
   std::vector<const base::ConfigSection*> sections() const { return {loaded.begin(), loaded.end()}; }
   base::Result<> load();
+  base::Result<> open_access();  // A part of load().
   void warn_unserved() const;
   bool has_failed() const;  // Any thread.
   bool is_controller_listener(const std::string& name) const;

@@ -11,6 +11,7 @@
 #include "broker/metadata/features.h"
 #include "broker/raft/voters.h"
 #include "broker/server/config.h"
+#include "broker/server/scram_argument.h"
 #include "broker/server/storage_format.h"
 
 namespace penstock::server {
@@ -26,7 +27,7 @@ constexpr const char* kUsage =
     "penstock-broker format --config FILE --cluster-id ID\n"
     "    [--standalone | --initial-controllers ID@HOST:PORT:DIRECTORY,... | --no-initial-controllers]\n"
     "    [--directory-id ID] [--feature NAME=LEVEL]... [--release-version VERSION] [--ignore-formatted]\n"
-    "    [--override KEY=VALUE]...\n"
+    "    [--add-scram 'SCRAM-SHA-512=[name=NAME,password=PASSWORD]']... [--override KEY=VALUE]...\n"
     "penstock-broker format --random-uuid\n";
 
 struct Arguments {
@@ -37,6 +38,7 @@ struct Arguments {
   std::string first_start;  // Only for format_if_empty.
   std::string release_version;
   std::vector<std::string> features{};
+  std::vector<std::string> credentials{};
   std::vector<std::string> overrides{};
   bool is_standalone = false;
   bool is_without_controllers = false;
@@ -73,6 +75,7 @@ base::Result<Arguments> parse_arguments(const std::vector<std::string>& texts) {
     if (name == "--first-start") into = &arguments.first_start;
     if (name == "--release-version" || name == "-r") into = &arguments.release_version;
     if (name == "--feature" || name == "-f") into = &arguments.features.emplace_back();
+    if (name == "--add-scram" || name == "-S") into = &arguments.credentials.emplace_back();
     if (name == "--override") into = &arguments.overrides.emplace_back();
     if (into == nullptr) return fail(Errc::kInvalidArgument, fmt::format("unknown argument {}", texts[i]));
     if (!value && i + 1 == texts.size())
@@ -168,6 +171,10 @@ base::Result<FormatPlan> make_plan(const Arguments& arguments, const base::Prope
     TRY_ASSIGN(plan.directory_id, base::Uuid::parse(arguments.directory_id));
   }
   TRY_ASSIGN(plan.features, parse_features(arguments));
+  base::SystemRandom random;
+  for (const std::string& text : arguments.credentials) {
+    TRY_ASSIGN(plan.credentials.emplace_back(), parse_scram_argument(text, random));
+  }
   TRY(plan_quorum(arguments, server, config, plan));
   return plan;
 }

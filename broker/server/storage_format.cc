@@ -13,7 +13,7 @@ namespace penstock::server {
 
 namespace {
 
-// The feature levels of a new cluster, which the first controller writes into the log.
+// The feature levels and users of a new cluster, which the first controller writes into the log.
 base::Result<base::Bytes> bootstrap_snapshot(const FormatPlan& plan, std::int64_t now_ms) {
   raft::SnapshotBuilder builder({.now_ms = now_ms});
   metadata::Records records;
@@ -29,6 +29,7 @@ base::Result<base::Bytes> bootstrap_snapshot(const FormatPlan& plan, std::int64_
   for (const auto& [name, level] : plan.features) {
     if (name != version && name != metadata::kKraftVersionFeature && level > 0) add(name, level);
   }
+  records.insert(records.end(), plan.credentials.begin(), plan.credentials.end());
   TRY_ASSIGN(const auto encoded, metadata::encode_records(records));
   TRY(builder.add_batch(encoded));
   return builder.finish();

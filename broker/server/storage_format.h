@@ -15,6 +15,7 @@
 #include "base/random.h"
 #include "base/uuid.h"
 #include "broker/raft/types.h"
+#include "kafka/messages/user_scram_credential_record.h"
 
 namespace penstock::server {
 
@@ -28,6 +29,7 @@ struct FormatPlan {
   std::optional<raft::VoterSet> voters{};              // --initial-controllers
   std::vector<raft::Endpoint> controller_endpoints{};  // Of this node, for is_standalone.
   std::map<std::string, std::int16_t> features{};      // Level 0 is as good as none.
+  std::vector<kafka::UserScramCredentialRecord> credentials{};
   bool is_ignoring_formatted = false;
 };
 

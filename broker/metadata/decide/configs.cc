@@ -19,7 +19,7 @@ namespace {
 
 // Of the values that one request sets: what is appended to long lists is more than it says itself, and every
 // node must be able to read the batch.
-constexpr std::size_t kConfigBytesMax = 8 << 20;
+constexpr std::size_t kConfigBytesMax = kBytesPerOperationMax;
 // A request cannot hold a longer one, nor can a record; but what is appended to a list adds up.
 constexpr std::size_t kConfigValueBytesMax = INT16_MAX;
 

@@ -77,4 +77,18 @@ Decision<kafka::AllocateProducerIdsResponse> decide(const ControllerView& view,
 Refused check_directories(const ControllerView& view, const kafka::BrokerRegistrationRequest& request);
 Refused check_broker_features(const ControllerView& view, const kafka::BrokerRegistrationRequest& request);
 
+// --- acls.cc
+Decision<kafka::CreateAclsResponse> decide(const ControllerView& view,
+                                           const kafka::CreateAclsRequest& request);
+Decision<kafka::DeleteAclsResponse> decide(const ControllerView& view,
+                                           const kafka::DeleteAclsRequest& request);
+
+// --- users.cc
+Decision<kafka::AlterUserScramCredentialsResponse> decide(
+    const ControllerView& view, const kafka::AlterUserScramCredentialsRequest& request);
+
+// --- quotas.cc
+Decision<kafka::AlterClientQuotasResponse> decide(const ControllerView& view,
+                                                  const kafka::AlterClientQuotasRequest& request);
+
 }  // namespace penstock::metadata

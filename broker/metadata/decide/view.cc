@@ -11,6 +11,15 @@ namespace penstock::metadata {
 
 using kafka::ErrorCode;
 
+bool fit_one_operation(const Records& records) {
+  if (records.size() > kRecordsPerOperationMax) return false;
+  std::size_t bytes = 0;
+  return std::ranges::all_of(records, [&](const Record& record) {
+    const auto encoded = encode_record(record);
+    return encoded && (bytes += encoded->size()) <= kBytesPerOperationMax;
+  });
+}
+
 bool ControllerView::is_elr_enabled() const { return image.feature_level(kElrVersion) > 0; }
 
 bool ControllerView::is_active(std::int32_t broker) const {

@@ -24,9 +24,13 @@ namespace penstock::metadata {
 // into every replica's fetch, and costs the control reactor its time. What would need more is refused
 // altogether.
 inline constexpr std::size_t kRecordsPerOperationMax = 10'000;
+inline constexpr std::size_t kBytesPerOperationMax = 8 << 20;
 inline constexpr std::int32_t kProducerIdBlock = 1000;
 // Leaders moved in one round of balancing; partitions that one turn changes when a broker goes or comes back.
 inline constexpr std::size_t kElectionsPerRound = 1000;
+
+// Whether they are within both bounds of one operation.
+bool fit_one_operation(const Records& records);
 
 struct ControllerOptions {
   kafka::NodeId self{};

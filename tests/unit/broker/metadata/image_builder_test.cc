@@ -1,11 +1,12 @@
 // Records that do not fit what came before are refused, naming them; those that fit make the image.
 #include "broker/metadata/image_builder.h"
 
-#include <gtest/gtest.h>
 #include <malloc.h>
 
 #include <limits>
 #include <string>
+
+#include <gtest/gtest.h>
 
 #include "broker/metadata/batch_replay.h"
 #include "broker/metadata/config_view.h"
@@ -160,17 +161,17 @@ base::Bytes framed_quota(const std::vector<std::pair<std::string, std::optional<
 }
 
 TEST_F(Image, KeepsQuotasOfEntitiesApartWhoseNamesLookAlike) {
-  for (const auto& bytes :
-       {framed_quota({{"user", std::nullopt}}), framed_quota({{"user", "<default>"}}),
-        framed_quota({{"user", "default"}}), framed_quota({{"user", "a/user=b"}}),
-        framed_quota({{"user", "a"}, {"user", "b"}}), framed_quota({{"user", "a"}, {"user", "b"}})}) {
+  for (const auto& bytes : {framed_quota({{"user", std::nullopt}}), framed_quota({{"user", "<default>"}}),
+                            framed_quota({{"user", "default"}}), framed_quota({{"user", "a/user=b"}}),
+                            framed_quota({{"user", "a"}, {"client-id", "b"}}),
+                            framed_quota({{"client-id", "b"}, {"user", "a"}})}) {
     const auto record = decode_record(bytes);
     ASSERT_TRUE(record.has_value());
     ASSERT_EQ(refusal(*record), "");
   }
   int quotas = 0;
   const auto count = [&](const Record& record) -> base::Result<> {
-    quotas += std::holds_alternative<OpaqueRecord>(record) ? 1 : 0;
+    quotas += std::holds_alternative<kafka::ClientQuotaRecord>(record) ? 1 : 0;
     return {};
   };
   ASSERT_TRUE(ImageBuilder::take_apart(builder_.image(), count).has_value());

@@ -11,9 +11,6 @@ namespace {
 
 TEST(UnservedConfigs, WhatAsksForProtectionIsRefusedWithWhatIsLost) {
   const std::vector<std::pair<std::string, std::string>> configs = {
-      {"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
-      {"super.users", "User:admin"},
-      {"allow.everyone.if.no.acl.found", "false"},
       {"ssl.keystore.location", "/secrets/keystore.jks"},
       {"ssl.truststore.certificates", "-----BEGIN"},
       {"ssl.client.auth", "required"},
@@ -32,15 +29,14 @@ TEST(UnservedConfigs, WhatAsksForProtectionIsRefusedWithWhatIsLost) {
     EXPECT_EQ(checked.error().code(), base::Errc::kUnsupported);
     EXPECT_TRUE(checked.error().what().starts_with("config " + name + ": ")) << checked.error().what();
   }
-  EXPECT_EQ(
-      check_unserved("authorizer.class.name", "any").error().what(),
-      "config authorizer.class.name: is not supported, and without it there is no access control: every "
-      "client may do everything");
+  EXPECT_EQ(check_unserved("remote.log.storage.system.enable", "true").error().what(),
+            "config remote.log.storage.system.enable: is not supported, and without it there is no tiered "
+            "storage: everything stays on this broker's disk");
 }
 
 TEST(UnservedConfigs, WhatAsksForNothingMayBeThere) {
   const std::vector<std::pair<std::string, std::string>> configs = {
-      {"authorizer.class.name", ""},
+      {"config.providers", ""},
       {"ssl.client.auth", "none"},
       {"ssl.protocol", "TLSv1.3"},
       {"security.inter.broker.protocol", "PLAINTEXT"},

@@ -101,10 +101,8 @@ TEST(Start, IsRefusedWhenProtectionIsAskedForThatIsNotThere) {
                                       {"listeners", "PLAINTEXT://:0,CONTROLLER://:0"},
                                       {"super.users", "User:admin"}});
   ASSERT_FALSE(broker.has_value());
-  EXPECT_EQ(
-      broker.error().what(),
-      "config super.users: is not supported, and without it there is no access control: every client may "
-      "do everything");
+  EXPECT_EQ(broker.error().what(),
+            "config super.users: without authorizer.class.name every client may do everything");
 }
 
 TEST(Options, TakesBothFormsAndRefusesUnknownOnes) {

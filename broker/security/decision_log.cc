@@ -1,0 +1,84 @@
+#include "broker/security/decision_log.h"
+
+#include <fmt/format.h>
+
+#include "base/metrics.h"
+
+namespace penstock::security {
+
+namespace {
+
+base::Counter refusals("penstock_authorization_refusals_total", "Accesses that the ACLs did not allow.");
+
+constexpr std::size_t kShownBytesMax = 255;
+
+std::string_view name_of(Operation operation) {
+  constexpr std::array kNames = {"",
+                                 "Any",
+                                 "All",
+                                 "Read",
+                                 "Write",
+                                 "Create",
+                                 "Delete",
+                                 "Alter",
+                                 "Describe",
+                                 "ClusterAction",
+                                 "DescribeConfigs",
+                                 "AlterConfigs",
+                                 "IdempotentWrite",
+                                 "CreateTokens",
+                                 "DescribeTokens",
+                                 "TwoPhaseCommit"};
+  return kNames.at(static_cast<std::size_t>(operation));
+}
+
+std::string_view name_of(ResourceKind kind) {
+  constexpr std::array kNames = {
+      "", "any", "topic", "group", "cluster", "transactional-id", "delegation-token", "user-principal"};
+  return kNames.at(static_cast<std::size_t>(kind));
+}
+
+// Clients choose names, and people paste these lines into a shell.
+std::string shown(std::string_view name) {
+  std::string text = "'";
+  for (const char c : name.substr(0, kShownBytesMax)) {
+    text += static_cast<unsigned char>(c) < ' ' || c == '\x7f' || c == '\'' || c == '\\' ? '?' : c;
+  }
+  return text + (name.size() > kShownBytesMax ? "...'" : "'");
+}
+
+std::string resource(ResourceKind kind, std::string_view name) {
+  return kind == ResourceKind::kCluster ? "cluster" : fmt::format("{} {}", name_of(kind), shown(name));
+}
+
+}  // namespace
+
+bool DecisionLog::admit(const Access& access, base::MonoTime now) {
+  refusals.add();
+  const std::hash<std::string_view> hash;
+  const std::size_t what =
+      16 * static_cast<std::size_t>(access.kind) + static_cast<std::size_t>(access.operation);
+  auto& place = silent_until_[(31 * hash(access.principal) + hash(access.name) + what) % kPlaces];
+  base::MonoTime until = place.load();
+  return now >= until && place.compare_exchange_strong(until, now + kPause);
+}
+
+std::string describe_refusal(const Access& access) {
+  return fmt::format(
+      "{} at {} may not {} {}", shown(access.principal), access.host, name_of(access.operation),
+      access.is_any_name ? fmt::format("any {}", name_of(access.kind)) : resource(access.kind, access.name));
+}
+
+std::string describe_remedy(const Access& access, const Acl* denial) {
+  if (denial == nullptr) {
+    return fmt::format("--add --allow-principal {} --operation {} --{}", shown(access.principal),
+                       name_of(access.operation),
+                       resource(access.kind, access.is_any_name ? "NAME" : access.name));
+  }
+  return fmt::format("--remove --deny-principal {} --deny-host {} --operation {} --{}{}",
+                     shown(denial->principal), shown(denial->host), name_of(denial->operation),
+                     resource(denial->kind, denial->name),
+                     denial->pattern == Pattern::kPrefixed ? " --resource-pattern-type prefixed" : "");
+}
+
+}  // namespace penstock::security

@@ -1,0 +1,103 @@
+#include "broker/security/standard_authorizer.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "base/log.h"
+#include "broker/security/decision_log.h"
+
+namespace penstock::security {
+
+namespace {
+
+constexpr base::Logger log("authorizer");
+// Where what has no ACLs is open, Kafka takes this name for "any".
+constexpr std::string_view kSomeName = "hardcode";
+
+using Principals = std::set<std::string, std::less<>>;
+
+class StandardAuthorizer final : public Authorizer {
+ public:
+  StandardAuthorizer(Principals super_users, bool is_open_without_acls, AclSource acls)
+      : super_users_(std::move(super_users)),
+        is_open_without_acls_(is_open_without_acls),
+        acls_(std::move(acls)) {}
+
+  bool authorize(const Access& access) const override {
+    if (super_users_.contains(access.principal)) return true;
+    const auto acls = acls_();
+    if (acls == nullptr) {
+      if (is_told(access))
+        log.info("{}: until the ACLs are loaded only super.users are served", describe_refusal(access));
+      return false;
+    }
+    Access named = access;
+    if (access.is_any_name) named.name = kSomeName;
+    const AclTable::Verdict verdict = acls->judge(named);
+    if (verdict.has_acls ? verdict.is_granted && verdict.denial == nullptr : is_open_without_acls_)
+      return true;
+    if (access.is_any_name && acls->grants_any(access)) return true;
+    if (is_told(access)) {
+      log.info("{}: {}; see kafka-acls {}", describe_refusal(access),
+               verdict.denial == nullptr ? "no ACL allows it" : "an ACL denies it",
+               describe_remedy(access, verdict.denial));
+    }
+    return false;
+  }
+
+ private:
+  bool is_told(const Access& access) const {
+    return access.is_logged && refusals_.admit(access, base::SystemClock().now());
+  }
+
+  const Principals super_users_;
+  const bool is_open_without_acls_;
+  const AclSource acls_;
+  mutable DecisionLog refusals_;
+};
+
+// Semicolons part them, since the names in certificates have commas.
+base::Result<Principals> parse_super_users(std::string_view text) {
+  Principals principals;
+  while (true) {
+    text.remove_prefix(std::min(text.find_first_not_of("; \t"), text.size()));
+    if (text.empty()) return principals;
+    std::string_view one = text.substr(0, text.find(';'));
+    one = one.substr(0, one.find_last_not_of(" \t") + 1);
+    if (!one.contains(':')) {
+      return base::fail(base::Errc::kInvalidArgument,
+                        fmt::format("config super.users: '{0}' has no type, as User:{0} has", one));
+    }
+    principals.emplace(one);
+    text.remove_prefix(one.size());
+  }
+}
+
+base::Result<> check_nothing_is_asked(const AuthorizerConfig& config) {
+  const bool is_closed = config.is_open_without_acls.is_set() && !config.is_open_without_acls();
+  if (config.super_users().empty() && !is_closed) return {};
+  return base::fail(base::Errc::kInvalidArgument,
+                    fmt::format("config {}: without authorizer.class.name every client may do everything",
+                                is_closed ? config.is_open_without_acls.name() : config.super_users.name()));
+}
+
+}  // namespace
+
+base::Result<std::unique_ptr<Authorizer>> make_authorizer(const AuthorizerConfig& config, AclSource acls) {
+  if (!config.has_acls()) {
+    TRY(check_nothing_is_asked(config));
+    return std::make_unique<AllowAll>();
+  }
+  if (config.class_name() != kStandardAuthorizer) {
+    return base::fail(base::Errc::kUnsupported,
+                      fmt::format("config authorizer.class.name: {} is not supported; there is only {}",
+                                  config.class_name(), kStandardAuthorizer));
+  }
+  TRY_ASSIGN(Principals super_users, parse_super_users(config.super_users()));
+  return std::make_unique<StandardAuthorizer>(std::move(super_users), config.is_open_without_acls(),
+                                              std::move(acls));
+}
+
+}  // namespace penstock::security

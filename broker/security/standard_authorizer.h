@@ -1,0 +1,46 @@
+// The authorizer that goes by ACLs, and the configs that ask for it.
+//
+// Threads: any. Source: KIP-801, KIP-679 (any name).
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "base/config.h"
+#include "broker/security/acl_table.h"
+
+namespace penstock::security {
+
+inline constexpr std::string_view kStandardAuthorizer =
+    "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+
+struct AuthorizerConfig final : base::ConfigSection {
+  base::Key<std::string> class_name{this,
+                                    "authorizer.class.name",
+                                    "",
+                                    {},
+                                    base::Update::kReadOnly,
+                                    "With org.apache.kafka.metadata.authorizer.StandardAuthorizer ACLs "
+                                    "count; without it everybody may do everything."};
+  base::Key<std::string> super_users{
+      this,
+      "super.users",
+      "",
+      {},
+      base::Update::kReadOnly,
+      "Principals that may do everything, whatever the ACLs say: User:a;User:b."};
+  base::Key<bool> is_open_without_acls{
+      this, "allow.everyone.if.no.acl.found", false,
+      {},   base::Update::kReadOnly,          "A resource that no ACL is about is open to everybody."};
+
+  bool has_acls() const { return !class_name().empty(); }
+};
+
+// The ACLs as of now. Null until they are loaded: then only super users are served.
+using AclSource = std::function<std::shared_ptr<const AclTable>()>;
+
+// AllowAll unless the config has ACLs. ERRORS: kUnsupported, kInvalidArgument naming the config.
+base::Result<std::unique_ptr<Authorizer>> make_authorizer(const AuthorizerConfig& config, AclSource acls);
+
+}  // namespace penstock::security

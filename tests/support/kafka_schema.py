@@ -64,6 +64,8 @@ def uvarint(value):
 
 
 def encode_number(kind, value):
+    if kind == "float64":
+        return struct.pack(NUMBERS[kind], value)
     bits = 8 * struct.calcsize(NUMBERS[kind])
     value = int(value) & (1 << bits) - 1
     if kind not in ("uint16", "uint32") and value >> bits - 1:

@@ -139,8 +139,8 @@ def end_offset(leader, topic, partition, is_committed):
 
 
 class Connection:
-    def __init__(self, port, host="127.0.0.1"):
-        self.socket = socket.create_connection((host, port), timeout=10)
+    def __init__(self, port, host="127.0.0.1", source=None):
+        self.socket = socket.create_connection((host, port), timeout=10, source_address=source and (source, 0))
 
     def __enter__(self):
         return self

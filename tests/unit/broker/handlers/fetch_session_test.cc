@@ -224,6 +224,18 @@ TEST_F(FetchSessionTest, PartitionsOfAllSessionsTogetherAreBounded) {
   EXPECT_EQ(cache_.size(), 1U);
 }
 
+TEST(FetchSessionOwner, NobodyElseReadsOrEndsIt) {
+  FetchSessionCache cache({.sessions_max = 2, .partitions_max = 8}, 0, 1, 42);
+  const auto begin = [&](auto request, std::string_view principal) {
+    return cache.begin(request, kVersion, {}, principal);
+  };
+  const std::vector<kafka::FetchResponse::PartitionData> results(1);
+  const std::int32_t id = cache.finish(begin(request_of(0, 0, {0}), "User:a"), results, {}).session_id;
+  EXPECT_EQ(begin(request_of(id, 1), "User:b").error, kafka::ErrorCode::kFetchSessionIdNotFound);
+  begin(request_of(id, -1), "User:b");
+  EXPECT_EQ(begin(request_of(id, 1), "User:a").kind, FetchKind::kIncremental);
+}
+
 aio::Task<bool> go_on(FetchSessions& sessions, aio::Reactor& reactor, std::int32_t id, FetchKind& kind) {
   const FetchContext next = co_await sessions.begin(reactor, request_of(id, 1), kVersion);
   kind = next.kind;

@@ -141,8 +141,9 @@ def of_nodes():
     for api in ("AddRaftVoter", "RemoveRaftVoter", "UnregisterBroker", "UnregisterController"):
         yield Row(api, ALTER, stranger)
     for api in ("Vote", "BeginQuorumEpoch", "EndQuorumEpoch", "FetchSnapshot", "UpdateRaftVoter", "BrokerRegistration",
-                "BrokerHeartbeat", "AlterPartition", "AllocateProducerIds", "AssignReplicasToDirs"):
+                "BrokerHeartbeat", "AllocateProducerIds", "AssignReplicasToDirs"):
         yield Row(api, ACTION, stranger)
+    yield Row("AlterPartition", ACTION, {**stranger, "Topics": [{}]})
     yield Row("Fetch", ACTION, stranger, "on a controller's listener", listener="controller")
     yield Row("Envelope", ACTION, envelope("ListPartitionReassignments", 0, {}, "10.0.0.1"), "and its client what is inside")
     yield Row("ControllerRegistration", ACTION, {"ControllerId": NOBODY + 1, "Listeners": [{"Name": "C", "Host": "none", "Port": 1}]})

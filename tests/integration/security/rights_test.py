@@ -80,10 +80,13 @@ class Rights(unittest.TestCase):
 
     def try_row(self, listener, of_both, versions):
         row = of_both[0]
+        # Kafka's controllers advertise it, and fail at it.
+        listeners = listener, "broker" if row.api == "DescribeUserScramCredentials" else listener
+        ports = list(map(port_of, self.nodes, listeners))
         heard = {}
         for held in trials(row):
             for version in versions[-1:] if held else versions:
-                ours, kafkas = (hear(port_of(node, listener), own, held, version) for node, own in zip(self.nodes, of_both))
+                ours, kafkas = (hear(port, own, held, version) for port, own in zip(ports, of_both))
                 self.assertEqual(ours, kafkas, f"version {version} with {held}")
                 heard[held] = ours
         self.assertNotIn(heard.pop(tuple(row.rights)), heard.values(), "fewer rights would do")

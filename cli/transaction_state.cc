@@ -120,13 +120,21 @@ kafka::DescribeProducersRequest producers_of(std::span<const TopicPartition> par
   return request;
 }
 
-void keep_open(const kafka::DescribeProducersResponse& response, OpenTransactions& open) {
-  for (const auto& topic : response.topics) {
-    for (const auto& one : topic.partitions) {
+// A leader may be named a moment before it leads, or be one no more: the partition is asked about again, by
+// itself. Once that has been in vain, no other is waited for.
+Task<> keep_open(AdminClient& admin, kafka::DescribeProducersResponse response, bool& may_wait,
+                 OpenTransactions& open) {
+  for (auto& topic : response.topics) {
+    for (auto& one : topic.partitions) {
+      const TopicPartition where{topic.name, one.partition_index};
+      if (one.error_code != 0 && may_wait) {
+        auto again = co_await describe_producers(admin, where, std::nullopt);
+        may_wait = again.has_value();
+        if (again) one = {.active_producers = std::move(*again)};
+      }
       if (one.error_code != 0) ++open.unanswered;
       for (const ActiveProducer& producer : one.active_producers) {
-        if (producer.current_txn_start_offset >= 0)
-          open.found.push_back({{topic.name, one.partition_index}, producer});
+        if (producer.current_txn_start_offset >= 0) open.found.push_back({where, producer});
       }
     }
   }
@@ -205,6 +213,7 @@ Task<Result<std::vector<ActiveProducer>>> describe_producers(AdminClient& admin,
 }
 
 Task<Result<OpenTransactions>> open_transactions(AdminClient& admin, Scope scope) {
+  bool may_wait = !scope.broker;
   const auto places = co_await find_places(admin, std::move(scope));
   if (!places) co_return fail(places.error());
   OpenTransactions open;
@@ -217,7 +226,7 @@ Task<Result<OpenTransactions>> open_transactions(AdminClient& admin, Scope scope
       const auto batch = std::span(partitions).subspan(i, std::min(kBatch, partitions.size() - i));
       const auto response = co_await admin.ask_broker(node, producers_of(batch));
       if (!response) co_return fail(response.error());
-      keep_open(*response, open);
+      co_await keep_open(admin, *response, may_wait, open);
     }
   }
   std::ranges::sort(open.found, {}, [](const OpenTransaction& one) {

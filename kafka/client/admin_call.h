@@ -51,7 +51,11 @@ aio::Task<base::Result<typename Request::Response>> AdminClient::call_until(Wher
     auto response = co_await try_once(where, request, deadline);
     std::optional<base::Error> cause;
     if (response) {
-      const auto code = retriable_failure(*response);
+      auto code = retriable_failure(*response);
+      // Of a partition's leader the next try asks whoever that is then; of one broker it would ask in vain.
+      if constexpr (std::is_same_v<Where, LeaderOf> && Request::kApiKey == ApiKey::kDescribeProducers) {
+        if (!response->topics.empty()) code = all_failed(response->topics.front().partitions);
+      }
       if (!code) co_return response;
       cause.emplace(base::Errc::kUnavailable, fmt::format("{}: {}", api_name(Request::kApiKey),
                                                           error_name(static_cast<ErrorCode>(*code))));

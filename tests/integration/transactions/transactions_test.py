@@ -122,6 +122,11 @@ class Transactions(penstock.BrokerTest):
         self.assertEqual(self.commit(producer), "refused")
         self.assertEqual(self.committed(OPEN), "")
 
+    def test_a_leader_that_still_opens_its_logs_is_waited_for(self):
+        self.tool("kafka-topics.sh", "--create", "--topic", "wide", "--partitions", "500")
+        look = penstock.run([penstock.BIN / "penstock", "transactions", "--bootstrap-server", self.broker.bootstrap])
+        self.assertEqual(look.stdout, NOBODY)
+
     def test_a_transaction_at_work_is_not_torn(self):
         producer = self.open_transaction("copier-1")
         where = ["--topic", OPEN, "--partition", "0"]

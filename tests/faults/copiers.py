@@ -5,11 +5,12 @@ import subprocess
 import sys
 import threading
 import time
+import unittest
 
 import copier
 import penstock
 from built import GO, ROOT, built
-from confluent import python_packages
+from libraries import of_python
 
 TIMEOUT_MS = 5000  # Of each transaction.
 PARTITIONS = 2     # Of each topic.
@@ -95,13 +96,13 @@ def go_program():
 
 def usable(kinds):
     """Those that can be had here; says why not of the others."""
-    needs = {"java": lambda: None, "go": go_program, "python": python_packages}
+    needs = {"java": lambda: None, "go": go_program, "python": lambda: of_python("confluent-kafka")}
     found = []
     for kind in kinds:
         try:
             needs[kind]()
             found.append(kind)
-        except (OSError, subprocess.CalledProcessError) as error:
+        except (unittest.SkipTest, OSError, subprocess.CalledProcessError) as error:
             print(f"without clients in {kind}: {error}", flush=True)
     return found
 
@@ -118,7 +119,7 @@ def go_clients(cluster, source, target, directory):
 
 def python_clients(cluster, source, target, directory):
     return [Program([sys.executable, CLIENTS / "copier.py", cluster.bootstrap, source, target, f"{target}-{number}",
-                     str(TIMEOUT_MS)], directory / f"{target}-{number}.log", {"PYTHONPATH": str(python_packages())})
+                     str(TIMEOUT_MS)], directory / f"{target}-{number}.log", {"PYTHONPATH": str(of_python("confluent-kafka"))})
             for number in range(2)]
 
 

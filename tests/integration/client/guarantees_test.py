@@ -3,29 +3,15 @@
 import os
 import pathlib
 import re
-import shutil
 import subprocess
 import sys
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
-import confluent  # noqa: E402
+import libraries  # noqa: E402
 import penstock  # noqa: E402
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-KAFKAJS = "2.2.4"
-
-
-def install_kafkajs():
-    """Its folder, or None: it comes from npm once, as Kafka's jars do from Maven."""
-    folder = ROOT / "build" / "kafkajs"
-    if not (folder / "node_modules" / "kafkajs").exists():
-        if not shutil.which("npm"):
-            return None
-        folder.mkdir(parents=True, exist_ok=True)
-        subprocess.run(["npm", "install", "--prefix", folder, "--no-audit", "--no-fund", "--prefer-offline", f"kafkajs@{KAFKAJS}"],
-                       check=False, capture_output=True, timeout=120)
-    return folder if (folder / "node_modules" / "kafkajs").exists() else None
 
 
 class Guarantees(penstock.BrokerTest):
@@ -45,18 +31,13 @@ class Guarantees(penstock.BrokerTest):
         self.assertEqual(read, "at most once\nat least once\nexactly once\n")
 
     def test_a_promise_tells_in_node(self):
-        folder = install_kafkajs()
-        if folder is None:
-            self.skipTest("there is no kafkajs, and npm does not bring it")
+        folder = libraries.kafkajs()
         program = folder / "example.js"
         program.write_text(self.example("js"))
         self.assertEqual(penstock.run(["node", program]).stdout, "written: partition 0, offset 0\n")
 
     def test_a_copy_counts_each_record_once_in_python(self):
-        try:
-            environment = {**os.environ, "PYTHONPATH": str(confluent.python_packages())}
-        except subprocess.CalledProcessError:
-            self.skipTest("there is no confluent-kafka, and pip does not bring it")
+        environment = {**os.environ, "PYTHONPATH": str(libraries.of_python("confluent-kafka"))}
         broker = ["--bootstrap-server", self.broker.bootstrap]
         program = "import os\ndef work(value):\n    return os._exit(1) if value == b'3' and FAILS else value\n" + self.example("python")
         penstock.run([penstock.BIN / "kafka-console-producer", *broker, "--topic", "test"], "".join(f"{i}\n" for i in range(5)))

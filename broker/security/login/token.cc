@@ -1,0 +1,180 @@
+#include "broker/security/login/token.h"
+
+#include <openssl/core_names.h>
+#include <openssl/ec.h>
+#include <openssl/err.h>
+#include <openssl/param_build.h>
+#include <openssl/rsa.h>
+
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "base/base64.h"
+#include "base/json_depth.h"
+#include "kafka/sasl/scram.h"
+#include "kafka/tls/key_material.h"
+
+namespace penstock::security {
+
+using base::Errc;
+using base::fail;
+using Json = nlohmann::json;
+
+namespace {
+
+constexpr std::size_t kKeysMax = 100;
+constexpr std::size_t kTokenBytesMax = 64 << 10;
+constexpr int kRsaBitsMin = 2048;
+constexpr double kSecondsMax = 1e12;
+
+template <typename T, auto free_it>
+using Owned = std::unique_ptr<T, kafka::FreeWith<free_it>>;
+
+// Empty unless it is the one way to write these bytes.
+std::string decode(std::string_view text) {
+  text = text.substr(0, text.find_last_not_of('=') + 1);
+  std::string usual(text);
+  std::ranges::replace(usual, '-', '+');
+  std::ranges::replace(usual, '_', '/');
+  const std::string bytes = base::decode_base64(usual);
+  return base::encode_base64url(bytes) == text ? bytes : "";
+}
+
+// An empty object for whatever is none.
+Json object_of(std::string_view text) {
+  Json parsed = base::is_json_deeper_than(text) ? Json() : Json::parse(text, nullptr, false);
+  return parsed.is_object() ? std::move(parsed) : Json::object();
+}
+
+std::string text_at(const Json& object, const std::string& name) {
+  const auto found = object.find(name);
+  return found != object.end() && found->is_string() ? found->get<std::string>() : "";
+}
+
+std::optional<std::int64_t> time_ms_at(const Json& object, const std::string& name) {
+  const auto found = object.find(name);
+  if (found == object.end() || !found->is_number()) return std::nullopt;
+  return static_cast<std::int64_t>(std::clamp(found->get<double>(), 0.0, kSecondsMax) * 1000);
+}
+
+Owned<BIGNUM, BN_free> number_of(std::string_view bytes) {
+  return Owned<BIGNUM, BN_free>(
+      BN_bin2bn(base::as_bytes(bytes).data(), static_cast<int>(bytes.size()), nullptr));
+}
+
+// Null when it is none that we take.
+kafka::PrivateKey key_of(const Json& jwk) {
+  const std::string type = text_at(jwk, "kty");
+  const std::string curve = text_at(jwk, "crv");
+  const std::string point = '\4' + decode(text_at(jwk, "x")) + decode(text_at(jwk, "y"));
+  const auto modulus = number_of(decode(text_at(jwk, "n")));
+  const auto exponent = number_of(decode(text_at(jwk, "e")));
+  const Owned<OSSL_PARAM_BLD, OSSL_PARAM_BLD_free> build(OSSL_PARAM_BLD_new());
+  if (type == "RSA" && BN_num_bits(modulus.get()) >= kRsaBitsMin && BN_num_bits(exponent.get()) > 1) {
+    OSSL_PARAM_BLD_push_BN(build.get(), OSSL_PKEY_PARAM_RSA_N, modulus.get());
+    OSSL_PARAM_BLD_push_BN(build.get(), OSSL_PKEY_PARAM_RSA_E, exponent.get());
+  } else if (type == "EC" && (curve == "P-256" || curve == "P-384" || curve == "P-521")) {
+    OSSL_PARAM_BLD_push_utf8_string(build.get(), OSSL_PKEY_PARAM_GROUP_NAME, curve.c_str(), 0);
+    OSSL_PARAM_BLD_push_octet_string(build.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(), point.size());
+  } else {
+    return nullptr;
+  }
+  const Owned<OSSL_PARAM, OSSL_PARAM_free> parts(OSSL_PARAM_BLD_to_param(build.get()));
+  const Owned<EVP_PKEY_CTX, EVP_PKEY_CTX_free> maker(
+      EVP_PKEY_CTX_new_from_name(nullptr, type.c_str(), nullptr));
+  EVP_PKEY* key = nullptr;
+  if (EVP_PKEY_fromdata_init(maker.get()) == 1)
+    EVP_PKEY_fromdata(maker.get(), &key, EVP_PKEY_PUBLIC_KEY, parts.get());
+  ERR_clear_error();
+  return kafka::PrivateKey(key);
+}
+
+// A token has ECDSA's two numbers side by side; OpenSSL wants them as DER.
+std::string der_of(std::string_view signature) {
+  const Owned<ECDSA_SIG, ECDSA_SIG_free> pair(ECDSA_SIG_new());
+  const std::size_t half = signature.size() / 2;
+  ECDSA_SIG_set0(pair.get(), number_of(signature.substr(0, half)).release(),
+                 number_of(signature.substr(half)).release());
+  std::string der(static_cast<std::size_t>(i2d_ECDSA_SIG(pair.get(), nullptr)), '\0');
+  auto* to = reinterpret_cast<unsigned char*>(der.data());
+  i2d_ECDSA_SIG(pair.get(), &to);
+  return der;
+}
+
+bool is_signed_by(const TokenKey& key, const std::string& algorithm, std::string_view text,
+                  std::string signature) {
+  if (algorithm.size() != 5 || (!key.algorithm.empty() && key.algorithm != algorithm)) return false;
+  const std::string kind = algorithm.substr(0, 2);
+  const std::string bits = algorithm.substr(2);
+  if (bits != "256" && bits != "384" && bits != "512") return false;
+  if (EVP_PKEY_is_a(key.key.get(), "EC") == 1) {
+    const auto key_bits = static_cast<std::size_t>(EVP_PKEY_get_bits(key.key.get()));
+    const bool is_its_hash = bits == std::to_string(std::min<std::size_t>(key_bits, 512));
+    if (kind != "ES" || !is_its_hash || signature.size() != (key_bits + 7) / 8 * 2) return false;
+    signature = der_of(signature);
+  } else if (kind != "RS" && kind != "PS") {
+    return false;
+  }
+  const Owned<EVP_MD_CTX, EVP_MD_CTX_free> check(EVP_MD_CTX_new());
+  EVP_PKEY_CTX* how = nullptr;
+  const bool is_valid = EVP_DigestVerifyInit_ex(check.get(), &how, ("SHA" + bits).c_str(), nullptr, nullptr,
+                                                key.key.get(), nullptr) == 1 &&
+                        (kind != "PS" || EVP_PKEY_CTX_set_rsa_padding(how, RSA_PKCS1_PSS_PADDING) == 1) &&
+                        EVP_DigestVerify(check.get(), base::as_bytes(signature).data(), signature.size(),
+                                         base::as_bytes(text).data(), text.size()) == 1;
+  ERR_clear_error();
+  return is_valid;
+}
+
+auto refuse(const std::string& why) { return fail(Errc::kPermissionDenied, "the token " + why); }
+
+base::Result<TokenHolder> check_claims(const Json& claims, const TokenRules& rules, std::int64_t now_ms) {
+  const auto end_ms = time_ms_at(claims, "exp");
+  if (!end_ms) return refuse("has no end");
+  if (now_ms >= *end_ms + rules.clock_skew_ms) return refuse("has expired");
+  if (claims.contains("nbf") && now_ms + rules.clock_skew_ms < time_ms_at(claims, "nbf").value_or(INT64_MAX))
+    return refuse("is not valid yet");
+  if (!rules.issuer.empty() && text_at(claims, "iss") != rules.issuer)
+    return refuse("is not from " + rules.issuer);
+  const Json audience = claims.value("aud", Json());
+  const auto is_named = [&](const Json& us) {
+    return audience.is_array() ? std::find(audience.begin(), audience.end(), us) != audience.end()
+                               : audience == us;
+  };
+  if (!rules.audiences.empty() && std::ranges::none_of(rules.audiences, is_named))
+    return refuse("is for another audience");
+  std::string user = text_at(claims, rules.user_claim);
+  if (user.empty()) return refuse("lacks the claim " + rules.user_claim);
+  return TokenHolder{std::move(user), *end_ms + rules.clock_skew_ms};
+}
+
+}  // namespace
+
+base::Result<std::vector<TokenKey>> parse_token_keys(std::string_view json) {
+  const Json all = object_of(json).value("keys", Json());
+  if (!all.is_array()) return fail(Errc::kCorrupt, "it is no JSON with a list `keys`");
+  std::vector<TokenKey> keys;
+  for (const Json& jwk : all) {
+    if (keys.size() == kKeysMax || (jwk.contains("use") && text_at(jwk, "use") != "sig")) continue;
+    if (auto key = key_of(jwk)) keys.push_back({text_at(jwk, "kid"), text_at(jwk, "alg"), std::move(key)});
+  }
+  return keys;
+}
+
+base::Result<TokenHolder> check_token(std::string_view token, const std::vector<TokenKey>& keys,
+                                      const TokenRules& rules, std::int64_t now_ms) {
+  const auto parts = kafka::sasl_fields(token, '.');
+  if (token.size() > kTokenBytesMax || parts.size() != 3) return refuse("is no signed JWT of up to 64 KB");
+  const Json header = object_of(decode(parts[0]));
+  if (header.contains("crit")) return refuse("needs an extension");
+  const std::string id = text_at(header, "kid");
+  // One check of a signature for each login, however many keys there are.
+  const auto key = id.empty() && keys.size() == 1 ? keys.begin() : std::ranges::find(keys, id, &TokenKey::id);
+  if (key == keys.end()) return fail(Errc::kNotFound, "the token's key is not among those of the issuer");
+  if (!is_signed_by(*key, text_at(header, "alg"), token.substr(0, token.rfind('.')), decode(parts[2])))
+    return refuse("has no valid signature");
+  return check_claims(object_of(decode(parts[1])), rules, now_ms);
+}
+
+}  // namespace penstock::security

@@ -1,0 +1,47 @@
+// The tokens of OAUTHBEARER: signed JSON that says who somebody is, and until when.
+//
+// Only signatures by a public key count: RS, PS and ES with SHA-256, -384 and -512. Keys come from the set
+// alone, never from a token. Threads: immutable values. Source: RFC 7515 (JWS), 7517 (JWK), 7518 (JWA), 7519
+// (JWT), 8725; KIP-768.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/error.h"
+
+struct evp_pkey_st;
+
+namespace penstock::security {
+
+struct TokenKey {
+  std::string id;
+  std::string algorithm;  // Empty: any that suits the key.
+  std::shared_ptr<evp_pkey_st> key;
+};
+
+// The keys for signatures of a JWKS, 100 at most; others, and RSA of less than 2,048 bits, are left out.
+// ERRORS: kCorrupt when it is no JWKS.
+base::Result<std::vector<TokenKey>> parse_token_keys(std::string_view json);
+
+struct TokenRules {
+  std::string issuer;                  // Empty: any.
+  std::vector<std::string> audiences;  // Empty: any.
+  std::string user_claim = "sub";
+  std::int64_t clock_skew_ms = 0;
+};
+
+struct TokenHolder {
+  std::string user;
+  std::int64_t expires_ms = 0;  // Since 1970, with the skew.
+};
+
+// ERRORS: kNotFound when its key is not in the set, else kPermissionDenied; for our log, with nothing of the
+// token.
+base::Result<TokenHolder> check_token(std::string_view token, const std::vector<TokenKey>& keys,
+                                      const TokenRules& rules, std::int64_t now_ms);
+
+}  // namespace penstock::security

@@ -1,0 +1,76 @@
+#include "broker/security/login/mechanisms.h"
+
+#include <gtest/gtest.h>
+
+#include "base/base64.h"
+#include "kafka/sasl/login.h"
+
+namespace penstock::security {
+namespace {
+
+using enum SaslStep::Outcome;
+using namespace std::string_literals;
+constexpr auto kSha = kafka::ScramMechanism::kSha512;
+
+struct ScramTest : ::testing::Test {
+  // The server's two steps.
+  std::pair<SaslStep, SaslStep> log_in(const std::string& user, const std::string& password) {
+    kafka::SaslClient client({"SCRAM-SHA-512", user, {password}}, "ours");
+    SaslExchange server = scram_exchange(kSha, users, "theirs");
+    const SaslStep first = server(client.first());
+    const SaslStep last = server(*client.next(first.answer).value());
+    EXPECT_EQ(client.next(last.answer).has_value(), last.outcome == kDone);
+    return {first, last};
+  }
+  // With a proof that is right for whatever the last message says.
+  SaslStep::Outcome end_with(const std::string& last) {
+    SaslExchange server = scram_exchange(kSha, users, "theirs");
+    const std::string said = "n=a=2Cb,r=ours," + server("n,,n=a=2Cb,r=ours").answer + "," + last;
+    return server(last + ",p=" + base::encode_base64(base::as_text(kafka::scram_proof(kSha, salted, said))))
+        .outcome;
+  }
+
+  const base::Bytes salt = base::Bytes(25, 's');
+  const base::Bytes salted = kafka::salt_password(kSha, "right", salt, 4096);
+  const ScramUsers users{
+      [this](const std::string& user, kafka::ScramMechanism) {
+        return user == "a,b" ? std::optional(kafka::make_credential(kSha, salted, salt, 4096)) : std::nullopt;
+      },
+      "secret"};
+};
+
+TEST_F(ScramTest, AWrongNameLooksLikeAWrongPassword) {
+  EXPECT_EQ(log_in("a,b", "right").second.outcome, kDone);
+  const auto password = log_in("a,b", "wrong");
+  const auto name = log_in("nobody", "right");
+  EXPECT_EQ(password.second.outcome, kRefused);
+  EXPECT_EQ(name.second.answer, password.second.answer);
+  EXPECT_EQ(name.first.answer.size(), password.first.answer.size());
+  EXPECT_EQ(name.first.answer, log_in("nobody", "again").first.answer);
+  EXPECT_NE(name.first.answer, log_in("another", "again").first.answer);
+}
+
+TEST_F(ScramTest, TheNonceAndTheHeaderMustComeBack) {
+  EXPECT_EQ(end_with("c=biws,r=ourstheirs"), kDone);
+  EXPECT_EQ(end_with("c=biws,r=oursourstheirs"), kDone);
+  EXPECT_EQ(end_with("c=biws,r=ours"), kRefused);
+  EXPECT_EQ(end_with("c=eSws,r=ourstheirs"), kRefused);
+}
+
+TEST_F(ScramTest, OddFirstMessagesAreRefused) {
+  for (const char* first : {"", "n,,", "n,,n=,r=x", "n,,n=a,r=", "p=x,,n=a,r=x", "n,a=root,n=a,r=x",
+                            "n,,n=a=,r=x", "n,,n=a,r=x,tokenauth=true"})
+    EXPECT_EQ(scram_exchange(kSha, users, "theirs")(first).outcome, kRefused) << first;
+}
+
+TEST(Plain, OnlyItsOwnPasswordLetsAUserIn) {
+  const base::Properties options = {{"user_a", "right"}, {"user_b", ""}};
+  for (const std::string& good : {"\0a\0right"s, "a\0a\0right"s})
+    EXPECT_EQ(plain_exchange(options)(good).outcome, kDone);
+  for (const std::string& bad :
+       {""s, "\0a\0righ"s, "\0a\0right\0"s, "b\0a\0right"s, "\0b\0"s, "\0c\0"s, "\0c\0right"s})
+    EXPECT_EQ(plain_exchange(options)(bad).outcome, kRefused) << bad;
+}
+
+}  // namespace
+}  // namespace penstock::security

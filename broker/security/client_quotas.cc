@@ -1,0 +1,169 @@
+#include "broker/security/client_quotas.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include <fmt/core.h>
+
+namespace penstock::security {
+
+namespace {
+
+using Seconds = std::chrono::duration<double>;
+
+constexpr auto kSweepEvery = base::seconds(10);
+constexpr auto kToldFor = base::seconds(30);
+constexpr double kWaitSecondsMax = INT32_MAX / 1000;
+constexpr std::size_t kNameBytesMax = 256;  // Longer ones that begin alike share a bucket.
+
+std::optional<AddressRange> address_of(std::string_view text) {
+  if (text.starts_with('[') && text.ends_with(']')) text = text.substr(1, text.size() - 2);
+  return text.contains('/') ? std::nullopt : AddressRange::parse(text);
+}
+
+std::string name_of(const std::optional<QuotaName>& part) {
+  return part ? part->value_or("").substr(0, kNameBytesMax) : "";
+}
+
+}  // namespace
+
+std::string_view quota_name(Rate quota) {
+  constexpr std::array<std::string_view, 4> kNames = {kProducerByteRate, kConsumerByteRate,
+                                                      kRequestPercentage, kConnectionCreationRate};
+  return kNames[static_cast<std::size_t>(quota)];
+}
+
+void ClientQuotas::Bucket::fill(base::MonoTime now) {
+  if (now <= counted_at) return;  // Another thread has read the clock later, and come first.
+  used = std::max(used - rate * Seconds(now - std::exchange(counted_at, now)).count(), 0.0);
+}
+
+void ClientQuotas::use(std::shared_ptr<const QuotaTable> table) {
+  const std::lock_guard lock(mutex_);
+  if (table == table_) return;
+  table_.swap(table);
+  has_any_ = !table_->empty();
+  if (table_->empty()) buckets_.clear();
+  connection_rates_.clear();
+  for (const auto& [entity, values] : *table_) {
+    const auto rate = values.find(kConnectionCreationRate);
+    if (!entity.ip || rate == values.end()) continue;
+    const auto address = address_of(entity.ip->value_or(""));
+    if (address || !*entity.ip) connection_rates_[address] = rate->second;
+  }
+}
+
+std::optional<Quota> ClientQuotas::find(Rate quota, Client client) const {
+  if (quota != Rate::kConnections) return find_quota(*table_, quota_name(quota), client.principal, client.id);
+  auto found = connection_rates_.find(address_of(client.id));
+  if (found == connection_rates_.end()) found = connection_rates_.find(std::nullopt);
+  if (found == connection_rates_.end()) return std::nullopt;
+  return Quota{found->second, {.client_id = std::string(client.id)}};
+}
+
+ClientQuotas::Bucket* ClientQuotas::find_bucket(Rate quota, Client client, base::MonoTime now) {
+  if (now - swept_at_ >= kSweepEvery) {
+    swept_at_ = now;
+    for (auto& [owner, bucket] : buckets_) bucket.fill(now);
+    std::erase_if(buckets_, [now](const auto& entry) {
+      return entry.second.used == 0 && now >= entry.second.told_until;
+    });
+  }
+  const auto found = table_ ? find(quota, client) : std::nullopt;
+  if (!found || !(found->rate > 0)) return nullptr;
+  Owner owner{quota, name_of(found->account.user), name_of(found->account.client_id)};
+  if (buckets_.size() >= kBucketsMax && !buckets_.contains(owner))
+    owner = {quota, "", fmt::format("<others at {}>", found->rate)};
+  Bucket& bucket = buckets_[std::move(owner)];
+  bucket.fill(now);
+  bucket.rate = found->rate;
+  return &bucket;
+}
+
+double ClientQuotas::size_of(const Bucket& bucket) const {
+  return bucket.rate * std::max(config_.windows() - 1, 1) * config_.window_seconds();
+}
+
+std::optional<base::Duration> ClientQuotas::take(Rate quota, Client client, double amount,
+                                                 base::MonoTime now) {
+  const std::lock_guard lock(mutex_);
+  Bucket* const bucket = find_bucket(quota, client, now);
+  if (bucket == nullptr) return std::nullopt;
+  bucket->used += amount;
+  double seconds = std::min((bucket->used - size_of(*bucket)) / bucket->rate, kWaitSecondsMax);
+  if (seconds <= 0) return base::Duration::zero();
+  if (quota == Rate::kConnections) bucket->used -= amount;
+  if (quota == Rate::kTime) {
+    // A machine that stood still for a moment is not the client's fault for long.
+    seconds = std::min<double>(seconds, config_.window_seconds());
+    bucket->used = std::min(bucket->used, 2 * size_of(*bucket));
+  }
+  bucket->wait = std::chrono::ceil<base::milliseconds>(Seconds(seconds));
+  bucket->told_until = now + bucket->wait + kToldFor;
+  return bucket->wait;
+}
+
+std::int32_t ClientQuotas::fetch_bytes_max(Client client, base::MonoTime now) {
+  const std::lock_guard lock(mutex_);
+  const Bucket* const bucket = find_bucket(Rate::kFetch, client, now);
+  if (bucket == nullptr) return INT32_MAX;
+  if (bucket->used > size_of(*bucket)) return 0;
+  // What is left, or else one window's worth: then it flows evenly.
+  const double bytes = std::max(size_of(*bucket) - bucket->used, bucket->rate * config_.window_seconds());
+  return static_cast<std::int32_t>(std::clamp<double>(bytes, 1, INT32_MAX));
+}
+
+std::vector<ClientQuotas::Throttled> ClientQuotas::throttled(base::MonoTime now) const {
+  const std::lock_guard lock(mutex_);
+  std::vector<Throttled> found;
+  for (const auto& [owner, bucket] : buckets_) {
+    if (now < bucket.told_until) found.push_back({owner, bucket.wait});
+    if (found.size() == kThrottledToldMax) break;
+  }
+  return found;
+}
+
+base::Result<> ConnectionQuotas::load() {
+  const std::string_view key = config_.per_address_overrides.name();
+  TRY_ASSIGN(const auto entries,
+             base::ConfigValue<std::vector<std::string>>::parse(key, config_.per_address_overrides(), {}));
+  for (const std::string& entry : entries) {
+    const std::size_t colon = entry.rfind(':');
+    const auto address = address_of(entry.substr(0, colon));
+    if (colon == entry.npos || !address) {
+      return base::fail(base::Errc::kInvalidArgument,
+                        fmt::format("config {}: '{}': expected ADDRESS:COUNT", key, entry));
+    }
+    TRY_ASSIGN(overrides_[address],
+               base::ConfigValue<std::int32_t>::parse(key, entry.substr(colon + 1), {.min = 0}));
+  }
+  if (config_.per_address_max() > 0 || !overrides_.empty()) return {};
+  return base::fail(base::Errc::kInvalidArgument,
+                    fmt::format("config max.connections.per.ip: 0 lets nobody in without {}", key));
+}
+
+base::Result<std::shared_ptr<const void>> ConnectionQuotas::enter(const std::string& host,
+                                                                  base::MonoTime now) {
+  if (quotas_.take(Rate::kConnections, {.id = host}, 1, now) > base::Duration::zero())
+    return base::fail(base::Errc::kLimitExceeded, "it is over its connection_creation_rate");
+  const auto own = overrides_.find(address_of(host));
+  const std::int32_t max = own == overrides_.end() ? config_.per_address_max() : own->second;
+  const std::lock_guard lock(counts_->mutex);
+  if (max == 0 || counts_->by_host[host] >= max)
+    return base::fail(base::Errc::kLimitExceeded, fmt::format("max.connections.per.ip allows it {}", max));
+  ++counts_->by_host[host];
+  return std::shared_ptr<const void>(counts_.get(), [counts = counts_, host](const void*) {
+    const std::lock_guard leaving(counts->mutex);
+    if (--counts->by_host[host] == 0) counts->by_host.erase(host);
+  });
+}
+
+base::Duration ConnectionQuotas::pause(base::MonoTime now) {
+  const std::lock_guard lock(counts_->mutex);
+  const base::Duration second = base::seconds(1);  // Whose worth may come at once.
+  counts_->paid_at = std::max(counts_->paid_at, now - second) + second / config_.connection_rate_max();
+  return std::max(counts_->paid_at - now, base::Duration::zero());
+}
+
+}  // namespace penstock::security

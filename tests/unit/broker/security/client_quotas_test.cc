@@ -1,0 +1,80 @@
+#include "broker/security/client_quotas.h"
+
+#include <gtest/gtest.h>
+
+namespace penstock::security {
+namespace {
+
+using base::seconds;
+const std::optional<QuotaName> kAny(std::in_place);
+
+struct ClientQuotasTest : ::testing::Test {
+  void set(const QuotaEntity& entity, Rate rate, double value) {
+    table[entity][std::string(quota_name(rate))] = value;
+    quotas.use(std::make_shared<QuotaTable>(table));
+  }
+  auto produce(const std::string& user, const std::string& id, double bytes) {
+    return quotas.take(Rate::kProduce, {"User:" + user, id}, bytes, now);
+  }
+
+  QuotaConfig config;
+  ClientQuotas quotas{config};
+  QuotaTable table;
+  base::MonoTime now{seconds(1000)};
+};
+
+TEST_F(ClientQuotasTest, TenSecondsAtOnceAndThenTheRate) {
+  set({.user = "a"}, Rate::kProduce, 100);
+  EXPECT_EQ(produce("a", "x", 1000), seconds(0));
+  EXPECT_EQ(produce("a", "y", 200), seconds(2));
+  EXPECT_EQ(produce("b", "x", 1e9), std::nullopt);
+  now += seconds(2);
+  EXPECT_EQ(produce("a", "x", 100), seconds(1));
+  set({.user = "a"}, Rate::kProduce, 1000);
+  EXPECT_EQ(produce("a", "x", 100), seconds(0));
+  EXPECT_EQ(quotas.throttled(now).at(0).owner.user, "a");
+  EXPECT_TRUE(quotas.throttled(now + seconds(60)).empty());
+}
+
+TEST_F(ClientQuotasTest, EndlessNamesShareABucketAndAreForgotten) {
+  set({.client_id = kAny}, Rate::kProduce, 100);
+  for (std::size_t i = 0; i <= ClientQuotas::kBucketsMax; ++i)
+    ASSERT_EQ(produce("a", std::to_string(i), 1000), seconds(0));
+  EXPECT_EQ(produce("a", "one more", 1000), seconds(10));
+  now += seconds(60);
+  for (const char* id : {"x", "y"}) EXPECT_EQ(produce("a", id, 1000), seconds(0));
+}
+
+TEST_F(ClientQuotasTest, AConsumerInDebtGetsNothing) {
+  set({.user = kAny}, Rate::kFetch, 100);
+  EXPECT_EQ(quotas.fetch_bytes_max({"User:a"}, now), 1000);
+  quotas.take(Rate::kFetch, {"User:a"}, 1500, now);
+  EXPECT_EQ(quotas.fetch_bytes_max({"User:a"}, now + seconds(4)), 0);
+  EXPECT_EQ(quotas.fetch_bytes_max({"User:a"}, now + seconds(5)), 100);
+}
+
+TEST_F(ClientQuotasTest, TooMuchTimeCostsOneWindowAtMost) {
+  set({.user = kAny}, Rate::kTime, 1);
+  EXPECT_EQ(quotas.take(Rate::kTime, {"User:a"}, 1e6, now), seconds(1));
+  EXPECT_EQ(quotas.take(Rate::kTime, {"User:a"}, 0, now + seconds(10)), seconds(0));
+}
+
+TEST_F(ClientQuotasTest, ConnectionsByNumberAndByRate) {
+  ASSERT_TRUE(config.load({{"max.connections.per.ip", "1"},
+                           {"max.connections.per.ip.overrides", "[0::2]:0"},
+                           {"max.connection.creation.rate", "1"}}));
+  ConnectionQuotas connections(config, quotas);
+  ASSERT_TRUE(connections.load());
+  auto held = connections.enter("::1", now).value();
+  EXPECT_FALSE(connections.enter("::1", now));
+  EXPECT_FALSE(connections.enter("::2", now));
+  held.reset();
+  set({.ip = "0:0:0:0:0:0:0:1"}, Rate::kConnections, 1);
+  for (int i = 0; i < 20; ++i) EXPECT_EQ(connections.enter("::1", now).has_value(), i < 10);
+  EXPECT_TRUE(connections.enter("::1", now + seconds(1)));
+  EXPECT_EQ(connections.pause(now), seconds(0));
+  EXPECT_EQ(connections.pause(now), seconds(1));
+}
+
+}  // namespace
+}  // namespace penstock::security

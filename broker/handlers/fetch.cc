@@ -112,6 +112,11 @@ class Fetch {
     const std::size_t cost = session.targets.size() * kPartitionCostBytes;
     const base::MemoryCharge charge(sessions.memory(), cost);
     FetchResponse response;
+    if (quota_bytes() == 0 && session.kind != FetchKind::kRefused) {
+      // As in Kafka: no news, and no new session.
+      if (session.kind == FetchKind::kIncremental) response.session_id = session.session_id;
+      co_return response;
+    }
     if (session.kind != FetchKind::kRefused) co_await read(session, wait_ms(cost));
     FetchAnswer answer = co_await sessions.finish(context_.reactor, session, results_);
     response.error_code = kafka::to_wire(answer.error);
@@ -121,6 +126,8 @@ class Fetch {
   }
 
  private:
+  std::int64_t quota_bytes() const { return context_.is_of_follower ? INT32_MAX : context_.fetch_bytes_max; }
+
   // While memory is short, who takes much of it is answered soon; not at once, or it would ask without end.
   // Followers are few, and producers wait for them.
   std::int32_t wait_ms(std::size_t cost) const {
@@ -138,8 +145,8 @@ class Fetch {
     results_.resize(session.targets.size());
     leaders_.resize(session.targets.size(), -1);
     replication::FetchPlan plan;
-    plan.bytes_max = terms_.bytes_max;
-    plan.bytes_min = terms_.bytes_min;
+    plan.bytes_max = std::min(terms_.bytes_max, quota_bytes());
+    plan.bytes_min = std::min(terms_.bytes_min, quota_bytes());
     plan.deadline = context_.reactor.now() + base::milliseconds(wait_ms);
     std::vector<std::size_t> positions;
     plan.items.reserve(session.targets.size());

@@ -1,5 +1,7 @@
 // WriteTxnMarkers: a transaction's coordinator, or an administrator who ends a hanging one, tells this
 // broker's partitions how it ended.
+#include <algorithm>
+
 #include "broker/handlers/access.h"
 #include "broker/handlers/write_markers.h"
 
@@ -27,7 +29,10 @@ WriteTxnMarkersResponse refused(const WriteTxnMarkersRequest& request, ErrorCode
 }
 
 aio::Task<WriteTxnMarkersResponse> handle(RequestContext& context, WriteTxnMarkersRequest request) {
-  if (!has_cluster_right(context, security::Operation::kAlter) &&
+  // An administrator aborts what hangs. Only a coordinator commits, which is stricter than Kafka.
+  const bool commits =
+      std::ranges::any_of(request.markers, [](const auto& one) { return one.transaction_result; });
+  if ((commits || !has_cluster_right(context, security::Operation::kAlter)) &&
       !may_on_cluster(context, security::Operation::kClusterAction))
     co_return refused(request, ErrorCode::kClusterAuthorizationFailed);
   co_return co_await write_markers(context.services, context.reactor, std::move(request));

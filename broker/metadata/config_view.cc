@@ -108,7 +108,10 @@ ConfigEntry BrokerConfigView::describe_broker_key(std::string_view name) const {
     entry.type = kafka->type;
     entry.value = kafka->default_text;
   }
-  if (unserved != nullptr) entry.doc = fmt::format("Has no effect here: {}.", unserved->why);
+  // Of one listener, a running broker has only what it serves, or what harms nothing.
+  const bool is_of_listener = unserved != nullptr && unserved->name == "listener.name.";
+  if (unserved != nullptr && !is_of_listener)
+    entry.doc = fmt::format("Has no effect here: {}.", unserved->why);
   // Nobody knows what the value of an unknown one gives away.
   entry.is_sensitive = entry.type == base::ConfigType::kPassword || (key == nullptr && kafka == nullptr);
   return entry;

@@ -9,16 +9,19 @@ namespace penstock::metadata {
 namespace {
 
 constexpr std::string_view kAccess = "principals are named as by the default one";
-constexpr std::string_view kTls =
-    "there is no TLS: nothing is encrypted, and nobody is known by a certificate";
-constexpr std::string_view kLogin = "there is no SASL: nobody has to log in";
-constexpr std::string_view kLimit = "there is no such limit";
+constexpr std::string_view kTls = "TLS is OpenSSL's, and takes whatever certificates its files have";
+constexpr std::string_view kLogin = "logins are by PLAIN, SCRAM and OAUTHBEARER as they are built in";
+constexpr std::string_view kOwnLogin = "nodes log in with a password, and fetch no tokens";
+constexpr std::string_view kLimit = "quotas are those of the cluster's metadata";
 constexpr std::string_view kPolicy = "no policy is asked: every change that is valid is made";
 constexpr std::string_view kTiers = "there is no tiered storage: everything stays on this broker's disk";
 constexpr std::string_view kProviders = "values such as ${file:...} would be taken as they stand";
 constexpr std::string_view kCordon = "new replicas would be placed there as before";
 constexpr UnservedConfig kOfOneListener = {
-    "listener.name.", "there are no settings for one listener alone", true, {}};
+    "listener.name.",
+    "only TLS and SASL are set for one listener, in server.properties, by its name in lower case",
+    true,
+    {}};
 
 constexpr std::string_view kThreads = "one reactor thread for each core does this work";
 constexpr std::string_view kBounds = "sockets, buffers, waits and time-outs have bounds of their own here";
@@ -26,7 +29,6 @@ constexpr std::string_view kMetrics = "metrics are Prometheus', on the admin por
 constexpr std::string_view kPrepared = "there is no two-phase commit: no transaction outlives its time-out";
 constexpr std::string_view kGroups = "there are only classic groups yet";
 constexpr std::string_view kDirectories = "there is one data directory";
-constexpr std::string_view kQuotas = "there are no quotas yet";
 constexpr std::string_view kInner = "it is for Kafka's own tests and inner workings";
 
 constexpr UnservedConfig kBrokerRows[] = {
@@ -35,38 +37,29 @@ constexpr UnservedConfig kBrokerRows[] = {
     {"delegation.token.secret.key", kLogin, true},
     {"delegation.token.master.key", kLogin, true},
     {"delegation.token.", kLogin},
-    {"security.inter.broker.protocol", kTls, true, "PLAINTEXT"},
     {"security.providers", kTls, true},
-
-    // What tunes TLS and SASL protects nothing by itself.
-    {"ssl.client.auth", kTls, true, "none"},
     {"ssl.allow.dn.changes", kTls},
     {"ssl.allow.san.changes", kTls},
-    {"ssl.cipher.suites", kTls},
-    {"ssl.enabled.protocols", kTls},
-    {"ssl.endpoint.identification.algorithm", kTls},
     {"ssl.keymanager.algorithm", kTls},
-    {"ssl.keystore.type", kTls},
-    {"ssl.principal.mapping.rules", kTls},
-    {"ssl.protocol", kTls},
+    {"ssl.protocol", "ssl.enabled.protocols says which versions are spoken"},
     {"ssl.provider", kTls},
     {"ssl.secure.random.implementation", kTls},
     {"ssl.trustmanager.algorithm", kTls},
-    {"ssl.truststore.type", kTls},
-    {"ssl.", kTls, true},
-    {"sasl.enabled.mechanisms", kLogin, true, "GSSAPI"},
-    {"sasl.mechanism.", kLogin, true, "GSSAPI"},
     {"sasl.kerberos.", kLogin},
-    {"sasl.login.", kLogin},
-    {"sasl.oauthbearer.", kLogin},
-    {"sasl.server.max.receive.size", kLogin},
+    {"sasl.login.", kOwnLogin},
+    {"sasl.oauthbearer.assertion.", kOwnLogin},
+    {"sasl.oauthbearer.client.", kOwnLogin},
+    {"sasl.oauthbearer.jwt.retriever.class", kOwnLogin},
+    {"sasl.oauthbearer.scope", kOwnLogin},
+    {"sasl.oauthbearer.token.endpoint.url", kOwnLogin},
+    {"sasl.oauthbearer.scope.claim.name", "rights come from ACLs, not from the scopes of a token"},
+    {"sasl.oauthbearer.jwks.endpoint.retry.", kBounds},
+    {"sasl.oauthbearer.jwt.validator.class", kLogin, true,
+     "org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator"},
+    // Also what is mistyped: it may have been meant to protect.
+    {"ssl.", kTls, true},
     {"sasl.", kLogin, true},
-    {"connections.max.reauth.ms", kLogin, true, "0"},
-    {"connection.failed.authentication.delay.ms", kLogin},
 
-    {"max.connection.creation.rate", kLimit, true, "2147483647"},
-    {"max.connections.per.ip", kLimit, true, "2147483647"},
-    {"max.connections.per.ip.overrides", kLimit, true},
     {"client.quota.callback.class", kLimit, true},
     {"create.topic.policy.class.name", kPolicy, true},
     {"alter.config.policy.class.name", kPolicy, true},
@@ -99,7 +92,6 @@ constexpr UnservedConfig kBrokerRows[] = {
     {"alter.log.dirs.", kDirectories},
     {"log.dir.failure.timeout.ms", kDirectories},
     {"num.replica.alter.log.dirs.threads", kDirectories},
-    {"quota.window.", kQuotas},
     {"replication.quota.", "the rate of throttled replicas is kept over one second"},
 
     {"auto.include.jmx.reporter", kMetrics},
@@ -159,7 +151,7 @@ const UnservedConfig* find_unserved(std::string_view name, bool is_read) {
   rest.remove_prefix(std::min(rest.find('.') + 1, rest.size()));
   if (const auto sasl = rest.find(".sasl."); sasl != std::string_view::npos) rest.remove_prefix(sasl + 1);
   const UnservedConfig* row = find_row(kBrokerRows, rest);
-  return row == nullptr ? &kOfOneListener : row;
+  return row == nullptr || row->name == "ssl." || row->name == "sasl." ? &kOfOneListener : row;
 }
 
 const UnservedConfig* find_unserved_of_topic(std::string_view name) { return find_row(kTopicRows, name); }

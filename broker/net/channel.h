@@ -1,4 +1,4 @@
-// A connected byte channel under a connection: plain TCP now, TLS later, without a change above it.
+// A connected byte channel under a connection: plain TCP, or TLS over it.
 //
 // Calls never block. "Would block" is a value, and the matching wait tells when to try again.
 // Threads: one reactor.
@@ -34,6 +34,8 @@ class Channel {
   virtual void close() = 0;
   // "127.0.0.1", without port.
   virtual const std::string& peer_host() const = 0;
+  // The subject of the trusted certificate that it has shown, or empty. Known once bytes have been read.
+  virtual std::string peer_name() const { return {}; }
 };
 
 }  // namespace penstock::net

@@ -13,10 +13,10 @@ constexpr base::Logger log("net");
 constexpr std::size_t kReadsPerTurnMax = 8;
 }  // namespace
 
-Connection::Connection(ConnectionInfo info, std::unique_ptr<Channel> channel, aio::Reactor& reactor,
+Connection::Connection(Session session, std::unique_ptr<Channel> channel, aio::Reactor& reactor,
                        RequestSink& sink, ConnectionLimits limits,
                        std::function<void(std::uint64_t id)> closed)
-    : info_(std::move(info)),
+    : session_(std::move(session)),
       channel_(std::move(channel)),
       reactor_(reactor),
       sink_(sink),
@@ -28,31 +28,82 @@ Connection::Connection(ConnectionInfo info, std::unique_ptr<Channel> channel, ai
 
 Connection::~Connection() = default;
 
-void Connection::start() { arm_read(); }
+void Connection::start() {
+  if (is_stranger())
+    in_.set_limits(std::min(limits_.stranger_frame_bytes_max, limits_.frame_bytes_max),
+                   limits_.strangers_memory.get(), "sasl.server.max.receive.size");
+  arm_read();
+}
+
+// Who says nothing at all costs next to nothing, and gives its place first: a controller watches brokers so.
+void Connection::await_login() {
+  if (is_closed_ || !is_stranger() || manners_.login != aio::TimerId::kNone) return;
+  manners_.login = reactor_.call_after(kLoginMax, [weak = weak_from_this()] {
+    if (const auto self = weak.lock())
+      self->fail({base::Errc::kTimedOut, "it has not shown who it is in time"});
+  });
+}
+
+bool Connection::greet() {
+  if (std::exchange(manners_.is_greeted, true)) return true;
+  const auto greeted = sink_.greet(session_, channel_->peer_name());
+  if (!greeted) fail(greeted.error());
+  lift_limits();
+  return greeted.has_value();
+}
+
+void Connection::lift_limits() {
+  if (manners_.login == aio::TimerId::kNone || is_stranger()) return;
+  reactor_.cancel(std::exchange(manners_.login, {}));
+  in_.set_limits(limits_.frame_bytes_max, budget());
+}
+
+void Connection::mute(base::Duration time) {
+  if (pass_.is_to_read()) pass_ = {};  // Nobody else is to wait that long.
+  manners_.muted_until = std::max(manners_.muted_until, reactor_.now() + time);
+  reactor_.cancel(manners_.mute);
+  manners_.mute = reactor_.call_at(manners_.muted_until, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self) return;
+    self->manners_.mute = {};
+    self->timed([&] { self->go_on(); });
+  });
+}
+
+template <typename Work>
+void Connection::timed(Work work) {
+  if (!session_.busy) return work();
+  const base::MonoTime start = reactor_.now();
+  work();
+  if (session_.busy) *session_.busy += reactor_.now() - start;
+}
 
 void Connection::close() {
   if (std::exchange(is_closed_, true)) return;
   const auto self = shared_from_this();
   channel_->close();
+  reactor_.cancel(manners_.login);
+  reactor_.cancel(manners_.mute);
   held_.reset();
   pass_ = {};
   disconnected_.cancel();
   // Slots stay until their requests end; they find the connection closed.
-  if (auto closed = std::exchange(closed_, nullptr)) closed(info_.id);
+  if (auto closed = std::exchange(closed_, nullptr)) closed(session_.id);
 }
 
 void Connection::fail(const base::Error& error) {
-  log.info("closing connection {} from {} on {}: {}", info_.id, info_.peer_host, info_.listener_name,
+  log.info("closing connection {} from {} on {}: {}", session_.id, session_.peer_host, session_.listener_name,
            error.what());
   close();
 }
 
 void Connection::arm_read() {
-  if (is_closed_ || is_read_armed_ || held_ || is_alone_running_ || is_memory_awaited_) return;
+  if (is_closed_ || is_read_armed_ || held_ || is_alone_running_ || is_memory_awaited_ || is_deaf()) return;
   is_read_armed_ = true;
   channel_->wait_readable([self = shared_from_this()] {
     self->is_read_armed_ = false;
-    self->read_ready();
+    self->await_login();
+    self->timed([&] { self->read_ready(); });
   });
 }
 
@@ -77,7 +128,7 @@ void Connection::go_on() {
 }
 
 bool Connection::read_once(bool is_readable) {
-  if (is_closed_ || held_ || is_alone_running_ || !has_memory_to_read(is_readable)) return false;
+  if (is_closed_ || held_ || is_alone_running_ || is_deaf() || !has_memory_to_read(is_readable)) return false;
   const auto space = in_.space();
   const auto status = channel_->try_read(space);
   if (!status) {
@@ -88,7 +139,7 @@ bool Connection::read_once(bool is_readable) {
     close();
     return false;
   }
-  if (status->would_block) return false;
+  if (status->would_block || !greet()) return false;
   last_.received += status->bytes;
   if (last_.received >= kProgressBytes) set_active();
   in_.received(status->bytes);
@@ -97,6 +148,13 @@ bool Connection::read_once(bool is_readable) {
 }
 
 bool Connection::has_memory_to_read(bool is_readable) {
+  if (is_stranger()) {
+    // A usual login fits into the first block, which is always to be had.
+    if (in_.pending_bytes() == 0 || in_.next_block_bytes() == 0 || !limits_.strangers_memory->is_spent())
+      return true;
+    fail({base::Errc::kLimitExceeded, "those who have not logged in hold too much memory"});
+    return false;
+  }
   if (!limits_.memory || pass_.is_to_read()) return true;
   const std::size_t more = in_.next_block_bytes();
   const std::size_t held = in_.pending_bytes() + bytes_in_flight_ + out_.memory_bytes();
@@ -113,7 +171,7 @@ bool Connection::has_memory_to_read(bool is_readable) {
 
 void Connection::memory_came(base::MemoryPass pass) {
   is_memory_awaited_ = false;
-  if (pass) {
+  if (pass && !is_deaf()) {
     pass_ = {.leave = std::move(pass), .since = reactor_.now(), .request = std::nullopt};
     reactor_.call_after(kPassAloneMax, [weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->share_pass();
@@ -141,9 +199,11 @@ bool Connection::is_in_the_way() const {
 
 bool Connection::may_start(base::ByteSpan frame) const {
   const bool is_memory_spent = limits_.memory && limits_.memory->budget().is_spent();
-  if (is_resting_ || out_.bytes() > (is_memory_spent ? 0 : limits_.out_bytes_max)) return false;
+  if (is_deaf()) return false;
+  if (is_resting_ || out_.bytes() > (is_memory_spent || is_stranger() ? 0 : limits_.out_bytes_max))
+    return false;
   if (slots_.empty()) return true;
-  if (is_alone_running_ || !sink_.is_pipelined(frame)) return false;
+  if (is_alone_running_ || is_stranger() || !sink_.is_pipelined(frame)) return false;
   return slots_.size() < limits_.requests_in_flight_max &&
          bytes_in_flight_ + frame.size() <= limits_.bytes_in_flight_max;
 }
@@ -160,7 +220,7 @@ void Connection::take_frames() {
       }
       if (!*next) break;
       held_ = std::move(**next);
-      if (limits_.is_for_nodes && !sink_.is_of_node(held_->bytes)) {
+      if (limits_.is_for_nodes && !is_stranger() && !sink_.is_of_node(held_->bytes)) {
         is_taking_ = false;
         return close();
       }
@@ -185,11 +245,14 @@ void Connection::rest() {
   reactor_.post([self = shared_from_this()] {
     self->is_resting_ = false;
     self->turn_left_ = kRequestsPerTurnMax;
-    if (!self->is_closed_) self->go_on();
+    if (!self->is_closed_) self->timed([&] { self->go_on(); });
   });
 }
 
-void Connection::set_active() { last_ = {.at = reactor_.now()}; }
+// Nothing that a stranger says keeps its place for it.
+void Connection::set_active() {
+  if (!is_stranger()) last_ = {.at = reactor_.now()};
+}
 
 void Connection::start_request(Frame frame) {
   set_active();
@@ -197,18 +260,20 @@ void Connection::start_request(Frame frame) {
   if (pass_.is_to_read()) pass_.request = sequence;
   slots_.push_back(Slot{.request_bytes = frame.bytes.size(), .response = std::nullopt});
   bytes_in_flight_ += frame.bytes.size();
-  is_alone_running_ = !sink_.is_pipelined(frame.bytes);
+  is_alone_running_ = session_.exchange || !sink_.is_pipelined(frame.bytes);
   aio::start_detached(run_request(shared_from_this(), sequence, std::move(frame)));
 }
 
 aio::Task<> Connection::run_request(std::shared_ptr<Connection> self, std::uint64_t sequence, Frame frame) {
-  Response response =
-      co_await self->sink_.handle(self->info_, self->reactor_, self->disconnected_.token(), std::move(frame));
+  Response response = co_await self->sink_.handle(self->session_, self->reactor_, self->disconnected_.token(),
+                                                  std::move(frame));
   self->complete(sequence, std::move(response));
 }
 
 void Connection::complete(std::uint64_t sequence, Response response) {
   if (is_closed_) return;
+  lift_limits();
+  if (response.throttle > base::Duration::zero()) mute(response.throttle);
   slots_[static_cast<std::size_t>(sequence - first_sequence_)].response = std::move(response);
   if (pass_.request == sequence) pass_.since = reactor_.now();
   while (!slots_.empty() && slots_.front().response && !close_after_out_) {
@@ -222,7 +287,7 @@ void Connection::complete(std::uint64_t sequence, Response response) {
   if (slots_.empty()) is_alone_running_ = false;
   // Within take_frames() the write waits, so that the responses of one read leave together.
   if (is_taking_) return;
-  go_on();
+  timed([this] { go_on(); });
 }
 
 void Connection::flush() {
@@ -249,8 +314,10 @@ bool Connection::write_some() {
     is_write_armed_ = true;
     channel_->wait_writable([self = shared_from_this()] {
       self->is_write_armed_ = false;
-      self->flush();
-      self->go_on();
+      self->timed([&] {
+        self->flush();
+        self->go_on();
+      });
     });
     return false;
   }

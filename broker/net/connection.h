@@ -38,11 +38,15 @@ struct ConnectionLimits {
   std::size_t out_bytes_max = 8 << 20;
   std::shared_ptr<MemoryGate> memory;  // Of this reactor; null: no bound over all connections.
   bool is_for_nodes = false;           // Closed at the first request of anybody else.
+
+  // Where a client must show who it is, these count until its session has a principal. Null elsewhere.
+  std::shared_ptr<base::MemoryBudget> strangers_memory;
+  std::int32_t stranger_frame_bytes_max = 524'288;
 };
 
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
-  Connection(ConnectionInfo info, std::unique_ptr<Channel> channel, aio::Reactor& reactor, RequestSink& sink,
+  Connection(Session session, std::unique_ptr<Channel> channel, aio::Reactor& reactor, RequestSink& sink,
              ConnectionLimits limits, std::function<void(std::uint64_t id)> closed);
   ~Connection();
 
@@ -50,13 +54,13 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Ends the connection at once; requests that run are told by their token.
   void close();
 
-  const ConnectionInfo& info() const { return info_; }
+  const Session& session() const { return session_; }
   // When a request last came whole, kProgressBytes of one had come, or bytes of an answer went: a client that
   // lets a request trickle in is not active.
   base::MonoTime last_active() const { return last_.at; }
   bool is_idle() const { return slots_.empty(); }
-  // Whether a request has ever come whole.
-  bool has_asked() const { return first_sequence_ > 0 || !slots_.empty(); }
+  // Whether a request has ever come whole, from somebody who is known.
+  bool has_asked() const { return !is_stranger() && (first_sequence_ > 0 || !slots_.empty()); }
   // Whether it holds memory that others wait for, and its client does nothing to let go of it: a request does
   // not come on, an answer is not taken.
   bool is_in_the_way() const;
@@ -67,6 +71,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   static constexpr base::Duration kPassMax = base::seconds(60);
   // A small request past the budget that takes longer waits for others, which must be read for that.
   static constexpr base::Duration kPassAloneMax = base::seconds(1);
+  // From a stranger's first byte until it has shown who it is.
+  static constexpr base::Duration kLoginMax = base::seconds(10);
   // Requests started in one turn of the reactor.
   static constexpr std::size_t kRequestsPerTurnMax = 256;
 
@@ -76,6 +82,14 @@ class Connection : public std::enable_shared_from_this<Connection> {
     std::optional<Response> response;
   };
 
+  bool is_stranger() const { return limits_.strangers_memory && session_.principal.empty(); }
+  bool is_deaf() const { return close_after_out_ || manners_.mute != aio::TimerId::kNone; }
+  void await_login();
+  bool greet();
+  void lift_limits();
+  void mute(base::Duration time);
+  template <typename Work>
+  void timed(Work work);
   void read_ready();
   bool read_once(bool is_readable);
   void take_frames();
@@ -95,7 +109,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool write_some();
   void fail(const base::Error& error);
 
-  const ConnectionInfo info_;
+  Session session_;
   const std::unique_ptr<Channel> channel_;
   aio::Reactor& reactor_;
   RequestSink& sink_;
@@ -110,6 +124,13 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool is_alone_running_ = false;
   std::size_t turn_left_ = kRequestsPerTurnMax;  // Requests that may start before others have their turn.
   bool is_resting_ = false;
+  struct Manners {
+    bool is_greeted = false;
+    aio::TimerId login{};
+    aio::TimerId mute{};
+    base::MonoTime muted_until{};
+  };
+  Manners manners_;
 
   OutQueue out_;
   bool close_after_out_ = false;

@@ -12,6 +12,7 @@ namespace penstock::net {
 
 namespace {
 constexpr std::size_t kLengthBytes = 4;
+constexpr std::int32_t kTlsHello = 0x1603;
 // Below this much room a read would be a waste of a system call.
 constexpr std::size_t kSpaceMin = 4 * 1024;
 // A frame with at least so much missing is read to its end and no further, so that the next one begins in a
@@ -31,7 +32,8 @@ void FrameBuffer::Block::grow(std::size_t bytes_max) {
 
 void FrameBuffer::make_room(std::size_t size) {
   const std::size_t pending = pending_bytes();
-  if (pending > 0 && begin_ == 0 && size > block_->size() && base::is_sole_owner(block_)) {
+  if (pending > 0 && begin_ == 0 && size > block_->size() && block_->is_of(memory_) &&
+      base::is_sole_owner(block_)) {
     return block_->grow(size);
   }
   auto block = std::make_shared<Block>(size, memory_);
@@ -81,9 +83,10 @@ base::Result<std::optional<Frame>> FrameBuffer::next_frame() {
   const std::int32_t length = base::load_be<std::int32_t>(block_->bytes() + begin_);
   if (length < 0) return base::fail(base::Errc::kCorrupt, fmt::format("frame of {} bytes", length));
   if (length > frame_bytes_max_) {
-    return base::fail(
-        base::Errc::kLimitExceeded,
-        fmt::format("frame of {} bytes is over socket.request.max.bytes {}", length, frame_bytes_max_));
+    if (length >> 16 == kTlsHello)
+      return base::fail(base::Errc::kLimitExceeded, "the client speaks TLS, and this port does not");
+    return base::fail(base::Errc::kLimitExceeded,
+                      fmt::format("frame of {} bytes is over {} {}", length, limit_name_, frame_bytes_max_));
   }
   wanted_ = kLengthBytes + static_cast<std::size_t>(length);
   if (pending_bytes() < wanted_) return std::nullopt;

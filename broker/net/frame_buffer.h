@@ -38,6 +38,13 @@ class FrameBuffer {
   explicit FrameBuffer(std::int32_t frame_bytes_max, base::MemoryBudget* memory = nullptr)
       : frame_bytes_max_(frame_bytes_max), memory_(memory) {}
 
+  // Other limits, for the frames and blocks that come from now on.
+  void set_limits(std::int32_t frame_bytes_max, base::MemoryBudget* memory, const char* config = kLimitName) {
+    limit_name_ = config;
+    frame_bytes_max_ = frame_bytes_max;
+    memory_ = memory;
+  }
+
   // Room to read into, never empty and at most kReadBytesMax. Valid until the next call.
   std::span<std::uint8_t> space();
   // What space() would allocate now; often nothing.
@@ -58,18 +65,22 @@ class FrameBuffer {
   // Grows where it is, if it can: large blocks are moved by the kernel, not copied byte by byte.
   class Block {
    public:
-    Block(std::size_t bytes_max, base::MemoryBudget* memory) : charge_(memory) { grow(bytes_max); }
+    Block(std::size_t bytes_max, base::MemoryBudget* memory) : memory_(memory), charge_(memory) {
+      grow(bytes_max);
+    }
     ~Block() { std::free(bytes_); }
     Block(const Block&) = delete;
     Block& operator=(const Block&) = delete;
 
     void grow(std::size_t bytes_max);
+    bool is_of(const base::MemoryBudget* memory) const { return memory == memory_; }
     std::uint8_t* bytes() { return bytes_; }
     std::size_t size() const { return size_; }
 
    private:
     std::uint8_t* bytes_ = nullptr;
     std::size_t size_ = 0;
+    const base::MemoryBudget* const memory_;
     base::MemoryCharge charge_;
   };
 
@@ -77,8 +88,10 @@ class FrameBuffer {
   void make_room(std::size_t size);
   bool may_start_over() const;
 
-  const std::int32_t frame_bytes_max_;
-  base::MemoryBudget* const memory_;
+  static constexpr const char* kLimitName = "socket.request.max.bytes";
+  const char* limit_name_ = kLimitName;
+  std::int32_t frame_bytes_max_;
+  base::MemoryBudget* memory_;
   std::shared_ptr<Block> block_;
   std::size_t begin_ = 0;     // First byte not handed out.
   std::size_t end_ = 0;       // Behind the last byte received.

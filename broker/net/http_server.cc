@@ -1,17 +1,18 @@
 #include "broker/net/http_server.h"
 
+#include <array>
 #include <list>
 #include <optional>
 #include <utility>
 
 #include <fmt/core.h>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/beast/core.hpp>
-#include <boost/beast/http.hpp>
 
 #include "base/aio/gate.h"
-#include "base/aio/turn_watch.h"
 #include "base/log.h"
+#include "broker/net/http_parse.h"
+#include "broker/net/socket_channel.h"
+#include "broker/net/tls_channel.h"
 
 namespace penstock::net {
 
@@ -26,6 +27,7 @@ constexpr base::Logger log("admin");
 constexpr auto kRequestTime = std::chrono::seconds(10);
 constexpr std::uint32_t kHeaderBytesMax = 8 * 1024;
 constexpr std::uint64_t kBodyBytesMax = 4 * 1024;
+constexpr std::size_t kUnreadBytesMax = 64 * 1024;
 constexpr std::size_t kConnectionsMax = 64;
 constexpr auto kAcceptBackOff = base::milliseconds(100);
 
@@ -60,6 +62,7 @@ struct HttpServer::Impl : std::enable_shared_from_this<HttpServer::Impl> {
   aio::AsioReactor& reactor;
   const Route route;
   tcp::acceptor acceptor;
+  std::shared_ptr<const TlsPort> tls;
   std::size_t connections = 0;
   std::list<Waiter*> waiters;  // Who has waited longest first.
   aio::Gate gate;              // Of the routes that run.
@@ -70,12 +73,12 @@ namespace {
 template <typename Server>
 class Session final : public std::enable_shared_from_this<Session<Server>>, public Waiter {
  public:
-  Session(tcp::socket socket, std::shared_ptr<Server> server)
-      : stream_(std::move(socket)), server_(std::move(server)) {
+  Session(std::unique_ptr<Channel> channel, std::shared_ptr<Server> server)
+      : channel_(std::move(channel)), server_(std::move(server)) {
     ++server_->connections;
   }
   ~Session() {
-    end_waiting();
+    if (place_) server_->waiters.erase(*place_);
     --server_->connections;
   }
 
@@ -84,36 +87,49 @@ class Session final : public std::enable_shared_from_this<Session<Server>>, publ
     parser_.emplace();
     parser_->header_limit(kHeaderBytesMax);
     parser_->body_limit(kBodyBytesMax);
-    stream_.expires_after(kRequestTime);
-    http::async_read(stream_, buffer_, *parser_,
-                     [self = this->shared_from_this()](const beast::error_code& code, std::size_t) {
-                       const aio::Turn turn;
-                       self->take(code);
-                     });
+    // Others first: the next request may be here already.
+    server_->reactor.post([self = this->shared_from_this()] { self->read_on(); });
   }
 
-  // The operation that is under way ends with an error, and the session with it.
+  // What waits for the channel is let go of, and the session with it.
   void drop() override {
+    const auto self = this->shared_from_this();
     end_waiting();
-    stream_.close();
+    channel_->close();
   }
 
  private:
   void begin_waiting() {
     end_waiting();
     place_ = server_->waiters.insert(server_->waiters.end(), this);
+    timer_ = server_->reactor.call_after(kRequestTime, [weak = this->weak_from_this()] {
+      if (const auto self = weak.lock()) self->drop();
+    });
   }
   void end_waiting() {
     if (place_) server_->waiters.erase(*place_);
     place_.reset();
+    server_->reactor.cancel(std::exchange(timer_, {}));
+  }
+
+  void read_on() {
+    if (!place_) return;
+    beast::error_code code = feed(*parser_, unread_);
+    if (unread_.size() > kUnreadBytesMax) code = http::error::body_limit;
+    if (code || parser_->is_done()) return take(code);
+    channel_->wait_readable([self = this->shared_from_this()] {
+      if (!self->place_) return;
+      std::array<std::uint8_t, kUnreadBytesMax> bytes;
+      const auto got = self->channel_->try_read(bytes);
+      if (!got) log.info("closing a connection from {}: {}", self->channel_->peer_host(), got.error().what());
+      if (!got || got->is_closed) return self->drop();
+      self->unread_ += base::as_text(bytes).substr(0, got->bytes);
+      self->read_on();
+    });
   }
 
   void take(const beast::error_code& code) {
     end_waiting();
-    if (code == http::error::end_of_stream || code == beast::error::timeout ||
-        code == asio::error::operation_aborted) {
-      return;
-    }
     if (code == http::error::header_limit) return write({.status = 431, .body = "header too large\n"}, false);
     if (code == http::error::body_limit) return write({.status = 413, .body = "body too large\n"}, false);
     if (code) return write({.status = 400, .body = "bad request\n"}, false);
@@ -140,27 +156,35 @@ class Session final : public std::enable_shared_from_this<Session<Server>>, publ
 
   void write(HttpReply reply, bool keep_alive) {
     begin_waiting();
-    response_ = {};
-    response_.version(11);
-    response_.result(static_cast<unsigned>(reply.status));
-    response_.set(http::field::content_type, reply.content_type);
-    response_.body() = std::move(reply.body);
-    response_.keep_alive(keep_alive);
-    response_.prepare_payload();
-    stream_.expires_after(kRequestTime);
-    http::async_write(
-        stream_, response_,
-        [self = this->shared_from_this(), keep_alive](const beast::error_code& failed, std::size_t) {
-          self->end_waiting();
-          if (!failed && keep_alive) self->read();
-        });
+    const auto reason = http::obsolete_reason(http::int_to_status(static_cast<unsigned>(reply.status)));
+    response_ = fmt::format("HTTP/1.1 {} {}\r\nContent-Type: {}\r\n{}Content-Length: {}\r\n\r\n{}",
+                            reply.status, text_of(reason), reply.content_type,
+                            keep_alive ? "" : "Connection: close\r\n", reply.body.size(), reply.body);
+    write_from(0, keep_alive);
   }
 
-  beast::tcp_stream stream_;
+  void write_from(std::size_t done, bool keep_alive) {
+    if (!place_) return;
+    while (done < response_.size()) {
+      const iovec rest{response_.data() + done, response_.size() - done};
+      const auto sent = channel_->try_write({&rest, 1}, false);
+      if (!sent || sent->is_closed) return drop();
+      if (sent->would_block) {
+        return channel_->wait_writable(
+            [self = this->shared_from_this(), done, keep_alive] { self->write_from(done, keep_alive); });
+      }
+      done += sent->bytes;
+    }
+    if (!keep_alive) return drop();
+    read();
+  }
+
+  const std::unique_ptr<Channel> channel_;
   const std::shared_ptr<Server> server_;
-  beast::flat_buffer buffer_{64 * 1024};
+  std::string unread_;
   std::optional<http::request_parser<http::string_body>> parser_;
-  http::response<http::string_body> response_;
+  std::string response_;
+  aio::TimerId timer_{};
   std::optional<std::list<Waiter*>::iterator> place_;  // In the server's waiters.
 };
 
@@ -189,12 +213,16 @@ void HttpServer::Impl::take(tcp::socket socket) {
     if (waiters.empty()) return;
     waiters.front()->drop();
   }
-  std::make_shared<Session<Impl>>(std::move(socket), shared_from_this())->read();
+  std::unique_ptr<Channel> channel = std::make_unique<SocketChannel>(std::move(socket));
+  if (tls) channel = make_tls_channel(std::move(channel), reactor, tls);
+  std::make_shared<Session<Impl>>(std::move(channel), shared_from_this())->read();
 }
 
 HttpServer::HttpServer(aio::AsioReactor& reactor, Route route)
     : impl_(std::make_shared<Impl>(reactor, std::move(route))) {}
 HttpServer::~HttpServer() = default;
+
+void HttpServer::use_tls(std::shared_ptr<const TlsPort> tls) { impl_->tls = std::move(tls); }
 
 base::Result<> HttpServer::start(const std::string& host, std::uint16_t port) {
   const std::string where = fmt::format("admin port {}:{}", host, port);
@@ -208,7 +236,7 @@ base::Result<> HttpServer::start(const std::string& host, std::uint16_t port) {
   if (!code) impl_->acceptor.listen(asio::socket_base::max_listen_connections, code);
   if (code) return base::fail(base::Error::from_errno(code.value(), where));
   impl_->accept_next();
-  log.info("serving health, metrics and /v1 on {}:{}", host, this->port());
+  log.info("serving HTTP on {}:{}", host, this->port());
   return {};
 }
 

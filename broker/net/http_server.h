@@ -17,6 +17,8 @@
 
 namespace penstock::net {
 
+struct TlsPort;
+
 struct HttpRequest {
   std::string method;         // "GET"
   std::string target;         // As it was sent, query included: "/healthz".
@@ -39,6 +41,8 @@ class HttpServer {
   HttpServer(aio::AsioReactor& reactor, Route route);
   ~HttpServer();
 
+  // For the connections that come from now on.
+  void use_tls(std::shared_ptr<const TlsPort> tls);
   // ERRORS: naming host:port.
   base::Result<> start(const std::string& host, std::uint16_t port);
   // Accepts and answers no more; resumes when no route runs.

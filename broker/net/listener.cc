@@ -54,16 +54,25 @@ struct Listener::Impl : std::enable_shared_from_this<Listener::Impl> {
     acceptor->accept(
         at, [self = shared_from_this(), &lane = *lanes[at]](base::Result<std::unique_ptr<Channel>> channel) {
           if (!channel) return self->accept_failed(channel.error());
-          const std::size_t others = self->count.fetch_add(1);
-          lane.reactor->post([self, &lane, others, channel = std::move(*channel)]() mutable {
-            const std::size_t max = self->options.connections_max;
-            const bool is_full = others >= max && (!self->make_room(lane) || self->count > max);
-            if (is_full) self->say_full(lane);
-            if (is_full && others - max > max / kForNodesShare) return self->refuse(*channel);
-            self->adopt(lane, std::move(channel), is_full);
-          });
-          self->accept_next();
+          self->take(lane, std::move(*channel));
         });
+  }
+
+  void take(Lane& lane, std::unique_ptr<Channel> channel) {
+    aio::Reactor& home = *lanes.front()->reactor;
+    const Admission admission = options.admit ? options.admit(channel->peer_host(), home.now()) : Admission{};
+    const std::size_t others = count.fetch_add(1);
+    lane.reactor->post([self = shared_from_this(), &lane, others, channel = std::move(channel),
+                        place = admission.place]() mutable {
+      if (self->options.admit && !place) return self->refuse(*channel);
+      const std::size_t max = self->options.connections_max;
+      const bool is_full = others >= max && (!self->make_room(lane) || self->count > max);
+      if (is_full) self->say_full(lane);
+      if (is_full && others - max > max / kForNodesShare) return self->refuse(*channel);
+      self->adopt(lane, std::move(channel), is_full, std::move(place));
+    });
+    if (admission.pause == base::Duration::zero()) return accept_next();
+    home.call_after(admission.pause, [self = shared_from_this()] { self->accept_next(); });
   }
 
   void refuse(Channel& channel) {
@@ -106,21 +115,23 @@ struct Listener::Impl : std::enable_shared_from_this<Listener::Impl> {
     lanes.front()->reactor->call_after(kAcceptBackOff, [self = shared_from_this()] { self->accept_next(); });
   }
 
-  void adopt(Lane& lane, std::unique_ptr<Channel> channel, bool is_for_nodes) {
+  void adopt(Lane& lane, std::unique_ptr<Channel> channel, bool is_for_nodes,
+             std::shared_ptr<const void> place) {
     if (lane.is_stopping) {
       --count;
       return;
     }
-    ConnectionInfo info{next_connection_id.fetch_add(1), channel->peer_host(), options.name};
-    const std::uint64_t id = info.id;
+    if (options.tls) channel = make_tls_channel(std::move(channel), *lane.reactor, options.tls);
+    Session session{next_connection_id.fetch_add(1), channel->peer_host(), options.name};
+    const std::uint64_t id = session.id;
     ConnectionLimits limits = options.limits;
     limits.memory = lane.memory;
     limits.is_for_nodes = is_for_nodes;
-    auto connection = std::make_shared<Connection>(std::move(info), std::move(channel), *lane.reactor, sink,
-                                                   std::move(limits),
-                                                   [self = shared_from_this(), &lane](std::uint64_t closed) {
-                                                     if (lane.connections.erase(closed) > 0) --self->count;
-                                                   });
+    auto connection = std::make_shared<Connection>(
+        std::move(session), std::move(channel), *lane.reactor, sink, std::move(limits),
+        [self = shared_from_this(), &lane, place](std::uint64_t closed) {
+          if (lane.connections.erase(closed) > 0) --self->count;
+        });
     lane.connections.emplace(id, connection);
     connection->start();
   }
@@ -135,7 +146,7 @@ struct Listener::Impl : std::enable_shared_from_this<Listener::Impl> {
         idle.push_back(connection);
       } else if (is_memory_short && connection->is_in_the_way()) {
         log.warn("closing connection {} from {}: it comes to no end, and others wait for its memory", id,
-                 connection->info().peer_host);
+                 connection->session().peer_host);
         idle.push_back(connection);
       }
     }

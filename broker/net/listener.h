@@ -13,8 +13,15 @@
 #include "base/aio/task.h"
 #include "broker/net/acceptor.h"
 #include "broker/net/connection.h"
+#include "broker/net/tls_channel.h"
 
 namespace penstock::net {
+
+// What the limits on connections say to a new one.
+struct Admission {
+  std::shared_ptr<const void> place;  // Held while it lasts. Null: it is closed.
+  base::Duration pause{};             // Before the next one is accepted.
+};
 
 struct ListenerOptions {
   std::string name;  // "PLAINTEXT"
@@ -24,6 +31,9 @@ struct ListenerOptions {
   std::size_t connections_max = 16'384;
   base::Duration idle_max = std::chrono::minutes(10);  // connections.max.idle.ms
   std::shared_ptr<base::MemoryBudget> memory;          // Of all requests; null: no bound.
+  std::shared_ptr<const TlsPort> tls;                  // Null: plain.
+  // On the reactor that accepts. Null: everybody.
+  std::function<Admission(const std::string& host, base::MonoTime now)> admit;
 };
 
 class Listener {

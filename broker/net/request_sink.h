@@ -13,6 +13,7 @@
 #include "base/aio/task.h"
 #include "base/bytes.h"
 #include "broker/net/frame_buffer.h"
+#include "broker/net/session.h"
 
 namespace penstock::net {
 
@@ -29,26 +30,24 @@ struct OutPart {
 struct Response {
   std::vector<OutPart> parts;  // Whole frame, with its size and header; empty: nothing is sent.
   bool must_close = false;
-};
-
-struct ConnectionInfo {
-  std::uint64_t id = 0;
-  std::string peer_host;
-  std::string listener_name;
+  base::Duration throttle{};  // It is sent at once; then no request is started for so long (KIP-219).
 };
 
 class RequestSink {
  public:
   virtual ~RequestSink() = default;
 
+  // Once, when the first bytes have come. `certificate` is Channel::peer_name(). An error ends the
+  // connection.
+  virtual base::Result<> greet(Session& /*session*/, const std::string& /*certificate*/) { return {}; }
   // Whether the request may run beside others of its connection. Reads no more than the frame's first bytes.
   virtual bool is_pipelined(base::ByteSpan frame) const = 0;
   // Whether another node of the cluster sends it, by what it says of itself.
   virtual bool is_of_node(base::ByteSpan /*frame*/) const { return false; }
 
-  // `info` and `reactor` live as long as the task. The response waits its turn on the connection.
-  virtual aio::Task<Response> handle(const ConnectionInfo& info, aio::Reactor& reactor,
-                                     aio::CancelToken disconnected, Frame frame) = 0;
+  // `session` and `reactor` live as long as the task. The response waits its turn on the connection.
+  virtual aio::Task<Response> handle(Session& session, aio::Reactor& reactor, aio::CancelToken disconnected,
+                                     Frame frame) = 0;
 };
 
 }  // namespace penstock::net

@@ -33,6 +33,9 @@ SocketChannel::SocketChannel(tcp::socket socket) : socket_(std::move(socket)) {
   socket_.set_option(tcp::no_delay(true), code);
   const auto peer = socket_.remote_endpoint(code);
   peer_host_ = code ? "unknown" : peer.address().to_string();
+  // So a socket for both families shows a peer of IPv4. ACLs and quotas name it as it names itself.
+  constexpr std::string_view kMapped = "::ffff:";
+  if (peer_host_.starts_with(kMapped) && peer_host_.contains('.')) peer_host_.erase(0, kMapped.size());
 }
 
 base::Result<IoStatus> SocketChannel::try_read(std::span<std::uint8_t> into) {

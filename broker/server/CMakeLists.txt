@@ -1,7 +1,7 @@
 penstock_module(broker/server
   DEPS broker/handlers broker/net broker/coordinator/group broker/coordinator/transaction
        broker/coordinator/runtime broker/metadata broker/replication broker/security
-       broker/raft broker/storage kafka/client kafka/sasl kafka base base/aio)
+       broker/raft broker/storage broker/security/login kafka/client kafka/sasl kafka/tls kafka base base/aio)
 penstock_unit_tests(broker/server DEPS tests/support)
 if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/main.cc")
   penstock_program(penstock-broker broker/server)

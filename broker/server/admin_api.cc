@@ -94,6 +94,16 @@ std::string failover_text(const std::optional<metadata::LastFailover>& failover)
                      failover->at_wall_ms);
 }
 
+std::string throttled_text(const std::vector<security::ClientQuotas::Throttled>& all) {
+  constexpr std::size_t kToldMax = 10;
+  std::string text;
+  for (const auto& [owner, wait] : std::span(all).first(std::min(all.size(), kToldMax))) {
+    text += fmt::format(R"({}{{"quota":"{}","user":{},"client":{}}})", text.empty() ? "" : ",",
+                        security::quota_name(owner.quota), quoted_name(owner.user), quoted_name(owner.id));
+  }
+  return text;
+}
+
 }  // namespace
 
 std::optional<net::HttpReply> AdminAccess::refuse(const net::HttpRequest& request) const {
@@ -143,10 +153,11 @@ net::HttpReply AdminApi::describe_broker() const {
   const std::int64_t refused = is_full ? count_led(*parts_.metadata.images().current(), parts_.node) : 0;
   return json(200, fmt::format(R"({{"id":{},"epoch":{},"incarnation":{},"state":{},"diskFull":{},)"
                                R"("refusedPartitions":{},"mendedSegments":{},"damagedSegments":{},)"
-                               R"("damage":[{}]}})",
+                               R"("damage":[{}],"throttled":[{}]}})",
                                parts_.node, epoch, json_string(parts_.incarnation.to_string()),
                                json_string(parts_.state()), is_full, refused, damage.mended, damage.segments,
-                               losses_text(damage.losses)));
+                               losses_text(damage.losses),
+                               throttled_text(parts_.quotas.throttled(parts_.reactor.now()))));
 }
 
 net::HttpReply AdminApi::describe_cluster() {

@@ -24,6 +24,7 @@
 #include "broker/metadata/partition_health.h"
 #include "broker/net/http_server.h"
 #include "broker/replication/log_scrubber.h"
+#include "broker/security/client_quotas.h"
 
 namespace penstock::server {
 
@@ -50,6 +51,7 @@ class AdminApi {
     std::function<replication::LogScrubber::Report()> damage;
     std::function<bool()> is_disk_full;
     std::function<aio::Task<base::Result<>>(std::string)> set_rack;
+    const security::ClientQuotas& quotas;
   };
   AdminApi(Parts parts, AdminAccess access) : parts_(std::move(parts)), access_(std::move(access)) {}
 

@@ -64,12 +64,29 @@ void Broker::Parts::add_gauges() {
                     });
   metrics.add_gauge("penstock_offline_partitions", "Partitions without a leader.",
                     [this] { return static_cast<double>(admin_api->health().offline); });
+  metrics.add_gauges("penstock_throttled_seconds",
+                     "The last wait of who was over a quota in the last half minute; 100 of them at most.",
+                     [this] {
+                       std::vector<Metrics::Sample> samples;
+                       for (const auto& [owner, wait] : quotas.throttled(environment->control().now())) {
+                         samples.push_back({{{"quota", std::string(security::quota_name(owner.quota))},
+                                             {"user", owner.user},
+                                             {"client", owner.id}},
+                                            std::chrono::duration<double>(wait).count()});
+                       }
+                       return samples;
+                     });
+  doors.add_gauges(metrics);
 }
 
 base::Result<> Broker::Parts::start_admin() {
-  if (server.admin_listener().empty()) return {};
-  TRY_ASSIGN(const ListenerAddress address,
-             parse_host_port("penstock.admin.listener", server.admin_listener()));
+  const bool has_admin = !server.admin_listener().empty();
+  const bool has_monitor = !server.monitor_listener().empty();
+  if (!has_admin && !has_monitor) return {};
+  ListenerAddress address;
+  if (has_admin) {
+    TRY_ASSIGN(address, parse_host_port("penstock.admin.listener", server.admin_listener()));
+  }
   AdminAccess access{.is_loopback = address.host.starts_with("127.") || address.host == "::1"};
   TRY_ASSIGN(access.token, read_token(environment->disk(), server.admin_token_file()));
   admin_api = std::make_unique<AdminApi>(
@@ -83,12 +100,21 @@ base::Result<> Broker::Parts::start_admin() {
                       .state = [this] { return state(); },
                       .damage = [this] { return damage(); },
                       .is_disk_full = [this] { return disk_reserve->is_full(); },
-                      .set_rack = [this](std::string rack) { return set_rack(std::move(rack)); }},
+                      .set_rack = [this](std::string rack) { return set_rack(std::move(rack)); },
+                      .quotas = quotas},
       std::move(access));
   pulse = std::make_unique<ReactorPulse>(environment->control(), environment->lanes());
   add_gauges();
+  if (has_monitor) {
+    TRY_ASSIGN(const ListenerAddress at,
+               parse_host_port("penstock.monitor.listener", server.monitor_listener()));
+    TRY_ASSIGN(monitor,
+               environment->serve_http(at.host, at.port, std::bind_front(&Parts::answer_monitor, this)));
+  }
+  if (!has_admin) return {};
   auto route = [this](net::HttpRequest request) { return answer_admin(std::move(request)); };
   TRY_ASSIGN(admin, environment->serve_http(address.host, address.port, std::move(route)));
+  admin->use_tls(doors.nodes_port());
   return {};
 }
 
@@ -114,6 +140,10 @@ replication::LogScrubber::Report Broker::Parts::damage() const {
 
 aio::Task<net::HttpReply> Broker::Parts::answer_admin(net::HttpRequest request) {
   if (request.target.starts_with("/v1/")) co_return co_await admin_api->answer(std::move(request));
+  co_return co_await answer_monitor(std::move(request));
+}
+
+aio::Task<net::HttpReply> Broker::Parts::answer_monitor(net::HttpRequest request) {
   if (request.method != "GET") co_return net::HttpReply{.status = 405, .body = "only GET\n"};
   if (request.target == "/healthz") co_return co_await answer_health();
   co_return answer_open(request.target);
@@ -142,9 +172,10 @@ net::HttpReply Broker::Parts::answer_open(std::string_view path) const {
     if (why.empty()) return {.body = "ready\n"};
     return {.status = 503, .body = why + "\n"};
   }
+  if (path == "/tls") return {.content_type = "application/json", .body = doors.nodes_json()};
   if (path == "/metrics")
     return {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics.text()};
-  return {.status = 404, .body = "there are /healthz, /readyz, /metrics and /v1\n"};
+  return {.status = 404, .body = "there are /healthz, /readyz, /metrics, /tls and, on the admin port, /v1\n"};
 }
 
 }  // namespace penstock::server

@@ -32,14 +32,14 @@ constexpr std::size_t kSpareFiles = 32;
 
 base::Result<> Broker::Parts::load() {
   for (base::ConfigSection* section : loaded) TRY(section->load(properties));
-  for (const std::string& key : base::unknown_keys(properties, sections())) {
-    TRY(metadata::check_unserved(key, properties.at(key)));
-  }
   TRY(open_access());
   TRY_ASSIGN(const base::LogLevel level, base::parse_log_level(server.log_level()));
   base::set_log_level(level);
   TRY_ASSIGN(directory, data_directory(server));
   TRY_ASSIGN(listeners, resolve_listeners(server, metadata_config.controller_listener_names(), host_name()));
+  for (const std::string& key : base::unknown_keys(properties, sections())) {
+    if (!is_key_of_listener(key)) TRY(metadata::check_unserved(key, properties.at(key)));
+  }
   const auto has_role = [this](std::string_view role) {
     const auto& roles = metadata_config.process_roles();
     return std::ranges::find(roles, role) != roles.end();
@@ -69,7 +69,8 @@ base::Result<> Broker::Parts::load() {
     return base::fail(base::Errc::kInvalidArgument,
                       "config queued.max.request.bytes: must be at least socket.request.max.bytes");
   }
-  return {};
+  TRY(connection_quotas.load());
+  return doors.load(properties, server, listeners, metadata_config.controller_listener_names());
 }
 
 void Broker::Parts::warn_unserved() const {
@@ -77,6 +78,7 @@ void Broker::Parts::warn_unserved() const {
   std::vector<std::string> without_effect;
   const std::vector<const base::ConfigSection*> read = sections();
   for (const auto& [name, value] : properties) {
+    if (is_key_of_listener(name)) continue;
     const bool is_read = std::ranges::any_of(
         read, [&](const base::ConfigSection* section) { return section->find(name) != nullptr; });
     if (metadata::find_unserved(name, is_read) != nullptr) {

@@ -42,6 +42,7 @@
 #include "broker/server/coordinator_verifier.h"
 #include "broker/server/directory_assigner.h"
 #include "broker/server/disk_reserve.h"
+#include "broker/server/doors.h"
 #include "broker/server/environment.h"
 #include "broker/server/internal_topics.h"
 #include "broker/server/metadata_publisher.h"
@@ -59,6 +60,9 @@ std::string host_name();
 struct Broker::Parts {
   base::Properties properties;
   ServerConfig server;
+  kafka::SslConfig ssl_config;  // These two without any listener's own values.
+  security::LoginConfig login_config;
+  security::QuotaConfig quota_config;
   metadata::MetadataConfig metadata_config;
   metadata::TopicDefaults topic_defaults;
   replication::ReplicationConfig replication_config;
@@ -70,14 +74,26 @@ struct Broker::Parts {
   security::AuthorizerConfig authorizer_config;
   // All that server.properties is read into: load() sets every one, and a key that none of them has is
   // unknown.
-  const std::vector<base::ConfigSection*> loaded{
-      &server,         &metadata_config,    &replication_config,     &cleaner_config,
-      &group_config,   &transaction_config, &internal_topics_config, &handler_config,
-      &topic_defaults, &authorizer_config};
+  const std::vector<base::ConfigSection*> loaded{&server,
+                                                 &metadata_config,
+                                                 &replication_config,
+                                                 &cleaner_config,
+                                                 &group_config,
+                                                 &transaction_config,
+                                                 &internal_topics_config,
+                                                 &handler_config,
+                                                 &topic_defaults,
+                                                 &authorizer_config,
+                                                 &ssl_config,
+                                                 &login_config,
+                                                 &quota_config};
 
   bool is_broker = false;  // process.roles
   bool is_controller = false;
   Listeners listeners;
+  Doors doors;
+  security::ClientQuotas quotas{quota_config};
+  security::ConnectionQuotas connection_quotas{quota_config, quotas};
   std::string directory;
 
   Environment* environment = nullptr;
@@ -96,6 +112,7 @@ struct Broker::Parts {
   base::Uuid incarnation_id;                                // Of this process.
   std::vector<std::unique_ptr<aio::Transport>> transports;  // One per lane.
   std::unique_ptr<aio::Transport> control_transport;
+  std::unique_ptr<aio::Transport> watch_transport;
   std::unique_ptr<storage::LogDirectory> logs;
   std::unique_ptr<DiskReserve> disk_reserve;
   std::unique_ptr<metadata::BrokerConfigView> config_view;
@@ -125,9 +142,10 @@ struct Broker::Parts {
   std::unique_ptr<RequestRouter> controller_router;
   std::vector<std::unique_ptr<net::Listener>> sockets;
   std::vector<std::unique_ptr<net::Listener>> controller_sockets;
-  std::unique_ptr<AdminApi> admin_api;  // With `admin`.
-  std::unique_ptr<ReactorPulse> pulse;  // With `admin`.
+  std::unique_ptr<AdminApi> admin_api;  // With `admin` or `monitor`,
+  std::unique_ptr<ReactorPulse> pulse;  // as is this.
   std::unique_ptr<net::HttpServer> admin;
+  std::unique_ptr<net::HttpServer> monitor;
 
   std::vector<const base::ConfigSection*> sections() const { return {loaded.begin(), loaded.end()}; }
   base::Result<> load();
@@ -146,14 +164,13 @@ struct Broker::Parts {
   base::Result<> open_metadata();
   base::Result<> open_broker();
   base::Result<> start_admin();
-  // On `reactors`, the first of which it is called on.
-  base::Result<> start_listeners(bool of_controllers, const std::vector<aio::Reactor*>& reactors);
   void add_gauges();
   std::string_view state() const;
   replication::LogScrubber::Report damage() const;
   // Where this broker runs, from now on and after restarts. ERRORS: kConflict when a config says it.
   aio::Task<base::Result<>> set_rack(std::string rack);
   aio::Task<net::HttpReply> answer_admin(net::HttpRequest request);
+  aio::Task<net::HttpReply> answer_monitor(net::HttpRequest request);
   aio::Task<net::HttpReply> answer_health();
   net::HttpReply answer_open(std::string_view path) const;
   std::string why_not_ready() const;  // Empty when it is.
@@ -166,6 +183,13 @@ struct Broker::Parts {
   void give_up_start();
   aio::Task<base::Result<>> stop_parts();
   aio::Task<base::Result<>> stop_broker();
+
+  // broker_listeners.cc
+  bool is_key_of_listener(std::string_view key) const;
+  base::Result<> open_doors();
+  std::vector<metadata::Endpoint> endpoints(bool of_controllers) const;
+  // On `reactors`, the first of which it is called on.
+  base::Result<> start_listeners(bool of_controllers, const std::vector<aio::Reactor*>& reactors);
 
   // broker_transactions.cc; the tasks on the first lane.
   void open_transactions();

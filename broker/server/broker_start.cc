@@ -9,7 +9,6 @@
 #include "base/aio/cross_reactor.h"
 #include "base/aio/sleep.h"
 #include "base/log.h"
-#include "base/open_files.h"
 #include "broker/metadata/features.h"
 #include "broker/server/broker_parts.h"
 #include "broker/server/metadata_directory.h"
@@ -21,8 +20,6 @@ namespace {
 
 constexpr base::Logger log("server");
 constexpr auto kControlledShutdownMax = base::seconds(30);
-// One of so many files may be a connection; the rest is for logs (ReplicaManager) and whatever else.
-constexpr std::size_t kFilesPerConnection = 4;
 
 aio::Task<bool> stop_listener(net::Listener& listener) {
   co_await listener.stop();
@@ -38,7 +35,8 @@ std::string host_name() {
 }
 
 base::Result<> Broker::Parts::open_directory() {
-  // First: opening the other one takes its clean-shutdown file away.
+  // These first: opening the directory takes its clean-shutdown file away.
+  TRY(open_doors());
   TRY(check_metadata_directory(environment->disk(), directory, metadata_directory()));
   auto opened = storage::LogDirectory::open(environment->disk(), directory);
   if (!opened && opened.error().code() == base::Errc::kNotFound) {
@@ -109,7 +107,8 @@ base::Result<> Broker::Parts::open() {
 
 base::Result<> Broker::Parts::open_metadata() {
   TRY_ASSIGN(const auto own, storage::read_meta_properties(environment->disk(), metadata_directory()));
-  control_transport = environment->transport(environment->control());
+  control_transport = doors.transport(environment->control(), Doors::To::kControllers);
+  watch_transport = environment->transport(environment->control());
   metadata::MetadataNodeOptions options;
   options.reactor = &environment->control();
   options.raft_reactor = &environment->quorum();
@@ -124,11 +123,8 @@ base::Result<> Broker::Parts::open_metadata() {
   options.log_directory = metadata_directory();
   options.identify = [this](const std::string& path) { return environment->file_identity(path); };
   options.is_controller = is_controller;
-  for (const ListenerAddress& listener : listeners.advertised) {
-    if (!is_controller_listener(listener.name)) continue;
-    options.controller_listeners.push_back(
-        {.name = listener.name, .host = listener.host, .port = listener.port, .security_protocol = 0});
-  }
+  options.controller_listeners = endpoints(true);
+  options.watch_transport = watch_transport.get();
   options.transport = control_transport.get();
   options.inter_broker_listener = inter_broker_listener(server);
   for (const std::string& text : metadata_config.quorum_bootstrap_servers()) {
@@ -181,7 +177,8 @@ base::Result<> Broker::Parts::open_broker() {
                                .transaction_version = &transaction_version,
                                .replica_lag_max_ms = replication_config.replica_lag_time_max_ms(),
                                .incarnation_id = incarnation_id,
-                               .inter_broker_listener = inter_broker_listener(server)});
+                               .inter_broker_listener = inter_broker_listener(server),
+                               .quotas = &quotas});
   lifecycle = std::make_unique<metadata::BrokerLifecycle>(environment->control(), metadata->controller(),
                                                           lifecycle_options(std::move(rack)));
   readiness = std::make_unique<metadata::Readiness>(node, incarnation_id);
@@ -219,14 +216,14 @@ base::Result<> Broker::Parts::open_broker() {
                                 .config = config_view.get(),
                                 .handler_config = &handler_config,
                                 .internal_topics = &internal_topics_config};
-  router = std::make_unique<RequestRouter>(services);
+  router = std::make_unique<RequestRouter>(services, &quotas);
   return {};
 }
 
 void Broker::Parts::connect_replicas() {
   replication::ReplicaLinks links;
   for (aio::Reactor* lane : environment->lanes()) {
-    transports.push_back(environment->transport(*lane));
+    transports.push_back(doors.transport(*lane, Doors::To::kBrokers));
     links.transports.push_back(transports.back().get());
   }
   links.controller.alter_partition = [this](kafka::AlterPartitionRequest request) {
@@ -253,11 +250,7 @@ metadata::LifecycleOptions Broker::Parts::lifecycle_options(std::string rack) {
   options.node = kafka::NodeId(metadata_config.node_id());
   options.cluster_id = logs->meta().cluster_id;
   options.incarnation_id = incarnation_id;
-  for (const ListenerAddress& listener : listeners.advertised) {
-    if (is_controller_listener(listener.name)) continue;
-    options.listeners.push_back(
-        {.name = listener.name, .host = listener.host, .port = listener.port, .security_protocol = 0});
-  }
+  options.listeners = endpoints(false);
   options.features = metadata::broker_features();
   if (!rack.empty()) options.rack = std::move(rack);
   options.directories = {logs->meta().directory_id};
@@ -268,32 +261,6 @@ metadata::LifecycleOptions Broker::Parts::lifecycle_options(std::string rack) {
   options.is_quorum_gone = [this] { return metadata->is_quorum_gone(); };
   options.why_no_controller = [this] { return metadata->why_no_controller(); };
   return options;
-}
-
-base::Result<> Broker::Parts::start_listeners(bool of_controllers,
-                                              const std::vector<aio::Reactor*>& reactors) {
-  for (const ListenerAddress& address : listeners.bound) {
-    if (is_controller_listener(address.name) != of_controllers) continue;
-    net::ListenerOptions options;
-    options.name = address.name;
-    options.limits.frame_bytes_max = server.request_bytes_max();
-    options.memory = of_controllers ? controller_memory : memory;
-    options.connections_max = std::min(static_cast<std::size_t>(server.connections_max()),
-                                       base::open_files_max() / kFilesPerConnection / listeners.bound.size());
-    if (of_controllers) {
-      options.limits.frame_bytes_max = std::min(server.request_bytes_max(), kControllerFrameBytesMax);
-    }
-    if (server.connections_idle_max_ms() >= 0)
-      options.idle_max = base::milliseconds(server.connections_idle_max_ms());
-    auto socket = std::make_unique<net::Listener>(std::move(options),
-                                                  environment->acceptor(address.host, address.port, reactors),
-                                                  reactors, of_controllers ? *controller_router : *router);
-    TRY(socket->start());
-    log.info("listening on {}://{}:{}", address.name, address.host.empty() ? "*" : address.host,
-             socket->port());
-    (of_controllers ? controller_sockets : sockets).push_back(std::move(socket));
-  }
-  return {};
 }
 
 base::Result<> Broker::Parts::check_start_wanted() const {
@@ -310,6 +277,7 @@ void Broker::Parts::give_up_start() {
 
 aio::Task<base::Result<>> Broker::Parts::start_parts() {
   CO_TRY(start_admin());
+  doors.start();
   co_await disk_reserve->start();
   if (is_broker) {
     CO_TRY(co_await replicas->start(environment->control()));
@@ -379,6 +347,8 @@ aio::Task<base::Result<>> Broker::Parts::stop_parts() {
   // Until then others may still be answered.
   for (auto& socket : controller_sockets) co_await socket->stop();
   if (admin) co_await admin->stop();
+  if (monitor) co_await monitor->stop();
+  co_await doors.stop();
   if (stopped) log.info("stopped cleanly");
   co_return stopped;
 }

@@ -1,6 +1,7 @@
 #include "broker/server/config.h"
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <charconv>
 #include <map>
@@ -21,36 +22,38 @@ std::string upper(std::string_view text) {
   return out;
 }
 
-base::Result<std::map<std::string, std::string>> protocols(const ServerConfig& config) {
-  std::map<std::string, std::string> map;
+base::Result<std::map<std::string, SecurityProtocol>> protocols(
+    const ServerConfig& config, const std::vector<ListenerAddress>& bound,
+    const std::vector<std::string>& controller_names) {
+  constexpr std::array<std::string_view, 4> kNames = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"};
+  std::map<std::string, SecurityProtocol> map;
   for (const std::string& entry : config.security_protocol_map()) {
     const std::size_t colon = entry.find(':');
-    if (colon == std::string::npos) {
-      return fail(Errc::kInvalidArgument,
-                  fmt::format("config listener.security.protocol.map: '{}': expected NAME:PROTOCOL", entry));
+    const auto found = std::ranges::find(kNames, upper(entry.substr(colon + 1)));
+    if (colon == std::string::npos || found == kNames.end()) {
+      return fail(
+          Errc::kInvalidArgument,
+          fmt::format("config listener.security.protocol.map: '{}': expected NAME:PROTOCOL with one of {}",
+                      entry, fmt::join(kNames, ", ")));
     }
-    map[upper(entry.substr(0, colon))] = upper(entry.substr(colon + 1));
+    map[upper(entry.substr(0, colon))] = static_cast<SecurityProtocol>(found - kNames.begin());
+  }
+  std::vector<std::string> needed = controller_names;
+  const auto is_plain = [](const auto& entry) { return entry.second == SecurityProtocol::kPlaintext; };
+  bool is_all_plain = !config.security_protocol_map.is_set() || std::ranges::all_of(map, is_plain);
+  for (const ListenerAddress& at : bound) {
+    needed.push_back(at.name);
+    if (map.contains(at.name) && map[at.name] != SecurityProtocol::kPlaintext) is_all_plain = false;
+  }
+  for (const std::string& name : needed) {
+    // As in Kafka, a controller listener without an entry is plain only where nothing else is guarded.
+    if (is_all_plain && std::ranges::count(controller_names, name) > 0)
+      map.emplace(name, SecurityProtocol::kPlaintext);
+    if (map.contains(name)) continue;
+    return fail(Errc::kInvalidArgument,
+                fmt::format("config listeners: no protocol for {} in listener.security.protocol.map", name));
   }
   return map;
-}
-
-base::Result<> check_protocol(const std::map<std::string, std::string>& map, const ListenerAddress& listener,
-                              bool is_controller) {
-  const auto found = map.find(listener.name);
-  // Kafka takes a controller listener without an entry as PLAINTEXT.
-  if (found == map.end() && is_controller) return {};
-  if (found == map.end()) {
-    return fail(
-        Errc::kInvalidArgument,
-        fmt::format("config listeners: no protocol for {} in listener.security.protocol.map", listener.name));
-  }
-  if (found->second != "PLAINTEXT") {
-    return fail(Errc::kUnsupported,
-                fmt::format("config listener.security.protocol.map: {}:{}: this version serves "
-                            "PLAINTEXT only",
-                            listener.name, found->second));
-  }
-  return {};
 }
 
 base::Result<std::vector<ListenerAddress>> parse_all(std::string_view key,
@@ -77,7 +80,12 @@ base::Result<> check_inter_broker_listener(const ServerConfig& config,
     if (std::ranges::find(controller_names, listener.name) == controller_names.end())
       names.push_back(listener.name);
   }
-  const bool is_said = !config.inter_broker_listener().empty();
+  const bool is_by_protocol = config.inter_broker_protocol() != "PLAINTEXT";
+  if (is_by_protocol && !config.inter_broker_listener().empty()) {
+    return fail(Errc::kInvalidArgument,
+                "config security.inter.broker.protocol: give this or inter.broker.listener.name, not both");
+  }
+  const bool is_said = is_by_protocol || !config.inter_broker_listener().empty();
   const std::string wanted = inter_broker_listener(config);
   if (names.size() < (is_said ? 1 : 2) || std::ranges::find(names, wanted) != names.end()) return {};
   return fail(Errc::kInvalidArgument,
@@ -131,13 +139,11 @@ base::Result<Listeners> resolve_listeners(const ServerConfig& config,
                                           const std::vector<std::string>& controller_names,
                                           const std::string& host_name) {
   Listeners result;
-  TRY_ASSIGN(const auto map, protocols(config));
   TRY_ASSIGN(result.bound, parse_all("listeners", config.listeners()));
+  TRY_ASSIGN(result.protocols, protocols(config, result.bound, controller_names));
   TRY_ASSIGN(std::vector<ListenerAddress> advertised,
              parse_all("advertised.listeners", config.advertised_listeners()));
   for (const ListenerAddress& listener : result.bound) {
-    const bool is_controller = std::ranges::find(controller_names, listener.name) != controller_names.end();
-    TRY(check_protocol(map, listener, is_controller));
     const auto found = std::ranges::find(advertised, listener.name, &ListenerAddress::name);
     ListenerAddress told = found == advertised.end() ? listener : *found;
     if (told.host.empty()) told.host = host_name;
@@ -159,7 +165,8 @@ base::Result<Listeners> resolve_listeners(const ServerConfig& config,
 }
 
 std::string inter_broker_listener(const ServerConfig& config) {
-  return config.inter_broker_listener().empty() ? "PLAINTEXT" : upper(config.inter_broker_listener());
+  return config.inter_broker_listener().empty() ? config.inter_broker_protocol()
+                                                : upper(config.inter_broker_listener());
 }
 
 base::Result<std::string> data_directory(const ServerConfig& config) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -36,7 +37,33 @@ struct ServerConfig final : base::ConfigSection {
       "",
       {},
       Update::kReadOnly,
-      "The listener that brokers talk to each other on; PLAINTEXT when it is not set."};
+      "The listener that brokers talk to each other on; security.inter.broker.protocol when it is not set."};
+  Key<std::string> inter_broker_protocol{this,
+                                         "security.inter.broker.protocol",
+                                         "PLAINTEXT",
+                                         {.one_of = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}},
+                                         Update::kReadOnly,
+                                         "The same, for a listener that is named after its protocol."};
+  Key<std::string> inter_broker_mechanism{
+      this,
+      "sasl.mechanism.inter.broker.protocol",
+      "GSSAPI",
+      {},
+      Update::kReadOnly,
+      "How brokers log in at each other, where they must: by PLAIN or SCRAM."};
+  Key<std::string> controller_mechanism{this,
+                                        "sasl.mechanism.controller.protocol",
+                                        "GSSAPI",
+                                        {},
+                                        Update::kReadOnly,
+                                        "How nodes log in at controllers, where they must: by PLAIN."};
+  Key<std::string> nodes_tls_dir{this,
+                                 "penstock.nodes.tls.dir",
+                                 "",
+                                 {},
+                                 Update::kReadOnly,
+                                 "A directory with tls.crt, tls.key, ca.crt and phase: mutual TLS on the "
+                                 "listeners of nodes and the admin port, turned on and off while they run."};
   Key<std::vector<std::string>> log_dirs{
       this, "log.dirs",        {},
       {},   Update::kReadOnly, "The directories of the logs; log.dir when it is not set."};
@@ -60,6 +87,13 @@ struct ServerConfig final : base::ConfigSection {
   Key<std::string> admin_listener{
       this, "penstock.admin.listener", "127.0.0.1:9644",
       {},   Update::kReadOnly,         "host:port of the admin port (metrics and health); empty for none."};
+  Key<std::string> monitor_listener{
+      this,
+      "penstock.monitor.listener",
+      "",
+      {},
+      Update::kReadOnly,
+      "host:port of a plain port with health and metrics and nothing else; empty for none."};
   Key<std::string> admin_token_file{this,
                                     "penstock.admin.token.file",
                                     "",
@@ -117,13 +151,22 @@ base::Result<ListenerAddress> parse_listener(std::string_view key, std::string_v
 // "host:port". ERRORS: kInvalidArgument naming `key`.
 base::Result<ListenerAddress> parse_host_port(std::string_view key, std::string_view text);
 
+// As the protocol numbers them.
+enum class SecurityProtocol : std::int16_t { kPlaintext, kSsl, kSaslPlaintext, kSaslSsl };
+inline bool has_tls(SecurityProtocol of) {
+  return of == SecurityProtocol::kSsl || of == SecurityProtocol::kSaslSsl;
+}
+inline bool has_sasl(SecurityProtocol of) { return of >= SecurityProtocol::kSaslPlaintext; }
+
 // The listeners of this node and what it advertises for each, checked against each other.
 struct Listeners {
   std::vector<ListenerAddress> bound;
   std::vector<ListenerAddress> advertised;  // Same names; never an empty host.
+  std::map<std::string, SecurityProtocol>
+      protocols;  // Of these, of the controllers', and of whatever else is in the map.
 };
 // `controller_names` is controller.listener.names. ERRORS: kInvalidArgument naming the key: unknown or double
-// names, a protocol that is not PLAINTEXT (kUnsupported).
+// names, an unknown protocol.
 base::Result<Listeners> resolve_listeners(const ServerConfig& config,
                                           const std::vector<std::string>& controller_names,
                                           const std::string& host_name);

@@ -35,6 +35,10 @@ class Environment {
   virtual aio::Reactor& quorum() { return control(); }
   // Of the partitions; at least one, always the same.
   virtual const std::vector<aio::Reactor*>& lanes() = 0;
+  // New threads for long arithmetic, and the way to hand them work from any reactor. Called by one at a time.
+  virtual std::function<void(aio::Reactor::Work)> workers() {
+    return [this](aio::Reactor::Work work) { control().run_blocking(std::move(work), [] {}); };
+  }
   // For use on `reactor`, one of the above.
   virtual std::unique_ptr<aio::Transport> transport(aio::Reactor& reactor) = 0;
   // An empty host is every address. `reactors` are of the above, the first one accepts.

@@ -14,6 +14,9 @@ namespace penstock::server {
 
 // Quoted.
 std::string json_string(std::string_view text);
+// The same for what a client calls itself, which may be any bytes: all but plain ASCII is %XX. Fit for logs
+// and metrics too.
+std::string quoted_name(std::string_view bytes);
 
 // The members of one flat object, values as text. Bounds: the caller bounds the text. ERRORS:
 // kInvalidArgument.

@@ -88,6 +88,7 @@ aio::Task<> MetadataPublisher::stop() {
 
 void MetadataPublisher::on_update(const ImageUpdate& update) {
   if (gate_.is_closed()) return;
+  if (parts_.quotas != nullptr) parts_.quotas->use(update.after->quotas());
   pending_.push_back(update);
   if (!std::exchange(is_applying_, true)) aio::spawn(gate_, "apply images", apply_all());
 }

@@ -24,6 +24,7 @@
 #include "broker/metadata/image_source.h"
 #include "broker/replication/log_cleaner.h"
 #include "broker/replication/replica_manager.h"
+#include "broker/security/client_quotas.h"
 #include "broker/server/image_scan.h"
 #include "broker/server/topic_settings.h"
 
@@ -44,7 +45,8 @@ class MetadataPublisher {
     std::int64_t replica_lag_max_ms;
     // Of this process: only its own registration says that it may lead and fetch.
     base::Uuid incarnation_id;
-    std::string inter_broker_listener;  // Empty: each broker's first.
+    std::string inter_broker_listener;         // Empty: each broker's first.
+    security::ClientQuotas* quotas = nullptr;  // Gets those of each image.
   };
   explicit MetadataPublisher(Parts parts)
       : parts_(std::move(parts)),

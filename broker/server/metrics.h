@@ -12,7 +12,13 @@ namespace penstock::server {
 
 class Metrics {
  public:
-  // A value that is asked for when text() is made; `name` with labels: kafka_topics{kind="internal"}.
+  struct Sample {
+    std::vector<std::pair<std::string, std::string>> labels;  // Their values may be any bytes.
+    double value = 0;
+  };
+
+  // Values that are asked for when text() is made. Who adds them bounds their number.
+  void add_gauges(std::string name, std::string help, std::function<std::vector<Sample>()> read);
   void add_gauge(std::string name, std::string help, std::function<double()> read);
 
   std::string text() const;
@@ -21,7 +27,7 @@ class Metrics {
   struct Gauge {
     std::string name;
     std::string help;
-    std::function<double()> read;
+    std::function<std::vector<Sample>()> read;
   };
   std::vector<Gauge> gauges_;
 };

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "broker/handlers/handler_table.h"
+#include "broker/server/throttle.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/api_versions_response.h"
 #include "kafka/messages/request_header.h"
@@ -25,10 +26,6 @@ base::Counter refused("penstock_requests_refused_total", "Requests that closed t
 constexpr std::size_t kKeyAndVersionBytes = 4;
 // A request of this size names thousands of things, unless it brings records.
 constexpr std::size_t kLongRequestBytes = 128 << 10;
-
-std::int16_t key_of(base::ByteSpan frame) {
-  return frame.size() < kKeyAndVersionBytes ? std::int16_t{-1} : base::load_be<std::int16_t>(frame.data());
-}
 
 net::OutPart part_of(base::Bytes bytes) {
   net::OutPart part;
@@ -49,8 +46,28 @@ net::OutPart part_of(const kafka::RecordsRef& records) {
   return part;
 }
 
-// Size and response header, then the body with its records in between. Nothing of the body is copied when it
-// has no records.
+// KIP-511: a client that is newer than we are learns what we have, in the form that every client reads.
+net::Response answer_unknown_api_versions(std::int32_t correlation_id, const handlers::Handler& handler) {
+  kafka::ApiVersionsResponse body;
+  body.error_code = kafka::to_wire(kafka::ErrorCode::kUnsupportedVersion);
+  body.api_keys.push_back({.api_key = static_cast<std::int16_t>(kafka::ApiKey::kApiVersions),
+                           .min_version = handler.lowest_version,
+                           .max_version = handler.highest_version});
+  base::ByteWriter writer;
+  (void)kafka::encode(body, 0, writer);
+  handlers::Reply reply;
+  reply.bytes = writer.take();
+  return framed(kafka::ApiKey::kApiVersions, 0, correlation_id, std::move(reply));
+}
+
+net::Response closing() { return net::Response{.parts = {}, .must_close = true}; }
+
+}  // namespace
+
+std::int16_t key_of(base::ByteSpan frame) {
+  return frame.size() < kKeyAndVersionBytes ? std::int16_t{-1} : base::load_be<std::int16_t>(frame.data());
+}
+
 net::Response framed(kafka::ApiKey key, std::int16_t version, std::int32_t correlation_id,
                      handlers::Reply reply) {
   std::size_t size = reply.bytes.size();
@@ -62,6 +79,7 @@ net::Response framed(kafka::ApiKey key, std::int16_t version, std::int32_t corre
   // Cannot fail: the header has one field that is in every version.
   (void)kafka::encode(header, kafka::response_header_version(key, version), head);
   head.patch_int32(0, static_cast<std::int32_t>(head.size() - 4 + size));
+  response_bytes.add(head.size() + size);
 
   net::Response response;
   if (reply.pieces.empty()) {
@@ -82,24 +100,6 @@ net::Response framed(kafka::ApiKey key, std::int16_t version, std::int32_t corre
   if (head.size() > 0) response.parts.push_back(part_of(head.take()));
   return response;
 }
-
-// KIP-511: a client that is newer than we are learns what we have, in the form that every client reads.
-net::Response answer_unknown_api_versions(std::int32_t correlation_id, const handlers::Handler& handler) {
-  kafka::ApiVersionsResponse body;
-  body.error_code = kafka::to_wire(kafka::ErrorCode::kUnsupportedVersion);
-  body.api_keys.push_back({.api_key = static_cast<std::int16_t>(kafka::ApiKey::kApiVersions),
-                           .min_version = handler.lowest_version,
-                           .max_version = handler.highest_version});
-  base::ByteWriter writer;
-  (void)kafka::encode(body, 0, writer);
-  handlers::Reply reply;
-  reply.bytes = writer.take();
-  return framed(kafka::ApiKey::kApiVersions, 0, correlation_id, std::move(reply));
-}
-
-net::Response closing() { return net::Response{.parts = {}, .must_close = true}; }
-
-}  // namespace
 
 bool RequestRouter::is_pipelined(base::ByteSpan frame) const {
   const handlers::Handler* handler = handlers::find_handler(key_of(frame), services_.listener_kind);
@@ -122,7 +122,7 @@ bool RequestRouter::is_of_node(base::ByteSpan frame) const {
   return !name.empty() && name.front() >= '0' && name.front() <= '9';
 }
 
-aio::Task<net::Response> RequestRouter::handle(const net::ConnectionInfo& info, aio::Reactor& reactor,
+aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::Reactor& reactor,
                                                aio::CancelToken disconnected, net::Frame frame) {
   const std::int16_t key = key_of(frame.bytes);
   const handlers::Handler* handler = handlers::find_handler(key, services_.listener_kind);
@@ -130,7 +130,7 @@ aio::Task<net::Response> RequestRouter::handle(const net::ConnectionInfo& info, 
   request_bytes.add(frame.bytes.size());
   if (handler == nullptr || frame.bytes.size() < kKeyAndVersionBytes + sizeof(std::int32_t)) {
     refused.add();
-    log.debug("connection {} from {}: api key {} is not served", info.id, info.peer_host, key);
+    log.debug("connection {} from {}: api key {} is not served", session.id, session.peer_host, key);
     co_return closing();
   }
   const auto version = base::load_be<std::int16_t>(frame.bytes.data() + 2);
@@ -139,7 +139,7 @@ aio::Task<net::Response> RequestRouter::handle(const net::ConnectionInfo& info, 
       co_return answer_unknown_api_versions(base::load_be<std::int32_t>(frame.bytes.data() + 4), *handler);
     }
     refused.add();
-    log.debug("connection {} from {}: {} version {} is not served", info.id, info.peer_host,
+    log.debug("connection {} from {}: {} version {} is not served", session.id, session.peer_host,
               kafka::api_name(handler->key), version);
     co_return closing();
   }
@@ -153,9 +153,9 @@ aio::Task<net::Response> RequestRouter::handle(const net::ConnectionInfo& info, 
   handlers::RequestContext context{.api_key = handler->key,
                                    .api_version = version,
                                    .client_id = std::move(header->client_id),
-                                   .client_host = info.peer_host,
-                                   .principal = "User:ANONYMOUS",
-                                   .listener_name = info.listener_name,
+                                   .client_host = session.peer_host,
+                                   .principal = session.principal,
+                                   .listener_name = session.listener_name,
                                    .reactor = reactor,
                                    .services = services_,
                                    .disconnected = std::move(disconnected),
@@ -173,16 +173,17 @@ aio::Task<net::Response> RequestRouter::handle(const net::ConnectionInfo& info, 
     co_await long_requests_.wait(reactor);
     if (context.disconnected.is_cancelled()) co_return closing();
   }
+  const bool has_quotas = quotas_ != nullptr && quotas_->has_any();
+  if (has_quotas) limit_fetch(*quotas_, context);
   handlers::Reply reply = co_await handler->handle(context, reader.rest());
+  if (!has_quotas) session.busy.reset();
+  const auto wait =
+      has_quotas ? throttle(*quotas_, session, context, frame.bytes.size(), reply) : base::Duration{};
   if (reply.must_close) refused.add();
   if (reply.must_close) co_return closing();
-  if (reply.is_silent) co_return net::Response{};
+  if (reply.is_silent) co_return net::Response{.throttle = wait};
   net::Response response = framed(handler->key, version, header->correlation_id, std::move(reply));
-  std::uint64_t bytes_out = 0;
-  for (const net::OutPart& part : response.parts) {
-    bytes_out += part.descriptor >= 0 ? part.length : part.borrowed.size() + part.bytes.size();
-  }
-  response_bytes.add(bytes_out);
+  response.throttle = wait;
   co_return response;
 }
 

@@ -12,6 +12,7 @@
 
 #include "broker/handlers/services.h"
 #include "broker/net/request_sink.h"
+#include "broker/security/client_quotas.h"
 #include "broker/server/turn_queue.h"
 
 namespace penstock::server {
@@ -24,18 +25,27 @@ inline constexpr std::size_t kControllerRequestBytesMax = 8 << 20;
 inline constexpr std::int32_t kControllerFrameBytesMax =
     static_cast<std::int32_t>(kControllerRequestBytesMax) + 65536;
 
+// -1 when the frame is too short for a key and a version.
+std::int16_t key_of(base::ByteSpan frame);
+// Size and response header, then the body with its records in between. Nothing of the body is copied when it
+// has no records.
+net::Response framed(kafka::ApiKey key, std::int16_t version, std::int32_t correlation_id,
+                     handlers::Reply reply);
+
 class RequestRouter final : public net::RequestSink {
  public:
-  // `services` outlive the router.
-  explicit RequestRouter(handlers::Services& services) : services_(services) {}
+  // Both outlive the router. Without `quotas` nobody is throttled.
+  explicit RequestRouter(handlers::Services& services, security::ClientQuotas* quotas = nullptr)
+      : services_(services), quotas_(quotas) {}
 
   bool is_pipelined(base::ByteSpan frame) const override;
   bool is_of_node(base::ByteSpan frame) const override;
-  aio::Task<net::Response> handle(const net::ConnectionInfo& info, aio::Reactor& reactor,
-                                  aio::CancelToken disconnected, net::Frame frame) override;
+  aio::Task<net::Response> handle(net::Session& session, aio::Reactor& reactor, aio::CancelToken disconnected,
+                                  net::Frame frame) override;
 
  private:
   handlers::Services& services_;
+  security::ClientQuotas* const quotas_;
   TurnQueue long_requests_;
 };
 

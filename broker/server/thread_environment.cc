@@ -41,6 +41,14 @@ void ThreadEnvironment::stop() {
   control_.stop_and_join();
   pool_.reset();
   quorum_pool_.reset();
+  workers_.clear();
+}
+
+// Whatever strangers make them do, most cores are left for those who are in.
+std::function<void(aio::Reactor::Work)> ThreadEnvironment::workers() {
+  aio::BlockingPool& pool =
+      *workers_.emplace_back(std::make_unique<aio::BlockingPool>(lanes_.size() / 4 + 1));
+  return [&pool](aio::Reactor::Work work) { pool.submit(std::move(work)); };
 }
 
 aio::AsioReactor& ThreadEnvironment::ours(const aio::Reactor& reactor) {

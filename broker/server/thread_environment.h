@@ -29,6 +29,7 @@ class ThreadEnvironment final : public Environment {
   aio::Reactor& control() override { return control_.reactor(); }
   aio::Reactor& quorum() override { return quorum_; }
   const std::vector<aio::Reactor*>& lanes() override { return lane_reactors_; }
+  std::function<void(aio::Reactor::Work)> workers() override;
   std::unique_ptr<aio::Transport> transport(aio::Reactor& reactor) override;
   std::unique_ptr<net::Acceptor> acceptor(std::string host, std::uint16_t port,
                                           const std::vector<aio::Reactor*>& reactors) override;
@@ -44,6 +45,7 @@ class ThreadEnvironment final : public Environment {
   base::PosixDisk disk_;
   std::unique_ptr<aio::BlockingPool> pool_;
   std::unique_ptr<aio::BlockingPool> quorum_pool_;
+  std::vector<std::unique_ptr<aio::BlockingPool>> workers_;
   aio::TurnWatch turn_watch_;
   aio::ReactorThread control_;
   aio::ReactorWithThreads quorum_;

@@ -182,8 +182,8 @@ Task<Result<std::unique_ptr<aio::Stream>>> SecureTransport::connect(std::string 
   });
   Result<> done;
   if (security.tls) {
-    auto tls = std::make_unique<TlsStream>(
-        std::move(stream), TlsEngine::connect(security.tls, security.checks_host ? host : ""));
+    auto tls = std::make_unique<TlsStream>(std::move(stream),
+                                           TlsEngine::connect(security.tls, host, security.checks_host));
     done = co_await tls->shake_hands();
     stream = std::move(tls);
   }

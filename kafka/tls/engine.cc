@@ -68,15 +68,18 @@ std::unique_ptr<TlsEngine> TlsEngine::accept(std::shared_ptr<const TlsContext> c
 }
 
 std::unique_ptr<TlsEngine> TlsEngine::connect(std::shared_ptr<const TlsContext> context,
-                                              const std::string& host) {
+                                              const std::string& host, bool checks_host) {
   std::unique_ptr<TlsEngine> engine(new TlsEngine(std::move(context)));
   SSL_set_connect_state(engine->ssl_);
   if (host.empty()) return engine;
   X509_VERIFY_PARAM* wanted = SSL_get0_param(engine->ssl_);
-  if (X509_VERIFY_PARAM_set1_ip_asc(wanted, host.c_str()) == 1) return engine;
+  if (X509_VERIFY_PARAM_set1_ip_asc(wanted, host.c_str()) == 1) {
+    if (!checks_host) X509_VERIFY_PARAM_set1_ip(wanted, nullptr, 0);
+    return engine;
+  }
   ERR_clear_error();
   X509_VERIFY_PARAM_set_hostflags(wanted, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
-  X509_VERIFY_PARAM_set1_host(wanted, host.c_str(), host.size());
+  if (checks_host) X509_VERIFY_PARAM_set1_host(wanted, host.c_str(), host.size());
   SSL_set_tlsext_host_name(engine->ssl_, host.c_str());
   return engine;
 }

@@ -18,9 +18,10 @@ namespace penstock::kafka {
 class TlsEngine {
  public:
   static std::unique_ptr<TlsEngine> accept(std::shared_ptr<const TlsContext> context);
-  // `host`, a name or an address, is whom the certificate must be for; empty: whoever it is for.
+  // `host`, a name or an address, is whom the certificate must be for; empty: whoever it is for. A name is
+  // sent along (SNI) also when it is not checked.
   static std::unique_ptr<TlsEngine> connect(std::shared_ptr<const TlsContext> context,
-                                            const std::string& host);
+                                            const std::string& host, bool checks_host = true);
   ~TlsEngine();
   TlsEngine(const TlsEngine&) = delete;
   TlsEngine& operator=(const TlsEngine&) = delete;

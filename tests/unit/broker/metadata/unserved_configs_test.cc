@@ -11,16 +11,10 @@ namespace {
 
 TEST(UnservedConfigs, WhatAsksForProtectionIsRefusedWithWhatIsLost) {
   const std::vector<std::pair<std::string, std::string>> configs = {
-      {"ssl.keystore.location", "/secrets/keystore.jks"},
-      {"ssl.truststore.certificates", "-----BEGIN"},
-      {"ssl.client.auth", "required"},
-      {"sasl.enabled.mechanisms", "SCRAM-SHA-512"},
-      {"sasl.jaas.config", "..."},
-      {"listener.name.external.ssl.keystore.location", "/secrets/keystore.jks"},
-      {"listener.name.external.scram-sha-512.sasl.jaas.config", "..."},
+      {"ssl.engine.factory.class", "com.example.Engine"},
+      {"sasl.oauthbearer.jwt.validator.class", "com.example.Validator"},
+      {"delegation.token.secret.key", "..."},
       {"listener.name.external.max.connections", "100"},
-      {"security.inter.broker.protocol", "SASL_SSL"},
-      {"max.connections.per.ip", "10"},
       {"create.topic.policy.class.name", "com.example.Policy"},
       {"config.providers", "file"}};
   for (const auto& [name, value] : configs) {
@@ -37,11 +31,7 @@ TEST(UnservedConfigs, WhatAsksForProtectionIsRefusedWithWhatIsLost) {
 TEST(UnservedConfigs, WhatAsksForNothingMayBeThere) {
   const std::vector<std::pair<std::string, std::string>> configs = {
       {"config.providers", ""},
-      {"ssl.client.auth", "none"},
       {"ssl.protocol", "TLSv1.3"},
-      {"security.inter.broker.protocol", "PLAINTEXT"},
-      {"sasl.enabled.mechanisms", "GSSAPI"},
-
       {"num.io.threads", "8"},
       {"listener.name.external.num.network.threads", "2"},
       {"transaction.two.phase.commit.enable", "false"}};

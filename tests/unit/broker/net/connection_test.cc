@@ -10,64 +10,20 @@
 
 #include "base/aio/completion.h"
 #include "base/aio/sim_scheduler.h"
+#include "tests/unit/broker/net/fake_channel.h"
 
 namespace penstock::net {
 namespace {
-
-// The far end of a connection: what the client sent and what it has received.
-struct Wire {
-  std::string to_server;
-  std::string to_client;
-  std::size_t write_room = SIZE_MAX;  // How much the client still takes.
-  bool is_closed = false;
-  std::function<void()> on_readable;
-  std::function<void()> on_writable;
-};
-
-class FakeChannel final : public Channel {
- public:
-  explicit FakeChannel(Wire& wire) : wire_(wire) {}
-  base::Result<IoStatus> try_read(std::span<std::uint8_t> into) override {
-    const std::size_t n = std::min(into.size(), wire_.to_server.size());
-    if (n == 0) return IoStatus{.would_block = true};
-    std::memcpy(into.data(), wire_.to_server.data(), n);
-    wire_.to_server.erase(0, n);
-    return IoStatus{.bytes = n};
-  }
-  base::Result<IoStatus> try_write(std::span<const iovec> parts, bool) override {
-    std::size_t done = 0;
-    for (const iovec& part : parts) {
-      const std::size_t n = std::min(part.iov_len, wire_.write_room);
-      wire_.to_client.append(static_cast<const char*>(part.iov_base), n);
-      wire_.write_room -= n;
-      done += n;
-    }
-    if (done == 0) return IoStatus{.would_block = true};
-    return IoStatus{.bytes = done};
-  }
-  base::Result<IoStatus> try_send_file(int, std::int64_t, std::size_t) override { return IoStatus{}; }
-  void wait_readable(std::function<void()> ready) override { wire_.on_readable = std::move(ready); }
-  void wait_writable(std::function<void()> ready) override { wire_.on_writable = std::move(ready); }
-  void close() override {
-    wire_.is_closed = true;
-    wire_.on_readable = nullptr;
-    wire_.on_writable = nullptr;
-  }
-  const std::string& peer_host() const override { return host_; }
-
- private:
-  Wire& wire_;
-  const std::string host_ = "client";
-};
 
 // Requests are one letter: lower case is pipelined, upper case runs alone. Each waits until answered by the
 // test.
 class HeldSink final : public RequestSink {
  public:
   bool is_pipelined(base::ByteSpan frame) const override { return std::islower(frame[0]) != 0; }
-  aio::Task<Response> handle(const ConnectionInfo&, aio::Reactor&, aio::CancelToken, Frame frame) override {
+  aio::Task<Response> handle(Session& session, aio::Reactor&, aio::CancelToken, Frame frame) override {
     const std::string name(base::as_text(frame.bytes));
     started.push_back(name);
+    if (name == "Login") session.principal = "User:alice";
     auto completion = held[name];
     co_return co_await completion.wait();
   }
@@ -89,13 +45,12 @@ class HeldSink final : public RequestSink {
 };
 
 struct Fixture : ::testing::Test {
-  Fixture() {
-    ConnectionLimits limits;
+  explicit Fixture(ConnectionLimits limits = {}) {
     limits.requests_in_flight_max = 3;
     limits.out_bytes_max = 1024;  // Two answers with what they cost.
-    connection = std::make_shared<Connection>(ConnectionInfo{1, "client", "PLAINTEXT"},
-                                              std::make_unique<FakeChannel>(wire), reactor, sink, limits,
-                                              [this](std::uint64_t) { ++closed; });
+    connection =
+        std::make_shared<Connection>(Session{1, "client", "PLAINTEXT"}, std::make_unique<FakeChannel>(wire),
+                                     reactor, sink, limits, [this](std::uint64_t) { ++closed; });
     connection->start();
   }
   ~Fixture() override {
@@ -115,13 +70,60 @@ struct Fixture : ::testing::Test {
 
   aio::SimScheduler scheduler{1};
   aio::SimReactor reactor{scheduler};
-  Wire wire;
+  FarEnd wire;
   HeldSink sink;
   int closed = 0;
   std::shared_ptr<Connection> connection;
 };
 
 using Names = std::vector<std::string>;
+
+TEST_F(Fixture, AThrottledClientIsAnsweredAtOnceAndHeardLater) {
+  send({"A", "B"});
+  sink.held["A"].set({.parts = {{.bytes = {'!'}}}, .throttle = base::seconds(2)});
+  EXPECT_EQ(wire.to_client, "!");
+  scheduler.run_for(base::milliseconds(1999));
+  EXPECT_EQ(sink.started, Names{"A"});
+  scheduler.run_for(base::milliseconds(2));
+  EXPECT_EQ(sink.started, (Names{"A", "B"}));
+}
+
+TEST_F(Fixture, AThrottledClientTakesNoMemory) {
+  send({"a"});
+  sink.held["a"].set({.throttle = base::seconds(2)});
+  send({"b"});
+  EXPECT_FALSE(wire.to_server.empty());
+}
+
+struct Stranger : Fixture {
+  Stranger()
+      : Fixture({.strangers_memory = std::make_shared<base::MemoryBudget>(1 << 20),
+                 .stranger_frame_bytes_max = 10}) {}
+};
+
+TEST_F(Stranger, HasLittleTimeFromItsFirstByte) {
+  scheduler.run_for(2 * Connection::kLoginMax);
+  send({"A"});
+  sink.answer("A");
+  EXPECT_EQ(closed, 0);
+  EXPECT_FALSE(connection->has_asked());
+  EXPECT_LT(connection->last_active(), reactor.now());
+  scheduler.run_for(2 * Connection::kLoginMax);
+  EXPECT_EQ(closed, 1);
+}
+
+TEST_F(Stranger, SendsNothingLarge) {
+  send({"A long request"});
+  EXPECT_EQ(closed, 1);
+}
+
+TEST_F(Stranger, IsNoneOnceItHasLoggedIn) {
+  send({"Login"});
+  sink.answer("Login");
+  scheduler.run_for(2 * Connection::kLoginMax);
+  send({"A long request"});
+  EXPECT_EQ(sink.started, (Names{"Login", "A long request"}));
+}
 
 TEST_F(Fixture, AnswersPipelinedRequestsInOrder) {
   send({"a", "b"});
@@ -208,7 +210,7 @@ TEST_F(Fixture, ARequestThatTricklesInIsNoActivity) {
 class InlineSink final : public RequestSink {
  public:
   bool is_pipelined(base::ByteSpan) const override { return false; }
-  aio::Task<Response> handle(const ConnectionInfo&, aio::Reactor&, aio::CancelToken, Frame) override {
+  aio::Task<Response> handle(Session&, aio::Reactor&, aio::CancelToken, Frame) override {
     ++handled;
     co_return Response{};
   }
@@ -218,11 +220,11 @@ class InlineSink final : public RequestSink {
 TEST(Connection, ABurstOfSmallRequestsLetsOthersHaveTheirTurn) {
   aio::SimScheduler scheduler(1);
   aio::SimReactor reactor(scheduler);
-  Wire wire;
+  FarEnd wire;
   InlineSink sink;
-  auto connection = std::make_shared<Connection>(ConnectionInfo{1, "client", "PLAINTEXT"},
-                                                 std::make_unique<FakeChannel>(wire), reactor, sink,
-                                                 ConnectionLimits{}, [](std::uint64_t) {});
+  auto connection =
+      std::make_shared<Connection>(Session{1, "client", "PLAINTEXT"}, std::make_unique<FakeChannel>(wire),
+                                   reactor, sink, ConnectionLimits{}, [](std::uint64_t) {});
   connection->start();
   constexpr std::size_t kBurst = 3 * Connection::kRequestsPerTurnMax + 1;
   for (std::size_t i = 0; i < kBurst; ++i) wire.to_server += std::string("\0\0\0\1x", 5);

@@ -67,7 +67,7 @@ class Answering final : public RequestSink {
  public:
   bool is_pipelined(base::ByteSpan) const override { return false; }
   bool is_of_node(base::ByteSpan frame) const override { return frame[0] == 'n'; }
-  aio::Task<Response> handle(const ConnectionInfo&, aio::Reactor&, aio::CancelToken, Frame) override {
+  aio::Task<Response> handle(Session&, aio::Reactor&, aio::CancelToken, Frame) override {
     co_return Response{};
   }
 };

@@ -55,7 +55,7 @@ class SendingChannel final : public Channel {
 class CountingSink final : public RequestSink {
  public:
   bool is_pipelined(base::ByteSpan) const override { return false; }
-  aio::Task<Response> handle(const ConnectionInfo&, aio::Reactor&, aio::CancelToken, Frame frame) override {
+  aio::Task<Response> handle(Session&, aio::Reactor&, aio::CancelToken, Frame frame) override {
     sizes.push_back(frame.bytes.size());
     if (sizes.size() < members) co_await all_are_there.wait();
     if (sizes.size() == members) all_are_there.set(true);
@@ -87,9 +87,8 @@ class MemoryTest : public ::testing::Test {
     ConnectionLimits limits;
     limits.memory = gate_;
     const std::uint64_t id = clients_.size();
-    auto connection =
-        std::make_shared<Connection>(ConnectionInfo{id, "client", "PLAINTEXT"}, std::move(channel), reactor_,
-                                     sink_, limits, [](std::uint64_t) {});
+    auto connection = std::make_shared<Connection>(Session{id, "client", "PLAINTEXT"}, std::move(channel),
+                                                   reactor_, sink_, limits, [](std::uint64_t) {});
     connection->start();
     clients_.push_back({&client, std::move(connection)});
     return client;

@@ -1,0 +1,33 @@
+// Who is at the other end of a connection, how we know, and until when.
+//
+// The connection owns it and lends it to its sink with each request.
+// Threads: the connection's reactor.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "base/clock.h"
+#include "broker/security/login/mechanisms.h"
+
+namespace penstock::net {
+
+struct Session {
+  std::uint64_t id = 0;
+  std::string peer_host;
+  std::string listener_name;
+
+  std::string principal;                  // "User:alice"; empty until it is known.
+  std::string mechanism;                  // Of SASL, once the client has chosen one.
+  std::optional<base::MonoTime> expires;  // After it nothing is served but a new login.
+  bool has_been_served = false;           // From then on the principal stays the same.
+
+  security::SaslExchange exchange;  // While it logs in.
+  bool is_exchange_bare = false;    // Its messages come without a request around them.
+
+  // While a quota of time applies: how long the reactor has worked for it since the sink last took that away.
+  std::optional<base::Duration> busy;
+};
+
+}  // namespace penstock::net

@@ -1,0 +1,31 @@
+// A server's side of TLS over another channel.
+//
+// The handshake runs within the first reads, its arithmetic beside the reactor. Bytes count as written once
+// all that was made of them has left; until then a write would block, and the next one must begin with the
+// same bytes. An idle channel holds no buffer. Threads: one reactor.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "base/aio/reactor.h"
+#include "broker/net/channel.h"
+#include "kafka/tls/context.h"
+
+namespace penstock::net {
+
+// What a port speaks just now. Threads: any.
+struct TlsPort {
+  // Null: no TLS.
+  std::function<std::shared_ptr<const kafka::TlsContext>()> context;
+  // Whether it also takes who does not begin with TLS' hello. Once it does not, their connections end at the
+  // next read.
+  std::function<bool()> takes_plain;
+  // Runs a step of a handshake on another thread. A channel has one of them waiting at most.
+  std::function<void(aio::Reactor::Work)> beside;
+};
+
+std::unique_ptr<Channel> make_tls_channel(std::unique_ptr<Channel> inner, aio::Reactor& reactor,
+                                          std::shared_ptr<const TlsPort> port);
+
+}  // namespace penstock::net

@@ -1,0 +1,86 @@
+// The listeners of a broker, with what stands before them: doors and quotas.
+#include <algorithm>
+#include <utility>
+
+#include "base/log.h"
+#include "base/metrics.h"
+#include "base/open_files.h"
+#include "broker/server/broker_parts.h"
+
+namespace penstock::server {
+
+namespace {
+
+constexpr base::Logger log("server");
+base::Counter over_limit("penstock_connections_refused_total",
+                         "Connections that were over a limit of their address.");
+// One of so many files may be a connection; the rest is for logs (ReplicaManager) and whatever else.
+constexpr std::size_t kFilesPerConnection = 4;
+
+net::Admission admit(security::ConnectionQuotas& quotas, const std::string& host, base::MonoTime now) {
+  auto place = quotas.enter(host, now);
+  if (place) return {.place = std::move(*place), .pause = quotas.pause(now)};
+  over_limit.add();
+  log.info("refusing a connection from {}: {}", host, place.error().what());
+  return {};
+}
+
+}  // namespace
+
+bool Broker::Parts::is_key_of_listener(std::string_view key) const {
+  return std::ranges::any_of(listeners.protocols,
+                             [key](const auto& entry) { return is_key_of_door(entry.first, key); });
+}
+
+base::Result<> Broker::Parts::open_doors() {
+  auto find = [this](const std::string& user, kafka::ScramMechanism mechanism) {
+    const metadata::ImagePtr image = metadata->images().current();
+    const kafka::ScramCredential* found = image->find_scram(user, mechanism);
+    return found == nullptr ? std::nullopt : std::optional(*found);
+  };
+  return doors.open(*environment, {.find = std::move(find)});
+}
+
+std::vector<metadata::Endpoint> Broker::Parts::endpoints(bool of_controllers) const {
+  std::vector<metadata::Endpoint> found;
+  for (const ListenerAddress& at : listeners.advertised) {
+    if (is_controller_listener(at.name) != of_controllers) continue;
+    found.push_back({.name = at.name,
+                     .host = at.host,
+                     .port = at.port,
+                     .security_protocol = std::to_underlying(listeners.protocols.at(at.name))});
+  }
+  return found;
+}
+
+base::Result<> Broker::Parts::start_listeners(bool of_controllers,
+                                              const std::vector<aio::Reactor*>& reactors) {
+  for (const ListenerAddress& address : listeners.bound) {
+    if (is_controller_listener(address.name) != of_controllers) continue;
+    net::ListenerOptions options;
+    options.name = address.name;
+    options.limits.frame_bytes_max = server.request_bytes_max();
+    options.memory = of_controllers ? controller_memory : memory;
+    options.connections_max = std::min(static_cast<std::size_t>(server.connections_max()),
+                                       base::open_files_max() / kFilesPerConnection / listeners.bound.size());
+    if (of_controllers) {
+      options.limits.frame_bytes_max = std::min(server.request_bytes_max(), kControllerFrameBytesMax);
+    }
+    if (server.connections_idle_max_ms() >= 0)
+      options.idle_max = base::milliseconds(server.connections_idle_max_ms());
+    // Where brokers have a listener beside that of clients, no limit keeps a follower out.
+    const bool is_of_brokers = address.name == inter_broker_listener(server) && endpoints(false).size() > 1;
+    if (!of_controllers && !is_of_brokers)
+      options.admit = std::bind_front(admit, std::ref(connection_quotas));
+    net::RequestSink& sink = doors.guard(options, of_controllers ? *controller_router : *router);
+    auto socket = std::make_unique<net::Listener>(
+        std::move(options), environment->acceptor(address.host, address.port, reactors), reactors, sink);
+    TRY(socket->start());
+    log.info("listening on {}://{}:{}", address.name, address.host.empty() ? "*" : address.host,
+             socket->port());
+    (of_controllers ? controller_sockets : sockets).push_back(std::move(socket));
+  }
+  return {};
+}
+
+}  // namespace penstock::server

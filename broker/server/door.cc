@@ -1,0 +1,135 @@
+#include "broker/server/door.h"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/log.h"
+
+namespace penstock::server {
+
+using base::Errc;
+using base::fail;
+using base::Properties;
+using Peer = kafka::TlsContext::PeerCertificate;
+
+namespace {
+
+constexpr base::Logger log("security");
+constexpr std::array<std::string_view, 4> kMechanisms = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512",
+                                                         "OAUTHBEARER"};
+
+std::string prefix_of(std::string_view listener, std::string_view mechanism = "") {
+  std::string prefix =
+      fmt::format("listener.name.{}.{}{}", listener, mechanism, mechanism.empty() ? "" : ".");
+  for (char& c : prefix) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return prefix;
+}
+
+// What has the prefix takes the place of what has none.
+Properties with_prefix(const Properties& properties, const std::string& prefix) {
+  Properties seen = properties;
+  for (const auto& [name, value] : properties) {
+    if (name.starts_with(prefix)) seen[name.substr(prefix.size())] = value;
+  }
+  return seen;
+}
+
+base::Result<Door::Mechanism> make_mechanism(const std::string& listener, const std::string& name,
+                                             const Properties& properties) {
+  if (std::ranges::count(kMechanisms, name) == 0) {
+    return fail(Errc::kUnsupported,
+                fmt::format("config sasl.enabled.mechanisms: there is no {} here; name some of {}", name,
+                            fmt::join(kMechanisms, ", ")));
+  }
+  security::LoginConfig config;
+  TRY(config.load(with_prefix(properties, prefix_of(listener, name))));
+  Door::Mechanism mechanism{.reauth_ms = config.reauth_ms()};
+  if (!config.jaas().text.empty()) {
+    TRY_ASSIGN(mechanism.options, kafka::parse_jaas(config.jaas().text));
+  }
+  const auto is_user = [](const auto& option) { return option.first.starts_with("user_"); };
+  if (name == "PLAIN" && std::ranges::none_of(mechanism.options, is_user)) {
+    return fail(Errc::kInvalidArgument,
+                fmt::format("config {}sasl.jaas.config: PLAIN needs users, as user_NAME=\"password\"",
+                            prefix_of(listener, name)));
+  }
+  if (name == "OAUTHBEARER") {
+    TRY_ASSIGN(mechanism.issuer, TokenIssuer::make(config, mechanism.options));
+  }
+  return mechanism;
+}
+
+base::Result<> add_sasl(Door& door, const std::string& listener, const DoorUse& use,
+                        const Properties& properties) {
+  if (use.is_bound) {
+    for (const std::string& name : door.config.mechanisms()) {
+      TRY_ASSIGN(door.mechanisms[name], make_mechanism(listener, name, properties));
+    }
+    if (door.mechanisms.empty())
+      return fail(Errc::kInvalidArgument, "config sasl.enabled.mechanisms: names none");
+  }
+  if (use.own_mechanism == nullptr) return {};
+  const std::string& name = (*use.own_mechanism)();
+  const std::string what = fmt::format("config {}", use.own_mechanism->name());
+  if (use.is_bound && !door.mechanisms.contains(name)) {
+    return fail(Errc::kInvalidArgument, fmt::format("{}: {} is not in sasl.enabled.mechanisms", what, name));
+  }
+  auto login =
+      kafka::sasl_login(name, with_prefix(properties, prefix_of(listener, name))["sasl.jaas.config"]);
+  if (!login) return fail(login.error().context(what));
+  door.own_login = std::move(*login);
+  return {};
+}
+
+}  // namespace
+
+base::Result<std::unique_ptr<Door>> make_door(const std::string& listener, const DoorUse& use,
+                                              const Properties& all) {
+  Properties properties = all;
+  if (has_sasl(use.protocol)) properties.erase("ssl.client.auth");  // KIP-684
+  properties = with_prefix(properties, prefix_of(listener));
+  auto door = std::make_unique<Door>();
+  TRY(door->config.load(properties));
+  const std::string& asked = door->config.client_auth();
+  if (has_tls(use.protocol)) {
+    TlsKeys::Uses uses{.is_client = use.own_mechanism != nullptr};
+    if (use.is_bound) uses.server = asked == "none" ? Peer::kNone : Peer::kIfItHasOne;
+    if (use.is_bound && asked == "required") uses.server = Peer::kRequired;
+    TRY_ASSIGN(door->tls, TlsKeys::make("listener " + listener, properties, uses));
+    TRY_ASSIGN(door->names, security::NameRules::parse(door->config.mapping_rules()));
+  }
+  if (!has_sasl(use.protocol)) return door;
+  if (door->tls && !door->config.client_auth.is_set() && all.contains("ssl.client.auth")) {
+    log.warn("listener {} asks for no certificate: with SASL only {}ssl.client.auth counts", listener,
+             prefix_of(listener));
+  }
+  if (door->config.or_certificate() && (!door->tls || asked == "none")) {
+    return fail(
+        Errc::kInvalidArgument,
+        fmt::format("config penstock.sasl.or.certificate: needs SASL_SSL and {}ssl.client.auth=requested",
+                    prefix_of(listener)));
+  }
+  TRY(add_sasl(*door, listener, use, properties));
+  return door;
+}
+
+bool is_key_of_door(const std::string& listener, std::string_view key) {
+  const security::LoginConfig login;
+  for (const std::string_view mechanism : kMechanisms) {
+    const std::string prefix = prefix_of(listener, mechanism);
+    if (!key.starts_with(prefix)) continue;
+    const base::ConfigKey* found = login.find(key.substr(prefix.size()));
+    return found == &login.jaas || found == &login.reauth_ms || found == &login.handler_class ||
+           (found != nullptr && found->name().starts_with("sasl.oauthbearer."));
+  }
+  const std::string prefix = prefix_of(listener);
+  if (!key.starts_with(prefix)) return false;
+  key.remove_prefix(prefix.size());
+  return login.find(key) != nullptr || kafka::SslConfig().find(key) != nullptr;
+}
+
+}  // namespace penstock::server

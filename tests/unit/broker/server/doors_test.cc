@@ -1,0 +1,64 @@
+#include "broker/server/doors.h"
+
+#include <gtest/gtest.h>
+
+#include "broker/server/broker.h"
+
+namespace penstock::server {
+namespace {
+
+// Why a broker with a listener OUT of that protocol would not start.
+std::string refusal(const std::string& protocol, base::Properties properties) {
+  properties.insert({{"process.roles", "broker,controller"},
+                     {"node.id", "1"},
+                     {"controller.listener.names", "C"},
+                     {"listeners", "PLAINTEXT://h:1,C://h:2,OUT://h:3"},
+                     {"listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,C:PLAINTEXT,OUT:" + protocol}});
+  const auto broker = Broker::create(std::move(properties));
+  return broker ? "" : broker.error().what();
+}
+
+TEST(Doors, ALockThatWouldNotHoldIsRefusedByName) {
+  const std::pair<std::string, std::string> scram{"sasl.enabled.mechanisms", "SCRAM-SHA-512"};
+  const std::pair<std::string, std::string> bearer{"sasl.enabled.mechanisms", "OAUTHBEARER"};
+  const std::pair<std::string, std::string> jwks{
+      "listener.name.out.oauthbearer.sasl.oauthbearer.jwks.endpoint.url", "https://sso/keys"};
+  EXPECT_EQ(refusal("SASL_SSL", {scram}), "");
+  const std::vector<std::tuple<std::string, base::Properties, std::string>> cases = {
+      {"PLAINTEXT", {{"ssl.keystore.location", "/k"}}, "ssl.keystore.location: would protect nothing"},
+      {"SSL", {scram}, "sasl.enabled.mechanisms: would protect nothing"},
+      {"SSL", {{"listener.name.plaintext.ssl.client.auth", "required"}}, "would protect nothing"},
+      {"SSL", {{"listener.name.uot.ssl.client.auth", "required"}}, "listener.name.uot.ssl.client.auth"},
+      {"SSL", {{"listener.name.out.ssl.client.auht", "required"}}, "listener.name.out.ssl.client.auht"},
+      {"SSL", {{"ssl.client.auht", "required"}}, "ssl.client.auht"},
+      {"SSL", {{"listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,OUT:SSL"}}, "no protocol for C"},
+      {"",
+       {{"process.roles", "controller"},
+        {"listeners", "C://h:2"},
+        {"listener.security.protocol.map", "OUT:SSL"}},
+       "no protocol for C"},
+      {"SSL",
+       {{"process.roles", "controller"},
+        {"listeners", "C://h:2"},
+        {"listener.name.c.ssl.client.auth", "required"}},
+       "would protect nothing"},
+      {"SSL",
+       {{"listeners", "PLAINTEXT://h:1,C://h:2"}, {"penstock.nodes.tls.dir", "/d"}},
+       "a listener of their own"},
+      {"SASL_SSL", {}, "there is no GSSAPI"},
+      {"SASL_SSL", {{"sasl.enabled.mechanisms", ""}}, "names none"},
+      {"SASL_SSL", {{"sasl.enabled.mechanisms", "PLAIN"}}, "PLAIN needs users"},
+      {"SASL_SSL", {scram, {"penstock.sasl.or.certificate", "true"}}, "ssl.client.auth=requested"},
+      {"SASL_SSL", {scram, {"sasl.server.callback.handler.class", "com.example.Ldap"}}, "handler.class"},
+      {"SASL_SSL", {scram, {"inter.broker.listener.name", "OUT"}}, "sasl.mechanism.inter.broker.protocol"},
+      {"SASL_SSL", {bearer}, "jwks.endpoint.url: is missing"},
+      {"SASL_SSL", {bearer, jwks}, "expected.issuer: is missing"},
+      {"SASL_SSL",
+       {bearer, jwks, {"sasl.oauthbearer.expected.issuer", "sso"}},
+       "expected.audience: is missing"}};
+  for (const auto& [protocol, properties, words] : cases)
+    EXPECT_PRED_FORMAT2(::testing::IsSubstring, words, refusal(protocol, properties));
+}
+
+}  // namespace
+}  // namespace penstock::server

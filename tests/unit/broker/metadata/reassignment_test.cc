@@ -21,7 +21,7 @@ class ReassignmentTest : public ControllerFixture {
     apply(decision.records);
     return static_cast<ErrorCode>(decision.response.responses.at(0).partitions.at(0).error_code);
   }
-  std::size_t ongoing() const {
+  std::size_t ongoing() {
     kafka::ListPartitionReassignmentsRequest request;
     request.topics.reset();
     return controller_.decide(request, at()).response.topics.size();

@@ -89,4 +89,9 @@ aio::Task<base::Result<typename Request::Response>> AdminClient::call(Where wher
   co_return response;
 }
 
+template <typename Request>
+aio::Task<base::Result<typename Request::Response>> AdminClient::ask_broker(NodeId broker, Request request) {
+  co_return co_await call(broker, std::move(request));
+}
+
 }  // namespace penstock::kafka

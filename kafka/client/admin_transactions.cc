@@ -81,11 +81,6 @@ Task<Result<typename Request::Response>> AdminClient::ask_leader(std::string top
   co_return co_await call(LeaderOf{std::move(topic), partition}, std::move(request));
 }
 
-template <typename Request>
-Task<Result<typename Request::Response>> AdminClient::ask_broker(NodeId broker, Request request) {
-  co_return co_await call(broker, std::move(request));
-}
-
 template Task<Result<DescribeTransactionsResponse>> AdminClient::ask_transaction_coordinator(
     std::string, DescribeTransactionsRequest);
 template Task<Result<InitProducerIdResponse>> AdminClient::ask_transaction_coordinator(std::string,

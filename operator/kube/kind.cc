@@ -26,6 +26,7 @@ std::string Kind::path(std::string_view ns, std::string_view name, std::string_v
 std::span<const Kind> all_kinds() {
   static constexpr std::array kKinds = {kKafkaClusterKind,
                                         kKafkaTopicKind,
+                                        kKafkaUserKind,
                                         kStatefulSetKind,
                                         kPodKind,
                                         kServiceKind,

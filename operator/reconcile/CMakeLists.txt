@@ -17,5 +17,6 @@ set_source_files_properties("${CMAKE_SOURCE_DIR}/tests/unit/operator/reconcile/b
 penstock_unit_tests(operator/reconcile DEPS base base/aio operator/kube operator/kube/object operator/resources)
 # Compiled once for all of them.
 if(PENSTOCK_TESTS)
-  target_sources(unit_operator_reconcile PRIVATE "${CMAKE_SOURCE_DIR}/tests/unit/operator/reconcile/world.cc")
+  target_sources(unit_operator_reconcile PRIVATE "${CMAKE_SOURCE_DIR}/tests/unit/operator/reconcile/world.cc"
+                 "${CMAKE_SOURCE_DIR}/tests/unit/operator/reconcile/fake_access_admin.cc")
 endif()

@@ -14,6 +14,7 @@
 #include "base/aio/reactor.h"
 #include "base/aio/transport.h"
 #include "base/random.h"
+#include "kafka/client/access_admin.h"
 #include "kafka/client/admin_client.h"
 #include "operator/reconcile/together.h"
 #include "operator/reconcile/topic_admin.h"
@@ -51,6 +52,7 @@ class KafkaTopicAdmin final : public TopicAdmin {
   aio::Task<base::Result<std::map<std::int32_t, Configs>>> describe_broker_configs(
       std::vector<std::int32_t> brokers, std::vector<std::string> keys) override;
   aio::Task<base::Result<>> alter_broker_configs(std::int32_t broker, ConfigChanges changes) override;
+  kafka::AccessAdmin& access() override { return access_; }
 
  private:
   // `keys`: none for all.
@@ -76,6 +78,7 @@ class KafkaTopicAdmin final : public TopicAdmin {
   Together<std::string, Described> described_;
   Together<NewTopic, base::Result<TopicState>> made_;
   Together<Alteration, base::Result<>> altered_;
+  kafka::KafkaAccessAdmin access_{client_};
 };
 
 class KafkaTopicAdmins final : public TopicAdmins {

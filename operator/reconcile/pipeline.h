@@ -34,5 +34,8 @@ aio::Task<base::Result<PassOutcome>> reconcile_deaths(Deps& deps, std::string ns
                                                       std::int64_t wall_ms);
 aio::Task<base::Result<PassOutcome>> reconcile_topic(Deps& deps, std::string ns, std::string name,
                                                      std::int64_t wall_ms);
+// REQUIRES: no other pass is under way over a resource with the same user_key().
+aio::Task<base::Result<PassOutcome>> reconcile_user(Deps& deps, std::string ns, std::string name,
+                                                    std::int64_t wall_ms);
 
 }  // namespace penstock::reconcile

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "operator/kube/object/object.h"
 #include "operator/reconcile/nodes.h"
+#include "operator/resources/user_identity.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -40,12 +41,18 @@ std::string topic_key(const resources::ClusterRef& cluster, const std::string& t
   return key;
 }
 
+std::string user_key(const kube::Json& object) {
+  // No name has a tab: no key is the beginning of another.
+  return cluster_of(object).key() + "/" + resources::identity_of(object).principal() + "\t";
+}
+
 std::string cluster_in(const std::string& topic_key) {
   return topic_key.substr(0, topic_key.find('/', topic_key.find('/') + 1));
 }
 
 Store::Store()
-    : topics([](const kube::Json& object) { return topic_key(cluster_of(object), topic_name_of(object)); }) {
+    : topics([](const kube::Json& object) { return topic_key(cluster_of(object), topic_name_of(object)); }),
+      users(user_key) {
   node_labels_ = usual_labels();
   nodes.set_trim([this](const kube::Json& node) { return trim_node(node, node_labels_); });
 }
@@ -61,6 +68,7 @@ void Store::learn_label(const kube::Json& node, const std::string& label) {
 
 kube::ObjectSink& Store::sink_of(kube::Kind kind) {
   if (kind == kube::kKafkaTopicKind) return topics;
+  if (kind == kube::kKafkaUserKind) return users;
   return of(kind);
 }
 

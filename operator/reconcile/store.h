@@ -18,6 +18,8 @@ resources::ClusterRef cluster_of(const kube::Json& object);
 // All topics of a cluster begin alike, wherever their resources are. Names that Kafka
 // cannot tell from each other have the same key.
 std::string topic_key(const resources::ClusterRef& cluster, const std::string& topic_name);
+// The same of a KafkaUser, by its principal.
+std::string user_key(const kube::Json& object);
 
 // The cluster's part of such a key: "NAMESPACE/NAME".
 std::string cluster_in(const std::string& topic_key);
@@ -29,6 +31,7 @@ struct Store {
 
   kube::ObjectCache clusters;
   kube::PackedCache topics;  // By topic_key().
+  kube::PackedCache users;   // By user_key().
   kube::ObjectCache stateful_sets;
   kube::ObjectCache pods;
   kube::ObjectCache services;
@@ -44,7 +47,7 @@ struct Store {
   Sight of_nodes = Sight::kNotYet;
   bool sees_nodes() const { return of_nodes == Sight::kWhole; }
 
-  // REQUIRES: one of the kinds above, and no KafkaTopic.
+  // REQUIRES: one of the kinds above, and none that is packed.
   kube::ObjectCache& of(kube::Kind kind);
   // REQUIRES: one of the kinds above.
   kube::ObjectSink& sink_of(kube::Kind kind);

@@ -18,6 +18,10 @@
 #include "base/error.h"
 #include "operator/reconcile/quorum.h"
 
+namespace penstock::kafka {
+class AccessAdmin;
+}
+
 namespace penstock::reconcile {
 
 using Configs = std::map<std::string, std::string>;
@@ -135,6 +139,9 @@ class TopicAdmin {
   // Success when it does not vote, and that is committed. kTimedOut: it may be done yet.
   virtual aio::Task<base::Result<>> remove_voter(QuorumReplica voter) = 0;
   virtual aio::Task<base::Result<>> alter_broker_configs(std::int32_t broker, ConfigChanges changes) = 0;
+
+  // For users. It lives as long as this.
+  virtual kafka::AccessAdmin& access() = 0;
 };
 
 class TopicAdmins {

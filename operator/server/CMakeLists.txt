@@ -5,5 +5,6 @@ penstock_program(penstock-operator operator/server)
 penstock_unit_tests(operator/server DEPS base base/aio)
 # The operator as a whole runs in the reconcilers' world.
 if(PENSTOCK_TESTS)
-  target_sources(unit_operator_server PRIVATE "${CMAKE_SOURCE_DIR}/tests/unit/operator/reconcile/world.cc")
+  target_sources(unit_operator_server PRIVATE "${CMAKE_SOURCE_DIR}/tests/unit/operator/reconcile/world.cc"
+                 "${CMAKE_SOURCE_DIR}/tests/unit/operator/reconcile/fake_access_admin.cc")
 endif()

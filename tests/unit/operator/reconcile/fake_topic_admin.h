@@ -15,6 +15,7 @@
 #include "operator/reconcile/topic_admin.h"
 #include "operator/resources/desired.h"
 #include "tests/support/fake_kube.h"
+#include "tests/unit/operator/reconcile/fake_access_admin.h"
 
 namespace penstock::reconcile {
 
@@ -37,6 +38,7 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
     return std::shared_ptr<TopicAdmin>(std::shared_ptr<void>(), this);
   }
   void forget(const std::string& cluster_key) override { forgotten = cluster_key; }
+  kafka::AccessAdmin& access() override { return users; }
 
   // The operator dies at this change, before it or before its answer.
   void fail_after_changes(int count, bool is_done) {
@@ -284,6 +286,8 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
   bool refuses_removal = false;
   bool is_silent = false;
   int changes = 0;
+  FakeAccessAdmin users{{[this] { return check_answers(); }, [this] { return begin_change(); },
+                         [this] { return end_change(); }}};
 
  private:
   static std::string directory_of(std::int32_t id) { return "directory-" + std::to_string(id); }

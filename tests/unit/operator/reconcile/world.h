@@ -29,6 +29,7 @@ namespace penstock::reconcile {
 // The kinds that the operator has a view of.
 inline constexpr std::array kViewedKinds = {kube::kKafkaClusterKind,
                                             kube::kKafkaTopicKind,
+                                            kube::kKafkaUserKind,
                                             kube::kStatefulSetKind,
                                             kube::kPodKind,
                                             kube::kServiceKind,

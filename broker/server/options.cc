@@ -42,6 +42,15 @@ base::Result<> take_override(const std::string& text, Options& options) {
   return {};
 }
 
+base::Result<base::Properties> read_properties(std::string_view option, const std::string& path) {
+  base::PosixDisk disk;
+  auto content = base::read_file(disk, path);
+  if (!content) return fail(content.error().context(option));
+  auto properties = base::parse_properties(base::as_text(*content));
+  if (!properties) return fail(properties.error().context(path));
+  return properties;
+}
+
 }  // namespace
 
 base::Result<Options> parse_options(const std::vector<std::string>& arguments) {
@@ -83,6 +92,8 @@ base::Result<Options> parse_options(const std::vector<std::string>& arguments) {
       TRY_ASSIGN(const std::int32_t number, parse_int(name, text));
       if (name == "--controllers") options.pod.controllers = number;
       if (name == "--node-id-base") options.pod.node_id_base = number;
+    } else if (name == "--addresses") {
+      TRY_ASSIGN(options.pod.addresses_path, value());
     } else if (name == "--port-by-ordinal") {
       TRY_ASSIGN(options.pod.ports_by_ordinal.emplace_back(), value());
     } else if (!name.starts_with("-") && options.config_path.empty()) {
@@ -116,6 +127,7 @@ Options:
   --node-id-base N               default 0
   --controllers N                pods with an ordinal below N are controllers too, the others brokers only
   --port-by-ordinal LISTENER     its advertised port is raised by the ordinal; may be repeated
+  --addresses FILE               properties whose values replace each {KEY} in advertised.listeners
   --format-if-empty              format an empty data directory first; takes the options of `format`
   --first-start FILE             with it: initial.controllers, a list as for `format`, and `formatted`, the ids of
                                  those that have begun. Others in the list begin the quorum; all else joins it.
@@ -126,14 +138,14 @@ Before the first start, a data directory is formatted: `penstock-broker format -
 }
 
 base::Result<base::Properties> load_properties(const Options& options) {
-  base::PosixDisk disk;
-  auto content = base::read_file(disk, options.config_path);
-  if (!content) return fail(content.error().context("--config"));
-  auto properties = base::parse_properties(base::as_text(*content));
-  if (!properties) return fail(properties.error().context(options.config_path));
-  for (const auto& [key, text] : options.overrides) (*properties)[key] = text;
-  TRY(apply_ordinal(options.pod, *properties));
-  TRY(settle_node_id(*properties));
+  TRY_ASSIGN(base::Properties properties, read_properties("--config", options.config_path));
+  for (const auto& [key, text] : options.overrides) properties[key] = text;
+  if (const std::string& path = options.pod.addresses_path; !path.empty()) {
+    TRY_ASSIGN(const base::Properties addresses, read_properties("--addresses", path));
+    TRY(fill_addresses(addresses, properties));
+  }
+  TRY(apply_ordinal(options.pod, properties));
+  TRY(settle_node_id(properties));
   return properties;
 }
 

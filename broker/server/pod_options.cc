@@ -96,4 +96,18 @@ base::Result<> apply_ordinal(const PodOptions& options, base::Properties& proper
   return {};
 }
 
+base::Result<> fill_addresses(const base::Properties& addresses, base::Properties& properties) {
+  return change_listeners(properties, "advertised.listeners", [&](std::string& entry) -> base::Result<> {
+    for (std::size_t open = entry.find('{'); open != std::string::npos; open = entry.find('{', open)) {
+      const std::string key = entry.substr(open + 1, entry.find('}', open) - open - 1);
+      const auto found = addresses.find(key);
+      if (found == addresses.end())
+        return fail(Errc::kInvalidArgument, fmt::format("option --addresses: the file has no {}", key));
+      entry.replace(open, key.size() + 2, found->second);
+      open += found->second.size();
+    }
+    return {};
+  });
+}
+
 }  // namespace penstock::server

@@ -22,9 +22,14 @@ struct PodOptions {
   // Listeners whose advertised port is raised by the ordinal, for clients that reach every pod at one host.
   // After the last port comes the first again.
   std::vector<std::string> ports_by_ordinal{};
+  std::string addresses_path{};  // Of the properties for fill_addresses(); empty for none.
 };
 
 // ERRORS: kInvalidArgument naming the option or the property.
 base::Result<> apply_ordinal(const PodOptions& options, base::Properties& properties);
+
+// Replaces each {KEY} in advertised.listeners: what is in front of a pod has an address that no ordinal
+// tells. ERRORS: kInvalidArgument naming a key that `addresses` lacks.
+base::Result<> fill_addresses(const base::Properties& addresses, base::Properties& properties);
 
 }  // namespace penstock::server

@@ -22,6 +22,14 @@ base::Result<base::Properties> of_pod(const std::string& name, std::int32_t cont
   return properties;
 }
 
+TEST(PodOptions, AddressesComeFromTheirFile) {
+  base::Properties properties = {{"advertised.listeners", "A://a:1,VPC://{vpc.host}:{vpc.port}"}};
+  EXPECT_EQ(fill_addresses({{"vpc.host", "lb"}}, properties).error().what(),
+            "option --addresses: the file has no vpc.port");
+  ASSERT_TRUE(fill_addresses({{"vpc.host", "lb"}, {"vpc.port", "9095"}}, properties));
+  EXPECT_EQ(properties["advertised.listeners"], "A://a:1,VPC://lb:9095");
+}
+
 TEST(PodOptions, ALowOrdinalIsAControllerToo) {
   const auto properties = of_pod("demo-2");
   ASSERT_TRUE(properties) << properties.error().what();

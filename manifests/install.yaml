@@ -317,6 +317,265 @@ spec:
                           x-kubernetes-int-or-string: true
                           maxLength: 32
                           description: A quantity.
+              listeners:
+                type: array
+                description: Where clients come in. Without this there is one plain listener on port 9092; list that too, by name and port alone, to keep it. Naming listeners, authorization or certificates turns on mutual TLS between the nodes.
+                minItems: 1
+                maxItems: 10
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys: [name]
+                items:
+                  type: object
+                  description: One listener.
+                  required: [name, port]
+                  properties:
+                    name:
+                      type: string
+                      minLength: 1
+                      maxLength: 11
+                      pattern: '^[a-z][a-z0-9]*$'
+                      description: The name of the listener. The names of its Services are made from it.
+                    port:
+                      type: integer
+                      format: int32
+                      minimum: 1024
+                      maximum: 65535
+                      description: Its port on the pods and Services. 9092 is for the plain listener alone.
+                    type:
+                      type: string
+                      maxLength: 16
+                      enum: [Internal, NodePort, LoadBalancer, TLSRoute]
+                      default: Internal
+                      description: How clients reach it. Internal is for those in the Kubernetes cluster; NodePort and LoadBalancer make such a Service for each broker; TLSRoute has one address of a Gateway for all brokers, told apart by their names.
+                    tls:
+                      type: object
+                      description: Where its certificate comes from; from the clients' CA if this is empty. A renewed one is taken without a restart.
+                      properties:
+                        certificateRef:
+                          type: object
+                          description: A Secret with tls.crt and tls.key, and with ca.crt if clients are to be told whom to trust.
+                          required: [name]
+                          properties:
+                            name:
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                              description: The name of the Secret, in the namespace of the cluster.
+                        issuerRef:
+                          type: object
+                          description: An issuer of cert-manager, which is asked for a certificate with the names of this listener.
+                          required: [name]
+                          properties:
+                            name:
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              description: The name of the issuer.
+                            kind:
+                              type: string
+                              minLength: 1
+                              maxLength: 63
+                              description: Issuer if it is not given, or ClusterIssuer.
+                            group:
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              description: The API group of an issuer that is not cert-manager's own.
+                    authentication:
+                      type: array
+                      description: How clients prove who they are; any one of these will do.
+                      minItems: 1
+                      maxItems: 3
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys: [type]
+                      items:
+                        type: object
+                        description: One way to prove it.
+                        required: [type]
+                        properties:
+                          type:
+                            type: string
+                            maxLength: 16
+                            enum: [ScramSha512, MutualTLS, OAuthBearer]
+                            description: ScramSha512 takes passwords, by SCRAM-SHA-256 too; MutualTLS certificates of the clients' CA; OAuthBearer signed tokens.
+                          issuer:
+                            type: string
+                            minLength: 1
+                            maxLength: 1024
+                            pattern: '^[^\s]+$'
+                            description: Who a token must be from.
+                          audience:
+                            type: string
+                            minLength: 1
+                            maxLength: 1024
+                            pattern: '^[^\s,]+$'
+                            description: Whom a token must be for.
+                          jwksUri:
+                            type: string
+                            minLength: 1
+                            maxLength: 1024
+                            pattern: '^https?://[^\s]+$'
+                            description: Where the issuer has its public keys.
+                    networkPolicyPeers:
+                      type: array
+                      description: Who may connect. Without this everybody may, and to the plain listener the cluster's own namespace.
+                      minItems: 1
+                      maxItems: 50
+                      items:
+                        type: object
+                        description: A peer as a NetworkPolicy has it, with namespaceSelector, podSelector or ipBlock.
+                        x-kubernetes-preserve-unknown-fields: true
+                    bootstrap:
+                      type: object
+                      description: Where clients from outside begin.
+                      properties:
+                        host:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                          description: The name that they use for it. It is put into the certificate.
+                        nodePort:
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 65535
+                          description: The node port, if Kubernetes is not to choose it.
+                    advertisedHostTemplate:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: '^[-a-z0-9.]*[{]nodeId[}][-a-z0-9.]*$'
+                      description: The name of each broker for clients, such as n{nodeId}.example.com, in place of its machine's or load balancer's address.
+                    annotations:
+                      type: object
+                      description: Annotations of its Services, or of its TLSRoutes.
+                      maxProperties: 50
+                      additionalProperties:
+                        type: string
+                        maxLength: 4096
+                        description: The value of the annotation.
+                    loadBalancerSourceRanges:
+                      type: array
+                      description: The addresses that its load balancers let in.
+                      minItems: 1
+                      maxItems: 100
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 49
+                        pattern: '^[0-9a-fA-F:.]+/[0-9]{1,3}$'
+                        description: A range such as 10.0.0.0/8.
+                    parentRefs:
+                      type: array
+                      description: The Gateways of its TLSRoutes. They have to pass TLS through.
+                      minItems: 1
+                      maxItems: 8
+                      items:
+                        type: object
+                        description: One Gateway.
+                        required: [name]
+                        properties:
+                          name:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            description: The name of the Gateway.
+                          namespace:
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                            description: Its namespace, if that is not the cluster's.
+                          sectionName:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            description: The name of its listener.
+                    hostTemplate:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: '^[-a-z0-9.]*[{]nodeId[}][-a-z0-9.]*$'
+                      description: The name of each broker at the Gateway, such as b{nodeId}.kafka.example.com.
+                    advertisedPort:
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 65535
+                      description: The port of the Gateway; 443 if it is not given.
+                x-kubernetes-validations:
+                - rule: 'self.all(l, l.port == 9092 ? !has(l.tls) && !has(l.authentication) && l.type == ''Internal'' : has(l.tls) && has(l.authentication))'
+                  message: the listener on port 9092 is the plain one, of type Internal; every other needs tls and authentication
+                - rule: 'self.all(l, !(l.port in [9091, 9093, 9404, 9644]) && self.exists_one(o, o.port == l.port))'
+                  message: each listener needs a port of its own; 9091, 9093, 9404 and 9644 are those of the nodes
+                - rule: 'self.all(l, !has(l.tls) || !(l.name in [''plaintext'', ''controller'', ''replication'', ''loopback'']))'
+                  message: the names plaintext, controller, replication and loopback are taken
+                - rule: 'self.all(l, !has(l.tls) || !has(l.tls.certificateRef) || !has(l.tls.issuerRef))'
+                  message: tls takes certificateRef or issuerRef, not both
+                - rule: 'self.all(l, !has(l.authentication) || l.authentication.all(a, [has(a.issuer), has(a.audience), has(a.jwksUri)].all(h, h == (a.type == ''OAuthBearer''))))'
+                  message: OAuthBearer needs issuer, audience and jwksUri, and no other type takes them
+                - rule: 'self.all(l, l.type == ''TLSRoute'' ? has(l.parentRefs) && has(l.hostTemplate) && has(l.bootstrap) && has(l.bootstrap.host) : !has(l.parentRefs) && !has(l.hostTemplate) && !has(l.advertisedPort))'
+                  message: type TLSRoute needs parentRefs, hostTemplate and bootstrap.host; no other takes parentRefs, hostTemplate or advertisedPort
+                - rule: 'self.all(l, l.type != ''Internal'' || (!has(l.bootstrap) && !has(l.annotations)))'
+                  message: type Internal takes neither bootstrap nor annotations
+                - rule: 'self.all(l, (l.type == ''NodePort'' || !has(l.bootstrap) || !has(l.bootstrap.nodePort)) && (l.type == ''LoadBalancer'' || !has(l.loadBalancerSourceRanges)) && (l.type in [''NodePort'', ''LoadBalancer''] || !has(l.advertisedHostTemplate)))'
+                  message: bootstrap.nodePort is for type NodePort, loadBalancerSourceRanges for LoadBalancer, advertisedHostTemplate for these two
+                - rule: 'self.all(l, l.type != ''NodePort'' || !has(l.tls) || !has(l.tls.issuerRef) || has(l.advertisedHostTemplate))'
+                  message: type NodePort with issuerRef needs advertisedHostTemplate, since the certificate is ordered before the brokers have machines
+              authorization:
+                type: object
+                description: With this, clients may do only what an ACL allows them. Those of the plain listener are User:ANONYMOUS.
+                required: [type]
+                properties:
+                  type:
+                    type: string
+                    maxLength: 16
+                    enum: [Simple]
+                    description: Simple stands for Kafka's ACLs.
+                  superUsers:
+                    type: array
+                    description: Who may do everything that a client can.
+                    minItems: 1
+                    maxItems: 100
+                    items:
+                      type: string
+                      minLength: 1
+                      maxLength: 512
+                      pattern: '^User:[^;\n\r]+$'
+                      description: A principal such as User:admin, or User:CN=admin for a certificate.
+              certificates:
+                type: object
+                description: The certificates that the operator issues to nodes, listeners and users.
+                properties:
+                  caSecretRef:
+                    type: object
+                    description: A Secret with tls.crt and tls.key of a CA of yours, to sign for listeners and users in place of the operator's. MutualTLS lets in all that it, or one in its ca.crt, has signed. The nodes keep a CA of their own.
+                    required: [name]
+                    properties:
+                      name:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                        description: The name of the Secret, in the namespace of the cluster.
+                  duration:
+                    type: string
+                    minLength: 1
+                    maxLength: 20
+                    pattern: '^([0-9]{1,6}[hms]){1,3}$'
+                    default: 8760h
+                    description: How long a certificate lasts. The operator's CAs last ten times as long.
+                  renewBefore:
+                    type: string
+                    minLength: 1
+                    maxLength: 20
+                    pattern: '^([0-9]{1,6}[hms]){1,3}$'
+                    default: 720h
+                    description: How long before its end a certificate is replaced.
+                x-kubernetes-validations:
+                - rule: 'duration(self.duration) <= duration(''87600h'') && duration(self.renewBefore) >= duration(''10m'') && duration(self.renewBefore) + duration(self.renewBefore) <= duration(self.duration)'
+                  message: duration is at most 87600h; renewBefore (720h if not given) is at least 10m and at most half of it
               allowedNamespaces:
                 type: array
                 description: Other namespaces whose KafkaTopics may be about topics of this cluster, and which names these topics may have. That counts for topics that are there already too. The cluster's own namespace may have them all.
@@ -404,6 +663,8 @@ spec:
               message: topicDefaults.minInSyncReplicas is larger than replicationFactor (the number of brokers and at most 3 if not given), so that no produce with acks=all could succeed
             - rule: '!has(self.resources) || !has(self.podTemplate) || !has(self.podTemplate.resources)'
               message: 'podTemplate.resources is the former name of resources: leave it out where resources is given'
+            - rule: '!has(self.networkPolicy) || self.networkPolicy != ''None'' || !has(self.listeners) || self.listeners.all(l, !has(l.networkPolicyPeers))'
+              message: networkPolicyPeers have no effect where networkPolicy is None
             - rule: has(self.storage.storageClassName) == has(oldSelf.storage.storageClassName)
               message: storage.storageClassName cannot be added or removed after creation
           status:
@@ -458,6 +719,38 @@ spec:
                     bootstrapServers:
                       type: string
                       description: The address that clients of this listener start from.
+                    type:
+                      type: string
+                      description: How clients reach a listener with TLS.
+                    tls:
+                      type: boolean
+                      description: Whether it speaks TLS.
+                    authentication:
+                      type: array
+                      description: How its clients prove who they are.
+                      items:
+                        type: string
+                        description: A type, as in spec.listeners.
+                    caCertificate:
+                      type: string
+                      description: The certificates that its clients have to trust, in PEM, where they are known.
+              nodeTLS:
+                type: string
+                description: How far all nodes have come with TLS between them, on the way plain, accept, dial, require, or back.
+              certificates:
+                type: object
+                description: The certificates that are in use.
+                properties:
+                  clientsCASecret:
+                    type: string
+                    description: The Secret with the CA that signs for listeners and users.
+                  notAfter:
+                    type: object
+                    description: When each certificate ends, by the name of its Secret.
+                    additionalProperties:
+                      type: string
+                      format: date-time
+                      description: The end of the certificate.
               brokers:
                 type: array
                 description: The brokers by node id.
@@ -904,6 +1197,18 @@ rules:
 - apiGroups: [""]
   resources: [services, serviceaccounts]
   verbs: [get, list, watch, create, patch]
+# Listeners for clients from outside have a Service for each broker, which goes with the listener or the broker, and takes
+# its TLSRoute along.
+- apiGroups: [""]
+  resources: [services]
+  verbs: [delete]
+- apiGroups: [gateway.networking.k8s.io]
+  resources: [tlsroutes]
+  verbs: [get, create, patch]
+# For a listener with tls.issuerRef.
+- apiGroups: [cert-manager.io]
+  resources: [certificates]
+  verbs: [get, create, patch, delete]
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [get, list, watch, create, patch]

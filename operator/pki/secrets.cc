@@ -4,6 +4,12 @@
 
 namespace penstock::pki {
 
+Entries entries_of(const kube::Json& secret) {
+  Entries entries = kube::text_map(kube::object_at(secret, "/data"));
+  for (auto& [name, value] : entries) value = base::decode_base64(value);
+  return entries;
+}
+
 std::string entry_of(const kube::Json& secret, const std::string& name) {
   return base::decode_base64(kube::member_text(kube::value_at(secret, "/data"), name));
 }

@@ -3,6 +3,7 @@
 // Threads: pure functions.
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "operator/kube/object/object.h"
@@ -19,6 +20,9 @@ struct Authority {
   std::string trusted;  // The signer's certificate, with the one before or after it while they overlap.
 };
 
+// Decoded.
+using Entries = std::map<std::string, std::string>;
+Entries entries_of(const kube::Json& secret);
 // Decoded; empty when there is none.
 std::string entry_of(const kube::Json& secret, const std::string& name);
 KeyPair pair_of(const kube::Json& secret);

@@ -20,6 +20,13 @@ namespace penstock::reconcile {
 struct AdminPort {
   std::string host;
   std::string token;
+  std::string keys_of{};  // "NAMESPACE/NAME" of the cluster, if its node has keys; else empty.
+};
+
+// Of what a node mounts, what it has read.
+struct TlsInUse {
+  std::string phase;
+  std::string digest;
 };
 
 struct ClusterView {
@@ -87,6 +94,8 @@ class BrokerAdmin {
   virtual ~BrokerAdmin() = default;
   virtual aio::Task<base::Result<ClusterView>> describe_cluster(AdminPort port) = 0;
   virtual aio::Task<base::Result<BrokerProcess>> describe_broker(AdminPort port) = 0;
+  // At its monitor port, which answers whatever its keys are.
+  virtual aio::Task<base::Result<TlsInUse>> describe_tls(std::string host) = 0;
   // Where it runs, from now on and after its restarts; empty for nowhere special. kConflict: its config says
   // it.
   virtual aio::Task<base::Result<>> set_rack(AdminPort port, std::string rack) = 0;

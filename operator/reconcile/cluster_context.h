@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "operator/reconcile/deps.h"
+#include "operator/reconcile/security_state.h"
 #include "operator/reconcile/step.h"
 #include "operator/resources/broker_config.h"
 #include "operator/resources/deleted_topic.h"
@@ -43,6 +44,7 @@ struct ClusterContext {
   bool is_asleep = false;  // No broker runs, as spec.state asks.
   resources::ClusterIdentity identity{};
   std::string admin_token{};  // What the brokers' admin ports ask for.
+  SecurityState security{};
   // As a broker told when values have changed; else empty.
   struct {
     ConfigKinds by_name;
@@ -122,6 +124,10 @@ StepResult find_identity(ClusterContext& context);  // Makes none: without one t
 StepResult reconcile_hibernation(ClusterContext& context);
 StepResult reconcile_admin_secret(ClusterContext& context);
 StepResult find_admin_secret(ClusterContext& context);  // Makes none, as find_identity.
+StepResult reconcile_authority_owners(ClusterContext& context);
+StepResult reconcile_node_tls(ClusterContext& context);
+StepResult reconcile_listeners(ClusterContext& context);
+StepResult reconcile_listener_keys(ClusterContext& context);
 StepResult observe_brokers(ClusterContext& context);
 StepResult look_for_deaths(ClusterContext& context);
 StepResult report_deaths(ClusterContext& context);

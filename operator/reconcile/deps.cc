@@ -175,13 +175,17 @@ bool is_pod_ready(const Json& pod) {
 }
 
 std::string ready_endpoints(const Deps& deps, const std::string& ns, const std::string& cluster_name) {
+  const std::vector<const Json*> pods = broker_pods(deps, ns, cluster_name);
+  // A client learns only of brokers that have the listener it came by. All have one of these two.
+  const bool has_own_port = std::ranges::all_of(
+      pods, [](const Json* pod) { return resources::has_port(*pod, resources::kReplicationPort); });
   std::string endpoints;
-  for (const Json* pod : broker_pods(deps, ns, cluster_name)) {
+  for (const Json* pod : pods) {
     const std::string address = kube::text_at(*pod, "/status/podIP");
     if (!is_pod_ready(*pod) || address.empty()) continue;
     if (!endpoints.empty()) endpoints += ',';
     endpoints += address.contains(':') ? "[" + address + "]" : address;
-    endpoints += ":" + std::to_string(resources::kClientPort);
+    endpoints += ":" + std::to_string(has_own_port ? resources::kReplicationPort : resources::kClientPort);
   }
   return endpoints;
 }

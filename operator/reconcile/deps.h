@@ -73,7 +73,7 @@ std::vector<const Json*> node_pods(const Deps& deps, const std::string& ns, cons
 std::vector<const Json*> broker_pods(const Deps& deps, const std::string& ns,
                                      const std::string& cluster_name);
 
-// "10.0.0.1:9092,10.0.0.2:9092": the client listeners of the pods that are ready; empty when none is.
+// "10.0.0.1:9092,10.0.0.2:9092": where brokers reach the pods that are ready; empty when none is.
 std::string ready_endpoints(const Deps& deps, const std::string& ns, const std::string& cluster_name);
 
 bool is_pod_ready(const Json& pod);

@@ -9,6 +9,8 @@
 
 #include "base/bytes.h"
 #include "base/json_depth.h"
+#include "operator/reconcile/node_dialer.h"
+#include "operator/resources/security.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -115,10 +117,14 @@ bool ClusterView::is_serving(std::int32_t id) const {
 }
 
 aio::Task<Result<HttpBrokerAdmin::Reply>> HttpBrokerAdmin::call(AdminPort port, std::string method,
-                                                                std::string target, std::string body) {
+                                                                std::string target, std::string body,
+                                                                std::optional<std::uint16_t> other_port) {
+  const std::uint16_t number = other_port.value_or(port_);
   const base::MonoTime deadline = reactor_.now() + kCallTimeout;
-  const std::string where = port.host + ":" + std::to_string(port_) + " " + method + " " + target;
-  auto opened = co_await transport_.connect(port.host, port_, deadline);
+  const std::string where = port.host + ":" + std::to_string(number) + " " + method + " " + target;
+  const bool has_keys = nodes_ != nullptr && !port.keys_of.empty();
+  auto opened = co_await (has_keys ? nodes_->connect(port.keys_of, port.host, number, deadline)
+                                   : transport_.connect(port.host, number, deadline));
   if (!opened) co_return fail(opened.error().context(method + " " + target));
   const std::shared_ptr<aio::Stream> stream = std::move(*opened);
   // The stream's own calls have no deadline: it is closed at ours.
@@ -164,6 +170,13 @@ aio::Task<Result<BrokerProcess>> HttpBrokerAdmin::describe_broker(AdminPort port
   CO_TRY_ASSIGN(const Json object, object_of(reply.status, reply.body, "/v1/broker"));
   co_return BrokerProcess{field(object, "id", -1), field(object, "epoch", std::int64_t{-1}),
                           read_disk(object)};
+}
+
+aio::Task<Result<TlsInUse>> HttpBrokerAdmin::describe_tls(std::string host) {
+  CO_TRY_ASSIGN(const Reply reply,
+                co_await call({std::move(host), ""}, "GET", "/tls", "", resources::kMonitorPort));
+  CO_TRY_ASSIGN(const Json object, object_of(reply.status, reply.body, "/tls"));
+  co_return TlsInUse{field(object, "phase", std::string()), field(object, "digest", std::string())};
 }
 
 aio::Task<Result<StopAnswer>> HttpBrokerAdmin::reserve_stop(AdminPort port, std::int32_t broker,

@@ -15,6 +15,8 @@
 #include "kafka/messages/incremental_alter_configs_request.h"
 #include "kafka/messages/incremental_alter_configs_response.h"
 #include "operator/reconcile/kafka_answers.h"
+#include "operator/reconcile/node_dialer.h"
+#include "operator/resources/security.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -211,15 +213,20 @@ aio::Task<Result<>> KafkaTopicAdmin::check_defaults(Configs configs) {
   co_return co_await alter({kafka::kResourceBroker, "", ConfigChanges(configs.begin(), configs.end()), true});
 }
 
-std::shared_ptr<KafkaTopicAdmin> KafkaTopicAdmins::make(const std::string& endpoints) {
+std::shared_ptr<KafkaTopicAdmin> KafkaTopicAdmins::make(const std::string& cluster_key,
+                                                        const std::string& endpoints) {
   // Endpoints come from pod addresses, which the API server has checked; a bad one leaves a client that
   // reaches none.
   auto bootstrap = kafka::parse_endpoints(endpoints).value_or(std::vector<kafka::Endpoint>{{"127.0.0.1", 1}});
-  auto admin = std::make_unique<KafkaTopicAdmin>(reactor_, transport_, random_, std::move(bootstrap));
+  std::shared_ptr<aio::Transport> as_node;
+  if (nodes_ != nullptr && endpoints.ends_with(":" + std::to_string(resources::kReplicationPort)))
+    as_node = nodes_->transport_of(cluster_key);
+  auto admin = std::make_unique<KafkaTopicAdmin>(reactor_, as_node ? *as_node : transport_, random_,
+                                                 std::move(bootstrap));
   // Its connections end before it does, so the last holder hands it over.
-  std::shared_ptr<KafkaTopicAdmin> shared(admin.release(), [this](KafkaTopicAdmin* last) {
+  std::shared_ptr<KafkaTopicAdmin> shared(admin.release(), [this, as_node](KafkaTopicAdmin* last) {
     std::unique_ptr<KafkaTopicAdmin> owned(last);
-    if (!gate_.is_closed()) aio::spawn(gate_, "retire an admin client", retire(std::move(owned)));
+    if (!gate_.is_closed()) aio::spawn(gate_, "retire an admin client", retire(as_node, std::move(owned)));
   });
   std::erase_if(lent_, [](const auto& lent) { return lent.expired(); });
   lent_.push_back(shared);
@@ -230,16 +237,22 @@ std::shared_ptr<TopicAdmin> KafkaTopicAdmins::of(const std::string& cluster_key,
                                                  const std::string& endpoints) {
   if (stopped_) return stopped_;
   Entry& entry = entries_[cluster_key];
-  if (!entry.admin || entry.endpoints != endpoints) entry = {endpoints, make(endpoints)};
+  if (!entry.admin || entry.endpoints != endpoints) entry = {endpoints, make(cluster_key, endpoints)};
   return entry.admin;
 }
 
-void KafkaTopicAdmins::forget(const std::string& cluster_key) { entries_.erase(cluster_key); }
+void KafkaTopicAdmins::forget(const std::string& cluster_key) {
+  entries_.erase(cluster_key);
+  if (nodes_ != nullptr) nodes_->forget(cluster_key);
+}
 
-aio::Task<> KafkaTopicAdmins::retire(std::unique_ptr<KafkaTopicAdmin> admin) { co_await admin->stop(); }
+aio::Task<> KafkaTopicAdmins::retire(std::shared_ptr<aio::Transport>,
+                                     std::unique_ptr<KafkaTopicAdmin> admin) {
+  co_await admin->stop();
+}
 
 aio::Task<> KafkaTopicAdmins::stop() {
-  stopped_ = make("");
+  stopped_ = make("", "");
   for (const auto& weak : std::exchange(lent_, {})) {
     if (const auto lent = weak.lock()) co_await lent->stop();
   }

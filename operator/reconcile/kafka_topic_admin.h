@@ -81,10 +81,14 @@ class KafkaTopicAdmin final : public TopicAdmin {
   kafka::KafkaAccessAdmin access_{client_};
 };
 
+class NodeDialer;
+
 class KafkaTopicAdmins final : public TopicAdmins {
  public:
-  KafkaTopicAdmins(aio::Reactor& reactor, aio::Transport& transport, base::Random& random)
-      : reactor_(reactor), transport_(transport), random_(random) {}
+  // Without `nodes` it speaks no TLS.
+  KafkaTopicAdmins(aio::Reactor& reactor, aio::Transport& transport, base::Random& random,
+                   NodeDialer* nodes = nullptr)
+      : reactor_(reactor), transport_(transport), random_(random), nodes_(nodes) {}
   aio::Task<> stop();
 
   std::shared_ptr<TopicAdmin> of(const std::string& cluster_key, const std::string& endpoints) override;
@@ -95,12 +99,14 @@ class KafkaTopicAdmins final : public TopicAdmins {
     std::string endpoints;
     std::shared_ptr<KafkaTopicAdmin> admin;
   };
-  std::shared_ptr<KafkaTopicAdmin> make(const std::string& endpoints);
-  static aio::Task<> retire(std::unique_ptr<KafkaTopicAdmin> admin);
+  std::shared_ptr<KafkaTopicAdmin> make(const std::string& cluster_key, const std::string& endpoints);
+  static aio::Task<> retire(std::shared_ptr<aio::Transport> its_transport,
+                            std::unique_ptr<KafkaTopicAdmin> admin);
 
   aio::Reactor& reactor_;
   aio::Transport& transport_;
   base::Random& random_;
+  NodeDialer* const nodes_;
   aio::Gate gate_;  // Before the clients, whose ends ask for it.
   std::map<std::string, Entry> entries_;
   std::vector<std::weak_ptr<KafkaTopicAdmin>> lent_;  // All that may still be held.

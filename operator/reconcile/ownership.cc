@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/log.h"
+#include "operator/resources/diff.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -111,6 +112,20 @@ aio::Task<Result<Json>> find_or_make(Deps& deps, kube::Kind kind, Json wanted) {
   }
   deps.store.of(kind).put_answer(live);
   co_return live;
+}
+
+aio::Task<Result<Json>> apply_unwatched(Deps& deps, kube::Kind kind, Json desired) {
+  auto live = co_await deps.kube.get(kind, kube::namespace_of(desired), kube::name_of(desired));
+  if (!live && live.error().code() != Errc::kNotFound) co_return live;
+  if (live) CO_TRY(check_owner(kind, desired, *live));
+  if (live && resources::is_covered(desired, *live)) co_return live;
+  co_return co_await deps.kube.apply(kind, std::move(desired), {});
+}
+
+aio::Task<Result<>> check_is_as_asked(Deps& deps, const Json& cluster) {
+  CO_TRY_ASSIGN(const bool is_same, co_await is_still_there(deps, kube::kKafkaClusterKind, cluster));
+  if (is_same) co_return Result<>();
+  co_return base::fail(Errc::kConflict, "KafkaCluster " + kube::name_of(cluster) + " has just changed");
 }
 
 aio::Task<> keep_sets_in_sight(Deps& deps, kube::ObjectMeta cluster) {

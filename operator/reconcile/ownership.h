@@ -19,6 +19,13 @@ aio::Task<base::Result<>> check_owner_is_there(Deps& deps, const Json& desired, 
 // is none. Labels and an owner that it has lost are put back. ERRORS: as of apply_if_needed().
 aio::Task<base::Result<Json>> find_or_make(Deps& deps, kube::Kind kind, Json wanted);
 
+// As apply_if_needed(), for a kind that is not watched; gives the object as it is.
+// ERRORS: also kNotFound when the API server does not have the kind.
+aio::Task<base::Result<Json>> apply_unwatched(Deps& deps, kube::Kind kind, Json desired);
+
+// ERRORS: kConflict when the KafkaCluster is another by now, asks for something else, or goes.
+aio::Task<base::Result<>> check_is_as_asked(Deps& deps, const Json& cluster);
+
 // Puts back the labels of the cluster's StatefulSets that somebody has taken off: without them a set is out
 // of sight, or taken for another one. To be called before anything of them is read.
 aio::Task<> keep_sets_in_sight(Deps& deps, kube::ObjectMeta cluster);

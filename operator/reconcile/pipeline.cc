@@ -16,6 +16,7 @@ using base::Result;
 constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     // However wrong the resource is: what keeps the data must not wait.
     {"claims", reconcile_claim_owners},
+    {"authority owners", reconcile_authority_owners},
     // Nothing that runs is touched for the sake of a resource that is wrong.
     {"validate", validate_cluster},
     {"pools", reconcile_pools},
@@ -24,6 +25,8 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     // Without brokers there is nothing else to do.
     {"hibernation", reconcile_hibernation},
     {"admin secret", reconcile_admin_secret},
+    // Before all that needs an answer of a node: its keys may have ended.
+    {"node TLS", reconcile_node_tls},
     {"brokers", observe_brokers},
     {"lost quorum", find_lost_quorum},
     {"disks", observe_disks},
@@ -36,6 +39,9 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     {"services", reconcile_services},
     // Before the first StatefulSet, by which it knows a new cluster.
     {"network policy", reconcile_network_policy},
+    {"listeners", reconcile_listeners},
+    // After them, whose addresses the certificates name.
+    {"listener keys", reconcile_listener_keys},
     {"config check", check_config},
     // Before the StatefulSet, whose pods mount them.
     {"config", reconcile_config},

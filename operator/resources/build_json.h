@@ -19,6 +19,9 @@ Json labels_with_version(const KafkaCluster& cluster, const std::string& compone
 // An object with our labels, owned by the cluster.
 Json object_of(const KafkaCluster& cluster, const char* api_version, const char* kind,
                const std::string& name, const std::string& component);
+// Of all brokers.
+Json service_of(const KafkaCluster& cluster, const std::string& name, Json ports);
+Json service_port(const std::string& name, int number);
 // With the annotation that holds the hash of the rest.
 Json sealed(Json object);
 

@@ -7,6 +7,7 @@
 
 #include "operator/resources/admin_secret.h"
 #include "operator/resources/build_json.h"
+#include "operator/resources/pod_security.h"
 
 namespace penstock::resources {
 
@@ -104,8 +105,8 @@ Json identity_annotations(const ClusterIdentity& identity) {
 std::string identity_name(const KafkaCluster& cluster) { return cluster.meta.name + "-identity"; }
 std::string service_account_name(const KafkaCluster& cluster) { return cluster.meta.name + "-brokers"; }
 std::string bootstrap_service_name(const KafkaCluster& cluster) { return cluster.meta.name + "-bootstrap"; }
-std::string bootstrap_servers(const KafkaCluster& cluster) {
-  return bootstrap_service_name(cluster) + "." + cluster.meta.ns + ".svc:" + std::to_string(kClientPort);
+std::string bootstrap_servers(const KafkaCluster& cluster, int port) {
+  return bootstrap_service_name(cluster) + "." + cluster.meta.ns + ".svc:" + std::to_string(port);
 }
 std::string pod_selector_text(const KafkaCluster& cluster) {
   const std::string brokers =
@@ -177,18 +178,18 @@ std::string escaped(const std::string& value) {
   return out;
 }
 
-Json service(const KafkaCluster& cluster, const std::string& name, Json ports) {
+}  // namespace
+
+Json service_of(const KafkaCluster& cluster, const std::string& name, Json ports) {
   Json object = object_of(cluster, "v1", "Service", name, "broker");
   object["spec"] = {{"selector", {{kClusterLabel, cluster.meta.name}, {kComponentLabel, "broker"}}},
                     {"ports", std::move(ports)}};
   return object;
 }
 
-Json port(const char* name, int number) {
+Json service_port(const std::string& name, int number) {
   return {{"name", name}, {"port", number}, {"targetPort", number}, {"protocol", "TCP"}};
 }
-
-}  // namespace
 
 base::Result<ClusterIdentity> read_identity(const Json& config_map) {
   return read_identity_fields(config_map.value("data", Json::object()), "clusterId", "nodeIdBase",
@@ -209,8 +210,9 @@ Json build_service_account(const KafkaCluster& cluster, const BuildOptions& opti
 }
 
 Json build_brokers_service(const KafkaCluster& cluster) {
-  Json object = service(cluster, brokers_service_name(cluster.meta),
-                        Json::array({port("kafka", kClientPort), port("controller", kControllerPort)}));
+  Json object = service_of(
+      cluster, brokers_service_name(cluster.meta),
+      Json::array({service_port("kafka", kClientPort), service_port("controller", kControllerPort)}));
   // It gives names to the pods of controllers too.
   object["spec"]["selector"].erase(kComponentLabel);
   object["spec"]["clusterIP"] = "None";
@@ -219,8 +221,14 @@ Json build_brokers_service(const KafkaCluster& cluster) {
   return sealed(std::move(object));
 }
 
-Json build_bootstrap_service(const KafkaCluster& cluster) {
-  return sealed(service(cluster, bootstrap_service_name(cluster), Json::array({port("kafka", kClientPort)})));
+Json build_bootstrap_service(const KafkaCluster& cluster, NodeTls phase, bool has_plain_pods) {
+  const std::vector<Listener> listeners = listeners_in(cluster.security, phase);
+  Json ports = Json::array();
+  for (const Listener& listener : listeners)
+    ports.push_back(service_port(port_name(listener), listener.port));
+  if (has_plain_pods && std::ranges::all_of(listeners, &Listener::has_tls))
+    ports.push_back(service_port("kafka", kClientPort));
+  return sealed(service_of(cluster, bootstrap_service_name(cluster), std::move(ports)));
 }
 
 std::string server_properties(const KafkaCluster& cluster, const Plan& plan) {

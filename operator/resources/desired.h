@@ -63,7 +63,7 @@ std::string identity_name(const KafkaCluster& cluster);
 std::string service_account_name(const KafkaCluster& cluster);
 std::string bootstrap_service_name(const KafkaCluster& cluster);
 // "demo-bootstrap.kafka.svc:9092"
-std::string bootstrap_servers(const KafkaCluster& cluster);
+std::string bootstrap_servers(const KafkaCluster& cluster, int port = kClientPort);
 
 // Of the pods that spec.replicas counts: "penstock.dev/cluster=demo,app.kubernetes.io/component=broker"
 std::string pod_selector_text(const KafkaCluster& cluster);
@@ -79,7 +79,9 @@ base::Result<ClusterIdentity> read_identity_annotations(const Json& metadata);
 // Pods take the pull secrets from it when they start, so that another list of them restarts none.
 Json build_service_account(const KafkaCluster& cluster, const BuildOptions& options);
 Json build_brokers_service(const KafkaCluster& cluster);
-Json build_bootstrap_service(const KafkaCluster& cluster);
+// `has_plain_pods`: some still have the plain listener, whatever is asked.
+Json build_bootstrap_service(const KafkaCluster& cluster, NodeTls phase = NodeTls::kOff,
+                             bool has_plain_pods = true);
 Json build_stateful_set(const KafkaCluster& cluster, const Pool& pool, const Plan& plan,
                         const ClusterIdentity& identity, const std::string& config_map_name,
                         const BuildOptions& options);
@@ -87,6 +89,9 @@ Json build_stateful_set(const KafkaCluster& cluster, const Pool& pool, const Pla
 Json build_disruption_budget(const KafkaCluster& cluster, int evictions);
 // Closes the controller and the admin port, and nothing else.
 Json build_network_policy(const KafkaCluster& cluster, const BuildOptions& options);
+// Where the nodes have a port of their own: opens each port to those whom it is for, and nothing else.
+// `has_keyless_pods`: some are still as without TLS, and need the plain port and the admin port as before.
+Json build_listener_policy(const KafkaCluster& cluster, const BuildOptions& options, bool has_keyless_pods);
 
 std::string server_properties(const KafkaCluster& cluster, const Plan& plan);
 

@@ -95,6 +95,7 @@ base::Result<KafkaCluster> KafkaCluster::parse(const Json& object) {
   cluster.rack_topology_key = kube::text_at(spec, "/rack/topologyKey");
   cluster.lost_brokers.is_replaced = kube::text_at(spec, "/lostBrokers/policy") == "Replace";
   cluster.lost_brokers.after_ms = parse_duration_ms(kube::text_at(spec, "/lostBrokers/after")).value_or(0);
+  cluster.security = read_security(cluster.meta.name, spec);
   cluster.is_suspended = spec.value("suspend", false);
   cluster.is_hibernated = kube::text_at(spec, "/state") == "Hibernated";
   if (spec.contains("networkPolicy")) cluster.has_network_policy = spec["networkPolicy"] == "Managed";

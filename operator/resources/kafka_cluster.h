@@ -13,6 +13,7 @@
 #include "operator/kube/object/object.h"
 #include "operator/resources/pool.h"
 #include "operator/resources/schema.h"
+#include "operator/resources/security.h"
 
 namespace penstock::resources {
 
@@ -40,6 +41,7 @@ struct KafkaCluster {
   std::int64_t undelete_window_ms = 0;  // How long a deleted topic can be taken back.
   std::string rack_topology_key;        // The label of nodes that has the rack; empty: there are none.
   LostBrokers lost_brokers;
+  Security security;
   bool is_suspended = false;
   bool is_hibernated = false;  // No broker is to run.
   std::optional<bool> has_network_policy;

@@ -1,4 +1,4 @@
-// Who reaches the brokers' pods: everybody, but for two ports.
+// Who reaches the brokers' pods: everybody, but for two ports; with listeners, whom each is for.
 //
 // A NetworkPolicy can only open. Whoever closes the namespace to others by policies of their own therefore
 // wants spec.networkPolicy: None.
@@ -29,10 +29,36 @@ Json collectors() {
   });
 }
 
+// `peers`: null for everybody.
+Json open(int port, Json peers) {
+  Json rule = {{"ports", Json::array({tcp(port, port)})}};
+  if (!peers.is_null()) rule["from"] = std::move(peers);
+  return rule;
+}
+
+// And for `peers`.
+Json for_operator(int port, Json peers, const BuildOptions& options) {
+  // An operator outside of Kubernetes could be anywhere.
+  if (options.operator_namespace.empty()) return open(port, nullptr);
+  const Json labels = {{"kubernetes.io/metadata.name", options.operator_namespace}};
+  peers.push_back({{"namespaceSelector", {{"matchLabels", labels}}}});
+  return open(port, std::move(peers));
+}
+
+Json nodes_of(const KafkaCluster& cluster) { return {{"matchLabels", {{kClusterLabel, cluster.meta.name}}}}; }
+
+Json policy(const KafkaCluster& cluster, Json ingress) {
+  Json object = object_of(cluster, "networking.k8s.io/v1", "NetworkPolicy", cluster.meta.name, "broker");
+  object["spec"] = {{"podSelector", nodes_of(cluster)},
+                    {"policyTypes", Json::array({"Ingress"})},
+                    {"ingress", std::move(ingress)}};
+  return sealed(std::move(object));
+}
+
 }  // namespace
 
 Json build_network_policy(const KafkaCluster& cluster, const BuildOptions& options) {
-  const Json nodes = {{"matchLabels", {{kClusterLabel, cluster.meta.name}}}};
+  const Json nodes = nodes_of(cluster);
   // The client port by itself: where a network does not know ranges, only their first port is open.
   const Json others = Json::array({tcp(kClientPort, kClientPort), tcp(1, kControllerPort - 1),
                                    tcp(kControllerPort + 1, kAdminPort - 1), tcp(kAdminPort + 1, 65535)});
@@ -41,18 +67,25 @@ Json build_network_policy(const KafkaCluster& cluster, const BuildOptions& optio
        Json{{"ports", Json::array({tcp(kControllerPort, kControllerPort), tcp(kAdminPort, kAdminPort)})},
             {"from", Json::array({Json{{"podSelector", nodes}}})}}});
   // The kubelet's probes come from the pod's own node, which no policy keeps out.
-  Json admin = {{"ports", Json::array({tcp(kAdminPort, kAdminPort)})}};
-  // An operator outside of Kubernetes could be anywhere.
-  if (!options.operator_namespace.empty()) {
-    admin["from"] = collectors();
-    const Json labels = {{"kubernetes.io/metadata.name", options.operator_namespace}};
-    admin["from"].push_back({{"namespaceSelector", {{"matchLabels", labels}}}});
+  ingress.push_back(for_operator(kAdminPort, collectors(), options));
+  return policy(cluster, std::move(ingress));
+}
+
+Json build_listener_policy(const KafkaCluster& cluster, const BuildOptions& options, bool has_keyless_pods) {
+  const Json nodes = Json::array({Json{{"podSelector", nodes_of(cluster)}}});
+  Json ingress = Json::array({open(kControllerPort, nodes), for_operator(kReplicationPort, nodes, options),
+                              for_operator(kAdminPort, nodes, options),
+                              for_operator(kMonitorPort, collectors(), options)});
+  if (has_keyless_pods) ingress.push_back(for_operator(kAdminPort, collectors(), options));
+  // Who has not written the plain listener down keeps it as it was.
+  if (has_keyless_pods || cluster.security.listeners.empty()) ingress.push_back(open(kClientPort, nullptr));
+  const Json own_namespace = Json::array({Json{{"podSelector", Json::object()}}});
+  for (const Listener& listener : cluster.security.listeners) {
+    const Json by_default = listener.has_tls ? Json() : own_namespace;
+    ingress.push_back(
+        open(listener.port, listener.peers_json.empty() ? by_default : Json::parse(listener.peers_json)));
   }
-  ingress.push_back(std::move(admin));
-  Json object = object_of(cluster, "networking.k8s.io/v1", "NetworkPolicy", cluster.meta.name, "broker");
-  object["spec"] = {
-      {"podSelector", nodes}, {"policyTypes", Json::array({"Ingress"})}, {"ingress", std::move(ingress)}};
-  return sealed(std::move(object));
+  return policy(cluster, std::move(ingress));
 }
 
 }  // namespace penstock::resources

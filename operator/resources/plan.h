@@ -41,6 +41,8 @@ struct Plan {
   std::vector<PoolPlan> pools;
   // Where pods find the metadata quorum when they do not know it, as of controller_addresses().
   std::string bootstrap{};
+  NodeTls node_tls = NodeTls::kOff;  // Kept in the Secret with the nodes' keys.
+  std::int32_t address_changes = 0;  // Kept in the ConfigMap with the brokers' addresses.
 
   // As the cluster asks. Where its pools begin is not known yet.
   static Plan of(const KafkaCluster& cluster);

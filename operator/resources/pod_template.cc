@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/kube/object/object.h"
+#include "operator/resources/pod_security.h"
 
 namespace penstock::resources {
 namespace {
@@ -42,8 +43,9 @@ constexpr auto kOfBroker = std::to_array<Row>({{kDirective, kNotHere},
                                                {"image", "use spec.image"},
                                                {"resources", "use spec.resources"}});
 constexpr auto kVolumes = std::to_array<std::string_view>({"data", "config", "first-start", "admin"});
-constexpr auto kDirectories = std::to_array<std::string_view>(
-    {"/var/lib/penstock", "/etc/penstock", "/etc/penstock-first-start", "/etc/penstock-admin"});
+constexpr auto kDirectories =
+    std::to_array<std::string_view>({"/var/lib/penstock", "/etc/penstock", "/etc/penstock-first-start",
+                                     "/etc/penstock-admin", kSecurityDirectory});
 // A broker may take 30 s to hand its partitions over, and then closes its logs.
 constexpr std::int64_t kGraceSecondsMin = 45;
 
@@ -85,7 +87,8 @@ class Checker {
       add(path + ".terminationGracePeriodSeconds", "must be at least 45: a broker hands its partitions over");
     for (const Json& volume : items(spec, "volumes", path)) {
       const std::string name = kube::text_at(volume, "/name");
-      if (has(kVolumes, name)) add(path + ".volumes." + name, "is the operator's; give yours another name");
+      if (has(kVolumes, name) || name.starts_with(kSecurityVolumePrefix))
+        add(path + ".volumes." + name, "is the operator's; give yours another name");
     }
     items(spec, "topologySpreadConstraints", path);
     for (const Json& container : items(spec, "containers", path)) check_container(container, path);

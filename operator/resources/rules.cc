@@ -94,9 +94,8 @@ constexpr auto kRules = std::to_array<Rule>({
        });
      }},
     {kCluster, "spec.config", "",
-     "properties that start with sasl., ssl., security. or authorizer. and super.users are not supported by "
-     "this "
-     "version",
+     "properties that start with sasl., ssl., security. or authorizer. and super.users are not supported "
+     "here; use spec.listeners and spec.authorization",
      false,
      [](const Json& self, const Json&) {
        return no_key(self, [](std::string_view key) {
@@ -220,6 +219,13 @@ constexpr auto kRules = std::to_array<Rule>({
 
 }  // namespace
 
-std::span<const Rule> rules() { return kRules; }
+std::span<const Rule> rules() {
+  static const std::vector<Rule> kAll = [] {
+    std::vector<Rule> all(kRules.begin(), kRules.end());
+    std::ranges::copy(security_rules(), std::back_inserter(all));
+    return all;
+  }();
+  return kAll;
+}
 
 }  // namespace penstock::resources

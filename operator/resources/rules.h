@@ -24,5 +24,7 @@ struct Rule {
 };
 
 std::span<const Rule> rules();
+// Those of them that are about listeners and certificates.
+std::span<const Rule> security_rules();
 
 }  // namespace penstock::resources

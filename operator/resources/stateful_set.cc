@@ -1,9 +1,12 @@
+#include <algorithm>
+
 #include <nlohmann/json.hpp>
 
 #include "operator/resources/admin_secret.h"
 #include "operator/resources/build_json.h"
 #include "operator/resources/desired.h"
 #include "operator/resources/first_start.h"
+#include "operator/resources/pod_security.h"
 #include "operator/resources/pod_template.h"
 #include "operator/resources/restart.h"
 
@@ -23,8 +26,8 @@ Json field_env(const char* name, const char* path) {
   return {{"name", name}, {"valueFrom", {{"fieldRef", {{"fieldPath", path}}}}}};
 }
 
-Json probe(const char* path, int period_seconds, int failures) {
-  return {{"httpGet", {{"path", path}, {"port", kAdminPort}}},
+Json probe(int port, const char* path, int period_seconds, int failures) {
+  return {{"httpGet", {{"path", path}, {"port", port}}},
           {"periodSeconds", period_seconds},
           {"timeoutSeconds", 5},
           {"failureThreshold", failures}};
@@ -40,6 +43,9 @@ struct Input {
   const BuildOptions& options;
 
   const PoolPlan& own() const { return plan.at(pool.name); }
+  bool has_keys() const { return plan.node_tls >= NodeTls::kAccept; }
+  std::vector<Listener> listeners() const { return listeners_in(cluster.security, plan.node_tls); }
+  bool has_plain_listener() const { return !std::ranges::all_of(listeners(), &Listener::has_tls); }
   const char* component() const { return pool.has_brokers ? kBrokerComponent : kControllerComponent; }
   // Labels of a pool without a name are as they were before there were others.
   Json with_pool(Json labels) const {
@@ -66,18 +72,28 @@ Json node_arguments(const Input& in) {
 
 Json listener_arguments(const Input& in) {
   const std::string host = "$(POD_NAME)." + brokers_service_name(in.cluster.meta) + ".$(POD_NAMESPACE).svc";
-  const std::string client = std::to_string(kClientPort);
   const std::string controller = std::to_string(kControllerPort);
   if (!in.pool.has_brokers) {
     return Json::array({"--override", "listeners=CONTROLLER://$(POD_IP):" + controller, "--override",
                         "advertised.listeners=CONTROLLER://" + host + ":" + controller});
   }
-  return Json::array({"--override",
-                      "listeners=PLAINTEXT://$(POD_IP):" + client + ",CONTROLLER://$(POD_IP):" + controller +
-                          "$(" + kLoopbackVariable + ")",
-                      "--override",
-                      "advertised.listeners=PLAINTEXT://" + host + ":" + client + ",CONTROLLER://" + host +
-                          ":" + controller + "$(" + kLoopbackAdvertisedVariable + ")"});
+  std::string bound = "listeners=";
+  std::string advertised = "advertised.listeners=";
+  const auto add = [&](const std::string& name, int port, const std::string& address) {
+    bound += name + "://$(POD_IP):" + std::to_string(port) + ",";
+    advertised += name + "://" + address + ",";
+  };
+  for (const Listener& one : in.listeners()) add(one.kafka_name(), one.port, advertised_address(one, host));
+  if (in.plan.node_tls != NodeTls::kOff)
+    add("REPLICATION", kReplicationPort, host + ":" + std::to_string(kReplicationPort));
+  bound += "CONTROLLER://$(POD_IP):" + controller;
+  advertised += "CONTROLLER://" + host + ":" + controller;
+  // Whoever may forward a port must not get around the login.
+  if (in.has_plain_listener()) {
+    bound += std::string("$(") + kLoopbackVariable + ")";
+    advertised += std::string("$(") + kLoopbackAdvertisedVariable + ")";
+  }
+  return Json::array({"--override", bound, "--override", advertised});
 }
 
 Json arguments(const Input& in) {
@@ -97,15 +113,20 @@ Json arguments(const Input& in) {
 
 Json environment(const Input& in) {
   const std::string port = std::to_string(kClientPort);
+  const bool is_plain = !in.pool.has_brokers || in.has_plain_listener();
+  const int first_port = is_plain ? kClientPort : in.listeners().front().port;
   Json variables = Json::array({
       field_env("POD_NAME", "metadata.name"),
       field_env("POD_NAMESPACE", "metadata.namespace"),
       field_env("POD_IP", "status.podIP"),
       Json{{"name", "PENSTOCK_CONFIG"}, {"value", "/etc/penstock"}},
       // Where Kafka's tools in the pod begin.
-      Json{{"name", "PENSTOCK_BOOTSTRAP_SERVERS"}, {"value", bootstrap_servers(in.cluster)}},
+      Json{{"name", "PENSTOCK_BOOTSTRAP_SERVERS"}, {"value", bootstrap_servers(in.cluster, first_port)}},
   });
   if (!in.pool.has_brokers) return variables;
+  if (std::ranges::any_of(in.listeners(), &Listener::is_at_host_address))
+    variables.push_back(field_env(kHostAddressVariable, "status.hostIP"));
+  if (!is_plain) return variables;
   variables.push_back({{"name", kLoopbackVariable}, {"value", ",LOOPBACK://127.0.0.1:" + port}});
   variables.push_back({{"name", kLoopbackAdvertisedVariable}, {"value", ",LOOPBACK://localhost:" + port}});
   return variables;
@@ -113,17 +134,23 @@ Json environment(const Input& in) {
 
 Json ports(const Input& in) {
   Json all = Json::array();
-  const auto add = [&all](const char* name, int port) {
+  const auto add = [&all](const std::string& name, int port) {
     all.push_back({{"name", name}, {"containerPort", port}, {"protocol", "TCP"}});
   };
-  if (in.pool.has_brokers) add("kafka", kClientPort);
+  if (in.pool.has_brokers) {
+    for (const Listener& listener : in.listeners()) add(port_name(listener), listener.port);
+    if (in.plan.node_tls != NodeTls::kOff) add("replication", kReplicationPort);
+  }
   add("controller", kControllerPort);
   add("admin", kAdminPort);
+  if (in.has_keys()) add("monitor", kMonitorPort);
   return all;
 }
 
 Json container(const Input& in) {
   const KafkaCluster& cluster = in.cluster;
+  // The kubelet has no certificate.
+  const int probed = in.has_keys() ? kMonitorPort : kAdminPort;
   Json json = {
       {"name", kBrokerContainer},
       {"image", cluster.image.empty() ? in.options.default_image : cluster.image},
@@ -137,9 +164,9 @@ Json container(const Input& in) {
                     Json{{"name", "first-start"}, {"mountPath", kFirstStartDirectory}, {"readOnly", true}},
                     Json{{"name", "admin"}, {"mountPath", kAdminSecretDirectory}, {"readOnly", true}}})},
       // Recovery of a large log may take long: only a start-up that hangs for an hour is killed.
-      {"startupProbe", probe("/healthz", 1, 3600)},
-      {"livenessProbe", probe("/healthz", 10, 6)},
-      {"readinessProbe", probe("/readyz", 1, 3)},
+      {"startupProbe", probe(probed, "/healthz", 1, 3600)},
+      {"livenessProbe", probe(probed, "/healthz", 10, 6)},
+      {"readinessProbe", probe(probed, "/readyz", 1, 3)},
       {"securityContext",
        {{"allowPrivilegeEscalation", false},
         {"readOnlyRootFilesystem", true},
@@ -186,6 +213,7 @@ Json pod_template(const Input& in) {
               Json{{"name", "first-start"}, {"configMap", {{"name", first_start_name(cluster)}}}},
               Json{{"name", "admin"},
                    {"secret", {{"secretName", admin_secret_name(cluster)}, {"defaultMode", 0440}}}}})}}}};
+  add_security(cluster, in.pool, in.plan, json);
   if (!cluster.pod_template_json.empty()) merge_pod_template(Json::parse(cluster.pod_template_json), json);
   json["metadata"]["annotations"][kPodRevisionAnnotation] = content_hash(json.dump());
   if (const std::string& last = in.own().restarts.last; !last.empty())

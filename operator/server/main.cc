@@ -18,6 +18,7 @@
 #include "operator/kube/leader_elector.h"
 #include "operator/reconcile/http_broker_admin.h"
 #include "operator/reconcile/kafka_topic_admin.h"
+#include "operator/reconcile/node_dialer.h"
 #include "operator/server/health.h"
 #include "operator/server/operator.h"
 #include "operator/server/options.h"
@@ -55,8 +56,9 @@ struct Parts {
                                                                      election_options(random))
                                         : nullptr),
         client(reactor, random, credentials, client_options()),
-        admins(reactor, transport, random),
-        brokers(reactor, transport, resources::kAdminPort),
+        nodes(reactor, transport, random, client),
+        admins(reactor, transport, random, &nodes),
+        brokers(reactor, transport, resources::kAdminPort, &nodes),
         app(reactor, random, client, admins, brokers, arguments.options) {}
 
   void start() {
@@ -86,6 +88,7 @@ struct Parts {
   aio::AsioTransport transport;
   std::unique_ptr<Election> election;
   kube::HttpKubeClient client;
+  reconcile::NodeDialer nodes;
   reconcile::KafkaTopicAdmins admins;
   reconcile::HttpBrokerAdmin brokers;
   Operator app;

@@ -7,6 +7,7 @@
 
 #include "base/aio/sleep.h"
 #include "base/log.h"
+#include "operator/kube/object/rfc3339.h"
 #include "operator/reconcile/pipeline.h"
 
 namespace penstock::server {
@@ -32,6 +33,19 @@ constexpr int kSilentLooks = 2;
 
 // The cluster that a child object belongs to; empty for objects of others.
 std::string cluster_of(const Json& object) { return kube::label_of(object, resources::kClusterLabel); }
+
+void add_certificate_ends(const kube::ObjectCache& clusters, MetricsText& text) {
+  text.family("penstock_certificate_expiration_timestamp_seconds", "gauge",
+              "When the certificate in a Secret of a KafkaCluster ends, in seconds since 1970.");
+  for (const Json* cluster : clusters.all()) {
+    const kube::ObjectMeta meta = kube::read_meta(*cluster);
+    for (const auto& [secret, time] :
+         kube::text_map(kube::object_at(*cluster, "/status/certificates/notAfter"))) {
+      text.sample({{"namespace", meta.ns}, {"cluster", meta.name}, {"secret", secret}},
+                  kube::parse_rfc3339(time).value_or(0) / 1000);
+    }
+  }
+}
 
 }  // namespace
 
@@ -259,6 +273,7 @@ void Operator::add_metrics(MetricsText& text) const {
               "When a pass went well last, in seconds since 1970; 0 for never.");
   for (const PassCounts* counts : {&cluster_passes_, &topic_passes_})
     text.sample({{"controller", counts->controller}}, counts->last_success_ms / 1000);
+  add_certificate_ends(store_.clusters, text);
   text.family("workqueue_depth", "gauge", "Resources that wait for a pass.");
   text.sample({{"name", "penstock"}}, deaths_.depth() + clusters_.depth() + topics_.depth());
   text.family("penstock_operator_resources", "gauge", "Resources that are watched, by kind.");

@@ -22,6 +22,18 @@
 - apiGroups: [""]
   resources: [services, serviceaccounts]
   verbs: [get, list, watch, create, patch]
+# Listeners for clients from outside have a Service for each broker, which goes with the listener or the broker, and takes
+# its TLSRoute along.
+- apiGroups: [""]
+  resources: [services]
+  verbs: [delete]
+- apiGroups: [gateway.networking.k8s.io]
+  resources: [tlsroutes]
+  verbs: [get, create, patch]
+# For a listener with tls.issuerRef.
+- apiGroups: [cert-manager.io]
+  resources: [certificates]
+  verbs: [get, create, patch, delete]
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [get, list, watch, create, patch]

@@ -6,6 +6,7 @@
 
 #include "operator/reconcile/cluster_context.h"
 #include "operator/reconcile/live_objects.h"
+#include "operator/reconcile/ownership.h"
 #include "operator/resources/quantity.h"
 
 namespace penstock::reconcile {
@@ -31,6 +32,11 @@ Json owners_of(const ClusterContext& context, const Json& claim) {
                       {"uid", meta.uid}});
   }
   return owners;
+}
+
+Json owners_patch(const Json& live, const Json& owners) {
+  return {
+      {"metadata", {{"ownerReferences", owners}, {"resourceVersion", live["metadata"]["resourceVersion"]}}}};
 }
 
 // What is to change of its labels and annotations; empty for nothing.
@@ -77,10 +83,7 @@ StepResult reconcile_claim_owners(ClusterContext& context) {
     if (Json owners = owners_of(context, *claim);
         owners != kube::list_at(*claim, "/metadata/ownerReferences")) {
       is_given = is_given || !owners.empty();
-      Json patch;
-      patch["metadata"]["ownerReferences"] = std::move(owners);
-      patch["metadata"]["resourceVersion"] = (*claim)["metadata"]["resourceVersion"];
-      changes.emplace_back(name, std::move(patch));
+      changes.emplace_back(name, owners_patch(*claim, owners));
     }
     if (Json patch = marks_of(context, *claim); !patch.empty()) changes.emplace_back(name, std::move(patch));
   }
@@ -97,6 +100,31 @@ StepResult reconcile_claim_owners(ClusterContext& context) {
     if (changed.error().code() != base::Errc::kPermissionDenied) co_return base::fail(changed.error());
     outcome.findings.push_back(
         {Severity::kWarning, "VolumesNotMarked", "volume " + name + ": " + changed.error().what()});
+  }
+  co_return outcome;
+}
+
+// The authorities stay or go as the volumes do: clients of a cluster that is made again still trust it.
+StepResult reconcile_authority_owners(ClusterContext& context) {
+  const auto& meta = context.cluster.meta;
+  kube::KubeClient& api = context.deps.kube;
+  StepOutcome outcome = StepOutcome::go_on();
+  if (!kube::value_at(*context.object, "/status/certificates").is_object()) co_return outcome;
+  for (const std::string& name :
+       {resources::nodes_ca_name(meta.name), resources::clients_ca_name(meta.name)}) {
+    const auto live = co_await api.get(kube::kSecretKind, meta.ns, name);
+    if (!live && live.error().code() != base::Errc::kNotFound) co_return base::fail(live.error());
+    if (!live || kube::label_of(*live, resources::kClusterLabel) != meta.name || is_going(*live, meta.uid))
+      continue;
+    const Json owners = owners_of(context, *live);
+    if (owners == kube::list_at(*live, "/metadata/ownerReferences")) continue;
+    if (!owners.empty()) CO_TRY(co_await check_is_as_asked(context.deps, *context.object));
+    const auto changed =
+        co_await api.merge_patch(kube::kSecretKind, meta.ns, name, owners_patch(*live, owners), "");
+    if (changed) continue;
+    if (changed.error().code() != base::Errc::kPermissionDenied) co_return base::fail(changed.error());
+    outcome.findings.push_back(
+        {Severity::kWarning, "AuthorityNotMarked", "Secret " + name + ": " + changed.error().what()});
   }
   co_return outcome;
 }

@@ -37,8 +37,11 @@ StepResult reconcile_service_account(ClusterContext& context) {
 StepResult reconcile_services(ClusterContext& context) {
   CO_TRY(co_await apply_if_needed(context.deps, kube::kServiceKind,
                                   resources::build_brokers_service(context.cluster)));
-  CO_TRY(co_await apply_if_needed(context.deps, kube::kServiceKind,
-                                  resources::build_bootstrap_service(context.cluster)));
+  const bool has_plain_pods = std::ranges::any_of(
+      context.pods(), [](const Json* pod) { return resources::has_port(*pod, resources::kClientPort); });
+  CO_TRY(co_await apply_if_needed(
+      context.deps, kube::kServiceKind,
+      resources::build_bootstrap_service(context.cluster, context.plan.node_tls, has_plain_pods)));
   co_return StepOutcome::go_on();
 }
 

@@ -73,8 +73,10 @@ Json broker_rows(const ClusterContext& context, int& ready) {
       if (broker != nullptr && !broker->rack.empty()) row["rack"] = broker->rack;
     }
     if (const std::string ip = kube::text_at(*pod, "/status/podIP"); !ip.empty()) {
-      row["address"] =
-          (ip.contains(':') ? "[" + ip + "]" : ip) + ":" + std::to_string(resources::kClientPort);
+      const auto& asked = context.cluster.security.listeners;
+      const bool is_plain = asked.empty() || resources::has_port(*pod, resources::kClientPort);
+      row["address"] = (ip.contains(':') ? "[" + ip + "]" : ip) + ":" +
+                       std::to_string(is_plain ? resources::kClientPort : asked.front().port);
     }
     const auto lost = context.lost.find(context.node_id_of(*pod));
     if (lost != context.lost.end()) row["lost"] = lost->second;
@@ -326,12 +328,13 @@ Json cluster_status(const ClusterContext& context) {
   set({"Suspended", is_suspended ? "True" : "False", is_suspended ? "Suspended" : "Running",
        is_suspended ? "spec.suspend is true: nothing is changed" : ""});
   if (context.is_spec_valid && !context.identity.cluster_id.empty()) {
-    const std::string bootstrap = resources::bootstrap_servers(context.cluster);
     status["clusterId"] = cluster_id_of(context);
     status["selector"] = resources::pod_selector_text(context.cluster);
-    status["bootstrapServers"] = bootstrap;
-    status["listeners"] = Json::array({Json{{"name", "PLAINTEXT"}, {"bootstrapServers", bootstrap}}});
+    // Also of a cluster that is made asleep.
+    if (context.cluster.security.listeners.empty())
+      status.emplace("bootstrapServers", resources::bootstrap_servers(context.cluster));
   }
+  add_to_status(context.security, status);
   if (!context.identity.cluster_id.empty()) status["brokers"] = std::move(rows);
   set_verdict(conditions, judge_cluster(context, ready), meta.generation, now);
   set(degraded(context, ready));

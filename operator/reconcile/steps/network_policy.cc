@@ -1,4 +1,6 @@
-// Who reaches the brokers' controller and admin ports.
+// Who reaches the brokers' ports.
+#include <algorithm>
+
 #include <nlohmann/json.hpp>
 
 #include "base/log.h"
@@ -13,7 +15,17 @@ constexpr base::Logger log("reconcile");
 // A cluster from before there were policies has none unless it is asked for: to open its client port to
 // everybody might open what somebody closed.
 bool is_wanted(const ClusterContext& context, bool is_there) {
-  return context.cluster.has_network_policy.value_or(is_there || !context.any_set().is_object());
+  const bool has_peers = std::ranges::any_of(
+      context.cluster.security.listeners, [](const auto& listener) { return !listener.peers_json.empty(); });
+  return context.cluster.has_network_policy.value_or(is_there || has_peers || !context.any_set().is_object());
+}
+
+Json build_policy(const ClusterContext& context) {
+  using resources::NodeTls;
+  NodeTls lowest = context.plan.node_tls;
+  if (lowest == NodeTls::kOff) return resources::build_network_policy(context.cluster, context.deps.options);
+  for (const Json* pod : context.all_pods()) lowest = std::min(lowest, resources::made_for(*pod));
+  return resources::build_listener_policy(context.cluster, context.deps.options, lowest < NodeTls::kAccept);
 }
 
 }  // namespace
@@ -28,7 +40,7 @@ StepResult reconcile_network_policy(ClusterContext& context) {
   if (!live && live.error().code() == base::Errc::kPermissionDenied && !is_asked)
     co_return StepOutcome::go_on();
   if (!live && live.error().code() != base::Errc::kNotFound) co_return base::fail(live.error());
-  Json desired = resources::build_network_policy(context.cluster, context.deps.options);
+  Json desired = build_policy(context);
   const bool is_ours = live && check_owner(kube::kNetworkPolicyKind, desired, *live);
   if (!is_wanted(context, is_ours)) {
     if (!is_ours) co_return StepOutcome::go_on();

@@ -76,7 +76,8 @@ const Json* ClusterContext::pod_of(std::int32_t node_id) const {
 }
 
 AdminPort ClusterContext::admin_port(const Json& pod) const {
-  return {kube::text_at(pod, "/status/podIP"), admin_token};
+  const bool has_keys = resources::made_for(pod) == resources::NodeTls::kAccept;
+  return {kube::text_at(pod, "/status/podIP"), admin_token, has_keys ? cluster.meta.key() : ""};
 }
 
 std::optional<AdminPort> ClusterContext::controller_port() const {

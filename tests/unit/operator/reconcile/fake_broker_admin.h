@@ -25,6 +25,11 @@ class FakeBrokerAdmin final : public BrokerAdmin {
     CO_TRY(check_answers(port));
     co_return BrokerProcess{id_of(port), epochs[id_of(port)], disks[id_of(port)]};
   }
+  aio::Task<base::Result<TlsInUse>> describe_tls(std::string host) override {
+    const AdminPort port{std::move(host), "none is asked for"};
+    CO_TRY(check_answers(port));
+    co_return tls[id_of(port)];
+  }
   aio::Task<base::Result<StopAnswer>> reserve_stop(AdminPort port, std::int32_t broker,
                                                    std::string) override {
     CO_TRY(check_controller(port));
@@ -84,6 +89,7 @@ class FakeBrokerAdmin final : public BrokerAdmin {
   std::map<std::int32_t, std::int64_t> epochs;
   std::map<std::int32_t, DiskState> disks;
   std::map<std::int32_t, std::string> racks;
+  std::map<std::int32_t, TlsInUse> tls;
   int racks_told = 0;
   std::set<std::int32_t> resting;
   std::string refusal;  // Why no stop is granted.

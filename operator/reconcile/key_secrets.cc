@@ -1,0 +1,93 @@
+#include "operator/reconcile/key_secrets.h"
+
+#include <nlohmann/json.hpp>
+
+#include "base/log.h"
+#include "operator/reconcile/live_objects.h"
+#include "operator/reconcile/ownership.h"
+#include "operator/resources/diff.h"
+#include "operator/resources/listener_objects.h"
+
+namespace penstock::reconcile {
+namespace {
+
+using base::Errc;
+using base::Result;
+using resources::build_key_secret;
+
+constexpr base::Logger log("reconcile");
+
+aio::Task<Result<Json>> write(ClusterContext& context, const KeySecret& secret, Json wanted) {
+  const auto& meta = context.cluster.meta;
+  CO_TRY(co_await check_is_as_asked(context.deps, *context.object));
+  log.info("{} Secret {}/{}", secret.version.empty() ? "create" : "update", meta.ns, secret.name);
+  if (secret.is_authority) {
+    wanted["metadata"].erase("ownerReferences");
+    // Argo CD would prune what has it and no owner.
+    wanted["metadata"]["labels"].erase("app.kubernetes.io/instance");
+  }
+  if (secret.version.empty())
+    co_return co_await context.deps.kube.create(kube::kSecretKind, std::move(wanted));
+  const Json before = build_key_secret(context.cluster, secret.name, secret.entries);
+  Json patch;
+  patch["data"] = resources::merge_patch_between(kube::object_at(before, "/data"), wanted["data"]);
+  patch["metadata"]["resourceVersion"] = secret.version;
+  co_return co_await context.deps.kube.merge_patch(kube::kSecretKind, meta.ns, secret.name, patch, "");
+}
+
+}  // namespace
+
+aio::Task<Result<KeySecret>> read_keys(ClusterContext& context, std::string name) {
+  const auto& meta = context.cluster.meta;
+  const auto live = co_await context.deps.kube.get(kube::kSecretKind, meta.ns, name);
+  if (!live && live.error().code() == Errc::kNotFound) co_return KeySecret{name};
+  if (!live) co_return base::fail(live.error());
+  CO_TRY(check_owner(kube::kSecretKind, build_key_secret(context.cluster, name, {}), *live));
+  if (is_going(*live, meta.uid))
+    co_return base::fail(Errc::kConflict, "Secret " + name + " of the former cluster is being removed");
+  co_return KeySecret{name, kube::text_at(*live, "/metadata/resourceVersion"), pki::entries_of(*live)};
+}
+
+aio::Task<Result<>> write_keys(ClusterContext& context, const KeySecret& secret, pki::Entries entries) {
+  if (entries != secret.entries)
+    CO_TRY(co_await write(context, secret, build_key_secret(context.cluster, secret.name, entries)));
+  context.security.ends_ms[secret.name] = pki::ends_ms(entries[pki::kCertificateEntry]);
+  co_return Result<>();
+}
+
+pki::Terms terms_of(const ClusterContext& context, const std::string& role) {
+  const resources::Security& asked = context.cluster.security;
+  return {context.cluster.meta.name + " " + role, context.wall_ms, asked.duration_ms, asked.renew_before_ms};
+}
+
+aio::Task<Result<pki::Authority>> keep_authority(ClusterContext& context, std::string name, std::string role,
+                                                 Renew renew, StepOutcome& outcome) {
+  CO_TRY_ASSIGN(KeySecret secret, co_await read_keys(context, name));
+  secret.is_authority = true;
+  const auto entries = renew(secret.entries, terms_of(context, role));
+  if (!entries)
+    co_return base::fail(entries.error().context("Secret " + name + " (put it back, or delete it)"));
+  CO_TRY(co_await write_keys(context, secret, *entries));
+  if (*entries != secret.entries) {
+    const char* what = secret.entries.empty() ? " has a new " : " is a step further in the renewal of the ";
+    outcome.findings.push_back(
+        {Severity::kNote, "AuthorityChanged", "Secret " + name + what + role, pki::digest_of(*entries)});
+  }
+  co_return pki::read_authority(build_key_secret(context.cluster, name, *entries));
+}
+
+std::string any_pod_host(const ClusterContext& context) {
+  const auto& meta = context.cluster.meta;
+  return "*." + resources::brokers_service_name(meta) + "." + meta.ns + ".svc";
+}
+
+std::set<std::string> loopback_addresses(const ClusterContext& context) {
+  std::set<std::string> addresses;
+  for (const Json* pod : context.all_pods()) {
+    std::string address = kube::text_at(*pod, "/status/podIP");
+    if (address.starts_with("127.")) addresses.insert(std::move(address));
+  }
+  return addresses;
+}
+
+}  // namespace penstock::reconcile

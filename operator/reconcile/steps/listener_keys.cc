@@ -1,0 +1,154 @@
+// The certificates that listeners show: of the clients' CA, of the user, or of cert-manager.
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/kube/object/rfc3339.h"
+#include "operator/reconcile/key_secrets.h"
+#include "operator/reconcile/ownership.h"
+#include "operator/resources/listener_objects.h"
+
+namespace penstock::reconcile {
+namespace {
+
+using base::Errc;
+using base::Result;
+
+constexpr kube::Kind kCertificateKind{"cert-manager.io", "v1", "Certificate", "certificates"};
+// Secrets are not watched.
+constexpr auto kLookInterval = base::seconds(3);
+// Of the authorities in the status of one listener.
+constexpr std::size_t kTrustedBytesMax = 32 << 10;
+
+aio::Task<Result<pki::Authority>> find_clients_authority(ClusterContext& context, StepOutcome& outcome) {
+  const auto& meta = context.cluster.meta;
+  const std::string& given = context.cluster.security.ca_secret;
+  context.security.clients_ca = given.empty() ? resources::clients_ca_name(meta.name) : given;
+  if (given.empty()) {
+    co_return co_await keep_authority(context, context.security.clients_ca, "clients CA",
+                                      pki::renew_clients_authority, outcome);
+  }
+  constexpr const char* kField = "spec.certificates.caSecretRef";
+  const auto secret = co_await context.deps.kube.get(kube::kSecretKind, meta.ns, given);
+  if (!secret) co_return base::fail(secret.error().context(kField));
+  if (given == resources::nodes_ca_name(kube::label_of(*secret, resources::kClusterLabel))) {
+    co_return base::fail(Errc::kInvalidArgument,
+                         std::string(kField) + ": under " + given + " every client would count as a node");
+  }
+  const auto authority = pki::read_authority(*secret);
+  if (!authority) co_return base::fail(authority.error().context(kField));
+  context.security.ends_ms[given] = pki::ends_ms(authority->signer.certificate);
+  co_return authority;
+}
+
+// Under penstock-local: the pods, and the proxy that stands for the bootstrap Service.
+std::set<std::string> local_hosts(const ClusterContext& context) {
+  std::set<std::string> hosts = loopback_addresses(context);
+  if (hosts.empty()) return hosts;
+  hosts.insert({"localhost", "127.0.0.1", "::1"});
+  const Json& service = context.deps.store.services.find(context.cluster.meta.ns,
+                                                         resources::bootstrap_service_name(context.cluster));
+  for (const Json& ingress : kube::list_at(service, "/status/loadBalancer/ingress"))
+    hosts.insert(kube::text_at(ingress, "/ip", "localhost"));
+  return hosts;
+}
+
+// One certificate for all listeners that have none of their own.
+aio::Task<Result<>> keep_own(ClusterContext& context, const pki::Authority& authority) {
+  std::set<std::string> hosts = local_hosts(context);
+  for (ServedListener& served : context.security.listeners) {
+    if (!served.listener.has_tls || !served.listener.secret.empty()) continue;
+    hosts.insert(served.hosts.begin(), served.hosts.end());
+    served.trusted = authority.trusted;
+  }
+  CO_TRY_ASSIGN(const KeySecret secret,
+                co_await read_keys(context, resources::listener_keys_name(context.cluster.meta.name)));
+  auto entries = pki::renew_listener_keys(secret.entries, authority, hosts, terms_of(context, "brokers"));
+  if (!entries) co_return base::fail(entries.error().context("Secret " + context.security.clients_ca));
+  co_return co_await write_keys(context, secret, std::move(*entries));
+}
+
+aio::Task<Result<>> order(ClusterContext& context, const ServedListener& served) {
+  std::set<std::string> names, addresses;
+  for (const std::string& host : served.hosts) (pki::is_address(host) ? addresses : names).insert(host);
+  const auto applied = co_await apply_unwatched(
+      context.deps, kCertificateKind, build_certificate(context.cluster, served.listener, names, addresses));
+  if (applied) co_return Result<>();
+  if (applied.error().code() != Errc::kNotFound) co_return base::fail(applied.error());
+  co_return base::fail(Errc::kInvalidArgument, "spec.listeners." + served.listener.name +
+                                                   ".tls.issuerRef: cert-manager is not installed");
+}
+
+// Those that the status has, and no listener any more. Their Secrets are cert-manager's to keep or delete.
+aio::Task<Result<>> cancel_orders(ClusterContext& context) {
+  const auto& meta = context.cluster.meta;
+  const Json& known = kube::object_at(*context.object, "/status/certificates/notAfter");
+  for (const Json& row : kube::list_at(*context.object, "/status/listeners")) {
+    const std::string name = resources::issued_name(meta.name, kube::text_at(row, "/name"));
+    if (!known.contains(name) || context.security.ends_ms.contains(name)) continue;
+    const auto live = co_await context.deps.kube.get(kCertificateKind, meta.ns, name);
+    if (!live && live.error().code() != Errc::kNotFound) co_return base::fail(live.error());
+    if (!live || kube::text_at(controller_of(*live), "/uid") != meta.uid) continue;
+    CO_TRY(co_await context.deps.kube.remove(kCertificateKind, meta.ns, name, {.uid = kube::uid_of(*live)}));
+  }
+  co_return Result<>();
+}
+
+aio::Task<Result<>> look_at_given(ClusterContext& context, ServedListener& served) {
+  const std::string& name = served.listener.secret;
+  const auto secret = co_await context.deps.kube.get(kube::kSecretKind, context.cluster.meta.ns, name);
+  if (!secret && secret.error().code() != Errc::kNotFound) co_return base::fail(secret.error());
+  const auto told =
+      secret ? pki::check_pair(pki::pair_of(*secret)) : base::fail(Errc::kNotFound, "not there");
+  if (!told) {
+    context.security.lacks =
+        "listener " + served.listener.name + " waits for Secret " + name + ": " + told.error().what();
+    co_return Result<>();
+  }
+  context.security.ends_ms[name] = told->ends_ms;
+  // Certificates alone: whatever else somebody has put there must not come into the status.
+  for (const std::string& one : pki::split(pki::entry_of(*secret, pki::kTrustedEntry)))
+    if (served.trusted.size() + one.size() <= kTrustedBytesMax) served.trusted += one;
+  co_return Result<>();
+}
+
+// Whoever renews them has had half of the time for it. cert-manager has times of its own.
+void tell_of_ends(const ClusterContext& context, StepOutcome& outcome) {
+  for (const auto& [name, ends_ms] : context.security.ends_ms) {
+    const bool is_issued = std::ranges::any_of(context.cluster.security.listeners, [&](const auto& listener) {
+      return listener.secret == name && !listener.issuer_json.empty();
+    });
+    if (ends_ms - context.wall_ms > (is_issued ? 0 : context.cluster.security.renew_before_ms / 2)) continue;
+    outcome.findings.push_back(
+        {Severity::kDegraded, ends_ms <= context.wall_ms ? "CertificateExpired" : "CertificateExpires",
+         "the certificate in Secret " + name + " is not valid after " + kube::rfc3339(ends_ms)});
+  }
+}
+
+}  // namespace
+
+StepResult reconcile_listener_keys(ClusterContext& context) {
+  StepOutcome outcome = StepOutcome::go_on();
+  SecurityState& state = context.security;
+  if (context.cluster.security.is_asked) {
+    CO_TRY_ASSIGN(const pki::Authority authority, co_await find_clients_authority(context, outcome));
+    CO_TRY(co_await keep_own(context, authority));
+  }
+  const bool has_addresses = state.lacks.empty();
+  for (ServedListener& served : state.listeners) {
+    if (!has_addresses || served.listener.secret.empty()) continue;
+    if (!served.listener.issuer_json.empty()) CO_TRY(co_await order(context, served));
+    CO_TRY(co_await look_at_given(context, served));
+  }
+  tell_of_ends(context, outcome);
+  // No broker is stopped for a listener that it could not start with.
+  if (!state.lacks.empty()) {
+    outcome.is_last = true;
+    co_return std::move(outcome).again_in(kLookInterval).with(progressing(state.lacks));
+  }
+  CO_TRY(co_await cancel_orders(context));
+  state.is_whole = true;
+  co_return outcome;
+}
+
+}  // namespace penstock::reconcile

@@ -1,0 +1,55 @@
+// The objects by which clients come in from outside of Kubernetes, and the Secrets with keys.
+//
+// A listener has an entrance for each broker, and one that leads to any of them. Each is a Service, with a
+// TLSRoute before it where the listener is of that type. Threads: pure functions.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "operator/resources/desired.h"
+
+namespace penstock::resources {
+
+// On the Services of entrances.
+inline constexpr const char* kListenerTypeLabel = "penstock.dev/listener-type";
+// How often a broker's address has become another. Brokers read theirs when they start, so it is on the pods.
+inline constexpr const char* kAddressChangesAnnotation = "penstock.dev/address-changes";
+
+struct Entrance {
+  const Listener& listener;
+  std::optional<Node> node;  // None: where clients begin.
+};
+
+struct Address {
+  std::string host;  // Empty: that of a machine of the Kubernetes cluster.
+  std::int32_t port = 0;
+
+  std::string to_string() const;
+};
+
+// "demo-vpc-2", "demo-vpc-bootstrap"
+std::string entrance_name(const KafkaCluster& cluster, const Entrance& entrance);
+Json build_entrance_service(const KafkaCluster& cluster, const Entrance& entrance);
+// Without an apiVersion. It belongs to its Service, and goes with it.
+Json build_route(const KafkaCluster& cluster, const Entrance& entrance, const Json& service);
+// None until Kubernetes has given the Service one.
+std::optional<Address> address_of(const Entrance& entrance, const Json& service);
+
+// By pod, then by listener.
+using Addresses = std::map<std::string, std::map<std::string, Address>>;
+std::string addresses_name(const KafkaCluster& cluster);
+// A ConfigMap with a file for each broker's --addresses. `live`: the one that there is, or null.
+Json build_addresses(const KafkaCluster& cluster, const Addresses& addresses, const Json& live);
+std::int32_t address_changes(const Json& config_map);
+
+// For cert-manager.
+Json build_certificate(const KafkaCluster& cluster, const Listener& listener,
+                       const std::set<std::string>& names, const std::set<std::string>& addresses);
+
+Json build_key_secret(const KafkaCluster& cluster, const std::string& name,
+                      const std::map<std::string, std::string>& entries);
+
+}  // namespace penstock::resources

@@ -1,0 +1,101 @@
+// What a KafkaCluster asks of listeners, authorization and certificates, and how far its nodes are with TLS
+// between them (docs/security/kubernetes.md).
+//
+// Threads: values and pure functions.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "operator/kube/object/object.h"
+
+namespace penstock::resources {
+
+// Where brokers reach each other once they do not share the clients' port; probes and metrics.
+inline constexpr int kReplicationPort = 9091;
+inline constexpr int kMonitorPort = 9404;
+
+struct Listener {
+  enum class Type { kInternal, kNodePort, kLoadBalancer, kTlsRoute };
+
+  std::string name;
+  std::int32_t port = 0;
+  Type type = Type::kInternal;
+  bool has_tls = false;
+  std::vector<std::string> authentication;  // The types, as the resource names them.
+  struct {
+    std::string issuer;
+    std::string audience;
+    std::string jwks_uri;
+  } oauth;
+  // Of a certificate that is not of the clients' CA: the user's, or what cert-manager fills. Else empty.
+  std::string secret;
+  std::string bootstrap_host;
+  std::optional<std::int32_t> bootstrap_node_port;
+  std::string host_template;         // With {nodeId}; empty: where Kubernetes has put the broker.
+  std::int32_t advertised_port = 0;  // Of a route.
+  std::map<std::string, std::string> annotations;
+  std::vector<std::string> source_ranges;
+  // Handed on to Kubernetes as they are; empty where they are not given.
+  std::string issuer_json;
+  std::string peers_json;
+  std::string parents_json;
+
+  bool is_external() const { return type != Type::kInternal; }
+  // Clients find each broker at the address of the machine that it runs on.
+  bool is_at_host_address() const { return type == Type::kNodePort && host_template.empty(); }
+  bool takes(std::string_view authentication_type) const;
+  std::string type_name() const;
+  // As the brokers call it. The plain one keeps its name, by which clients go from broker to broker.
+  std::string kafka_name() const;
+};
+
+struct Security {
+  bool is_asked = false;            // Any of the three fields is there.
+  std::vector<Listener> listeners;  // As spec.listeners has them.
+  bool has_authorizer = false;
+  std::vector<std::string> super_users;
+  std::string ca_secret;  // The user's, in place of our clients' CA; or empty.
+  std::int64_t duration_ms = 0;
+  std::int64_t renew_before_ms = 0;
+};
+
+// REQUIRES: `spec` is valid, and has its defaults.
+Security read_security(const std::string& cluster_name, const kube::Json& spec);
+
+// Nodes in neighbouring phases understand each other, and no others do.
+enum class NodeTls {
+  kOff,     // Brokers reach each other on the clients' port.
+  kPlain,   // On one of their own. To here and to the next, pods restart.
+  kAccept,  // They have keys, and take both. From here on the listeners and the authorizer are as asked.
+  kDial,
+  kRequire,
+};
+// As the brokers call it: "dial".
+std::string phase_name(NodeTls phase);
+std::optional<NodeTls> phase_named(std::string_view name);
+
+// Of a pod or a pod template.
+bool has_port(const kube::Json& pod, int port);
+// kAccept for those after it too. A controller that is no broker is the same in kOff and kPlain: kOff.
+NodeTls made_for(const kube::Json& pod);
+
+// Those that brokers have in this phase: at least one.
+std::vector<Listener> listeners_in(const Security& security, NodeTls phase);
+
+// Of Secrets.
+inline constexpr const char* kPhaseEntry = "phase";
+inline std::string nodes_ca_name(const std::string& cluster) { return cluster + "-nodes-ca"; }
+inline std::string clients_ca_name(const std::string& cluster) { return cluster + "-clients-ca"; }
+inline std::string node_keys_name(const std::string& cluster) { return cluster + "-nodes-tls"; }
+inline std::string listener_keys_name(const std::string& cluster) { return cluster + "-listeners-tls"; }
+// Also of the Certificate that cert-manager fills it for.
+inline std::string issued_name(const std::string& cluster, const std::string& listener) {
+  return cluster + "-" + listener + "-issued";
+}
+
+}  // namespace penstock::resources

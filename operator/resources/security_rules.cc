@@ -1,0 +1,146 @@
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/resources/desired.h"
+#include "operator/resources/duration.h"
+#include "operator/resources/rules.h"
+
+namespace penstock::resources {
+namespace {
+
+bool has(const Json& object, std::string_view path) { return !kube::value_at(object, path).is_null(); }
+
+template <bool (*holds)(const Json&)>
+bool each(const Json& self, const Json&) {
+  return std::ranges::all_of(self, holds);
+}
+
+bool is_plain_or_secure(const Json& listener) {
+  const bool is_plain = listener["port"] == kClientPort;
+  return listener.contains("tls") != is_plain && listener.contains("authentication") != is_plain &&
+         (!is_plain || listener["type"] == "Internal");
+}
+
+bool has_free_name(const Json& listener) {
+  static const std::set<std::string> kTaken = {"plaintext", "controller", "replication", "loopback"};
+  return !listener.contains("tls") || !kTaken.contains(listener["name"]);
+}
+
+bool has_one_certificate(const Json& listener) {
+  return !has(listener, "/tls/certificateRef") || !has(listener, "/tls/issuerRef");
+}
+
+bool has_whole_oauth(const Json& listener) {
+  return std::ranges::all_of(kube::list_at(listener, "/authentication"), [](const Json& one) {
+    return one.count("issuer") + one.count("audience") + one.count("jwksUri") ==
+           (one["type"] == "OAuthBearer" ? 3 : 0);
+  });
+}
+
+bool has_whole_route(const Json& listener) {
+  if (listener["type"] == "TLSRoute")
+    return has(listener, "/parentRefs") && has(listener, "/hostTemplate") && has(listener, "/bootstrap/host");
+  return !has(listener, "/parentRefs") && !has(listener, "/hostTemplate") &&
+         !has(listener, "/advertisedPort");
+}
+
+bool has_nothing_for_outside(const Json& listener) {
+  return listener["type"] != "Internal" || (!has(listener, "/bootstrap") && !has(listener, "/annotations"));
+}
+
+bool has_fields_of_its_type(const Json& listener) {
+  const bool is_port = listener["type"] == "NodePort";
+  const bool is_balancer = listener["type"] == "LoadBalancer";
+  return (is_port || !has(listener, "/bootstrap/nodePort")) &&
+         (is_balancer || !has(listener, "/loadBalancerSourceRanges")) &&
+         (is_port || is_balancer || !has(listener, "/advertisedHostTemplate"));
+}
+
+bool has_names_to_order(const Json& listener) {
+  return listener["type"] != "NodePort" || !has(listener, "/tls/issuerRef") ||
+         has(listener, "/advertisedHostTemplate");
+}
+
+bool have_own_ports(const Json& self, const Json&) {
+  std::set<int> taken = {kReplicationPort, kControllerPort, kMonitorPort, kAdminPort};
+  return std::ranges::all_of(
+      self, [&taken](const Json& one) { return taken.insert(one["port"].get<int>()).second; });
+}
+
+bool has_time_to_renew(const Json& self, const Json&) {
+  const auto ms = [](const std::string& text) { return parse_duration_ms(text).value_or(0); };
+  const std::int64_t duration = ms(self["duration"]);
+  const std::int64_t before = ms(self["renewBefore"]);
+  return duration <= ms("87600h") && before >= ms("10m") && 2 * before <= duration;
+}
+
+bool has_policy_for_peers(const Json& self, const Json&) {
+  const auto has_peers = [](const Json& listener) { return has(listener, "/networkPolicyPeers"); };
+  return kube::text_at(self, "/networkPolicy") != "None" ||
+         std::ranges::none_of(kube::list_at(self, "/listeners"), has_peers);
+}
+
+constexpr std::string_view kCluster = "KafkaCluster";
+
+constexpr auto kRules = std::to_array<Rule>({
+    {kCluster, "spec.listeners",
+     "self.all(l, l.port == 9092 ? !has(l.tls) && !has(l.authentication) && l.type == 'Internal' : "
+     "has(l.tls) && has(l.authentication))",
+     "the listener on port 9092 is the plain one, of type Internal; every other needs tls and authentication",
+     false, each<is_plain_or_secure>},
+    {kCluster, "spec.listeners",
+     "self.all(l, !(l.port in [9091, 9093, 9404, 9644]) && self.exists_one(o, o.port == l.port))",
+     "each listener needs a port of its own; 9091, 9093, 9404 and 9644 are those of the nodes", false,
+     have_own_ports},
+    {kCluster, "spec.listeners",
+     "self.all(l, !has(l.tls) || !(l.name in ['plaintext', 'controller', 'replication', 'loopback']))",
+     "the names plaintext, controller, replication and loopback are taken", false, each<has_free_name>},
+    {kCluster, "spec.listeners",
+     "self.all(l, !has(l.tls) || !has(l.tls.certificateRef) || !has(l.tls.issuerRef))",
+     "tls takes certificateRef or issuerRef, not both", false, each<has_one_certificate>},
+    {kCluster, "spec.listeners",
+     "self.all(l, !has(l.authentication) || l.authentication.all(a, [has(a.issuer), has(a.audience), "
+     "has(a.jwksUri)].all(h, h == (a.type == 'OAuthBearer'))))",
+     "OAuthBearer needs issuer, audience and jwksUri, and no other type takes them", false,
+     each<has_whole_oauth>},
+    {kCluster, "spec.listeners",
+     "self.all(l, l.type == 'TLSRoute' ? has(l.parentRefs) && has(l.hostTemplate) && has(l.bootstrap) && "
+     "has(l.bootstrap.host) : !has(l.parentRefs) && !has(l.hostTemplate) && !has(l.advertisedPort))",
+     "type TLSRoute needs parentRefs, hostTemplate and bootstrap.host; no other takes parentRefs, "
+     "hostTemplate or advertisedPort",
+     false, each<has_whole_route>},
+    {kCluster, "spec.listeners",
+     "self.all(l, l.type != 'Internal' || (!has(l.bootstrap) && !has(l.annotations)))",
+     "type Internal takes neither bootstrap nor annotations", false, each<has_nothing_for_outside>},
+    {kCluster, "spec.listeners",
+     "self.all(l, (l.type == 'NodePort' || !has(l.bootstrap) || !has(l.bootstrap.nodePort)) && (l.type == "
+     "'LoadBalancer' || !has(l.loadBalancerSourceRanges)) && (l.type in ['NodePort', 'LoadBalancer'] || "
+     "!has(l.advertisedHostTemplate)))",
+     "bootstrap.nodePort is for type NodePort, loadBalancerSourceRanges for LoadBalancer, "
+     "advertisedHostTemplate for these two",
+     false, each<has_fields_of_its_type>},
+    {kCluster, "spec.listeners",
+     "self.all(l, l.type != 'NodePort' || !has(l.tls) || !has(l.tls.issuerRef) || "
+     "has(l.advertisedHostTemplate))",
+     "type NodePort with issuerRef needs advertisedHostTemplate, since the certificate is ordered before the "
+     "brokers have machines",
+     false, each<has_names_to_order>},
+    {kCluster, "spec.certificates",
+     "duration(self.duration) <= duration('87600h') && duration(self.renewBefore) >= duration('10m') && "
+     "duration(self.renewBefore) + duration(self.renewBefore) <= duration(self.duration)",
+     "duration is at most 87600h; renewBefore (720h if not given) is at least 10m and at most half of it",
+     false, has_time_to_renew},
+    {kCluster, "spec",
+     "!has(self.networkPolicy) || self.networkPolicy != 'None' || !has(self.listeners) || "
+     "self.listeners.all(l, !has(l.networkPolicyPeers))",
+     "networkPolicyPeers have no effect where networkPolicy is None", false, has_policy_for_peers},
+});
+
+}  // namespace
+
+std::span<const Rule> security_rules() { return kRules; }
+
+}  // namespace penstock::resources

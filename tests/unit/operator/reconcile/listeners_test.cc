@@ -1,0 +1,141 @@
+// What spec.listeners makes: arguments, Services, routes, names in certificates, and who may connect.
+#include "base/base64.h"
+#include "operator/resources/validation.h"
+#include "tests/unit/operator/reconcile/secure_world.h"
+
+namespace penstock::reconcile {
+namespace {
+
+constexpr kube::Kind kRouteKind{"gateway.networking.k8s.io", "v1", "TLSRoute", "tlsroutes"};
+constexpr kube::Kind kCertificateKind{"cert-manager.io", "v1", "Certificate", "certificates"};
+
+// A spec with one listener, which differs so from the usual.
+std::string with(const char* patch) {
+  Json listener =
+      Json::parse(R"({"name":"out","port":9094,"tls":{},"authentication":[{"type":"ScramSha512"}]})");
+  listener.merge_patch(Json::parse(patch));
+  return Json{{"listeners", Json::array({listener})}}.dump();
+}
+
+std::string pod_of(const World& world) { return world.kube.find(kube::kPodKind, "kafka", "demo-1").dump(); }
+Json addresses_of(const World& world) {
+  return world.kube.find(kube::kConfigMapKind, "kafka", "demo-addresses")["data"];
+}
+std::set<std::string> hosts_of(const SecureWorld& world) {
+  return pki::describe(world.secret("demo-listeners-tls")["tls.crt"])->hosts;
+}
+
+void set(World& world, kube::Kind kind, const std::string& name, const char* path, Json value) {
+  Json object = world.kube.find(kind, "kafka", name);
+  object[Json::json_pointer(path)] = std::move(value);
+  world.kube.put(kind, std::move(object));
+}
+
+void give_secret(World& world, const char* name, const pki::KeyPair& pair) {
+  const Json data = {{"tls.crt", base::encode_base64(pair.certificate)},
+                     {"tls.key", base::encode_base64(pair.key)}};
+  world.kube.put(kube::kSecretKind, {{"metadata", {{"name", name}, {"namespace", "kafka"}}}, {"data", data}});
+}
+
+TEST(Listeners, WhatWouldBeOpenOrIgnoredIsRefused) {
+  for (const auto& [patch, words] : std::map<std::string, std::string>{
+           {R"({"tls":null})", "needs tls and authentication"},
+           {R"({"authentication":null})", "needs tls and authentication"},
+           {R"({"port":9092,"tls":null,"authentication":null,"type":"NodePort"})", "of type Internal"},
+           {R"({"port":9093})", "a port of its own"},
+           {R"({"name":"replication"})", "are taken"},
+           {R"({"tls":{"certificateRef":{"name":"a"},"issuerRef":{"name":"b"}}})", "not both"},
+           {R"({"authentication":[{"type":"OAuthBearer","issuer":"a"}]})", "needs issuer, audience"},
+           {R"({"type":"TLSRoute"})", "needs parentRefs"},
+           {R"({"bootstrap":{"host":"a"}})", "takes neither"},
+           {R"({"type":"LoadBalancer","bootstrap":{"nodePort":30000}})", "is for type NodePort"},
+           {R"({"type":"NodePort","advertisedHostTemplate":"all.example.com"})", "advertisedHostTemplate"},
+           {R"({"type":"NodePort","tls":{"issuerRef":{"name":"b"}}})", "needs advertisedHostTemplate"}}) {
+    const SecureWorld world(with(patch.c_str()).c_str());
+    EXPECT_TRUE(resources::join(resources::validate(world.cluster())).contains(words)) << patch;
+  }
+  EXPECT_FALSE(resources::validate(SecureWorld(R"({"certificates":{"duration":"720h"}})").cluster()).empty());
+}
+
+TEST(Listeners, NothingIsOpenButWhatIsListed) {
+  SecureWorld world(with(R"({"networkPolicyPeers":[{"podSelector":{"matchLabels":{"a":"b"}}}]})").c_str());
+  world.change(R"x({"authorization":{"type":"Simple","superUsers":["User:a","User:$(POD_IP)"]}})x");
+  EXPECT_FALSE(pod_of(world).contains("9092"));
+  EXPECT_TRUE(pod_of(world).contains("super.users=User:a;User:$$(POD_IP)"));
+  EXPECT_EQ(world.status("/bootstrapServers"), "demo-bootstrap.kafka.svc:9094");
+  EXPECT_TRUE(hosts_of(world).contains("*.demo-brokers.kafka.svc"));
+  const Json rules = world.kube.find(kube::kNetworkPolicyKind, "kafka", "demo")["spec"]["ingress"];
+  EXPECT_FALSE(rules.dump().contains("9092"));
+  EXPECT_EQ(kube::text_at(rules.back(), "/from/0/podSelector/matchLabels/a"), "b");
+}
+
+TEST(Listeners, NoBrokerRestartsUntilLoadBalancersHaveAddresses) {
+  SecureWorld world(R"({"certificates":{}})");
+  world.come_to_rest();
+  world.change(with(R"({"type":"LoadBalancer"})").c_str());
+  EXPECT_EQ(world.message("Ready"), "Service demo-out-2 has no address yet");
+  EXPECT_EQ(world.restarts(), 0);
+  constexpr const char* kHost = "/status/loadBalancer/ingress/0/hostname";
+  for (const std::string name : {"bootstrap", "0", "1", "2"})
+    set(world, kube::kServiceKind, "demo-out-" + name, kHost, "lb-" + name);
+  world.come_to_rest();
+  EXPECT_EQ(world.status("/listeners/0/bootstrapServers"), "lb-bootstrap:9094");
+  EXPECT_EQ(addresses_of(world)["demo-1"], "out.host=lb-1\nout.port=9094\n");
+  EXPECT_EQ(world.restarts(), 3);
+
+  set(world, kube::kServiceKind, "demo-out-1", kHost, "other");
+  world.come_to_rest();
+  EXPECT_EQ(hosts_of(world), (std::set<std::string>{"lb-bootstrap", "lb-0", "other", "lb-2"}));
+  EXPECT_EQ(world.restarts(), 6);
+  world.change(R"({"listeners":null})");
+  EXPECT_EQ(world.kube.all(kube::kServiceKind).size(), 2u);
+}
+
+TEST(Listeners, NodePortsAreAtTheBrokersMachines) {
+  SecureWorld world(with(R"({"type":"NodePort","bootstrap":{"nodePort":32094}})").c_str());
+  world.come_to_rest();
+  for (int id = 0; id < 3; ++id)
+    set(world, kube::kServiceKind, "demo-out-" + std::to_string(id), "/spec/ports/0/nodePort", 31000 + id);
+  world.come_to_rest();
+  set(world, kube::kPodKind, "demo-1", "/status/hostIP", "192.0.2.1");
+  world.come_to_rest();
+  EXPECT_TRUE(pod_of(world).contains("OUT://$(PENSTOCK_HOST_IP):{out.port}"));
+  EXPECT_EQ(addresses_of(world)["demo-1"], "out.port=31001\n");
+  EXPECT_EQ(world.status("/bootstrapServers"), "192.0.2.1:32094");
+  EXPECT_TRUE(hosts_of(world).contains("192.0.2.1"));
+}
+
+TEST(Listeners, RoutesAndTheirCertificateFollowTheBrokers) {
+  SecureWorld world(
+      with(R"({"type":"TLSRoute","tls":{"issuerRef":{"name":"public"}},"parentRefs":[{"name":"edge"}],
+      "bootstrap":{"host":"kafka.test"},"hostTemplate":"b{nodeId}.test"})")
+          .c_str());
+  world.come_to_rest();
+  EXPECT_EQ(world.message("Ready"), "listener out waits for Secret demo-out-issued: not there");
+  give_secret(world, "demo-out-issued", *pki::make_authority("issued", world.now_ms, kDayMs));
+  world.come_to_rest();
+  world.change(R"({"replicas":4})");
+  EXPECT_TRUE(world.is_ready()) << world.message("Ready");
+  EXPECT_EQ(world.restarts(), 0);
+  EXPECT_EQ(world.status("/bootstrapServers"), "kafka.test:443");
+  EXPECT_EQ(kube::text_at(world.kube.find(kRouteKind, "kafka", "demo-out-3"), "/spec/hostnames/0"),
+            "b3.test");
+  EXPECT_EQ(world.kube.find(kCertificateKind, "kafka", "demo-out-issued")["spec"]["dnsNames"].size(), 5u);
+  world.change(with("{}").c_str());
+  EXPECT_TRUE(world.kube.all(kCertificateKind).empty());
+}
+
+TEST(Listeners, AGivenAuthoritySignsAndItsEndIsTold) {
+  SecureWorld world(with("{}").c_str());
+  const pki::KeyPair given = *pki::make_authority("given", world.now_ms, 10 * kDayMs);
+  give_secret(world, "given", given);
+  world.change(R"({"certificates":{"caSecretRef":{"name":"given"}}})");
+  EXPECT_TRUE(pki::is_signed_by(world.secret("demo-listeners-tls")["tls.crt"], given.certificate));
+  EXPECT_TRUE(world.message("Degraded").contains("Secret given is not valid after 2026-01-12"));
+  world.change(R"({"certificates":{"caSecretRef":{"name":"demo-nodes-ca"}}})");
+  EXPECT_TRUE(world.message("Ready").contains("every client would count as a node"));
+  EXPECT_EQ(world.status("/certificates/clientsCASecret"), "given");
+}
+
+}  // namespace
+}  // namespace penstock::reconcile

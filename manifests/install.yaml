@@ -794,6 +794,26 @@ spec:
                       type: integer
                       format: int64
                       description: Partitions that it leads, and that cannot be written for that.
+                    throttled:
+                      type: array
+                      description: Whom its quotas held back in the 30 seconds before throttledTime, the first few.
+                      items:
+                        type: object
+                        description: One client and one quota.
+                        properties:
+                          quota:
+                            type: string
+                            description: The quota, such as producer_byte_rate.
+                          user:
+                            type: string
+                            description: The user, if the quota is for one.
+                          client:
+                            type: string
+                            description: The client id, if the quota is for one.
+                    throttledTime:
+                      type: string
+                      format: date-time
+                      description: When it told that.
                     mendedSegments:
                       type: integer
                       format: int64

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -78,10 +79,20 @@ struct DiskState {
   std::vector<Stretch> stretches;  // Of those that are damaged, the first few.
 };
 
+// Whom a quota has held back of late.
+struct Throttled {
+  std::string quota;  // "producer_byte_rate"
+  std::string user;
+  std::string client;
+
+  friend auto operator<=>(const Throttled&, const Throttled&) = default;
+};
+
 struct BrokerProcess {
   std::int32_t id = -1;
   std::int64_t epoch = -1;  // -1: not registered yet.
   DiskState disk{};
+  std::set<Throttled> throttled{};  // The first few.
 };
 
 struct StopAnswer {

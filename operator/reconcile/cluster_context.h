@@ -56,6 +56,8 @@ struct ClusterContext {
   std::map<PodStart, std::string> pod_revisions{};  // Of pods that need no restart.
   std::optional<ClusterView> view{};                // As the brokers see it; none when none could be asked.
   std::map<std::int32_t, DiskState> disks{};        // Of the brokers that have told in this pass, by node id.
+  // Of the same.
+  std::map<std::int32_t, std::set<Throttled>> throttled{};
   struct {
     std::string message;          // Which volumes; empty when all have room.
     std::int64_t partitions = 0;  // That nobody can write for that.

@@ -103,6 +103,21 @@ DiskState read_disk(const Json& object) {
   return disk;
 }
 
+// Clients choose their names, and these come to terminals and into a resource of limited size.
+std::string shown_name(const Json& row, const char* name) {
+  constexpr std::size_t kBytesMax = 100;
+  std::string text = field(row, name, std::string()).substr(0, kBytesMax);
+  std::ranges::replace_if(text, [](char c) { return c < ' ' || c > '~'; }, '?');
+  return text;
+}
+
+std::set<Throttled> read_throttled(const Json& object) {
+  std::set<Throttled> rows;
+  for (const Json& row : kube::list_at(object, "/throttled"))
+    rows.insert({shown_name(row, "quota"), shown_name(row, "user"), shown_name(row, "client")});
+  return rows;
+}
+
 }  // namespace
 
 const ClusterView::Broker* ClusterView::find(std::int32_t id) const {
@@ -169,7 +184,7 @@ aio::Task<Result<BrokerProcess>> HttpBrokerAdmin::describe_broker(AdminPort port
   CO_TRY_ASSIGN(const Reply reply, co_await call(std::move(port), "GET", "/v1/broker", ""));
   CO_TRY_ASSIGN(const Json object, object_of(reply.status, reply.body, "/v1/broker"));
   co_return BrokerProcess{field(object, "id", -1), field(object, "epoch", std::int64_t{-1}),
-                          read_disk(object)};
+                          read_disk(object), read_throttled(object)};
 }
 
 aio::Task<Result<TlsInUse>> HttpBrokerAdmin::describe_tls(std::string host) {

@@ -42,18 +42,36 @@ void add_disk(const ClusterContext& context, std::int32_t id, Json& row) {
   }
 }
 
-// Whoever watches the resource is sent all of this each time.
-constexpr std::size_t kDamageMax = 40;
+// Each write of the status brings another pass: clients that come and go must not keep the operator busy.
+void add_throttled(const ClusterContext& context, std::int32_t id, Json& row) {
+  constexpr std::int64_t kKeptMs = 10'000;
+  const Json& before = context.last_row(id);
+  Json list = kube::list_at(before, "/throttled");
+  std::string time = kube::text_at(before, "/throttledTime");
+  const auto told = context.throttled.find(id);
+  if (told != context.throttled.end() && context.wall_ms - kube::parse_rfc3339(time).value_or(0) >= kKeptMs) {
+    list.clear();
+    for (const Throttled& one : told->second)
+      list.push_back({{"quota", one.quota}, {"user", one.user}, {"client", one.client}});
+    time = kube::rfc3339(context.wall_ms);
+  }
+  if (list.empty()) return;
+  row["throttled"] = std::move(list);
+  row["throttledTime"] = std::move(time);
+}
 
-void limit_damage(Json& rows) {
-  const std::size_t share = kDamageMax / std::max<std::size_t>(rows.size(), 1);
-  std::size_t left = kDamageMax;
+// Whoever watches the resource is sent all of this each time.
+constexpr std::size_t kListedMax = 40;
+
+void limit_lists(Json& rows, const char* field) {
+  const std::size_t share = kListedMax / std::max<std::size_t>(rows.size(), 1);
+  std::size_t left = kListedMax;
   for (Json& row : rows) {
-    if (!row.contains("damage")) continue;
-    Json& damage = row["damage"];
-    while (damage.size() > std::min(std::max<std::size_t>(share, 1), left)) damage.erase(damage.size() - 1);
-    left -= damage.size();
-    if (damage.empty()) row.erase("damage");
+    if (!row.contains(field)) continue;
+    Json& list = row[field];
+    while (list.size() > std::min(std::max<std::size_t>(share, 1), left)) list.erase(list.size() - 1);
+    left -= list.size();
+    if (list.empty()) row.erase(field);
   }
 }
 
@@ -81,9 +99,10 @@ Json broker_rows(const ClusterContext& context, int& ready) {
     const auto lost = context.lost.find(context.node_id_of(*pod));
     if (lost != context.lost.end()) row["lost"] = lost->second;
     add_disk(context, context.node_id_of(*pod), row);
+    add_throttled(context, context.node_id_of(*pod), row);
     rows.push_back(std::move(row));
   }
-  limit_damage(rows);
+  for (const char* field : {"damage", "throttled"}) limit_lists(rows, field);
   return rows;
 }
 

@@ -31,6 +31,7 @@ aio::Task<bool> ask_some(ClusterContext& context, Ports ports, std::size_t asked
     auto process = co_await context.deps.brokers.describe_broker(port);
     if (!process) co_return false;
     context.disks[id] = std::move(process->disk);
+    context.throttled[id] = std::move(process->throttled);
   }
   co_return true;
 }

@@ -23,7 +23,7 @@ class FakeBrokerAdmin final : public BrokerAdmin {
   aio::Task<base::Result<ClusterView>> describe_cluster(AdminPort port) override;
   aio::Task<base::Result<BrokerProcess>> describe_broker(AdminPort port) override {
     CO_TRY(check_answers(port));
-    co_return BrokerProcess{id_of(port), epochs[id_of(port)], disks[id_of(port)]};
+    co_return BrokerProcess{id_of(port), epochs[id_of(port)], disks[id_of(port)], throttled};
   }
   aio::Task<base::Result<TlsInUse>> describe_tls(std::string host) override {
     const AdminPort port{std::move(host), "none is asked for"};
@@ -90,6 +90,7 @@ class FakeBrokerAdmin final : public BrokerAdmin {
   std::map<std::int32_t, DiskState> disks;
   std::map<std::int32_t, std::string> racks;
   std::map<std::int32_t, TlsInUse> tls;
+  std::set<Throttled> throttled;
   int racks_told = 0;
   std::set<std::int32_t> resting;
   std::string refusal;  // Why no stop is granted.

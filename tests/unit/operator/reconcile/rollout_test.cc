@@ -336,5 +336,20 @@ TEST(ClusterStatus, StaysAsItWasWhileNobodyAnswers) {
   EXPECT_EQ(condition(world, "Degraded")["status"], "Unknown");
 }
 
+TEST(ClusterStatus, TellsWhoIsThrottledButNotOfEachChange) {
+  World world;
+  world.add_cluster(R"({"storage":{"size":"1Gi"}})");
+  const auto user = [&world] {
+    world.settle();
+    return kube::text_at(world.cluster(), "/status/brokers/0/throttled/0/user");
+  };
+  world.brokers.throttled = {{"producer_byte_rate", "ann", ""}};
+  EXPECT_EQ(user(), "ann");
+  world.brokers.throttled.clear();
+  EXPECT_EQ(user(), "ann");
+  world.now_ms += 10'000;
+  EXPECT_EQ(user(), "");
+}
+
 }  // namespace
 }  // namespace penstock::reconcile

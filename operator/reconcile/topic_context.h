@@ -43,14 +43,9 @@ Json holder_of(const TopicContext& context, const resources::ClusterRef& cluster
                const std::string& topic_name);
 // Whether a resource carries our finalizer.
 bool is_held(const Json& object);
-// What a broker call that failed makes of the pass: a refusal is the resource's fault, and stays until it is
-// changed; other errors are retried. `field` goes before the broker's words.
+// As of dependent.h.
 base::Result<StepOutcome> refused_or_failed(const TopicContext& context, const base::Error& error,
                                             std::string reason, const std::string& field);
-
-// Writes `patch` over the resource as we saw it, and takes up the answer as what we see.
-// ERRORS: kConflict when somebody has changed it since, kNotFound.
-aio::Task<base::Result<>> patch_as_seen(TopicContext& context, Json patch, std::string subresource);
 
 // Writes the status unless it is what the resource has. False when the resource is not as we saw it any more:
 // its news brings another pass.

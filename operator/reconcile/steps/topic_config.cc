@@ -11,9 +11,9 @@
 #include <nlohmann/json.hpp>
 
 #include "base/log.h"
+#include "operator/reconcile/dependent.h"
 #include "operator/reconcile/reassignment.h"
 #include "operator/reconcile/topic_context.h"
-#include "operator/resources/diff.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -113,15 +113,10 @@ void set_or_erase(Json& status, const char* record, const Configs& configs) {
 }  // namespace
 
 aio::Task<base::Result<bool>> write_topic_status(TopicContext& context, Json status) {
-  Json patch;
-  patch["status"] = resources::merge_patch_between(kube::object_at(*context.object, "/status"), status);
-  if (patch["status"].empty()) co_return true;
-  const auto written = co_await patch_as_seen(context, std::move(patch), "status");
-  context.is_gone = !written && (written.error().code() == base::Errc::kConflict ||
-                                 written.error().code() == base::Errc::kNotFound);
-  if (context.is_gone) co_return false;
-  if (!written) co_return base::fail(written.error());
-  co_return true;
+  CO_TRY_ASSIGN(const bool is_written, co_await write_status_as_seen(context.deps, kube::kKafkaTopicKind,
+                                                                     context.object, std::move(status)));
+  if (!is_written) context.is_gone = true;
+  co_return is_written;
 }
 
 aio::Task<base::Result<bool>> record_configs(TopicContext& context, Configs own, Configs pending) {

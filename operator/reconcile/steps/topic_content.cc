@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/log.h"
+#include "operator/reconcile/dependent.h"
 #include "operator/reconcile/reassignment.h"
 #include "operator/reconcile/topic_context.h"
 #include "operator/resources/kafka_cluster.h"
@@ -62,13 +63,7 @@ StepOutcome go_on_and_tell(const TopicContext& context) {
 
 base::Result<StepOutcome> refused_or_failed(const TopicContext& context, const base::Error& error,
                                             std::string reason, const std::string& field) {
-  const bool is_refusal =
-      error.code() == base::Errc::kInvalidArgument || error.code() == base::Errc::kPermissionDenied;
-  if (is_refusal) return StepOutcome::stop().with(blocked(std::move(reason), field + error.what()));
-  if (!is_silence(error)) return base::fail(error);
-  // The same words as long as it lasts, whichever call it was that failed: status does not churn.
-  return StepOutcome::fail(error, {Severity::kFailing, "ClusterUnreachable",
-                                   "no broker of KafkaCluster " + context.topic.cluster.name + " answers"});
+  return refused_or_failed(context.topic.cluster, error, std::move(reason), field);
 }
 
 StepResult observe_topic(TopicContext& context) {

@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "operator/kube/object/rfc3339.h"
+#include "operator/reconcile/dependent.h"
 #include "operator/reconcile/report.h"
 #include "operator/reconcile/topic_context.h"
 #include "operator/resources/allowed_namespaces.h"
@@ -25,21 +26,9 @@ constexpr auto kRetry = base::seconds(1);
 // How long a deleted resource waits for its topic to be marked.
 constexpr std::int64_t kPatienceMs = 120'000;
 
-// If someone else changed the list meanwhile, the next pass tries again.
-aio::Task<Result<>> write_finalizers(TopicContext& context, Json finalizers) {
-  Json patch;
-  patch["metadata"]["finalizers"] = std::move(finalizers);
-  const auto written = co_await patch_as_seen(context, std::move(patch), "");
-  if (!written && written.error().code() != Errc::kNotFound) co_return base::fail(written.error());
-  co_return Result<>();
-}
-
-aio::Task<Result<>> release(TopicContext& context) {
-  Json finalizers = Json::array();
-  for (const Json& one : kube::list_at(*context.object, "/metadata/finalizers")) {
-    if (one != resources::kTopicFinalizer) finalizers.push_back(one);
-  }
-  co_return co_await write_finalizers(context, std::move(finalizers));
+aio::Task<Result<>> set_held(TopicContext& context, bool is_needed) {
+  return set_finalizer(context.deps, kube::kKafkaTopicKind, context.object, resources::kTopicFinalizer,
+                       is_needed);
 }
 
 // Without a recorded id there is no topic that is known to be this resource's.
@@ -143,22 +132,7 @@ Configs taken_over(const TopicContext& context, Configs former) {
 
 }  // namespace
 
-aio::Task<Result<>> patch_as_seen(TopicContext& context, Json patch, std::string subresource) {
-  const kube::ObjectMeta meta = kube::read_meta(*context.object);
-  patch["metadata"]["resourceVersion"] = (*context.object)["metadata"]["resourceVersion"];
-  auto written = co_await context.deps.kube.merge_patch(kube::kKafkaTopicKind, meta.ns, meta.name,
-                                                        std::move(patch), std::move(subresource));
-  if (!written) co_return base::fail(written.error());
-  // One that is being deleted may be gone with this write.
-  if (!kube::is_being_deleted(*written)) context.deps.store.topics.put_answer(*written);
-  context.object = std::make_shared<const Json>(std::move(*written));
-  co_return Result<>();
-}
-
-bool is_held(const Json& object) {
-  const Json& finalizers = kube::list_at(object, "/metadata/finalizers");
-  return std::find(finalizers.begin(), finalizers.end(), resources::kTopicFinalizer) != finalizers.end();
-}
+bool is_held(const Json& object) { return has_finalizer(object, resources::kTopicFinalizer); }
 
 StepResult delete_topic(TopicContext& context) {
   context.topic.meta = kube::read_meta(*context.object);
@@ -178,22 +152,14 @@ StepResult delete_topic(TopicContext& context) {
       if (marked) co_await tell_when_it_ends(context, cluster);
     }
   }
-  CO_TRY(co_await release(context));
+  CO_TRY(co_await set_held(context, false));
   co_return StepOutcome::stop();
 }
 
 // The finalizer stands before the topic does, so that no topic is forgotten that is to go with its resource.
 // One that stays needs none, and its resource can be deleted without an operator.
 StepResult hold_topic(TopicContext& context) {
-  const bool is_needed = !context.topic.is_retained;
-  if (is_held(*context.object) == is_needed) co_return StepOutcome::go_on();
-  if (is_needed) {
-    Json finalizers = kube::list_at(*context.object, "/metadata/finalizers");
-    finalizers.push_back(resources::kTopicFinalizer);
-    CO_TRY(co_await write_finalizers(context, std::move(finalizers)));
-  } else {
-    CO_TRY(co_await release(context));
-  }
+  CO_TRY(co_await set_held(context, !context.topic.is_retained));
   co_return StepOutcome::go_on();
 }
 

@@ -1,5 +1,6 @@
 #include <nlohmann/json.hpp>
 
+#include "operator/reconcile/dependent.h"
 #include "operator/reconcile/topic_context.h"
 #include "operator/resources/allowed_namespaces.h"
 
@@ -72,11 +73,7 @@ StepResult validate_topic(TopicContext& context) {
 StepResult check_permission(TopicContext& context) {
   const auto& topic = context.topic;
   if (topic.cluster.ns == topic.meta.ns) co_return StepOutcome::go_on();
-  if (!context.deps.is_watched(topic.cluster.ns)) {
-    co_return StepOutcome::stop().with(blocked(
-        "NamespaceNotWatched", "spec.clusterRef.namespace: this operator does not watch namespace " +
-                                   topic.cluster.ns + "; whoever runs it can add that to its --namespace"));
-  }
+  if (auto why = why_unwatched(context.deps, topic.cluster)) co_return StepOutcome::stop().with(*why);
   const Json& cluster = context.deps.store.clusters.find(topic.cluster.ns, topic.cluster.name);
   if (!cluster.is_object() || resources::may_have_topic(cluster, topic.meta.ns, topic.topic_name))
     co_return StepOutcome::go_on();
@@ -104,23 +101,7 @@ StepResult check_conflicts(TopicContext& context) {
 }
 
 StepResult reach_cluster(TopicContext& context) {
-  const auto& topic = context.topic;
-  const Json& cluster = context.deps.store.clusters.find(topic.cluster.ns, topic.cluster.name);
-  if (!cluster.is_object() || kube::is_being_deleted(cluster)) {
-    co_return StepOutcome::stop().with(
-        waiting("ClusterNotFound", "there is no KafkaCluster " + topic.cluster.key()));
-  }
-  const std::string endpoints = ready_endpoints(context.deps, topic.cluster.ns, topic.cluster.name);
-  if (endpoints.empty() && kube::text_at(cluster, "/spec/state") == "Hibernated") {
-    co_return StepOutcome::stop().with(
-        waiting("ClusterNotReady", "KafkaCluster " + topic.cluster.name + " is hibernated"));
-  }
-  if (endpoints.empty()) {
-    co_return StepOutcome::stop().with(
-        waiting("ClusterNotReady", "no broker of KafkaCluster " + topic.cluster.name + " is ready"));
-  }
-  context.admin = context.deps.admins.of(topic.cluster.key(), endpoints);
-  co_return StepOutcome::go_on();
+  co_return reach(context.deps, context.topic.cluster, context.admin);
 }
 
 }  // namespace penstock::reconcile

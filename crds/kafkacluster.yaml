@@ -563,7 +563,7 @@ spec:
                   message: duration is at most 87600h; renewBefore (720h if not given) is at least 10m and at most half of it
               allowedNamespaces:
                 type: array
-                description: Other namespaces whose KafkaTopics may be about topics of this cluster, and which names these topics may have. That counts for topics that are there already too. The cluster's own namespace may have them all.
+                description: Other namespaces whose KafkaTopics may be about topics of this cluster, and which names these topics may have. That counts for topics that are there already too, and for KafkaUsers and the resources in their ACLs. The cluster's own namespace may have them all.
                 maxItems: 1000
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [name]

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: penstock-operator
-description: The operator that runs Kafka clusters and topics from KafkaCluster and KafkaTopic resources.
+description: The operator that runs Kafka clusters, topics and users from KafkaCluster, KafkaTopic and KafkaUser resources.
 type: application
 version: 0.1.0
 appVersion: 0.1.0

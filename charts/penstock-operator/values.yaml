@@ -46,7 +46,7 @@ deletionProtection:
 rbac:
   # Whether roles and their bindings are made.
   create: true
-  # Whether those who have the ClusterRoles view, edit and admin may see and change KafkaClusters and KafkaTopics. That is
+  # Whether those who have the ClusterRoles view, edit and admin may see and change KafkaClusters, KafkaTopics and KafkaUsers. That is
   # for the whole Kubernetes cluster, so not made with watchNamespaces.
   aggregate: true
   # Whether the operator may look at nodes and volumes: for racks, for drains, and for volumes that are gone with a node.

@@ -35,7 +35,7 @@ constexpr OptionSpec kOptions[] = {
     {"namespace", "NS", "For objects that name none.", 'n'},
     {"prune", "", "Delete what was applied from the same directory before and is no longer in it."},
     {"dry-run", "", "Check the manifests and send nothing."},
-    {"wait", "", "Wait until clusters and topics are Ready."},
+    {"wait", "", "Wait until clusters, topics and users are Ready."},
     {"timeout", "SECONDS", "How long --wait waits [300]."},
     {"kubeconfig", "FILE",
      "Where Kubernetes is [$KUBECONFIG, $PENSTOCK_HOME/kubeconfig, .penstock/kubeconfig]."},
@@ -99,9 +99,11 @@ Task<Result<>> prune(HttpKubeClient& client, const ApplyRequest& request) {
   for (const LoadedObject& object : request.objects) {
     kept.insert((object.ns().empty() ? request.default_namespace : object.ns()) + " " + object.title());
   }
-  // Topics before the clusters that they are in.
-  for (const kube::Kind& kind : {kube::kKafkaTopicKind, kube::kKafkaClusterKind}) {
+  // Users and topics before the clusters that they are in.
+  for (const kube::Kind& kind : {kube::kKafkaUserKind, kube::kKafkaTopicKind, kube::kKafkaClusterKind}) {
     const auto found = co_await client.list(kind, {});
+    // A server from before that kind has none of it.
+    if (!found && found.error().code() == base::Errc::kNotFound) continue;
     if (!found) co_return fail(found.error());
     for (const Json& object : found->value("items", Json::array())) {
       const Json& metadata = object.at("metadata");

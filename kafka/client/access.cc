@@ -68,6 +68,23 @@ std::optional<Enum> acl_value(std::string_view name) {
   return std::nullopt;
 }
 
+base::Result<> check_operation(const AclBinding& acl) {
+  static const std::map<AclResource, std::string> kOperations = {
+      {AclResource::kTopic, "READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS"},
+      {AclResource::kGroup, "READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS"},
+      {AclResource::kCluster,
+       "CREATE, ALTER, DESCRIBE, CLUSTER_ACTION, DESCRIBE_CONFIGS, ALTER_CONFIGS, IDEMPOTENT_WRITE"},
+      {AclResource::kTransactionalId, "WRITE, DESCRIBE, TWO_PHASE_COMMIT"},
+      {AclResource::kToken, "DESCRIBE"},
+      {AclResource::kUser, "CREATE_TOKENS, DESCRIBE_TOKENS"}};
+  const auto found = kOperations.find(acl.resource);
+  if (found == kOperations.end()) return {};
+  const std::string names = found->second + ", ALL";
+  if ((" " + names + ",").contains(" " + std::string(acl_name(acl.operation)) + ",")) return {};
+  return base::fail(base::Errc::kInvalidArgument, "ResourceType " + std::string(acl_name(acl.resource)) +
+                                                      " only supports operations [" + names + "]");
+}
+
 template std::string_view acl_name(AclResource);
 template std::optional<AclResource> acl_value(std::string_view);
 template std::string_view acl_name(AclPattern);

@@ -45,6 +45,9 @@ struct AclBinding {
 };
 using AclBindings = std::set<AclBinding>;
 
+// ERRORS: kInvalidArgument when nothing of that kind is ever done to such a resource; it says what is.
+base::Result<> check_operation(const AclBinding& acl);
+
 // The iterations of each password that a user has.
 using ScramPasswords = std::map<ScramMechanism, std::int32_t>;
 

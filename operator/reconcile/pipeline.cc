@@ -7,6 +7,7 @@
 
 #include "operator/reconcile/ownership.h"
 #include "operator/reconcile/report.h"
+#include "operator/reconcile/user_context.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -103,6 +104,25 @@ constexpr auto kTopicPipeline = std::to_array<StepRow<TopicContext>>({
     {"partitions", reconcile_partitions},
     // Last, since it takes long: after min.insync.replicas was lowered, and before it is raised.
     {"replication", reconcile_replication},
+});
+
+constexpr auto kUserPipeline = std::to_array<StepRow<UserContext>>({
+    // These two however wrong the spec is: that must be no way to keep a right.
+    {"delete", delete_user},
+    {"withdraw", withdraw_from_user},
+    {"validate", validate_user},
+    {"permission", check_user_permission},
+    {"conflicts", check_user_conflicts},
+    {"cluster", reach_user_cluster},
+    {"hold", hold_user},
+    // Before anybody can log in: the principal may have rights from before.
+    {"ACLs", reconcile_acls},
+    {"quotas", reconcile_quotas},
+    // The rest is not for External users.
+    {"listener", choose_listener},
+    {"secret", find_user_secret},
+    {"password", reconcile_password},
+    {"certificate", reconcile_user_certificate},
 });
 
 // Zero is for never.
@@ -203,6 +223,27 @@ aio::Task<Result<PassOutcome>> reconcile_topic(Deps& deps, std::string ns, std::
   deps.settled.begin_pass(key);
   auto outcome = co_await pass_over_topic(deps, key, std::move(live), wall_ms);
   deps.settled.end_pass(key);
+  co_return outcome;
+}
+
+aio::Task<Result<PassOutcome>> reconcile_user(Deps& deps, std::string ns, std::string name,
+                                              std::int64_t wall_ms) {
+  const std::string key = deps.store.users.key_of(ns + "/" + name);
+  if (key.empty()) co_return PassOutcome{};
+  auto live = co_await deps.kube.get(kube::kKafkaUserKind, ns, name);
+  if (!live && live.error().code() != base::Errc::kNotFound) co_return base::fail(live.error());
+  // It is gone, or about another principal by now: that news brings another pass.
+  if (!live || user_key(*live) != key) co_return PassOutcome{};
+  UserContext context{.deps = deps, .object = std::make_shared<Json>(std::move(*live)), .wall_ms = wall_ms};
+  auto outcome = co_await run_steps(std::span<const StepRow<UserContext>>(kUserPipeline), context);
+  if (context.is_gone) co_return outcome;
+  const Json status = user_status(context);
+  co_await tell_of_pass(deps, *context.object, context.findings, status, wall_ms);
+  CO_TRY(co_await write_status_as_seen(deps, kube::kKafkaUserKind, context.object, status));
+  // Spread, so that a new user does not wait behind all the others at once.
+  const base::Duration spread(
+      deps.random.below(static_cast<std::uint64_t>(base::Duration(kUserDriftInterval).count() / 2)));
+  if (outcome) look_again_in(*outcome, kUserDriftInterval - spread);
   co_return outcome;
 }
 

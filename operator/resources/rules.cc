@@ -223,6 +223,7 @@ std::span<const Rule> rules() {
   static const std::vector<Rule> kAll = [] {
     std::vector<Rule> all(kRules.begin(), kRules.end());
     std::ranges::copy(security_rules(), std::back_inserter(all));
+    std::ranges::copy(user_rules(), std::back_inserter(all));
     return all;
   }();
   return kAll;

@@ -26,5 +26,7 @@ struct Rule {
 std::span<const Rule> rules();
 // Those of them that are about listeners and certificates.
 std::span<const Rule> security_rules();
+// Those of KafkaUser.
+std::span<const Rule> user_rules();
 
 }  // namespace penstock::resources

@@ -1,4 +1,4 @@
-// penstock-operator: runs KafkaCluster and KafkaTopic resources.
+// penstock-operator: runs KafkaCluster, KafkaTopic and KafkaUser resources.
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>

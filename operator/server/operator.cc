@@ -25,6 +25,9 @@ constexpr auto kDriftInterval = base::seconds(20);
 constexpr std::string_view kDriftPrefix = "drift:";
 // Topics mostly wait for answers, and what is asked at once is asked together.
 constexpr reconcile::QueueLimits kTopicLimits{.passes = 512, .passes_of_group = 32};
+// A group is the resources that ask for one principal: one after the other, the first gets it.
+constexpr reconcile::QueueLimits kUserLimits{.passes = 64, .passes_of_group = 1};
+constexpr auto kUserListPoll = base::seconds(1);
 // Each may be 50 KB, with the names of all images that it has.
 constexpr int kNodesPerPage = 50;
 constexpr reconcile::QueueLimits kClusterLimits{.passes = 64, .passes_of_group = 64};
@@ -68,7 +71,10 @@ Operator::Operator(aio::Reactor& reactor, base::Random& random, kube::KubeClient
             return key.starts_with(kDriftPrefix) ? look_at_topics(key.substr(kDriftPrefix.size()))
                                                  : reconcile(std::move(key), false);
           },
-          kTopicLimits, [this](const std::string& key) { return group_of_topic(key); }) {}
+          kTopicLimits, [this](const std::string& key) { return group_of_topic(key); }),
+      users_(
+          reactor, random, [this](std::string key) { return reconcile_user(std::move(key)); }, kUserLimits,
+          [this](const std::string& key) { return store_.users.key_of(key); }) {}
 
 std::string Operator::group_of_topic(const std::string& key) const {
   if (key.starts_with(kDriftPrefix)) return key.substr(kDriftPrefix.size());
@@ -77,12 +83,13 @@ std::string Operator::group_of_topic(const std::string& key) const {
 
 void Operator::start() {
   const std::string ours = std::string(resources::kManagedByLabel) + "=" + resources::kManagedByValue;
-  add_informers(kube::kKafkaClusterKind, "");
-  add_informers(kube::kKafkaTopicKind, "");
+  add_informers(informers_, kube::kKafkaClusterKind, "");
+  add_informers(informers_, kube::kKafkaTopicKind, "");
+  add_informers(user_informers_, kube::kKafkaUserKind, "");
   for (const kube::Kind kind :
        {kube::kStatefulSetKind, kube::kPodKind, kube::kServiceKind, kube::kConfigMapKind,
         kube::kServiceAccountKind, kube::kPersistentVolumeClaimKind, kube::kPodDisruptionBudgetKind}) {
-    add_informers(kind, ours);
+    add_informers(informers_, kind, ours);
   }
   // Optional: nothing waits for it, and it may be refused.
   store_.nodes.set_listener([this](const Json& node, bool) { on_node_change(kube::name_of(node)); });
@@ -93,14 +100,14 @@ void Operator::start() {
   aio::spawn(gate_, "operator", run());
 }
 
-void Operator::add_informers(kube::Kind kind, const std::string& label_selector) {
+void Operator::add_informers(Informers& informers, kube::Kind kind, const std::string& label_selector) {
   kube::ObjectSink& cache = store_.sink_of(kind);
   cache.set_listener([this, kind](const Json& object, bool) { on_change(kind, object); });
   const std::vector<std::string> all = {""};
   for (const std::string& ns : options_.namespaces.empty() ? all : options_.namespaces) {
-    informers_.push_back(std::make_unique<kube::Informer>(reactor_, random_, client_, kind,
-                                                          kube::Selection{ns, label_selector}, cache));
-    informers_.back()->start();
+    informers.push_back(std::make_unique<kube::Informer>(reactor_, random_, client_, kind,
+                                                         kube::Selection{ns, label_selector}, cache));
+    informers.back()->start();
   }
 }
 
@@ -108,10 +115,12 @@ aio::Task<> Operator::stop_watching() {
   stopping_.cancel();
   co_await gate_.close();
   for (auto& informer : informers_) co_await informer->stop();
+  for (auto& informer : user_informers_) co_await informer->stop();
   if (nodes_) co_await nodes_->stop();
 }
 
 aio::Task<> Operator::stop() {
+  co_await users_.stop();
   co_await topics_.stop();
   co_await clusters_.stop();
   co_await deaths_.stop();
@@ -143,6 +152,7 @@ void Operator::work_if_ready() {
 
 aio::Task<> Operator::resync() {
   for (const std::string& topic : store_.topics.names_with_key("")) topics_.add(topic);
+  for (const std::string& user : store_.users.names_with_key("")) users_.add(user);
   do {
     for (const Json* cluster : store_.clusters.all())
       add_cluster(kube::namespace_of(*cluster), kube::name_of(*cluster));
@@ -165,6 +175,8 @@ void Operator::on_change(kube::Kind kind, const Json& object) {
   const std::string ns = kube::read_meta(object).ns;
   if (kind == kube::kKafkaTopicKind) {
     topics_.add(kube::object_key(object));
+  } else if (kind == kube::kKafkaUserKind) {
+    users_.add(kube::object_key(object));
   } else if (kind == kube::kKafkaClusterKind) {
     add_cluster(ns, kube::name_of(object));
   } else if (const std::string name = cluster_of(object); !name.empty()) {
@@ -200,9 +212,20 @@ void Operator::add_cluster(const std::string& ns, const std::string& name) {
   deaths_.add(key);
   clusters_.add(key);
   const News news = news_for_topics(ns, name);
+  add_users_of(ns, name, news);
   if (news == News::kNone) return;
   topics_.add(std::string(kDriftPrefix) + key);
   add_topics_of(key, news);
+}
+
+void Operator::add_users_of(const std::string& ns, const std::string& name, News news) {
+  const std::string key = ns + "/" + name;
+  const Json& cluster = store_.clusters.find(ns, name);
+  const std::string listeners = resources::content_hash(kube::list_at(cluster, "/status/listeners").dump());
+  const bool is_same = std::exchange(seen_by_users_[key], listeners) == listeners;
+  if (!cluster.is_object()) seen_by_users_.erase(key);
+  if (is_same && news != News::kForAll) return;
+  for (const std::string& user : store_.users.names_with_key(key + "/")) users_.add(user);
 }
 
 void Operator::add_topics_of(const std::string& cluster_key, News news) {
@@ -224,14 +247,28 @@ aio::Task<Result<reconcile::PassOutcome>> Operator::reconcile(std::string key, b
   auto outcome = is_cluster
                      ? co_await reconcile::reconcile_cluster(deps_, std::move(ns), std::move(name), now)
                      : co_await reconcile::reconcile_topic(deps_, std::move(ns), std::move(name), now);
-  PassCounts& counts = is_cluster ? cluster_passes_ : topic_passes_;
+  count(is_cluster ? cluster_passes_ : topic_passes_, outcome);
+  co_return outcome;
+}
+
+aio::Task<Result<reconcile::PassOutcome>> Operator::reconcile_user(std::string key) {
+  // Whose a principal is cannot be told from a part of the users.
+  if (!std::ranges::all_of(user_informers_, &kube::Informer::has_synced))
+    co_return reconcile::PassOutcome{kUserListPoll};
+  const std::size_t slash = key.find('/');
+  auto outcome = co_await reconcile::reconcile_user(deps_, key.substr(0, slash), key.substr(slash + 1),
+                                                    reactor_.wall_ms());
+  count(user_passes_, outcome);
+  co_return outcome;
+}
+
+void Operator::count(PassCounts& counts, const Result<reconcile::PassOutcome>& outcome) {
   if (!outcome) {
     ++counts.errors;
-    co_return outcome;
+    return;
   }
   ++(outcome->requeue_after > base::Duration::zero() ? counts.requeues : counts.successes);
   counts.last_success_ms = reactor_.wall_ms();
-  co_return outcome;
 }
 
 aio::Task<Result<reconcile::PassOutcome>> Operator::report_deaths(std::string key) {
@@ -261,23 +298,24 @@ aio::Task<Result<reconcile::PassOutcome>> Operator::look_at_topics(std::string k
 
 void Operator::add_metrics(MetricsText& text) const {
   text.family("controller_runtime_reconcile_total", "counter", "Passes over a resource, by how they ended.");
-  for (const PassCounts* counts : {&cluster_passes_, &topic_passes_}) {
+  for (const PassCounts* counts : {&cluster_passes_, &topic_passes_, &user_passes_}) {
     text.sample({{"controller", counts->controller}, {"result", "success"}}, counts->successes);
     text.sample({{"controller", counts->controller}, {"result", "requeue_after"}}, counts->requeues);
     text.sample({{"controller", counts->controller}, {"result", "error"}}, counts->errors);
   }
   text.family("controller_runtime_reconcile_errors_total", "counter", "Passes over a resource that failed.");
-  for (const PassCounts* counts : {&cluster_passes_, &topic_passes_})
+  for (const PassCounts* counts : {&cluster_passes_, &topic_passes_, &user_passes_})
     text.sample({{"controller", counts->controller}}, counts->errors);
   text.family("penstock_operator_last_success_timestamp_seconds", "gauge",
               "When a pass went well last, in seconds since 1970; 0 for never.");
-  for (const PassCounts* counts : {&cluster_passes_, &topic_passes_})
+  for (const PassCounts* counts : {&cluster_passes_, &topic_passes_, &user_passes_})
     text.sample({{"controller", counts->controller}}, counts->last_success_ms / 1000);
   add_certificate_ends(store_.clusters, text);
   text.family("workqueue_depth", "gauge", "Resources that wait for a pass.");
-  text.sample({{"name", "penstock"}}, deaths_.depth() + clusters_.depth() + topics_.depth());
+  text.sample({{"name", "penstock"}}, deaths_.depth() + clusters_.depth() + topics_.depth() + users_.depth());
   text.family("penstock_operator_resources", "gauge", "Resources that are watched, by kind.");
   text.sample({{"kind", "KafkaCluster"}}, store_.clusters.size());
+  text.sample({{"kind", "KafkaUser"}}, store_.users.size());
   text.sample({{"kind", "KafkaTopic"}}, store_.topics.size());
 }
 

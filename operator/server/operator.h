@@ -58,13 +58,17 @@ class Operator {
     std::int64_t last_success_ms = 0;
   };
 
-  void add_informers(kube::Kind kind, const std::string& label_selector);
+  using Informers = std::vector<std::unique_ptr<kube::Informer>>;
+
+  void add_informers(Informers& informers, kube::Kind kind, const std::string& label_selector);
   void on_change(kube::Kind kind, const kube::Json& object);
   void on_node_change(const std::string& node);
   void add_cluster(const std::string& ns, const std::string& name);
   // What has happened to a cluster concerns those topics.
   enum class News { kNone, kForWaiting, kForAll };
   void add_topics_of(const std::string& cluster_key, News news);
+  // If what they go by has changed.
+  void add_users_of(const std::string& ns, const std::string& name, News news);
   std::string group_of_topic(const std::string& key) const;
   // Against what there was to see of the cluster when this was asked last.
   News news_for_topics(const std::string& ns, const std::string& name);
@@ -74,6 +78,8 @@ class Operator {
   // Resyncs for ever: what no watch tells of is looked at again.
   aio::Task<> resync();
   aio::Task<base::Result<reconcile::PassOutcome>> reconcile(std::string key, bool is_cluster);
+  aio::Task<base::Result<reconcile::PassOutcome>> reconcile_user(std::string key);
+  void count(PassCounts& counts, const base::Result<reconcile::PassOutcome>& outcome);
   aio::Task<base::Result<reconcile::PassOutcome>> report_deaths(std::string key);
   // Looks for topics of a cluster that were changed in Kafka. `key`: "NAMESPACE/NAME".
   aio::Task<base::Result<reconcile::PassOutcome>> look_at_topics(std::string key);
@@ -90,7 +96,10 @@ class Operator {
   reconcile::WorkQueue deaths_;
   reconcile::WorkQueue clusters_;
   reconcile::WorkQueue topics_;
-  std::vector<std::unique_ptr<kube::Informer>> informers_;
+  reconcile::WorkQueue users_;
+  Informers informers_;
+  // Only users wait for these: the kind, or the right to it, may come later than this operator.
+  Informers user_informers_;
   std::unique_ptr<kube::Informer> nodes_;
   std::map<std::string, int> silent_looks_;  // At the topics of a cluster, in a row.
   struct SeenCluster {
@@ -98,8 +107,10 @@ class Operator {
     std::string endpoints;
   };
   std::map<std::string, SeenCluster> seen_by_topics_;
+  std::map<std::string, std::string> seen_by_users_;  // A hash of each cluster's listeners.
   PassCounts cluster_passes_{"kafkacluster"};
   PassCounts topic_passes_{"kafkatopic"};
+  PassCounts user_passes_{"kafkauser"};
   bool is_synced_ = false;
   bool is_leading_ = false;
   bool is_working_ = false;

@@ -77,7 +77,7 @@ bool take_flag(const std::string& word, Arguments& arguments, Texts& texts) {
 }  // namespace
 
 const char* const kUsage =
-    "penstock-operator runs KafkaCluster and KafkaTopic resources.\n"
+    "penstock-operator runs KafkaCluster, KafkaTopic and KafkaUser resources.\n"
     "\n"
     "  --kubeconfig FILE      The cluster to work for (default: $KUBECONFIG, the pod's service account,\n"
     "                         ~/.kube/config).\n"

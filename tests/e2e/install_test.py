@@ -18,7 +18,7 @@ CHART = ROOT / "charts/penstock-operator"
 INSTALL = ROOT / "manifests/install.yaml"
 HOME = pathlib.Path(os.environ.get("PENSTOCK_NODE_HOME", "/var/lib/penstock-node"))
 OPERATOR = "penstock-operator"
-KINDS = ("kafkaclusters.penstock.dev", "kafkatopics.penstock.dev")
+KINDS = ("kafkaclusters.penstock.dev", "kafkatopics.penstock.dev", "kafkausers.penstock.dev")
 
 
 def helm(*arguments, check=True):
@@ -72,9 +72,9 @@ class InstallTest(NamespaceTest):
     def check_that_it_leaves_other_namespaces_alone(self):
         self.assertTrue(self.can("create", "statefulsets.apps", self.namespace))
         self.assertFalse(self.can("delete", "persistentvolumeclaims", self.namespace))
-        # One by its name, that of the brokers' admin ports; it cannot look for others.
+        # Each by its name; it cannot look for others.
         self.assertFalse(self.can("list", "secrets", self.namespace))
-        self.assertFalse(self.can("patch", "secrets", self.namespace))
+        self.assertFalse(self.can("delete", "secrets", self.namespace))
         other = f"{self.namespace}-other"
         self.create_namespace(other)
         self.addCleanup(remove_kinds)
@@ -109,7 +109,7 @@ class ChartTest(InstallTest):
         self.wait_ready("kafkatopic", "test")
         helm("uninstall", OPERATOR, "-n", self.system, "--wait")
         # The resources and what they run stay, and the next release takes them up.
-        self.assertEqual(len(self.kinds()), 2)
+        self.assertEqual(len(self.kinds()), len(KINDS))
         self.assertEqual(self.consume(10), records(10))
         self.install()
         self.patch("kafkatopic", "test", {"config": {"retention.ms": 3600000}})

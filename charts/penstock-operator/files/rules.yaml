@@ -1,14 +1,14 @@
 # What the operator may do, in each namespace that it works for. Whoever adds a verb says what uses it.
 #
-# Its own resources. It never creates or deletes one and never writes a spec; the patch is for a topic's finalizer.
+# Its own resources. It never creates or deletes one and never writes a spec; the patch is for finalizers.
 - apiGroups: [penstock.dev]
   resources: [kafkaclusters]
   verbs: [get, list, watch]
 - apiGroups: [penstock.dev]
-  resources: [kafkatopics]
+  resources: [kafkatopics, kafkausers]
   verbs: [get, list, watch, patch]
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters/status, kafkatopics/status]
+  resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status]
   verbs: [patch]
 # Owner references that block the owner's deletion, where the API server asks for the right to set them.
 - apiGroups: [penstock.dev]
@@ -45,10 +45,10 @@
 - apiGroups: [""]
   resources: [configmaps]
   verbs: [get, list, watch, create, patch, delete]
-# The token of the brokers' admin ports is made once, and read by its name.
+# The token of the brokers' admin ports, keys, and the credentials of users: made, renewed, and read by their names.
 - apiGroups: [""]
   resources: [secrets]
-  verbs: [get, create]
+  verbs: [get, create, patch]
 # A pod with an older configuration is restarted by deleting it.
 - apiGroups: [""]
   resources: [pods]

@@ -1,4 +1,4 @@
-# Whoever may see or change the objects of a namespace may do so with KafkaClusters and KafkaTopics too: Kubernetes adds these
+# Whoever may see or change the objects of a namespace may do so with KafkaClusters, KafkaTopics and KafkaUsers too: Kubernetes adds these
 # to its ClusterRoles view, edit and admin.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -11,7 +11,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters, kafkaclusters/status, kafkaclusters/scale, kafkatopics, kafkatopics/status]
+  resources: [kafkaclusters, kafkaclusters/status, kafkaclusters/scale, kafkatopics, kafkatopics/status, kafkausers, kafkausers/status]
   verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -24,7 +24,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters, kafkatopics]
+  resources: [kafkaclusters, kafkatopics, kafkausers]
   verbs: [create, update, patch, delete, deletecollection]
 - apiGroups: [penstock.dev]
   resources: [kafkaclusters/scale]

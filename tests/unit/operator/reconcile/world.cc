@@ -54,8 +54,12 @@ namespace {
 
 // Of what others made the operator sees nothing.
 bool is_watched(kube::Kind kind, const Json& object) {
-  return kind == kube::kKafkaClusterKind || kind == kube::kKafkaTopicKind ||
+  return kind.group == kube::kKafkaClusterKind.group ||
          kube::label_of(object, resources::kManagedByLabel) == resources::kManagedByValue;
+}
+
+aio::Task<> run_user(Deps& deps, kube::ObjectMeta meta, std::int64_t now_ms, bool& is_ok) {
+  is_ok = (co_await reconcile_user(deps, meta.ns, meta.name, now_ms)).has_value();
 }
 
 }  // namespace
@@ -74,6 +78,7 @@ int World::pass() {
   for (const Json& one : kube.all(kube::kKafkaClusterKind)) failures += !run(one, true);
   refresh();
   for (const Json& one : kube.all(kube::kKafkaTopicKind)) failures += !run(one, false);
+  for (const Json& one : kube.all(kube::kKafkaUserKind)) failures += !run(one, false);
   return failures;
 }
 
@@ -88,7 +93,7 @@ void World::pass_on_old_view(std::size_t change) {
       if (name.starts_with(prefix) && is_watched(kind, object)) items.push_back(object);
     }
     store_->sink_of(kind).replace(items);
-    if (kind != kube::kKafkaClusterKind && kind != kube::kKafkaTopicKind) continue;
+    if (kind.group != kube::kKafkaClusterKind.group) continue;
     for (const Json& item : items) ours.emplace_back(kind == kube::kKafkaClusterKind, item);
   }
   for (const auto& [is_cluster, object] : ours) run(object, is_cluster);
@@ -134,7 +139,7 @@ std::string World::summary() const {
       Json meta = object["metadata"];
       text += std::string(kind.plural) + " " + meta["name"].get<std::string>() + " " +
               meta.value("finalizers", Json()).dump();
-      if (kind == kube::kKafkaClusterKind || kind == kube::kKafkaTopicKind) {
+      if (kind.group == kube::kKafkaClusterKind.group) {
         text += " " + object["spec"].dump();
         text += " " + std::to_string(object["status"].value("observedGeneration", 0) -
                                      meta["generation"].get<int>());
@@ -161,7 +166,10 @@ bool World::run(const Json& object, bool is_cluster) {
   Deps deps = make_deps();
   bool is_ok = false;
   aio::Gate gate;
-  aio::spawn(gate, "pass", run_one(deps, kube::read_meta(object), is_cluster, now_ms, is_ok));
+  const kube::ObjectMeta meta = kube::read_meta(object);
+  const bool is_user = kube::text_at(object, "/kind") == kube::kKafkaUserKind.kind;
+  aio::spawn(gate, "pass",
+             is_user ? run_user(deps, meta, now_ms, is_ok) : run_one(deps, meta, is_cluster, now_ms, is_ok));
   EXPECT_EQ(gate.count(), 0u);
   return is_ok;
 }
@@ -194,7 +202,7 @@ void World::collect_garbage() {
         const Json owners = object["metadata"].value("ownerReferences", Json::array());
         const auto is_there = [&uids](const Json& owner) { return uids.contains(owner["uid"]); };
         if (owners.empty() || std::any_of(owners.begin(), owners.end(), is_there)) continue;
-        kube.erase(kind, "kafka", object["metadata"]["name"]);
+        kube.erase(kind, kube::namespace_of(object), object["metadata"]["name"]);
         uids.erase(object["metadata"]["uid"]);
       }
     }

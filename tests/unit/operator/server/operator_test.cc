@@ -16,8 +16,10 @@ using reconcile::World;
 
 struct Running {
   explicit Running(OperatorOptions options = {.namespaces = {},
-                                              .build = {.default_image = "localhost/penstock:0.1.0"}})
+                                              .build = {.default_image = "localhost/penstock:0.1.0"}},
+                   std::optional<base::Errc> users_error = {})
       : app(reactor, random, client, world.admin, world.brokers, std::move(options)) {
+    client.users_error = users_error;
     app.start();
     app.lead();
   }
@@ -73,6 +75,24 @@ TEST(Operator, WritesNothingWhenAllIsSettled) {
   running.scheduler.run_for(base::seconds(600));
   EXPECT_EQ(running.world.kube.writes(), writes);
   EXPECT_EQ(running.world.admin.changes, changes);
+}
+
+// Its image may be upgraded before the definitions and its rights are.
+TEST(Operator, ServesClustersAndTopicsWithoutTheKindOfUsers) {
+  for (const base::Errc error : {base::Errc::kNotFound, base::Errc::kPermissionDenied}) {
+    Running running({.namespaces = {}, .build = {.default_image = "localhost/penstock:0.1.0"}}, error);
+    running.add(kube::kKafkaClusterKind, "demo", R"({"replicas":1,"storage":{"size":"1Gi"}})");
+    running.add(kube::kKafkaTopicKind, "t", R"({"clusterRef":{"name":"demo"}})");
+    running.run_for(base::seconds(10));
+    EXPECT_TRUE(kube::is_condition_true(running.world.topic("t"), "Ready"));
+    EXPECT_TRUE(running.app.is_ready());
+    running.client.users_error.reset();
+    running.add(kube::kKafkaUserKind, "u",
+                R"({"clusterRef":{"name":"demo"},"authentication":{"type":"External"}})");
+    running.scheduler.run_for(base::seconds(60));
+    EXPECT_TRUE(
+        kube::is_condition_true(running.world.kube.find(kube::kKafkaUserKind, "kafka", "u"), "Ready"));
+  }
 }
 
 // Others take over by it.

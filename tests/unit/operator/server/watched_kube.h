@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -26,7 +27,8 @@ class WatchedKube final : public kube::KubeClient {
   }
   aio::Task<base::Result<std::string>> list_pages(kube::Kind kind, kube::Selection selection,
                                                   kube::PageCallback callback) override {
-    return kube_.list_pages(kind, std::move(selection), std::move(callback));
+    if (kind == kube::kKafkaUserKind && users_error) co_return base::fail(*users_error, "no kafkausers");
+    co_return co_await kube_.list_pages(kind, std::move(selection), std::move(callback));
   }
   aio::Task<base::Result<>> watch(kube::Kind kind, kube::Selection, std::string, kube::WatchCallback callback,
                                   aio::CancelToken cancel) override {
@@ -62,6 +64,8 @@ class WatchedKube final : public kube::KubeClient {
                                    kube::DeleteOptions options) override {
     return kube_.remove(kind, std::move(ns), std::move(name), std::move(options));
   }
+
+  std::optional<base::Errc> users_error;  // What a list of KafkaUsers gets.
 
  private:
   std::map<std::string, kube::Json> objects(kube::Kind kind) const {

@@ -1,0 +1,120 @@
+// Whose a principal is. The finalizer and the record in status stand before Kafka gets anything of it, and
+// until Kafka has nothing of it any more.
+#include <nlohmann/json.hpp>
+
+#include "operator/reconcile/user_context.h"
+
+namespace penstock::reconcile {
+namespace {
+
+using base::Result;
+using resources::has_principal;
+
+// Nothing tells this resource that the other one is gone.
+constexpr auto kConflictRetry = base::seconds(5);
+
+// Another resource that has the principal; empty for none. Of two that both say so, as after a restore, the
+// first by name.
+std::string holder_of(const UserContext& context) {
+  const std::string own = kube::object_key(*context.object);
+  std::string holder;
+  context.deps.store.users.any_with_key(user_key(*context.object), [&](const Json& other) {
+    const std::string key = kube::object_key(other);
+    const bool is_first = has_principal(*context.object) ? key < own : key != own;
+    if (is_first && has_principal(other) && has_finalizer(other, resources::kUserFinalizer)) holder = key;
+    return !holder.empty();
+  });
+  return holder;
+}
+
+bool is_in_kafka(const UserContext& context) {
+  return has_principal(*context.object) && context.cluster().is_object() &&
+         !kube::is_being_deleted(context.cluster()) && holder_of(context).empty();
+}
+
+aio::Task<Result<>> set_held(UserContext& context, bool is_needed) {
+  return set_finalizer(context.deps, kube::kKafkaUserKind, context.object, resources::kUserFinalizer,
+                       is_needed);
+}
+
+StepResult record(UserContext& context, bool is_its_own) {
+  Json status = kube::object_at(*context.object, "/status");
+  const std::pair<const char*, std::string> fields[] = {{"principal", context.identity.principal()},
+                                                        {"userName", context.identity.name},
+                                                        {"authentication", context.identity.authentication},
+                                                        {"clusterName", context.cluster_ref.name},
+                                                        {"clusterNamespace", context.cluster_ref.ns}};
+  for (const auto& [field, value] : fields) {
+    status.erase(field);
+    if (is_its_own) status[field] = value;
+  }
+  CO_TRY_ASSIGN(const bool is_written, co_await write_status_as_seen(context.deps, kube::kKafkaUserKind,
+                                                                     context.object, std::move(status)));
+  context.is_gone = !is_written;
+  co_return is_written ? StepOutcome::go_on() : StepOutcome::stop();
+}
+
+StepOutcome refuse(const char* reason, std::string message) {
+  return StepOutcome::stop().with(blocked(reason, std::move(message)));
+}
+
+}  // namespace
+
+// Unlike a topic it waits for brokers: a password must not outlive its resource unnoticed.
+StepResult delete_user(UserContext& context) {
+  if (!kube::is_being_deleted(*context.object)) co_return StepOutcome::go_on();
+  if (has_finalizer(*context.object, resources::kUserFinalizer) && is_in_kafka(context)) {
+    if (auto why = reach(context.deps, context.cluster_ref, context.admin); why.is_last) co_return why;
+    if (const auto done = co_await revoke(context); !done) co_return after_asking(context, done);
+  }
+  context.is_gone = true;
+  CO_TRY(co_await set_held(context, false));
+  co_return StepOutcome::stop();
+}
+
+// What the cluster gives a namespace no more is taken back.
+StepResult withdraw_from_user(UserContext& context) {
+  const std::string ns = kube::namespace_of(*context.object);
+  if (ns == context.cluster_ref.ns || !is_in_kafka(context)) co_return StepOutcome::go_on();
+  if (auto why = reach(context.deps, context.cluster_ref, context.admin); why.is_last) co_return why;
+  if (resources::check_user_name(context.cluster(), ns, context.identity))
+    co_return after_asking(context, co_await revoke_forbidden(context));
+  if (const auto done = co_await revoke(context); !done) co_return after_asking(context, done);
+  co_return co_await record(context, false);
+}
+
+StepResult validate_user(UserContext& context) {
+  auto parsed = resources::KafkaUser::parse(*context.object);
+  if (!parsed) co_return refuse("InvalidSpec", parsed.error().what());
+  context.user = std::move(*parsed);
+  if (context.user.cluster == context.cluster_ref && context.user.identity == context.identity)
+    co_return StepOutcome::go_on();
+  co_return refuse("InvalidSpec", resources::kUserIsFixed);
+}
+
+StepResult check_user_permission(UserContext& context) {
+  if (auto why = why_unwatched(context.deps, context.cluster_ref)) co_return StepOutcome::stop().with(*why);
+  if (!context.cluster().is_object()) co_return StepOutcome::go_on();
+  auto allowed = resources::check_user_name(context.cluster(), context.user.meta.ns, context.identity);
+  for (const kafka::AclBinding& acl : context.user.acls)
+    if (allowed) allowed = resources::check_acl(context.cluster(), context.user.meta.ns, acl);
+  co_return allowed ? StepOutcome::go_on() : refuse("NotAllowed", allowed.error().what());
+}
+
+StepResult check_user_conflicts(UserContext& context) {
+  const std::string holder = holder_of(context);
+  if (holder.empty()) co_return StepOutcome::go_on();
+  co_return refuse("Conflict", context.identity.principal() + " is managed by KafkaUser " + holder)
+      .again_in(kConflictRetry);
+}
+
+StepResult reach_user_cluster(UserContext& context) {
+  co_return reach(context.deps, context.cluster_ref, context.admin);
+}
+
+StepResult hold_user(UserContext& context) {
+  CO_TRY(co_await set_held(context, true));
+  co_return co_await record(context, true);
+}
+
+}  // namespace penstock::reconcile

@@ -1,0 +1,108 @@
+// A KafkaUser's ACLs and quotas. It has just those that it names: what others gave its principal goes.
+#include <algorithm>
+#include <iterator>
+
+#include "base/log.h"
+#include "operator/reconcile/user_context.h"
+
+namespace penstock::reconcile {
+namespace {
+
+using base::Errc;
+using base::Result;
+using kafka::AclBindings;
+
+constexpr base::Logger log("reconcile");
+constexpr auto kAuthorizerRetry = base::seconds(2);
+
+kafka::AclBinding all_of(const UserContext& context) { return {.principal = context.identity.principal()}; }
+
+AclBindings without(const AclBindings& acls, const AclBindings& others) {
+  AclBindings rest;
+  std::ranges::set_difference(acls, others, std::inserter(rest, rest.end()));
+  return rest;
+}
+
+Result<> but_for(Errc harmless, Result<> done) {
+  return !done && done.error().code() == harmless ? Result<>() : done;
+}
+
+aio::Task<Result<>> change_acls(UserContext& context, AclBindings live, AclBindings wanted) {
+  if (live == wanted) co_return Result<>();
+  const AclBindings added = without(wanted, live);
+  const AclBindings removed = without(live, wanted);
+  log.info("{} of KafkaCluster {}: add {} ACLs, remove {}", context.identity.principal(),
+           context.cluster_ref.key(), added.size(), removed.size());
+  // In this order what is allowed before and after is never refused in between.
+  if (!added.empty()) CO_TRY(co_await context.admin->access().create_acls(added));
+  if (!removed.empty()) CO_TRY(co_await context.admin->access().delete_acls(removed));
+  co_return Result<>();
+}
+
+aio::Task<Result<>> set_quotas(UserContext& context, kafka::QuotaRates wanted) {
+  const kafka::QuotaOwner owner = {{"user", context.identity.known_as()}};
+  CO_TRY_ASSIGN(auto live, co_await context.admin->access().describe_quotas(owner));
+  if (live[owner] == wanted) co_return Result<>();
+  kafka::QuotaChanges changes(wanted.begin(), wanted.end());
+  for (const auto& [key, rate] : live[owner]) changes.try_emplace(key);
+  co_return co_await context.admin->access().alter_quotas(owner, std::move(changes));
+}
+
+}  // namespace
+
+Result<StepOutcome> after_asking(const UserContext& context, const Result<>& done) {
+  if (done) return StepOutcome::go_on();
+  if (done.error().code() != Errc::kUnsupported)
+    return refused_or_failed(context.cluster_ref, done.error(), "RefusedByBroker", "");
+  return StepOutcome::stop()
+      .again_in(kAuthorizerRetry)
+      .with(waiting("ClusterNotReady", "the brokers do not take this yet: " + done.error().what()));
+}
+
+aio::Task<Result<>> remove_password(UserContext& context, kafka::ScramMechanism mechanism) {
+  const kafka::PasswordChanges removal = {{mechanism, std::nullopt}};
+  co_return but_for(Errc::kNotFound,
+                    co_await context.admin->access().alter_passwords(context.identity.name, removal));
+}
+
+// Without a look before: the broker that answers may not know yet of what was given a moment ago.
+aio::Task<Result<>> revoke(UserContext& context) {
+  log.info("{} of KafkaCluster {} is removed", context.identity.principal(), context.cluster_ref.key());
+  // A broker that does not have these calls has nothing of the kind either.
+  if (context.identity.has_password()) {
+    for (const auto mechanism : {kafka::ScramMechanism::kSha512, kafka::ScramMechanism::kSha256})
+      CO_TRY(but_for(Errc::kUnsupported, co_await remove_password(context, mechanism)));
+  }
+  const AclBindings all = {all_of(context)};
+  CO_TRY(but_for(Errc::kUnsupported, co_await context.admin->access().delete_acls(all)));
+  co_return but_for(Errc::kUnsupported, co_await set_quotas(context, {}));
+}
+
+aio::Task<Result<>> revoke_forbidden(UserContext& context) {
+  CO_TRY_ASSIGN(const AclBindings live, co_await context.admin->access().describe_acls(all_of(context)));
+  AclBindings kept = live;
+  std::erase_if(kept, [&](const kafka::AclBinding& acl) {
+    return acl.permission == kafka::AclPermission::kAllow &&
+           !resources::check_acl(context.cluster(), kube::namespace_of(*context.object), acl);
+  });
+  co_return co_await change_acls(context, live, std::move(kept));
+}
+
+StepResult reconcile_acls(UserContext& context) {
+  if (!resources::has_authorization(context.cluster())) {
+    if (context.user.acls.empty()) co_return StepOutcome::go_on();
+    co_return StepOutcome::go_on().with(
+        blocked("NoAuthorization", "spec.authorization.acls have no effect: KafkaCluster " +
+                                       context.cluster_ref.key() +
+                                       " has no spec.authorization, and lets every user do everything"));
+  }
+  const auto live = co_await context.admin->access().describe_acls(all_of(context));
+  if (!live) co_return after_asking(context, base::fail(live.error()));
+  co_return after_asking(context, co_await change_acls(context, *live, context.user.acls));
+}
+
+StepResult reconcile_quotas(UserContext& context) {
+  co_return after_asking(context, co_await set_quotas(context, context.user.quotas));
+}
+
+}  // namespace penstock::reconcile

@@ -1,0 +1,114 @@
+#include "operator/resources/kafka_user.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/resources/allowed_namespaces.h"
+#include "operator/resources/duration.h"
+#include "operator/resources/quantity.h"
+#include "operator/resources/validation.h"
+
+namespace penstock::resources {
+namespace {
+
+using base::Errc;
+using base::Result;
+using kube::text_at;
+
+constexpr const char* kDefaultOverlap = "24h";
+constexpr std::pair<const char*, const char*> kQuotas[] = {
+    {"producerByteRate", "producer_byte_rate"},
+    {"consumerByteRate", "consumer_byte_rate"},
+    {"requestPercentage", "request_percentage"},
+    {"controllerMutationRate", "controller_mutation_rate"}};
+
+// The schema has no names but those that Kafka has.
+Result<kafka::AclBindings> read_acls(const Json& spec, const std::string& principal) {
+  kafka::AclBindings acls;
+  for (const Json& row : kube::list_at(spec, "/authorization/acls")) {
+    kafka::AclBinding acl{
+        .resource = *kafka::acl_value<kafka::AclResource>(text_at(row, "/resource/type")),
+        .name = text_at(row, "/resource/name", kafka::kAclClusterName),
+        .pattern = *kafka::acl_value<kafka::AclPattern>(text_at(row, "/resource/patternType")),
+        .principal = principal,
+        .host = text_at(row, "/host"),
+        .permission = *kafka::acl_value<kafka::AclPermission>(text_at(row, "/type"))};
+    for (const std::string name : row["operations"]) {
+      acl.operation = *kafka::acl_value<kafka::AclOperation>(name);
+      if (const auto fits = kafka::check_operation(acl); !fits)
+        return base::fail(fits.error().context("spec.authorization.acls"));
+      acls.insert(acl);
+    }
+  }
+  return acls;
+}
+
+Result<> refuse(const Json& cluster, const std::string& ns, const std::string& what) {
+  return base::fail(Errc::kPermissionDenied, "KafkaCluster " + kube::read_meta(cluster).key() +
+                                                 " does not let namespace " + ns + " have " + what);
+}
+
+Result<> check_prefix(const Json& cluster, const std::string& ns, const std::string& what,
+                      const std::string& name) {
+  if (may_have_topic(cluster, ns, name)) return {};
+  return refuse(cluster, ns,
+                what + name + ", " + allowed_names(cluster, ns) +
+                    "; whoever may change that KafkaCluster can add a prefix to its spec.allowedNamespaces");
+}
+
+}  // namespace
+
+Result<KafkaUser> KafkaUser::parse(const Json& object) {
+  if (const auto errors = validate(object); !errors.empty())
+    return base::fail(Errc::kInvalidArgument, join(errors));
+  Json normal = object;
+  normalize(normal);
+  const Json& spec = normal["spec"];
+  KafkaUser user;
+  user.meta = kube::read_meta(object);
+  user.cluster = {text_at(spec, "/clusterRef/namespace", user.meta.ns), text_at(spec, "/clusterRef/name")};
+  user.identity = asked_identity(object);
+  user.password_secret = text_at(spec, "/authentication/passwordSecretRef/name");
+  user.password_key = text_at(spec, "/authentication/passwordSecretRef/key");
+  user.rotation = kube::annotation_of(object, kRotateAnnotation);
+  TRY_ASSIGN(user.overlap_ms,
+             parse_duration_ms(text_at(spec, "/authentication/rotationOverlap", kDefaultOverlap)));
+  TRY_ASSIGN(user.acls, read_acls(spec, user.identity.principal()));
+  const auto quotas = kube::text_map(kube::object_at(spec, "/quotas"));
+  for (const auto& [field, key] : kQuotas) {
+    if (!quotas.contains(field)) continue;
+    TRY_ASSIGN(const double rate, parse_quantity(quotas.at(field)));
+    user.quotas[key] = std::round(rate);
+  }
+  user.secret_name = text_at(spec, "/secret/name", user.meta.name);
+  user.secret_labels = kube::text_map(kube::object_at(spec, "/secret/labels"));
+  return user;
+}
+
+bool has_authorization(const Json& cluster) {
+  return kube::value_at(cluster, "/spec/authorization").is_object();
+}
+
+Result<> check_user_name(const Json& cluster, const std::string& ns, const UserIdentity& user) {
+  if (kube::namespace_of(cluster) == ns) return {};
+  // Of a certificate its common name counts, or the prefix C would give them all away.
+  TRY(check_prefix(cluster, ns, "user ", user.name.starts_with("CN=") ? user.name.substr(3) : user.name));
+  if (!has_authorization(cluster))
+    return refuse(cluster, ns, "users: it has no spec.authorization, so each could do everything");
+  if (user.name == "ANONYMOUS")
+    return refuse(cluster, ns, "user ANONYMOUS, who is everybody without a login");
+  const Json& supers = kube::list_at(cluster, "/spec/authorization/superUsers");
+  if (std::find(supers.begin(), supers.end(), user.principal()) == supers.end()) return {};
+  return refuse(cluster, ns, user.principal() + ", who is a super user");
+}
+
+Result<> check_acl(const Json& cluster, const std::string& ns, const kafka::AclBinding& acl) {
+  if (kube::namespace_of(cluster) == ns) return {};
+  // Who may alter the cluster gives itself the rest.
+  if (acl.resource == kafka::AclResource::kCluster) return refuse(cluster, ns, "an ACL for the Cluster");
+  return check_prefix(cluster, ns, "an ACL for ", acl.name.value_or(""));
+}
+
+}  // namespace penstock::resources

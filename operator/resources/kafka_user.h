@@ -1,0 +1,47 @@
+// A KafkaUser as the operator reads it, and what a cluster lets a namespace have. The schema in
+// crds/kafkauser.yaml is the source of every field.
+//
+// Threads: values and pure functions.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "kafka/client/access.h"
+#include "operator/resources/kafka_topic.h"
+#include "operator/resources/user_identity.h"
+
+namespace penstock::resources {
+
+struct KafkaUser {
+  kube::ObjectMeta meta;
+  ClusterRef cluster;
+  UserIdentity identity;
+  std::string password_secret;  // Empty: the operator makes the password.
+  std::string password_key;
+  std::string rotation;  // What kRotateAnnotation says.
+  std::int64_t overlap_ms = 0;
+  kafka::AclBindings acls;
+  kafka::QuotaRates quotas;
+  std::string secret_name;
+  std::map<std::string, std::string> secret_labels;
+
+  // ERRORS: kInvalidArgument naming the fields that are wrong.
+  static base::Result<KafkaUser> parse(const Json& object);
+};
+
+inline constexpr const char* kUserFinalizer = "penstock.dev/user";
+// Each new value asks for a new password or certificate.
+inline constexpr const char* kRotateAnnotation = "penstock.dev/rotate";
+inline constexpr const char* kUserIsFixed =
+    "spec.clusterRef, userName and authentication.type cannot be changed once the user is in its cluster; "
+    "make another KafkaUser";
+
+// These read the KafkaCluster as it stands, however wrong the rest of it may be.
+bool has_authorization(const Json& cluster);
+// ERRORS of both: kPermissionDenied, which says what the namespace may have.
+base::Result<> check_user_name(const Json& cluster, const std::string& ns, const UserIdentity& user);
+base::Result<> check_acl(const Json& cluster, const std::string& ns, const kafka::AclBinding& acl);
+
+}  // namespace penstock::resources

@@ -1,0 +1,70 @@
+#include <re2/re2.h>
+
+#include <algorithm>
+#include <array>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/resources/kafka_user.h"
+#include "operator/resources/rules.h"
+
+namespace penstock::resources {
+namespace {
+
+constexpr std::string_view kUser = "KafkaUser";
+
+constexpr auto kRules = std::to_array<Rule>({
+    {kUser, "",
+     "!has(oldSelf.status) || !has(oldSelf.status.principal) || (self.spec.clusterRef == "
+     "oldSelf.spec.clusterRef && self.spec.authentication.type == oldSelf.spec.authentication.type && "
+     "(has(self.spec.userName) ? self.spec.userName : self.metadata.name) == (has(oldSelf.spec.userName) ? "
+     "oldSelf.spec.userName : self.metadata.name))",
+     kUserIsFixed, true,
+     [](const Json& self, const Json& old_self) {
+       return !has_principal(old_self) ||
+              (self["spec"]["clusterRef"] == kube::value_at(old_self, "/spec/clusterRef") &&
+               asked_identity(self) == asked_identity(old_self));
+     }},
+    {kUser, "",
+     "!has(oldSelf.status) || !has(oldSelf.status.binding) || (has(self.spec.secret) && "
+     "has(self.spec.secret.name) ? self.spec.secret.name : self.metadata.name) == "
+     "oldSelf.status.binding.name",
+     "spec.secret.name cannot be changed once the Secret is there; make another KafkaUser", true,
+     [](const Json& self, const Json& old_self) {
+       const std::string name = kube::text_at(self, "/spec/secret/name", kube::name_of(self));
+       return name == kube::text_at(old_self, "/status/binding/name", name);
+     }},
+    {kUser, "",
+     "self.spec.authentication.type == 'External' || (has(self.spec.userName) ? self.spec.userName : "
+     "self.metadata.name).matches('^[a-zA-Z0-9._@-]{1,64}$')",
+     "spec.userName: but for an External user, a name has at most 64 letters, digits and ._@-", false,
+     [](const Json& self, const Json&) {
+       const UserIdentity user = asked_identity(self);
+       return user.authentication == "External" || RE2::FullMatch(user.name, "[a-zA-Z0-9._@-]{1,64}");
+     }},
+    {kUser, "spec", "self.authentication.type != 'External' || !has(self.secret)",
+     "an External user has no secret", false,
+     [](const Json& self, const Json&) {
+       return kube::text_at(self, "/authentication/type") != "External" || !self.contains("secret");
+     }},
+    {kUser, "spec.authentication",
+     "self.type == 'ScramSha512' || (!has(self.passwordSecretRef) && !has(self.rotationOverlap))",
+     "passwordSecretRef and rotationOverlap are for type ScramSha512", false,
+     [](const Json& self, const Json&) {
+       return self["type"] == "ScramSha512" ||
+              (!self.contains("passwordSecretRef") && !self.contains("rotationOverlap"));
+     }},
+    {kUser, "spec.authorization.acls", "self.all(a, (a.resource.type == 'Cluster') != has(a.resource.name))",
+     "a resource needs a name, but for the Cluster, which has none", false,
+     [](const Json& self, const Json&) {
+       return std::ranges::all_of(self, [](const Json& acl) {
+         return (acl["resource"]["type"] == "Cluster") != acl["resource"].contains("name");
+       });
+     }},
+});
+
+}  // namespace
+
+std::span<const Rule> user_rules() { return kRules; }
+
+}  // namespace penstock::resources

@@ -26,7 +26,7 @@ ${pointers}};
 " @ONLY)
 
 penstock_module(cli SOURCES ${command_files}
-                DEPS operator/resources operator/kube operator/kube/object kafka/client kafka base/aio base
+                DEPS operator/resources operator/kube operator/kube/object kafka/client kafka/sasl kafka/tls kafka base/aio base
                 LIBS nlohmann_json::nlohmann_json PkgConfig::RDKAFKA PkgConfig::RE2 fmt::fmt)
 target_compile_definitions(penstock_cli PRIVATE PENSTOCK_VERSION="${PROJECT_VERSION}")
 penstock_unit_tests(cli DEPS operator/resources)

@@ -7,6 +7,7 @@
 
 #include "cli/output.h"
 #include "cli/topic_admin.h"
+#include "cli/user_configs.h"
 #include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"
 #include "kafka/messages/describe_configs_request.h"
@@ -165,19 +166,24 @@ Task<Result<>> alter(AdminClient& admin, ConfigRequest request) {
   for (const auto& result : response->responses) {
     if (result.error_code != 0) co_return fail(item_error(result.error_code, result.error_message));
   }
-  if (request.name->empty()) {
-    print_out("Completed updating default config for {} in the cluster.\n", entity.type);
-  } else {
-    print_out("Completed updating config for {} {}.\n", entity.singular(), *request.name);
-  }
   co_return Result<>{};
 }
 
 }  // namespace
 
 Task<Result<>> execute(AdminClient& admin, ConfigRequest request) {
-  if (request.alters) co_return co_await alter(admin, std::move(request));
-  co_return co_await describe(admin, std::move(request));
+  kafka::KafkaAccessAdmin access(admin);
+  const bool is_of_users = !request.owner.empty();
+  if (!request.alters)
+    co_return co_await (is_of_users ? describe_user_configs(access, request) : describe(admin, request));
+  CO_TRY(co_await (is_of_users ? alter_user_configs(access, request) : alter(admin, request)));
+  const ConfigEntity& entity = *request.entity;
+  if (request.name->empty()) {
+    print_out("Completed updating default config for {} in the cluster.\n", entity.type);
+  } else {
+    print_out("Completed updating config for {} {}.\n", entity.singular(), *request.name);
+  }
+  co_return Result<>{};
 }
 
 }  // namespace penstock::cli

@@ -28,15 +28,15 @@ constexpr OptionSpec kOptions[] = {
     {"group", "GROUP", "Of this group."},
     {"client-metrics", "NAME", ""},
     {"broker-logger", "ID", ""},
-    {"user", "USER", ""},
-    {"user-defaults", "", ""},
-    {"client", "CLIENT", ""},
-    {"client-defaults", "", ""},
-    {"ip", "IP", ""},
-    {"ip-defaults", "", ""},
-    {"entity-type", "TYPE", "topics, brokers or groups: of each there is, or", 0, true},
+    {"user", "USER", "Quotas and passwords of this user."},
+    {"user-defaults", "", "Of each user that has no others."},
+    {"client", "CLIENT", "Quotas of this client id."},
+    {"client-defaults", "", "Of each client id that has no others."},
+    {"ip", "IP", "Quotas of this address."},
+    {"ip-defaults", "", "Of each address that has no others."},
+    {"entity-type", "TYPE", "topics, brokers, groups, users, clients or ips: of each there is, or", 0, true},
     {"entity-name", "NAME", "of the one with this name, or", 0, true},
-    {"entity-default", "", "of all brokers that have no other.", 0, true},
+    {"entity-default", "", "of all that have no other.", 0, true},
     {"all", "", "With --describe: also what was not set for it."},
     {"add-config", "K=V,K=[V,V]", "With --alter: what to set."},
     {"add-config-file", "FILE", "With --alter: the same, as properties."},
@@ -49,22 +49,16 @@ constexpr OptionSpec kOptions[] = {
 constexpr ConfigEntity kEntities[] = {
     {"broker-loggers", "broker-logger", 0, 0},
     {"topics", "topic", kafka::kResourceTopic, kafka::kSourceDynamicTopic},
-    {"clients", "client", 0, 0},
-    {"users", "user", 0, 0},
+    {"clients", "client", 0, 0, "client-id"},
+    {"users", "user", 0, 0, "user"},
     {"brokers", "broker", kafka::kResourceBroker, 2},
-    {"ips", "ip", 0, 0},
+    {"ips", "ip", 0, 0, "ip"},
     {"client-metrics", "client-metrics", 0, 0},
     {"groups", "group", kResourceGroup, 8},
 };
 
 std::unexpected<base::Error> refuse(std::string what) {
   return fail(Errc::kInvalidArgument, std::move(what));
-}
-
-std::string trimmed(std::string_view text) {
-  const std::size_t begin = text.find_first_not_of(" \t");
-  if (begin == std::string_view::npos) return {};
-  return std::string(text.substr(begin, text.find_last_not_of(" \t") - begin + 1));
 }
 
 // What the request is about, by the general options or those with a type of their own.
@@ -75,10 +69,14 @@ struct Named {
 };
 
 Result<Named> read_names(const Options& options) {
-  Named named{options.values("entity-type"), options.values("entity-name"), false};
+  Named named{options.values("entity-type"), {}, false};
   const bool is_general =
       options.has("entity-type") || options.has("entity-name") || options.has("entity-default");
-  named.names.resize(named.names.size() + options.values("entity-default").size());
+  auto name = options.values("entity-name").begin();
+  for (const std::string& option : options.order()) {
+    if (option == "entity-name") named.names.push_back(*name++);
+    if (option == "entity-default") named.names.emplace_back();
+  }
   bool is_flagged = false;
   for (const ConfigEntity& entity : kEntities) {
     const std::string defaults = fmt::format("{}-defaults", entity.option);
@@ -115,9 +113,9 @@ Result<const ConfigEntity*> find_entity(const std::vector<std::string>& types) {
 Result<> check_name(const Options& options, const ConfigEntity& entity, const Named& named) {
   const bool is_named = !named.names.empty() && !named.names.front().empty();
   const bool is_default = !named.names.empty() && !is_named;
-  const bool has_default = entity.type == "brokers";
+  const bool has_default = entity.type == "brokers" || !entity.quota_type.empty();
   if (named.names.size() > named.types.size()) return refuse("More entity names specified than entity types");
-  if (is_named && has_default) {
+  if (is_named && entity.type == "brokers") {
     std::int32_t id = -1;
     const std::string& name = named.names.front();
     const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), id);
@@ -138,7 +136,18 @@ Result<> check_name(const Options& options, const ConfigEntity& entity, const Na
   }
   if (!has_default && !is_named)
     return refuse(fmt::format("An entity name must be specified with --alter of {}", entity.type));
+  if (named.names.size() < named.types.size())
+    return refuse("An entity name must be specified for every entity type");
   return {};
+}
+
+kafka::QuotaOwner owner_of(const Named& named) {
+  kafka::QuotaOwner owner;
+  for (std::size_t i = 0; i < named.types.size(); ++i) {
+    const ConfigEntity& entity = *std::ranges::find(kEntities, named.types[i], &ConfigEntity::type);
+    owner.emplace(entity.quota_type, i < named.names.size() ? std::optional(named.names[i]) : std::nullopt);
+  }
+  return owner;
 }
 
 Result<> read_changes(const Options& options, ConfigRequest& request) {
@@ -213,11 +222,12 @@ Result<ConfigRequest> read_config_request(const Options& options) {
   if (named.is_mixed)
     return refuse(
         "--entity-{type,name,default} should not be used in conjunction with specific entity flags");
-  if (request.entity->resource_type == 0) {
+  if (request.entity->resource_type == 0 && request.entity->quota_type.empty()) {
     return fail(Errc::kUnsupported, fmt::format("--entity-type {}: not there yet", request.entity->type));
   }
   TRY(check_name(options, *request.entity, named));
   if (!named.names.empty()) request.name = named.names.front();
+  if (!request.entity->quota_type.empty()) request.owner = owner_of(named);
   request.shows_all = options.has("all");
   if (request.alters) TRY(read_changes(options, request));
   return request;

@@ -12,15 +12,17 @@
 #include "base/config.h"
 #include "base/error.h"
 #include "cli/options.h"
+#include "kafka/client/access.h"
 
 namespace penstock::cli {
 
 // What can have a configuration of its own.
 struct ConfigEntity {
-  std::string_view type;       // "topics", as --entity-type has it.
-  std::string_view option;     // "topic": the option that names one of them.
-  std::int8_t resource_type;   // Of the protocol; 0 for what cannot be configured here.
-  std::int8_t dynamic_source;  // config_source of what was set for one of them.
+  std::string_view type;          // "topics", as --entity-type has it.
+  std::string_view option;        // "topic": the option that names one of them.
+  std::int8_t resource_type;      // Of the protocol; 0 for what has no such configs here.
+  std::int8_t dynamic_source;     // config_source of what was set for one of them.
+  std::string_view quota_type{};  // What quotas call it; empty for what has none.
   std::string_view singular() const { return type.substr(0, type.size() - 1); }
 };
 
@@ -29,7 +31,8 @@ inline constexpr std::int8_t kResourceGroup = 32;
 struct ConfigRequest {
   bool alters = false;  // Else it describes.
   const ConfigEntity* entity = nullptr;
-  std::optional<std::string> name;  // Empty: what all brokers have by default. None: each that there is.
+  std::optional<std::string> name;  // Empty: what all have by default. None: each that there is.
+  kafka::QuotaOwner owner;          // Of users, clients and addresses; else empty.
   bool shows_all = false;           // Also what was not set for it.
   base::Properties to_set;
   std::vector<std::string> to_delete;

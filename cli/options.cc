@@ -84,6 +84,7 @@ Result<Options> Options::parse(std::span<const OptionSpec> specs, std::span<cons
     if (!values.empty() && !spec.is_repeatable) {
       return fail(Errc::kInvalidArgument, fmt::format("option {} is given twice", argument.written));
     }
+    options.order_.emplace_back(spec.name);
     values.push_back(std::move(value));
   }
   return options;

@@ -38,10 +38,13 @@ class Options {
   base::Result<std::optional<std::int64_t>> number(std::string_view name, std::int64_t low,
                                                    std::int64_t high) const;
   const std::vector<std::string>& positional() const { return positional_; }
+  // The names of the options, in the order in which they were given.
+  const std::vector<std::string>& order() const { return order_; }
 
  private:
   std::map<std::string, std::vector<std::string>, std::less<>> values_;
   std::vector<std::string> positional_;
+  std::vector<std::string> order_;
 };
 
 }  // namespace penstock::cli

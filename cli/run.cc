@@ -44,8 +44,10 @@ int run_command(const Command& command, std::string_view called_as, std::span<co
   const auto status = options ? command.run(*options) : base::Result<int>(std::unexpected(options.error()));
   if (status) return *status;
   (void)flush_output();
-  fmt::print(stderr, "{}: {}\nusage: {} {}\nSee '{} --help'.\n", called_as, status.error().what(), called_as,
-             command.synopsis, called_as);
+  fmt::print(stderr, "{}: {}\n", called_as, status.error().what());
+  // Who is not let in has called it right.
+  if (status.error().code() != base::Errc::kPermissionDenied)
+    fmt::print(stderr, "usage: {0} {1}\nSee '{0} --help'.\n", called_as, command.synopsis);
   return 1;
 }
 

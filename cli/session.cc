@@ -64,10 +64,20 @@ base::Result<base::Duration> read_ms(std::string_view name, std::string_view tex
 
 }  // namespace
 
-base::Result<kafka::AdminClientOptions> admin_options_of(const Options& options) {
-  TRY_ASSIGN(const auto properties, properties_of(options, {"command-config"}, {}));
-  kafka::AdminClientOptions client;
+base::Result<kafka::ClientSecurity> take_security(base::Properties& properties) {
+  base::PosixDisk disk;
+  auto security = kafka::client_security(properties, disk);
+  const kafka::SslConfig ssl;
+  std::erase_if(properties, [&ssl](const auto& one) { return ssl.find(one.first) != nullptr; });
+  for (const char* name : {"security.protocol", "sasl.mechanism", "sasl.jaas.config"}) properties.erase(name);
+  return security;
+}
+
+base::Result<AdminOptions> admin_options_of(const Options& options) {
+  TRY_ASSIGN(auto properties, properties_of(options, {"command-config"}, {}));
+  AdminOptions client;
   TRY_ASSIGN(client.bootstrap, bootstrap_of(options, properties));
+  TRY_ASSIGN(client.security, take_security(properties));
   client.on_retry = [](const base::Error& cause) { report_client_error(cause.what()); };
   for (const auto& [name, value] : properties) {
     if (name == "client.id") {
@@ -76,18 +86,18 @@ base::Result<kafka::AdminClientOptions> admin_options_of(const Options& options)
       TRY_ASSIGN(client.request_timeout, read_ms(name, value));
     } else if (name == "default.api.timeout.ms") {
       TRY_ASSIGN(client.call_timeout, read_ms(name, value));
-    } else if (name == "security.protocol" && value != "PLAINTEXT") {
-      return base::fail(base::Errc::kUnsupported, fmt::format("security.protocol {}: only PLAINTEXT", value));
-    } else if (name != "security.protocol" && name != "bootstrap.servers") {
+    } else if (name != "bootstrap.servers") {
       report_client_error(fmt::format("the configuration '{}' is not known here and is left out", name));
     }
   }
   return client;
 }
 
-int run_with_admin(kafka::AdminClientOptions options, const AdminTask& task) {
+int run_with_admin(AdminOptions options, const AdminTask& task) {
   Loop loop;
-  aio::AsioTransport transport(loop.reactor);
+  aio::AsioTransport sockets(loop.reactor);
+  kafka::SecureTransport transport(loop.reactor, sockets, loop.random,
+                                   [security = options.security](const std::string&) { return security; });
   kafka::AdminClient admin(loop.reactor, transport, loop.random, std::move(options));
   loop.run(admin_main(loop, admin, task));
   return loop.status;

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "cli/options.h"
 #include "kafka/client/admin_client.h"
+#include "kafka/client/secure_transport.h"
 #include "operator/kube/kubeconfig.h"
 
 namespace penstock::kube {
@@ -18,12 +19,18 @@ class HttpKubeClient;
 
 namespace penstock::cli {
 
+struct AdminOptions : kafka::AdminClientOptions {
+  kafka::ClientSecurity security;
+};
+
+// Takes out of the properties what is about TLS and SASL. ERRORS: those of kafka::client_security().
+base::Result<kafka::ClientSecurity> take_security(base::Properties& properties);
 // From --bootstrap-server and --command-config. ERRORS: kInvalidArgument for a bad value, kUnsupported for a
-// security.protocol that we do not have; those of reading the file.
-base::Result<kafka::AdminClientOptions> admin_options_of(const Options& options);
+// sasl.mechanism that we do not have; those of reading the files.
+base::Result<AdminOptions> admin_options_of(const Options& options);
 
 using AdminTask = std::function<aio::Task<int>(kafka::AdminClient& admin)>;
-int run_with_admin(kafka::AdminClientOptions options, const AdminTask& task);
+int run_with_admin(AdminOptions options, const AdminTask& task);
 
 using KubeTask = std::function<aio::Task<int>(kube::HttpKubeClient& client, aio::Reactor& reactor)>;
 int run_with_kube(kube::Credentials credentials, const KubeTask& task);

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/random.h"
+#include "cli/rdkafka_security.h"
 
 namespace penstock::cli {
 
@@ -29,7 +30,8 @@ Result<> check(rd_kafka_resp_err_t error, std::string_view what) {
 }
 
 // The number of the topic's partitions as a broker says; 0 when there is no such topic or no answer.
-std::int32_t partition_count(rd_kafka_t* consumer, const std::string& topic) {
+// ERRORS: kPermissionDenied.
+Result<std::int32_t> partition_count(rd_kafka_t* consumer, const std::string& topic) {
   const std::unique_ptr<rd_kafka_topic_t, RdKafkaFree<rd_kafka_topic_t, rd_kafka_topic_destroy>> handle(
       rd_kafka_topic_new(consumer, topic.c_str(), nullptr));
   const rd_kafka_metadata_t* metadata = nullptr;
@@ -44,7 +46,9 @@ std::int32_t partition_count(rd_kafka_t* consumer, const std::string& topic) {
   if (metadata->topic_cnt != 1) return 0;
   const rd_kafka_metadata_topic_t& found = metadata->topics[0];
   if (found.err != RD_KAFKA_RESP_ERR_NO_ERROR) {
-    report_client_error(fmt::format("topic {}: {}", topic, rd_kafka_err2str(found.err)));
+    const std::string text = fmt::format("topic {}: {}", topic, rd_kafka_err2str(found.err));
+    if (found.err == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED) return fail(Errc::kPermissionDenied, text);
+    report_client_error(text);
     return 0;
   }
   return found.partition_cnt;
@@ -63,7 +67,7 @@ Result<> add_settings(RdKafkaConfig& config, const ConsumeRequest& request) {
                  request.start_offset == RD_KAFKA_OFFSET_BEGINNING ? "earliest" : "latest"));
   TRY(config.set("isolation.level", request.isolation_level));
   TRY(config.set("allow.auto.create.topics", "true"));  // As Java's consumer does.
-  base::Properties properties = request.consumer_properties;
+  TRY_ASSIGN(auto properties, secured_for_rdkafka(request.consumer_properties, request.bootstrap));
   const auto excludes = properties.extract("exclude.internal.topics");
   if (request.is_pattern && (excludes.empty() || excludes.mapped() != "false")) {
     TRY(config.set("topic.blacklist", "^__consumer_offsets$,^__transaction_state$,^__share_group_state$"));
@@ -94,18 +98,15 @@ Result<> TopicConsumer::start() {
         ->offset = request_->start_offset;
     return check(rd_kafka_assign(handle_.get(), partitions.get()), "assign");
   }
-  if (!request_->group && !request_->is_pattern) {
-    look_for_partitions();
-    return {};
-  }
+  if (!request_->group && !request_->is_pattern) return look_for_partitions();
   // librdkafka takes a name that begins with '^' for an expression.
   const std::string name = request_->is_pattern ? fmt::format("^({})$", request_->topic) : request_->topic;
   rd_kafka_topic_partition_list_add(partitions.get(), name.c_str(), RD_KAFKA_PARTITION_UA);
   return check(rd_kafka_subscribe(handle_.get(), partitions.get()), "subscribe");
 }
 
-void TopicConsumer::look_for_partitions() {
-  const std::int32_t count = partition_count(handle_.get(), request_->topic);
+Result<> TopicConsumer::look_for_partitions() {
+  TRY_ASSIGN(const std::int32_t count, partition_count(handle_.get(), request_->topic));
   if (count > assigned_) {
     // Those of the first look start where it was asked, later ones are new and are read from their beginning.
     const std::int64_t start =
@@ -122,11 +123,12 @@ void TopicConsumer::look_for_partitions() {
     }
   }
   look_again_ms_ = monotonic_ms() + (assigned_ > 0 ? kLookAgainMs : kLookForMissingTopicMs);
+  return {};
 }
 
 Result<KafkaMessage> TopicConsumer::poll(int timeout_ms) {
   const bool is_alone = !request_->group && !request_->partition && !request_->is_pattern;
-  if (is_alone && monotonic_ms() >= look_again_ms_) look_for_partitions();
+  if (is_alone && monotonic_ms() >= look_again_ms_) TRY(look_for_partitions());
   KafkaMessage message(rd_kafka_consumer_poll(handle_.get(), timeout_ms));
   if (!message || message->err == RD_KAFKA_RESP_ERR_NO_ERROR) return message;
   const std::string text = rd_kafka_message_errstr(message.get()) != nullptr

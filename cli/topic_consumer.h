@@ -46,7 +46,7 @@ class TopicConsumer {
       : handle_(std::move(handle)), request_(&request) {}
   base::Result<> start();
   // Without a group: takes over partitions that appeared since the last look.
-  void look_for_partitions();
+  base::Result<> look_for_partitions();
 
   KafkaHandle handle_;
   const ConsumeRequest* request_;

@@ -12,6 +12,7 @@
 #include "cli/line_reader.h"
 #include "cli/output.h"
 #include "cli/rdkafka_handle.h"
+#include "cli/rdkafka_security.h"
 
 namespace penstock::cli {
 
@@ -112,6 +113,7 @@ Result<KafkaHandle> make_producer(const Options& options, Delivery& delivery) {
                                             {"producer-property", "command-property"}));
   TRY_ASSIGN(const auto bootstrap, bootstrap_of(options, properties));
   properties.erase("bootstrap.servers");
+  TRY_ASSIGN(properties, secured_for_rdkafka(std::move(properties), join(bootstrap)));
   RdKafkaConfig config;
   TRY(config.set("bootstrap.servers", join(bootstrap)));
   TRY(config.set("client.id", "console-producer"));

@@ -160,7 +160,9 @@ Task<> Connection::read_loop(std::shared_ptr<Connection> self) {
   while (self->is_open_) {
     auto frame = co_await self->read_frame();
     if (!frame) {
-      self->close(Error(frame.error().code() == Errc::kCorrupt ? Errc::kCorrupt : Errc::kUnavailable,
+      // In TLS 1.3 it is a read that hears of a certificate that was refused.
+      const Errc code = frame.error().code();
+      self->close(Error(code == Errc::kCorrupt || code == Errc::kPermissionDenied ? code : Errc::kUnavailable,
                         fmt::format("{}: {}", self->endpoint_.to_string(), frame.error().what())));
       break;
     }

@@ -103,7 +103,6 @@ class AdminTools(unittest.TestCase):
         self.same(configs, "--describe", "--topic", "nope", "--all", said="This server does not host this topic-partition.")
         self.same(configs, "--alter", "--topic", "c", "--add-config", "nope=1", said="nope")
         self.same(configs, "--alter", "--topic", "c", "--add-config", "retention.ms=soon", said="retention.ms")
-        self.same(configs, "--describe", "--entity-type", "users", said="not there yet")
         for wrong in [["--describe"], ["--topic", "c"], ["--alter", "--topic", "c"], ["--describe", "--entity-type", "topic"],
                       ["--alter", "--entity-type", "topics", "--add-config", "a=b"],
                       ["--alter", "--topic", "c", "--add-config", "a"], ["--describe", "--broker", "one"],

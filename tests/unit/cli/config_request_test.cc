@@ -50,7 +50,7 @@ TEST(ConfigRequest, RefusesWhatCannotBeMeant) {
             "The entity name for brokers must be a valid integer broker id, but it is: x");
   EXPECT_EQ(error_of({"--alter", "--topic", "t", "--add-config", "a b=1"}),
             "Invalid character found for config key: a b");
-  EXPECT_NE(error_of({"--describe", "--user", "u"}), "no error");
+  EXPECT_NE(error_of({"--describe", "--client-metrics", "m"}), "no error");
 }
 
 TEST(AdminCommand, Lists) {

@@ -10,8 +10,10 @@ TEST(Help, ListsTheCommands) {
 
 usage: penstock COMMAND [options]
 
+  acls          Show and change who may do what.
+                (also called kafka-acls)
   apply         Make clusters and topics what manifests say.
-  configs       Show and change the configuration of topics, brokers and groups.
+  configs       Show and change the configuration of topics, brokers, groups and users.
                 (also called kafka-configs)
   consume       Write the records of a topic to standard output.
                 (also called kafka-console-consumer)

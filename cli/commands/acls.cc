@@ -1,0 +1,127 @@
+#include <iostream>
+
+#include <fmt/format.h>
+
+#include "cli/acl_request.h"
+#include "cli/admin_command.h"
+#include "cli/command.h"
+#include "cli/output.h"
+#include "cli/session.h"
+#include "kafka/client/access_admin.h"
+
+namespace penstock::cli {
+
+namespace {
+
+using aio::Task;
+using base::Result;
+using kafka::AccessAdmin;
+using kafka::acl_name;
+using kafka::AclBinding;
+using kafka::AclBindings;
+
+std::string resource_text(const AclBinding& acl) {
+  return fmt::format("ResourcePattern(resourceType={}, name={}, patternType={})", acl_name(acl.resource),
+                     *acl.name, acl_name(acl.pattern));
+}
+
+std::string entry_text(const AclBinding& acl) {
+  return fmt::format("(principal={}, host={}, operation={}, permissionType={})", *acl.principal, *acl.host,
+                     acl_name(acl.operation), acl_name(acl.permission));
+}
+
+std::string entry_lines(const AclBindings& acls) {
+  std::string text;
+  for (const AclBinding& acl : acls) text += fmt::format("\t{}\n", entry_text(acl));
+  return text;
+}
+
+void print_acls(const AclBindings& acls, const std::optional<std::string>& principal) {
+  if (principal) print_out("ACLs for principal `{}`\n", *principal);
+  AclsByResource resources;
+  for (const AclBinding& acl : acls)
+    if (!principal || acl.principal == principal)
+      resources[{acl.resource, acl.name, acl.pattern}].insert(acl);
+  for (const auto& [resource, entries] : resources)
+    print_out("Current ACLs for resource `{}`:\n{}\n", resource_text(resource), entry_lines(entries));
+}
+
+Task<Result<>> list(AccessAdmin& admin, const AclRequest& request) {
+  AclBindings all;
+  for (const auto& [resource, none] : request.resources) {
+    CO_TRY_ASSIGN(AclBindings found, co_await admin.describe_acls(resource));
+    all.merge(found);
+  }
+  if (request.principals.empty()) print_acls(all, std::nullopt);
+  for (const std::string& principal : request.principals) print_acls(all, principal);
+  co_return Result<>();
+}
+
+Task<Result<>> add(AccessAdmin& admin, const AclRequest& request) {
+  for (auto [resource, acls] : request.resources) {
+    CO_TRY_ASSIGN(const AclBindings there, co_await admin.describe_acls(resource));
+    for (const AclBinding& acl : there) {
+      if (acls.erase(acl) > 0)
+        print_out("Acl (pattern={}, entry={}) already exists.\n", resource_text(acl), entry_text(acl));
+    }
+    if (acls.empty()) continue;
+    print_out("Adding ACLs for resource `{}`: \n {}\n", resource_text(resource), entry_lines(acls));
+    CO_TRY(co_await admin.create_acls(acls));
+  }
+  co_return Result<>();
+}
+
+Task<Result<>> remove(AccessAdmin& admin, const AclRequest& request) {
+  for (auto [resource, acls] : request.resources) {
+    if (acls.empty()) acls.insert(resource);
+    CO_TRY(co_await admin.delete_acls(acls));
+  }
+  co_return Result<>();
+}
+
+// Leaves those that the person wants removed.
+Result<> confirm(AclsByResource& resources) {
+  for (const auto& [resource, acls] : AclsByResource(resources)) {
+    const std::string what =
+        acls.empty() ? "delete all ACLs for" : fmt::format("remove ACLs: \n {} from", entry_lines(acls));
+    print_out("Are you sure you want to {} resource filter `{}`? (y/n)\n", what, resource_text(resource));
+    TRY(flush_output());
+    std::string answer;
+    if (!std::getline(std::cin, answer))
+      return base::fail(base::Errc::kInvalidArgument, "there is no answer; --force asks nothing");
+    if (answer != "y" && answer != "Y") resources.erase(resource);
+  }
+  return {};
+}
+
+Result<int> run_acls(const Options& options) {
+  using enum AclRequest::Action;
+  TRY_ASSIGN(AclRequest request, read_acl_request(options));
+  TRY_ASSIGN(auto client, admin_options_of(options));
+  if (request.action == kRemove && !request.is_forced) TRY(confirm(request.resources));
+  const auto work = request.action == kList ? list : request.action == kAdd ? add : remove;
+  return run_with_admin(std::move(client), [&](kafka::AdminClient& admin) -> Task<int> {
+    kafka::KafkaAccessAdmin access(admin);
+    const auto done = co_await work(access, request);
+    if (!done) print_out("Error while executing ACL command: {}\n", done.error().what());
+    co_return done ? 0 : 1;
+  });
+}
+
+}  // namespace
+
+extern const Command acls_command;
+const Command acls_command = {
+    .name = "acls",
+    .tool_name = "kafka-acls",
+    .summary = "Show and change who may do what.",
+    .synopsis = "--list | --add | --remove  --topic TOPIC | --group GROUP | --cluster  [options]",
+    .details =
+        "examples:\n"
+        "  kafka-acls.sh --add --allow-principal User:shop --producer --topic orders\n"
+        "  kafka-acls.sh --list --topic orders --resource-pattern-type match",
+    .options = acl_options(),
+    .run = run_acls,
+};
+
+}  // namespace penstock::cli

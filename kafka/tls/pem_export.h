@@ -1,0 +1,16 @@
+// What a TlsContext has read from its stores, for a library that takes nothing but PEM.
+//
+// Threads: pure functions.
+#pragma once
+
+#include <string>
+
+#include "kafka/tls/context.h"
+
+namespace penstock::kafka {
+
+// The private key, not encrypted, and its certificates. Empty when it has none.
+base::Secret own_pem(const TlsContext& context);
+std::string trusted_pem(const TlsContext& context);
+
+}  // namespace penstock::kafka

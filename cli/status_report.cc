@@ -8,6 +8,7 @@
 #include <re2/re2.h>
 #include <nlohmann/json.hpp>
 
+#include "cli/broker_notes.h"
 #include "cli/columns.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
@@ -116,7 +117,8 @@ Json broker_of(const Json& broker, const std::string& ns, const ObjectsByName& p
       {"restarts", at(broker, {"restarts"})},
       {"mendedSegments", at(broker, {"mendedSegments"})},
       {"damagedSegments", at(broker, {"damagedSegments"})},
-      {"damage", at(broker, {"damage"})}};
+      {"damage", at(broker, {"damage"})},
+      {"throttled", at(broker, {"throttled"})}};
 }
 
 // Of the container that runs the node.
@@ -246,27 +248,6 @@ std::string nodes_text(const Json& cluster) {
   return nodes.text("  ");
 }
 
-// What the disks of its brokers have lost; empty when that is nothing.
-std::string damage_text(const Json& cluster) {
-  std::string text;
-  for (const Json& broker : cluster.at("brokers")) {
-    const std::string id = cell(broker.at("id"));
-    if (!broker.at("mendedSegments").is_null()) {
-      text += fmt::format("  broker {}: its disk had damaged {} segments, which are mended\n", id,
-                          cell(broker.at("mendedSegments")));
-    }
-    if (broker.at("damagedSegments").is_null()) continue;
-    text += fmt::format("  broker {}: its disk has damaged {} segments, which are not mended\n", id,
-                        cell(broker.at("damagedSegments")));
-    for (const Json& lost : broker.at("damage")) {
-      text += fmt::format("    {}, offsets {} to {}: {}\n", cell(at(lost, {"partition"})),
-                          cell(at(lost, {"firstOffset"})), cell(at(lost, {"lastOffset"})),
-                          cell(at(lost, {"reason"})));
-    }
-  }
-  return text;
-}
-
 // Topics that go unless somebody keeps them; a folder of manifests may have had thousands.
 std::string deleted_topics_text(const Json& cluster) {
   constexpr std::size_t kNamedMax = 10;
@@ -378,7 +359,7 @@ std::string status_text(const Json& report) {
                         cell(cluster.at("clusterId")));
     text += partitions_text(cluster);
     text += nodes_text(cluster);
-    text += damage_text(cluster);
+    for (const Json& broker : cluster.at("brokers")) text += broker_notes(broker);
     text += deleted_topics_text(cluster);
     text += "\n";
   }

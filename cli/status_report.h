@@ -8,7 +8,7 @@
 //                  "brokerId", "time"}, "rollout": {...},
 //                  "brokers": [{"id", "pod", "pid", "address", "phase", "ready": bool, "fenced",
 //                  "restarts", "mendedSegments", "damagedSegments", "damage": [{"partition", "firstOffset",
-//                  "lastOffset", "reason"}]}],
+//                  "lastOffset", "reason"}], "throttled": [{"quota", "user", "client"}]}],
 //                  "controllers": [{"id", "pod", "pid", "phase", "ready": bool, "restarts"}],
 //                  "deletedTopics": [{"topicName", "resource", "deletionTime"}]}],
 //    "topics":   [{"namespace", "name", "topicName", "topicId", "cluster", "clusterNamespace",

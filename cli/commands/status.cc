@@ -112,7 +112,7 @@ const Command status_command = {
         "generation, observedGeneration, conditions[], controllerId, voters[], fencedBrokers,\n"
         "underReplicatedPartitions, underMinISRPartitions, offlinePartitions, lastFailover, rollout,\n"
         "brokers[] of id, pod, pid, address, phase, ready, fenced, restarts, mendedSegments,\n"
-        "damagedSegments, damage[], controllers[] of id, pod, pid, phase, ready, restarts,\n"
+        "damagedSegments, damage[], throttled[], controllers[] of id, pod, pid, phase, ready, restarts,\n"
         "deletedTopics[] of topicName, resource, deletionTime) and topics[]\n"
         "(namespace, name, topicName, topicId, cluster, ready, partitions, replicationFactor, reassignment,\n"
         "generation, observedGeneration, conditions[]); and refusedManifests[], where the local runtime has\n"

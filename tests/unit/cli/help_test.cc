@@ -57,7 +57,7 @@ The JSON has clusters[] (namespace, name, clusterId, ready, bootstrapServers, re
 generation, observedGeneration, conditions[], controllerId, voters[], fencedBrokers,
 underReplicatedPartitions, underMinISRPartitions, offlinePartitions, lastFailover, rollout,
 brokers[] of id, pod, pid, address, phase, ready, fenced, restarts, mendedSegments,
-damagedSegments, damage[], controllers[] of id, pod, pid, phase, ready, restarts,
+damagedSegments, damage[], throttled[], controllers[] of id, pod, pid, phase, ready, restarts,
 deletedTopics[] of topicName, resource, deletionTime) and topics[]
 (namespace, name, topicName, topicId, cluster, ready, partitions, replicationFactor, reassignment,
 generation, observedGeneration, conditions[]); and refusedManifests[], where the local runtime has

@@ -80,7 +80,8 @@ TEST(StatusReport, KnowsEachBrokersProcess) {
                           {"restarts", 3},
                           {"mendedSegments", nullptr},
                           {"damagedSegments", nullptr},
-                          {"damage", nullptr}}));
+                          {"damage", nullptr},
+                          {"throttled", nullptr}}));
   EXPECT_EQ(report.at("clusters").at(0).at("ready"), true);
   EXPECT_EQ(report.at("topics").at(0).at("ready"), false);
   EXPECT_EQ(report.at("topics").at(0).at("cluster"), "demo");
@@ -103,6 +104,14 @@ TEST(StatusReport, TellsWhatDisksHaveLostAndNobodyCouldMend) {
                       "    orders-3, offsets 120 to 139: there is no other replica in service\n"),
             std::string::npos)
       << text;
+}
+
+TEST(StatusReport, TellsWhoIsThrottled) {
+  Json clusters = one_cluster();
+  clusters["items"][0]["status"]["brokers"][0]["throttled"] = {
+      {{"quota", "producer_byte_rate"}, {"user", "ann"}, {"client", ""}}};
+  const std::string text = status_text(status_report(clusters, {}, {}, {}));
+  EXPECT_TRUE(text.contains("  broker 0: throttles user 'ann' by producer_byte_rate\n")) << text;
 }
 
 TEST(StatusReport, TellsWhichTopicsWillBeDeleted) {

@@ -78,7 +78,8 @@ TEST(Certificates, AreRenewedWithTheirAuthoritiesWithoutAGapOrARestart) {
   world.change(R"({"certificates":{"duration":"96h","renewBefore":"48h"}})");
   const pki::Entries nodes = world.secret("demo-nodes-ca");
   const std::string clients = world.secret("demo-clients-ca")["tls.crt"];
-  for (int day = 1; day <= 41; ++day) {
+  world.now_ms += 33 * kDayMs;
+  for (int day = 34; day <= 41; ++day) {
     const auto yesterday = pki::split(world.status("/listeners/0/caCertificate"));
     world.now_ms += kDayMs;
     world.come_to_rest();

@@ -1,0 +1,99 @@
+#!/usr/bin/env python3
+"""KafkaUsers of another namespace on the local runtime: their Secret alone is enough, also across a rotation."""
+import base64
+import json
+import sys
+import unittest
+
+sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+from local_cluster import READY_SECONDS, LocalClusterTest  # noqa: E402
+from penstock import BIN, JavaTools, run, wait_until  # noqa: E402
+
+USERS = "/apis/penstock.dev/v1alpha1/namespaces/shop/kafkausers/"
+SECURED = """replicas: 1
+  listeners: [{name: tls, port: 9094, tls: {}, authentication: [{type: ScramSha512}, {type: MutualTLS}]}]
+  authorization: {type: Simple, superUsers: ["User:admin"]}
+  allowedNamespaces: [{name: shop, prefixes: [shop.]}]"""
+RIGHTS = {"authorization": {"acls": [{"resource": {"type": kind, "name": "shop.", "patternType": "Prefixed"}, "operations": operations}
+                                     for kind, operations in (("Topic", ["Read", "Write"]), ("Group", ["Read"]))]},
+          "quotas": {"producerByteRate": "1Mi"}}
+
+
+def user(namespace, name, **spec):
+    return {"apiVersion": "penstock.dev/v1alpha1", "kind": "KafkaUser", "metadata": {"name": name, "namespace": namespace},
+            "spec": {"clusterRef": {"name": "demo", "namespace": "default"}, **spec}}
+
+
+class KafkaUsers(LocalClusterTest):
+    changes = (("replicas: 3", SECURED), ("name: test", "name: shop.orders"), ("partitions: 3", "partitions: 1"),
+               ("replicationFactor: 3", "replicationFactor: 1"), ("minInSyncReplicas: 2", "minInSyncReplicas: 1"))
+
+    def apply(self, *objects):
+        path = self.home / "applied.yaml"
+        path.write_text("\n---\n".join(map(json.dumps, objects)))
+        run([BIN / "penstock", "apply", "--kubeconfig", self.home / "kubeconfig", "-f", path, "--wait"])
+
+    def mount(self, name, namespace="shop"):
+        """A directory with the Secret as it is now. This machine has no DNS for Services."""
+        secret = self.api(f"/api/v1/namespaces/{namespace}/secrets/{name}")
+        directory = self.home / f"{name}-{secret['metadata']['resourceVersion']}"
+        directory.mkdir(exist_ok=True)
+        for key, value in secret["data"].items():
+            (directory / key).write_bytes(base64.b64decode(value).replace(b"demo-bootstrap.default.svc", b"localhost"))
+        return directory
+
+    def tool(self, secret, *arguments, **options):
+        return run([BIN / "penstock", *arguments, "--command-config", secret / "client.properties"], **options)
+
+    def wait_told(self, secret, words):
+        wait_until(lambda: words in self.tool(secret, "topics", "--list", check=False).stdout, READY_SECONDS, words)
+
+    def test_from_the_first_login_to_the_last(self):
+        javas = JavaTools()
+        javas.start()
+        self.addCleanup(javas.stop)
+        self.write(self.manifests / "shop.yaml", "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n")
+        wait_until(lambda: len(self.api("/api/v1/namespaces")["items"]) == 2, READY_SECONDS, "the namespace")
+        given = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "given", "namespace": "shop"},
+                 "data": {"password": base64.b64encode(b'odd "\\n;=#').decode()}}
+        self.apply(given, user("default", "admin"), user("shop", "shop.api", **RIGHTS),
+                   user("shop", "shop.cert", authentication={"type": "MutualTLS"}, **RIGHTS),
+                   user("shop", "shop.odd", authentication={"type": "ScramSha512", "passwordSecretRef": {"name": "given"}}, **RIGHTS))
+        admin, first = self.mount("admin", "default"), self.mount("shop.api")
+        self.wait_told(admin, "shop.orders")
+        self.tool(admin, "topics", "--create", "--topic", "payroll")
+        names = ["shop.api", "shop.cert", "shop.odd"]
+        for name in names:
+            secret = self.mount(name)
+            self.wait_told(secret, "shop.orders")
+            self.tool(secret, "produce", "--topic", "shop.orders", input_text=name + "\n")
+            listed = javas.run("org.apache.kafka.tools.TopicCommand", "--list", "--command-config", str(secret / "client.properties"),
+                               "--bootstrap-server", (secret / "bootstrap.servers").read_text())
+            self.assertEqual(listed.stdout.split(), ["shop.orders"], listed.stderr)
+        self.assertIn("producer_byte_rate=1048576.0", self.tool(admin, "configs", "--describe", "--user", "CN=shop.cert").stdout)
+
+        self.api(USERS + "shop.api", "PATCH", {"metadata": {"annotations": {"penstock.dev/rotate": "1"}}})
+        wait_until(lambda: "formerPasswordUntil" in self.api(USERS + "shop.api")["status"], READY_SECONDS, "the rotation")
+        second = self.mount("shop.api")
+        self.tool(first, "topics", "--list")
+        self.wait_told(second, "shop.orders")
+        keys = {"sasl.username": "username", "sasl.password": "password",
+                **{key: key for key in ("bootstrap.servers", "security.protocol", "sasl.mechanism")}}
+        read = run(["kcat", *(f"-X{name}={(second / key).read_text()}" for name, key in keys.items()),
+                    f"-Xssl.ca.location={second}/ca.crt", "-C", "-e", "-t", "shop.orders"])
+        self.assertEqual(read.stdout.split(), names)
+        self.api(USERS + "shop.api", "PATCH", {"spec": {"authentication": {"rotationOverlap": "0s"}}})
+        self.wait_told(first, "Authentication failed")
+        self.tool(second, "topics", "--list")
+
+        for name in names:
+            self.api(USERS + name, "DELETE")
+        self.wait_told(second, "Authentication failed")
+        wait_until(lambda: len(self.api("/api/v1/namespaces/shop/secrets")["items"]) == 1, READY_SECONDS, "only the given Secret")
+        wait_until(lambda: "shop." not in self.tool(admin, "acls", "--list").stdout +
+                   self.tool(admin, "configs", "--describe", "--entity-type", "users").stdout, READY_SECONDS, "nothing of them")
+        self.assertNotIn((first / "password").read_text(), (self.home / "penstock-operator.log").read_text())
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

@@ -99,7 +99,7 @@ class Signer:
 
 
 class SecureBroker(penstock.Broker):
-    """Beside its plain listener, in `ports`: SASL (over TLS, every mechanism), MUTUAL (certificates) and EITHER."""
+    """Beside its plain listener, in `ports`: SASL (over TLS, every mechanism), MUTUAL (certificates), EITHER, and CLEAR (SCRAM without TLS)."""
 
     def __init__(self, directory, overrides=None):
         self.authority = Identity(directory, "ca")
@@ -107,14 +107,15 @@ class SecureBroker(penstock.Broker):
         self.signer = Signer(directory, "first")
         jwks = pathlib.Path(directory) / "jwks.json"
         jwks.write_text(json.dumps({"keys": [self.signer.jwk]}))
-        self.ports = {name: free_port() for name in ("PLAINTEXT", "CONTROLLER", "SASL", "MUTUAL", "EITHER")}
+        self.ports = {name: free_port() for name in ("PLAINTEXT", "CONTROLLER", "SASL", "MUTUAL", "EITHER", "CLEAR")}
         super().__init__(directory, {
             "listeners": ",".join(f"{name}://127.0.0.1:{port}" for name, port in self.ports.items()),
-            "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL:SASL_SSL,MUTUAL:SSL,EITHER:SASL_SSL",
+            "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL:SASL_SSL,MUTUAL:SSL,EITHER:SASL_SSL,"
+                                              "CLEAR:SASL_PLAINTEXT",
             **stores(self.authority, self.identity), "ssl.client.auth": "required",
             "listener.name.sasl.sasl.enabled.mechanisms": ",".join(MECHANISMS),
             "listener.name.sasl.plain.sasl.jaas.config": jaas("PLAIN", user_alice=PASSWORD, user_bob="of-bob"),
-            "listener.name.either.sasl.enabled.mechanisms": "SCRAM-SHA-512",
+            "sasl.enabled.mechanisms": "SCRAM-SHA-256,SCRAM-SHA-512",
             "listener.name.either.ssl.client.auth": "requested", "listener.name.either.penstock.sasl.or.certificate": "true",
             "sasl.oauthbearer.jwks.endpoint.url": jwks.as_uri(), "sasl.oauthbearer.expected.issuer": "sso",
             "sasl.oauthbearer.expected.audience": "kafka", **(overrides or {})}, ("--standalone", *scram_users(alice=PASSWORD)))

@@ -1,0 +1,122 @@
+#!/usr/bin/env python3
+"""What TLS costs a broker, beside Apache Kafka, and what crowds at the door cost those who are in. Nothing is asserted.
+
+    tests/bench/tls.py [--pairs 3] [--records 1000000]
+    tests/bench/tls.py --crowds [--idle 10000]
+"""
+import argparse
+import contextlib
+import multiprocessing
+import os
+import resource
+import socket
+import statistics
+import tempfile
+import time
+
+import run  # It knows where the next ones are.
+import cluster
+import kafka_schema
+import kafka_wire
+import penstock
+import secure
+
+SIZE = 1024
+SECONDS = 6
+
+
+def flow(of_kafka, records):
+    """The figures of producing and of consuming, each after a warm-up."""
+    with tempfile.TemporaryDirectory(prefix="penstock-bench-") as directory:
+        authority, port = secure.Identity(directory, "ca"), penstock.free_port()
+        node = cluster.Cluster(directory, {1: "broker,controller"}, {"num.network.threads": 2, "num.io.threads": 4},
+                               (1,) if of_kafka else ()).nodes[1]
+        node.properties["listeners"] += f",SSL://127.0.0.1:{port}"
+        node.properties["listener.security.protocol.map"] += ",SSL:SSL"
+        node.properties.update(secure.stores(authority, secure.Identity(directory, "broker", authority)))
+        node.write_config()
+        node.jvm, node.topic_arguments = run.JVM[:-1], ()  # With its log, which says when it is ready.
+        node.pids = [node.start().process.pid]
+        try:
+            run.create_topic(node, "bench")
+            figures = {}
+            for mode, number in (("produce", SIZE), ("consume", run.PARTITIONS)):
+                def work():
+                    penstock.run([run.RDKAFKA, mode, f"127.0.0.1:{port}", "bench", records, number, "security.protocol=SSL",
+                                  f"ssl.ca.location={authority.certificate}"], timeout=600)
+                work()
+                figures[f"TLS: {mode} 1 KiB, librdkafka"] = run.measured(node, records * SIZE / 1e6, work)
+            return figures
+        finally:
+            node.stop()
+
+
+def p99_ms(client):
+    request, waits, end = kafka_wire.produce(kafka_wire.batch()), [], time.monotonic() + SECONDS
+    while (start := time.monotonic()) < end:
+        client.ask(request)
+        waits.append(time.monotonic() - start)
+        time.sleep(0.001)
+    return statistics.quantiles(waits, n=100)[98] * 1000
+
+
+def guess(broker, per_second):
+    """Wrong passwords, each on a new connection. In use this runs on another machine, so it gives way here."""
+    os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
+    context, start = secure.tls(broker.authority), time.monotonic()
+    context.check_hostname, context.verify_mode = False, 0
+    login = (kafka_schema.encode_request("SaslHandshake", 1, {"Mechanism": "PLAIN"}) +
+             kafka_schema.encode_request("SaslAuthenticate", 1, {"AuthBytes": b"\0alice\0guess"}))
+    for count in range(per_second * SECONDS):
+        time.sleep(max(0, start + count / per_second - time.monotonic()))
+        with secure.Client(broker.ports["SASL"], context) as client:
+            client.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            client.ask(login)
+
+
+def crowds(idle):
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    with tempfile.TemporaryDirectory(prefix="penstock-bench-") as directory, contextlib.ExitStack() as held:
+        broker = secure.SecureBroker(directory).start()
+        held.callback(broker.stop)
+        penstock.kcat(broker, "-P", "-t", "bad", input_text="first")
+        client = broker.connect()
+        client.log_in()
+        print(f"alone: p99 {p99_ms(client):.2f} ms")
+        guessers = [multiprocessing.Process(target=guess, args=(broker, 250)) for _ in range(4)]
+        for one in guessers:
+            one.start()
+        beside = p99_ms(client)
+        refused = penstock.metrics(broker)['penstock_logins_total{outcome="refused"}']
+        print(f"{refused / SECONDS:.0f} wrong logins a second: p99 {beside:.2f} ms")
+        for one in guessers:
+            one.terminate()
+            one.join()
+        before, context = run.memory_mb(broker.process.pid), secure.tls(broker.authority)
+        for _ in range(idle):
+            held.enter_context(secure.Client(broker.ports["SASL"], context)).log_in()
+            client.is_served()
+        print(f"{idle} idle connections: p99 {p99_ms(client):.2f} ms, {(run.memory_mb(broker.process.pid) - before) * 1024 / idle:.1f} KB each")
+        for _ in range(idle // 10):
+            held.enter_context(kafka_wire.Connection(broker.ports["SASL"])).send(b"\x16\3\1\2\0half a hello")
+        print(f"and {idle // 10} stalled handshakes: p99 {p99_ms(client):.2f} ms")
+
+
+def main():
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--pairs", type=int, default=3)
+    parser.add_argument("--records", type=int, default=1_000_000)
+    parser.add_argument("--crowds", action="store_true")
+    parser.add_argument("--idle", type=int, default=10_000)
+    options = parser.parse_args()
+    if options.crowds:
+        return crowds(options.idle)
+    pairs = []
+    for number in range(options.pairs):
+        sides = {of_kafka: flow(of_kafka, options.records) for of_kafka in ((False, True) if number % 2 else (True, False))}
+        pairs.append((sides[True], sides[False]))
+    run.print_table(pairs[0][0], pairs, "Kafka's")
+
+
+if __name__ == "__main__":
+    main()

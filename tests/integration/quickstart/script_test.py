@@ -64,6 +64,16 @@ class ScriptTest(unittest.TestCase):
         run([*command, script, "--stop"], timeout=120)
         wait_until(lambda: not processes_of(home), 30, "all have ended")
 
+    def test_the_lines_that_the_secure_one_prints_work(self):
+        home = pathlib.Path(tempfile.mkdtemp(prefix="penstock-script-"))
+        self.addCleanup(shutil.rmtree, home, ignore_errors=True)
+        command = ["env", f"PENSTOCK_HOME={home}", f"PENSTOCK_BIN={BIN}", ROOT / "scripts" / "quickstart"]
+        self.addCleanup(run, [*command, "--clean"], timeout=120)
+        told = run([*command, "--secure", "--detach"], timeout=180).stdout.replace("build/release/bin", str(BIN))
+        lines = [line for line in told.splitlines() if line.startswith("  ") and "/client/" in line]
+        self.assertEqual([run(["bash", "-c", line]).stdout for line in lines], ["", "hello\n", "test\n"])
+        self.assertIn("it runs already", run([*command, "--detach"], check=False).stderr)
+
     def test_a_mistake_in_the_manifest_is_told_where_one_looks(self):
         directory = pathlib.Path(tempfile.mkdtemp(prefix="penstock-script-"))
         self.addCleanup(shutil.rmtree, directory, ignore_errors=True)

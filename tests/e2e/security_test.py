@@ -1,0 +1,107 @@
+#!/usr/bin/env python3
+"""Listeners with TLS, from inside and by node ports, for a KafkaUser of another namespace; a running cluster gets TLS."""
+import base64
+import json
+import pathlib
+import sys
+import tempfile
+import unittest
+
+sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+from kubernetes import CLUSTER, NamespaceTest, kcat, kubectl, records, wait_until  # noqa: E402
+
+# A kubelet brings a changed Secret within a minute and a half.
+FILE_SECONDS = 150
+SECURE = """\
+  listeners:
+  - {name: tls, port: 9094, tls: {}, authentication: [{type: ScramSha512}, {type: MutualTLS}]}
+  - {name: nodes, port: 9095, type: NodePort, tls: {}, authentication: [{type: ScramSha512}]}
+  authorization: {type: Simple}
+  allowedNamespaces: [{name: %s, prefixes: [shop.]}]
+"""
+APPLICATION = """\
+apiVersion: penstock.dev/v1alpha1
+kind: KafkaTopic
+metadata: {name: orders}
+spec: {clusterRef: {name: demo, namespace: %(cluster)s}, topicName: shop.orders, partitions: 3}
+---
+apiVersion: penstock.dev/v1alpha1
+kind: KafkaUser
+metadata: {name: api}
+spec:
+  clusterRef: {name: demo, namespace: %(cluster)s}
+  userName: shop.api
+  authentication: {type: ScramSha512}
+  authorization:
+    acls:
+    - {resource: {type: Topic, name: shop., patternType: Prefixed}, operations: [Read, Write]}
+"""
+
+
+class SecurityTest(NamespaceTest):
+    def status(self):
+        return self.get("kafkacluster", "demo")["status"]
+
+    def list_topics_from(self, namespace):
+        """By a pod that has nothing but the user's Secret."""
+        broker = self.get("pod", "demo-0")["spec"]
+        command = ("/opt/kafka/bin/kafka-topics.sh --bootstrap-server $(</user/bootstrap.servers) "
+                   "--command-config /user/client.properties --list")
+        container = {"name": "client", "command": ["bash", "-c", command], "volumeMounts": [{"name": "user", "mountPath": "/user"}],
+                     **{key: broker["containers"][0][key] for key in ("image", "securityContext")}}
+        spec = {"restartPolicy": "OnFailure", "securityContext": broker["securityContext"], "containers": [container],
+                "volumes": [{"name": "user", "secret": {"secretName": "api"}}]}
+        kubectl("-n", namespace, "apply", "-f", "-",
+                stdin=json.dumps({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "client"}, "spec": spec}))
+        kubectl("-n", namespace, "wait", "pod/client", "--for=jsonpath={.status.phase}=Succeeded", "--timeout=100s")
+        return kubectl("-n", namespace, "logs", "client").stdout.split()
+
+    def kcat_options(self, namespace):
+        data = json.loads(kubectl("-n", namespace, "get", "secret", "api", "-o", "json").stdout)["data"]
+        secret = {key: base64.b64decode(value).decode() for key, value in data.items()}
+        trusted = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "ca.crt"
+        trusted.write_text(secret["ca.crt"])
+        return ["-Xsecurity.protocol=SASL_SSL", f"-Xssl.ca.location={trusted}", f"-Xsasl.mechanism={secret['sasl.mechanism']}",
+                f"-Xsasl.username={secret['username']}", f"-Xsasl.password={secret['password']}"]
+
+    def test_a_user_of_another_namespace_comes_in_from_inside_and_outside(self):
+        shop = f"{self.namespace}-shop"
+        self.create_namespace(shop)
+        self.start_cluster(manifest=CLUSTER + SECURE % shop)
+        self.assertEqual(self.status()["nodeTLS"], "require")
+        pods = self.uids()
+        kubectl("-n", shop, "apply", "-f", "-", stdin=APPLICATION % {"cluster": self.namespace})
+        kubectl("-n", shop, "wait", "--for=condition=Ready", "kafkatopic/orders", "kafkauser/api", "--timeout=60s")
+        self.assertEqual(self.list_topics_from(shop), ["shop.orders"])
+
+        address, options = self.status()["listeners"][1]["bootstrapServers"], self.kcat_options(shop)
+        for node in range(3):
+            port = self.get("service", f"demo-nodes-{node}")["spec"]["ports"][0]["nodePort"]
+            own = f"{self.get('pod', f'demo-{node}')['status']['hostIP']}:{port}"
+            wait_until(lambda: f"broker {node} at {own}" in kcat(own, *options, "-L", check=False), FILE_SECONDS,
+                       f"broker {node} has a certificate for {own}")
+        for partition in range(3):
+            kcat(address, *options, "-P", "-t", "shop.orders", "-p", str(partition), stdin=f"record-{partition}\n")
+        self.assertEqual(sorted(kcat(address, *options, "-C", "-t", "shop.orders", "-e", "-q").split()), records(3))
+        self.assertEqual(kcat(address, *options, "-Xsasl.password=wrong", "-L", check=False), "")
+        self.assertEqual(self.uids(), pods)
+
+        self.kubectl("patch", "kafkacluster", "demo", "--type=json", "-p", '[{"op":"remove","path":"/spec/listeners/1"}]')
+        self.wait_gone("service", "demo-nodes-bootstrap")
+
+    def test_the_api_server_refuses_a_listener_that_would_be_open(self):
+        done = self.apply(CLUSTER + "  listeners: [{name: open, port: 9094, type: NodePort}]\n", check=False)
+        self.assertIn("every other needs tls and authentication", done.stderr)
+
+    def test_a_running_cluster_gets_tls_between_its_nodes(self):
+        self.start_cluster(manifest=CLUSTER)
+        self.produce(10)
+        self.patch("kafkacluster", "demo", {"certificates": {}})
+        self.wait_ready("kafkacluster", "demo", 6 * FILE_SECONDS)
+        self.assertEqual(self.status()["nodeTLS"], "require")
+        self.produce(10, first=10)
+        self.assertEqual(self.consume(20), records(20))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

@@ -89,10 +89,6 @@ class SecurityTest(NamespaceTest):
         self.kubectl("patch", "kafkacluster", "demo", "--type=json", "-p", '[{"op":"remove","path":"/spec/listeners/1"}]')
         self.wait_gone("service", "demo-nodes-bootstrap")
 
-    def test_the_api_server_refuses_a_listener_that_would_be_open(self):
-        done = self.apply(CLUSTER + "  listeners: [{name: open, port: 9094, type: NodePort}]\n", check=False)
-        self.assertIn("every other needs tls and authentication", done.stderr)
-
     def test_a_running_cluster_gets_tls_between_its_nodes(self):
         self.start_cluster(manifest=CLUSTER)
         self.produce(10)

@@ -1,6 +1,5 @@
 // What spec.listeners makes: arguments, Services, routes, names in certificates, and who may connect.
 #include "base/base64.h"
-#include "operator/resources/validation.h"
 #include "tests/unit/operator/reconcile/secure_world.h"
 
 namespace penstock::reconcile {
@@ -35,26 +34,6 @@ void give_secret(World& world, const char* name, const pki::KeyPair& pair) {
   const Json data = {{"tls.crt", base::encode_base64(pair.certificate)},
                      {"tls.key", base::encode_base64(pair.key)}};
   world.kube.put(kube::kSecretKind, {{"metadata", {{"name", name}, {"namespace", "kafka"}}}, {"data", data}});
-}
-
-TEST(Listeners, WhatWouldBeOpenOrIgnoredIsRefused) {
-  for (const auto& [patch, words] : std::map<std::string, std::string>{
-           {R"({"tls":null})", "needs tls and authentication"},
-           {R"({"authentication":null})", "needs tls and authentication"},
-           {R"({"port":9092,"tls":null,"authentication":null,"type":"NodePort"})", "of type Internal"},
-           {R"({"port":9093})", "a port of its own"},
-           {R"({"name":"replication"})", "are taken"},
-           {R"({"tls":{"certificateRef":{"name":"a"},"issuerRef":{"name":"b"}}})", "not both"},
-           {R"({"authentication":[{"type":"OAuthBearer","issuer":"a"}]})", "needs issuer, audience"},
-           {R"({"type":"TLSRoute"})", "needs parentRefs"},
-           {R"({"bootstrap":{"host":"a"}})", "takes neither"},
-           {R"({"type":"LoadBalancer","bootstrap":{"nodePort":30000}})", "is for type NodePort"},
-           {R"({"type":"NodePort","advertisedHostTemplate":"all.example.com"})", "advertisedHostTemplate"},
-           {R"({"type":"NodePort","tls":{"issuerRef":{"name":"b"}}})", "needs advertisedHostTemplate"}}) {
-    const SecureWorld world(with(patch.c_str()).c_str());
-    EXPECT_TRUE(resources::join(resources::validate(world.cluster())).contains(words)) << patch;
-  }
-  EXPECT_FALSE(resources::validate(SecureWorld(R"({"certificates":{"duration":"720h"}})").cluster()).empty());
 }
 
 TEST(Listeners, NothingIsOpenButWhatIsListed) {

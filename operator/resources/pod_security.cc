@@ -102,9 +102,11 @@ void add_security(const KafkaCluster& cluster, const Pool& pool, const Plan& pla
   if (plan.node_tls == NodeTls::kPlain) return;
   pod.set("penstock.nodes.tls.dir", pod.mount_secret("nodes", node_keys_name(cluster.meta.name)));
   pod.set("penstock.monitor.listener", "$(POD_IP):" + std::to_string(kMonitorPort));
-  if (security.has_authorizer)
-    pod.set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
-  if (!security.super_users.empty())
+  // The operator asks controllers by way of brokers, and those without keys say that it is anybody: with an
+  // authorizer before all have them, nobody would tell it whether the next controller may stop.
+  const bool authorizes = security.has_authorizer && (pool.has_brokers || plan.node_tls > NodeTls::kAccept);
+  if (authorizes) pod.set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+  if (authorizes && !security.super_users.empty())
     pod.set("super.users", literal(fmt::format("{}", fmt::join(security.super_users, ";"))));
   if (!pool.has_brokers || std::ranges::none_of(listeners, &Listener::is_external)) return;
   const Json addresses = {{"configMap", {{"name", addresses_name(cluster)}}}};

@@ -23,7 +23,12 @@ struct Member {
   bool has_broker = true;
   bool is_ready = false;                 // Of a StatefulSet: it has all its pods.
   std::optional<std::string> address{};  // Of a pod.
+  bool has_authorizer = false;
 };
+
+bool has_authorizer(const Json& pod) {
+  return kube::value_at(pod, "/spec/containers").dump().contains("\"authorizer.class.name=");
+}
 
 std::vector<Member> members_of(const ClusterContext& context) {
   std::vector<Member> members;
@@ -32,7 +37,7 @@ std::vector<Member> members_of(const ClusterContext& context) {
     ++counts[context.node_of(*pod).pool];
     members.push_back({"pod " + kube::name_of(*pod), made_for(*pod),
                        kube::label_of(*pod, resources::kComponentLabel) == resources::kBrokerComponent,
-                       is_pod_ready(*pod), kube::text_at(*pod, "/status/podIP")});
+                       is_pod_ready(*pod), kube::text_at(*pod, "/status/podIP"), has_authorizer(*pod)});
   }
   for (const resources::PoolPlan& pool : context.plan.pools) {
     const Json& set = context.live_set(pool.pool);
@@ -86,6 +91,9 @@ aio::Task<std::string> find_behind(ClusterContext& context, const std::vector<Me
   for (const Member& member : members) {
     const bool is_made = phase > NodeTls::kPlain ? has_keys(member) : !shares_clients_port(member);
     if (is_up ? !is_made || !member.is_ready : phase == NodeTls::kPlain && has_keys(member))
+      co_return member.title;
+    // It would refuse the operator, as soon as that asks by way of a broker without keys.
+    if (!is_up && phase == NodeTls::kAccept && !member.has_broker && member.has_authorizer)
       co_return member.title;
   }
   co_return co_await find_late(context, members, [phase, is_up](const TlsInUse& told) {

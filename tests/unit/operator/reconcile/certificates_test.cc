@@ -52,6 +52,17 @@ TEST(NodeTls, ARunningClusterGoesThereAndBackAndWaitsForItsSlowestNode) {
   EXPECT_EQ(pods(), plain);
 }
 
+TEST(NodeTls, ControllersAuthorizeOnlyWhileEveryBrokerKnowsTheOperator) {
+  SecureWorld world(R"({"replicas":1,"pools":[{"name":"c","roles":["Controller"],"replicas":1}]})");
+  world.brokers.controller = 1000;
+  world.come_to_rest();
+  world.change(R"({"authorization":{"type":"Simple"}})");
+  EXPECT_TRUE(world.kube.find(kube::kPodKind, "kafka", "demo-c-1000").dump().contains("authorizer"));
+  world.change(R"({"authorization":null})");
+  EXPECT_TRUE(world.is_ready()) << world.message("Ready");
+  EXPECT_EQ(world.status("/nodeTLS"), "");
+}
+
 TEST(NodeTls, AnOperatorThatIsKilledAtEverySecondWriteGetsThereWithOneAuthorityOfEach) {
   for (const int first : {1, 2}) {
     SecureWorld world("{}");

@@ -39,6 +39,7 @@ class SecureWorld : public World {
       const int before = kube.version();
       run_controllers();
       for (const Json& pod : kube.all(kube::kPodKind)) bring_files(pod);
+      check_authorizers();
       pass();
       if (kube.version() == before) return;
     }
@@ -55,9 +56,19 @@ class SecureWorld : public World {
     pki::Entries files;
   };
 
+  void check_authorizers() const {
+    bool is_anybody = false;
+    bool is_refused = false;
+    for (const Json& pod : kube.all(kube::kPodKind)) {
+      is_anybody = is_anybody || (is_broker(pod) && resources::made_for(pod) < resources::NodeTls::kAccept);
+      is_refused = is_refused || (!is_broker(pod) && pod.dump().contains("authorizer"));
+    }
+    EXPECT_FALSE(is_anybody && is_refused);
+  }
   void bring_files(const Json& pod) {
     const std::int32_t id = *node_id_of(pod);
     Running now{kube::uid_of(pod), resources::made_for(pod), {}};
+    if (!is_broker(pod)) now.phase = std::max(now.phase, resources::NodeTls::kPlain);
     if (now.phase == resources::NodeTls::kAccept) {
       now.files = secret("demo-nodes-tls");
       if (now.files.empty()) return;

@@ -667,6 +667,8 @@ spec:
               message: networkPolicyPeers have no effect where networkPolicy is None
             - rule: has(self.storage.storageClassName) == has(oldSelf.storage.storageClassName)
               message: storage.storageClassName cannot be added or removed after creation
+            - rule: "has(self.authorization) || !has(oldSelf.authorization) || !has(self.listeners) || self.listeners.all(l, !has(l.authentication) || l.authentication.all(a, a.type != 'MutualTLS'))"
+              message: "authorization cannot be removed while a listener takes MutualTLS: every certificate that was ever issued could do everything"
           status:
             type: object
             description: What the operator has seen. Written by the operator only.

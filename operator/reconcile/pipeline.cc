@@ -62,6 +62,7 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     {"marked topics", delete_marked_topics},
     // After it: whoever is marked still has neither been taken back nor gone.
     {"full volumes", make_room},
+    {"orphaned users", remove_orphaned_users},
     {"internal topics", raise_internal_topics},
     {"throttles", remove_move_throttles},
     {"cluster defaults", reconcile_cluster_defaults},
@@ -114,7 +115,9 @@ constexpr auto kUserPipeline = std::to_array<StepRow<UserContext>>({
     {"permission", check_user_permission},
     {"conflicts", check_user_conflicts},
     {"cluster", reach_user_cluster},
+    {"authorizer", wait_for_authorizer},
     {"hold", hold_user},
+    {"grant", record_grant},
     // Before anybody can log in: the principal may have rights from before.
     {"ACLs", reconcile_acls},
     {"quotas", reconcile_quotas},
@@ -240,10 +243,10 @@ aio::Task<Result<PassOutcome>> reconcile_user(Deps& deps, std::string ns, std::s
   const Json status = user_status(context);
   co_await tell_of_pass(deps, *context.object, context.findings, status, wall_ms);
   CO_TRY(co_await write_status_as_seen(deps, kube::kKafkaUserKind, context.object, status));
+  const base::Duration interval = user_drift_interval(deps.store.users.size());
   // Spread, so that a new user does not wait behind all the others at once.
-  const base::Duration spread(
-      deps.random.below(static_cast<std::uint64_t>(base::Duration(kUserDriftInterval).count() / 2)));
-  if (outcome) look_again_in(*outcome, kUserDriftInterval - spread);
+  const base::Duration spread(deps.random.below(static_cast<std::uint64_t>(interval.count() / 2)));
+  if (outcome) look_again_in(*outcome, interval - spread);
   co_return outcome;
 }
 

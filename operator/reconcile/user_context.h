@@ -1,6 +1,7 @@
 // One pass over one KafkaUser, as its steps see it (docs/security/users.md).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -13,6 +14,8 @@
 #include "operator/resources/user_secret.h"
 
 namespace penstock::reconcile {
+
+struct ClusterContext;
 
 struct UserContext {
   Deps& deps;
@@ -34,6 +37,11 @@ struct UserContext {
 
 // How long a change in Kafka or in a Secret may go unnoticed; no watch tells of these.
 inline constexpr auto kUserDriftInterval = base::seconds(30);
+// Longer where there are many, so that all together ask no more of the API server than 300 do.
+inline base::Duration user_drift_interval(std::size_t users) {
+  return std::max<base::Duration>(kUserDriftInterval,
+                                  base::milliseconds(100 * static_cast<std::int64_t>(users)));
+}
 
 // Goes on after what was asked of the brokers, or says why not.
 base::Result<StepOutcome> after_asking(const UserContext& context, const base::Result<>& done);
@@ -41,6 +49,8 @@ base::Result<StepOutcome> after_asking(const UserContext& context, const base::R
 aio::Task<base::Result<>> remove_password(UserContext& context, kafka::ScramMechanism mechanism);
 // Takes all from Kafka that the principal has there: passwords first.
 aio::Task<base::Result<>> revoke(UserContext& context);
+// The end of that: the record of resources/user_grant.h goes.
+aio::Task<base::Result<>> forget_grant(UserContext& context);
 // Takes the ACLs that allow what the namespace may not have.
 aio::Task<base::Result<>> revoke_forbidden(UserContext& context);
 // Unless the Secret is so. ERRORS: kConflict and kAlreadyExists when it is not as we saw it.
@@ -52,13 +62,17 @@ StepResult validate_user(UserContext& context);
 StepResult check_user_permission(UserContext& context);
 StepResult check_user_conflicts(UserContext& context);
 StepResult reach_user_cluster(UserContext& context);
+StepResult wait_for_authorizer(UserContext& context);
 StepResult hold_user(UserContext& context);
+StepResult record_grant(UserContext& context);
 StepResult reconcile_acls(UserContext& context);
 StepResult reconcile_quotas(UserContext& context);
 StepResult choose_listener(UserContext& context);
 StepResult find_user_secret(UserContext& context);
 StepResult reconcile_password(UserContext& context);
 StepResult reconcile_user_certificate(UserContext& context);
+// Of the cluster's pass.
+StepResult remove_orphaned_users(ClusterContext& context);
 
 // The status that the pass arrived at.
 Json user_status(const UserContext& context);

@@ -121,6 +121,15 @@ std::string advertised_address(const Listener& listener, const std::string& pod_
   return host + ":{" + listener.name + ".port}";
 }
 
+bool runs_authorizer(const Json& pod) {
+  for (const Json& container : kube::list_at(pod, "/spec/containers")) {
+    for (const Json& argument : kube::list_at(container, "/args"))
+      if (argument.is_string() && argument.get<std::string>().starts_with("authorizer.class.name="))
+        return true;
+  }
+  return false;
+}
+
 std::string port_name(const Listener& listener) {
   return listener.has_tls ? "tls-" + listener.name : "kafka";
 }

@@ -23,4 +23,7 @@ std::string advertised_address(const Listener& listener, const std::string& pod_
 // In pods and Services.
 std::string port_name(const Listener& listener);
 
+// Whether add_security() has given the pod one.
+bool runs_authorizer(const Json& pod);
+
 }  // namespace penstock::resources

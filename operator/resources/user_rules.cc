@@ -61,6 +61,17 @@ constexpr auto kRules = std::to_array<Rule>({
          return (acl["resource"]["type"] == "Cluster") != acl["resource"].contains("name");
        });
      }},
+    {"KafkaCluster", "spec",
+     "has(self.authorization) || !has(oldSelf.authorization) || !has(self.listeners) || "
+     "self.listeners.all(l, !has(l.authentication) || l.authentication.all(a, a.type != 'MutualTLS'))",
+     "authorization cannot be removed while a listener takes MutualTLS: every certificate that was ever "
+     "issued could do everything",
+     true,
+     [](const Json& self, const Json& old_self) {
+       if (self.contains("authorization") || !old_self.contains("authorization")) return true;
+       return std::ranges::none_of(read_security("", self).listeners,
+                                   [](const Listener& one) { return one.takes("MutualTLS"); });
+     }},
 });
 
 }  // namespace

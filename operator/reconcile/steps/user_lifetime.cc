@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/reconcile/user_context.h"
+#include "operator/resources/pod_security.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -10,8 +11,8 @@ namespace {
 using base::Result;
 using resources::has_principal;
 
-// Nothing tells this resource that the other one is gone.
-constexpr auto kConflictRetry = base::seconds(5);
+// Nothing tells this resource that the other one is gone, or that a pod is new.
+constexpr auto kRetry = base::seconds(5);
 
 // Another resource that has the principal; empty for none. Of two that both say so, as after a restore, the
 // first by name.
@@ -96,20 +97,37 @@ StepResult check_user_permission(UserContext& context) {
   if (auto why = why_unwatched(context.deps, context.cluster_ref)) co_return StepOutcome::stop().with(*why);
   if (!context.cluster().is_object()) co_return StepOutcome::go_on();
   auto allowed = resources::check_user_name(context.cluster(), context.user.meta.ns, context.identity);
+  if (!allowed) co_return refuse("NotAllowed", allowed.error().what());
   for (const kafka::AclBinding& acl : context.user.acls)
     if (allowed) allowed = resources::check_acl(context.cluster(), context.user.meta.ns, acl);
-  co_return allowed ? StepOutcome::go_on() : refuse("NotAllowed", allowed.error().what());
+  if (allowed) co_return StepOutcome::go_on();
+  StepOutcome outcome = refuse("NotAllowed", allowed.error().what());
+  // Who is in Kafka goes on without those ACLs: its credentials are still to be renewed, and to end.
+  outcome.is_last = !has_principal(*context.object);
+  co_return outcome;
 }
 
 StepResult check_user_conflicts(UserContext& context) {
   const std::string holder = holder_of(context);
   if (holder.empty()) co_return StepOutcome::go_on();
   co_return refuse("Conflict", context.identity.principal() + " is managed by KafkaUser " + holder)
-      .again_in(kConflictRetry);
+      .again_in(kRetry);
 }
 
 StepResult reach_user_cluster(UserContext& context) {
   co_return reach(context.deps, context.cluster_ref, context.admin);
+}
+
+// A broker from before spec.authorization would let another namespace do everything.
+StepResult wait_for_authorizer(UserContext& context) {
+  const auto& cluster = context.cluster_ref;
+  if (context.user.meta.ns == cluster.ns || has_principal(*context.object)) co_return StepOutcome::go_on();
+  for (const Json* pod : broker_pods(context.deps, cluster.ns, cluster.name)) {
+    if (resources::runs_authorizer(*pod)) continue;
+    co_return StepOutcome::stop().again_in(kRetry).with(
+        waiting("ClusterNotReady", "not all brokers of KafkaCluster " + cluster.name + " go by ACLs yet"));
+  }
+  co_return StepOutcome::go_on();
 }
 
 StepResult hold_user(UserContext& context) {

@@ -31,6 +31,10 @@ aio::Task<Result<std::string>> given_password(const UserContext& context) {
   if (user.password_secret.empty()) co_return std::string();
   CO_TRY_ASSIGN(const Json secret,
                 co_await context.deps.kube.get(kube::kSecretKind, user.meta.ns, user.password_secret));
+  // Or it would be a way to read the admin token, and other users' passwords.
+  if (kube::label_of(secret, resources::kManagedByLabel) == resources::kManagedByValue ||
+      !kube::annotation_of(secret, resources::kUserAnnotation).empty())
+    co_return base::fail(Errc::kInvalidArgument, "Secret " + user.password_secret + " is the operator's");
   std::string password = pki::entry_of(secret, user.password_key);
   // Of other characters clients do not agree how a file has them; librdkafka drops a leading blank.
   const bool is_plain = std::ranges::all_of(password, [](char c) { return c >= ' ' && c <= '~'; });

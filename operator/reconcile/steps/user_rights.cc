@@ -27,7 +27,19 @@ Result<> but_for(Errc harmless, Result<> done) {
   return !done && done.error().code() == harmless ? Result<>() : done;
 }
 
+// Without what the namespace may not have. A denial that is there may stay: it gives nothing.
+AclBindings permitted(const UserContext& context, AclBindings acls, const AclBindings& live) {
+  std::erase_if(acls, [&](const kafka::AclBinding& acl) {
+    const bool stays = acl.permission == kafka::AclPermission::kDeny && live.contains(acl);
+    return !stays && !resources::check_acl(context.cluster(), kube::namespace_of(*context.object), acl);
+  });
+  return acls;
+}
+
 aio::Task<Result<>> change_acls(UserContext& context, AclBindings live, AclBindings wanted) {
+  // Gone since the pass began, which says nothing of what is permitted.
+  if (!context.cluster().is_object()) co_return base::fail(Errc::kConflict, "the KafkaCluster is gone");
+  wanted = permitted(context, std::move(wanted), live);
   if (live == wanted) co_return Result<>();
   const AclBindings added = without(wanted, live);
   const AclBindings removed = without(live, wanted);
@@ -75,30 +87,27 @@ aio::Task<Result<>> revoke(UserContext& context) {
   }
   const AclBindings all = {all_of(context)};
   CO_TRY(but_for(Errc::kUnsupported, co_await context.admin->access().delete_acls(all)));
-  co_return but_for(Errc::kUnsupported, co_await set_quotas(context, {}));
+  CO_TRY(but_for(Errc::kUnsupported, co_await set_quotas(context, {})));
+  co_return co_await forget_grant(context);
 }
 
 aio::Task<Result<>> revoke_forbidden(UserContext& context) {
   CO_TRY_ASSIGN(const AclBindings live, co_await context.admin->access().describe_acls(all_of(context)));
-  AclBindings kept = live;
-  std::erase_if(kept, [&](const kafka::AclBinding& acl) {
-    return acl.permission == kafka::AclPermission::kAllow &&
-           !resources::check_acl(context.cluster(), kube::namespace_of(*context.object), acl);
-  });
-  co_return co_await change_acls(context, live, std::move(kept));
+  co_return co_await change_acls(context, live, live);
 }
 
+// Also before the cluster has spec.authorization: the first broker that goes by them must find them.
 StepResult reconcile_acls(UserContext& context) {
-  if (!resources::has_authorization(context.cluster())) {
-    if (context.user.acls.empty()) co_return StepOutcome::go_on();
-    co_return StepOutcome::go_on().with(
-        blocked("NoAuthorization", "spec.authorization.acls have no effect: KafkaCluster " +
-                                       context.cluster_ref.key() +
-                                       " has no spec.authorization, and lets every user do everything"));
-  }
   const auto live = co_await context.admin->access().describe_acls(all_of(context));
-  if (!live) co_return after_asking(context, base::fail(live.error()));
-  co_return after_asking(context, co_await change_acls(context, *live, context.user.acls));
+  Result<> done;
+  if (live) done = co_await change_acls(context, *live, context.user.acls);
+  if (!live) done = base::fail(live.error());
+  if (resources::has_authorization(context.cluster())) co_return after_asking(context, done);
+  CO_TRY_ASSIGN(StepOutcome outcome, after_asking(context, but_for(Errc::kUnsupported, done)));
+  if (outcome.is_last || context.user.acls.empty()) co_return outcome;
+  co_return std::move(outcome).with(blocked(
+      "NoAuthorization", "spec.authorization.acls have no effect: KafkaCluster " + context.cluster_ref.key() +
+                             " has no spec.authorization, and lets every user do everything"));
 }
 
 StepResult reconcile_quotas(UserContext& context) {

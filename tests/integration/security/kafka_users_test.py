@@ -12,7 +12,6 @@ from penstock import BIN, JavaTools, run, wait_until  # noqa: E402
 USERS = "/apis/penstock.dev/v1alpha1/namespaces/shop/kafkausers/"
 SECURED = """replicas: 1
   listeners: [{name: tls, port: 9094, tls: {}, authentication: [{type: ScramSha512}, {type: MutualTLS}]}]
-  authorization: {type: Simple, superUsers: ["User:admin"]}
   allowedNamespaces: [{name: shop, prefixes: [shop.]}]"""
 RIGHTS = {"authorization": {"acls": [{"resource": {"type": kind, "name": "shop.", "patternType": "Prefixed"}, "operations": operations}
                                      for kind, operations in (("Topic", ["Read", "Write"]), ("Group", ["Read"]))]},
@@ -48,18 +47,30 @@ class KafkaUsers(LocalClusterTest):
     def wait_told(self, secret, words):
         wait_until(lambda: words in self.tool(secret, "topics", "--list", check=False).stdout, READY_SECONDS, words)
 
+    def add_authorization(self):
+        """ACLs can be written before. Gives the super user's Secret."""
+        self.apply(user("default", "admin"))
+        admin = self.mount("admin", "default")
+        self.wait_told(admin, "shop.orders")
+        self.tool(admin, "acls", "--add", "--allow-principal", "User:early", "--topic", "payroll")
+        self.write(self.cluster_file, self.cluster_file.read_text() + '  authorization: {type: Simple, superUsers: ["User:admin"]}\n')
+        wait_until(lambda: self.status()["clusters"][0]["observedGeneration"] == 2 and self.is_ready(), READY_SECONDS, "the restart")
+        self.assertIn("User:early", self.tool(admin, "acls", "--list").stdout)
+        return admin
+
     def test_from_the_first_login_to_the_last(self):
         javas = JavaTools()
         javas.start()
         self.addCleanup(javas.stop)
         self.write(self.manifests / "shop.yaml", "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n")
         wait_until(lambda: len(self.api("/api/v1/namespaces")["items"]) == 2, READY_SECONDS, "the namespace")
+        admin = self.add_authorization()
         given = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "given", "namespace": "shop"},
                  "data": {"password": base64.b64encode(b'odd "\\n;=#').decode()}}
-        self.apply(given, user("default", "admin"), user("shop", "shop.api", **RIGHTS),
+        self.apply(given, user("shop", "shop.api", **RIGHTS),
                    user("shop", "shop.cert", authentication={"type": "MutualTLS"}, **RIGHTS),
                    user("shop", "shop.odd", authentication={"type": "ScramSha512", "passwordSecretRef": {"name": "given"}}, **RIGHTS))
-        admin, first = self.mount("admin", "default"), self.mount("shop.api")
+        first = self.mount("shop.api")
         self.wait_told(admin, "shop.orders")
         self.tool(admin, "topics", "--create", "--topic", "payroll")
         names = ["shop.api", "shop.cert", "shop.odd"]

@@ -1,5 +1,6 @@
 // KafkaUsers: their Secrets, rotation, what another namespace may have, and their end.
 #include "base/base64.h"
+#include "operator/reconcile/user_context.h"
 #include "tests/unit/operator/reconcile/secure_world.h"
 
 namespace penstock::reconcile {
@@ -251,6 +252,47 @@ TEST_F(Users, WithoutAuthorizationAreOnlyForTheClustersNamespace) {
   world.change(R"({"authorization":null})");
   EXPECT_EQ(apply(), "NotAllowed");
   EXPECT_EQ(apply("{}", "kafka"), "NoAuthorization");
+  EXPECT_EQ(kafka.acls.size(), 3u);  // For when it comes.
+}
+
+TEST_F(Users, OfOtherNamespacesWaitForTheLastBrokersAuthorizer) {
+  world.change(R"({"authorization":null})");
+  world.change(R"({"authorization":{"type":"Simple"},"suspend":true})");
+  EXPECT_EQ(apply(), "ClusterNotReady");
+  EXPECT_TRUE(has_nothing());
+  world.change(R"({"suspend":false})");
+  EXPECT_EQ(reason(), "Synced");
+}
+
+TEST_F(Users, WithAForbiddenAclStillLoseALeakedPassword) {
+  apply();
+  const pki::Entries leaked = secret();
+  world.change(R"({"allowedNamespaces":[{"name":"shop","prefixes":["shop."]}]})");
+  world.kube.erase(kSecretKind, "shop", "api");
+  EXPECT_EQ(apply(), "NotAllowed");
+  EXPECT_TRUE(!logs_in(leaked) && logs_in(secret()));
+  EXPECT_EQ(kafka.acls.size(), 2u);
+}
+
+TEST_F(Users, DoNotGetAwayByDroppingTheirFinalizer) {
+  const std::size_t config_maps = world.kube.all(kube::kConfigMapKind).size();
+  apply();
+  Json object = user();
+  object["metadata"].erase("finalizers");
+  world.kube.put(kKafkaUserKind, object);
+  remove();
+  EXPECT_TRUE(has_nothing());
+  EXPECT_EQ(world.kube.all(kube::kConfigMapKind).size(), config_maps);
+}
+
+TEST_F(Users, CannotCopyTheAdminToken) {
+  apply(R"({"authentication":{"type":"ScramSha512","passwordSecretRef":{"name":"demo-admin"}}})", "kafka");
+  EXPECT_TRUE(user("kafka").dump().contains("Secret demo-admin is the operator's"));
+}
+
+TEST(ManyUsers, AreLookedAtLessOften) {
+  EXPECT_EQ(user_drift_interval(300), base::seconds(30));
+  EXPECT_EQ(user_drift_interval(5000), base::seconds(500));
 }
 
 TEST_F(Users, TakeNeitherAnothersNameNorItsSecret) {

@@ -120,7 +120,15 @@ std::string digest_of(Entries entries) {
 
 Result<Entries> renew_listener_keys(Entries entries, const Authority& authority, std::set<std::string> hosts,
                                     const Terms& terms) {
-  entries[kTrustedEntry] = authority.trusted;
+  const std::vector<std::string> all = split(authority.trusted);
+  const std::vector<std::string> chain = split(authority.signer.certificate);
+  std::string& for_logins = entries[kTrustedEntry] = "";
+  for (const std::string& one : all) {
+    const auto is_below = [&one](const std::string& other) {
+      return other != one && is_signed_by(other, one);
+    };
+    if (one == chain.front() || std::ranges::none_of(all, is_below)) for_logins += one;
+  }
   TRY(renew_pair(entries, authority.signer, std::move(hosts), terms, false));
   return entries;
 }

@@ -41,6 +41,8 @@ base::Result<Entries> renew_node_keys(Entries entries, const KeyPair& signer, st
 // What a node tells that has them in use.
 std::string digest_of(Entries entries);
 
+// Their ca.crt decides who logs in. It lacks the authorities above those that sign: a company's root vouches
+// for many who may choose their own names. REQUIRES: `authority` is of read_authority().
 base::Result<Entries> renew_listener_keys(Entries entries, const Authority& authority,
                                           std::set<std::string> hosts, const Terms& terms);
 

@@ -76,6 +76,10 @@ aio::Task<Result<pki::Authority>> keep_authority(ClusterContext& context, std::s
   co_return pki::read_authority(build_key_secret(context.cluster, name, *entries));
 }
 
+void note_lack(ClusterContext& context, const Result<>& done) {
+  if (!done) context.security.lacks = {Severity::kFailing, reason_of(done.error()), done.error().what()};
+}
+
 std::string any_pod_host(const ClusterContext& context) {
   const auto& meta = context.cluster.meta;
   return "*." + resources::brokers_service_name(meta) + "." + meta.ns + ".svc";

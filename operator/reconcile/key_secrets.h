@@ -31,6 +31,9 @@ using Renew = base::Result<pki::Entries> (*)(pki::Entries entries, const pki::Te
 aio::Task<base::Result<pki::Authority>> keep_authority(ClusterContext& context, std::string name,
                                                        std::string role, Renew renew, StepOutcome& outcome);
 
+// What fails of one listener holds up changes of the pods, and nothing else.
+void note_lack(ClusterContext& context, const base::Result<>& done);
+
 // "*.demo-brokers.kafka.svc"
 std::string any_pod_host(const ClusterContext& context);
 // Those of the pods under penstock-local, which has no DNS; on Kubernetes none.

@@ -68,6 +68,14 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     {"cluster defaults", reconcile_cluster_defaults},
 });
 
+// What goes on while a listener lacks something, so that the pods stay as they are.
+constexpr auto kCarePipeline = std::to_array<StepRow<ClusterContext>>({
+    {"volumes", reconcile_volumes},
+    {"lost brokers", replace_lost_brokers},
+    {"marked topics", delete_marked_topics},
+    {"full volumes", make_room},
+});
+
 // Of a resource that is suspended or wrong: how its brokers are. It changes nothing.
 constexpr auto kLookPipeline = std::to_array<StepRow<ClusterContext>>({
     {"identity", find_identity},
@@ -196,6 +204,9 @@ aio::Task<Result<PassOutcome>> reconcile_cluster(Deps& deps, std::string ns, std
   if (!kube::flag_at(live, "/spec/suspend")) co_await keep_sets_in_sight(deps, kube::read_meta(live));
   ClusterContext context = begin_cluster_pass(deps, live, wall_ms);
   auto outcome = co_await run_steps(cluster_pipeline(), context);
+  // What fails of it is among the findings, and the next pass comes soon.
+  if (context.security.lacks)
+    (void)co_await run_steps(std::span<const StepRow<ClusterContext>>(kCarePipeline), context);
   if (context.is_left_alone()) co_await look_at_brokers(context, outcome);
   // However the pass ended: a budget that stays closed holds up drains.
   const base::Duration look_again = co_await reconcile_disruption_budget(context);

@@ -32,10 +32,23 @@ void add_to_status(const SecurityState& state, Json& status) {
     status["certificates"]["notAfter"][name] = kube::rfc3339(ends_ms);
   if (!state.is_whole) return;
   if (!state.clients_ca.empty()) status["certificates"]["clientsCASecret"] = state.clients_ca;
-  status["listeners"] = Json::array();
-  for (const ServedListener& served : state.listeners) status["listeners"].push_back(row_of(served));
-  const auto is_external = [](const ServedListener& served) { return served.listener.is_external(); };
-  status["bootstrapServers"] = std::ranges::min_element(state.listeners, {}, is_external)->bootstrap;
+  // Users' Secrets follow these rows: a listener is told when every broker has it, and until then the former.
+  Json rows = Json::array();
+  if (!std::ranges::all_of(state.listeners, &ServedListener::is_everywhere))
+    rows = kube::list_at(status, "/listeners");
+  for (const ServedListener& served : state.listeners) {
+    if (!served.is_everywhere) continue;
+    const auto same = std::find_if(rows.begin(), rows.end(), [&served](const Json& row) {
+      return kube::text_at(row, "/name") == served.listener.name;
+    });
+    (same == rows.end() ? rows.emplace_back() : *same) = row_of(served);
+  }
+  const auto inside = std::find_if(rows.begin(), rows.end(), [](const Json& row) {
+    return kube::text_at(row, "/type", "Internal") == "Internal";
+  });
+  if (!rows.empty())
+    status["bootstrapServers"] = kube::text_at(inside == rows.end() ? rows[0] : *inside, "/bootstrapServers");
+  status["listeners"] = std::move(rows);
 }
 
 }  // namespace penstock::reconcile

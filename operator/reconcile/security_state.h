@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "operator/reconcile/finding.h"
 #include "operator/resources/security.h"
 
 namespace penstock::reconcile {
@@ -19,12 +20,13 @@ struct ServedListener {
   std::string bootstrap{};
   std::set<std::string> hosts{};  // That its certificate has to name.
   std::string trusted{};          // The authorities that its clients need, in PEM, if they are known.
+  bool is_everywhere = false;     // Every broker has it.
 };
 
 struct SecurityState {
   std::optional<resources::NodeTls> reached;  // By all nodes; none: as the status has it.
   std::vector<ServedListener> listeners;
-  std::string lacks;                            // What a listener cannot be served without; else empty.
+  std::optional<Finding> lacks;                 // What a listener cannot be served without.
   std::string clients_ca;                       // The name of its Secret.
   std::map<std::string, std::int64_t> ends_ms;  // Of certificates, by their Secret.
   bool is_whole = false;                        // All listeners and certificates were looked at.

@@ -221,13 +221,12 @@ Json build_brokers_service(const KafkaCluster& cluster) {
   return sealed(std::move(object));
 }
 
-Json build_bootstrap_service(const KafkaCluster& cluster, NodeTls phase, bool has_plain_pods) {
+Json build_bootstrap_service(const KafkaCluster& cluster, NodeTls phase, const std::set<int>& former_ports) {
   const std::vector<Listener> listeners = listeners_in(cluster.security, phase);
   Json ports = Json::array();
   for (const Listener& listener : listeners)
     ports.push_back(service_port(port_name(listener), listener.port));
-  if (has_plain_pods && std::ranges::all_of(listeners, &Listener::has_tls))
-    ports.push_back(service_port("kafka", kClientPort));
+  for (const int port : former_ports) ports.push_back(service_port("former-" + std::to_string(port), port));
   return sealed(service_of(cluster, bootstrap_service_name(cluster), std::move(ports)));
 }
 

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -79,9 +80,9 @@ base::Result<ClusterIdentity> read_identity_annotations(const Json& metadata);
 // Pods take the pull secrets from it when they start, so that another list of them restarts none.
 Json build_service_account(const KafkaCluster& cluster, const BuildOptions& options);
 Json build_brokers_service(const KafkaCluster& cluster);
-// `has_plain_pods`: some still have the plain listener, whatever is asked.
+// `former_ports`: of listeners that some brokers still have.
 Json build_bootstrap_service(const KafkaCluster& cluster, NodeTls phase = NodeTls::kOff,
-                             bool has_plain_pods = true);
+                             const std::set<int>& former_ports = {});
 Json build_stateful_set(const KafkaCluster& cluster, const Pool& pool, const Plan& plan,
                         const ClusterIdentity& identity, const std::string& config_map_name,
                         const BuildOptions& options);
@@ -91,7 +92,9 @@ Json build_disruption_budget(const KafkaCluster& cluster, int evictions);
 Json build_network_policy(const KafkaCluster& cluster, const BuildOptions& options);
 // Where the nodes have a port of their own: opens each port to those whom it is for, and nothing else.
 // `has_keyless_pods`: some are still as without TLS, and need the plain port and the admin port as before.
-Json build_listener_policy(const KafkaCluster& cluster, const BuildOptions& options, bool has_keyless_pods);
+// `kept`: a list of further rules.
+Json build_listener_policy(const KafkaCluster& cluster, const BuildOptions& options, bool has_keyless_pods,
+                           const Json& kept);
 
 std::string server_properties(const KafkaCluster& cluster, const Plan& plan);
 

@@ -40,6 +40,7 @@ Json build_entrance_service(const KafkaCluster& cluster, const Entrance& entranc
   if (!entrance.node && listener.bootstrap_node_port) port["nodePort"] = *listener.bootstrap_node_port;
   Json object = service_of(cluster, entrance_name(cluster, entrance), Json::array({port}));
   object["metadata"]["labels"][kListenerTypeLabel] = listener.type_name();
+  object["metadata"]["labels"][kListenerLabel] = listener.name;
   Json& spec = object["spec"];
   if (listener.type != Type::kTlsRoute) {
     spec["type"] = listener.type_name();
@@ -86,7 +87,8 @@ std::optional<Address> address_of(const Entrance& entrance, const Json& service)
 
 std::string addresses_name(const KafkaCluster& cluster) { return cluster.meta.name + "-addresses"; }
 
-Json build_addresses(const KafkaCluster& cluster, const Addresses& addresses, const Json& live) {
+Json build_addresses(const KafkaCluster& cluster, const Addresses& addresses, const Json& live,
+                     const std::set<std::string>& kept) {
   Json object = object_of(cluster, "v1", "ConfigMap", addresses_name(cluster), "addresses");
   bool has_changed = false;
   for (const auto& [pod, by_listener] : addresses) {
@@ -101,6 +103,10 @@ Json build_addresses(const KafkaCluster& cluster, const Addresses& addresses, co
     for (const auto& [listener, address] : by_listener) {
       if (!address.host.empty()) add(listener + ".host", bracketed(address.host));
       add(listener + ".port", std::to_string(address.port));
+    }
+    for (const auto& [key, value] : before) {
+      const bool is_there = ("\n" + text).contains("\n" + key + "=");
+      if (!is_there && kept.contains(key.substr(0, key.find('.')))) add(key, value);
     }
     object["data"][pod] = std::move(text);
   }

@@ -14,6 +14,7 @@
 namespace penstock::resources {
 
 // On the Services of entrances.
+inline constexpr const char* kListenerLabel = "penstock.dev/listener";
 inline constexpr const char* kListenerTypeLabel = "penstock.dev/listener-type";
 // How often a broker's address has become another. Brokers read theirs when they start, so it is on the pods.
 inline constexpr const char* kAddressChangesAnnotation = "penstock.dev/address-changes";
@@ -41,8 +42,10 @@ std::optional<Address> address_of(const Entrance& entrance, const Json& service)
 // By pod, then by listener.
 using Addresses = std::map<std::string, std::map<std::string, Address>>;
 std::string addresses_name(const KafkaCluster& cluster);
-// A ConfigMap with a file for each broker's --addresses. `live`: the one that there is, or null.
-Json build_addresses(const KafkaCluster& cluster, const Addresses& addresses, const Json& live);
+// A ConfigMap with a file for each broker's --addresses. `live`: the one that there is, or null; what it has
+// of the listeners in `kept` stays.
+Json build_addresses(const KafkaCluster& cluster, const Addresses& addresses, const Json& live,
+                     const std::set<std::string>& kept);
 std::int32_t address_changes(const Json& config_map);
 
 // For cert-manager.

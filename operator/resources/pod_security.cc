@@ -131,7 +131,7 @@ bool runs_authorizer(const Json& pod) {
 }
 
 std::string port_name(const Listener& listener) {
-  return listener.has_tls ? "tls-" + listener.name : "kafka";
+  return listener.has_tls ? std::string(kTlsPortPrefix) + listener.name : "kafka";
 }
 
 }  // namespace penstock::resources

@@ -13,6 +13,7 @@ namespace penstock::resources {
 // Of all that is mounted for it.
 inline constexpr const char* kSecurityDirectory = "/etc/penstock-security";
 inline constexpr const char* kSecurityVolumePrefix = "penstock-";
+inline constexpr std::string_view kTlsPortPrefix = "tls-";
 inline constexpr const char* kHostAddressVariable = "PENSTOCK_HOST_IP";
 
 // Adds to a pod template whose only container is the broker's; nothing in NodeTls::kOff.

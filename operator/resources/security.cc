@@ -9,6 +9,7 @@
 #include "operator/resources/crds.h"
 #include "operator/resources/desired.h"
 #include "operator/resources/duration.h"
+#include "operator/resources/pod_security.h"
 #include "operator/resources/pod_template.h"
 
 namespace penstock::resources {
@@ -51,6 +52,13 @@ Listener read_listener(const std::string& cluster_name, const Json& item) {
   return listener;
 }
 
+const Json& broker_of(const Json& pod) {
+  static const Json kNone;
+  for (const Json& container : kube::list_at(pod, "/spec/containers"))
+    if (kube::text_at(container, "/name") == kBrokerContainer) return container;
+  return kNone;
+}
+
 }  // namespace
 
 bool Listener::takes(std::string_view authentication_type) const {
@@ -91,12 +99,22 @@ std::optional<NodeTls> phase_named(std::string_view name) {
 }
 
 bool has_port(const Json& pod, int port) {
-  for (const Json& container : kube::list_at(pod, "/spec/containers")) {
-    if (kube::text_at(container, "/name") != kBrokerContainer) continue;
-    for (const Json& one : kube::list_at(container, "/ports"))
-      if (kube::int_at(one, "/containerPort") == port) return true;
+  return std::ranges::any_of(kube::list_at(broker_of(pod), "/ports"),
+                             [port](const Json& one) { return kube::int_at(one, "/containerPort") == port; });
+}
+
+std::vector<PodListener> listeners_of(const Json& pod) {
+  std::vector<PodListener> listeners;
+  for (const Json& one : kube::list_at(broker_of(pod), "/ports")) {
+    const int port = kube::int_at(one, "/containerPort").value_or(0);
+    if (port == kClientPort) listeners.push_back({"", port});
+    std::string name = kube::text_at(one, "/name");
+    if (!name.starts_with(kTlsPortPrefix)) continue;
+    name.erase(0, kTlsPortPrefix.size());
+    listeners.push_back(
+        {name, port, kube::list_at(broker_of(pod), "/args").dump().contains("{" + name + ".port}")});
   }
-  return false;
+  return listeners;
 }
 
 NodeTls made_for(const Json& pod) {

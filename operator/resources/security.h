@@ -84,6 +84,14 @@ bool has_port(const kube::Json& pod, int port);
 // kAccept for those after it too. A controller that is no broker is the same in kOff and kPlain: kOff.
 NodeTls made_for(const kube::Json& pod);
 
+struct PodListener {
+  std::string name;  // Empty: the plain one.
+  int port = 0;
+  bool is_external = false;
+};
+// Those for clients that a pod or a pod template has.
+std::vector<PodListener> listeners_of(const kube::Json& pod);
+
 // Those that brokers have in this phase: at least one.
 std::vector<Listener> listeners_in(const Security& security, NodeTls phase);
 
@@ -93,9 +101,10 @@ inline std::string nodes_ca_name(const std::string& cluster) { return cluster + 
 inline std::string clients_ca_name(const std::string& cluster) { return cluster + "-clients-ca"; }
 inline std::string node_keys_name(const std::string& cluster) { return cluster + "-nodes-tls"; }
 inline std::string listener_keys_name(const std::string& cluster) { return cluster + "-listeners-tls"; }
+inline constexpr const char* kIssuedSuffix = "-issued";
 // Also of the Certificate that cert-manager fills it for.
 inline std::string issued_name(const std::string& cluster, const std::string& listener) {
-  return cluster + "-" + listener + "-issued";
+  return cluster + "-" + listener + kIssuedSuffix;
 }
 
 }  // namespace penstock::resources

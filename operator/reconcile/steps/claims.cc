@@ -109,7 +109,10 @@ StepResult reconcile_authority_owners(ClusterContext& context) {
   const auto& meta = context.cluster.meta;
   kube::KubeClient& api = context.deps.kube;
   StepOutcome outcome = StepOutcome::go_on();
-  if (!kube::value_at(*context.object, "/status/certificates").is_object()) co_return outcome;
+  // One that has gone back to plain has them still.
+  const bool is_changed =
+      kube::number_at(*context.object, "/status/observedGeneration", meta.generation) != meta.generation;
+  if (!is_changed && !kube::value_at(*context.object, "/status/certificates").is_object()) co_return outcome;
   for (const std::string& name :
        {resources::nodes_ca_name(meta.name), resources::clients_ca_name(meta.name)}) {
     const auto live = co_await api.get(kube::kSecretKind, meta.ns, name);

@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "operator/reconcile/cluster_context.h"
+#include "operator/reconcile/former_listeners.h"
 #include "operator/resources/pod_template.h"
 
 namespace penstock::reconcile {
@@ -37,11 +38,9 @@ StepResult reconcile_service_account(ClusterContext& context) {
 StepResult reconcile_services(ClusterContext& context) {
   CO_TRY(co_await apply_if_needed(context.deps, kube::kServiceKind,
                                   resources::build_brokers_service(context.cluster)));
-  const bool has_plain_pods = std::ranges::any_of(
-      context.pods(), [](const Json* pod) { return resources::has_port(*pod, resources::kClientPort); });
   CO_TRY(co_await apply_if_needed(
       context.deps, kube::kServiceKind,
-      resources::build_bootstrap_service(context.cluster, context.plan.node_tls, has_plain_pods)));
+      resources::build_bootstrap_service(context.cluster, context.plan.node_tls, former_ports(context))));
   co_return StepOutcome::go_on();
 }
 

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/kube/object/rfc3339.h"
+#include "operator/reconcile/former_listeners.h"
 #include "operator/reconcile/key_secrets.h"
 #include "operator/reconcile/ownership.h"
 #include "operator/resources/listener_objects.h"
@@ -54,7 +55,8 @@ std::set<std::string> local_hosts(const ClusterContext& context) {
 }
 
 // One certificate for all listeners that have none of their own.
-aio::Task<Result<>> keep_own(ClusterContext& context, const pki::Authority& authority) {
+aio::Task<Result<>> keep_own(ClusterContext& context, StepOutcome& outcome) {
+  CO_TRY_ASSIGN(const pki::Authority authority, co_await find_clients_authority(context, outcome));
   std::set<std::string> hosts = local_hosts(context);
   for (ServedListener& served : context.security.listeners) {
     if (!served.listener.has_tls || !served.listener.secret.empty()) continue;
@@ -63,6 +65,10 @@ aio::Task<Result<>> keep_own(ClusterContext& context, const pki::Authority& auth
   }
   CO_TRY_ASSIGN(const KeySecret secret,
                 co_await read_keys(context, resources::listener_keys_name(context.cluster.meta.name)));
+  // Not all that is served is known then.
+  const auto shown = secret.entries.find(pki::kCertificateEntry);
+  if (shown != secret.entries.end() && (context.security.lacks || !former_ports(context).empty()))
+    hosts.merge(pki::describe(shown->second).value_or(pki::Description{}).hosts);
   auto entries = pki::renew_listener_keys(secret.entries, authority, hosts, terms_of(context, "brokers"));
   if (!entries) co_return base::fail(entries.error().context("Secret " + context.security.clients_ca));
   co_return co_await write_keys(context, secret, std::move(*entries));
@@ -82,10 +88,9 @@ aio::Task<Result<>> order(ClusterContext& context, const ServedListener& served)
 // Those that the status has, and no listener any more. Their Secrets are cert-manager's to keep or delete.
 aio::Task<Result<>> cancel_orders(ClusterContext& context) {
   const auto& meta = context.cluster.meta;
-  const Json& known = kube::object_at(*context.object, "/status/certificates/notAfter");
-  for (const Json& row : kube::list_at(*context.object, "/status/listeners")) {
-    const std::string name = resources::issued_name(meta.name, kube::text_at(row, "/name"));
-    if (!known.contains(name) || context.security.ends_ms.contains(name)) continue;
+  for (const auto& [name, end] :
+       kube::text_map(kube::object_at(*context.object, "/status/certificates/notAfter"))) {
+    if (!name.ends_with(resources::kIssuedSuffix) || context.security.ends_ms.contains(name)) continue;
     const auto live = co_await context.deps.kube.get(kCertificateKind, meta.ns, name);
     if (!live && live.error().code() != Errc::kNotFound) co_return base::fail(live.error());
     if (!live || kube::text_at(controller_of(*live), "/uid") != meta.uid) continue;
@@ -95,14 +100,15 @@ aio::Task<Result<>> cancel_orders(ClusterContext& context) {
 }
 
 aio::Task<Result<>> look_at_given(ClusterContext& context, ServedListener& served) {
+  if (!served.listener.issuer_json.empty()) CO_TRY(co_await order(context, served));
   const std::string& name = served.listener.secret;
   const auto secret = co_await context.deps.kube.get(kube::kSecretKind, context.cluster.meta.ns, name);
   if (!secret && secret.error().code() != Errc::kNotFound) co_return base::fail(secret.error());
   const auto told =
       secret ? pki::check_pair(pki::pair_of(*secret)) : base::fail(Errc::kNotFound, "not there");
   if (!told) {
-    context.security.lacks =
-        "listener " + served.listener.name + " waits for Secret " + name + ": " + told.error().what();
+    context.security.lacks = progressing("listener " + served.listener.name + " waits for Secret " + name +
+                                         ": " + told.error().what());
     co_return Result<>();
   }
   context.security.ends_ms[name] = told->ends_ms;
@@ -130,21 +136,17 @@ void tell_of_ends(const ClusterContext& context, StepOutcome& outcome) {
 StepResult reconcile_listener_keys(ClusterContext& context) {
   StepOutcome outcome = StepOutcome::go_on();
   SecurityState& state = context.security;
-  if (context.cluster.security.is_asked) {
-    CO_TRY_ASSIGN(const pki::Authority authority, co_await find_clients_authority(context, outcome));
-    CO_TRY(co_await keep_own(context, authority));
-  }
-  const bool has_addresses = state.lacks.empty();
+  const bool has_addresses = !state.lacks;
+  if (context.cluster.security.is_asked) note_lack(context, co_await keep_own(context, outcome));
   for (ServedListener& served : state.listeners) {
-    if (!has_addresses || served.listener.secret.empty()) continue;
-    if (!served.listener.issuer_json.empty()) CO_TRY(co_await order(context, served));
-    CO_TRY(co_await look_at_given(context, served));
+    if (has_addresses && !served.listener.secret.empty())
+      note_lack(context, co_await look_at_given(context, served));
   }
   tell_of_ends(context, outcome);
   // No broker is stopped for a listener that it could not start with.
-  if (!state.lacks.empty()) {
+  if (state.lacks) {
     outcome.is_last = true;
-    co_return std::move(outcome).again_in(kLookInterval).with(progressing(state.lacks));
+    co_return std::move(outcome).again_in(kLookInterval).with(*state.lacks);
   }
   CO_TRY(co_await cancel_orders(context));
   state.is_whole = true;

@@ -3,6 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "operator/reconcile/former_listeners.h"
 #include "operator/reconcile/key_secrets.h"
 #include "operator/reconcile/ownership.h"
 #include "operator/resources/listener_objects.h"
@@ -34,17 +35,34 @@ std::vector<Entrance> entrances_of(const ClusterContext& context, const Listener
   return entrances;
 }
 
+// Its Services would change under the clients of brokers that have not restarted.
+std::optional<Finding> find_changed(const ClusterContext& context, const Listener& listener) {
+  const Json& live = context.deps.store.services.find(
+      context.cluster.meta.ns, entrance_name(context.cluster, {listener, std::nullopt}));
+  const bool is_same = kube::label_of(live, resources::kListenerTypeLabel) == listener.type_name() &&
+                       kube::int_at(live, "/spec/ports/0/port") == listener.port;
+  if (!live.is_object() || is_same || !advertised_outside(context).contains(listener.name))
+    return std::nullopt;
+  return blocked(
+      "InvalidSpec",
+      "spec.listeners." + listener.name +
+          ": a listener for clients from outside keeps its type and port; give the new one another name");
+}
+
 // A load balancer that is given back does not come again with its address: decided on a live read.
 aio::Task<Result<>> close_others(ClusterContext& context, const std::vector<Listener>& listeners) {
   const auto& meta = context.cluster.meta;
+  std::set<std::string> kept = advertised_outside(context);
   std::map<std::string, std::string> types;
   for (const Listener& listener : listeners) {
+    if (!find_changed(context, listener)) kept.erase(listener.name);
     for (const Entrance& entrance : entrances_of(context, listener))
       types[entrance_name(context.cluster, entrance)] = listener.type_name();
   }
   std::vector<Json> others;
   for (const Json* one :
        context.deps.store.services.with_label(meta.ns, resources::kClusterLabel, meta.name)) {
+    if (kept.contains(kube::label_of(*one, resources::kListenerLabel))) continue;
     const std::string type = kube::label_of(*one, resources::kListenerTypeLabel);
     const bool is_ours = !type.empty() && kube::text_at(controller_of(*one), "/uid") == meta.uid;
     if (is_ours && types[kube::name_of(*one)] != type && !kube::is_being_deleted(*one))
@@ -97,6 +115,14 @@ std::string at_machines(const std::set<std::string>& hosts, std::int32_t port) {
   return servers;
 }
 
+bool is_everywhere(const ClusterContext& context, const Listener& listener) {
+  return std::ranges::all_of(context.pods(), [&listener](const Json* pod) {
+    return std::ranges::any_of(resources::listeners_of(*pod), [&listener](const auto& one) {
+      return one.port == listener.port && (!listener.has_tls || one.name == listener.name);
+    });
+  });
+}
+
 struct Opened {
   resources::Addresses addresses;
   std::string pending;  // A Service that has no address yet.
@@ -137,20 +163,31 @@ aio::Task<Result<ServedListener>> open(ClusterContext& context, const Listener& 
 
 StepResult reconcile_listeners(ClusterContext& context) {
   const std::vector<Listener> listeners = listeners_in(context.cluster.security, context.plan.node_tls);
-  CO_TRY(co_await close_others(context, listeners));
+  std::optional<Finding>& lacks = context.security.lacks;
+  note_lack(context, co_await close_others(context, listeners));
   Opened opened;
   for (const Listener& listener : listeners) {
-    CO_TRY_ASSIGN(ServedListener served, co_await open(context, listener, opened));
-    context.security.listeners.push_back(std::move(served));
+    if (auto changed = find_changed(context, listener)) {
+      lacks = std::move(changed);
+      continue;
+    }
+    auto served = co_await open(context, listener, opened);
+    if (!served) {
+      note_lack(context, base::fail(served.error().context("listener " + listener.name)));
+      continue;
+    }
+    served->is_everywhere = is_everywhere(context, listener);
+    context.security.listeners.push_back(std::move(*served));
   }
   StepOutcome outcome = StepOutcome::go_on();
   if (!opened.refusal.empty())
     outcome.findings.push_back({Severity::kDegraded, "RouteRefused", opened.refusal});
-  if (!opened.pending.empty()) context.security.lacks = "Service " + opened.pending + " has no address yet";
-  if (!opened.pending.empty() || opened.addresses.empty()) co_return outcome;
+  if (!lacks && !opened.pending.empty())
+    lacks = progressing("Service " + opened.pending + " has no address yet");
+  if (lacks || opened.addresses.empty()) co_return outcome;
   const Json& live =
       context.deps.store.config_maps.find(context.cluster.meta.ns, addresses_name(context.cluster));
-  Json addresses = build_addresses(context.cluster, opened.addresses, live);
+  Json addresses = build_addresses(context.cluster, opened.addresses, live, advertised_outside(context));
   context.plan.address_changes = resources::address_changes(addresses);
   CO_TRY(co_await apply_if_needed(context.deps, kube::kConfigMapKind, std::move(addresses)));
   co_return outcome;

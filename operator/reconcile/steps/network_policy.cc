@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "operator/reconcile/cluster_context.h"
+#include "operator/reconcile/former_listeners.h"
 #include "operator/resources/diff.h"
 
 namespace penstock::reconcile {
@@ -20,12 +21,19 @@ bool is_wanted(const ClusterContext& context, bool is_there) {
   return context.cluster.has_network_policy.value_or(is_there || has_peers || !context.any_set().is_object());
 }
 
-Json build_policy(const ClusterContext& context) {
+Json build_policy(const ClusterContext& context, const Json& live) {
   using resources::NodeTls;
   NodeTls lowest = context.plan.node_tls;
   if (lowest == NodeTls::kOff) return resources::build_network_policy(context.cluster, context.deps.options);
   for (const Json* pod : context.all_pods()) lowest = std::min(lowest, resources::made_for(*pod));
-  return resources::build_listener_policy(context.cluster, context.deps.options, lowest < NodeTls::kAccept);
+  const std::set<int> former = former_ports(context);
+  Json kept = Json::array();
+  for (const Json& rule : kube::list_at(live, "/spec/ingress")) {
+    const bool is_of_one = kube::list_at(rule, "/ports").size() == 1;
+    if (is_of_one && former.contains(kube::int_at(rule, "/ports/0/port").value_or(0))) kept.push_back(rule);
+  }
+  return resources::build_listener_policy(context.cluster, context.deps.options, lowest < NodeTls::kAccept,
+                                          kept);
 }
 
 }  // namespace
@@ -40,7 +48,7 @@ StepResult reconcile_network_policy(ClusterContext& context) {
   if (!live && live.error().code() == base::Errc::kPermissionDenied && !is_asked)
     co_return StepOutcome::go_on();
   if (!live && live.error().code() != base::Errc::kNotFound) co_return base::fail(live.error());
-  Json desired = build_policy(context);
+  Json desired = build_policy(context, live.value_or(Json()));
   const bool is_ours = live && check_owner(kube::kNetworkPolicyKind, desired, *live);
   if (!is_wanted(context, is_ours)) {
     if (!is_ours) co_return StepOutcome::go_on();

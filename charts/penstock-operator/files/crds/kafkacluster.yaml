@@ -535,7 +535,7 @@ spec:
                 properties:
                   caSecretRef:
                     type: object
-                    description: A Secret with tls.crt and tls.key of a CA of yours, to sign for listeners and users in place of the operator's. MutualTLS lets in all that it, or one in its ca.crt, has signed. The nodes keep a CA of their own.
+                    description: A Secret with tls.crt and tls.key of a CA of yours, to sign for listeners and users in place of the operator's. MutualTLS lets in all that it has signed, or one in its ca.crt that is not above it. The nodes keep a CA of their own.
                     required: [name]
                     properties:
                       name:

@@ -147,5 +147,24 @@ TEST(Certificates, AuthoritiesStayAsLongAsTheVolumes) {
   EXPECT_TRUE(world.kube.all(kube::kSecretKind).empty());
 }
 
+TEST(Certificates, AuthoritiesFollowTheReclaimPolicyOfAClusterThatIsPlainAgain) {
+  SecureWorld world(R"({"replicas":1,"certificates":{},"storage":{"reclaimPolicy":"Delete"}})");
+  world.come_to_rest();
+  world.change(R"({"certificates":null})");
+  world.change(R"({"storage":{"reclaimPolicy":"Retain"}})");
+  world.delete_cluster();
+  world.come_to_rest();
+  EXPECT_EQ(world.kube.all(kube::kSecretKind).size(), 2u);
+}
+
+TEST(Certificates, OfAnAuthorityAboveTheSignerLogNobodyIn) {
+  const pki::KeyPair root = *pki::make_authority("root", kDayMs, kDayMs);
+  const pki::KeyPair signer =
+      *pki::issue(root, {.common_name = "ours", .now_ms = kDayMs, .duration_ms = kDayMs});
+  const pki::Authority authority{signer, root.certificate + signer.certificate};
+  const auto entries = pki::renew_listener_keys({}, authority, {"host"}, {"brokers", kDayMs, kDayMs, 0});
+  EXPECT_EQ(entries.value().at("ca.crt"), signer.certificate);
+}
+
 }  // namespace
 }  // namespace penstock::reconcile

@@ -70,6 +70,54 @@ TEST(Listeners, NoBrokerRestartsUntilLoadBalancersHaveAddresses) {
   EXPECT_EQ(world.kube.all(kube::kServiceKind).size(), 2u);
 }
 
+TEST(Listeners, OneStaysWholeUntilNoBrokerHasItAndItsSuccessorHoldsUpNoCare) {
+  SecureWorld world(
+      with(R"({"type":"LoadBalancer","bootstrap":{"host":"a"},"advertisedHostTemplate":"a{nodeId}"})")
+          .c_str());
+  world.come_to_rest();
+  const auto expect_former = [&world](bool is_there) {
+    EXPECT_EQ(world.kube.find(kube::kServiceKind, "kafka", "demo-out-1").dump().contains("9094"), is_there);
+    EXPECT_EQ(world.kube.find(kube::kServiceKind, "kafka", "demo-bootstrap").dump().contains(":9094"),
+              is_there);
+    EXPECT_EQ(world.kube.find(kube::kNetworkPolicyKind, "kafka", "demo").dump().contains(":9094"), is_there);
+    EXPECT_EQ(addresses_of(world).dump().contains("out.host=a1"), is_there);
+    EXPECT_EQ(world.status("/bootstrapServers"), is_there ? "a:9094" : "b:9095");
+    EXPECT_EQ(world.cluster()["status"]["listeners"].size(), 1u);
+    if (is_there) EXPECT_TRUE(hosts_of(world).contains("a1"));
+  };
+  world.change(with(R"({"type":"NodePort"})").c_str());
+  EXPECT_TRUE(world.message("Ready").contains("keeps its type and port"));
+  expect_former(true);
+
+  world.now_ms += 340 * kDayMs;
+  world.change(with(R"({"name":"next","port":9095,"type":"LoadBalancer","bootstrap":{"host":"b"},
+      "advertisedHostTemplate":"b{nodeId}","tls":{"certificateRef":{"name":"late"}}})")
+                   .c_str());
+  world.change(R"({"storage":{"size":"2Gi"}})");
+  expect_former(true);
+  EXPECT_TRUE(
+      world.kube.find(kube::kPersistentVolumeClaimKind, "kafka", "data-demo-0").dump().contains("2Gi"));
+  EXPECT_EQ(pki::ends_ms(world.secret("demo-listeners-tls")["tls.crt"]), world.now_ms + 365 * kDayMs);
+
+  give_secret(world, "late", *pki::make_authority("late", world.now_ms, 90 * kDayMs));
+  world.brokers.refusal = "not now";
+  world.come_to_rest();
+  expect_former(true);
+  world.brokers.refusal.clear();
+  world.come_to_rest();
+  expect_former(false);
+}
+
+TEST(Listeners, ClientsCanLearnOfAGivenAuthorityBeforeItSigns) {
+  SecureWorld world(with("{}").c_str());
+  world.come_to_rest();
+  const std::string both = world.secret("demo-clients-ca")["ca.crt"] +
+                           pki::make_authority("given", world.now_ms, kDayMs)->certificate;
+  set(world, kube::kSecretKind, "demo-clients-ca", "/data/ca.crt", base::encode_base64(both));
+  world.come_to_rest();
+  EXPECT_EQ(world.status("/listeners/0/caCertificate"), both);
+}
+
 TEST(Listeners, NodePortsAreAtTheBrokersMachines) {
   SecureWorld world(with(R"({"type":"NodePort","bootstrap":{"nodePort":32094}})").c_str());
   world.come_to_rest();
@@ -100,7 +148,7 @@ TEST(Listeners, RoutesAndTheirCertificateFollowTheBrokers) {
   EXPECT_EQ(kube::text_at(world.kube.find(kRouteKind, "kafka", "demo-out-3"), "/spec/hostnames/0"),
             "b3.test");
   EXPECT_EQ(world.kube.find(kCertificateKind, "kafka", "demo-out-issued")["spec"]["dnsNames"].size(), 5u);
-  world.change(with("{}").c_str());
+  world.change(with(R"({"name":"in"})").c_str());
   EXPECT_TRUE(world.kube.all(kCertificateKind).empty());
 }
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """scripts/quickstart itself: from a checkout that is reached through a symbolic link."""
+import json
 import os
 import pathlib
 import shutil
@@ -70,6 +71,11 @@ class ScriptTest(unittest.TestCase):
         command = ["env", f"PENSTOCK_HOME={home}", f"PENSTOCK_BIN={BIN}", ROOT / "scripts" / "quickstart"]
         self.addCleanup(run, [*command, "--clean"], timeout=120)
         told = run([*command, "--secure", "--detach"], timeout=180).stdout.replace("build/release/bin", str(BIN))
+        # Faster than any person: a broker may be a moment behind with its certificate or the password.
+        status = json.loads(run([BIN / "penstock", "status", "--kubeconfig", home / "kubeconfig", "-o", "json"]).stdout)
+        for broker in status["clusters"][0]["brokers"]:
+            ask = ["kcat", "-F", home / "client/kcat.conf", "-b", broker["address"], "-L"]
+            wait_until(lambda: run(ask, check=False).returncode == 0, 60, f"{broker['address']} lets admin in")
         lines = [line for line in told.splitlines() if line.startswith("  ") and "/client/" in line]
         self.assertEqual([run(["bash", "-c", line]).stdout for line in lines], ["", "hello\n", "test\n"])
         self.assertIn("it runs already", run([*command, "--detach"], check=False).stderr)

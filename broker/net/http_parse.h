@@ -1,6 +1,7 @@
 // Beast's parser, fed by hand. Internal to broker/net.
 #pragma once
 
+#include <stdexcept>
 #include <string>
 
 #include <boost/beast/http/parser.hpp>
@@ -12,8 +13,13 @@ namespace penstock::net {
 template <typename Parser>
 boost::beast::error_code feed(Parser& parser, std::string& unread) {
   boost::beast::error_code code;
-  while (!code && !unread.empty() && !parser.is_done())
-    unread.erase(0, parser.put(boost::asio::buffer(unread), code));
+  try {
+    while (!code && !unread.empty() && !parser.is_done())
+      unread.erase(0, parser.put(boost::asio::buffer(unread), code));
+  } catch (const std::length_error&) {
+    return boost::beast::http::error::header_limit;  // Its limit on headers does not cover those behind a
+                                                     // body.
+  }
   return code == boost::beast::http::error::need_more ? boost::beast::error_code() : code;
 }
 

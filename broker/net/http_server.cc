@@ -244,6 +244,7 @@ aio::Task<> HttpServer::stop() {
   beast::error_code ignored;
   impl_->acceptor.close(ignored);
   co_await impl_->gate.close();
+  while (!impl_->waiters.empty()) impl_->waiters.front()->drop();
 }
 
 std::uint16_t HttpServer::port() const {

@@ -1,6 +1,7 @@
 #include "broker/server/tls_keys.h"
 
 #include <openssl/sha.h>
+#include <openssl/ssl.h>
 
 #include <algorithm>
 #include <array>
@@ -28,6 +29,10 @@ std::string digest_of(const TlsContext::Files& files) {
   return fmt::format("{:02x}", fmt::join(digest, ""));
 }
 
+bool has_expired(const std::shared_ptr<const TlsContext>& server) {
+  return server && X509_cmp_current_time(X509_get0_notAfter(SSL_CTX_get0_certificate(server->get()))) < 0;
+}
+
 }  // namespace
 
 base::Result<std::unique_ptr<TlsKeys>> TlsKeys::make(std::string whose, const base::Properties& properties,
@@ -48,6 +53,12 @@ base::Result<> TlsKeys::refresh(base::Disk& disk) {
   }
   if (uses_.is_client) {
     TRY_ASSIGN(next.client, TlsContext::for_client(config_, files));
+  }
+  if (has_expired(next.server)) {
+    if (files_ && !has_expired(current().server))
+      return base::fail(base::Errc::kInvalidArgument,
+                        config_.keystore_location() + ": the certificate has expired");
+    log.warn("{}: the certificate has expired; clients will refuse it", whose_);
   }
   if (files_) log.info("{}: new certificates are in use", whose_);
   files_ = std::move(files);

@@ -151,8 +151,10 @@ base::Result<> TlsContext::use_key(const SslConfig& config, const Files& files) 
       SSL_CTX_use_cert_and_key(context_, found->certificates.front().get(), found->key.get(), chain, 1);
   sk_X509_free(chain);
   if (used != 1) {
-    return fail(bad(key, fmt::format("{}the private key and the first certificate do not go together: {}",
-                                     where, take_openssl_error())));
+    return fail(
+        bad(key,
+            fmt::format("{}the private key and the first certificate do not go together, or are too weak: {}",
+                        where, take_openssl_error())));
   }
   expires_ms_ = end_of(own);
   return {};

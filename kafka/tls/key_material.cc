@@ -37,19 +37,19 @@ int give_password(char* to, int size, int, void* from) {
 }
 
 // The blocks of a PEM in the lines that OpenSSL reads.
-std::string with_lines(std::string_view text) {
+base::Result<std::string> with_lines(std::string_view text) {
   std::string out;
   for (;;) {
     const std::size_t begin = text.find(kBegin);
     if (begin == std::string_view::npos) return out;
     text.remove_prefix(begin + kBegin.size());
     const std::size_t label_end = text.find(kDashes);
-    if (label_end == std::string_view::npos) return out;
+    if (label_end == std::string_view::npos) break;
     const std::string_view label = text.substr(0, label_end);
     text.remove_prefix(label_end + kDashes.size());
     const std::string end = fmt::format("-----END {}-----", label);
     const std::size_t body_end = text.find(end);
-    if (body_end == std::string_view::npos) return out;
+    if (body_end == std::string_view::npos) break;
     const std::string_view body = text.substr(0, body_end);
     text.remove_prefix(body_end + end.size());
     out += fmt::format("{}{}{}\n", kBegin, label, kDashes);
@@ -66,6 +66,7 @@ std::string with_lines(std::string_view text) {
     }
     out += end + "\n";
   }
+  return fail(Errc::kInvalidArgument, "it is cut off: a BEGIN has no END");
 }
 
 }  // namespace
@@ -78,7 +79,7 @@ std::string take_openssl_error() {
 }
 
 base::Result<KeyMaterial> parse_pem(std::string_view text, const std::string& password) {
-  const std::string lines = with_lines(text);
+  TRY_ASSIGN(const std::string lines, with_lines(text));
   if (lines.size() > INT_MAX) return fail(Errc::kInvalidArgument, "too long");
   KeyMaterial found;
   ERR_clear_error();

@@ -112,8 +112,11 @@ class Logins(unittest.TestCase):
         self.start()
         before = self.connect()
         before.log_in()
-        secure.replace(self.broker.identity.both, "half of a file")
-        wait_until(lambda: penstock.metrics(self.broker)["penstock_certificate_files_unusable"], 30, "it is noticed")
+        expired = Identity(self.directory, "old", self.broker.authority, days=-1).both.read_text()
+        for text, why in ((expired, "has expired"), (self.broker.identity.both.read_text() + "-----BEGIN CERTIFICATE-----\nMII", "is cut off")):
+            secure.replace(self.broker.identity.both, text)
+            wait_until(lambda: why in self.broker.log_path.read_text(), 30, why)
+        self.assertEqual(penstock.metrics(self.broker)["penstock_certificate_files_unusable"], 1)
         self.assertIn("broker", str(self.connect().socket.getpeercert()["subject"]))
         secure.replace(self.broker.identity.both, Identity(self.directory, "renewed", self.broker.authority, days=90).both.read_text())
         expiry = 'penstock_certificate_expiry_timestamp_seconds{listener="SASL"}'

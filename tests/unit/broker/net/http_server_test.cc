@@ -72,6 +72,14 @@ class HttpServerTest : public ::testing::Test {
   std::uint16_t port_ = 0;
 };
 
+TEST_F(HttpServerTest, AHugeFieldBehindTheBodyEndsOnlyItsConnection) {
+  tcp::socket bad = connect();
+  EXPECT_FALSE(get(bad, "/ HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nX: " + std::string(66'000, 'a'))
+                   .contains("200"));
+  tcp::socket probe = connect();
+  EXPECT_TRUE(get(probe, "/healthz").ends_with("you asked for /healthz"));
+}
+
 TEST_F(HttpServerTest, SocketsThatAskNothingKeepNobodyOut) {
   std::vector<tcp::socket> idle;
   for (int i = 0; i < 200; ++i) idle.push_back(connect());

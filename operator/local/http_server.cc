@@ -129,7 +129,8 @@ aio::Task<> HttpServer::Impl::serve(tcp::socket socket) {
 }
 
 aio::Task<> HttpServer::Impl::serve_requests(tcp::socket& socket) {
-  boost::beast::flat_buffer buffer;
+  // The limit on headers does not cover fields behind a body, and one of 64 KiB makes the parser throw.
+  boost::beast::flat_buffer buffer(kHeaderBytesMax * 3 / 2);
   while (!is_stopping) {
     Parser parser;
     parser.body_limit(kBodyBytesMax);

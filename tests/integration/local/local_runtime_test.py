@@ -143,6 +143,15 @@ class LocalRuntimeTest(unittest.TestCase):
         with socket.create_connection((address("web-2"), self.service_port), timeout=10):
             pass
 
+    def test_a_huge_field_behind_a_body_ends_only_its_connection(self):
+        with socket.create_connection(self.server.split("//")[1].rsplit(":", 1), timeout=10) as client:
+            try:
+                client.sendall(b"GET / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nX: " + b"a" * 66000 + b"\r\n\r\n")
+                client.recv(1)
+            except ConnectionError:
+                pass
+        self.assertTrue(self.answers())
+
     def test_who_asks_for_a_log_is_told_where_it_is(self):
         self.make_set()
         status, answer = self.call("GET", f"{PODS}/web-0/log")

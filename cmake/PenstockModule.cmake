@@ -100,6 +100,8 @@ function(penstock_program name path)
   add_executable(${name} "${CMAKE_SOURCE_DIR}/${path}/main.cc")
   penstock_target_name(target ${path})
   target_link_libraries(${name} PRIVATE ${target})
+  # What nobody calls, and what templates have made twice, is 2 MB of the image.
+  target_link_options(${name} PRIVATE LINKER:--gc-sections $<$<BOOL:${MOLD_PROGRAM}>:LINKER:--icf=safe>)
 endfunction()
 
 # The *_test.py files of tests/integration/<name>, each a ctest entry that runs the built programs.

@@ -161,6 +161,9 @@ class FaultyProxy:
 
     async def _end(self):
         if self._server:
+            # A socket that asyncio has accepted needs one more turn of its server, or it stays open and silent for ever.
+            self._loop.remove_reader(self._server.sockets[0].fileno())
+            await asyncio.sleep(0)
             self._server.close()
             self._server = None
         self._abort_all()
@@ -177,6 +180,9 @@ class FaultyProxy:
             writer.transport.abort()
 
     async def _serve(self, reader, writer):
+        if self._server is None:
+            writer.transport.abort()
+            return
         self._connections += 1
         connection = self._connections
         self._writers.add(writer)

@@ -1,3 +1,5 @@
+add_compile_options(${PENSTOCK_SMALL_CODE})
+
 # Each file in commands/ defines `const Command NAME_command`; the table is made from the file names.
 file(GLOB command_files CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/commands/*.cc")
 set(declarations "")
@@ -29,6 +31,8 @@ penstock_module(cli SOURCES ${command_files}
                 DEPS operator/resources operator/kube operator/kube/object kafka/client kafka/sasl kafka/tls kafka base/aio base
                 LIBS nlohmann_json::nlohmann_json PkgConfig::RDKAFKA PkgConfig::RE2 fmt::fmt)
 target_compile_definitions(penstock_cli PRIVATE PENSTOCK_VERSION="${PROJECT_VERSION}")
+penstock_precompile(cli <base/config.h> <cli/options.h> <cli/output.h> <kafka/client/admin_client.h>
+                    <cmake/json_templates.h>)
 penstock_unit_tests(cli DEPS operator/resources)
 penstock_program(penstock cli)
 

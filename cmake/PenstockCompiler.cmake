@@ -25,6 +25,9 @@ add_compile_definitions(BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_DISABLE_BOOST_COROUT
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
 
+# For what no record passes through: smaller, and compiled sooner.
+set(PENSTOCK_SMALL_CODE $<$<CONFIG:Release>:-Os> $<$<CONFIG:Release>:-g0>)
+
 if(PENSTOCK_SANITIZE)
   add_compile_options(-fsanitize=${PENSTOCK_SANITIZE} -fno-sanitize-recover=all -O1)
   add_link_options(-fsanitize=${PENSTOCK_SANITIZE})

@@ -11,7 +11,7 @@ endfunction()
 
 # Reading these takes two of every five seconds of a common file, so a module of several files reads them once.
 set(PENSTOCK_COMMON_HEADERS <algorithm> <atomic> <chrono> <coroutine> <deque> <expected> <functional> <map> <memory>
-    <mutex> <optional> <set> <span> <string> <unordered_map> <variant> <vector> <fmt/format.h>)
+    <mutex> <optional> <set> <span> <string> <unordered_map> <variant> <vector> <cmake/common_templates.h>)
 
 function(penstock_module path)
   cmake_parse_arguments(arg "" "" "DEPS;LIBS;SOURCES" ${ARGN})
@@ -43,7 +43,8 @@ function(penstock_module path)
   set_property(GLOBAL APPEND PROPERTY PENSTOCK_MODULE_EDGES "${path}:${deps}")
 endfunction()
 
-# Adds to a module's precompiled header the heavy headers that it uses in most files.
+# Adds to a module's precompiled header the heavy headers that it uses in most files, ours too. A change to one of them
+# builds the whole module again, as it nearly would anyway.
 function(penstock_precompile path)
   penstock_target_name(target ${path})
   target_compile_options(${target} PRIVATE "SHELL:-Xclang -fno-pch-timestamp")
@@ -53,8 +54,9 @@ endfunction()
 # The unit tests of a module: one binary from tests/unit/<path>/*_test.cc, and its ctest entries. They use the module's
 # precompiled headers, and are compiled without optimisation, which takes half the time; the module itself is as it ships.
 # It comes first for the linker, so that of a function that both have, as those of templates, the quick one is taken.
+# PRECOMPILE names fixtures that most of the tests include.
 function(penstock_unit_tests path)
-  cmake_parse_arguments(arg "" "" "DEPS" ${ARGN})
+  cmake_parse_arguments(arg "" "" "DEPS;PRECOMPILE" ${ARGN})
   if(NOT PENSTOCK_TESTS)
     return()
   endif()
@@ -72,7 +74,7 @@ function(penstock_unit_tests path)
   endforeach()
   target_link_libraries(${target} PRIVATE GTest::gtest GTest::gtest_main)
   target_compile_options(${target} PRIVATE "SHELL:-Xclang -fno-pch-timestamp" -Wno-global-constructors
-                         $<$<CONFIG:Release>:-O0>)
+                         $<$<CONFIG:Release>:-O0> $<$<CONFIG:Release>:-g0>)
   get_target_property(type ${module_target} TYPE)
   if(NOT type STREQUAL "INTERFACE_LIBRARY")
     target_link_options(${target} PRIVATE
@@ -82,7 +84,8 @@ function(penstock_unit_tests path)
   if(NOT of_module)
     set(of_module "")
   endif()
-  target_precompile_headers(${target} PRIVATE <gtest/gtest.h> <string> <vector> <memory> ${of_module})
+  target_precompile_headers(${target} PRIVATE <gtest/gtest.h> <string> <vector> <memory> ${of_module}
+                            ${arg_PRECOMPILE})
   set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
   add_test(NAME unit.${path} COMMAND ${target})
   set(timeout 300)

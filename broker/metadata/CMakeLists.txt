@@ -10,4 +10,6 @@ file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/generated/broker/metadata/kafka_confi
 file(GLOB decisions CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/decide/*.cc")
 penstock_module(broker/metadata SOURCES ${decisions}
   DEPS broker/raft broker/security broker/storage kafka/client kafka/sasl kafka base base/aio)
+penstock_precompile(broker/metadata <base/config.h> <base/log.h> <broker/metadata/decide/decide.h>
+                    <broker/metadata/controller_messages.h>)
 penstock_unit_tests(broker/metadata DEPS tests/support)

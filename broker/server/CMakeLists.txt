@@ -2,6 +2,9 @@ penstock_module(broker/server
   DEPS broker/handlers broker/net broker/coordinator/group broker/coordinator/transaction
        broker/coordinator/runtime broker/metadata broker/replication broker/security
        broker/raft broker/storage broker/security/login kafka/client kafka/sasl kafka/tls kafka base base/aio)
+penstock_precompile(broker/server <base/config.h> <base/disk.h> <base/log.h> <base/aio/sleep.h>
+                    <broker/handlers/handler.h> <broker/metadata/metadata_node.h>
+                    <broker/replication/replica_manager.h>)
 penstock_unit_tests(broker/server DEPS tests/support)
 if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/main.cc")
   penstock_program(penstock-broker broker/server)

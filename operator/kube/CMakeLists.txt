@@ -2,7 +2,7 @@
 penstock_submodules(object)
 penstock_module(operator/kube DEPS base base/aio operator/kube/object
                 LIBS nlohmann_json::nlohmann_json yaml-cpp cpprestsdk::cpprest Boost::system OpenSSL::SSL)
-penstock_precompile(operator/kube <nlohmann/json.hpp>)
+penstock_precompile(operator/kube <cmake/json_templates.h>)
 set_source_files_properties(cpprest_transport.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON
   COMPILE_OPTIONS "-std=c++20;-UBOOST_ASIO_NO_DEPRECATED;-Wno-shadow;-Wno-error")
 penstock_unit_tests(operator/kube DEPS base base/aio)

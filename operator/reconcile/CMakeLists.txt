@@ -10,11 +10,12 @@ file(GLOB step_files CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/steps/*.cc")
 penstock_module(operator/reconcile SOURCES ${step_files}
                 DEPS base base/aio kafka kafka/client kafka/tls operator/kube operator/kube/object operator/pki operator/resources
                 LIBS nlohmann_json::nlohmann_json)
-penstock_precompile(operator/reconcile <nlohmann/json.hpp>)
+penstock_precompile(operator/reconcile <cmake/json_templates.h> <base/log.h> <operator/reconcile/cluster_context.h>)
 set_source_files_properties("${CMAKE_SOURCE_DIR}/tests/unit/operator/reconcile/bad_resources_test.cc"
                             "${CMAKE_SOURCE_DIR}/tests/unit/operator/reconcile/examples_test.cc" PROPERTIES
                             COMPILE_DEFINITIONS PENSTOCK_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-penstock_unit_tests(operator/reconcile DEPS base base/aio operator/kube operator/kube/object operator/resources)
+penstock_unit_tests(operator/reconcile DEPS base base/aio operator/kube operator/kube/object operator/resources
+                    PRECOMPILE <tests/unit/operator/reconcile/world.h>)
 # Compiled once for all of them.
 if(PENSTOCK_TESTS)
   target_sources(unit_operator_reconcile PRIVATE "${CMAKE_SOURCE_DIR}/tests/unit/operator/reconcile/world.cc"

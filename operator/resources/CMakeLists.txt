@@ -12,5 +12,5 @@ configure_file(crd_texts.cc.in "${CMAKE_BINARY_DIR}/generated/operator/resources
 penstock_module(operator/resources DEPS base kafka/client kafka/sasl operator/kube/object
                 SOURCES "${CMAKE_BINARY_DIR}/generated/operator/resources/crd_texts.cc"
                 LIBS nlohmann_json::nlohmann_json yaml-cpp PkgConfig::RE2)
-penstock_precompile(operator/resources <nlohmann/json.hpp>)
+penstock_precompile(operator/resources <cmake/json_templates.h> <operator/resources/desired.h>)
 penstock_unit_tests(operator/resources DEPS base operator/kube/object)

@@ -1,6 +1,6 @@
 penstock_module(operator/server DEPS base base/aio operator/kube operator/kube/object operator/resources operator/reconcile
                 LIBS nlohmann_json::nlohmann_json Threads::Threads)
-penstock_precompile(operator/server <nlohmann/json.hpp>)
+penstock_precompile(operator/server <cmake/json_templates.h> <operator/server/operator.h>)
 penstock_program(penstock-operator operator/server)
 penstock_unit_tests(operator/server DEPS base base/aio)
 # The operator as a whole runs in the reconcilers' world.

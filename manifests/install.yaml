@@ -648,10 +648,14 @@ spec:
                 enum: [Running, Hibernated]
                 default: Running
                 description: Hibernated stops all brokers and keeps volumes and Services. With Running they go on where they were; what was changed meanwhile has effect then.
+              nodeTLS:
+                type: string
+                enum: [Required, Disabled]
+                description: Whether the nodes and the operator reach each other by mutual TLS, under a CA of the cluster's own. Left out, it is as when the cluster was made, which is Required on Kubernetes. Naming listeners, authorization or certificates requires it too. A change restarts each broker twice.
               networkPolicy:
                 type: string
                 enum: [Managed, None]
-                description: With Managed a NetworkPolicy closes the brokers' controller and admin ports to all but the brokers, the operator and collectors of metrics. That is so for clusters that are made with this release or later; those from before have none unless it is asked for.
+                description: With Managed a NetworkPolicy opens each port to those whom it is for, and the plain listener to the cluster's own namespace. That is so for clusters that are made with this release or later; those from before have none unless it is asked for.
               suspend:
                 type: boolean
                 default: false
@@ -665,6 +669,8 @@ spec:
               message: 'podTemplate.resources is the former name of resources: leave it out where resources is given'
             - rule: '!has(self.networkPolicy) || self.networkPolicy != ''None'' || !has(self.listeners) || self.listeners.all(l, !has(l.networkPolicyPeers))'
               message: networkPolicyPeers have no effect where networkPolicy is None
+            - rule: '!has(self.nodeTLS) || self.nodeTLS != ''Disabled'' || !(has(self.listeners) || has(self.authorization) || has(self.certificates))'
+              message: nodeTLS cannot be Disabled beside listeners, authorization or certificates, since anybody could act as a node
             - rule: has(self.storage.storageClassName) == has(oldSelf.storage.storageClassName)
               message: storage.storageClassName cannot be added or removed after creation
             - rule: "has(self.authorization) || !has(oldSelf.authorization) || !has(self.listeners) || self.listeners.all(l, !has(l.authentication) || l.authentication.all(a, a.type != 'MutualTLS'))"

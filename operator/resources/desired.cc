@@ -99,6 +99,7 @@ Json identity_annotations(const ClusterIdentity& identity) {
                       {kDirectoryIdsAnnotation, directories}};
   if (!identity.voters_pool.empty())
     annotations[kFirstVoterAnnotation] = identity.voters_pool + "-" + std::to_string(identity.first_voter);
+  if (identity.is_guarded) annotations[kGuardedAnnotation] = "true";
   return annotations;
 }
 
@@ -126,6 +127,7 @@ Json build_identity(const KafkaCluster& cluster, const ClusterIdentity& identity
                     {"directoryIds", annotations[kDirectoryIdsAnnotation]}};
   if (annotations.contains(kFirstVoterAnnotation))
     object["data"]["firstVoter"] = annotations[kFirstVoterAnnotation];
+  if (identity.is_guarded) object["data"]["guarded"] = "true";
   // With another id the brokers would refuse their own volumes.
   object["immutable"] = true;
   return object;
@@ -135,10 +137,11 @@ namespace {
 
 base::Result<ClusterIdentity> read_identity_fields(const Json& from, const char* cluster_id,
                                                    const char* node_id_base, const char* directory_ids,
-                                                   const char* first_voter) {
+                                                   const char* first_voter, const char* guarded) {
   ClusterIdentity identity;
   identity.cluster_id = kube::member_text(from, cluster_id);
   if (identity.cluster_id.empty()) return fail(Errc::kCorrupt, std::string(cluster_id) + " is missing");
+  identity.is_guarded = kube::member_text(from, guarded) == "true";
   const std::string base_text = kube::member_text(from, node_id_base, "0");
   const auto parsed =
       std::from_chars(base_text.data(), base_text.data() + base_text.size(), identity.node_id_base);
@@ -193,12 +196,13 @@ Json service_port(const std::string& name, int number) {
 
 base::Result<ClusterIdentity> read_identity(const Json& config_map) {
   return read_identity_fields(config_map.value("data", Json::object()), "clusterId", "nodeIdBase",
-                              "directoryIds", "firstVoter");
+                              "directoryIds", "firstVoter", "guarded");
 }
 
 base::Result<ClusterIdentity> read_identity_annotations(const Json& metadata) {
   return read_identity_fields(metadata.value("annotations", Json::object()), kClusterIdAnnotation,
-                              kNodeIdBaseAnnotation, kDirectoryIdsAnnotation, kFirstVoterAnnotation);
+                              kNodeIdBaseAnnotation, kDirectoryIdsAnnotation, kFirstVoterAnnotation,
+                              kGuardedAnnotation);
 }
 
 Json build_service_account(const KafkaCluster& cluster, const BuildOptions& options) {

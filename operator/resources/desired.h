@@ -32,6 +32,8 @@ inline constexpr const char* kNodeIdBaseAnnotation = "penstock.dev/node-id-base"
 inline constexpr const char* kDirectoryIdsAnnotation = "penstock.dev/directory-ids";
 // "controllers-1000", where the first voters are not of the pool without a name.
 inline constexpr const char* kFirstVoterAnnotation = "penstock.dev/first-voter";
+// "true", or not there: ClusterIdentity::is_guarded.
+inline constexpr const char* kGuardedAnnotation = "penstock.dev/guarded";
 
 inline constexpr int kClientPort = 9092;
 inline constexpr int kControllerPort = 9093;
@@ -44,6 +46,8 @@ struct ClusterIdentity {
   std::vector<std::string> directory_ids;  // Of the first voters, by ordinal.
   std::string voters_pool{};               // Theirs.
   std::int32_t first_voter = 0;            // The ordinal of the lowest.
+  // The defaults that it was made with: TLS between its nodes, and the plain listener for its own namespace.
+  bool is_guarded = false;
 
   friend bool operator==(const ClusterIdentity&, const ClusterIdentity&) = default;
 };
@@ -52,6 +56,7 @@ struct BuildOptions {
   std::string default_image;                // When the resource names none.
   std::vector<std::string> pull_secrets{};  // Names of Secrets that are in the namespace of each cluster.
   std::string operator_namespace{};         // Empty: it runs outside of Kubernetes.
+  bool guards_new_clusters = false;         // ClusterIdentity::is_guarded of those that are made now.
 };
 
 // "0.1.0" of "registry:5000/penstock:0.1.0@sha256:..."; empty when there is none.
@@ -90,11 +95,11 @@ Json build_stateful_set(const KafkaCluster& cluster, const Pool& pool, const Pla
 Json build_disruption_budget(const KafkaCluster& cluster, int evictions);
 // Closes the controller and the admin port, and nothing else.
 Json build_network_policy(const KafkaCluster& cluster, const BuildOptions& options);
-// Where the nodes have a port of their own: opens each port to those whom it is for, and nothing else.
-// `has_keyless_pods`: some are still as without TLS, and need the plain port and the admin port as before.
-// `kept`: a list of further rules.
-Json build_listener_policy(const KafkaCluster& cluster, const BuildOptions& options, bool has_keyless_pods,
-                           const Json& kept);
+// Of a guarded cluster, or where the nodes have a port of their own: opens each port to those whom it is for,
+// and nothing else. `has_keyless_pods`: some are still as without TLS, and need the plain port and the admin
+// port as before. `kept`: a list of further rules.
+Json build_listener_policy(const KafkaCluster& cluster, const ClusterIdentity& identity,
+                           const BuildOptions& options, bool has_keyless_pods, const Json& kept);
 
 std::string server_properties(const KafkaCluster& cluster, const Plan& plan);
 

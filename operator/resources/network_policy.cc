@@ -71,18 +71,24 @@ Json build_network_policy(const KafkaCluster& cluster, const BuildOptions& optio
   return policy(cluster, std::move(ingress));
 }
 
-Json build_listener_policy(const KafkaCluster& cluster, const BuildOptions& options, bool has_keyless_pods,
-                           const Json& kept) {
+Json build_listener_policy(const KafkaCluster& cluster, const ClusterIdentity& identity,
+                           const BuildOptions& options, bool has_keyless_pods, const Json& kept) {
   const Json nodes = Json::array({Json{{"podSelector", nodes_of(cluster)}}});
   Json ingress = Json::array({open(kControllerPort, nodes), for_operator(kReplicationPort, nodes, options),
                               for_operator(kAdminPort, nodes, options),
                               for_operator(kMonitorPort, collectors(), options)});
   if (has_keyless_pods) ingress.push_back(for_operator(kAdminPort, collectors(), options));
-  // Who has not written the plain listener down keeps it as it was.
-  if (has_keyless_pods || cluster.security.listeners.empty()) ingress.push_back(open(kClientPort, nullptr));
+  const Json own_namespace = Json::array({Json{{"podSelector", Json::object()}}});
+  // Who has not written the plain listener down keeps it as it was when the cluster was made.
+  if (!identity.is_guarded) {
+    if (has_keyless_pods || cluster.security.listeners.empty()) ingress.push_back(open(kClientPort, nullptr));
+  } else if (has_keyless_pods) {
+    ingress.push_back(for_operator(kClientPort, own_namespace, options));
+  } else if (cluster.security.listeners.empty()) {
+    ingress.push_back(open(kClientPort, own_namespace));
+  }
   for (const Json& rule : kept)
     if (std::find(ingress.begin(), ingress.end(), rule) == ingress.end()) ingress.push_back(rule);
-  const Json own_namespace = Json::array({Json{{"podSelector", Json::object()}}});
   for (const Listener& listener : cluster.security.listeners) {
     const Json by_default = listener.has_tls ? Json() : own_namespace;
     ingress.push_back(

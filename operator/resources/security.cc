@@ -77,6 +77,7 @@ Security read_security(const std::string& cluster_name, const Json& spec) {
   Security security;
   security.has_authorizer = spec.contains("authorization");
   security.is_asked = security.has_authorizer || spec.contains("listeners") || spec.contains("certificates");
+  if (spec.contains("nodeTLS")) security.has_node_tls = spec["nodeTLS"] == "Required";
   for (const Json& item : kube::list_at(spec, "/listeners"))
     security.listeners.push_back(read_listener(cluster_name, item));
   for (const Json& user : kube::list_at(spec, "/authorization/superUsers"))

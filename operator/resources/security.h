@@ -55,8 +55,9 @@ struct Listener {
 };
 
 struct Security {
-  bool is_asked = false;            // Any of the three fields is there.
-  std::vector<Listener> listeners;  // As spec.listeners has them.
+  bool is_asked = false;             // It names listeners, authorization or certificates.
+  std::optional<bool> has_node_tls;  // As spec.nodeTLS says; none: as when the cluster was made.
+  std::vector<Listener> listeners;   // As spec.listeners has them.
   bool has_authorizer = false;
   std::vector<std::string> super_users;
   std::string ca_secret;  // The user's, in place of our clients' CA; or empty.

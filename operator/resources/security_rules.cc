@@ -83,6 +83,11 @@ bool has_policy_for_peers(const Json& self, const Json&) {
          std::ranges::none_of(kube::list_at(self, "/listeners"), has_peers);
 }
 
+bool has_node_tls_where_needed(const Json& self, const Json&) {
+  return kube::text_at(self, "/nodeTLS") != "Disabled" ||
+         !(has(self, "/listeners") || has(self, "/authorization") || has(self, "/certificates"));
+}
+
 constexpr std::string_view kCluster = "KafkaCluster";
 
 constexpr auto kRules = std::to_array<Rule>({
@@ -137,6 +142,12 @@ constexpr auto kRules = std::to_array<Rule>({
      "!has(self.networkPolicy) || self.networkPolicy != 'None' || !has(self.listeners) || "
      "self.listeners.all(l, !has(l.networkPolicyPeers))",
      "networkPolicyPeers have no effect where networkPolicy is None", false, has_policy_for_peers},
+    {kCluster, "spec",
+     "!has(self.nodeTLS) || self.nodeTLS != 'Disabled' || !(has(self.listeners) || has(self.authorization) "
+     "|| has(self.certificates))",
+     "nodeTLS cannot be Disabled beside listeners, authorization or certificates, since anybody could act as "
+     "a node",
+     false, has_node_tls_where_needed},
 });
 
 }  // namespace

@@ -58,6 +58,7 @@ struct Texts {
   std::string pull_secrets;
   std::string namespaces_from = "WATCH_NAMESPACE";
   std::string leader_elect = "false";
+  std::string guard = "true";
 };
 
 // An option that stands alone; false when the word is none.
@@ -88,6 +89,8 @@ const char* const kUsage =
     "  --image-pull-secrets NAME[,NAME]  Secrets in the namespaces of the clusters with which nodes pull "
     "that "
     "image.\n"
+    "  --guard-new-clusters BOOL  Whether clusters that are made now have TLS between their nodes, and\n"
+    "                         keep other namespaces from their plain listener (default: true).\n"
     "  --leader-elect[=BOOL]  Work only while holding a Lease, so that several replicas can run: one leads, "
     "the\n"
     "                         others are ready to take over (default: false). A leader that cannot renew "
@@ -119,6 +122,7 @@ Result<Arguments> parse_arguments(const std::vector<std::string>& words, const E
                                                       {"--namespace", &texts.namespaces},
                                                       {"--image", &arguments.options.build.default_image},
                                                       {"--image-pull-secrets", &texts.pull_secrets},
+                                                      {"--guard-new-clusters", &texts.guard},
                                                       {"--leader-elect", &texts.leader_elect},
                                                       {"--lease-name", &arguments.lease_name},
                                                       {"--lease-namespace", &arguments.lease_namespace},
@@ -141,6 +145,7 @@ Result<Arguments> parse_arguments(const std::vector<std::string>& words, const E
   }
   TRY_ASSIGN(arguments.options.namespaces, parse_namespaces(texts.namespaces_from, texts.namespaces));
   arguments.options.build.pull_secrets = split_names(texts.pull_secrets);
+  TRY_ASSIGN(arguments.options.build.guards_new_clusters, parse_bool("--guard-new-clusters", texts.guard));
   TRY_ASSIGN(arguments.leader_elect, parse_bool("--leader-elect", texts.leader_elect));
   if (arguments.lease_name.empty()) return fail(Errc::kInvalidArgument, "--lease-name needs a value");
   if (!arguments.lease_namespace.empty() && !is_label(arguments.lease_namespace)) {

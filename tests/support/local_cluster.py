@@ -22,6 +22,8 @@ class LocalClusterTest(unittest.TestCase):
     changes = ()  # What is first applied differs from the manifest by these: (text, other text).
     bootstrap = "localhost:9092"  # So that it can stand for a broker where one is asked.
 
+    operator_options = ("--guard-new-clusters=false",)  # As the quickstart has it.
+
     def setUp(self):
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="penstock-quickstart-"))
         self.addCleanup(shutil.rmtree, self.home, ignore_errors=True)
@@ -48,7 +50,8 @@ class LocalClusterTest(unittest.TestCase):
         wait_until(lambda: (self.home / "kubeconfig").exists(), 20, "penstock-local serves")
 
     def start_operator(self):
-        self.start("penstock-operator", "--kubeconfig", self.home / "kubeconfig", "--health", "127.0.0.1:0")
+        self.start("penstock-operator", "--kubeconfig", self.home / "kubeconfig", "--health", "127.0.0.1:0",
+                   *self.operator_options)
 
     def kill(self, name):
         self.processes[name].kill()

@@ -110,6 +110,8 @@ StepResult take_up_or_make(ClusterContext& context) {
     context.identity = std::move(*existing);
   } else {
     context.identity = plan_voters(context.plan);
+    // Pods that run already are not restarted for a default.
+    context.identity.is_guarded = context.deps.options.guards_new_clusters && remains.sets.empty();
     context.identity.cluster_id = base::Uuid::random(context.deps.random).to_string();
     for (std::string& id : context.identity.directory_ids)
       id = base::Uuid::random(context.deps.random).to_string();

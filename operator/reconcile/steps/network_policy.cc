@@ -24,7 +24,8 @@ bool is_wanted(const ClusterContext& context, bool is_there) {
 Json build_policy(const ClusterContext& context, const Json& live) {
   using resources::NodeTls;
   NodeTls lowest = context.plan.node_tls;
-  if (lowest == NodeTls::kOff) return resources::build_network_policy(context.cluster, context.deps.options);
+  if (lowest == NodeTls::kOff && !context.identity.is_guarded)
+    return resources::build_network_policy(context.cluster, context.deps.options);
   for (const Json* pod : context.all_pods()) lowest = std::min(lowest, resources::made_for(*pod));
   const std::set<int> former = former_ports(context);
   Json kept = Json::array();
@@ -32,8 +33,8 @@ Json build_policy(const ClusterContext& context, const Json& live) {
     const bool is_of_one = kube::list_at(rule, "/ports").size() == 1;
     if (is_of_one && former.contains(kube::int_at(rule, "/ports/0/port").value_or(0))) kept.push_back(rule);
   }
-  return resources::build_listener_policy(context.cluster, context.deps.options, lowest < NodeTls::kAccept,
-                                          kept);
+  return resources::build_listener_policy(context.cluster, context.identity, context.deps.options,
+                                          lowest < NodeTls::kAccept, kept);
 }
 
 }  // namespace

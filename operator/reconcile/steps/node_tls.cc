@@ -49,6 +49,11 @@ std::vector<Member> members_of(const ClusterContext& context) {
   return members;
 }
 
+bool is_wanted(const ClusterContext& context) {
+  const resources::Security& security = context.cluster.security;
+  return security.is_asked || security.has_node_tls.value_or(context.identity.is_guarded);
+}
+
 bool has_keys(const Member& member) { return member.made_for == NodeTls::kAccept; }
 bool shares_clients_port(const Member& member) {
   return member.has_broker && member.made_for == NodeTls::kOff;
@@ -87,7 +92,7 @@ aio::Task<std::string> find_late(ClusterContext& context, const std::vector<Memb
 // Who keeps the cluster from going on from `phase`; empty for nobody.
 aio::Task<std::string> find_behind(ClusterContext& context, const std::vector<Member>& members,
                                    NodeTls phase) {
-  const bool is_up = context.cluster.security.is_asked;
+  const bool is_up = is_wanted(context);
   for (const Member& member : members) {
     const bool is_made = phase > NodeTls::kPlain ? has_keys(member) : !shares_clients_port(member);
     if (is_up ? !is_made || !member.is_ready : phase == NodeTls::kPlain && has_keys(member))
@@ -109,7 +114,7 @@ aio::Task<NodeTls> next_phase(ClusterContext& context, const std::vector<Member>
     outcome.look_again = kAskInterval;
     outcome.findings.push_back(progressing("TLS between the nodes: " + what));
   };
-  const NodeTls goal = context.cluster.security.is_asked ? NodeTls::kRequire : NodeTls::kOff;
+  const NodeTls goal = is_wanted(context) ? NodeTls::kRequire : NodeTls::kOff;
   if (phase == goal && phase_in_status(context) == goal) co_return phase;
   const std::string behind = co_await find_behind(context, members, phase);
   if (!behind.empty()) {
@@ -132,7 +137,7 @@ StepResult reconcile_node_tls(ClusterContext& context) {
   const std::vector<Member> members = members_of(context);
   const auto is_off = [](const Member& member) { return member.made_for == NodeTls::kOff; };
   StepOutcome outcome = StepOutcome::go_on();
-  if (!context.cluster.security.is_asked && std::ranges::all_of(members, is_off)) {
+  if (!is_wanted(context) && std::ranges::all_of(members, is_off)) {
     context.security.reached = NodeTls::kOff;
     co_return outcome;
   }

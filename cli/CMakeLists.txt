@@ -27,9 +27,24 @@ ${pointers}};
 }  // namespace penstock::cli
 " @ONLY)
 
-penstock_module(cli SOURCES ${command_files}
-                DEPS operator/resources operator/kube operator/kube/object kafka/client kafka/sasl kafka/tls kafka base/aio base
-                LIBS nlohmann_json::nlohmann_json PkgConfig::RDKAFKA PkgConfig::RE2 fmt::fmt)
+# The other folders are parts of this module, but for those that are modules of their own. One that needs more than
+# its .cc files adds it to cli_sources or cli_libs in its sources.cmake.
+set(cli_sources "")
+set(cli_libs "")
+set(cli_modules "")
+file(GLOB entries LIST_DIRECTORIES true CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*")
+foreach(folder ${entries})
+  if(IS_DIRECTORY "${folder}" AND NOT EXISTS "${folder}/CMakeLists.txt")
+    file(GLOB files CONFIGURE_DEPENDS "${folder}/*.cc")
+    list(APPEND cli_sources ${files})
+    include("${folder}/sources.cmake" OPTIONAL)
+  endif()
+endforeach()
+
+penstock_module(cli SOURCES ${cli_sources}
+                DEPS ${cli_modules} operator/resources operator/kube operator/kube/object kafka/client kafka/sasl kafka/tls
+                     kafka base/aio base
+                LIBS nlohmann_json::nlohmann_json PkgConfig::RDKAFKA PkgConfig::RE2 fmt::fmt yaml-cpp ${cli_libs})
 target_compile_definitions(penstock_cli PRIVATE PENSTOCK_VERSION="${PROJECT_VERSION}")
 penstock_precompile(cli <base/config.h> <cli/options.h> <cli/output.h> <kafka/client/admin_client.h>
                     <cmake/json_templates.h>)

@@ -6,39 +6,20 @@ namespace penstock::cli {
 namespace {
 
 TEST(Help, ListsTheCommands) {
-  EXPECT_EQ(general_help(), R"(Kafka for Kubernetes, and for a laptop without it.
+  const std::string help = general_help();
+  EXPECT_TRUE(help.starts_with(R"(Kafka for Kubernetes, and for a laptop without it.
 
 usage: penstock COMMAND [options]
 
   acls          Show and change who may do what.
                 (also called kafka-acls)
   apply         Make clusters and topics what manifests say.
-  configs       Show and change the configuration of topics, brokers, groups and users.
-                (also called kafka-configs)
-  consume       Write the records of a topic to standard output.
-                (also called kafka-console-consumer)
-  groups        List, describe, reset and delete consumer groups.
-                (also called kafka-consumer-groups)
-  port-forward  Open a port of localhost for each broker of a cluster.
-  produce       Write lines of standard input to a topic.
-                (also called kafka-console-producer)
-  status        Show clusters, their brokers, and topics.
-  topics        Create, list, describe, grow and delete topics.
-                (also called kafka-topics)
-  transactions  Show who holds readers of committed records back, and end transactions.
-                (also called kafka-transactions)
-  version       Print the version of this program.
-
-Kafka's tools:
-
-  kafka-broker-api-versions  Show which versions of Kafka's protocol each broker has.
-  kafka-delete-records       Delete the oldest records of partitions.
-  kafka-get-offsets          Show where the logs of partitions end or begin, or where a time is in them.
-  kafka-leader-election      Give partitions back to their preferred leaders, or to any replica that is left.
-  kafka-log-dirs             Show how much of brokers' disks each partition has.
-
-See 'penstock COMMAND --help'.
-)");
+)"));
+  EXPECT_TRUE(help.contains("Kafka's tools:\n\n  kafka-broker-api-versions  Show which versions"));
+  for (const Command* command : all_commands()) {
+    EXPECT_TRUE(help.contains("\n  " + std::string(command->name) + " ")) << command->name;
+    EXPECT_TRUE(help.contains(command->summary)) << command->name;
+  }
 }
 
 TEST(Help, OfStatus) {

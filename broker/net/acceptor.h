@@ -7,7 +7,7 @@
 #include <functional>
 #include <memory>
 
-#include "broker/net/channel.h"
+#include "base/net/channel.h"
 
 namespace penstock::net {
 

@@ -22,7 +22,7 @@
 #include "base/aio/cancel.h"
 #include "base/aio/gate.h"
 #include "base/aio/reactor.h"
-#include "broker/net/channel.h"
+#include "base/net/channel.h"
 #include "broker/net/frame_buffer.h"
 #include "broker/net/memory_gate.h"
 #include "broker/net/out_queue.h"

@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 #include "base/memory_budget.h"
-#include "broker/net/channel.h"
+#include "base/net/channel.h"
 #include "broker/net/request_sink.h"
 
 namespace penstock::net {

@@ -6,7 +6,7 @@
 #include <boost/asio/ip/tcp.hpp>
 
 #include "base/aio/turn_watch.h"
-#include "broker/net/socket_channel.h"
+#include "base/net/socket_channel.h"
 
 namespace penstock::net {
 

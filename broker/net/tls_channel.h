@@ -9,7 +9,7 @@
 #include <memory>
 
 #include "base/aio/reactor.h"
-#include "broker/net/channel.h"
+#include "base/net/channel.h"
 #include "kafka/tls/context.h"
 
 namespace penstock::net {

@@ -17,12 +17,12 @@
 #include <string>
 
 #include "base/aio/task.h"
+#include "base/net/http_server.h"
 #include "base/uuid.h"
 #include "broker/metadata/broker_lifecycle.h"
 #include "broker/metadata/config_view.h"
 #include "broker/metadata/metadata_node.h"
 #include "broker/metadata/partition_health.h"
-#include "broker/net/http_server.h"
 #include "broker/replication/log_scrubber.h"
 #include "broker/security/client_quotas.h"
 

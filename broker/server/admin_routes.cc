@@ -1,6 +1,7 @@
 // What the admin port answers: health for probes, metrics for Prometheus, and /v1 (admin_api.h).
 #include <fmt/core.h>
 
+#include "broker/net/tls_channel.h"
 #include "broker/server/broker_parts.h"
 #include "broker/server/rack.h"
 
@@ -114,7 +115,11 @@ base::Result<> Broker::Parts::start_admin() {
   if (!has_admin) return {};
   auto route = [this](net::HttpRequest request) { return answer_admin(std::move(request)); };
   TRY_ASSIGN(admin, environment->serve_http(address.host, address.port, std::move(route)));
-  admin->use_tls(doors.nodes_port());
+  if (auto tls = doors.nodes_port()) {
+    admin->wrap_channels([&reactor = environment->control(), tls](std::unique_ptr<net::Channel> channel) {
+      return net::make_tls_channel(std::move(channel), reactor, tls);
+    });
+  }
   return {};
 }
 

@@ -13,6 +13,7 @@
 
 #include "base/aio/transport.h"
 #include "base/memory_budget.h"
+#include "base/net/http_server.h"
 #include "broker/coordinator/group/config.h"
 #include "broker/coordinator/group/group_coordinators.h"
 #include "broker/coordinator/runtime/internal_topics.h"
@@ -28,7 +29,6 @@
 #include "broker/metadata/metadata_node.h"
 #include "broker/metadata/readiness.h"
 #include "broker/metadata/topic_defaults.h"
-#include "broker/net/http_server.h"
 #include "broker/net/listener.h"
 #include "broker/replication/config.h"
 #include "broker/replication/log_cleaner.h"

@@ -12,9 +12,9 @@
 #include "base/aio/reactor.h"
 #include "base/aio/transport.h"
 #include "base/disk.h"
+#include "base/net/http_server.h"
 #include "base/random.h"
 #include "broker/net/acceptor.h"
-#include "broker/net/http_server.h"
 
 namespace penstock::server {
 

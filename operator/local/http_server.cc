@@ -14,7 +14,7 @@
 #include "base/aio/gate.h"
 #include "base/aio/sleep.h"
 #include "base/log.h"
-#include "operator/local/host_check.h"
+#include "base/net/host_check.h"
 
 namespace penstock::local {
 
@@ -170,7 +170,7 @@ ApiReply HttpServer::Impl::answer(const Parser& parser) {
   base::Result<> parsed = parse_target(text(message.target()), request);
   // Only pages of this machine could have a right to ask, and there are none: no Origin is good.
   if (message.count(http::field::origin) > 0 || message.count(http::field::host) != 1 ||
-      !is_loopback_host(text(message[http::field::host])))
+      !net::is_loopback_host(text(message[http::field::host])))
     parsed =
         base::fail(base::Errc::kPermissionDenied, "requests from web pages and for other hosts are refused");
   if (!parsed) {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "broker/net/channel.h"
+#include "base/net/channel.h"
 
 namespace penstock::net {
 

@@ -1,4 +1,4 @@
-#include "broker/net/http_server.h"
+#include "base/net/http_server.h"
 
 #include <array>
 #include <list>
@@ -9,10 +9,10 @@
 #include <boost/asio/ip/tcp.hpp>
 
 #include "base/aio/gate.h"
+#include "base/bytes.h"
 #include "base/log.h"
-#include "broker/net/http_parse.h"
-#include "broker/net/socket_channel.h"
-#include "broker/net/tls_channel.h"
+#include "base/net/http_parse.h"
+#include "base/net/socket_channel.h"
 
 namespace penstock::net {
 
@@ -23,10 +23,9 @@ using asio::ip::tcp;
 
 namespace {
 
-constexpr base::Logger log("admin");
+constexpr base::Logger log("http");
 constexpr auto kRequestTime = std::chrono::seconds(10);
 constexpr std::uint32_t kHeaderBytesMax = 8 * 1024;
-constexpr std::uint64_t kBodyBytesMax = 4 * 1024;
 constexpr std::size_t kUnreadBytesMax = 64 * 1024;
 constexpr std::size_t kConnectionsMax = 64;
 constexpr auto kAcceptBackOff = base::milliseconds(100);
@@ -53,16 +52,20 @@ class Waiter {
 }  // namespace
 
 struct HttpServer::Impl : std::enable_shared_from_this<HttpServer::Impl> {
-  Impl(aio::AsioReactor& the_reactor, Route the_route)
-      : reactor(the_reactor), route(std::move(the_route)), acceptor(reactor.context()) {}
+  Impl(aio::AsioReactor& the_reactor, Route the_route, HttpServerOptions the_options)
+      : reactor(the_reactor),
+        route(std::move(the_route)),
+        options(std::move(the_options)),
+        acceptor(reactor.context()) {}
 
   void accept_next();
   void take(tcp::socket socket);
 
   aio::AsioReactor& reactor;
   const Route route;
+  const HttpServerOptions options;
   tcp::acceptor acceptor;
-  std::shared_ptr<const TlsPort> tls;
+  Wrap wrap;
   std::size_t connections = 0;
   std::list<Waiter*> waiters;  // Who has waited longest first.
   aio::Gate gate;              // Of the routes that run.
@@ -86,7 +89,7 @@ class Session final : public std::enable_shared_from_this<Session<Server>>, publ
     begin_waiting();
     parser_.emplace();
     parser_->header_limit(kHeaderBytesMax);
-    parser_->body_limit(kBodyBytesMax);
+    parser_->body_limit(server_->options.body_bytes_max);
     // Others first: the next request may be here already.
     server_->reactor.post([self = this->shared_from_this()] { self->read_on(); });
   }
@@ -137,7 +140,7 @@ class Session final : public std::enable_shared_from_this<Session<Server>>, publ
     if (!is_served(request.method())) {
       return write({.status = 405, .body = "only GET, POST and DELETE\n"}, request.keep_alive());
     }
-    aio::spawn(server_->gate, "admin request", serve(this->shared_from_this()));
+    aio::spawn(server_->gate, "HTTP request", serve(this->shared_from_this()));
   }
 
   // Takes a reference to itself: the connection lives as long as its route runs.
@@ -148,6 +151,9 @@ class Session final : public std::enable_shared_from_this<Session<Server>>, publ
     request.target = text_of(message.target());
     request.authorization = text_of(message[http::field::authorization]);
     request.has_origin = message.count(http::field::origin) > 0;
+    request.host = text_of(message[http::field::host]);
+    request.origin = text_of(message[http::field::origin]);
+    request.fetch_site = text_of(message["Sec-Fetch-Site"]);
     request.body = message.body();
     const bool keep_alive = message.keep_alive();
     HttpReply reply = co_await self->server_->route(std::move(request));
@@ -157,8 +163,8 @@ class Session final : public std::enable_shared_from_this<Session<Server>>, publ
   void write(HttpReply reply, bool keep_alive) {
     begin_waiting();
     const auto reason = http::obsolete_reason(http::int_to_status(static_cast<unsigned>(reply.status)));
-    response_ = fmt::format("HTTP/1.1 {} {}\r\nContent-Type: {}\r\n{}Content-Length: {}\r\n\r\n{}",
-                            reply.status, text_of(reason), reply.content_type,
+    response_ = fmt::format("HTTP/1.1 {} {}\r\nContent-Type: {}\r\n{}{}Content-Length: {}\r\n\r\n{}",
+                            reply.status, text_of(reason), reply.content_type, reply.headers,
                             keep_alive ? "" : "Connection: close\r\n", reply.body.size(), reply.body);
     write_from(0, keep_alive);
   }
@@ -214,18 +220,18 @@ void HttpServer::Impl::take(tcp::socket socket) {
     waiters.front()->drop();
   }
   std::unique_ptr<Channel> channel = std::make_unique<SocketChannel>(std::move(socket));
-  if (tls) channel = make_tls_channel(std::move(channel), reactor, tls);
+  if (wrap) channel = wrap(std::move(channel));
   std::make_shared<Session<Impl>>(std::move(channel), shared_from_this())->read();
 }
 
-HttpServer::HttpServer(aio::AsioReactor& reactor, Route route)
-    : impl_(std::make_shared<Impl>(reactor, std::move(route))) {}
+HttpServer::HttpServer(aio::AsioReactor& reactor, Route route, HttpServerOptions options)
+    : impl_(std::make_shared<Impl>(reactor, std::move(route), std::move(options))) {}
 HttpServer::~HttpServer() = default;
 
-void HttpServer::use_tls(std::shared_ptr<const TlsPort> tls) { impl_->tls = std::move(tls); }
+void HttpServer::wrap_channels(Wrap wrap) { impl_->wrap = std::move(wrap); }
 
 base::Result<> HttpServer::start(const std::string& host, std::uint16_t port) {
-  const std::string where = fmt::format("admin port {}:{}", host, port);
+  const std::string where = fmt::format("{} {}:{}", impl_->options.name, host, port);
   beast::error_code code;
   const auto address = asio::ip::make_address(host, code);
   if (code) return base::fail(base::Errc::kInvalidArgument, fmt::format("{}: not an IP address", where));

@@ -1,4 +1,4 @@
-// Plain TCP as a Channel. Internal to broker/net: the only header there that shows Asio.
+// Plain TCP as a Channel. For those who accept connections: it shows Asio.
 #pragma once
 
 #include <memory>
@@ -6,7 +6,7 @@
 
 #include <boost/asio/ip/tcp.hpp>
 
-#include "broker/net/channel.h"
+#include "base/net/channel.h"
 
 namespace penstock::net {
 

@@ -1,4 +1,4 @@
-// Beast's parser, fed by hand. Internal to broker/net.
+// Beast's parser, fed by hand. Internal to base/net.
 #pragma once
 
 #include <stdexcept>

@@ -1,4 +1,4 @@
-#include "broker/net/http_server.h"
+#include "base/net/http_server.h"
 
 #include <future>
 #include <string>

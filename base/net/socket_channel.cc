@@ -1,4 +1,4 @@
-#include "broker/net/socket_channel.h"
+#include "base/net/socket_channel.h"
 
 #include <sys/sendfile.h>
 #include <sys/socket.h>

@@ -1,4 +1,4 @@
-// Fetches one small document over HTTP/1.1. No redirect is followed.
+// Fetches one document over HTTP/1.1. No redirect is followed.
 //
 // Threads: the reactor of the transport.
 #pragma once
@@ -23,9 +23,9 @@ struct HttpUrl {
 // ERRORS: kInvalidArgument.
 base::Result<HttpUrl> parse_http_url(const std::string& text);
 
-// The body, of a megabyte at most. TLS is the transport's business.
+// The body, of `bytes_max` at most. TLS is the transport's business.
 // ERRORS: those of the transport; kUnavailable for any status but 200; kCorrupt.
 aio::Task<base::Result<std::string>> http_get(aio::Reactor& reactor, aio::Transport& transport, HttpUrl url,
-                                              base::MonoTime deadline);
+                                              base::MonoTime deadline, std::size_t bytes_max = 1 << 20);
 
 }  // namespace penstock::net

@@ -1,11 +1,11 @@
-#include "broker/net/http_get.h"
+#include "base/net/http_get.h"
 
 #include <charconv>
 
 #include <fmt/core.h>
 #include <re2/re2.h>
 
-#include "broker/net/http_parse.h"
+#include "base/net/http_parse.h"
 
 namespace penstock::net {
 
@@ -16,17 +16,16 @@ namespace {
 
 namespace http = boost::beast::http;
 
-constexpr std::size_t kAnswerBytesMax = 1 << 20;
 constexpr std::uint32_t kReadBytes = 64 << 10;
 
-aio::Task<base::Result<std::string>> ask(aio::Stream& stream, const HttpUrl& url) {
+aio::Task<base::Result<std::string>> ask(aio::Stream& stream, const HttpUrl& url, std::size_t bytes_max) {
   const std::string request = fmt::format(
       "GET {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: penstock\r\nAccept: */*\r\nConnection: close\r\n\r\n",
       url.target, url.authority);
   CO_TRY(co_await stream.write_all(base::as_bytes(request)));
   http::response_parser<http::string_body> parser;
   parser.header_limit(kReadBytes);
-  parser.body_limit(kAnswerBytesMax);
+  parser.body_limit(bytes_max);
   base::Bytes buffer(kReadBytes);
   std::string unread;
   while (!parser.is_done()) {
@@ -36,7 +35,7 @@ aio::Task<base::Result<std::string>> ask(aio::Stream& stream, const HttpUrl& url
     unread += base::as_text(buffer).substr(0, count);
     auto code = feed(parser, unread);
     if (!code && count == 0) parser.put_eof(code);
-    if (unread.size() > kAnswerBytesMax) code = http::error::body_limit;
+    if (unread.size() > bytes_max) code = http::error::body_limit;
     if (code) co_return fail(Errc::kCorrupt, "HTTP: " + code.message());
   }
   const unsigned status = parser.get().result_int();
@@ -63,10 +62,10 @@ base::Result<HttpUrl> parse_http_url(const std::string& text) {
 }
 
 aio::Task<base::Result<std::string>> http_get(aio::Reactor& reactor, aio::Transport& transport, HttpUrl url,
-                                              base::MonoTime deadline) {
+                                              base::MonoTime deadline, std::size_t bytes_max) {
   CO_TRY_ASSIGN(const auto stream, co_await transport.connect(url.host, url.port, deadline));
   const aio::TimerId timer = reactor.call_at(deadline, [&stream] { stream->close(); });
-  auto body = co_await ask(*stream, url);
+  auto body = co_await ask(*stream, url, bytes_max);
   reactor.cancel(timer);
   stream->close();
   if (!body && reactor.now() >= deadline) co_return fail(Errc::kTimedOut, "no answer in time");

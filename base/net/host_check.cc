@@ -1,11 +1,11 @@
-#include "operator/local/host_check.h"
+#include "base/net/host_check.h"
 
 #include <algorithm>
 #include <string>
 
 #include <boost/asio/ip/address.hpp>
 
-namespace penstock::local {
+namespace penstock::net {
 namespace {
 
 bool has_only(std::string_view text, std::string_view letters) {
@@ -35,4 +35,4 @@ bool is_loopback_host(std::string_view host) {
   return has_only(name, "0123456789.") && boost::asio::ip::make_address_v4(name, code).is_loopback();
 }
 
-}  // namespace penstock::local
+}  // namespace penstock::net

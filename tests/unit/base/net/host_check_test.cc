@@ -1,10 +1,10 @@
-#include "operator/local/host_check.h"
+#include "base/net/host_check.h"
 
 #include <string>
 
 #include <gtest/gtest.h>
 
-namespace penstock::local {
+namespace penstock::net {
 namespace {
 
 TEST(HostCheck, ThisMachineHasFewNames) {
@@ -66,4 +66,4 @@ TEST(HostCheck, NamesThatOnlyLookLikeItAreRefused) {
 }
 
 }  // namespace
-}  // namespace penstock::local
+}  // namespace penstock::net

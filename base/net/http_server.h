@@ -1,4 +1,4 @@
-// The admin port: a small HTTP/1.1 server for metrics, health and what Kafka's API lacks.
+// A small HTTP/1.1 server: a broker's admin port, and the console.
 //
 // GET, POST and DELETE; one request at a time per connection; header, body and time bounded, a few
 // connections.
@@ -14,10 +14,9 @@
 #include "base/aio/asio_reactor.h"
 #include "base/aio/task.h"
 #include "base/error.h"
+#include "base/net/channel.h"
 
 namespace penstock::net {
-
-struct TlsPort;
 
 struct HttpRequest {
   std::string method;         // "GET"
@@ -25,12 +24,21 @@ struct HttpRequest {
   std::string authorization;  // The header of that name; empty when there is none.
   bool has_origin = false;    // A page in a browser sends it.
   std::string body;
+  std::string host{};  // The headers Host, Origin and Sec-Fetch-Site; empty when there is none.
+  std::string origin{};
+  std::string fetch_site{};
 };
 
 struct HttpReply {
   int status = 200;
   std::string content_type = "text/plain; charset=utf-8";
   std::string body;
+  std::string headers{};  // Further ones, each with its "\r\n". Nothing that a client has sent.
+};
+
+struct HttpServerOptions {
+  std::string name = "admin port";  // In errors.
+  std::size_t body_bytes_max = 4 * 1024;
 };
 
 class HttpServer {
@@ -38,11 +46,12 @@ class HttpServer {
   // On the server's reactor. The connection asks nothing else meanwhile.
   using Route = std::function<aio::Task<HttpReply>(HttpRequest)>;
 
-  HttpServer(aio::AsioReactor& reactor, Route route);
+  HttpServer(aio::AsioReactor& reactor, Route route, HttpServerOptions options = {});
   ~HttpServer();
 
-  // For the connections that come from now on.
-  void use_tls(std::shared_ptr<const TlsPort> tls);
+  // Puts a layer, such as TLS, over the connections that come from now on.
+  using Wrap = std::function<std::unique_ptr<Channel>(std::unique_ptr<Channel>)>;
+  void wrap_channels(Wrap wrap);
   // ERRORS: naming host:port.
   base::Result<> start(const std::string& host, std::uint16_t port);
   // Accepts and answers no more; resumes when no route runs.

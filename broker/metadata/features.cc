@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <optional>
 
 #include <fmt/format.h>
+
+#include "kafka/releases.h"
 
 namespace penstock::metadata {
 namespace {
@@ -31,20 +32,8 @@ Unsupported find_unsupported(const MetadataImage& image) {
   return found;
 }
 
-}  // namespace
-
-namespace {
-
-struct LevelName {
-  std::string_view name;
-  std::int16_t level;
-  bool has_new_records;  // That the level before cannot read.
-};
-// In their order.
-constexpr std::array<LevelName, 4> kLevelNames = {
-    {{"4.3-IV0", 30, false}, {"4.4-IV0", 31, false}, {"4.4-IV1", 32, true}, {"4.4-IV2", 33, true}}};
-static_assert(kLevelNames.front().level == kMetadataVersionMin);
-static_assert(kLevelNames.back().level == kMetadataVersionNew);
+// The levels with records that the level before cannot read.
+constexpr std::array kLevelsWithNewRecords = {kAddressRangesLevel, kUnregisterControllerLevel};
 
 }  // namespace
 
@@ -73,14 +62,7 @@ const std::map<std::string, std::int16_t>& default_levels() {
 }
 
 bool is_known_feature(std::string_view name) {
-  static constexpr std::array<std::string_view, 7> kKnown = {"kraft.version",
-                                                             "metadata.version",
-                                                             "transaction.version",
-                                                             "group.version",
-                                                             "share.version",
-                                                             "streams.version",
-                                                             "eligible.leader.replicas.version"};
-  return std::ranges::find(kKnown, name) != kKnown.end();
+  return name == kMetadataVersion || kafka::find_feature(name) != nullptr;
 }
 
 base::Result<> check_feature(std::string_view name, std::int16_t level) {
@@ -117,29 +99,19 @@ base::Result<> check_features(const MetadataImage& image) {
                   found.too_high.empty() ? "" : " downgrade", found.too_high));
 }
 
-std::string_view level_name(std::int16_t level) {
-  return kLevelNames.at(static_cast<std::size_t>(level - kMetadataVersionMin)).name;
-}
+std::string_view level_name(std::int16_t level) { return kafka::metadata_version_name(level).value(); }
 
 bool may_lose_records(std::int16_t from, std::int16_t to) {
-  return std::ranges::any_of(kLevelNames, [from, to](const LevelName& each) {
-    return each.has_new_records && each.level > to && each.level <= from;
-  });
+  return std::ranges::any_of(kLevelsWithNewRecords,
+                             [from, to](std::int16_t level) { return level > to && level <= from; });
 }
 
 base::Result<std::int16_t> parse_release_version(std::string_view text) {
-  const auto level = std::ranges::find(kLevelNames, text, &LevelName::name);
-  if (level != kLevelNames.end()) return level->level;
-  // A release's own levels end with the one that its new clusters get; 4.4.1 has those of 4.4.
-  const std::string_view release = text.substr(0, text.find('.', text.find('.') + 1));
-  std::optional<std::int16_t> highest;
-  for (const LevelName& each : kLevelNames) {
-    if (each.name.substr(0, each.name.find('-')) == release) highest = each.level;
-  }
-  if (highest) return *highest;
+  const auto level = kafka::parse_metadata_version(text);
+  if (level && *level >= kMetadataVersionMin && *level <= kMetadataVersionNew) return level;
   return base::fail(base::Errc::kUnsupported,
                     fmt::format("release version {}: this program formats {} to {}", text,
-                                kLevelNames.front().name, kLevelNames.back().name));
+                                level_name(kMetadataVersionMin), level_name(kMetadataVersionNew)));
 }
 
 }  // namespace penstock::metadata

@@ -196,13 +196,21 @@ base::Result<base::Properties> load_properties(const Arguments& arguments) {
   return properties;
 }
 
+std::string_view kind_of(const FormatPlan& plan, const std::string& directory) {
+  if (directory != plan.metadata_directory) return "data directory";
+  return plan.is_standalone || plan.voters ? "dynamic metadata voter directory" : "metadata directory";
+}
+
 base::Result<> format(const Arguments& arguments, const base::Properties& properties) {
   TRY_ASSIGN(const auto plan, make_plan(arguments, properties));
   base::PosixDisk disk;
   base::SystemRandom random;
   TRY_ASSIGN(const auto formatted, format_directories(disk, random, base::SystemClock().wall_ms(), plan));
+  const auto asked = plan.features.find(std::string(metadata::kMetadataVersion));
+  const std::int16_t level = asked == plan.features.end() ? metadata::kMetadataVersionNew : asked->second;
   for (const auto& directory : formatted) {
-    fmt::print("Formatted {} for node {} of cluster {}.\n", directory, plan.node.value(), plan.cluster_id);
+    fmt::print("Formatting {} {} with metadata.version {}.\n", kind_of(plan, directory), directory,
+               metadata::level_name(level));
   }
   if (formatted.empty()) fmt::print("All of the log directories are already formatted.\n");
   return {};

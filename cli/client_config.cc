@@ -30,7 +30,9 @@ Result<std::vector<kafka::Endpoint>> bootstrap_of(const Options& options, const 
   std::string text(of_machine == nullptr ? kDefaultBootstrap : std::string_view(of_machine));
   if (const auto found = properties.find("bootstrap.servers"); found != properties.end())
     text = found->second;
-  if (const auto list = options.value("broker-list")) text = *list;
+  // To some tools --broker-list is a list of ids.
+  const std::string list = options.value_or("broker-list", "");
+  if (list.find_first_not_of("0123456789,- ") != std::string::npos) text = list;
   if (const auto server = options.value("bootstrap-server")) text = *server;
   return kafka::parse_endpoints(text);
 }

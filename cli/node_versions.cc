@@ -6,16 +6,12 @@
 #include <fmt/format.h>
 
 #include "cli/output.h"
-#include "cli/topic_admin.h"
 #include "kafka/api_keys.h"
 #include "kafka/messages/api_versions_request.h"
-#include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"
 
 namespace penstock::cli {
 
-using aio::Task;
-using base::fail;
 using base::Result;
 
 namespace {
@@ -34,16 +30,6 @@ std::string api_text(const NodeApi& api) {
   return fmt::format("{} [usable: {}]", text, std::min(known->highest_version, api.max_version));
 }
 
-Task<Result<std::string>> ask_versions(kafka::AdminClient& admin, kafka::NodeId node) {
-  kafka::ApiVersionsRequest request;
-  request.client_software_name = "penstock";
-  request.client_software_version = PENSTOCK_VERSION;
-  const auto response = co_await admin.ask_broker(node, std::move(request));
-  if (!response) co_return fail(response.error());
-  if (response->error_code != 0) co_return fail(item_error(response->error_code, std::nullopt));
-  co_return versions_text(*response);
-}
-
 }  // namespace
 
 std::string versions_text(const kafka::ApiVersionsResponse& response) {
@@ -58,19 +44,23 @@ std::string versions_text(const kafka::ApiVersionsResponse& response) {
   return fmt::format("({}\n)", text);
 }
 
-Task<Result<>> print_node_versions(kafka::AdminClient& admin) {
-  const auto cluster = co_await admin.describe_cluster({});
-  if (!cluster) co_return fail(cluster.error());
-  if (cluster->error_code != 0) co_return fail(item_error(cluster->error_code, cluster->error_message));
-  auto nodes = cluster->brokers;
-  std::ranges::sort(nodes, {}, [](const auto& node) { return node.broker_id; });
-  for (const auto& node : nodes) {
-    const auto versions = co_await ask_versions(admin, kafka::NodeId(node.broker_id));
+Result<kafka::ApiVersionsResponse> ask_versions(BlockingAdmin& admin) {
+  kafka::ApiVersionsRequest request;
+  request.client_software_name = "penstock";
+  request.client_software_version = PENSTOCK_VERSION;
+  return admin.answer(admin->ask_broker(kafka::kNoNode, std::move(request)));
+}
+
+Result<> print_node_versions(BlockingAdmin& admin) {
+  TRY_ASSIGN(const auto cluster, admin.nodes());
+  for (const auto& node : cluster.brokers) {
+    BlockingAdmin one = admin.at({node.host, static_cast<std::uint16_t>(node.port)});
+    const auto versions = ask_versions(one);
     print_out("{}:{} (id: {} rack: {} isFenced: {}) -> {}\n", node.host, node.port, node.broker_id,
               node.rack.value_or("null"), node.is_fenced,
-              versions ? *versions : "ERROR: " + versions.error().what());
+              versions ? versions_text(*versions) : "ERROR: " + versions.error().what());
   }
-  co_return Result<>{};
+  return {};
 }
 
 }  // namespace penstock::cli

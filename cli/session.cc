@@ -75,6 +75,11 @@ base::Result<kafka::ClientSecurity> take_security(base::Properties& properties) 
 
 base::Result<AdminOptions> admin_options_of(const Options& options) {
   TRY_ASSIGN(auto properties, properties_of(options, {"command-config"}, {}));
+  return admin_options_of(options, std::move(properties));
+}
+
+base::Result<AdminOptions> admin_options_of(const Options& options, base::Properties properties,
+                                            Unknown unknown) {
   AdminOptions client;
   TRY_ASSIGN(client.bootstrap, bootstrap_of(options, properties));
   TRY_ASSIGN(client.security, take_security(properties));
@@ -86,7 +91,7 @@ base::Result<AdminOptions> admin_options_of(const Options& options) {
       TRY_ASSIGN(client.request_timeout, read_ms(name, value));
     } else if (name == "default.api.timeout.ms") {
       TRY_ASSIGN(client.call_timeout, read_ms(name, value));
-    } else if (name != "bootstrap.servers") {
+    } else if (name != "bootstrap.servers" && unknown == Unknown::kAreMistakes) {
       report_client_error(fmt::format("the configuration '{}' is not known here and is left out", name));
     }
   }

@@ -28,6 +28,11 @@ base::Result<kafka::ClientSecurity> take_security(base::Properties& properties);
 // From --bootstrap-server and --command-config. ERRORS: kInvalidArgument for a bad value, kUnsupported for a
 // sasl.mechanism that we do not have; those of reading the files.
 base::Result<AdminOptions> admin_options_of(const Options& options);
+// Properties that an admin client has not: mistakes to warn of, or those of a node whose file it is too.
+enum class Unknown { kAreMistakes, kAreOthers };
+// The same with these properties in place of --command-config's.
+base::Result<AdminOptions> admin_options_of(const Options& options, base::Properties properties,
+                                            Unknown unknown = Unknown::kAreMistakes);
 
 using AdminTask = std::function<aio::Task<int>(kafka::AdminClient& admin)>;
 int run_with_admin(AdminOptions options, const AdminTask& task);

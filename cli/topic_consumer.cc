@@ -80,6 +80,7 @@ Result<> add_settings(RdKafkaConfig& config, const ConsumeRequest& request) {
 Result<TopicConsumer> TopicConsumer::open(const ConsumeRequest& request) {
   RdKafkaConfig config;
   TRY(add_settings(config, request));
+  if (request.prepare) request.prepare(config.raw());
   TRY_ASSIGN(KafkaHandle handle, config.make(RD_KAFKA_CONSUMER));
   rd_kafka_poll_set_consumer(handle.get());
   TopicConsumer consumer(std::move(handle), request);
@@ -142,6 +143,12 @@ Result<KafkaMessage> TopicConsumer::poll(int timeout_ms) {
   if (message->err == RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION) return fail(Errc::kUnavailable, text);
   if (message->err != RD_KAFKA_RESP_ERR__PARTITION_EOF) report_client_error(text);
   return KafkaMessage();
+}
+
+void TopicConsumer::pause() {
+  rd_kafka_topic_partition_list_t* assigned = nullptr;
+  if (rd_kafka_assignment(handle_.get(), &assigned) != RD_KAFKA_RESP_ERR_NO_ERROR) return;
+  rd_kafka_pause_partitions(handle_.get(), KafkaPartitions(assigned).get());
 }
 
 void TopicConsumer::store(const rd_kafka_message_t& message) {

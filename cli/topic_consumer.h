@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -24,6 +25,7 @@ struct ConsumeRequest {
   std::optional<std::int64_t> timeout_ms;
   std::string isolation_level = "read_uncommitted";
   base::Properties consumer_properties;
+  std::function<void(rd_kafka_conf_t*)> prepare;  // Sets callbacks; may be empty.
 };
 
 class TopicConsumer {
@@ -40,6 +42,8 @@ class TopicConsumer {
   base::Result<KafkaMessage> poll(int timeout_ms);
   // The record was written out: the group may go on behind it.
   void store(const rd_kafka_message_t& message);
+  // No more records come of the partitions that it has now.
+  void pause();
 
  private:
   TopicConsumer(KafkaHandle handle, const ConsumeRequest& request)

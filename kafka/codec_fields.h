@@ -1,4 +1,4 @@
-// Reading the members of a message through its descriptors. Private to the codec.
+// Reading the members of a message through its descriptors. For the codec, and for who shows any message.
 //
 // Threads: pure functions.
 #pragma once

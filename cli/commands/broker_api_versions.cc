@@ -1,6 +1,7 @@
 #include "cli/admin_command.h"
 #include "cli/command.h"
 #include "cli/node_versions.h"
+#include "cli/tool_rules.h"
 
 namespace penstock::cli {
 
@@ -12,7 +13,8 @@ constexpr OptionSpec kOptions[] = {
 };
 
 base::Result<int> run_broker_api_versions(const Options& options) {
-  return run_admin(options, print_node_versions);
+  TRY_ASSIGN(BlockingAdmin admin, BlockingAdmin::open(options));
+  return exit_status(print_node_versions(admin));
 }
 
 }  // namespace

@@ -1,88 +1,15 @@
 #!/usr/bin/env python3
 """Kafka's tools for administrators: ours beside Apache Kafka's, each invocation against the same cluster of ours."""
 import json
-import re
-import shutil
 import sys
-import tempfile
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
-import cluster  # noqa: E402
 import penstock  # noqa: E402
-
-JAVAS = {"kafka-configs": "ConfigCommand", "kafka-get-offsets": "GetOffsetShell", "kafka-log-dirs": "LogDirsCommand",
-         "kafka-broker-api-versions": "BrokerApiVersionsCommand", "kafka-delete-records": "DeleteRecordsCommand",
-         "kafka-leader-election": "LeaderElectionCommand"}
+from tool_comparison import ToolComparison  # noqa: E402
 
 
-def without_classes(text):
-    """Kafka's tools name Java's classes before what went wrong."""
-    return re.sub(r"\b(?:java|org\.apache)\.[\w.]+: ", "", text)
-
-
-def lines_of(text):
-    """In any order, as hash tables have one of their own; JSON too."""
-    lines = []
-    for line in without_classes(text).splitlines():
-        if line.startswith("{"):
-            line = json.dumps(ordered(json.loads(line)), sort_keys=True)
-        elif " for partitions " in line:
-            line = " ".join(sorted(re.split("[, ]+", line)))
-        lines.append(line)
-    return sorted(lines)
-
-
-def ordered(value):
-    if isinstance(value, dict):
-        return {key: ordered(one) for key, one in value.items()}
-    return sorted(map(ordered, value), key=json.dumps) if isinstance(value, list) else value
-
-
-class AdminTools(unittest.TestCase):
-    maxDiff = None
-
-    @classmethod
-    def setUpClass(cls):
-        cls.directory = tempfile.mkdtemp(prefix="penstock-test-")
-        cls.addClassCleanup(shutil.rmtree, cls.directory, ignore_errors=True)
-        cls.javas = penstock.JavaTools()
-        cls.javas.start()
-        cls.addClassCleanup(cls.javas.stop)
-        cls.cluster = cluster.Cluster(cls.directory, {1: "broker,controller", 2: "broker", 3: "broker"}).start()
-        cls.addClassCleanup(cls.cluster.stop)
-        cls.impatient = cls.file("impatient.properties", "default.api.timeout.ms=1500\nrequest.timeout.ms=700\n")
-
-    @classmethod
-    def file(cls, name, text):
-        path = f"{cls.directory}/{name}"
-        with open(path, "w") as file:
-            file.write(text)
-        return path
-
-    def ours(self, tool, *arguments, check=True, **options):
-        return penstock.run([penstock.BIN / f"{tool}.sh", *arguments], check=check, **options)
-
-    def topic(self, name, records=0, assignment="1:2:3,2:3:1"):
-        server = ["--bootstrap-server", self.cluster.bootstrap]
-        self.ours("kafka-topics", *server, "--create", "--topic", name, "--replica-assignment", assignment)
-        self.ours("kafka-console-producer", *server, "--topic", name, "--property", "parse.key=true",
-                  input_text="".join(f"k{i}\t{i}\n" for i in range(records)))
-
-    def same(self, tool, *arguments, server=None, said=None):
-        """Runs both. Where they end with an error, ours says what Java's does, or `said`."""
-        with self.subTest([tool, *arguments]):
-            arguments = ["--bootstrap-server", server or self.cluster.bootstrap, *arguments]
-            ours = self.ours(tool, *arguments, check=False)
-            javas = self.javas.run("org.apache.kafka.tools." + JAVAS[tool], *arguments)
-            self.assertEqual((lines_of(ours.stdout), ours.returncode),
-                             (lines_of(javas.stdout), javas.returncode), ours.stderr + javas.stderr[:2000])
-            complaints = [line for line in without_classes(javas.stderr).splitlines() if not line.startswith("[")]  # Logs.
-            if ours.returncode != 0 and (said or complaints):
-                wanted = said or complaints[0].removeprefix("Error occurred: ")
-                self.assertIn(wanted, ours.stderr)
-            return ours.stdout
-
+class AdminTools(ToolComparison):
     def test_configs(self):
         self.topic("c")
         configs = "kafka-configs"
@@ -131,6 +58,8 @@ class AdminTools(unittest.TestCase):
         self.assertIn('"partition":"d-0"', self.same(dirs, "--describe", "--topic-list", "d"))
         self.same(dirs, "--describe", "--broker-list", "1,2", "--topic-list", "d,nope")
         self.same(dirs, "--describe", "--broker-list", "1,9")
+        address = self.file("address.properties", f"bootstrap.servers={self.cluster.bootstrap}\n")
+        self.assertIn("from brokers 2\n", self.ours(dirs, "--describe", "--broker-list", "2", "--command-config", address).stdout)
         self.same(dirs, said='Missing required argument "[describe]"')
 
     def test_deleting_records(self):

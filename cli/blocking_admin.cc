@@ -1,0 +1,111 @@
+#include "cli/blocking_admin.h"
+
+#include <algorithm>
+#include <future>
+#include <thread>
+
+#include "base/aio/asio_reactor.h"
+#include "base/aio/asio_transport.h"
+#include "base/clock.h"
+#include "base/random.h"
+#include "cli/rdkafka_handle.h"
+#include "cli/tool_rules.h"
+#include "cli/topic_admin.h"
+#include "kafka/messages/describe_cluster_request.h"
+#include "kafka/messages/describe_cluster_response.h"
+
+namespace penstock::cli {
+
+using base::Result;
+using Node = kafka::DescribeClusterResponse::DescribeClusterBroker;
+
+struct BlockingAdmin::Parts {
+  const AdminOptions options;
+  const bool is_at_controllers;
+  base::SystemClock clock{};
+  base::SystemRandom random{};
+  aio::BlockingPool pool{1};
+  aio::AsioReactor reactor{clock, pool};
+  aio::AsioTransport sockets{reactor};
+  kafka::SecureTransport transport{reactor, sockets, random,
+                                   [this](const std::string&) { return options.security; }};
+  kafka::AdminClient client{reactor, transport, random, options};
+  std::thread thread{[this] { reactor.run(); }};
+};
+
+namespace {
+
+aio::Task<> then_tell(aio::Task<> task, std::promise<void> done) {
+  co_await std::move(task);
+  done.set_value();
+}
+
+}  // namespace
+
+BlockingAdmin::BlockingAdmin(AdminOptions client, bool is_at_controllers)
+    : parts_(new Parts{std::move(client), is_at_controllers}) {}
+
+BlockingAdmin::BlockingAdmin(BlockingAdmin&&) noexcept = default;
+
+BlockingAdmin::~BlockingAdmin() {
+  if (!parts_) return;
+  run(parts_->client.stop());
+  parts_->reactor.post([this] { parts_->reactor.stop(); });
+  parts_->thread.join();
+}
+
+void BlockingAdmin::run(aio::Task<> task) {
+  std::promise<void> done;
+  const std::future<void> ended = done.get_future();
+  parts_->reactor.post([&] { aio::start_detached(then_tell(std::move(task), std::move(done))); });
+  ended.wait();
+}
+
+kafka::AdminClient* BlockingAdmin::operator->() { return &parts_->client; }
+
+bool BlockingAdmin::is_at_controllers() const { return parts_->is_at_controllers; }
+
+base::Error BlockingAdmin::refusal(std::int16_t code, const std::optional<std::string>& message) {
+  return item_error(code, message);
+}
+
+BlockingAdmin BlockingAdmin::at(kafka::Endpoint node) const {
+  AdminOptions client = parts_->options;
+  client.bootstrap = {std::move(node)};
+  return {std::move(client), is_at_controllers()};
+}
+
+Result<kafka::DescribeClusterResponse> BlockingAdmin::nodes(bool includes_fenced) {
+  kafka::DescribeClusterRequest request;
+  request.endpoint_type = is_at_controllers() ? kEndpointsOfControllers : kEndpointsOfBrokers;
+  request.include_fenced_brokers = includes_fenced;
+  auto cluster = answer(parts_->client.describe_cluster(request));
+  if (cluster) std::ranges::sort(cluster->brokers, {}, &Node::broker_id);
+  return cluster;
+}
+
+Result<BlockingAdmin> BlockingAdmin::open(const Options& options) {
+  TRY_ASSIGN(AdminOptions client, admin_options_of(options));
+  return open(options, std::move(client));
+}
+
+Result<BlockingAdmin> BlockingAdmin::open(const Options& options, AdminOptions client) {
+  TRY(allow_one(options, "bootstrap-server,bootstrap-controller"));
+  const auto controllers = options.value("bootstrap-controller");
+  if (!controllers) return BlockingAdmin(std::move(client), false);
+  TRY_ASSIGN(client.bootstrap, kafka::parse_endpoints(*controllers, 9093));
+  BlockingAdmin any(client, true);
+  const base::MonoTime deadline = any.parts_->clock.now() + client.call_timeout;
+  for (;;) {
+    TRY_ASSIGN(const auto cluster, any.nodes());
+    const auto active = std::ranges::find(cluster.brokers, cluster.controller_id, &Node::broker_id);
+    if (active != cluster.brokers.end())
+      return any.at({active->host, static_cast<std::uint16_t>(active->port)});
+    const std::string why = "no controller is active: are most of the voters running?";
+    if (any.parts_->clock.now() >= deadline) return base::fail(base::Errc::kUnavailable, why);
+    report_client_error(why);
+    std::this_thread::sleep_for(client.backoff_min);
+  }
+}
+
+}  // namespace penstock::cli

@@ -1,0 +1,197 @@
+#include <algorithm>
+#include <map>
+
+#include <fmt/format.h>
+
+#include "cli/admin_command.h"
+#include "cli/blocking_admin.h"
+#include "cli/command.h"
+#include "cli/feature_text.h"
+#include "cli/node_versions.h"
+#include "cli/output.h"
+#include "cli/tool_rules.h"
+#include "kafka/messages/describe_cluster_response.h"
+#include "kafka/messages/update_features_request.h"
+#include "kafka/messages/update_features_response.h"
+#include "kafka/releases.h"
+
+namespace penstock::cli {
+
+namespace {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+using Levels = std::map<std::string, std::int16_t>;
+
+constexpr OptionSpec kOptions[] = {
+    {"feature", "NAME=LEVEL", "A feature; for disable only its name. May be given again.", 0, true},
+    {"release-version", "VERSION", "All features at the levels that this release of Kafka has."},
+    {"metadata", "VERSION", ""},
+    {"unsafe", "", "Go down also where metadata is lost by it."},
+    {"dry-run", "", "Only ask whether it can be done."},
+    {"node-id", "ID", "The node to describe [any]."},
+    kBootstrapServerOption,
+    kBootstrapControllerOption,
+    kCommandConfigOption,
+};
+
+// upgrade_type of UpdateFeatures.
+constexpr std::int8_t kUpgrade = 1;
+constexpr std::int8_t kSafeDowngrade = 2;
+constexpr std::int8_t kUnsafeDowngrade = 3;
+
+std::string level_text(std::string_view feature, std::int16_t level) {
+  if (feature != kafka::kMetadataVersionFeature) return std::to_string(level);
+  const auto name = kafka::metadata_version_name(level);
+  return name ? std::string(*name) : fmt::format("UNKNOWN {}", level);
+}
+
+Result<kafka::ApiVersionsResponse> features_of(BlockingAdmin& admin, std::optional<std::int64_t> id) {
+  if (!id) return ask_versions(admin);
+  TRY_ASSIGN(const auto cluster, admin.nodes());
+  for (const auto& node : cluster.brokers) {
+    if (node.broker_id != *id) continue;
+    BlockingAdmin one = admin.at({node.host, static_cast<std::uint16_t>(node.port)});
+    return ask_versions(one);
+  }
+  return fail(Errc::kNotFound,
+              fmt::format("There is no node {}; kafka-cluster.sh list-endpoints lists them.", *id));
+}
+
+Result<> describe(const Options& options) {
+  TRY_ASSIGN(const auto id, options.number("node-id", INT32_MIN, INT32_MAX));
+  if (id && *id < 0)
+    return fail(Errc::kInvalidArgument, fmt::format("Invalid node id {}: must be non-negative.", *id));
+  TRY_ASSIGN(BlockingAdmin admin, BlockingAdmin::open(options));
+  TRY_ASSIGN(auto node, features_of(admin, id));
+  Levels finalized;
+  for (const auto& feature : node.finalized_features) finalized[feature.name] = feature.max_version_level;
+  std::ranges::sort(node.supported_features, {}, &kafka::ApiVersionsResponse::SupportedFeatureKey::name);
+  for (const auto& [name, lowest, highest] : node.supported_features) {
+    print_out(
+        "Feature: {:<40}  SupportedMinVersion: {:<15}  SupportedMaxVersion: {:<15}  FinalizedVersionLevel: "
+        "{:<15}  Epoch: {}\n",
+        name, level_text(name, lowest), level_text(name, highest), level_text(name, finalized[name]),
+        node.finalized_features_epoch < 0 ? "-" : std::to_string(node.finalized_features_epoch));
+  }
+  return {};
+}
+
+Result<> add(Levels& levels, const std::string& name, std::int16_t level) {
+  if (levels.emplace(name, level).second) return {};
+  return fail(Errc::kInvalidArgument, fmt::format("Feature {} was specified more than once.", name));
+}
+
+Result<Levels> read_levels(const Options& options, bool is_upgrade) {
+  Levels levels;
+  const std::string metadata(kafka::kMetadataVersionFeature);
+  if (const auto release = options.value("release-version")) {
+    if (options.has("metadata") || options.has("feature"))
+      return fail(Errc::kInvalidArgument, "Can not specify `release-version` with other feature flags.");
+    TRY_ASSIGN(levels[metadata], kafka::parse_metadata_version(*release));
+    for (const kafka::Feature& feature : kafka::all_features()) {
+      const std::int16_t level = feature.default_level(levels[metadata]);
+      if (!is_upgrade || level > 0) levels.emplace(feature.name, level);
+    }
+  }
+  if (const auto release = options.value("metadata")) {
+    print_out(" `metadata` flag is deprecated and may be removed in a future release.\n");
+    TRY_ASSIGN(levels[metadata], kafka::parse_metadata_version(*release));
+  }
+  for (const std::string& text : options.values("feature")) {
+    TRY_ASSIGN(const auto feature, parse_feature_level(text));
+    TRY(add(levels, feature.first, feature.second));
+  }
+  return levels;
+}
+
+// Why the feature was not changed. Since Kafka 4.0 all of a request are changed or none.
+std::optional<base::Error> failure_of(const Result<kafka::UpdateFeaturesResponse>& response,
+                                      const std::string& name) {
+  if (!response) return response.error();
+  for (const auto& result : response->results) {
+    if (result.feature == name && result.error_code != 0)
+      return BlockingAdmin::refusal(result.error_code, result.error_message);
+  }
+  return std::nullopt;
+}
+
+Result<> update(const Options& options, std::string_view verb, const Levels& levels) {
+  if (levels.empty())
+    return fail(Errc::kInvalidArgument, fmt::format("You must specify at least one feature to {}", verb));
+  kafka::UpdateFeaturesRequest request;
+  const bool is_dry = request.validate_only = options.has("dry-run");
+  const std::int8_t type = verb == "upgrade"       ? kUpgrade
+                           : options.has("unsafe") ? kUnsafeDowngrade
+                                                   : kSafeDowngrade;
+  for (const auto& [name, level] : levels) {
+    if (level < 0 || (level == 0 && type == kUpgrade)) {
+      return fail(Errc::kInvalidArgument,
+                  fmt::format("Cannot {} {} to {}.{}", verb, name, level, level == 0 ? " Use disable." : ""));
+    }
+    request.feature_updates.push_back({.feature = name, .max_version_level = level, .upgrade_type = type});
+  }
+  TRY_ASSIGN(BlockingAdmin admin, BlockingAdmin::open(options));
+  const auto response = admin.answer(admin->ask_broker(kafka::kNoNode, std::move(request)));
+  int failed = 0;
+  for (const auto& [name, level] : levels) {
+    const std::string to = verb == "disable" ? "" : fmt::format(" to {}", level);
+    if (const auto failure = failure_of(response, name)) {
+      print_out("{} not {} {}{}. {}\n", is_dry ? "Can" : "Could", verb, name, to, failure->what());
+      ++failed;
+    } else {
+      print_out("{} {} {}d{}.\n", name, is_dry ? "can be" : "was", verb, to);
+    }
+  }
+  if (failed == 0) return {};
+  return fail(Errc::kInvalidArgument,
+              fmt::format("{} out of {} operation(s) failed.", failed, levels.size()));
+}
+
+Result<> upgrade(const Options& options) {
+  TRY_ASSIGN(const Levels levels, read_levels(options, true));
+  return update(options, "upgrade", levels);
+}
+
+Result<> downgrade(const Options& options) {
+  TRY_ASSIGN(const Levels levels, read_levels(options, false));
+  return update(options, "downgrade", levels);
+}
+
+Result<> disable(const Options& options) {
+  Levels levels;
+  for (const std::string& name : options.values("feature")) TRY(add(levels, name, 0));
+  return update(options, "disable", levels);
+}
+
+constexpr Subcommand kSubcommands[] = {
+    {"describe", "", "node-id", describe},
+    {"upgrade", "", "feature,release-version,metadata,dry-run", upgrade},
+    {"downgrade", "", "feature,release-version,metadata,dry-run,unsafe", downgrade},
+    {"disable", "", "feature,dry-run,unsafe", disable},
+    {"version-mapping", "", "release-version", print_version_mapping},
+    {"feature-dependencies", "feature", "", print_feature_dependencies},
+};
+
+Result<int> run_features(const Options& options) {
+  return run_subcommand(options, kSubcommands, "bootstrap-server,bootstrap-controller,command-config");
+}
+
+}  // namespace
+
+extern const Command features_command;
+const Command features_command = {
+    .name = "kafka-features",
+    .tool_name = "kafka-features",
+    .summary = "Show and change the levels of a cluster's features.",
+    .synopsis = "describe | upgrade | downgrade | disable | version-mapping | feature-dependencies [options]",
+    .details =
+        "--release-version means all the features of that release of Apache Kafka. A cluster that lacks one "
+        "of\n"
+        "them refuses the whole upgrade: name the others with --feature.",
+    .options = kOptions,
+    .run = run_features,
+};
+
+}  // namespace penstock::cli

@@ -1,0 +1,407 @@
+#include <algorithm>
+#include <thread>
+
+#include <fmt/format.h>
+
+#include "base/clock.h"
+#include "cli/admin_command.h"
+#include "cli/client_config.h"
+#include "cli/command.h"
+#include "cli/output.h"
+#include "cli/reassign/requests.h"
+#include "cli/tool_rules.h"
+#include "kafka/messages/describe_cluster_response.h"
+
+namespace penstock::cli {
+
+namespace {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+using reassign::Assignment;
+using reassign::Directories;
+using reassign::Replicas;
+using reassign::Settings;
+using Ids = std::set<std::int32_t>;
+
+constexpr OptionSpec kOptions[] = {
+    {"generate", "", "Propose where the partitions of topics should be."},
+    {"execute", "", "Begin to move partitions."},
+    {"verify", "", "Show whether they have arrived; then take throttles away."},
+    {"cancel", "", "End their moves."},
+    {"list", "", "Show all moves."},
+    {"topics-to-move-json-file", "FILE", R"(For --generate: {"topics": [{"topic": "t"}]}.)"},
+    {"broker-list", "ID,ID", "For --generate: the brokers that are to have them."},
+    {"disable-rack-aware", "", "For --generate: pay no heed to racks."},
+    {"reassignment-json-file", "FILE",
+     R"({"partitions": [{"topic": "t", "partition": 0, "replicas": [1, 2]}]})"},
+    {"throttle", "BYTES", "A second, for each broker, of what moves."},
+    {"replica-alter-log-dirs-throttle", "BYTES", "The same between the directories of a broker."},
+    {"additional", "", "Also while others move; or to change the throttle."},
+    {"disallow-replication-factor-change", "", "Refuse another number of replicas."},
+    {"preserve-throttles", "", "For --verify and --cancel: leave them."},
+    {"timeout", "MS", "How long a move between directories may take to begin [10000]."},
+    kBootstrapServerOption,
+    kBootstrapControllerOption,
+    kCommandConfigOption,
+};
+
+constexpr const char* kLeaderRate = "leader.replication.throttled.rate";
+constexpr const char* kFollowerRate = "follower.replication.throttled.rate";
+constexpr const char* kDirectoryRate = "replica.alter.log.dirs.io.max.bytes.per.second";
+constexpr const char* kLeaderReplicas = "leader.replication.throttled.replicas";
+constexpr const char* kFollowerReplicas = "follower.replication.throttled.replicas";
+
+const char* plural(std::size_t count) { return count == 1 ? "" : "s"; }
+
+std::string names_of(const Replicas& replicas) {
+  std::string names;
+  for (const auto& [where, brokers] : replicas) names += (names.empty() ? "" : ",") + where.to_string();
+  return names;
+}
+
+std::set<std::string> topics_of(const Replicas& replicas) {
+  std::set<std::string> topics;
+  for (const auto& [where, brokers] : replicas) topics.insert(where.topic);
+  return topics;
+}
+
+Result<Assignment> read_wanted(const Options& options) {
+  TRY_ASSIGN(const std::string text, read_file(*options.value("reassignment-json-file")));
+  return reassign::parse_assignment(text);
+}
+
+Result<Ids> live_nodes(BlockingAdmin& admin) {
+  TRY_ASSIGN(const auto cluster, admin.nodes());
+  Ids ids;
+  for (const auto& node : cluster.brokers) ids.insert(node.broker_id);
+  return ids;
+}
+
+// As a file for a rollback: with the directories on the brokers that are there to be asked.
+Result<std::string> current_json(BlockingAdmin& admin, const Replicas& current, const Ids& live) {
+  std::map<std::int32_t, std::set<TopicPartition>> by_broker;
+  for (const auto& [where, brokers] : current) {
+    for (const std::int32_t id : brokers) {
+      if (live.contains(id)) by_broker[id].insert(where);
+    }
+  }
+  Assignment assignment{current, {}};
+  for (const auto& [id, partitions] : by_broker) {
+    TRY_ASSIGN(const auto places, reassign::read_places(admin, id, partitions));
+    for (const auto& [where, place] : places) {
+      if (!place.directory.empty()) assignment.directories[id][where] = place.directory;
+    }
+  }
+  return reassign::assignment_json(assignment);
+}
+
+Result<Replicas> read_topics(BlockingAdmin& admin, const std::set<std::string>& topics) {
+  TRY_ASSIGN(Replicas current, reassign::read_replicas(admin, topics));
+  for (const std::string& topic : topics) {
+    if (!current.contains({topic, 0}))
+      return fail(Errc::kNotFound, fmt::format("Topic {} not found.", topic));
+  }
+  return current;
+}
+
+Result<> generate(const Options& options, BlockingAdmin& admin) {
+  TRY_ASSIGN(const auto listed, read_numbers(options, "broker-list"));
+  const Ids wanted(listed.begin(), listed.end());
+  if (wanted.size() != listed.size())
+    return fail(Errc::kInvalidArgument, "Broker list contains duplicate entries");
+  TRY_ASSIGN(const std::string text, read_file(*options.value("topics-to-move-json-file")));
+  TRY_ASSIGN(const auto topics, reassign::parse_topics(text));
+  TRY_ASSIGN(const Replicas current, read_topics(admin, topics));
+  TRY_ASSIGN(const auto cluster, admin.nodes());
+  Ids live;
+  std::vector<resources::ReplicaHost> hosts;
+  for (const auto& node : cluster.brokers) {
+    live.insert(node.broker_id);
+    if (!wanted.contains(node.broker_id)) continue;
+    hosts.push_back({node.broker_id, options.has("disable-rack-aware") ? "" : node.rack.value_or("")});
+    if (hosts.back().rack.empty() == hosts.front().rack.empty()) continue;
+    return fail(Errc::kInvalidArgument,
+                "Not all brokers have rack information. Add --disable-rack-aware in command line to make "
+                "replica assignment without rack information.");
+  }
+  for (const std::int32_t id : wanted) {
+    if (!live.contains(id)) fmt::print(stderr, "WARN broker {} is not in the cluster and is left out\n", id);
+  }
+  TRY_ASSIGN(const Replicas proposed, reassign::propose(current, std::move(hosts)));
+  TRY_ASSIGN(const std::string before, current_json(admin, current, live));
+  print_out("Current partition replica assignment\n{}\n\nProposed partition reassignment configuration\n{}\n",
+            before, reassign::assignment_json({proposed, {}}));
+  return {};
+}
+
+Result<> set_on_brokers(BlockingAdmin& admin, const Ids& brokers, const Settings& settings) {
+  std::map<std::string, Settings> resources;
+  for (const std::int32_t id : brokers) resources[std::to_string(id)] = settings;
+  return reassign::change_configs(admin, kafka::kResourceBroker, resources);
+}
+
+Result<> set_throttles(BlockingAdmin& admin, reassign::Throttles throttles, const Ids& live,
+                       std::int64_t rate) {
+  std::map<std::string, Settings> topics;
+  for (const auto& [name, topic] : throttles.topics) {
+    topics[name] = {{kLeaderReplicas, fmt::format("{}", fmt::join(topic.leaders, ","))},
+                    {kFollowerReplicas, fmt::format("{}", fmt::join(topic.followers, ","))}};
+  }
+  TRY(reassign::change_configs(admin, kafka::kResourceTopic, topics));
+  // Partitions are often moved because a broker is dead, and that one cannot be told.
+  std::erase_if(throttles.brokers, [&](std::int32_t id) { return !live.contains(id); });
+  const std::string text = std::to_string(rate);
+  TRY(set_on_brokers(admin, throttles.brokers, {{kLeaderRate, text}, {kFollowerRate, text}}));
+  print_out("The inter-broker throttle limit was set to {} B/s\n", rate);
+  return {};
+}
+
+Result<> clear_throttles(BlockingAdmin& admin, const Replicas& wanted) {
+  TRY_ASSIGN(Ids brokers, live_nodes(admin));
+  for (const auto& [where, replicas] : wanted) brokers.insert(replicas.begin(), replicas.end());
+  print_out("Clearing broker-level throttles on broker{} {}\n", plural(brokers.size()),
+            fmt::join(brokers, ","));
+  TRY(set_on_brokers(admin, brokers, {{kLeaderRate, {}}, {kFollowerRate, {}}, {kDirectoryRate, {}}}));
+  const std::set<std::string> names = topics_of(wanted);
+  print_out("Clearing topic-level throttles on topic{} {}\n", plural(names.size()), fmt::join(names, ","));
+  std::map<std::string, Settings> topics;
+  for (const std::string& name : names) topics[name] = {{kLeaderReplicas, {}}, {kFollowerReplicas, {}}};
+  return reassign::change_configs(admin, kafka::kResourceTopic, topics);
+}
+
+// A broker takes a directory for a replica only once it has heard that the replica is its own.
+Result<> move_directories(BlockingAdmin& admin, Directories left, std::int64_t timeout_ms) {
+  const base::SystemClock clock;
+  const base::MonoTime deadline = clock.now() + base::milliseconds(timeout_ms);
+  for (;;) {
+    std::vector<std::string> waiting;
+    for (auto& [id, wanted] : left) {
+      if (wanted.empty()) continue;
+      TRY_ASSIGN(const auto started, reassign::ask_for_directories(admin, id, wanted));
+      for (const TopicPartition& where : started) {
+        print_out("Successfully started moving log directory to {} for replica {} with broker {} \n",
+                  wanted.extract(where).mapped(), where.to_string(), id);
+      }
+      for (const auto& [where, path] : wanted) waiting.push_back(fmt::format("{}-{}", where.to_string(), id));
+    }
+    if (waiting.empty()) return {};
+    if (clock.now() >= deadline) {
+      return fail(Errc::kTimedOut,
+                  fmt::format("Timed out before log directory move{} could be started for: {}",
+                              plural(waiting.size()), fmt::join(waiting, ",")));
+    }
+    std::this_thread::sleep_for(base::milliseconds(100));
+  }
+}
+
+// The partitions of `wanted` as they are, once it is clear that they can go there.
+Result<Replicas> read_movable(BlockingAdmin& admin, const Replicas& wanted, const Ids& live) {
+  if (wanted.empty()) return fail(Errc::kInvalidArgument, "Partition reassignment list cannot be empty");
+  for (const auto& [where, brokers] : wanted) {
+    if (brokers.empty()) return fail(Errc::kInvalidArgument, "Partition replica list cannot be empty");
+    for (const std::int32_t id : brokers) {
+      if (!live.contains(id)) return fail(Errc::kNotFound, fmt::format("Unknown broker id {}", id));
+    }
+  }
+  TRY_ASSIGN(Replicas current, read_topics(admin, topics_of(wanted)));
+  std::erase_if(current, [&](const auto& one) { return !wanted.contains(one.first); });
+  for (const auto& [where, brokers] : wanted) {
+    if (!current.contains(where))
+      return fail(Errc::kNotFound, "Unable to find partition: " + where.to_string());
+  }
+  return current;
+}
+
+Result<> execute(const Options& options, BlockingAdmin& admin) {
+  TRY_ASSIGN(const Assignment wanted, read_wanted(options));
+  TRY_ASSIGN(const auto rate, options.number("throttle", -1, INT64_MAX));
+  TRY_ASSIGN(const auto directory_rate, options.number("replica-alter-log-dirs-throttle", -1, INT64_MAX));
+  TRY_ASSIGN(const auto timeout_ms, options.number("timeout", 0, INT32_MAX));
+  TRY_ASSIGN(const reassign::Moves moves, reassign::read_moves(admin));
+  if (!moves.empty() && !options.has("additional")) {
+    return fail(
+        Errc::kConflict,
+        "Cannot execute because there is an existing partition assignment.  Use --additional to override "
+        "this and create a new partition assignment in addition to the existing one. The --additional "
+        "flag can also be used to change the throttle by resubmitting the current reassignment.");
+  }
+  TRY_ASSIGN(const Ids live, live_nodes(admin));
+  TRY_ASSIGN(const Replicas current, read_movable(admin, wanted.replicas, live));
+  TRY_ASSIGN(const std::string before, current_json(admin, current, live));
+  print_out(
+      "Current partition replica assignment\n\n{}\n\nSave this to use as the --reassignment-json-file option "
+      "during rollback\n",
+      before);
+  TRY(flush_output());  // Nothing moves unless the way back has been written.
+  if (rate >= 0 || directory_rate >= 0) {
+    print_out(
+        "Warning: You must run --verify periodically, until the reassignment completes, to ensure the "
+        "throttle "
+        "is removed.\n");
+  }
+  if (rate >= 0)
+    TRY(set_throttles(admin, reassign::throttles_of(moves, current, wanted.replicas), live, *rate));
+  if (directory_rate >= 0) {
+    Ids brokers;
+    for (const auto& [id, directories] : wanted.directories) brokers.insert(id);
+    TRY(set_on_brokers(admin, brokers, {{kDirectoryRate, std::to_string(*directory_rate)}}));
+    print_out("The replica-alter-dir throttle limit was set to {} B/s\n", *directory_rate);
+  }
+  TRY_ASSIGN(
+      const std::string refusals,
+      reassign::ask_to_move(admin, wanted.replicas, !options.has("disallow-replication-factor-change")));
+  if (!refusals.empty()) return fail(Errc::kInvalidArgument, "Error reassigning partition(s):" + refusals);
+  print_out("Successfully started partition reassignment{} for {}\n", plural(wanted.replicas.size()),
+            names_of(wanted.replicas));
+  return move_directories(admin, wanted.directories, timeout_ms.value_or(10'000));
+}
+
+struct DirectoryStates {
+  std::vector<std::string> lines;
+  Directories moving_from;
+  bool is_one_missing = false;
+};
+
+Result<DirectoryStates> read_directory_states(BlockingAdmin& admin, const Directories& directories) {
+  DirectoryStates states;
+  for (const auto& [id, wanted] : directories) {
+    std::set<TopicPartition> partitions;
+    for (const auto& [where, path] : wanted) partitions.insert(where);
+    TRY_ASSIGN(auto places, reassign::read_places(admin, id, partitions));
+    for (const auto& [where, path] : wanted) {
+      const auto& [now, future] = places[where];
+      const std::string name = where.to_string();
+      std::string& line = states.lines.emplace_back();
+      if (now.empty()) {
+        states.is_one_missing = true;
+        line = fmt::format(
+            "Partition {} is not found in any live log dir on broker {}. There is likely an offline log "
+            "directory on the broker.",
+            name, id);
+      } else if (!future.empty()) {
+        states.moving_from[id][where] = now;
+        line = future == path
+                   ? fmt::format("Reassignment of replica {}-{} is still in progress.", name, id)
+                   : fmt::format("Partition {} on broker {} is being moved to log dir {} instead of {}.",
+                                 name, id, future, path);
+      } else if (now == path) {
+        line = fmt::format("Reassignment of replica {}-{} completed successfully.", name, id);
+      } else {
+        line = fmt::format("Partition {} on broker {} is not being moved from log dir {} to {}.", name, id,
+                           now, path);
+      }
+    }
+  }
+  return states;
+}
+
+Result<> verify(const Options& options, BlockingAdmin& admin) {
+  TRY_ASSIGN(const Assignment wanted, read_wanted(options));
+  TRY_ASSIGN(const reassign::Moves moves, reassign::read_moves(admin));
+  TRY_ASSIGN(Replicas current, reassign::read_replicas(admin, topics_of(wanted.replicas)));
+  print_out("Status of partition reassignment:\n");
+  for (const auto& [where, brokers] : wanted.replicas) {
+    if (moves.contains(where) || current[where] == brokers) {
+      print_out("Reassignment of partition {} is {}.\n", where.to_string(),
+                moves.contains(where) ? "still in progress" : "completed");
+    } else {
+      print_out("There is no active reassignment of partition {}, but replica set is {} rather than {}.\n",
+                where.to_string(), fmt::join(current[where], ","), fmt::join(brokers, ","));
+    }
+  }
+  TRY_ASSIGN(const DirectoryStates states, read_directory_states(admin, wanted.directories));
+  print_out("{}\n", fmt::join(states.lines, "\n"));
+  const bool is_done = moves.empty() && states.moving_from.empty() && !states.is_one_missing;
+  if (!is_done || options.has("preserve-throttles")) return {};
+  return clear_throttles(admin, wanted.replicas);
+}
+
+Result<> cancel(const Options& options, BlockingAdmin& admin) {
+  TRY_ASSIGN(const Assignment wanted, read_wanted(options));
+  TRY_ASSIGN(const auto timeout_ms, options.number("timeout", 0, INT32_MAX));
+  if (admin.is_at_controllers() && !wanted.directories.empty())
+    return fail(Errc::kInvalidArgument,
+                "Only brokers know of log_dirs: use --bootstrap-server, or write \"any\".");
+  TRY_ASSIGN(const reassign::Moves moves, reassign::read_moves(admin));
+  Replicas active;
+  for (const auto& [where, move] : moves) {
+    if (wanted.replicas.contains(where) && !(move.adding.empty() && move.removing.empty()))
+      active[where] = {};
+  }
+  if (active.empty()) {
+    print_out("None of the specified partition reassignments are active.\n");
+  } else {
+    TRY_ASSIGN(const std::string refusals, reassign::ask_to_move(admin, active, true));
+    if (!refusals.empty())
+      return fail(Errc::kInvalidArgument, "Error cancelling partition reassignments for:" + refusals);
+    print_out("Successfully cancelled partition reassignment{} for: {}\n", plural(active.size()),
+              names_of(active));
+  }
+  TRY_ASSIGN(const DirectoryStates states, read_directory_states(admin, wanted.directories));
+  // Kafka's tool ends no line here.
+  if (states.moving_from.empty()) print_out("None of the specified partition moves are active.");
+  TRY(move_directories(admin, states.moving_from, timeout_ms.value_or(10'000)));
+  if (options.has("preserve-throttles")) return {};
+  return clear_throttles(admin, wanted.replicas);
+}
+
+Result<> list(const Options&, BlockingAdmin& admin) {
+  TRY_ASSIGN(const reassign::Moves moves, reassign::read_moves(admin));
+  write_output(moves.empty() ? "No partition reassignments found.\n" : "Current partition reassignments:\n");
+  const auto part = [](std::string_view name, const reassign::Brokers& brokers) {
+    return brokers.empty() ? "" : fmt::format(" {}: {}.", name, fmt::join(brokers, ","));
+  };
+  for (const auto& [where, move] : moves) {
+    print_out("{}:{}{}{}\n", where.to_string(), part("replicas", move.replicas), part("adding", move.adding),
+              part("removing", move.removing));
+  }
+  return {};
+}
+
+struct Action {
+  std::string_view name;
+  std::string_view required;
+  std::string_view optional;
+  Result<> (*run)(const Options& options, BlockingAdmin& admin);
+};
+
+constexpr Action kActions[] = {
+    {"generate", "topics-to-move-json-file,broker-list", "disable-rack-aware", generate},
+    {"execute", "reassignment-json-file",
+     "additional,throttle,replica-alter-log-dirs-throttle,timeout,disallow-replication-factor-change",
+     execute},
+    {"verify", "reassignment-json-file", "preserve-throttles", verify},
+    {"cancel", "reassignment-json-file", "preserve-throttles,timeout,bootstrap-controller", cancel},
+    {"list", "", "bootstrap-controller", list},
+};
+
+Result<int> run_reassign_partitions(const Options& options) {
+  TRY(allow_no_words(options));
+  TRY(require_one(options, "generate,execute,verify,cancel,list"));
+  const Action& action =
+      *std::ranges::find_if(kActions, [&](const Action& one) { return options.has(one.name); });
+  TRY(require_all(options, action.required));
+  TRY(allow_only(
+      options,
+      fmt::format("bootstrap-server,command-config,{},{},{}", action.name, action.required, action.optional),
+      fmt::format("--{}", action.name)));
+  auto admin = BlockingAdmin::open(options);
+  return exit_status(admin ? action.run(options, *admin) : fail(admin.error()));
+}
+
+}  // namespace
+
+extern const Command reassign_partitions_command;
+const Command reassign_partitions_command = {
+    .name = "kafka-reassign-partitions",
+    .tool_name = "kafka-reassign-partitions",
+    .summary = "Move the replicas of partitions between brokers.",
+    .synopsis = "--generate | --execute | --verify | --cancel | --list [options]",
+    .details = "",
+    .options = kOptions,
+    .run = run_reassign_partitions,
+};
+
+}  // namespace penstock::cli

@@ -1,0 +1,146 @@
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+
+#include <fmt/format.h>
+
+#include "base/random.h"
+#include "base/uuid.h"
+#include "cli/client_config.h"
+#include "cli/command.h"
+#include "cli/feature_text.h"
+#include "cli/node_directories.h"
+#include "cli/output.h"
+#include "cli/tool_rules.h"
+
+namespace penstock::cli {
+
+namespace {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+
+constexpr OptionSpec kOptions[] = {
+    {"config", "FILE", "The node's server.properties.", 'c'},
+    {"cluster-id", "ID", "The same for all nodes; random-uuid makes one.", 't'},
+    {"standalone", "", "This node is the only first voter.", 's'},
+    {"initial-controllers", "ID@HOST:PORT:DIRECTORY,...", "The first voters, the same for each of them.",
+     'I'},
+    {"no-initial-controllers", "", "This node joins a quorum that others begin.", 'N'},
+    {"add-scram", "'SCRAM-SHA-512=[name=N,password=P]'", "A first user; may be given again.", 'S', true},
+    {"release-version", "VERSION", "The release of Kafka whose metadata.version it has.", 'r'},
+    {"feature", "NAME=LEVEL", "May be given again.", 'f', true},
+    {"ignore-formatted", "", "Leave a directory that is formatted as it is.", 'g'},
+};
+
+// What a directory must hold is for the broker to know, so this becomes the program that lies beside it.
+Result<> format(const Options& options) {
+  std::error_code error;
+  const auto self = std::filesystem::read_symlink("/proc/self/exe", error);
+  std::vector<std::string> words = {self.parent_path() / "penstock-broker", "format"};
+  for (const OptionSpec& option : kOptions) {
+    for (const std::string& value : options.values(option.name))
+      words.push_back(fmt::format("--{}{}{}", option.name, option.value.empty() ? "" : "=", value));
+  }
+  std::vector<char*> pointers;
+  for (std::string& word : words) pointers.push_back(word.data());
+  pointers.push_back(nullptr);
+  ::execv(pointers.front(), pointers.data());
+  pointers.front() = const_cast<char*>("penstock-broker");
+  ::execvp(pointers.front(), pointers.data());
+  return fail(base::Error::from_errno(errno, "run penstock-broker, beside this program or on the PATH"));
+}
+
+struct Inspection {
+  std::vector<std::string> found;
+  std::optional<base::Properties> identity;  // Of the first that has one.
+  std::vector<std::string> problems;
+};
+
+std::optional<std::string> inspect(const std::string& directory, Inspection& seen) {
+  std::error_code error;
+  if (!std::filesystem::is_directory(directory, error))
+    return directory +
+           (std::filesystem::exists(directory, error) ? " is not a directory" : " does not exist");
+  seen.found.push_back(directory);
+  auto identity = read_identity(directory);
+  if (!identity) {
+    if (identity.error().code() == Errc::kNotFound) return directory + " is not formatted.";
+    return fmt::format("Error loading {}/meta.properties: {}", directory, identity.error().what());
+  }
+  if (!identity->contains("version") || identity->at("version") == "0") {
+    return "The kafka configuration file appears to be for a cluster in KRaft mode, but the directories are "
+           "formatted for legacy mode.";
+  }
+  for (const char* name : {"cluster.id", "node.id"}) {
+    if (!identity->contains(name))
+      return fmt::format("Error loading {}/meta.properties: no {}", directory, name);
+  }
+  if (!seen.identity) seen.identity = *identity;
+  if (identity->at("cluster.id") != seen.identity->at("cluster.id"))
+    return "Mismatched cluster IDs between storage directories.";
+  if (identity->at("node.id") != seen.identity->at("node.id"))
+    return "Mismatched node IDs between storage directories.";
+  return std::nullopt;
+}
+
+void print_list(std::string_view one, std::string_view many, const std::vector<std::string>& lines) {
+  if (!lines.empty())
+    print_out("Found {}:\n  {}\n\n", lines.size() == 1 ? one : many, fmt::join(lines, "\n  "));
+}
+
+Result<> info(const Options& options) {
+  TRY_ASSIGN(const base::Properties server, properties_of(options, {"config"}, {}));
+  std::vector<std::string> directories = directories_of(server);
+  std::ranges::sort(directories);
+  Inspection seen;
+  for (const std::string& directory : directories) {
+    if (auto problem = inspect(directory, seen)) seen.problems.push_back(std::move(*problem));
+  }
+  print_list("log directory", "log directories", seen.found);
+  if (seen.identity) {
+    std::vector<std::string> pairs;
+    for (const auto& [name, value] : *seen.identity) pairs.push_back(fmt::format("{}={}", name, value));
+    print_out("Found metadata: {{{}}}\n\n", fmt::join(pairs, ", "));
+  }
+  print_list("problem", "problems", seen.problems);
+  if (seen.problems.empty()) return {};
+  return fail(Errc::kInvalidArgument, "The node cannot start with these directories.");
+}
+
+Result<> random_uuid(const Options&) {
+  base::SystemRandom random;
+  print_out("{}\n", base::Uuid::random(random).to_string());
+  return {};
+}
+
+constexpr Subcommand kSubcommands[] = {
+    {"info", "config", "", info},
+    {"format", "config,cluster-id",
+     "standalone,initial-controllers,no-initial-controllers,add-scram,release-version,feature,ignore-"
+     "formatted",
+     format},
+    {"version-mapping", "", "release-version", print_version_mapping},
+    {"feature-dependencies", "feature", "", print_feature_dependencies},
+    {"random-uuid", "", "", random_uuid},
+};
+
+Result<int> run_storage(const Options& options) { return run_subcommand(options, kSubcommands, ""); }
+
+}  // namespace
+
+extern const Command storage_command;
+const Command storage_command = {
+    .name = "kafka-storage",
+    .tool_name = "kafka-storage",
+    .summary = "Format a node's directories, and show what they are.",
+    .synopsis = "format | info | random-uuid | version-mapping | feature-dependencies [options]",
+    .details = "format runs `penstock-broker format`.",
+    .options = kOptions,
+    .run = run_storage,
+};
+
+}  // namespace penstock::cli

@@ -1,0 +1,182 @@
+#include "cli/reassign/requests.h"
+
+#include <fmt/format.h>
+
+#include "kafka/error_codes.h"
+#include "kafka/messages/alter_partition_reassignments_request.h"
+#include "kafka/messages/alter_partition_reassignments_response.h"
+#include "kafka/messages/alter_replica_log_dirs_request.h"
+#include "kafka/messages/alter_replica_log_dirs_response.h"
+#include "kafka/messages/describe_log_dirs_request.h"
+#include "kafka/messages/describe_log_dirs_response.h"
+#include "kafka/messages/incremental_alter_configs_request.h"
+#include "kafka/messages/incremental_alter_configs_response.h"
+#include "kafka/messages/list_partition_reassignments_request.h"
+#include "kafka/messages/list_partition_reassignments_response.h"
+#include "kafka/messages/metadata_request.h"
+#include "kafka/messages/metadata_response.h"
+
+namespace penstock::reassign {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+using kafka::ErrorCode;
+using kafka::to_wire;
+
+namespace {
+
+// The entry of a request for a topic, whose partitions come one after the other.
+template <typename Topic>
+Topic& entry_for(std::vector<Topic>& topics, std::string Topic::* name, const std::string& topic) {
+  if (topics.empty() || topics.back().*name != topic) topics.emplace_back().*name = topic;
+  return topics.back();
+}
+
+// A broker with one directory moves nothing, and has every replica there: a file for a rollback names it.
+Result<std::set<TopicPartition>> check_directories(BlockingAdmin& admin, std::int32_t broker,
+                                                   const std::map<TopicPartition, std::string>& wanted) {
+  kafka::DescribeLogDirsRequest request;
+  request.topics.emplace().emplace_back().topic = wanted.begin()->first.topic;
+  TRY_ASSIGN(const auto response, admin.answer(admin->describe_log_dirs(kafka::NodeId(broker), request)));
+  std::set<TopicPartition> there;
+  for (const auto& [where, directory] : wanted) {
+    if (response.results.size() != 1 || response.results.front().log_dir != directory) {
+      return fail(
+          Errc::kUnsupported,
+          fmt::format("Failed to alter dir for {}-{}: the broker moves no replicas between directories, "
+                      "and {} is not its one; write \"any\".",
+                      where.to_string(), broker, directory));
+    }
+    there.insert(where);
+  }
+  return there;
+}
+
+}  // namespace
+
+Result<Moves> read_moves(BlockingAdmin& admin) {
+  TRY_ASSIGN(const auto response, admin.answer(admin->list_partition_reassignments({})));
+  Moves moves;
+  for (const auto& topic : response.topics) {
+    for (const auto& one : topic.partitions)
+      moves[{topic.name, one.partition_index}] = {one.replicas, one.adding_replicas, one.removing_replicas};
+  }
+  return moves;
+}
+
+Result<Replicas> read_replicas(BlockingAdmin& admin, const std::set<std::string>& topics) {
+  kafka::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.topics.emplace();
+  for (const std::string& topic : topics) request.topics->emplace_back().name = topic;
+  TRY_ASSIGN(const auto response, admin.wait(admin->metadata(std::move(request))));
+  Replicas replicas;
+  for (const auto& topic : response.topics) {
+    const std::string name = topic.name.value_or("");
+    if (topic.error_code == to_wire(ErrorCode::kUnknownTopicOrPartition)) continue;
+    if (topic.error_code != 0)
+      return fail(BlockingAdmin::refusal(topic.error_code, std::nullopt).context(name));
+    for (const auto& one : topic.partitions) replicas[{name, one.partition_index}] = one.replica_nodes;
+  }
+  return replicas;
+}
+
+Result<std::map<TopicPartition, Place>> read_places(BlockingAdmin& admin, std::int32_t broker,
+                                                    const std::set<TopicPartition>& partitions) {
+  using Topic = kafka::DescribeLogDirsRequest::DescribableLogDirTopic;
+  kafka::DescribeLogDirsRequest request;
+  request.topics.emplace();
+  for (const auto& where : partitions)
+    entry_for(*request.topics, &Topic::topic, where.topic).partitions.push_back(where.partition);
+  TRY_ASSIGN(const auto response,
+             admin.answer(admin->describe_log_dirs(kafka::NodeId(broker), std::move(request))));
+  std::map<TopicPartition, Place> places;
+  for (const auto& directory : response.results) {
+    for (const auto& topic : directory.topics) {
+      for (const auto& one : topic.partitions) {
+        Place& place = places[{topic.name, one.partition_index}];
+        (one.is_future_key ? place.future : place.directory) = directory.log_dir;
+      }
+    }
+  }
+  return places;
+}
+
+Result<std::string> ask_to_move(BlockingAdmin& admin, const Replicas& wanted, bool may_change_factor) {
+  using Topic = kafka::AlterPartitionReassignmentsRequest::ReassignableTopic;
+  kafka::AlterPartitionReassignmentsRequest request;
+  request.allow_replication_factor_change = may_change_factor;
+  for (const auto& [where, brokers] : wanted) {
+    auto& partition = entry_for(request.topics, &Topic::name, where.topic).partitions.emplace_back();
+    partition.partition_index = where.partition;
+    if (!brokers.empty()) partition.replicas = brokers;
+  }
+  TRY_ASSIGN(const auto response, admin.answer(admin->alter_partition_reassignments(std::move(request))));
+  std::string refusals;
+  for (const auto& topic : response.responses) {
+    for (const auto& one : topic.partitions) {
+      if (one.error_code == 0) continue;
+      refusals += fmt::format("\n{}-{}: {}", topic.name, one.partition_index,
+                              BlockingAdmin::refusal(one.error_code, one.error_message).what());
+    }
+  }
+  return refusals;
+}
+
+Result<std::set<TopicPartition>> ask_for_directories(BlockingAdmin& admin, std::int32_t broker,
+                                                     const std::map<TopicPartition, std::string>& wanted) {
+  using Request = kafka::AlterReplicaLogDirsRequest;
+  std::map<std::string, std::vector<Request::AlterReplicaLogDirTopic>> by_path;
+  for (const auto& [where, path] : wanted) {
+    entry_for(by_path[path], &Request::AlterReplicaLogDirTopic::name, where.topic)
+        .partitions.push_back(where.partition);
+  }
+  Request request;
+  for (auto& [path, topics] : by_path) request.dirs.push_back({.path = path, .topics = std::move(topics)});
+  const auto response = admin.wait(admin->ask_broker(kafka::NodeId(broker), std::move(request)));
+  if (!response && response.error().code() == Errc::kUnsupported)
+    return check_directories(admin, broker, wanted);
+  if (!response) return fail(response.error());
+  std::set<TopicPartition> started;
+  for (const auto& topic : response->results) {
+    for (const auto& one : topic.partitions) {
+      const TopicPartition where{topic.topic_name, one.partition_index};
+      if (one.error_code == to_wire(ErrorCode::kReplicaNotAvailable)) continue;
+      if (one.error_code != 0) {
+        return fail(BlockingAdmin::refusal(one.error_code, std::nullopt)
+                        .context(fmt::format("Failed to alter dir for {}-{}", where.to_string(), broker)));
+      }
+      if (wanted.contains(where)) started.insert(where);
+    }
+  }
+  return started;
+}
+
+Result<> change_configs(BlockingAdmin& admin, std::int8_t type,
+                        const std::map<std::string, Settings>& resources) {
+  kafka::IncrementalAlterConfigsRequest request;
+  for (const auto& [resource, settings] : resources) {
+    auto& entry = request.resources.emplace_back();
+    entry.resource_type = type;
+    entry.resource_name = resource;
+    for (const auto& [name, value] : settings) {
+      entry.configs.push_back({.name = name,
+                               .config_operation = value ? kafka::kConfigSet : kafka::kConfigDelete,
+                               .value = value});
+    }
+  }
+  if (resources.empty()) return {};
+  // A controller tells no addresses of brokers, and takes their configs itself.
+  TRY_ASSIGN(const auto response,
+             admin.wait(admin.is_at_controllers() ? admin->ask_broker(kafka::kNoNode, std::move(request))
+                                                  : admin->incremental_alter_configs(std::move(request))));
+  for (const auto& result : response.responses) {
+    if (result.error_code != 0)
+      return fail(
+          BlockingAdmin::refusal(result.error_code, result.error_message).context(result.resource_name));
+  }
+  return {};
+}
+
+}  // namespace penstock::reassign

@@ -76,6 +76,7 @@ class PosixFile : public File {
   Result<std::int64_t> size() override {
     struct stat info{};
     if (::fstat(descriptor_, &info) != 0) return fail_with("stat");
+    if (S_ISFIFO(info.st_mode)) return fail(Errc::kInvalidArgument, path_ + " is a pipe, not a file");
     return info.st_size;
   }
 
@@ -157,7 +158,7 @@ class DirectFile final : public PosixFile {
 int open_flags(OpenMode mode) {
   switch (mode) {
     case OpenMode::kRead:
-      return O_RDONLY;
+      return O_RDONLY | O_NONBLOCK;  // The same for a file; a pipe would wait for its writer for ever.
     case OpenMode::kReadWrite:
       return O_RDWR;
     case OpenMode::kCreate:

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -93,6 +94,16 @@ TEST(Uncached, AFileThatIsNotThereIsNotFound) {
   const auto file = disk.open_uncached("/nowhere/at/all");
   ASSERT_FALSE(file);
   EXPECT_EQ(file.error().code(), Errc::kNotFound);
+}
+
+TEST(ReadFile, APipeIsRefusedAndNotWaitedFor) {
+  PosixDisk disk;
+  const std::string path = ::testing::TempDir() + "penstock-pipe-" + std::to_string(::getpid());
+  ASSERT_EQ(::mkfifo(path.c_str(), 0600), 0);
+  const auto read = read_file(disk, path, 100);
+  (void)disk.remove(path);
+  ASSERT_FALSE(read);
+  EXPECT_EQ(read.error().code(), Errc::kInvalidArgument);
 }
 
 INSTANTIATE_TEST_SUITE_P(On, ReadUncached, ::testing::Values("/tmp", "/dev/shm"));

@@ -14,6 +14,7 @@ works, and while nothing is to be cleaned, in turn.
 """
 import argparse
 import dataclasses
+import os
 import pathlib
 import random
 import re
@@ -85,6 +86,7 @@ class Bench:
     def start(self, of_kafka):
         shutil.rmtree(self.node.data, ignore_errors=True)
         shutil.copytree(self.written, self.node.data)
+        os.sync()  # Else the cleaner's first flush writes the whole copy.
         if isinstance(self.node, KafkaNode) != of_kafka:
             self.cluster.hand_over(1)
         if of_kafka:

@@ -2,15 +2,14 @@
 """What TLS costs a broker, beside Apache Kafka, and what crowds at the door cost those who are in. Nothing is asserted.
 
     tests/bench/tls.py [--pairs 3] [--records 1000000]
-    tests/bench/tls.py --crowds [--idle 10000]
+    tests/bench/tls.py --crowds [--idle 10000]       as root; needs Go
 """
 import argparse
 import contextlib
-import multiprocessing
 import os
 import resource
-import socket
 import statistics
+import subprocess
 import tempfile
 import time
 
@@ -20,9 +19,11 @@ import kafka_schema
 import kafka_wire
 import penstock
 import secure
+from outbox import ROOT, TOOLS
 
 SIZE = 1024
-SECONDS = 6
+SECONDS = 5
+GUESSES = 1000  # A second.
 
 
 def flow(of_kafka, records):
@@ -52,46 +53,50 @@ def flow(of_kafka, records):
 
 
 def p99_ms(client):
+    """The client goes before all others, as on a machine of its own."""
     request, waits, end = kafka_wire.produce(kafka_wire.batch()), [], time.monotonic() + SECONDS
+    os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
     while (start := time.monotonic()) < end:
         client.ask(request)
         waits.append(time.monotonic() - start)
         time.sleep(0.001)
+    os.sched_setscheduler(0, os.SCHED_OTHER, os.sched_param(0))
     return statistics.quantiles(waits, n=100)[98] * 1000
 
 
-def guess(broker, per_second):
-    """Wrong passwords, each on a new connection. In use this runs on another machine, so it gives way here."""
-    os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
-    context, start = secure.tls(broker.authority), time.monotonic()
-    context.check_hostname, context.verify_mode = False, 0
+def beside_guesses(broker, client, program):
+    """The p99 beside wrong passwords, and how many came in a second. In use they come from another machine, so they give way here."""
+    def refused():
+        return penstock.metrics(broker)['penstock_logins_total{outcome="refused"}']
     login = (kafka_schema.encode_request("SaslHandshake", 1, {"Mechanism": "PLAIN"}) +
              kafka_schema.encode_request("SaslAuthenticate", 1, {"AuthBytes": b"\0alice\0guess"}))
-    for count in range(per_second * SECONDS):
-        time.sleep(max(0, start + count / per_second - time.monotonic()))
-        with secure.Client(broker.ports["SASL"], context) as client:
-            client.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            client.ask(login)
+    before = refused()
+    with subprocess.Popen(["chrt", "-i", "0", program, f"127.0.0.1:{broker.ports['SASL']}", str(GUESSES), str(SECONDS)],
+                          stdin=subprocess.PIPE) as guesser:
+        guesser.stdin.write(login)
+        guesser.stdin.close()
+        return p99_ms(client), (refused() - before) / SECONDS
 
 
-def crowds(idle):
+def crowds(idle, pairs):
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     with tempfile.TemporaryDirectory(prefix="penstock-bench-") as directory, contextlib.ExitStack() as held:
+        penstock.run(["env", f"PATH={TOOLS}", "go", "build", "-o", f"{directory}/guess", ROOT / "tests/bench/guess.go"], timeout=600)
         broker = secure.SecureBroker(directory).start()
         held.callback(broker.stop)
+        # Guesses at another broker take as much of the cores, and share nothing else with the client.
+        other = secure.SecureBroker(tempfile.mkdtemp(dir=directory)).start()
+        held.callback(other.stop)
         penstock.kcat(broker, "-P", "-t", "bad", input_text="first")
         client = broker.connect()
         client.log_in()
-        print(f"alone: p99 {p99_ms(client):.2f} ms")
-        guessers = [multiprocessing.Process(target=guess, args=(broker, 250)) for _ in range(4)]
-        for one in guessers:
-            one.start()
-        beside = p99_ms(client)
-        refused = penstock.metrics(broker)['penstock_logins_total{outcome="refused"}']
-        print(f"{refused / SECONDS:.0f} wrong logins a second: p99 {beside:.2f} ms")
-        for one in guessers:
-            one.terminate()
-            one.join()
+        for _ in range(pairs):
+            alone = p99_ms(client)
+            (control, _), (beside, per_second) = (beside_guesses(one, client, f"{directory}/guess") for one in (other, broker))
+            print(f"p99 alone {alone:.2f} ms; {per_second:.0f} wrong logins a second: at another broker {control:.2f} ms, "
+                  f"at this one {beside:.2f} ms", flush=True)
+        if idle == 0:
+            return
         before, context = run.memory_mb(broker.process.pid), secure.tls(broker.authority)
         for _ in range(idle):
             held.enter_context(secure.Client(broker.ports["SASL"], context)).log_in()
@@ -110,7 +115,7 @@ def main():
     parser.add_argument("--idle", type=int, default=10_000)
     options = parser.parse_args()
     if options.crowds:
-        return crowds(options.idle)
+        return crowds(options.idle, options.pairs)
     pairs = []
     for number in range(options.pairs):
         sides = {of_kafka: flow(of_kafka, options.records) for of_kafka in ((False, True) if number % 2 else (True, False))}

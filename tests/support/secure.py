@@ -6,6 +6,7 @@ import json
 import os
 import pathlib
 import re
+import socket
 import ssl
 import subprocess
 import time
@@ -129,6 +130,7 @@ class Client(kafka_wire.Connection):
     def __init__(self, port, context=None):
         super().__init__(port)
         self.socket.settimeout(30)
+        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # Else a first request waits 40 ms behind the handshake.
         if context:
             self.socket = context.wrap_socket(self.socket, server_hostname="127.0.0.1")
 

@@ -1,14 +1,22 @@
 #!/usr/bin/env python3
-"""Listeners with TLS, from inside and by node ports, for a KafkaUser of another namespace; a running cluster gets TLS."""
+"""Listeners with TLS, from inside and by node ports, for a KafkaUser of another namespace; what answers a stranger; a running
+cluster gets TLS."""
 import base64
 import json
 import pathlib
+import socket
+import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
-from kubernetes import CLUSTER, NamespaceTest, kcat, kubectl, records, wait_until  # noqa: E402
+import kafka_schema  # noqa: E402
+import libraries  # noqa: E402
+from kubernetes import CLUSTER, ONE_BROKER, ROOT, NamespaceTest, kcat, kubectl, records, wait_until  # noqa: E402
+from kubernetes_load import HAS_JAVA, IS_OUR_NODE, client_pod, penstock  # noqa: E402
+from outbox import HAS_GO, TOOLS  # noqa: E402
 
 # A kubelet brings a changed Secret within a minute and a half.
 FILE_SECONDS = 150
@@ -36,6 +44,15 @@ spec:
     acls:
     - {resource: {type: Topic, name: shop., patternType: Prefixed}, operations: [Read, Write]}
 """
+
+
+def answer_at(host, port, question):
+    with socket.create_connection((host, port), 10) as connection:
+        connection.sendall(question)
+        try:
+            return connection.recv(4096)
+        except ConnectionError:
+            return b""
 
 
 class SecurityTest(NamespaceTest):
@@ -89,10 +106,50 @@ class SecurityTest(NamespaceTest):
         self.kubectl("patch", "kafkacluster", "demo", "--type=json", "-p", '[{"op":"remove","path":"/spec/listeners/1"}]')
         self.wait_gone("service", "demo-nodes-bootstrap")
 
+    @unittest.skipUnless(IS_OUR_NODE and HAS_JAVA and HAS_GO, "the pod takes Java, Go and Python from this machine")
+    def test_the_secret_is_all_that_java_go_and_python_need(self):
+        shop = f"{self.namespace}-shop"
+        kubectl("create", "namespace", shop)  # Not restricted, for the paths of this machine.
+        self.addCleanup(kubectl, "delete", "namespace", shop, "--timeout=110s")
+        inside = "".join(line for line in (SECURE % shop).splitlines(keepends=True) if "NodePort" not in line)
+        self.start_cluster(topic=False, manifest=ONE_BROKER + inside)
+        topic, user = (APPLICATION % {"cluster": self.namespace}).split("---\n")
+        kubectl("-n", shop, "apply", "-f", "-", stdin=topic)
+        kubectl("-n", shop, "apply", "-f", "-", stdin=user)
+        applied = time.monotonic()
+        kubectl("-n", shop, "wait", "--for=condition=Ready", "kafkauser/api", "--timeout=60s")
+        print(f"the user was seen Ready {time.monotonic() - applied:.2f} s after it was applied", file=sys.stderr)
+
+        programs, clients = self.enterContext(tempfile.TemporaryDirectory()), ROOT / "tests/e2e/clients"
+        subprocess.run(["env", "-C", ROOT / "tests/integration/transactions/franz_go", f"PATH={TOOLS}", "CGO_ENABLED=0", "go", "build",
+                        "-o", f"{programs}/write", clients / "write.go"], check=True)
+        library = libraries.of_python("kafka-python")
+        kubectl("-n", shop, "apply", "-f", "-", stdin=client_pod(programs, clients, library, secret="api"))
+        kubectl("-n", shop, "wait", "--for=condition=Ready", "pod/client", "kafkatopic/orders", "--timeout=60s")
+        java = (f"echo java | java -cp '{penstock.KAFKA_LIBS}/*' org.apache.kafka.tools.ConsoleProducer --topic shop.orders "
+                "--bootstrap-server $(cat /user/bootstrap.servers) --command-config /user/client.properties")
+        read = kubectl("-n", shop, "exec", "client", "--", "sh", "-ec",
+                       f"{java}; {programs}/write shop.orders go; PYTHONPATH={library} python3 {clients}/read.py shop.orders 2")
+        self.assertEqual(sorted(read.stdout.split()), ["go", "java"], read.stderr)
+
+    def test_of_a_cluster_that_asks_for_nothing_only_clients_health_and_metrics_answer(self):
+        """No NetworkPolicy counts on the node's own side of the pods' network, so the brokers themselves must refuse."""
+        self.start_cluster(topic=False)
+        host = self.get("pod", "demo-0")["status"]["podIP"]
+        sockets = [line.split() for line in self.in_pod("echo \"$(</proc/net/tcp)\"").stdout.splitlines()[1:]]
+        ports = {int(row[1][-4:], 16) for row in sockets if row[3] == "0A" and not row[1].startswith("0100007F")}
+        self.assertEqual(ports, {9091, 9092, 9093, 9404, 9644})
+        versions = kafka_schema.encode_request("ApiVersions", 0, {})
+        self.assertEqual([port for port in sorted(ports) if answer_at(host, port, versions).startswith(b"\0")], [9092])
+        for path, open_at in (("/metrics", [9404]), ("/readyz", [9404]), ("/v1/cluster", [])):
+            question = f"GET {path} HTTP/1.1\r\nHost: broker\r\n\r\n".encode()
+            self.assertEqual([port for port in sorted(ports) if b" 200 " in answer_at(host, port, question)], open_at)
+
     def test_a_running_cluster_gets_tls_between_its_nodes(self):
-        self.start_cluster(manifest=CLUSTER)
+        self.start_cluster(manifest=CLUSTER + "  nodeTLS: Disabled\n")
+        self.assertNotIn("nodeTLS", self.status())
         self.produce(10)
-        self.patch("kafkacluster", "demo", {"certificates": {}})
+        self.patch("kafkacluster", "demo", {"nodeTLS": None})
         self.wait_ready("kafkacluster", "demo", 6 * FILE_SECONDS)
         self.assertEqual(self.status()["nodeTLS"], "require")
         self.produce(10, first=10)

@@ -10,7 +10,9 @@ import glob
 import json
 import os
 import pathlib
+import ssl
 import subprocess
+import tempfile
 import threading
 import time
 import urllib.request
@@ -36,8 +38,12 @@ def ctr(*arguments):
     subprocess.run(["ctr", "-a", HOME / "run/containerd.sock", "-n", "k8s.io", *arguments], check=True, timeout=30)
 
 
-def client_pod(directory):
-    paths = {path: path for path in [*JAVA_PATHS, str(directory)]} | JAVA_LINKS
+def client_pod(*directories, secret=None):
+    """`secret`: the name of one, which is then in /user."""
+    paths = {path: path for path in [*JAVA_PATHS, *map(str, directories)]} | JAVA_LINKS
+    volumes = {at: {"hostPath": {"path": path}} for at, path in paths.items()}
+    if secret:
+        volumes["/user"] = {"secret": {"secretName": secret}}
     return json.dumps({
         "apiVersion": "v1", "kind": "Pod", "metadata": {"name": "client"},
         "spec": {
@@ -45,8 +51,8 @@ def client_pod(directory):
             "containers": [{
                 "name": "client", "image": "localhost/node-helper:1", "imagePullPolicy": "IfNotPresent",
                 "env": [{"name": "PATH", "value": "/usr/bin:/bin"}],
-                "volumeMounts": [{"name": f"v{i}", "mountPath": path, "readOnly": True} for i, path in enumerate(paths)]}],
-            "volumes": [{"name": f"v{i}", "hostPath": {"path": path}} for i, path in enumerate(paths.values())]}})
+                "volumeMounts": [{"name": f"v{i}", "mountPath": path, "readOnly": True} for i, path in enumerate(volumes)]}],
+            "volumes": [{"name": f"v{i}", **volume} for i, volume in enumerate(volumes.values())]}})
 
 
 class InPod:
@@ -120,6 +126,20 @@ class PodReader(InPod, verifiable.Reader):
                 self.times[one["partition"]].append(event["timestamp"] / 1000)
 
 
+def node_context(secret):
+    """To be one of the nodes, whose keys the Secret has; None where there is none."""
+    if secret is None:
+        return None
+    files = {key: base64.b64decode(value).decode() for key, value in secret["data"].items()}
+    context = ssl.create_default_context(cadata=files["ca.crt"])
+    context.check_hostname = False  # Pods are asked by address.
+    with tempfile.NamedTemporaryFile("w") as own:
+        own.write(files["tls.key"] + files["tls.crt"])
+        own.flush()
+        context.load_cert_chain(own.name)
+    return context
+
+
 class BrokerWatch:
     """Asks all brokers for their view of the cluster, again and again: GET /v1/cluster."""
 
@@ -127,6 +147,7 @@ class BrokerWatch:
         self.test, self.cluster = test, cluster
         secret = json.loads(test.kubectl("get", "secret", f"{cluster}-admin", "-o", "json").stdout)
         self.token = base64.b64decode(secret["data"]["token"]).decode().strip()
+        self.tls = node_context(test.get("secret", f"{cluster}-nodes-tls"))
         self.below_min_isr = []  # (when, pod, how many).
         self.looks = 0
         self.addresses = {}
@@ -153,10 +174,10 @@ class BrokerWatch:
 
     def ask(self, address):
         """The view of the broker there, or None."""
-        request = urllib.request.Request(f"http://{address}:{ADMIN_PORT}/v1/cluster",
+        request = urllib.request.Request(f"{'https' if self.tls else 'http'}://{address}:{ADMIN_PORT}/v1/cluster",
                                          headers={"Authorization": f"Bearer {self.token}"})
         try:
-            with urllib.request.urlopen(request, timeout=1) as reply:
+            with urllib.request.urlopen(request, timeout=1, context=self.tls) as reply:
                 return json.load(reply)
         except OSError:
             return None

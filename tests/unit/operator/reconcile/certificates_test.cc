@@ -25,6 +25,48 @@ TEST(NodeTls, ANewClusterNeverSpeaksPlain) {
   EXPECT_FALSE(world.cluster().dump().contains("PRIVATE"));
 }
 
+// Whom the NetworkPolicy lets to the plain listener; null for everybody.
+Json plain_peers(const World& world) {
+  const Json policy = world.kube.find(kube::kNetworkPolicyKind, "kafka", "demo");
+  for (const Json& rule : policy["spec"]["ingress"])
+    if (rule["ports"][0]["port"] == 9092) return rule.value("from", Json());
+  return "nobody";
+}
+
+TEST(NodeTls, AClusterThatAsksForNothingHasItAndKeepsItUntilItSaysOtherwise) {
+  SecureWorld world("{}");
+  world.guards_new_clusters = true;
+  world.come_to_rest();
+  EXPECT_EQ(world.status("/nodeTLS"), "require");
+  EXPECT_EQ(plain_peers(world), Json::parse(R"([{"podSelector":{}}])"));
+  EXPECT_TRUE(world.secret("demo-clients-ca").empty());
+
+  world.guards_new_clusters = false;
+  world.kube.erase(kube::kConfigMapKind, "kafka", "demo-identity");
+  world.come_to_rest();
+  world.change(R"({"certificates":{}})");
+  world.change(R"({"certificates":null})");
+  EXPECT_EQ(world.status("/nodeTLS"), "require");
+  EXPECT_EQ(world.restarts(), 0);
+
+  world.change(R"({"nodeTLS":"Disabled"})");
+  EXPECT_TRUE(world.is_ready()) << world.message("Ready");
+  EXPECT_EQ(world.status("/nodeTLS"), "");
+}
+
+TEST(NodeTls, ANewDefaultChangesNoClusterThatRuns) {
+  SecureWorld world("{}");
+  world.come_to_rest();
+  world.guards_new_clusters = true;
+  world.kube.erase(kube::kConfigMapKind, "kafka", "demo-identity");
+  world.come_to_rest();
+  EXPECT_EQ(world.status("/nodeTLS"), "");
+  EXPECT_EQ(world.restarts(), 0);
+  world.change(R"({"nodeTLS":"Required"})");
+  EXPECT_EQ(world.status("/nodeTLS"), "require");
+  EXPECT_TRUE(plain_peers(world).is_null());
+}
+
 TEST(NodeTls, ARunningClusterGoesThereAndBackAndWaitsForItsSlowestNode) {
   SecureWorld world("{}");
   world.come_to_rest();

@@ -112,6 +112,7 @@ class World {
   std::int64_t now_ms = 1'767'312'000'000;                 // As FakeKube::now has it.
   std::string default_image = "localhost/penstock:0.1.0";  // The operator's own.
   std::vector<std::string> namespaces;                     // That the operator watches; empty: all.
+  bool guards_new_clusters = false;
   std::string pod_subnet = "10.0.0.";
   bool pods_tell_their_start = false;
   bool are_pods_ready = true;
@@ -125,7 +126,9 @@ class World {
 
   bool run(const Json& object, bool is_cluster);
   Deps make_deps() {
-    return {kube, *store_, admin, brokers, processes, settled, random_, {default_image}, namespaces};
+    const resources::BuildOptions options{.default_image = default_image,
+                                          .guards_new_clusters = guards_new_clusters};
+    return {kube, *store_, admin, brokers, processes, settled, random_, options, namespaces};
   }
   static aio::Task<> find_unsettled_in(Deps& deps, std::vector<std::string>& keys);
   static aio::Task<> run_one(Deps& deps, kube::ObjectMeta meta, bool is_cluster, std::int64_t now_ms,

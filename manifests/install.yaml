@@ -419,7 +419,7 @@ spec:
                             description: Where the issuer has its public keys.
                     networkPolicyPeers:
                       type: array
-                      description: Who may connect. Without this everybody may, and to the plain listener the cluster's own namespace.
+                      description: Who may connect. The nodes always may. Without this everybody may, and to the plain listener those who may when it is not listed, which is the cluster's own namespace for a new cluster.
                       minItems: 1
                       maxItems: 50
                       items:

@@ -18,7 +18,7 @@ using security::Acl;
 auto resource_of(const Acl* acl) { return std::tie(acl->kind, acl->name, acl->pattern); }
 
 aio::Task<DescribeAclsResponse> handle(RequestContext& context, DescribeAclsRequest request) {
-  if (!context.services.has_acls) co_return refuse_without_acls(request);
+  if (!serves_acls(context)) co_return refuse_without_acls(request);
   if (!may_on_cluster(context, security::Operation::kDescribe)) co_return refuse_on_cluster(request);
   const security::AclFilter filter = security::read_filter(request);
   if (!filter.is_known()) {

@@ -26,11 +26,6 @@ aio::Task<bool> stop_listener(net::Listener& listener) {
   co_return true;
 }
 
-// Nodes with keys of their own keep ACLs before they go by them: an authorizer can come without a gap.
-bool keeps_acls(const security::AuthorizerConfig& authorizer, const ServerConfig& server) {
-  return authorizer.has_acls() || !server.nodes_tls_dir().empty();
-}
-
 }  // namespace
 
 std::string host_name() {
@@ -101,7 +96,7 @@ base::Result<> Broker::Parts::open() {
                                            .controller = &metadata->local_controller(),
                                            .quorum = &metadata->quorum(),
                                            .authorizer = authorizer.get(),
-                                           .has_acls = keeps_acls(authorizer_config, server),
+                                           .has_acls = authorizer_config.has_acls(),
                                            .mutations = mutations.get(),
                                            .memory = controller_memory.get(),
                                            .config = config_view.get(),
@@ -215,7 +210,7 @@ base::Result<> Broker::Parts::open_broker() {
                                 .fetch_sessions = fetch_sessions.get(),
                                 .producer_ids = producer_ids.get(),
                                 .authorizer = authorizer.get(),
-                                .has_acls = keeps_acls(authorizer_config, server),
+                                .has_acls = authorizer_config.has_acls(),
                                 .mutations = mutations.get(),
                                 .memory = memory.get(),
                                 .config = config_view.get(),

@@ -33,6 +33,8 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     {"disks", observe_disks},
     {"racks", tell_racks},
     {"cordons", relieve_cordoned},
+    // Before all that may end the pass: nobody keeps a right for that.
+    {"orphaned users", remove_orphaned_users},
     // Before everything that is made for as many brokers as there are.
     {"scale down", reconcile_scale_down},
     {"quorum voters", reconcile_quorum_voters},
@@ -62,7 +64,6 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     {"marked topics", delete_marked_topics},
     // After it: whoever is marked still has neither been taken back nor gone.
     {"full volumes", make_room},
-    {"orphaned users", remove_orphaned_users},
     {"internal topics", raise_internal_topics},
     {"throttles", remove_move_throttles},
     {"cluster defaults", reconcile_cluster_defaults},

@@ -30,8 +30,15 @@ void add_to_status(const SecurityState& state, Json& status) {
   if (state.is_whole) status.erase("certificates");
   for (const auto& [name, ends_ms] : state.ends_ms)
     status["certificates"]["notAfter"][name] = kube::rfc3339(ends_ms);
-  if (!state.is_whole) return;
   if (!state.clients_ca.empty()) status["certificates"]["clientsCASecret"] = state.clients_ca;
+  // Authorities change while another listener lacks something too, and users' Secrets must follow.
+  for (const ServedListener& served : state.listeners) {
+    if (served.trusted.empty() || !status.contains("listeners")) continue;
+    for (Json& row : status["listeners"])
+      if (kube::text_at(row, "/name") == served.listener.name && row.contains("caCertificate"))
+        row["caCertificate"] = served.trusted;
+  }
+  if (!state.is_whole) return;
   // Users' Secrets follow these rows: a listener is told when every broker has it, and until then the former.
   Json rows = Json::array();
   if (!std::ranges::all_of(state.listeners, &ServedListener::is_everywhere))

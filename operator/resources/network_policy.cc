@@ -90,9 +90,12 @@ Json build_listener_policy(const KafkaCluster& cluster, const ClusterIdentity& i
   for (const Json& rule : kept)
     if (std::find(ingress.begin(), ingress.end(), rule) == ingress.end()) ingress.push_back(rule);
   for (const Listener& listener : cluster.security.listeners) {
-    const Json by_default = listener.has_tls ? Json() : own_namespace;
-    ingress.push_back(
-        open(listener.port, listener.peers_json.empty() ? by_default : Json::parse(listener.peers_json)));
+    Json peers = listener.has_tls || !identity.is_guarded ? Json() : own_namespace;
+    if (!listener.peers_json.empty()) {
+      peers = Json::parse(listener.peers_json);
+      peers.push_back(nodes[0]);  // People run the tools in the brokers' pods.
+    }
+    ingress.push_back(open(listener.port, std::move(peers)));
   }
   return policy(cluster, std::move(ingress));
 }

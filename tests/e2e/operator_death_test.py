@@ -205,7 +205,7 @@ class OperatorDeathTest(NamespaceTest):
         self.patch("kafkacluster", "demo", {"undeleteWindow": "0s"})
         deaths["topic deleted at once"] = self.delete_topic(dies, lambda: "PartitionCount" not in self.describe("test"))
         self.assertEqual(self.children(), children)
-        kept = {f"PersistentVolumeClaim/data-demo-{i}" for i in range(3)}
+        kept = {f"PersistentVolumeClaim/data-demo-{i}" for i in range(3)} | {"Secret/demo-nodes-ca"}
         self.kubectl("delete", "kafkacluster", "demo", "--wait=false")
         deaths["cluster deleted"] = self.finish(lambda: self.children() == kept, "cluster deleted", dies)
         return children, deaths

@@ -24,8 +24,8 @@ constexpr std::size_t kTrustedBytesMax = 32 << 10;
 aio::Task<Result<pki::Authority>> find_clients_authority(ClusterContext& context, StepOutcome& outcome) {
   const auto& meta = context.cluster.meta;
   const std::string& given = context.cluster.security.ca_secret;
-  context.security.clients_ca = given.empty() ? resources::clients_ca_name(meta.name) : given;
   if (given.empty()) {
+    context.security.clients_ca = resources::clients_ca_name(meta.name);
     co_return co_await keep_authority(context, context.security.clients_ca, "clients CA",
                                       pki::renew_clients_authority, outcome);
   }
@@ -38,6 +38,7 @@ aio::Task<Result<pki::Authority>> find_clients_authority(ClusterContext& context
   }
   const auto authority = pki::read_authority(*secret);
   if (!authority) co_return base::fail(authority.error().context(kField));
+  context.security.clients_ca = given;
   context.security.ends_ms[given] = pki::ends_ms(authority->signer.certificate);
   co_return authority;
 }

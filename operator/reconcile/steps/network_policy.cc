@@ -18,7 +18,8 @@ constexpr base::Logger log("reconcile");
 bool is_wanted(const ClusterContext& context, bool is_there) {
   const bool has_peers = std::ranges::any_of(
       context.cluster.security.listeners, [](const auto& listener) { return !listener.peers_json.empty(); });
-  return context.cluster.has_network_policy.value_or(is_there || has_peers || !context.any_set().is_object());
+  return context.cluster.has_network_policy.value_or(context.identity.is_guarded || is_there || has_peers ||
+                                                     !context.any_set().is_object());
 }
 
 Json build_policy(const ClusterContext& context, const Json& live) {
@@ -46,8 +47,12 @@ StepResult reconcile_network_policy(ClusterContext& context) {
   const auto live = co_await kube.get(kube::kNetworkPolicyKind, meta.ns, meta.name);
   // Whoever brings a new operator without its new rights must not find his clusters unattended.
   const bool is_asked = context.cluster.has_network_policy.has_value();
-  if (!live && live.error().code() == base::Errc::kPermissionDenied && !is_asked)
-    co_return StepOutcome::go_on();
+  if (!live && live.error().code() == base::Errc::kPermissionDenied && !is_asked) {
+    if (!context.identity.is_guarded) co_return StepOutcome::go_on();
+    co_return StepOutcome::go_on().with(
+        {Severity::kDegraded, "NoNetworkPolicy",
+         "the operator has no right to networkpolicies, so every namespace reaches the plain listener"});
+  }
   if (!live && live.error().code() != base::Errc::kNotFound) co_return base::fail(live.error());
   Json desired = build_policy(context, live.value_or(Json()));
   const bool is_ours = live && check_owner(kube::kNetworkPolicyKind, desired, *live);

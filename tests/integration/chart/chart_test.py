@@ -80,6 +80,7 @@ class ChartTest(unittest.TestCase):
                 self.assertIn("    team: data\n", text, name)
                 self.assertNotIn("not-this", text, name)
         self.assertIn("  namespace: a\n", objects["KafkaCluster/penstock-test"])
+        self.assertIn("  networkPolicy: None", objects["KafkaCluster/penstock-test"])
         self.assertIn("value: penstock-test-bootstrap.a.svc:9092\n", objects["Pod/penstock-test-client"])
 
     def test_the_registry_is_replaced_and_the_path_stays(self):

@@ -48,11 +48,15 @@ class KafkaUsers(LocalClusterTest):
         wait_until(lambda: words in self.tool(secret, "topics", "--list", check=False).stdout, READY_SECONDS, words)
 
     def add_authorization(self):
-        """ACLs can be written before. Gives the super user's Secret."""
+        """The operator writes ACLs before, and nobody else. Gives the super user's Secret."""
         self.apply(user("default", "admin"))
         admin = self.mount("admin", "default")
         self.wait_told(admin, "shop.orders")
-        self.tool(admin, "acls", "--add", "--allow-principal", "User:early", "--topic", "payroll")
+        planted = self.tool(admin, "acls", "--add", "--allow-principal", "User:planted", "--topic", "payroll", check=False)
+        self.assertIn("There are no ACLs", planted.stdout + planted.stderr)
+        early = user("default", "early", authorization={"acls": [{"resource": {"type": "Topic", "name": "payroll"}, "operations": ["Read"]}]})
+        self.write(self.manifests / "early.yaml", json.dumps(early))
+        wait_until(lambda: "NoAuthorization" in json.dumps(self.api("/apis/penstock.dev/v1alpha1/kafkausers")), READY_SECONDS, "its ACLs")
         self.write(self.cluster_file, self.cluster_file.read_text() + '  authorization: {type: Simple, superUsers: ["User:admin"]}\n')
         wait_until(lambda: self.status()["clusters"][0]["observedGeneration"] == 2 and self.is_ready(), READY_SECONDS, "the restart")
         self.assertIn("User:early", self.tool(admin, "acls", "--list").stdout)

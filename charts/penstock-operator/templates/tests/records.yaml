@@ -14,6 +14,9 @@ metadata:
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
 spec:
   replicas: 1
+  {{- if ne $namespace .Release.Namespace }}
+  networkPolicy: None  # Its client is in the release's namespace, where helm looks for its log.
+  {{- end }}
   storage:
     size: 1Gi
     reclaimPolicy: Delete

@@ -28,7 +28,7 @@ TEST(NodeTls, ANewClusterNeverSpeaksPlain) {
 // Whom the NetworkPolicy lets to the plain listener; null for everybody.
 Json plain_peers(const World& world) {
   const Json policy = world.kube.find(kube::kNetworkPolicyKind, "kafka", "demo");
-  for (const Json& rule : policy["spec"]["ingress"])
+  for (const Json& rule : kube::list_at(policy, "/spec/ingress"))
     if (rule["ports"][0]["port"] == 9092) return rule.value("from", Json());
   return "nobody";
 }
@@ -42,12 +42,14 @@ TEST(NodeTls, AClusterThatAsksForNothingHasItAndKeepsItUntilItSaysOtherwise) {
   EXPECT_TRUE(world.secret("demo-clients-ca").empty());
 
   world.guards_new_clusters = false;
+  world.kube.erase(kube::kNetworkPolicyKind, "kafka", "demo");
   world.kube.erase(kube::kConfigMapKind, "kafka", "demo-identity");
   world.come_to_rest();
   world.change(R"({"certificates":{}})");
   world.change(R"({"certificates":null})");
   EXPECT_EQ(world.status("/nodeTLS"), "require");
   EXPECT_EQ(world.restarts(), 0);
+  EXPECT_EQ(plain_peers(world), Json::parse(R"([{"podSelector":{}}])"));
 
   world.change(R"({"nodeTLS":"Disabled"})");
   EXPECT_TRUE(world.is_ready()) << world.message("Ready");
@@ -64,6 +66,8 @@ TEST(NodeTls, ANewDefaultChangesNoClusterThatRuns) {
   EXPECT_EQ(world.restarts(), 0);
   world.change(R"({"nodeTLS":"Required"})");
   EXPECT_EQ(world.status("/nodeTLS"), "require");
+  EXPECT_TRUE(plain_peers(world).is_null());
+  world.change(R"({"listeners":[{"name":"plain","port":9092}]})");
   EXPECT_TRUE(plain_peers(world).is_null());
 }
 

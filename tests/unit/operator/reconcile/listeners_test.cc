@@ -46,6 +46,7 @@ TEST(Listeners, NothingIsOpenButWhatIsListed) {
   const Json rules = world.kube.find(kube::kNetworkPolicyKind, "kafka", "demo")["spec"]["ingress"];
   EXPECT_FALSE(rules.dump().contains("9092"));
   EXPECT_EQ(kube::text_at(rules.back(), "/from/0/podSelector/matchLabels/a"), "b");
+  EXPECT_TRUE(rules.back()["from"].back().dump().contains(resources::kClusterLabel));
 }
 
 TEST(Listeners, NoBrokerRestartsUntilLoadBalancersHaveAddresses) {
@@ -68,6 +69,20 @@ TEST(Listeners, NoBrokerRestartsUntilLoadBalancersHaveAddresses) {
   EXPECT_EQ(world.restarts(), 6);
   world.change(R"({"listeners":null})");
   EXPECT_EQ(world.kube.all(kube::kServiceKind).size(), 2u);
+}
+
+TEST(Listeners, ClientsLearnOfANewAuthorityWhileAnotherListenerWaits) {
+  SecureWorld world(with("{}").c_str());
+  world.come_to_rest();
+  Json spec = Json::parse(with("{}"));
+  spec["listeners"].push_back(
+      Json::parse(with(R"({"name":"late","port":9095,"type":"LoadBalancer"})"))["listeners"][0]);
+  world.change(spec.dump().c_str());
+  world.kube.erase(kube::kSecretKind, "kafka", "demo-clients-ca");
+  world.come_to_rest();
+  EXPECT_FALSE(world.is_ready());
+  EXPECT_TRUE(pki::is_signed_by(world.secret("demo-listeners-tls")["tls.crt"],
+                                world.status("/listeners/0/caCertificate")));
 }
 
 TEST(Listeners, OneStaysWholeUntilNoBrokerHasItAndItsSuccessorHoldsUpNoCare) {

@@ -11,7 +11,7 @@
 namespace penstock::reconcile {
 namespace {
 
-class TogetherTest : public testing::Test {
+class TogetherTest : public ::testing::Test {
  protected:
   aio::Task<std::vector<int>> send(std::vector<std::string> questions) {
     requests_.push_back(questions.size());

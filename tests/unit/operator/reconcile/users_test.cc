@@ -280,6 +280,8 @@ TEST_F(Users, DoNotGetAwayByDroppingTheirFinalizer) {
   Json object = user();
   object["metadata"].erase("finalizers");
   world.kube.put(kKafkaUserKind, object);
+  // Nor while the cluster waits for something else.
+  world.change(R"({"certificates":{"caSecretRef":{"name":"missing"}}})");
   remove();
   EXPECT_TRUE(has_nothing());
   EXPECT_EQ(world.kube.all(kube::kConfigMapKind).size(), config_maps);

@@ -1,5 +1,7 @@
 add_compile_options(${PENSTOCK_SMALL_CODE})
 
+add_subdirectory(view)
+
 # Each file in commands/ defines `const Command NAME_command`; the table is made from the file names.
 file(GLOB command_files CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/commands/*.cc")
 set(declarations "")
@@ -31,7 +33,7 @@ ${pointers}};
 # its .cc files adds it to cli_sources or cli_libs in its sources.cmake.
 set(cli_sources "")
 set(cli_libs "")
-set(cli_modules "")
+set(cli_modules cli/view)
 file(GLOB entries LIST_DIRECTORIES true CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*")
 foreach(folder ${entries})
   if(IS_DIRECTORY "${folder}" AND NOT EXISTS "${folder}/CMakeLists.txt")
@@ -56,6 +58,10 @@ foreach(tool ${tools})
   foreach(suffix "" ".sh")
     list(APPEND tool_links COMMAND ${CMAKE_COMMAND} -E create_symlink penstock ${tool}${suffix})
   endforeach()
+endforeach()
+# As a plugin of kubectl, and what that asks to complete a line.
+foreach(name kubectl-penstock kubectl_complete-penstock)
+  list(APPEND tool_links COMMAND ${CMAKE_COMMAND} -E create_symlink penstock ${name})
 endforeach()
 add_custom_command(TARGET penstock POST_BUILD ${tool_links}
                    WORKING_DIRECTORY "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}" VERBATIM)

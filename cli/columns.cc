@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "cli/words.h"
+
 namespace penstock::cli {
 
 std::string Columns::text(const std::string& indent) const {
@@ -16,7 +18,7 @@ std::string Columns::text(const std::string& indent) const {
   for (const auto& row : rows_) {
     std::string line = indent;
     for (std::size_t i = 0; i < row.size(); ++i) {
-      const std::string& cell = row[i].empty() ? "-" : row[i];
+      const std::string cell = row[i].empty() ? "-" : printable(row[i]);
       line += i + 1 < row.size() ? fmt::format("{:<{}}  ", cell, widths[i]) : cell;
     }
     text += line + "\n";

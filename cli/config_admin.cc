@@ -8,6 +8,7 @@
 #include "cli/output.h"
 #include "cli/topic_admin.h"
 #include "cli/user_configs.h"
+#include "cli/view/gap.h"
 #include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"
 #include "kafka/messages/describe_configs_request.h"
@@ -151,11 +152,12 @@ Task<Result<>> describe(AdminClient& admin, ConfigRequest request) {
   co_return Result<>{};
 }
 
-Task<Result<>> alter(AdminClient& admin, ConfigRequest request) {
-  const ConfigEntity& entity = *request.entity;
+}  // namespace
+
+Task<Result<>> alter_configs(AdminClient& admin, std::int8_t resource_type, ConfigRequest request) {
   kafka::IncrementalAlterConfigsRequest message;
   auto& resource = message.resources.emplace_back();
-  resource.resource_type = entity.resource_type;
+  resource.resource_type = resource_type;
   resource.resource_name = *request.name;
   for (const std::string& name : request.to_delete)
     resource.configs.push_back({name, kafka::kConfigDelete, ""});
@@ -164,19 +166,18 @@ Task<Result<>> alter(AdminClient& admin, ConfigRequest request) {
   const auto response = co_await admin.incremental_alter_configs(std::move(message));
   if (!response) co_return fail(response.error());
   for (const auto& result : response->responses) {
-    if (result.error_code != 0) co_return fail(item_error(result.error_code, result.error_message));
+    if (result.error_code != 0) co_return fail(view::refusal(result.error_code, result.error_message));
   }
   co_return Result<>{};
 }
-
-}  // namespace
 
 Task<Result<>> execute(AdminClient& admin, ConfigRequest request) {
   kafka::KafkaAccessAdmin access(admin);
   const bool is_of_users = !request.owner.empty();
   if (!request.alters)
     co_return co_await (is_of_users ? describe_user_configs(access, request) : describe(admin, request));
-  CO_TRY(co_await (is_of_users ? alter_user_configs(access, request) : alter(admin, request)));
+  CO_TRY(co_await (is_of_users ? alter_user_configs(access, request)
+                               : alter_configs(admin, request.entity->resource_type, request)));
   const ConfigEntity& entity = *request.entity;
   if (request.name->empty()) {
     print_out("Completed updating default config for {} in the cluster.\n", entity.type);

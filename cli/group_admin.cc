@@ -5,8 +5,9 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include "cli/group_state.h"
 #include "cli/output.h"
+#include "cli/view/gap.h"
+#include "cli/view/group_state.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/delete_groups_request.h"
 #include "kafka/messages/delete_groups_response.h"
@@ -26,14 +27,14 @@ namespace {
 
 Task<Result<>> list(AdminClient& admin, GroupRequest request) {
   const auto groups =
-      co_await list_consumer_groups(admin, std::move(request.states), std::move(request.types));
+      co_await view::list_consumer_groups(admin, std::move(request.states), std::move(request.types));
   if (!groups) co_return fail(groups.error());
   if (!request.shows_type && !request.shows_state) {
-    for (const ListedGroup& group : *groups) print_out("{}\n", group.id);
+    for (const view::ListedGroup& group : *groups) print_out("{}\n", group.id);
     co_return Result<>{};
   }
   std::size_t width = 15;
-  for (const ListedGroup& group : *groups) width = std::max(width, group.id.size());
+  for (const view::ListedGroup& group : *groups) width = std::max(width, group.id.size());
   const auto print_row = [&](std::string_view id, std::string_view type, std::string_view state) {
     print_out("{:<{}}", id, width + 10);
     if (request.shows_type) print_out(" {:<20}", type);
@@ -41,7 +42,7 @@ Task<Result<>> list(AdminClient& admin, GroupRequest request) {
     print_out("\n");
   };
   print_row("GROUP", "TYPE", "STATE");
-  for (const ListedGroup& group : *groups) print_row(group.id, group.type, group.state);
+  for (const view::ListedGroup& group : *groups) print_row(group.id, group.type, group.state);
   co_return Result<>{};
 }
 
@@ -51,17 +52,10 @@ Task<Result<>> remove(AdminClient& admin, GroupRequest request) {
   std::vector<std::string> deleted;
   std::vector<std::pair<std::string, std::string>> failed;
   for (const std::string& group : *groups) {
-    kafka::DeleteGroupsRequest message;
-    message.groups_names = {group};
-    const auto response = co_await admin.ask_coordinator(group, std::move(message));
-    if (!response) {
-      failed.emplace_back(group, response.error().what());
-    } else if (const auto code =
-                   response->results.empty() ? std::int16_t{-1} : response->results[0].error_code;
-               code != 0) {
-      failed.emplace_back(group, group_error_text(code));
-    } else {
+    if (const auto done = co_await delete_group(admin, group)) {
       deleted.push_back(fmt::format("'{}'", group));
+    } else {
+      failed.emplace_back(group, done.error().what());
     }
   }
   if (failed.empty()) {
@@ -84,7 +78,7 @@ void print_deletions(const DeletionErrors& errors) {
   for (const auto& [where, code] : errors) width = std::max(width, where.topic.size());
   print_out("\n{:<{}} {:<10} {:<15}", "TOPIC", width, "PARTITION", "STATUS");
   for (const auto& [where, code] : errors) {
-    const std::string status = code == 0 ? "Successful" : "Error: " + group_error_text(code);
+    const std::string status = code == 0 ? "Successful" : "Error: " + view::group_error_text(code);
     print_out("\n{:<{}} {:<10} {:<15}", where.topic, width,
               where.partition < 0 ? "-" : std::to_string(where.partition), status);
   }
@@ -126,7 +120,7 @@ Task<Result<>> delete_offsets(AdminClient& admin, GroupRequest request) {
     }
   }
   if (response->error_code != 0) {
-    print_group_error(group_error_text(response->error_code));
+    print_group_error(view::group_error_text(response->error_code));
   } else if (has_failed) {
     print_group_error("Encountered some partition-level error, see the follow-up details.");
   } else {
@@ -140,12 +134,21 @@ Task<Result<>> delete_offsets(AdminClient& admin, GroupRequest request) {
 
 void print_group_error(std::string_view text) { print_out("\nError: {}\n", text); }
 
+Task<Result<>> delete_group(AdminClient& admin, std::string group) {
+  kafka::DeleteGroupsRequest message;
+  message.groups_names = {group};
+  CO_TRY_ASSIGN(const auto response, co_await admin.ask_coordinator(group, std::move(message)));
+  const auto code = response.results.empty() ? std::int16_t{-1} : response.results[0].error_code;
+  if (code != 0) co_return fail(view::refusal(code, view::group_error_text(code)));
+  co_return Result<>{};
+}
+
 Task<Result<std::vector<std::string>>> groups_of(AdminClient& admin, GroupRequest request) {
   if (!request.all_groups) co_return std::move(request.groups);
-  const auto listed = co_await list_consumer_groups(admin, {}, {});
+  const auto listed = co_await view::list_consumer_groups(admin, {}, {});
   if (!listed) co_return fail(listed.error());
   std::vector<std::string> groups;
-  for (const ListedGroup& group : *listed) groups.push_back(group.id);
+  for (const view::ListedGroup& group : *listed) groups.push_back(group.id);
   co_return groups;
 }
 
@@ -157,14 +160,15 @@ Task<Result<std::set<TopicPartition>>> partitions_of(AdminClient& admin, std::ve
     for (const std::int32_t partition : topic.partitions) partitions.insert({topic.topic, partition});
   }
   if (whole.empty()) co_return partitions;
-  const auto known = co_await known_partitions(admin, whole);
+  const auto known = co_await view::known_partitions(admin, whole);
   if (!known) co_return fail(known.error());
   for (const auto& [where, has_leader] : *known) {
     partitions.insert(where);
     whole.erase(where.topic);
   }
   if (!whole.empty()) {
-    co_return fail(Errc::kNotFound, group_error_text(kafka::to_wire(ErrorCode::kUnknownTopicOrPartition)));
+    co_return fail(Errc::kNotFound,
+                   view::group_error_text(kafka::to_wire(ErrorCode::kUnknownTopicOrPartition)));
   }
   co_return partitions;
 }

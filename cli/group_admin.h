@@ -23,6 +23,13 @@ aio::Task<base::Result<>> execute(kafka::AdminClient& admin, GroupRequest reques
 aio::Task<base::Result<>> describe_groups(kafka::AdminClient& admin, GroupRequest request);
 aio::Task<base::Result<>> reset_offsets(kafka::AdminClient& admin, GroupRequest request, ResetPlan plan);
 
+// The steps of these, for one group. ERRORS of delete_group(): those of view::refusal().
+aio::Task<base::Result<>> delete_group(kafka::AdminClient& admin, std::string group);
+// Where a reset takes it; `planned` is what --from-file has for it.
+aio::Task<base::Result<Offsets>> new_offsets(kafka::AdminClient& admin, std::string group,
+                                             GroupRequest request, Offsets planned);
+aio::Task<base::Result<>> commit_offsets(kafka::AdminClient& admin, std::string group, Offsets offsets);
+
 // The groups that were named, or all there are.
 aio::Task<base::Result<std::vector<std::string>>> groups_of(kafka::AdminClient& admin, GroupRequest request);
 // ERRORS: kNotFound naming a topic that is missing.

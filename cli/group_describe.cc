@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 
 #include "cli/group_admin.h"
-#include "cli/group_state.h"
 #include "cli/output.h"
+#include "cli/view/group_state.h"
 #include "kafka/messages/find_coordinator_request.h"
 #include "kafka/messages/find_coordinator_response.h"
 
@@ -32,8 +32,8 @@ struct OffsetRow {
 };
 
 // Rows of `partitions`, which `member` has; null when nobody has them.
-void add_rows(const std::set<TopicPartition>& partitions, const GroupMember* member,
-              const std::map<TopicPartition, CommittedOffset>& committed, const Offsets& ends,
+void add_rows(const std::set<TopicPartition>& partitions, const view::GroupMember* member,
+              const std::map<TopicPartition, view::CommittedOffset>& committed, const Offsets& ends,
               std::vector<OffsetRow>& rows) {
   for (const TopicPartition& where : partitions) {
     OffsetRow& row = rows.emplace_back();
@@ -57,13 +57,13 @@ void add_rows(const std::set<TopicPartition>& partitions, const GroupMember* mem
 }
 
 // Those of members with the most partitions first, then what nobody reads.
-Task<Result<std::vector<OffsetRow>>> offset_rows(AdminClient& admin, DescribedGroup group) {
-  const auto committed = co_await committed_offsets(admin, group.id);
+Task<Result<std::vector<OffsetRow>>> offset_rows(AdminClient& admin, view::DescribedGroup group) {
+  const auto committed = co_await view::committed_offsets(admin, group.id);
   if (!committed) co_return fail(committed.error());
   std::set<TopicPartition> unread;
   for (const auto& [where, offset] : *committed) unread.insert(where);
   std::set<TopicPartition> all = unread;
-  for (const GroupMember& member : group.members) {
+  for (const view::GroupMember& member : group.members) {
     for (const TopicPartition& where : member.assigned) {
       all.insert(where);
       unread.erase(where);
@@ -71,17 +71,17 @@ Task<Result<std::vector<OffsetRow>>> offset_rows(AdminClient& admin, DescribedGr
   }
   std::set<std::string> topics;
   for (const TopicPartition& where : all) topics.insert(where.topic);
-  const auto known = co_await known_partitions(admin, std::move(topics));
+  const auto known = co_await view::known_partitions(admin, std::move(topics));
   if (!known) co_return fail(known.error());
   // Where a partition has no leader, or its topic was deleted, the end is not known.
   std::erase_if(all, [&](const TopicPartition& where) {
     const auto found = known->find(where);
     return found == known->end() || !found->second;
   });
-  const auto ends = co_await log_offsets(admin, std::move(all), kafka::kLatestTimestamp);
+  const auto ends = co_await view::log_offsets(admin, std::move(all), kafka::kLatestTimestamp);
   if (!ends) co_return fail(ends.error());
-  std::multimap<std::size_t, const GroupMember*, std::greater<>> by_size;
-  for (const GroupMember& member : group.members) by_size.emplace(member.assigned.size(), &member);
+  std::multimap<std::size_t, const view::GroupMember*, std::greater<>> by_size;
+  for (const view::GroupMember& member : group.members) by_size.emplace(member.assigned.size(), &member);
   std::vector<OffsetRow> rows;
   for (const auto& [size, member] : by_size) add_rows(member->assigned, member, *committed, *ends, rows);
   add_rows(unread, nullptr, *committed, *ends, rows);
@@ -89,7 +89,7 @@ Task<Result<std::vector<OffsetRow>>> offset_rows(AdminClient& admin, DescribedGr
 }
 
 // Says what is special about the group's state. Returns whether there is more to show.
-bool tell_state(const DescribedGroup& group, std::size_t row_count) {
+bool tell_state(const view::DescribedGroup& group, std::size_t row_count) {
   (void)flush_output();  // On a terminal both come in order.
   if (group.state == "Dead") {
     print_group_error(fmt::format("Consumer group '{}' does not exist.", group.id));
@@ -103,7 +103,7 @@ bool tell_state(const DescribedGroup& group, std::size_t row_count) {
   return row_count > 0;
 }
 
-void print_offsets(const DescribedGroup& group, const std::vector<OffsetRow>& rows, bool is_verbose) {
+void print_offsets(const view::DescribedGroup& group, const std::vector<OffsetRow>& rows, bool is_verbose) {
   std::size_t topic_width = 15, consumer_width = 15, host_width = 15;
   for (const OffsetRow& row : rows) {
     topic_width = std::max(topic_width, row.topic.size());
@@ -142,7 +142,7 @@ struct MemberRow {
   std::string id, instance, host, client, partition_count, epoch, assigned, target_epoch, target, upgraded;
 };
 
-MemberRow to_row(const DescribedGroup& group, const GroupMember& member) {
+MemberRow to_row(const view::DescribedGroup& group, const view::GroupMember& member) {
   return {member.id,
           member.instance_id,
           member.host,
@@ -155,17 +155,17 @@ MemberRow to_row(const DescribedGroup& group, const GroupMember& member) {
           member.is_upgraded ? fmt::format("{}", *member.is_upgraded) : std::string(kNone)};
 }
 
-void print_members(const DescribedGroup& group, bool is_verbose) {
+void print_members(const view::DescribedGroup& group, bool is_verbose) {
   const bool is_shown = tell_state(group, group.members.size());
   const auto has_upgraded = [&](bool is_upgraded) {
-    return std::ranges::any_of(group.members,
-                               [&](const GroupMember& member) { return member.is_upgraded == is_upgraded; });
+    return std::ranges::any_of(
+        group.members, [&](const view::GroupMember& member) { return member.is_upgraded == is_upgraded; });
   };
   const bool is_migrating = has_upgraded(true) && has_upgraded(false);
   const bool has_instances = std::ranges::any_of(
-      group.members, [](const GroupMember& member) { return !member.instance_id.empty(); });
+      group.members, [](const view::GroupMember& member) { return !member.instance_id.empty(); });
   std::vector<MemberRow> rows;
-  for (const GroupMember& member : group.members) rows.push_back(to_row(group, member));
+  for (const view::GroupMember& member : group.members) rows.push_back(to_row(group, member));
   const auto width = [&](std::string MemberRow::* column, std::size_t least) {
     if (!is_shown) return least;
     for (const MemberRow& row : rows) least = std::max(least, (row.*column).size());
@@ -190,7 +190,7 @@ void print_members(const DescribedGroup& group, bool is_verbose) {
   for (const MemberRow& row : rows) print_row(group.id, row);
 }
 
-Task<Result<>> print_state(AdminClient& admin, DescribedGroup group, bool is_verbose) {
+Task<Result<>> print_state(AdminClient& admin, view::DescribedGroup group, bool is_verbose) {
   kafka::FindCoordinatorRequest request;
   request.coordinator_keys = {group.id};
   const auto response = co_await admin.find_coordinator(std::move(request));
@@ -223,13 +223,13 @@ Task<Result<>> print_state(AdminClient& admin, DescribedGroup group, bool is_ver
 Task<Result<>> describe_groups(AdminClient& admin, GroupRequest request) {
   const auto ids = co_await groups_of(admin, request);
   if (!ids) co_return fail(ids.error());
-  std::vector<DescribedGroup> groups;  // All before the first line is written: one may be missing.
+  std::vector<view::DescribedGroup> groups;  // All before the first line is written: one may be missing.
   for (const std::string& id : *ids) {
-    auto group = co_await describe_group(admin, id);
+    auto group = co_await view::describe_group(admin, id);
     if (!group) co_return fail(group.error());
     groups.push_back(std::move(*group));
   }
-  for (const DescribedGroup& group : groups) {
+  for (const view::DescribedGroup& group : groups) {
     if (request.view == GroupView::kMembers) {
       print_members(group, request.is_verbose);
     } else if (request.view == GroupView::kState) {

@@ -124,30 +124,6 @@ Result<> check_groups(const Options& options, const ActionName& action) {
 }
 
 // "t" or "t:0,1".
-Result<TopicScope> read_topic(const std::string& text) {
-  const std::size_t colon = text.find(':');
-  TopicScope scope{text.substr(0, colon), {}};
-  if (colon == std::string::npos) return scope;
-  std::string_view rest = std::string_view(text).substr(colon + 1);
-  if (scope.topic.empty() || rest.empty() || rest.find(':') != std::string_view::npos) {
-    return fail(Errc::kInvalidArgument,
-                fmt::format("Invalid topic arg '{}', expected topic name and partitions", text));
-  }
-  while (true) {
-    const std::size_t comma = rest.find(',');
-    const std::string_view one = rest.substr(0, comma);
-    std::int32_t partition = -1;
-    const auto [end, error] = std::from_chars(one.data(), one.data() + one.size(), partition);
-    if (error != std::errc() || end != one.data() + one.size() || partition < 0) {
-      return fail(Errc::kInvalidArgument,
-                  fmt::format("Invalid partition '{}' specified in topic arg '{}'", one, text));
-    }
-    scope.partitions.push_back(partition);
-    if (comma == std::string_view::npos) return scope;
-    rest.remove_prefix(comma + 1);
-  }
-}
-
 // Names of a comma separated list, each written as in `known`.
 Result<std::vector<std::string>> read_names(const std::string& text, std::string_view what,
                                             std::span<const std::string_view> known) {
@@ -242,6 +218,30 @@ Result<> read_reset(const Options& options, std::int64_t now_ms, GroupRequest& r
 
 std::span<const OptionSpec> group_options() { return kOptions; }
 
+Result<TopicScope> read_topic_scope(const std::string& text) {
+  const std::size_t colon = text.find(':');
+  TopicScope scope{text.substr(0, colon), {}};
+  if (colon == std::string::npos) return scope;
+  std::string_view rest = std::string_view(text).substr(colon + 1);
+  if (scope.topic.empty() || rest.empty() || rest.find(':') != std::string_view::npos) {
+    return fail(Errc::kInvalidArgument,
+                fmt::format("Invalid topic arg '{}', expected topic name and partitions", text));
+  }
+  while (true) {
+    const std::size_t comma = rest.find(',');
+    const std::string_view one = rest.substr(0, comma);
+    std::int32_t partition = -1;
+    const auto [end, error] = std::from_chars(one.data(), one.data() + one.size(), partition);
+    if (error != std::errc() || end != one.data() + one.size() || partition < 0) {
+      return fail(Errc::kInvalidArgument,
+                  fmt::format("Invalid partition '{}' specified in topic arg '{}'", one, text));
+    }
+    scope.partitions.push_back(partition);
+    if (comma == std::string_view::npos) return scope;
+    rest.remove_prefix(comma + 1);
+  }
+}
+
 Result<GroupRequest> read_group_request(const Options& options, std::int64_t now_ms) {
   std::vector<ActionName> actions;
   std::ranges::copy_if(kActions, std::back_inserter(actions),
@@ -263,7 +263,7 @@ Result<GroupRequest> read_group_request(const Options& options, std::int64_t now
   request.groups.assign(groups.begin(), groups.end());
   request.all_groups = options.has("all-groups");
   for (const std::string& text : options.values("topic")) {
-    TRY_ASSIGN(TopicScope scope, read_topic(text));
+    TRY_ASSIGN(TopicScope scope, read_topic_scope(text));
     request.topics.push_back(std::move(scope));
   }
   request.all_topics = options.has("all-topics");

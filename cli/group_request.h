@@ -45,9 +45,13 @@ struct GroupRequest {
   std::string plan_file;
   bool executes = false;  // Else what would be done is only shown.
   bool exports = false;
+  bool is_quiet = false;  // Standard output is the caller's.
 };
 
 std::span<const OptionSpec> group_options();
+
+// "orders", or "orders:0,1". ERRORS: kInvalidArgument.
+base::Result<TopicScope> read_topic_scope(const std::string& text);
 
 // `now_ms` is where --by-duration counts back from.
 // ERRORS: kInvalidArgument, in the words of Kafka's tool where it has them.

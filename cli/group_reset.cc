@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include "cli/group_admin.h"
-#include "cli/group_state.h"
 #include "cli/output.h"
+#include "cli/view/group_state.h"
 #include "kafka/messages/offset_commit_request.h"
 #include "kafka/messages/offset_commit_response.h"
 
@@ -28,7 +28,7 @@ std::string join_names(const std::vector<TopicPartition>& partitions) {
 Task<Result<>> check_partitions(AdminClient& admin, std::set<TopicPartition> partitions) {
   std::set<std::string> topics;
   for (const TopicPartition& where : partitions) topics.insert(where.topic);
-  const auto known = co_await known_partitions(admin, std::move(topics));
+  const auto known = co_await view::known_partitions(admin, std::move(topics));
   if (!known) co_return fail(known.error());
   std::vector<TopicPartition> missing;
   std::vector<TopicPartition> leaderless;
@@ -54,9 +54,9 @@ Task<Result<>> check_partitions(AdminClient& admin, std::set<TopicPartition> par
 Task<Result<Offsets>> within_logs(AdminClient& admin, Offsets wanted) {
   std::set<TopicPartition> partitions;
   for (const auto& [where, offset] : wanted) partitions.insert(where);
-  const auto starts = co_await log_offsets(admin, partitions, kafka::kEarliestTimestamp);
+  const auto starts = co_await view::log_offsets(admin, partitions, kafka::kEarliestTimestamp);
   if (!starts) co_return fail(starts.error());
-  const auto ends = co_await log_offsets(admin, std::move(partitions), kafka::kLatestTimestamp);
+  const auto ends = co_await view::log_offsets(admin, std::move(partitions), kafka::kLatestTimestamp);
   if (!ends) co_return fail(ends.error());
   for (auto& [where, offset] : wanted) {
     const std::int64_t start = starts->at(where);
@@ -71,17 +71,19 @@ Task<Result<Offsets>> within_logs(AdminClient& admin, Offsets wanted) {
   co_return wanted;
 }
 
-Task<Result<Offsets>> since(AdminClient& admin, std::set<TopicPartition> partitions, std::int64_t time_ms) {
-  auto found = co_await log_offsets(admin, std::move(partitions), time_ms);
+Task<Result<Offsets>> since(AdminClient& admin, std::set<TopicPartition> partitions, std::int64_t time_ms,
+                            bool is_quiet) {
+  auto found = co_await view::log_offsets(admin, std::move(partitions), time_ms);
   if (!found) co_return fail(found.error());
   std::set<TopicPartition> without;
   for (const auto& [where, offset] : *found) {
     if (offset >= 0) continue;
+    without.insert(where);
+    if (is_quiet) continue;
     print_out("\nWarn: Partition {} from topic {} is empty. Falling back to latest known offset.\n",
               where.partition, where.topic);
-    without.insert(where);
   }
-  const auto ends = co_await log_offsets(admin, std::move(without), kafka::kLatestTimestamp);
+  const auto ends = co_await view::log_offsets(admin, std::move(without), kafka::kLatestTimestamp);
   if (!ends) co_return fail(ends.error());
   for (const auto& [where, offset] : *ends) (*found)[where] = offset;
   co_return found;
@@ -90,7 +92,7 @@ Task<Result<Offsets>> since(AdminClient& admin, std::set<TopicPartition> partiti
 // Where the group is, moved by `shift`; at the end where it has no offset and nothing is to be moved.
 Task<Result<Offsets>> from_committed(AdminClient& admin, std::string group,
                                      std::set<TopicPartition> partitions, std::optional<std::int64_t> shift) {
-  const auto committed = co_await committed_offsets(admin, std::move(group));
+  const auto committed = co_await view::committed_offsets(admin, std::move(group));
   if (!committed) co_return fail(committed.error());
   Offsets offsets;
   std::set<TopicPartition> without;
@@ -109,7 +111,7 @@ Task<Result<Offsets>> from_committed(AdminClient& admin, std::string group,
                     without.begin()->to_string()));
   }
   if (shift) co_return co_await within_logs(admin, std::move(offsets));
-  const auto ends = co_await log_offsets(admin, std::move(without), kafka::kLatestTimestamp);
+  const auto ends = co_await view::log_offsets(admin, std::move(without), kafka::kLatestTimestamp);
   if (!ends) co_return fail(ends.error());
   offsets.insert(ends->begin(), ends->end());
   co_return offsets;
@@ -117,80 +119,16 @@ Task<Result<Offsets>> from_committed(AdminClient& admin, std::string group,
 
 Task<Result<std::set<TopicPartition>>> scope_of(AdminClient& admin, std::string group, GroupRequest request) {
   if (!request.all_topics) co_return co_await partitions_of(admin, std::move(request.topics));
-  const auto committed = co_await committed_offsets(admin, std::move(group));
+  const auto committed = co_await view::committed_offsets(admin, std::move(group));
   if (!committed) co_return fail(committed.error());
   std::set<TopicPartition> partitions;
   for (const auto& [where, offset] : *committed) partitions.insert(where);
   co_return partitions;
 }
 
-Task<Result<Offsets>> new_offsets(AdminClient& admin, std::string group, GroupRequest request,
-                                  Offsets planned) {
-  if (request.reset_to == ResetTo::kFile) {
-    std::set<TopicPartition> partitions;
-    for (const auto& [where, offset] : planned) partitions.insert(where);
-    CO_TRY(co_await check_partitions(admin, std::move(partitions)));
-    co_return co_await within_logs(admin, std::move(planned));
-  }
-  auto scope = co_await scope_of(admin, group, request);
-  if (!scope) co_return fail(scope.error());
-  CO_TRY(co_await check_partitions(admin, *scope));
-  switch (request.reset_to) {
-    case ResetTo::kEarliest:
-      co_return co_await log_offsets(admin, std::move(*scope), kafka::kEarliestTimestamp);
-    case ResetTo::kLatest:
-      co_return co_await log_offsets(admin, std::move(*scope), kafka::kLatestTimestamp);
-    case ResetTo::kTime:
-      co_return co_await since(admin, std::move(*scope), request.number);
-    case ResetTo::kCurrent:
-      co_return co_await from_committed(admin, std::move(group), std::move(*scope), std::nullopt);
-    case ResetTo::kShifted:
-      co_return co_await from_committed(admin, std::move(group), std::move(*scope), request.number);
-    case ResetTo::kOffset: {
-      Offsets offsets;
-      for (const TopicPartition& where : *scope) offsets[where] = request.number;
-      co_return co_await within_logs(admin, std::move(offsets));
-    }
-    case ResetTo::kFile:
-    case ResetTo::kNothing:
-      break;
-  }
-  co_return fail(Errc::kInternal, "no such way to reset");
-}
-
-Task<Result<>> commit(AdminClient& admin, std::string group, Offsets offsets) {
-  if (offsets.empty()) co_return Result<>{};
-  kafka::OffsetCommitRequest request;
-  request.group_id = group;
-  for (const auto& [where, offset] : offsets) {
-    if (request.topics.empty() || request.topics.back().name != where.topic) {
-      request.topics.emplace_back().name = where.topic;
-    }
-    auto& one = request.topics.back().partitions.emplace_back();
-    one.partition_index = where.partition;
-    one.committed_offset = offset;
-    one.committed_metadata = "";
-  }
-  const auto response = co_await admin.ask_coordinator(group, std::move(request));
-  if (!response) co_return fail(response.error());
-  std::vector<TopicPartition> failed;
-  std::int16_t first = 0;
-  for (const auto& topic : response->topics) {
-    for (const auto& one : topic.partitions) {
-      if (one.error_code == 0) continue;
-      failed.push_back({topic.name, one.partition_index});
-      if (first == 0) first = one.error_code;
-    }
-  }
-  if (failed.empty()) co_return Result<>{};
-  co_return fail(Errc::kConflict,
-                 fmt::format("Failed altering group offsets for the following partitions: [{}]: {}",
-                             join_names(failed), group_error_text(first)));
-}
-
 // Whether nobody reads as the group, so that its offsets are free to set. One that is not there is made.
 Task<Result<bool>> is_inactive(AdminClient& admin, std::string id) {
-  const auto group = co_await describe_group(admin, id);
+  const auto group = co_await view::describe_group(admin, id);
   if (!group && group.error().code() == Errc::kNotFound) co_return true;
   if (!group) co_return fail(group.error());
   if (group->state == "Empty" || group->state == "Dead") co_return true;
@@ -221,6 +159,70 @@ void print_plan(const ResetPlan& plan) {
 
 }  // namespace
 
+Task<Result<Offsets>> new_offsets(AdminClient& admin, std::string group, GroupRequest request,
+                                  Offsets planned) {
+  if (request.reset_to == ResetTo::kFile) {
+    std::set<TopicPartition> partitions;
+    for (const auto& [where, offset] : planned) partitions.insert(where);
+    CO_TRY(co_await check_partitions(admin, std::move(partitions)));
+    co_return co_await within_logs(admin, std::move(planned));
+  }
+  auto scope = co_await scope_of(admin, group, request);
+  if (!scope) co_return fail(scope.error());
+  CO_TRY(co_await check_partitions(admin, *scope));
+  switch (request.reset_to) {
+    case ResetTo::kEarliest:
+      co_return co_await view::log_offsets(admin, std::move(*scope), kafka::kEarliestTimestamp);
+    case ResetTo::kLatest:
+      co_return co_await view::log_offsets(admin, std::move(*scope), kafka::kLatestTimestamp);
+    case ResetTo::kTime:
+      co_return co_await since(admin, std::move(*scope), request.number, request.is_quiet);
+    case ResetTo::kCurrent:
+      co_return co_await from_committed(admin, std::move(group), std::move(*scope), std::nullopt);
+    case ResetTo::kShifted:
+      co_return co_await from_committed(admin, std::move(group), std::move(*scope), request.number);
+    case ResetTo::kOffset: {
+      Offsets offsets;
+      for (const TopicPartition& where : *scope) offsets[where] = request.number;
+      co_return co_await within_logs(admin, std::move(offsets));
+    }
+    case ResetTo::kFile:
+    case ResetTo::kNothing:
+      break;
+  }
+  co_return fail(Errc::kInternal, "no such way to reset");
+}
+
+Task<Result<>> commit_offsets(AdminClient& admin, std::string group, Offsets offsets) {
+  if (offsets.empty()) co_return Result<>{};
+  kafka::OffsetCommitRequest request;
+  request.group_id = group;
+  for (const auto& [where, offset] : offsets) {
+    if (request.topics.empty() || request.topics.back().name != where.topic) {
+      request.topics.emplace_back().name = where.topic;
+    }
+    auto& one = request.topics.back().partitions.emplace_back();
+    one.partition_index = where.partition;
+    one.committed_offset = offset;
+    one.committed_metadata = "";
+  }
+  const auto response = co_await admin.ask_coordinator(group, std::move(request));
+  if (!response) co_return fail(response.error());
+  std::vector<TopicPartition> failed;
+  std::int16_t first = 0;
+  for (const auto& topic : response->topics) {
+    for (const auto& one : topic.partitions) {
+      if (one.error_code == 0) continue;
+      failed.push_back({topic.name, one.partition_index});
+      if (first == 0) first = one.error_code;
+    }
+  }
+  if (failed.empty()) co_return Result<>{};
+  co_return fail(Errc::kConflict,
+                 fmt::format("Failed altering group offsets for the following partitions: [{}]: {}",
+                             join_names(failed), view::group_error_text(first)));
+}
+
 Task<Result<>> reset_offsets(AdminClient& admin, GroupRequest request, ResetPlan from_file) {
   const auto groups = co_await groups_of(admin, request);
   if (!groups) co_return fail(groups.error());
@@ -240,7 +242,7 @@ Task<Result<>> reset_offsets(AdminClient& admin, GroupRequest request, ResetPlan
   }
   std::optional<base::Error> error;
   for (auto next = plan.begin(); request.executes && next != plan.end(); ++next) {
-    const auto done = co_await commit(admin, next->first, next->second);
+    const auto done = co_await commit_offsets(admin, next->first, next->second);
     if (done) continue;
     error = done.error().context("group " + next->first);
     plan.erase(next, plan.end());  // What is shown was done.

@@ -55,8 +55,6 @@ std::string quoted_if_needed(const std::string& text) {
 
 }  // namespace
 
-std::string TopicPartition::to_string() const { return fmt::format("{}-{}", topic, partition); }
-
 Result<ResetPlan> parse_reset_plan(std::string_view text, const std::optional<std::string>& group) {
   ResetPlan plan;
   for (std::size_t number = 1; !text.empty(); ++number) {

@@ -5,7 +5,6 @@
 // Threads: values.
 #pragma once
 
-#include <compare>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -13,19 +12,12 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "cli/view/topic_partition.h"
 
 namespace penstock::cli {
 
-struct TopicPartition {
-  std::string topic;
-  std::int32_t partition = 0;
-
-  // "orders-3".
-  std::string to_string() const;
-  friend auto operator<=>(const TopicPartition&, const TopicPartition&) = default;
-};
-
-using Offsets = std::map<TopicPartition, std::int64_t>;
+using view::Offsets;
+using view::TopicPartition;
 using ResetPlan = std::map<std::string, Offsets>;  // By group.
 
 // Lines without a group are for `group`, which then is needed. ERRORS: kInvalidArgument naming the line.

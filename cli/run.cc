@@ -5,13 +5,17 @@
 
 #include "cli/command.h"
 #include "cli/command_list.h"
+#include "cli/completion.h"
 #include "cli/output.h"
+#include "cli/words.h"
 
 namespace penstock::cli {
 
 namespace {
 
 constexpr std::size_t kHelpColumn = 34;
+
+std::string_view called = "penstock";
 
 // "kafka-topics" of "kafka-topics.sh".
 std::string_view without_suffix(std::string_view tool) {
@@ -35,20 +39,106 @@ std::string option_line(const OptionSpec& option) {
   return fmt::format("{:<{}}{}\n", left, kHelpColumn, option.help);
 }
 
-int run_command(const Command& command, std::string_view called_as, std::span<const std::string> args) {
-  if (std::ranges::any_of(args, [](const std::string& arg) { return arg == "--help" || arg == "-h"; })) {
-    print_out("{}", help_of(command, called_as));
-    return 0;
+std::string options_help(std::span<const OptionSpec> options, std::string_view details) {
+  std::string text = "options:\n";
+  for (const OptionSpec& option : options) {
+    if (!option.help.empty()) text += option_line(option);
   }
-  const auto options = Options::parse(command.options, args);
-  const auto status = options ? command.run(*options) : base::Result<int>(std::unexpected(options.error()));
+  text += option_line({"help", "", "This text.", 'h'});
+  return details.empty() ? text : fmt::format("{}\n{}\n", text, details);
+}
+
+std::string verbs_help(const Command& command, std::string_view called_as) {
+  std::string text = fmt::format("usage: {} VERB [options]\n\nverbs:\n", called_as);
+  for (const Verb& verb : command.verbs)
+    text += fmt::format("  {:<{}}{}\n", fmt::format("{} {}", verb.name, verb.arguments), kHelpColumn - 2,
+                        verb.summary);
+  return fmt::format("{}\nSee '{} VERB --help'.\n", text, called_as);
+}
+
+bool asks_for_help(std::span<const std::string> args) {
+  return std::ranges::any_of(args, [](const std::string& arg) { return arg == "--help" || arg == "-h"; });
+}
+
+base::Result<> check_arguments(std::string_view wanted, const std::vector<std::string>& given) {
+  std::size_t count = 0;
+  bool has_no_end = false;
+  for (const std::string& word : words_of(wanted)) {
+    if (!word.starts_with('[') && count >= given.size())
+      return base::fail(base::Errc::kInvalidArgument, word.substr(0, word.find("...")) + " is missing");
+    has_no_end = has_no_end || word.contains("...");
+    ++count;
+  }
+  if (has_no_end || given.size() <= count) return {};
+  return base::fail(base::Errc::kInvalidArgument, fmt::format("unexpected argument '{}'", given[count]));
+}
+
+// `verb` may stand for a whole command.
+int run_checked(const Verb& verb, bool checks_arguments, std::string_view called_as,
+                std::string_view synopsis, std::span<const std::string> args) {
+  const auto status = [&]() -> base::Result<int> {
+    TRY_ASSIGN(const Options options, Options::parse(verb.options, args));
+    if (checks_arguments) TRY(check_arguments(verb.arguments, options.positional()));
+    return verb.run(options);
+  }();
   if (status) return *status;
   (void)flush_output();
   fmt::print(stderr, "{}: {}\n", called_as, status.error().what());
   // Who is not let in has called it right.
   if (status.error().code() != base::Errc::kPermissionDenied)
-    fmt::print(stderr, "usage: {0} {1}\nSee '{0} --help'.\n", called_as, command.synopsis);
+    fmt::print(stderr, "usage: {0} {1}\nSee '{0} --help'.\n", called_as, synopsis);
   return 1;
+}
+
+int run_command(const Command& command, std::string_view called_as, std::span<const std::string> args) {
+  if (asks_for_help(args)) {
+    print_out("{}", help_of(command, called_as));
+    return 0;
+  }
+  const Verb whole{.arguments = command.arguments, .options = command.options, .run = command.run};
+  return run_checked(whole, !command.arguments.empty(), called_as, command.synopsis, args);
+}
+
+int run_verb(const Verb& verb, std::string_view noun, std::span<const std::string> args) {
+  const std::string called_as = fmt::format("{} {}", noun, verb.name);
+  const std::string synopsis =
+      fmt::format("{}{}[options]", verb.arguments, verb.arguments.empty() ? "" : " ");
+  if (!asks_for_help(args)) return run_checked(verb, true, called_as, synopsis, args);
+  print_out("{}\n\nusage: {} {}\n\n{}", verb.summary, called_as, synopsis,
+            options_help(verb.options, verb.details));
+  return 0;
+}
+
+// By a verb, or with the options of Kafka's tool.
+int run_noun(const Command& command, std::string_view called_as, std::span<const std::string> args) {
+  const auto& verbs = command.verbs;
+  const std::size_t place = place_of_verb(command, args);
+  if (place == args.size()) {
+    const auto list = std::ranges::find(verbs, "list", &Verb::name);
+    const bool is_list = list != verbs.end() && !asks_for_help(args) &&
+                         (command.run == nullptr || Options::parse(list->options, args));
+    if (is_list) return run_verb(*list, called_as, args);
+    if (command.run != nullptr || asks_for_help(args)) return run_command(command, called_as, args);
+    fmt::print(stderr, "{}", help_of(command, called_as));
+    return 1;
+  }
+  const auto verb = std::ranges::find(verbs, args[place], &Verb::name);
+  if (verb == verbs.end()) {
+    std::vector<std::string> names;
+    for (const Verb& one : verbs) names.emplace_back(one.name);
+    fmt::print(stderr, "{}: there is no verb '{}'.{}\n\n{}", called_as, args[place],
+               did_you_mean(args[place], names), verbs_help(command, called_as));
+    return 1;
+  }
+  std::vector<std::string> rest(args.begin(), args.end());
+  rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(place));
+  return run_verb(*verb, called_as, rest);
+}
+
+bool takes_value(std::span<const OptionSpec> options, const std::string& word) {
+  return std::ranges::any_of(options, [&](const OptionSpec& option) {
+    return !option.value.empty() && is_written_as(option, word);
+  });
 }
 
 }  // namespace
@@ -63,20 +153,34 @@ const Command* find_command(std::string_view name) {
   return nullptr;
 }
 
-std::string help_of(const Command& command, std::string_view called_as) {
-  std::string text =
-      fmt::format("{}\n\nusage: {} {}\n\noptions:\n", command.summary, called_as, command.synopsis);
-  for (const OptionSpec& option : command.options) {
-    if (!option.help.empty()) text += option_line(option);
+std::size_t place_of_verb(const Command& command, std::span<const std::string> args) {
+  for (std::size_t i = 0; i < args.size(); ++i) {
+    if (!args[i].starts_with('-')) return i;
+    const auto is_of = [&](const Verb& verb) { return takes_value(verb.options, args[i]); };
+    const bool has_value = takes_value(command.options, args[i]) || std::ranges::any_of(command.verbs, is_of);
+    // Some values may be left out.
+    if (has_value && i + 1 < args.size() && !args[i + 1].starts_with("--")) ++i;
   }
-  text += option_line({"help", "", "This text.", 'h'});
-  if (!command.details.empty()) text += fmt::format("\n{}\n", command.details);
-  return text;
+  return args.size();
+}
+
+std::string_view program_name() { return called; }
+
+std::string help_of(const Command& command, std::string_view called_as) {
+  std::string text = fmt::format("{}\n\n", command.summary);
+  if (!command.verbs.empty() && !base_name(called_as).contains("kafka-")) {
+    text += verbs_help(command, called_as);
+    if (command.run == nullptr)
+      return command.details.empty() ? text : fmt::format("{}\n{}\n", text, command.details);
+    text += fmt::format("\nOr as {}.sh:\n\n", command.tool_name);
+  }
+  return fmt::format("{}usage: {} {}\n\n{}", text, called_as, command.synopsis,
+                     options_help(command.options, command.details));
 }
 
 std::string general_help() {
-  std::string text =
-      "Kafka for Kubernetes, and for a laptop without it.\n\nusage: penstock COMMAND [options]\n\n";
+  std::string text = fmt::format(
+      "Kafka for Kubernetes, and for a laptop without it.\n\nusage: {} COMMAND [options]\n\n", called);
   std::string tools;
   for (const Command* command : kCommands) {
     if (command->name == command->tool_name) {
@@ -88,7 +192,7 @@ std::string general_help() {
       text += fmt::format("  {:<14}(also called {})\n", "", command->tool_name);
   }
   if (!tools.empty()) text += "\nKafka's tools:\n\n" + tools;
-  text += "\nSee 'penstock COMMAND --help'.\n";
+  text += fmt::format("\nSee '{} COMMAND --help'.\n", called);
   return text;
 }
 
@@ -97,6 +201,8 @@ namespace {
 int dispatch(std::span<const std::string> args) {
   const std::string_view program = args.empty() ? "penstock" : base_name(args[0]);
   if (!args.empty()) args = args.subspan(1);
+  called = program == "kubectl-penstock" ? "kubectl penstock" : "penstock";
+  if (program == "kubectl_complete-penstock") return complete("penstock", args);
   // Under the name of one of Kafka's tools it is that tool.
   if (const Command* tool = find_command(program);
       tool != nullptr && without_suffix(program) == tool->tool_name) {
@@ -107,17 +213,29 @@ int dispatch(std::span<const std::string> args) {
     return 1;
   }
   const std::string& name = args[0];
+  if (name == "__complete" && args.size() > 1) return complete(base_name(args[1]), args.subspan(2));
   if (name == "help" || name == "--help" || name == "-h") {
-    const Command* about = args.size() > 1 ? find_command(args[1]) : nullptr;
-    print_out("{}", about == nullptr ? general_help() : help_of(*about, fmt::format("penstock {}", args[1])));
-    return 0;
+    if (args.size() == 1 || find_command(args[1]) == nullptr) {
+      print_out("{}", general_help());
+      return 0;
+    }
+    std::vector<std::string> about(args.begin(), args.end());
+    about[0] = program;
+    about.emplace_back("--help");
+    return dispatch(about);
   }
   const Command* command = find_command(name == "--version" ? "version" : name);
   if (command == nullptr) {
-    fmt::print(stderr, "penstock: there is no command '{}'\n\n{}", name, general_help());
+    std::vector<std::string> names;
+    for (const Command* one : kCommands) names.emplace_back(one->name);
+    fmt::print(stderr, "{}: there is no command '{}'.{}\n\n{}", called, name, did_you_mean(name, names),
+               general_help());
     return 1;
   }
-  return run_command(*command, fmt::format("penstock {}", name), args.subspan(1));
+  const std::string called_as = fmt::format("{} {}", called, name);
+  if (command->verbs.empty() || name != command->name)
+    return run_command(*command, called_as, args.subspan(1));
+  return run_noun(*command, called_as, args.subspan(1));
 }
 
 }  // namespace

@@ -38,10 +38,10 @@ struct Loop {
   }
 };
 
-Task<> admin_main(Loop& loop, kafka::AdminClient& admin, const AdminTask& task) {
+Task<> admin_main(Loop& loop, kafka::AdminClient& admin, const TimedAdminTask& task) {
   // Not before the reactor runs: what is awaited may resume only there.
   co_await aio::yield(loop.reactor);
-  loop.status = co_await task(admin);
+  loop.status = co_await task(admin, loop.reactor);
   co_await admin.stop();
   loop.reactor.post([&loop] { loop.reactor.stop(); });
 }
@@ -99,6 +99,11 @@ base::Result<AdminOptions> admin_options_of(const Options& options, base::Proper
 }
 
 int run_with_admin(AdminOptions options, const AdminTask& task) {
+  return run_with_admin(std::move(options),
+                        [&task](kafka::AdminClient& admin, aio::Reactor&) { return task(admin); });
+}
+
+int run_with_admin(AdminOptions options, const TimedAdminTask& task) {
   Loop loop;
   aio::AsioTransport sockets(loop.reactor);
   kafka::SecureTransport transport(loop.reactor, sockets, loop.random,
@@ -108,9 +113,12 @@ int run_with_admin(AdminOptions options, const AdminTask& task) {
   return loop.status;
 }
 
-int run_with_kube(kube::Credentials credentials, const KubeTask& task) {
+int run_with_kube(kube::Credentials credentials, const KubeTask& task,
+                  std::optional<base::Duration> patience) {
   Loop loop;
-  kube::HttpKubeClient client(loop.reactor, loop.random, std::move(credentials));
+  kube::HttpClientOptions options;
+  if (patience) options = {.call_timeout = *patience, .attempts_max = 1};
+  kube::HttpKubeClient client(loop.reactor, loop.random, std::move(credentials), std::move(options));
   loop.run(kube_main(loop, client, task));
   return loop.status;
 }

@@ -37,8 +37,14 @@ base::Result<AdminOptions> admin_options_of(const Options& options, base::Proper
 using AdminTask = std::function<aio::Task<int>(kafka::AdminClient& admin)>;
 int run_with_admin(AdminOptions options, const AdminTask& task);
 
+// For who sleeps between calls.
+using TimedAdminTask = std::function<aio::Task<int>(kafka::AdminClient& admin, aio::Reactor& reactor)>;
+int run_with_admin(AdminOptions options, const TimedAdminTask& task);
+
 using KubeTask = std::function<aio::Task<int>(kube::HttpKubeClient& client, aio::Reactor& reactor)>;
-int run_with_kube(kube::Credentials credentials, const KubeTask& task);
+// With `patience` each call is tried once, and for so long.
+int run_with_kube(kube::Credentials credentials, const KubeTask& task,
+                  std::optional<base::Duration> patience = {});
 
 // --kubeconfig, $KUBECONFIG, $PENSTOCK_HOME/kubeconfig, ./.penstock/kubeconfig, then as kubectl does.
 // ERRORS: kNotFound naming what was looked for; those of reading the file.

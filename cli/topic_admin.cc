@@ -6,6 +6,7 @@
 #include <re2/re2.h>
 
 #include "cli/output.h"
+#include "cli/view/gap.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/create_partitions_request.h"
 #include "kafka/messages/create_partitions_response.h"
@@ -39,8 +40,6 @@ std::string to_expression(std::string text) {
   return text;
 }
 
-bool is_code(std::int16_t code, ErrorCode expected) { return code == kafka::to_wire(expected); }
-
 Task<Result<>> create(AdminClient& admin, TopicRequest request) {
   const std::string name = *request.topic;
   if (name.find_first_of("._") != std::string::npos) {
@@ -49,24 +48,8 @@ Task<Result<>> create(AdminClient& admin, TopicRequest request) {
         "collide. "
         "To avoid issues it is best to use either, but not both.\n");
   }
-  kafka::CreateTopicsRequest message;
-  message.timeout_ms = kRequestTimeoutMs;
-  auto& topic = message.topics.emplace_back();
-  topic.name = name;
-  topic.num_partitions = request.assignment.empty() ? request.partitions.value_or(-1) : -1;
-  topic.replication_factor =
-      request.assignment.empty() ? request.replication_factor.value_or(-1) : std::int16_t{-1};
-  for (std::size_t i = 0; i < request.assignment.size(); ++i) {
-    topic.assignments.push_back({static_cast<std::int32_t>(i), request.assignment[i]});
-  }
-  for (const auto& [key, value] : request.configs) topic.configs.push_back({key, value});
-  const auto response = co_await admin.create_topics(std::move(message));
-  if (!response) co_return fail(response.error());
-  for (const auto& result : response->topics) {
-    if (is_code(result.error_code, ErrorCode::kTopicAlreadyExists) && request.if_not_exists)
-      co_return Result<>{};
-    if (result.error_code != 0) co_return fail(item_error(result.error_code, result.error_message));
-  }
+  CO_TRY_ASSIGN(const bool is_created, co_await create_topic(admin, std::move(request)));
+  if (!is_created) co_return Result<>{};
   print_out("Created topic {}.\n", name);
   co_return Result<>{};
 }
@@ -85,43 +68,14 @@ Task<Result<>> alter(AdminClient& admin, TopicRequest request) {
   const auto topics = co_await find_topics(admin, request);
   if (!topics) co_return fail(topics.error());
   if (topics->empty()) co_return Result<>{};
-  kafka::CreatePartitionsRequest message;
-  message.timeout_ms = kRequestTimeoutMs;
-  for (const FoundTopic& found : *topics) {
-    auto& topic = message.topics.emplace_back();
-    topic.name = found.name;
-    topic.count = *request.partitions;
-    topic.assignments.reset();
-    if (request.assignment.empty()) continue;
-    topic.assignments.emplace();
-    for (auto i = static_cast<std::size_t>(found.partition_count); i < request.assignment.size(); ++i) {
-      topic.assignments->push_back({request.assignment[i]});
-    }
-  }
-  const auto response = co_await admin.create_partitions(std::move(message));
-  if (!response) co_return fail(response.error());
-  for (const auto& result : response->results) {
-    if (result.error_code != 0) co_return fail(item_error(result.error_code, result.error_message));
-  }
-  co_return Result<>{};
+  co_return co_await grow_topics(admin, *topics, std::move(request));
 }
 
 Task<Result<>> remove(AdminClient& admin, TopicRequest request) {
   const auto topics = co_await find_topics(admin, std::move(request));
   if (!topics) co_return fail(topics.error());
   if (topics->empty()) co_return Result<>{};
-  kafka::DeleteTopicsRequest message;
-  message.timeout_ms = kRequestTimeoutMs;
-  for (const FoundTopic& found : *topics) {
-    message.topics.emplace_back().name = found.name;
-    message.topic_names.push_back(found.name);
-  }
-  const auto response = co_await admin.delete_topics(std::move(message));
-  if (!response) co_return fail(response.error());
-  for (const auto& result : response->responses) {
-    if (result.error_code != 0) co_return fail(item_error(result.error_code, result.error_message));
-  }
-  co_return Result<>{};
+  co_return co_await delete_topics(admin, *topics);
 }
 
 }  // namespace
@@ -159,6 +113,65 @@ Task<Result<std::vector<FoundTopic>>> find_topics(AdminClient& admin, TopicReque
     }
   }
   co_return found;
+}
+
+Task<Result<bool>> create_topic(AdminClient& admin, TopicRequest request) {
+  kafka::CreateTopicsRequest message;
+  message.timeout_ms = kRequestTimeoutMs;
+  auto& topic = message.topics.emplace_back();
+  topic.name = *request.topic;
+  topic.num_partitions = request.assignment.empty() ? request.partitions.value_or(-1) : -1;
+  topic.replication_factor =
+      request.assignment.empty() ? request.replication_factor.value_or(-1) : std::int16_t{-1};
+  for (std::size_t i = 0; i < request.assignment.size(); ++i) {
+    topic.assignments.push_back({static_cast<std::int32_t>(i), request.assignment[i]});
+  }
+  for (const auto& [key, value] : request.configs) topic.configs.push_back({key, value});
+  const auto response = co_await admin.create_topics(std::move(message));
+  if (!response) co_return fail(response.error());
+  for (const auto& result : response->topics) {
+    if (result.error_code == kafka::to_wire(ErrorCode::kTopicAlreadyExists) && request.if_not_exists)
+      co_return false;
+    if (result.error_code != 0) co_return fail(view::refusal(result.error_code, result.error_message));
+  }
+  co_return true;
+}
+
+Task<Result<>> grow_topics(AdminClient& admin, std::vector<FoundTopic> topics, TopicRequest request) {
+  kafka::CreatePartitionsRequest message;
+  message.timeout_ms = kRequestTimeoutMs;
+  for (const FoundTopic& found : topics) {
+    auto& topic = message.topics.emplace_back();
+    topic.name = found.name;
+    topic.count = *request.partitions;
+    topic.assignments.reset();
+    if (request.assignment.empty()) continue;
+    topic.assignments.emplace();
+    for (auto i = static_cast<std::size_t>(found.partition_count); i < request.assignment.size(); ++i) {
+      topic.assignments->push_back({request.assignment[i]});
+    }
+  }
+  const auto response = co_await admin.create_partitions(std::move(message));
+  if (!response) co_return fail(response.error());
+  for (const auto& result : response->results) {
+    if (result.error_code != 0) co_return fail(view::refusal(result.error_code, result.error_message));
+  }
+  co_return Result<>{};
+}
+
+Task<Result<>> delete_topics(AdminClient& admin, std::vector<FoundTopic> topics) {
+  kafka::DeleteTopicsRequest message;
+  message.timeout_ms = kRequestTimeoutMs;
+  for (const FoundTopic& found : topics) {
+    message.topics.emplace_back().name = found.name;
+    message.topic_names.push_back(found.name);
+  }
+  const auto response = co_await admin.delete_topics(std::move(message));
+  if (!response) co_return fail(response.error());
+  for (const auto& result : response->responses) {
+    if (result.error_code != 0) co_return fail(view::refusal(result.error_code, result.error_message));
+  }
+  co_return Result<>{};
 }
 
 Task<Result<>> execute(AdminClient& admin, TopicRequest request) {

@@ -24,6 +24,13 @@ struct FoundTopic {
 // Sorted by name. ERRORS: kInvalidArgument for a bad expression; kNotFound as above.
 aio::Task<base::Result<std::vector<FoundTopic>>> find_topics(kafka::AdminClient& admin, TopicRequest request);
 
+// These write nothing. ERRORS: those of view::refusal().
+// False when it is there already, and if_not_exists.
+aio::Task<base::Result<bool>> create_topic(kafka::AdminClient& admin, TopicRequest request);
+aio::Task<base::Result<>> grow_topics(kafka::AdminClient& admin, std::vector<FoundTopic> topics,
+                                      TopicRequest request);
+aio::Task<base::Result<>> delete_topics(kafka::AdminClient& admin, std::vector<FoundTopic> topics);
+
 // The error of one item of an answer: the broker's message, else the code's text.
 base::Error item_error(std::int16_t code, const std::optional<std::string>& message);
 

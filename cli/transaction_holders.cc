@@ -5,7 +5,8 @@
 #include <fmt/format.h>
 
 #include "cli/columns.h"
-#include "cli/group_state.h"
+#include "cli/reset_plan.h"
+#include "cli/view/group_state.h"
 #include "operator/kube/object/rfc3339.h"
 
 namespace penstock::cli {
@@ -87,7 +88,7 @@ Task<Result<bool>> is_open(AdminClient& admin, OpenTransaction transaction) {
 Task<Result<>> count_waiting(AdminClient& admin, std::vector<Holder>& holders) {
   std::set<TopicPartition> partitions;
   for (const Holder& holder : holders) partitions.insert(holder.where);
-  const auto ends = co_await log_offsets(admin, std::move(partitions), kafka::kLatestTimestamp);
+  const auto ends = co_await view::log_offsets(admin, std::move(partitions), kafka::kLatestTimestamp);
   if (!ends) co_return fail(ends.error());
   for (Holder& holder : holders) {
     const auto end = ends->find(holder.where);

@@ -2,6 +2,7 @@
 #include "cli/command.h"
 #include "cli/config_admin.h"
 #include "cli/config_request.h"
+#include "cli/verbs/verbs.h"
 
 namespace penstock::cli {
 
@@ -30,6 +31,7 @@ const Command configs_command = {
         "  kafka-configs.sh --alter --broker-defaults --delete-config log.cleaner.threads",
     .options = config_options(),
     .run = run_configs,
+    .verbs = config_verbs(),
 };
 
 }  // namespace penstock::cli

@@ -1,9 +1,9 @@
 #include "cli/admin_command.h"
 #include "cli/client_config.h"
 #include "cli/command.h"
-#include "cli/group_state.h"
 #include "cli/output.h"
 #include "cli/partition_file.h"
+#include "cli/view/group_state.h"
 #include "kafka/messages/delete_records_request.h"
 #include "kafka/messages/delete_records_response.h"
 
@@ -44,7 +44,7 @@ Task<Result<std::int64_t>> delete_before(kafka::AdminClient& admin, TopicPartiti
   if (!response) co_return fail(response.error());
   for (const auto& topic : response->topics) {
     for (const auto& one : topic.partitions) {
-      if (one.error_code != 0) co_return fail(Errc::kConflict, group_error_text(one.error_code));
+      if (one.error_code != 0) co_return fail(Errc::kConflict, view::group_error_text(one.error_code));
       co_return one.low_watermark;
     }
   }

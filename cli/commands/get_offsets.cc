@@ -6,9 +6,10 @@
 
 #include "cli/admin_command.h"
 #include "cli/command.h"
-#include "cli/group_state.h"
 #include "cli/output.h"
+#include "cli/reset_plan.h"
 #include "cli/topic_admin.h"
+#include "cli/view/group_state.h"
 
 namespace penstock::cli {
 
@@ -128,11 +129,11 @@ Task<Result<std::set<TopicPartition>>> find_partitions(kafka::AdminClient& admin
 // One partition that has no leader costs the others nothing: then each is asked about alone.
 Task<Result<Offsets>> find_offsets(kafka::AdminClient& admin, std::set<TopicPartition> partitions,
                                    std::int64_t time) {
-  auto all = co_await log_offsets(admin, partitions, time);
+  auto all = co_await view::log_offsets(admin, partitions, time);
   if (all || all.error().code() != Errc::kConflict) co_return all;
   Offsets offsets;
   for (const TopicPartition& where : partitions) {
-    const auto one = co_await log_offsets(admin, {where}, time);
+    const auto one = co_await view::log_offsets(admin, {where}, time);
     if (one) {
       offsets.insert(one->begin(), one->end());
     } else {

@@ -10,6 +10,7 @@
 #include "cli/group_request.h"
 #include "cli/output.h"
 #include "cli/session.h"
+#include "cli/verbs/verbs.h"
 
 namespace penstock::cli {
 
@@ -100,6 +101,7 @@ const Command groups_command = {
         "--execute",
     .options = group_options(),
     .run = run_groups,
+    .verbs = group_verbs(),
 };
 
 }  // namespace penstock::cli

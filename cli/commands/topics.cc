@@ -5,6 +5,7 @@
 #include "cli/session.h"
 #include "cli/topic_admin.h"
 #include "cli/topic_request.h"
+#include "cli/verbs/verbs.h"
 
 namespace penstock::cli {
 
@@ -46,6 +47,7 @@ const Command topics_command = {
         "  kafka-topics.sh --describe --topic 'orders.*'",
     .options = topic_options(),
     .run = run_topics,
+    .verbs = topic_verbs(),
 };
 
 }  // namespace penstock::cli

@@ -91,7 +91,14 @@ aio::Task<base::Result<typename Request::Response>> AdminClient::call(Where wher
 
 template <typename Request>
 aio::Task<base::Result<typename Request::Response>> AdminClient::ask_broker(NodeId broker, Request request) {
-  co_return co_await call(broker, std::move(request));
+  if constexpr (requires { request.patience; }) {  // A Once.
+    const GateHold hold(gate_);
+    if (!hold.is_inside()) co_return base::fail(base::Errc::kShuttingDown, "kafka client is stopping");
+    const base::MonoTime deadline = reactor_.now() + request.patience;
+    co_return co_await try_once(broker, std::move(request), deadline);
+  } else {
+    co_return co_await call(broker, std::move(request));
+  }
 }
 
 }  // namespace penstock::kafka

@@ -2,6 +2,7 @@
 // of a partition.
 #include "kafka/client/admin_call.h"
 #include "kafka/client/admin_client.h"
+#include "kafka/client/by_name.h"
 #include "kafka/messages/consumer_group_describe_request.h"
 #include "kafka/messages/consumer_group_describe_response.h"
 #include "kafka/messages/delete_groups_request.h"
@@ -23,24 +24,6 @@ using aio::Task;
 using base::Errc;
 using base::fail;
 using base::Result;
-
-namespace {
-
-// The versions of a request in which topics go by name; from version 10 on they have ids. OffsetFetch has
-// groups since version 8.
-template <typename Request>
-struct ByName : Request {};
-template <>
-struct ByName<OffsetFetchRequest> : OffsetFetchRequest {
-  static constexpr std::int16_t kLowestVersion = 8;
-  static constexpr std::int16_t kHighestVersion = 9;
-};
-template <>
-struct ByName<OffsetCommitRequest> : OffsetCommitRequest {
-  static constexpr std::int16_t kHighestVersion = 9;
-};
-
-}  // namespace
 
 // Its errors are those of partitions, also what is wrong with the group.
 std::optional<std::int16_t> retriable_failure(const OffsetCommitResponse& response) {

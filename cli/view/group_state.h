@@ -1,4 +1,5 @@
-// What the cluster says of groups, their offsets and the ends of logs, for `kafka-consumer-groups`.
+// What the cluster says of one group, its offsets and the ends of logs, for who needs all of an answer and
+// waits for it: Kafka's tools, and what changes offsets. To look at many groups there is groups.h.
 //
 // Threads: the client's reactor. ERRORS of all: those of the client; what a broker refused, in Kafka's words.
 #pragma once
@@ -12,10 +13,10 @@
 
 #include "base/aio/task.h"
 #include "base/error.h"
-#include "cli/reset_plan.h"
+#include "cli/view/topic_partition.h"
 #include "kafka/client/admin_client.h"
 
-namespace penstock::cli {
+namespace penstock::view {
 
 struct ListedGroup {
   std::string id;
@@ -69,4 +70,4 @@ aio::Task<base::Result<Offsets>> log_offsets(kafka::AdminClient& admin, std::set
 // Kafka's sentence for an error that concerns groups.
 std::string group_error_text(std::int16_t code);
 
-}  // namespace penstock::cli
+}  // namespace penstock::view

@@ -1,10 +1,11 @@
-#include "cli/group_state.h"
+#include "cli/view/group_state.h"
 
 #include <algorithm>
 #include <cctype>
 
 #include <fmt/format.h>
 
+#include "cli/view/group_answers.h"
 #include "kafka/codec.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/consumer_group_describe_request.h"
@@ -21,7 +22,7 @@
 #include "kafka/messages/offset_fetch_request.h"
 #include "kafka/messages/offset_fetch_response.h"
 
-namespace penstock::cli {
+namespace penstock::view {
 
 using aio::Task;
 using base::Errc;
@@ -76,10 +77,17 @@ Task<Result<DescribedGroup>> describe_classic(AdminClient& admin, std::string gr
     co_return fail(Errc::kConflict,
                    fmt::format("GroupId {} is not a consumer group ({}).", group, found.protocol_type));
   }
-  DescribedGroup described{group, found.group_state, found.protocol_data, {}, {}, {}};
+  co_return to_described(found);
+}
+
+}  // namespace
+
+Result<DescribedGroup> to_described(const kafka::DescribeGroupsResponse::DescribedGroup& found) {
+  DescribedGroup described{found.group_id, found.group_state, found.protocol_data, {}, {}, {}};
   for (const auto& member : found.members) {
-    auto assigned = read_assignment(member.member_assignment);
-    if (!assigned) co_return fail(assigned.error().context("assignment of " + member.member_id));
+    auto assigned =
+        read_assignment(found.protocol_type == kConsumerProtocol ? member.member_assignment : base::Bytes());
+    if (!assigned) return fail(assigned.error().context("assignment of " + member.member_id));
     described.members.push_back({member.member_id,
                                  member.group_instance_id.value_or(""),
                                  member.client_id,
@@ -89,7 +97,7 @@ Task<Result<DescribedGroup>> describe_classic(AdminClient& admin, std::string gr
                                  {},
                                  {}});
   }
-  co_return described;
+  return described;
 }
 
 DescribedGroup to_described(const kafka::ConsumerGroupDescribeResponse::DescribedGroup& found) {
@@ -109,7 +117,23 @@ DescribedGroup to_described(const kafka::ConsumerGroupDescribeResponse::Describe
   return described;
 }
 
-}  // namespace
+std::map<TopicPartition, CommittedOffset> to_offsets(
+    const kafka::OffsetFetchResponse::OffsetFetchResponseGroup& found) {
+  std::map<TopicPartition, CommittedOffset> offsets;
+  for (const auto& topic : found.topics) {
+    for (const auto& one : topic.partitions) {
+      if (one.error_code != 0 || one.committed_offset < 0) continue;
+      offsets[{topic.name, one.partition_index}] = {one.committed_offset, one.committed_leader_epoch};
+    }
+  }
+  return offsets;
+}
+
+std::string to_title(std::string text) {
+  if (text.empty()) return "Unknown";
+  text[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(text[0])));
+  return text;
+}
 
 std::string group_error_text(std::int16_t code) {
   switch (static_cast<ErrorCode>(code)) {
@@ -147,15 +171,9 @@ Task<Result<std::vector<ListedGroup>>> list_consumer_groups(AdminClient& admin,
   if (!response) co_return fail(response.error());
   if (response->error_code != 0) co_return fail(group_error(response->error_code, {}));
   std::map<std::string, ListedGroup> groups;  // While a coordinator moves, two brokers may name one.
-  // Brokers write "classic" or "Classic".
-  const auto named = [](std::string text) {
-    if (text.empty()) return std::string("Unknown");
-    text[0] = static_cast<char>(std::toupper(static_cast<unsigned char>(text[0])));
-    return text;
-  };
   for (const auto& group : response->groups) {
     if (!group.protocol_type.empty() && group.protocol_type != kConsumerProtocol) continue;
-    groups[group.group_id] = {group.group_id, named(group.group_type), named(group.group_state)};
+    groups[group.group_id] = {group.group_id, to_title(group.group_type), to_title(group.group_state)};
   }
   std::vector<ListedGroup> sorted;
   for (auto& [id, group] : groups) sorted.push_back(std::move(group));
@@ -193,14 +211,7 @@ Task<Result<std::map<TopicPartition, CommittedOffset>>> committed_offsets(AdminC
   if (response->groups.size() != 1) co_return fail(Errc::kCorrupt, "no answer about group " + group);
   const auto& found = response->groups.front();
   if (found.error_code != 0) co_return fail(group_error(found.error_code, {}));
-  std::map<TopicPartition, CommittedOffset> offsets;
-  for (const auto& topic : found.topics) {
-    for (const auto& one : topic.partitions) {
-      if (one.error_code != 0 || one.committed_offset < 0) continue;
-      offsets[{topic.name, one.partition_index}] = {one.committed_offset, one.committed_leader_epoch};
-    }
-  }
-  co_return offsets;
+  co_return to_offsets(found);
 }
 
 Task<Result<KnownPartitions>> known_partitions(AdminClient& admin, std::set<std::string> topics) {
@@ -247,4 +258,4 @@ Task<Result<Offsets>> log_offsets(AdminClient& admin, std::set<TopicPartition> p
   co_return offsets;
 }
 
-}  // namespace penstock::cli
+}  // namespace penstock::view

@@ -1,0 +1,234 @@
+#include <fmt/format.h>
+
+#include "base/base64.h"
+#include "cli/client_config.h"
+#include "cli/columns.h"
+#include "cli/user_configs.h"
+#include "cli/verbs/answer.h"
+#include "cli/verbs/names.h"
+#include "cli/view/users.h"
+#include "cli/words.h"
+
+namespace penstock::cli {
+
+namespace {
+
+using aio::Task;
+using base::Errc;
+using base::fail;
+using base::Result;
+using kafka::acl_name;
+using nlohmann::json;
+using Names = std::vector<std::string>;
+
+constexpr const char* kMechanism = "SCRAM-SHA-512";
+
+Names mechanisms_of(const view::User& user) {
+  Names names;
+  for (const auto& [mechanism, iterations] : user.passwords) names.emplace_back(kafka::scram_name(mechanism));
+  return names;
+}
+
+json json_of(const view::User& user) {
+  json one = {{"name", user.name},
+              {"passwords", mechanisms_of(user)},
+              {"quotas", user.quotas},
+              {"acls", json::array()}};
+  for (const kafka::AclBinding& acl : user.acls) {
+    one["acls"].push_back({{"permission", acl_name(acl.permission)},
+                           {"operation", acl_name(acl.operation)},
+                           {"resource", acl_name(acl.resource)},
+                           {"name", acl.name.value_or("")},
+                           {"pattern", acl_name(acl.pattern)},
+                           {"host", acl.host.value_or("")}});
+  }
+  return one;
+}
+
+Answer overview(const view::Users& found) {
+  Answer answer{.json = {{"users", json::array()}, {"authorizer", found.has_authorizer}}, .gaps = found.gaps};
+  Columns table({"NAME", "PASSWORDS", "ACLS", "QUOTAS"});
+  for (const view::User& user : found.users) {
+    Names quotas;
+    for (const auto& [key, rate] : user.quotas) quotas.push_back(fmt::format("{}={}", key, rate));
+    table.add({user.name, fmt::format("{}", fmt::join(mechanisms_of(user), ",")),
+               std::to_string(user.acls.size()), fmt::format("{}", fmt::join(quotas, ","))});
+    answer.json["users"].push_back(json_of(user));
+  }
+  answer.text = table.text();
+  if (!found.has_authorizer)
+    answer.hint = "The cluster has no authorizer: whoever gets in may do everything.";
+  return answer;
+}
+
+Task<Result<Answer>> list(Asked asked) {
+  const view::Users found = co_await view::read_users(asked.admin, std::nullopt);
+  if (found.users.empty() && !found.gaps.empty()) co_return fail(found.gaps.front().why);
+  co_return overview(found);
+}
+
+// ERRORS: there is no such user, or it is not known.
+Task<Result<view::Users>> read_named(Asked asked) {
+  const std::string& name = asked.options.positional().front();
+  view::Users found = co_await view::read_users(asked.admin, name);
+  if (!found.users.empty()) co_return found;
+  co_return fail(found.gaps.empty() ? co_await no_such(asked.admin, "USER", name) : found.gaps.front().why);
+}
+
+Task<Result<Answer>> describe(Asked asked) {
+  CO_TRY_ASSIGN(const view::Users found, co_await read_named(asked));
+  Answer answer = overview(found);
+  Columns table({"PERMISSION", "OPERATION", "RESOURCE", "NAME", "PATTERN", "HOST"});
+  for (const kafka::AclBinding& acl : found.users[0].acls) {
+    table.add({std::string(acl_name(acl.permission)), std::string(acl_name(acl.operation)),
+               std::string(acl_name(acl.resource)), acl.name.value_or(""), std::string(acl_name(acl.pattern)),
+               acl.host.value_or("")});
+  }
+  if (!found.users[0].acls.empty()) answer.text += "\n" + table.text();
+  co_return answer;
+}
+
+Task<Result<>> alter(Asked asked, base::Properties to_set, Names to_delete) {
+  const std::string& name = asked.options.positional().front();
+  kafka::KafkaAccessAdmin access(asked.admin);
+  co_return co_await alter_user_configs(access, {.name = name,
+                                                 .owner = {{"user", name}},
+                                                 .to_set = std::move(to_set),
+                                                 .to_delete = std::move(to_delete)});
+}
+
+// Of all mechanisms that the user has, so that the old password is good for none.
+Task<Result<Answer>> set_password(Asked asked, std::string password, bool is_new) {
+  const std::string& name = asked.options.positional().front();
+  const view::Users found = co_await view::read_users(asked.admin, name);
+  if (!found.gaps.empty() && found.gaps.front().what == "passwords") co_return fail(found.gaps.front().why);
+  Names mechanisms = found.users.empty() ? Names() : mechanisms_of(found.users[0]);
+  if (is_new != mechanisms.empty()) {
+    co_return fail(
+        Errc::kConflict,
+        fmt::format("user '{}' has {}.\nSee {}.", name, is_new ? "a password already" : "no password",
+                    command_line((is_new ? "users password " : "users create ") + shell_word(name))));
+  }
+  if (is_new) mechanisms = {kMechanism};
+  for (const std::string& mechanism : mechanisms)
+    CO_TRY(co_await alter(asked, {{mechanism, "password=" + password}}, {}));
+  Answer answer{fmt::format("User {} logs in by {}.\n", name, fmt::join(mechanisms, " or ")),
+                {{"name", name}, {"passwords", mechanisms}}};
+  if (!asked.options.has("password-file")) {
+    answer.text += fmt::format("Password, shown only now: {}\n", password);
+    answer.json["password"] = password;
+  }
+  if (is_new && found.has_authorizer) {
+    answer.hint =
+        fmt::format("It may do what ACLs allow: {}.",
+                    command_line(fmt::format("acls --add --allow-principal {} --producer --topic TOPIC",
+                                             shell_word("User:" + name))));
+  }
+  co_return answer;
+}
+
+Task<Result<Answer>> limit(Asked asked, base::Properties to_set, Names to_delete) {
+  const std::string& name = asked.options.positional().front();
+  CO_TRY(co_await alter(asked, to_set, to_delete));
+  co_return Answer{fmt::format("The quotas of user {} are changed.\n", name),
+                   {{"name", name}, {"set", to_set}, {"unset", to_delete}}};
+}
+
+// What denies stays: a certificate or a token may still let the user in.
+Task<Result<Answer>> erase(Asked asked) {
+  CO_TRY_ASSIGN(const view::Users found, co_await read_named(asked));
+  if (!found.gaps.empty()) co_return fail(found.gaps.front().why.context(found.gaps.front().what));
+  const view::User& user = found.users[0];
+  for (const std::string& mechanism : mechanisms_of(user)) CO_TRY(co_await alter(asked, {}, {mechanism}));
+  kafka::AclBindings allowing = user.acls;
+  const auto denying =
+      std::erase_if(allowing, [](const auto& acl) { return acl.permission != kafka::AclPermission::kAllow; });
+  kafka::KafkaAccessAdmin access(asked.admin);
+  if (!allowing.empty()) CO_TRY(co_await access.delete_acls(allowing));
+  Names quotas;
+  for (const auto& [key, rate] : user.quotas) quotas.push_back(key);
+  if (!quotas.empty()) CO_TRY(co_await alter(asked, {}, quotas));
+  Answer answer{fmt::format("Deleted user {}: {}, {}, {}.\n", user.name,
+                            counted(std::ssize(user.passwords), "password"),
+                            counted(std::ssize(allowing), "ACL"), counted(std::ssize(quotas), "quota")),
+                {{"deleted", Names{user.name}}}};
+  if (denying > 0)
+    answer.hint = fmt::format("ACLs that deny stay; {} takes them away.", command_line("acls --remove"));
+  co_return answer;
+}
+
+// An empty name would be the default of all users.
+Result<> check_name(const Options& options) {
+  if (options.positional().front().empty()) return fail(Errc::kInvalidArgument, "the user's name is empty");
+  return {};
+}
+
+Result<int> run_password(const Options& options, bool is_new) {
+  TRY(check_name(options));
+  std::string password;
+  if (const auto file = options.value("password-file")) {
+    TRY_ASSIGN(password, read_file(*file == "-" ? "/dev/stdin" : *file));
+    while (password.ends_with('\n') || password.ends_with('\r')) password.pop_back();
+    if (password.empty() || password.contains('\n'))
+      return fail(Errc::kInvalidArgument, *file + " must have one line, the password");
+  } else {
+    base::SystemRandom random;
+    for (int i = 0; i < 24; ++i) password += static_cast<char>(random.below(256));
+    password = base::encode_base64url(password);
+  }
+  return run_answer(options, "setting the password",
+                    [&](Asked asked) { return set_password(asked, password, is_new); });
+}
+
+Result<int> run_limit(const Options& options) {
+  TRY(check_name(options));
+  base::Properties to_set;
+  Names to_delete;
+  for (const std::string& word : std::span(options.positional()).subspan(1)) {
+    const std::size_t equals = word.find('=');
+    const std::string key = word.substr(0, equals);
+    if (equals == std::string::npos || kafka::scram_mechanism(key))
+      return fail(Errc::kInvalidArgument, fmt::format("'{}' is not QUOTA=NUMBER or QUOTA=none", key));
+    if (word.substr(equals + 1) == "none") {
+      to_delete.push_back(key);
+    } else {
+      to_set[key] = word.substr(equals + 1);
+    }
+  }
+  return run_answer(options, "setting quotas", [&](Asked asked) { return limit(asked, to_set, to_delete); });
+}
+
+constexpr OptionSpec kShowOptions[] = {PENSTOCK_SHOW_OPTIONS};
+constexpr OptionSpec kChangeOptions[] = {PENSTOCK_CHANGE_OPTIONS};
+constexpr OptionSpec kPasswordOptions[] = {
+    {"password-file", "FILE", "Has the password; '-' is standard input. Else one is made, and shown once."},
+    PENSTOCK_CHANGE_OPTIONS,
+};
+
+constexpr Verb kVerbs[] = {
+    {"list", "", "Show who has a password, quotas or ACLs.", "", kShowOptions,
+     [](const Options& options) { return run_answer(options, "reading users", list); }},
+    {"describe", "USER", "Show one with the ACLs that name it.", "Those of the user * count for everybody.",
+     kShowOptions, [](const Options& options) { return run_answer(options, "reading users", describe); }},
+    {"create", "NAME", "Give somebody a password, for SCRAM-SHA-512.", "", kPasswordOptions,
+     [](const Options& options) { return run_password(options, true); }},
+    {"password", "USER", "Give a user another password.", "", kPasswordOptions,
+     [](const Options& options) { return run_password(options, false); }},
+    {"limit", "USER QUOTA=NUMBER...", "Set quotas, or with QUOTA=none take them away.",
+     "quotas: producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate.",
+     kChangeOptions, run_limit},
+    {"delete", "USER", "Delete a user's passwords, quotas, and the ACLs that allow it something.", "",
+     kChangeOptions, [](const Options& options) { return run_answer(options, "deleting", erase); }},
+};
+
+}  // namespace
+
+extern const Command users_command;
+const Command users_command = {
+    .name = "users",
+    .summary = "Show, create, limit and delete users.",
+    .details = "A user that a KafkaUser asks for is put back by the operator: change that resource instead.",
+    .verbs = kVerbs,
+};
+
+}  // namespace penstock::cli

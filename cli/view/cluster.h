@@ -1,0 +1,128 @@
+// A cluster's brokers, topics and partitions at one moment, read through Kafka's protocol alone.
+//
+// Bounds:  a few requests for each broker and one for each 2,000 topics, whatever there is in them.
+// Threads: values; read_cluster() on the client's reactor.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/aio/task.h"
+#include "base/uuid.h"
+#include "cli/view/gap.h"
+
+namespace penstock::kafka {
+class AdminClient;
+}
+
+namespace penstock::view {
+
+using BrokerIds = std::vector<std::int32_t>;
+
+struct LogDir {
+  std::string path;
+  std::string error;       // Empty when it works.
+  std::int64_t bytes = 0;  // Of the replicas of the topics that were asked for.
+  std::optional<std::int64_t> total_bytes, usable_bytes;  // Of its file system.
+};
+
+struct Broker {
+  std::int32_t id = 0;
+  std::string host;  // As it is advertised. Empty when only its replicas tell of it.
+  std::int32_t port = 0;
+  std::string rack;
+  bool is_fenced = false;        // The controller takes it for down.
+  std::optional<bool> answers;   // At that address; unknown when it was asked nothing.
+  std::vector<LogDir> log_dirs;  // With sizes.
+  // Of the topics that were asked for.
+  std::int32_t leaders = 0, replicas = 0, replicas_out_of_sync = 0;
+
+  std::string address() const;
+  std::optional<std::int64_t> bytes() const;
+};
+
+struct Partition {
+  std::int32_t index = 0;
+  std::optional<std::int32_t> leader;
+  std::int32_t leader_epoch = -1;
+  BrokerIds replicas, in_sync, offline;
+  BrokerIds adding, removing;                            // With moves.
+  std::optional<std::int64_t> start_offset, end_offset;  // With offsets. The end is the high watermark.
+  std::map<std::int32_t, std::int64_t> replica_bytes;    // With sizes; by broker.
+
+  // While it moves, the replicas that it gains do not count.
+  std::size_t replication_factor() const { return replicas.size() - adding.size(); }
+  bool is_under_replicated() const { return in_sync.size() < replication_factor(); }
+  bool is_moving() const { return !adding.empty() || !removing.empty(); }
+  // End less start: what compaction has dropped and the markers of transactions count too.
+  std::optional<std::int64_t> records() const;
+  // Of one copy: the leader's, else the largest.
+  std::optional<std::int64_t> bytes() const;
+};
+
+// Each is worse than the one before it.
+enum class Health { kHealthy, kMoving, kUnderReplicated, kUnderMinIsr, kOffline };
+// "healthy", "moving", "under-replicated", "under-min-isr", "offline".
+std::string_view health_name(Health health);
+
+struct Topic {
+  std::string name;
+  base::Uuid id;
+  bool is_internal = false;
+  std::vector<Partition> partitions;    // By index.
+  std::optional<std::int32_t> min_isr;  // With min_isr: min.insync.replicas as it is set.
+
+  const Partition* partition(std::int32_t index) const;
+  std::size_t replication_factor() const;
+  Health health_of(const Partition& partition) const;
+  Health health() const;  // Of its worst partition.
+  // Unknown as soon as one partition's is.
+  std::optional<std::int64_t> records() const;
+  std::optional<std::int64_t> bytes() const;
+};
+
+struct QuorumNode {
+  std::int32_t id = 0;
+  bool is_voter = false;
+  std::optional<std::int64_t> lag;            // In records behind the high watermark.
+  std::optional<std::int64_t> last_fetch_ms;  // Since 1970, by the leader's clock.
+};
+
+struct Quorum {
+  std::int32_t leader = -1;  // The active controller.
+  std::int32_t epoch = 0;
+  std::int64_t high_watermark = 0;
+  std::vector<QuorumNode> nodes;  // By id.
+};
+
+struct Cluster {
+  std::string id;
+  std::vector<Broker> brokers;   // By id; also those that are down.
+  std::vector<Topic> topics;     // By name; those that the user may see.
+  std::optional<Quorum> quorum;  // With quorum.
+  Gaps gaps;
+
+  // Null when there is none.
+  const Broker* broker(std::int32_t broker_id) const;
+  const Topic* topic(std::string_view name) const;
+};
+
+struct ClusterQuery {
+  // None: all. One that is missing or forbidden is a gap, "topic NAME".
+  std::optional<std::vector<std::string>> topics{};
+  bool with_offsets = false;
+  bool with_sizes = false;
+  bool with_min_isr = false;
+  bool with_moves = false;
+  bool with_quorum = false;
+  base::Duration patience = kPatience;
+};
+
+// ERRORS: those of the client, when no broker at all tells what there is.
+aio::Task<base::Result<Cluster>> read_cluster(kafka::AdminClient& admin, ClusterQuery query);
+
+}  // namespace penstock::view

@@ -1,0 +1,215 @@
+// read_groups(): each broker is asked for the groups that it coordinates, then the leaders for their logs.
+#include "cli/view/groups.h"
+
+#include <algorithm>
+#include <deque>
+
+#include "cli/view/asking.h"
+#include "cli/view/cluster.h"
+#include "cli/view/group_answers.h"
+#include "kafka/client/by_name.h"
+#include "kafka/messages/consumer_group_describe_request.h"
+#include "kafka/messages/describe_groups_request.h"
+#include "kafka/messages/list_groups_request.h"
+#include "kafka/messages/list_groups_response.h"
+
+namespace penstock::view {
+
+using aio::Task;
+using base::Errc;
+using base::Result;
+
+namespace {
+
+constexpr std::size_t kGroupsInRequestMax = 500;
+constexpr const char* kOffsetsTopic = "__consumer_offsets";
+
+using GroupsById = std::map<std::string, Group>;
+
+// The groups of one broker.
+class Coordinator {
+ public:
+  // The references outlive it.
+  Coordinator(kafka::AdminClient& admin, const GroupQuery& query, std::int32_t id, Gaps& gaps)
+      : admin_(admin), query_(query), id_(id), gaps_(gaps) {}
+
+  Task<> read() {
+    auto done = co_await list();
+    for (auto next = groups.begin(); done && query_.with_details && next != groups.end();) {
+      std::vector<std::string> batch;
+      for (; next != groups.end() && batch.size() < kGroupsInRequestMax; ++next) batch.push_back(next->first);
+      done = co_await describe(batch);
+      if (done) done = co_await read_offsets(std::move(batch));
+    }
+    if (!done) note(done.error());
+  }
+
+  GroupsById groups;
+
+ private:
+  Task<Result<>> list() {
+    CO_TRY_ASSIGN(const auto told, co_await ask(admin_, id_, kafka::ListGroupsRequest{}, query_.patience));
+    for (const auto& one : told.groups) {
+      if (query_.ids && !std::ranges::binary_search(*query_.ids, one.group_id)) continue;
+      Group& group = groups[one.group_id];
+      group.id = one.group_id;
+      group.state = to_title(one.group_state);
+      group.type = to_title(one.group_type);
+      group.protocol = one.protocol_type;
+      group.coordinator = id_;
+    }
+    co_return Result<>{};
+  }
+
+  Task<Result<>> describe(std::vector<std::string> batch) {
+    kafka::DescribeGroupsRequest classic;
+    kafka::ConsumerGroupDescribeRequest consumer;
+    for (std::string& id : batch) {
+      const std::string& type = groups[id].type;
+      if (type == "Consumer")
+        consumer.group_ids.push_back(std::move(id));
+      else if (type == "Classic" || type == "Unknown")
+        classic.groups.push_back(std::move(id));
+    }
+    if (!classic.groups.empty()) {
+      CO_TRY_ASSIGN(const auto told, co_await ask(admin_, id_, std::move(classic), query_.patience));
+      for (const auto& one : told.groups) take(one.error_code, to_described(one));
+    }
+    if (!consumer.group_ids.empty()) {
+      CO_TRY_ASSIGN(const auto told, co_await ask(admin_, id_, std::move(consumer), query_.patience));
+      for (const auto& one : told.groups) take(one.error_code, to_described(one));
+    }
+    co_return Result<>{};
+  }
+
+  void take(std::int16_t error_code, Result<DescribedGroup> described) {
+    if (error_code != 0) return note(refusal(error_code));
+    if (!described) return note(described.error());
+    const auto found = groups.find(described->id);
+    if (found != groups.end()) static_cast<DescribedGroup&>(found->second) = std::move(*described);
+    if (found != groups.end()) has_members_.insert(found->first);
+  }
+
+  Task<Result<>> read_offsets(std::vector<std::string> batch) {
+    kafka::ByName<kafka::OffsetFetchRequest> request;
+    for (std::string& id : batch) {
+      if (!has_members_.contains(id)) continue;
+      auto& asked = request.groups.emplace_back();
+      asked.group_id = std::move(id);
+      asked.topics.reset();  // Null asks for all.
+    }
+    if (request.groups.empty()) co_return Result<>{};
+    CO_TRY_ASSIGN(const auto told, co_await ask(admin_, id_, std::move(request), query_.patience));
+    for (const auto& one : told.groups) {
+      const auto found = groups.find(one.group_id);
+      if (one.error_code != 0) note(refusal(one.error_code));
+      if (one.error_code == 0 && found != groups.end()) set_partitions(found->second, to_offsets(one));
+    }
+    co_return Result<>{};
+  }
+
+  static void set_partitions(Group& group, const std::map<TopicPartition, CommittedOffset>& committed) {
+    std::map<TopicPartition, GroupPartition> partitions;
+    for (const auto& [where, offset] : committed) partitions[where].committed = offset.offset;
+    for (std::size_t i = 0; i < group.members.size(); ++i) {
+      for (const TopicPartition& where : group.members[i].assigned) partitions[where].member = i;
+    }
+    group.partitions.clear();
+    for (auto& [where, partition] : partitions) {
+      partition.where = where;
+      group.partitions.push_back(std::move(partition));
+    }
+    group.is_described = true;
+  }
+
+  // A group that has gone since it was listed is no trouble.
+  void note(const base::Error& error) {
+    if (error.code() != Errc::kNotFound) add_gap(gaps_, {"groups", id_, error});
+  }
+
+  kafka::AdminClient& admin_;
+  const GroupQuery& query_;
+  const std::int32_t id_;
+  Gaps& gaps_;
+  std::set<std::string> has_members_;  // Groups whose members are known.
+};
+
+Task<Result<>> add_log_offsets(kafka::AdminClient& admin, Groups& found, base::Duration patience) {
+  std::set<std::string> topics;
+  for (const Group& group : found.groups) {
+    for (const GroupPartition& partition : group.partitions) topics.insert(partition.where.topic);
+  }
+  if (topics.empty()) co_return Result<>{};
+  ClusterQuery query{
+      .topics = std::vector(topics.begin(), topics.end()), .with_offsets = true, .patience = patience};
+  CO_TRY_ASSIGN(const Cluster cluster, co_await read_cluster(admin, std::move(query)));
+  found.gaps.insert(found.gaps.end(), cluster.gaps.begin(), cluster.gaps.end());
+  for (Group& group : found.groups) {
+    for (GroupPartition& one : group.partitions) {
+      const Topic* topic = cluster.topic(one.where.topic);
+      const Partition* partition = topic == nullptr ? nullptr : topic->partition(one.where.partition);
+      if (partition == nullptr) continue;
+      one.start_offset = partition->start_offset;
+      one.end_offset = partition->end_offset;
+      if (!partition->leader)
+        add_gap(found.gaps, {"offsets", {}, {Errc::kUnavailable, "a partition has no leader"}});
+    }
+  }
+  co_return Result<>{};
+}
+
+}  // namespace
+
+std::optional<std::int64_t> GroupPartition::lag() const {
+  if (!committed || !end_offset) return std::nullopt;
+  return std::max<std::int64_t>(*end_offset - *committed, 0);
+}
+
+std::optional<std::int64_t> Group::lag() const {
+  std::optional<std::int64_t> sum;
+  for (const GroupPartition& partition : partitions) {
+    if (!partition.committed) continue;
+    if (!partition.end_offset) return std::nullopt;
+    sum = sum.value_or(0) + *partition.lag();
+  }
+  return sum;
+}
+
+std::vector<std::string> Group::topics() const {
+  std::vector<std::string> names;
+  for (const GroupPartition& partition : partitions) {
+    if (names.empty() || names.back() != partition.where.topic) names.push_back(partition.where.topic);
+  }
+  return names;
+}
+
+const Group* Groups::group(std::string_view id) const {
+  const auto found = std::ranges::lower_bound(groups, id, {}, &Group::id);
+  return found != groups.end() && found->id == id ? &*found : nullptr;
+}
+
+Task<Result<Groups>> read_groups(kafka::AdminClient& admin, GroupQuery query) {
+  if (query.ids) std::ranges::sort(*query.ids);
+  ClusterQuery layout{.topics = std::vector<std::string>{kOffsetsTopic}, .patience = query.patience};
+  CO_TRY_ASSIGN(const Cluster cluster, co_await read_cluster(admin, std::move(layout)));
+  Groups found;
+  if (const Topic* offsets = cluster.topic(kOffsetsTopic);
+      offsets != nullptr && offsets->health() == Health::kOffline)
+    found.gaps.push_back(
+        {"groups", {}, {Errc::kUnavailable, "some have no coordinator: __consumer_offsets lacks a leader"}});
+  std::deque<Coordinator> coordinators;
+  std::vector<Task<>> tasks;
+  for (const Broker& broker : cluster.brokers) {
+    if (!broker.is_fenced)
+      tasks.push_back(coordinators.emplace_back(admin, query, broker.id, found.gaps).read());
+  }
+  co_await all_of(std::move(tasks));
+  GroupsById groups;  // While a coordinator moves, two brokers may name one.
+  for (Coordinator& coordinator : coordinators) groups.merge(coordinator.groups);
+  for (auto& [id, group] : groups) found.groups.push_back(std::move(group));
+  const auto added = co_await add_log_offsets(admin, found, query.patience);
+  if (!added) add_gap(found.gaps, {"offsets", {}, added.error()});
+  co_return found;
+}
+
+}  // namespace penstock::view

@@ -1,0 +1,58 @@
+// Groups with their members, and how far each is behind.
+//
+// Bounds:  a few requests for each broker and 500 groups.
+// Threads: values; read_groups() on the client's reactor.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cli/view/gap.h"
+#include "cli/view/group_state.h"
+
+namespace penstock::view {
+
+// A partition that a group has committed an offset of, or that one of its members holds.
+struct GroupPartition {
+  TopicPartition where;
+  std::optional<std::int64_t> committed, start_offset, end_offset;
+  std::optional<std::size_t> member;  // Its place in the group's members.
+
+  // Never below 0: the two offsets are not read at the same moment.
+  std::optional<std::int64_t> lag() const;
+};
+
+// id, state ("Stable", "Empty", ...), assignor and members are those of DescribedGroup.
+struct Group : DescribedGroup {
+  std::string type;      // "Classic", "Consumer", ...
+  std::string protocol;  // "consumer", "connect"; empty when it only commits. Only consumers hold partitions.
+  std::int32_t coordinator = -1;
+  std::vector<GroupPartition> partitions;  // Sorted.
+  bool is_described = false;               // Else only id, type, protocol, state and coordinator are known.
+
+  // Of the partitions that have a committed offset; unknown when there is none, or the end of one is.
+  std::optional<std::int64_t> lag() const;
+  std::vector<std::string> topics() const;
+};
+
+struct Groups {
+  std::vector<Group> groups;  // By id; those that the user may see, of the coordinators that answer.
+  Gaps gaps;
+
+  // Null when there is none.
+  const Group* group(std::string_view id) const;
+};
+
+struct GroupQuery {
+  std::optional<std::vector<std::string>> ids{};  // None: all. Those that are missing are left out.
+  bool with_details = true;                       // Members, offsets and lag.
+  base::Duration patience = kPatience;
+};
+
+// ERRORS: as read_cluster().
+aio::Task<base::Result<Groups>> read_groups(kafka::AdminClient& admin, GroupQuery query);
+
+}  // namespace penstock::view

@@ -1,0 +1,36 @@
+// Users: Kafka has no list of them, only passwords, quotas and ACLs that name some.
+//
+// Threads: values; read_users() on the client's reactor.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/aio/task.h"
+#include "cli/view/gap.h"
+#include "kafka/client/access.h"
+
+namespace penstock::kafka {
+class AdminClient;
+}
+
+namespace penstock::view {
+
+struct User {
+  std::string name;
+  kafka::ScramPasswords passwords;
+  kafka::QuotaRates quotas;  // Its own: not the defaults, nor those for some client of it.
+  kafka::AclBindings acls;   // Those that name it.
+};
+
+struct Users {
+  std::vector<User> users;  // By name.
+  bool has_authorizer = true;
+  Gaps gaps;  // "passwords", "quotas", "ACLs".
+};
+
+// One, or all.
+aio::Task<Users> read_users(kafka::AdminClient& admin, std::optional<std::string> name);
+
+}  // namespace penstock::view

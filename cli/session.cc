@@ -15,6 +15,7 @@
 #include "base/random.h"
 #include "cli/client_config.h"
 #include "cli/rdkafka_handle.h"
+#include "cli/socket_session.h"
 #include "operator/kube/http_client.h"
 
 namespace penstock::cli {
@@ -50,6 +51,12 @@ Task<> kube_main(Loop& loop, kube::HttpKubeClient& client, const KubeTask& task)
   co_await aio::yield(loop.reactor);
   loop.status = co_await task(client, loop.reactor);
   co_await client.stop();
+  loop.reactor.post([&loop] { loop.reactor.stop(); });
+}
+
+Task<> socket_main(Loop& loop, aio::Transport& sockets, const SocketTask& task) {
+  co_await aio::yield(loop.reactor);
+  loop.status = co_await task(loop.reactor, sockets, loop.random);
   loop.reactor.post([&loop] { loop.reactor.stop(); });
 }
 
@@ -120,6 +127,13 @@ int run_with_kube(kube::Credentials credentials, const KubeTask& task,
   if (patience) options = {.call_timeout = *patience, .attempts_max = 1};
   kube::HttpKubeClient client(loop.reactor, loop.random, std::move(credentials), std::move(options));
   loop.run(kube_main(loop, client, task));
+  return loop.status;
+}
+
+int run_with_sockets(const SocketTask& task) {
+  Loop loop;
+  aio::AsioTransport sockets(loop.reactor);
+  loop.run(socket_main(loop, sockets, task));
   return loop.status;
 }
 

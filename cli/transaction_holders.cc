@@ -7,6 +7,7 @@
 #include "cli/columns.h"
 #include "cli/reset_plan.h"
 #include "cli/view/group_state.h"
+#include "operator/diagnosis/words.h"
 #include "operator/kube/object/rfc3339.h"
 
 namespace penstock::cli {
@@ -15,6 +16,8 @@ using aio::Task;
 using base::Errc;
 using base::fail;
 using base::Result;
+using diagnosis::shell_word;
+using diagnosis::span_text;
 using kafka::AdminClient;
 
 namespace {
@@ -26,33 +29,13 @@ std::string_view state_of(const Holder& holder) {
   return holder.transaction ? std::string_view(holder.transaction->state) : kHanging;
 }
 
-// "45s", "3m5s", "26h40m".
-std::string span_text(std::int64_t ms) {
-  const std::int64_t seconds = std::max<std::int64_t>(ms, 0) / 1000;
-  if (seconds < 60) return fmt::format("{}s", seconds);
-  if (seconds < 3600) return fmt::format("{}m{}s", seconds / 60, seconds % 60);
-  return fmt::format("{}h{}m", seconds / 3600, seconds / 60 % 60);
-}
-
-// As one word of a shell's line.
-std::string quoted(const std::string& text) {
-  const auto is_plain = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
-           c == '_' || c == '-';
-  };
-  if (!text.empty() && std::ranges::all_of(text, is_plain)) return text;
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return word + "'";
-}
-
 std::string advice_on(const Holder& holder, const std::string& connection) {
   if (!holder.transaction) {
     return fmt::format(
         "Hanging: no coordinator knows it, so nobody will end it. Abort it, which gives up what it wrote "
         "there:\n"
         "  penstock transactions abort --topic {} --partition {} --start-offset {}{}\n",
-        quoted(holder.where.topic), holder.where.partition, holder.start_offset, connection);
+        shell_word(holder.where.topic), holder.where.partition, holder.start_offset, connection);
   }
   const DescribedTransaction& transaction = *holder.transaction;
   if (transaction.state == kOngoing) {
@@ -63,7 +46,7 @@ std::string advice_on(const Holder& holder, const std::string& connection) {
         "or\n"
         "  penstock transactions forceTerminateTransaction --transactional-id {}{}\n",
         transaction.transactional_id, kube::rfc3339(transaction.started_ms + transaction.timeout_ms),
-        quoted(transaction.transactional_id), connection);
+        shell_word(transaction.transactional_id), connection);
   }
   return fmt::format(
       "{}: its coordinator is ending it, and waits for the leaders of its partitions. If that lasts, see\n"

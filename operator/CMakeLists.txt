@@ -1,2 +1,2 @@
 add_compile_options(${PENSTOCK_SMALL_CODE})
-penstock_submodules(kube pki resources reconcile local server)
+penstock_submodules(kube pki resources diagnosis examination reconcile local server)

@@ -1,0 +1,131 @@
+#include <unistd.h>
+
+#include <cstdlib>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "cli/admin_command.h"
+#include "cli/client_config.h"
+#include "cli/command.h"
+#include "cli/doctor_target.h"
+#include "cli/output.h"
+#include "cli/session.h"
+#include "cli/socket_session.h"
+#include "operator/diagnosis/forms.h"
+#include "operator/diagnosis/words.h"
+#include "operator/kube/http_client.h"
+
+namespace penstock::cli {
+
+namespace {
+
+using base::Errc;
+using base::Result;
+
+constexpr OptionSpec kOptions[] = {
+    {"bootstrap-server", "HOST:PORT",
+     "Brokers to ask first [those of the KafkaCluster, else localhost:9092]."},
+    kCommandConfigOption,
+    {"output", "text|json", "The form of the findings [text].", 'o'},
+    {"patience", "SECONDS", "For so long a group or a copy must not move before it counts as stuck [35]."},
+    {"timeout", "SECONDS", "For so long a broker is waited for [5]."},
+    {"namespace", "NS", "Where the KafkaCluster is; anywhere if left out.", 'n'},
+    {"kubeconfig", "FILE",
+     "Where Kubernetes is [$KUBECONFIG, $PENSTOCK_HOME/kubeconfig, .penstock/kubeconfig]."},
+};
+
+struct Request {
+  DoctorWish wish;
+  kafka::ClientSecurity security;
+  Result<kube::Credentials> credentials;
+  examination::Options options;
+  bool is_json = false;
+};
+
+void tell_waiting(const std::vector<std::string>& undecided) {
+  static bool is_told = ::isatty(STDERR_FILENO) == 0;
+  if (std::exchange(is_told, true)) return;
+  fmt::print(stderr, "Watching whether this gets on (--patience): {}\n",
+             diagnosis::printable(diagnosis::some_of(undecided)));
+}
+
+aio::Task<int> examine(const Request& request, DoctorTargets& targets, examination::Examiner& examiner) {
+  if (const auto chosen = co_await targets.choose(); !chosen) {
+    fmt::print(stderr, "penstock doctor: {}\n", chosen.error().what());
+    co_return 1;
+  }
+  const diagnosis::Report report =
+      co_await examiner.watch(std::bind_front(&DoctorTargets::next, &targets), tell_waiting);
+  print_out("{}",
+            request.is_json ? diagnosis::report_json(report).dump(2) + "\n" : diagnosis::report_text(report));
+  co_return diagnosis::exit_status(report);
+}
+
+// `request` is run_doctor()'s.
+aio::Task<int> doctor_main(const Request& request, aio::Reactor& reactor, aio::Transport& sockets,
+                           base::Random& random) {
+  kafka::SecureTransport secure(reactor, sockets, random,
+                                [&request](const std::string&) { return request.security; });
+  std::optional<kube::HttpKubeClient> kube;
+  if (request.credentials) {
+    kube.emplace(reactor, random, *request.credentials,
+                 kube::HttpClientOptions{.call_timeout = request.options.timeout, .attempts_max = 1});
+  }
+  DoctorTargets targets(request.wish,
+                        kube ? Result<kube::KubeClient*>(&*kube) : base::fail(request.credentials.error()));
+  examination::Examiner examiner(reactor, secure, sockets, request.options);
+  const int status = co_await examine(request, targets, examiner);
+  if (kube) co_await kube->stop();
+  co_return status;
+}
+
+Result<int> run_doctor(const Options& options) {
+  if (options.positional().size() > 1)
+    return base::fail(Errc::kInvalidArgument, "it looks at one cluster at a time");
+  const std::string format = options.value_or("output", "text");
+  if (format != "text" && format != "json")
+    return base::fail(Errc::kInvalidArgument, fmt::format("--output is text or json, not '{}'", format));
+  TRY_ASSIGN(AdminOptions client, admin_options_of(options));
+  TRY_ASSIGN(const auto properties, properties_of(options, {"command-config"}, {}));
+  TRY_ASSIGN(const auto patience, options.number("patience", 1, 3600));
+  TRY_ASSIGN(const auto timeout, options.number("timeout", 1, 600));
+  const char* variable = std::getenv(kBootstrapVariable);
+  Request request{.wish = {.bootstrap = std::move(client.bootstrap),
+                           .is_address_given = options.has("bootstrap-server") ||
+                                               properties.contains("bootstrap.servers") ||
+                                               (variable != nullptr && *variable != '\0'),
+                           .config_file = options.value_or("command-config", ""),
+                           .ns = options.value_or("namespace", ""),
+                           .name = options.positional().empty() ? "" : options.positional().front()},
+                  .security = std::move(client.security),
+                  .credentials = credentials_of(options),
+                  .is_json = format == "json"};
+  if (!request.credentials && options.has("kubeconfig")) return base::fail(request.credentials.error());
+  if (patience) request.options.patience = base::seconds(*patience);
+  if (timeout) request.options.timeout = base::seconds(*timeout);
+  return run_with_sockets(std::bind_front(doctor_main, std::cref(request)));
+}
+
+}  // namespace
+
+extern const Command doctor_command;
+const Command doctor_command = {
+    .name = "doctor",
+    .tool_name = "",
+    .summary = "Say what is wrong with a cluster, causes first, and what mends it.",
+    .synopsis = "[CLUSTER] [--bootstrap-server HOST:PORT] [-o json]",
+    .details =
+        "It changes nothing. An address is enough, of any Kafka; it knows more where it reaches the "
+        "brokers'\n"
+        "metrics and Kubernetes, and says what it could not look at. It looks for two seconds, and for "
+        "longer\n"
+        "only while a group or a copy of a replica does not move.\n"
+        "It ends with 0 when it has notes at most, 2 when something is critical, 3 for warnings, and 1 when "
+        "it\n"
+        "could look at nothing.",
+    .options = kOptions,
+    .run = run_doctor,
+};
+
+}  // namespace penstock::cli

@@ -1,0 +1,50 @@
+// What `penstock doctor` looks at: an address, a KafkaCluster, or both.
+//
+// An address that was given counts, and a KafkaCluster only if it is that very cluster: a kubeconfig that
+// happens to be there must not lend it the troubles of another.
+// Threads: one reactor. Lifetime: the client outlives it.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "operator/examination/examiner.h"
+#include "operator/kube/client.h"
+
+namespace penstock::cli {
+
+struct DoctorWish {
+  std::vector<kafka::Endpoint> bootstrap;
+  bool is_address_given = false;  // Else it is the default.
+  std::string config_file;
+  std::string ns;
+  std::string name;  // Of a KafkaCluster; may be empty.
+};
+
+class DoctorTargets {
+ public:
+  DoctorTargets(DoctorWish wish, base::Result<kube::KubeClient*> kube)
+      : wish_(std::move(wish)), kube_(std::move(kube)) {}
+
+  // ERRORS: the KafkaCluster that is named cannot be read; there are several, and nothing says which.
+  aio::Task<base::Result<>> choose();
+  // With what Kubernetes says now. `cluster_id`: what the last look has found at the address; else empty.
+  aio::Task<examination::Target> next(std::string cluster_id);
+
+ private:
+  aio::Task<base::Result<diagnosis::ResourceFacts>> read(std::string ns, std::string name);
+
+  struct Known {
+    std::string ns;
+    std::string name;
+    std::string cluster_id;
+    std::string bootstrap;  // From here.
+  };
+  DoctorWish wish_;
+  base::Result<kube::KubeClient*> kube_;
+  std::vector<Known> known_;
+  std::shared_ptr<base::Result<kube::Json>> topics_;
+};
+
+}  // namespace penstock::cli

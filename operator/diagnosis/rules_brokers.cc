@@ -1,0 +1,211 @@
+// Who can be reached, who serves, and who decides.
+#include <algorithm>
+
+#include "operator/diagnosis/rules.h"
+
+namespace penstock::diagnosis {
+namespace {
+
+// Every node fetches the metadata log twice a second.
+constexpr std::int64_t kHeardMs = 3'000;
+
+bool is_heard(std::int64_t ago_ms) { return ago_ms >= 0 && ago_ms < kHeardMs; }
+
+// Something is there, and it does not get on with us. False for any other outcome.
+bool tell_of_door(Case& found, const std::string& subject, const Contact& contact) {
+  const std::string look = fmt::format("openssl s_client -connect {} </dev/null | openssl x509 -noout ",
+                                       shell_word(contact.address));
+  const auto tell = [&](const char* reason, const char* words, Remedy remedy) {
+    Finding& finding = found.add(reason, Severity::kCritical, subject, subject + " " + words);
+    finding.evidence = {contact.error};
+    finding.remedies = {std::move(remedy)};
+    return true;
+  };
+  switch (contact.outcome) {
+    case Contact::kCertificateExpired:
+      return tell("CertificateExpired", "shows a certificate that has expired",
+                  {"put a new one in place of the broker's ssl.keystore.location. To see it",
+                   look + "-subject -dates"});
+    case Contact::kCertificateRefused:
+      return tell(
+          "CertificateRefused", "and this client do not trust each other",
+          {"its certificate must have this name and an issuer in ssl.truststore.location; it may want "
+           "one of the client too",
+           look + "-issuer -dates -ext subjectAltName"});
+    case Contact::kLoginRefused:
+      return tell("LoginRefused", "refuses this client's login",
+                  {"put sasl.mechanism and sasl.jaas.config right; an administrator sees who has a password",
+                   "kafka-configs.sh --describe --entity-type users"});
+    case Contact::kOtherProtocol:
+      return tell("WrongProtocol", "wants TLS or a login other than this client's, or is no Kafka",
+                  {"give the security.protocol, ssl.* and sasl.* of its clients",
+                   fmt::format("penstock doctor --bootstrap-server {} --command-config client.properties",
+                               shell_word(contact.address))});
+    default:
+      return false;
+  }
+}
+
+void add_evidence(const Case& found, Finding& finding, std::int32_t id, const BrokerFacts& broker) {
+  if (!broker.contact.error.empty()) finding.evidence.push_back(broker.contact.error);
+  if (broker.is_fenced) finding.evidence.push_back("the controller has taken it out of service");
+  if (broker.heard_ago_ms >= kHeardMs)
+    finding.evidence.push_back("it was last heard " + span_text(broker.heard_ago_ms) + " ago");
+  if (const auto* pod = found.now.pod(id); pod != nullptr && !pod->is_ready)
+    finding.evidence.push_back(fmt::format("pod {} is not ready{}", pod->name, pod->state));
+  found.blame(finding, broker_name(id), {"DiskFull", "DiskFailed", "DiskSlow", "VolumeLost", "OutOfMemory"});
+}
+
+bool has_replicas(const Facts& facts, std::int32_t id) {
+  for (const auto& [name, topic] : facts.topics) {
+    for (const PartitionFacts& partition : topic.partitions)
+      if (std::ranges::count(partition.replicas, id) > 0) return true;
+  }
+  return false;
+}
+
+void tell_down(Case& found, std::int32_t id, const BrokerFacts& broker) {
+  Finding& finding =
+      found.add("BrokerDown", Severity::kWarning, broker_name(id), broker_name(id) + " is down");
+  add_evidence(found, finding, id, broker);
+  if (const auto* pod = found.now.pod(id)) {
+    finding.remedies = {{"see why it ended", found.kubectl("logs --previous " + shell_word(pod->name))},
+                        {"or why it does not start", found.kubectl("describe pod " + shell_word(pod->name))}};
+    return;
+  }
+  finding.remedies = {{"start it on its machine; the end of its log says why it ended",
+                       "penstock-broker --config server.properties"}};
+  if (broker.is_fenced && !found.now.topics.empty() && !has_replicas(found.now, id)) {
+    finding.remedies.push_back({"if it is gone for good (it has no replicas)",
+                                found.ask(fmt::format("kafka-cluster.sh unregister --id {}", id))});
+  }
+}
+
+void tell_hangs(Case& found, std::int32_t id, const BrokerFacts& broker) {
+  Finding& finding = found.add("BrokerHangs", Severity::kWarning, broker_name(id),
+                               broker_name(id) + " takes connections and answers nothing");
+  add_evidence(found, finding, id, broker);
+  const auto* pod = found.now.pod(id);
+  finding.remedies = {pod != nullptr
+                          ? Remedy{"restart it", found.kubectl("delete pod " + shell_word(pod->name))}
+                          : Remedy{"see on its machine whether it is stopped (T) or waits for a disk "
+                                   "(D), and restart it",
+                                   "ps -C penstock-broker,java -o pid,stat,wchan,cmd"}};
+}
+
+void tell_cut_off(Case& found, std::int32_t id, const BrokerFacts& broker) {
+  Finding& finding = found.add("BrokerCutOff", Severity::kWarning, broker_name(id),
+                               broker_name(id) + " runs, and is not in service");
+  add_evidence(found, finding, id, broker);
+  finding.evidence.push_back(is_heard(broker.heard_ago_ms)
+                                 ? "it reaches the controller: it may still be starting"
+                                 : "it answers clients, and does not reach the controller");
+  finding.remedies = {
+      {"see what it waits for, and look at the network to the controllers", found.log_of(id)}};
+}
+
+void tell_wrong_address(Case& found, std::int32_t id, const BrokerFacts& broker) {
+  Finding& finding = found.add("WrongAdvertisedAddress", Severity::kCritical, broker_name(id),
+                               fmt::format("broker {} tells clients {}, where {} does not find it", id,
+                                           broker.contact.address, found.now.viewpoint));
+  finding.evidence = {broker.contact.error, "it is in service all the same, so clients are sent to it"};
+  if (found.now.resource) {
+    finding.remedies.push_back(
+        {"from outside Kubernetes, come by a port for each broker",
+         fmt::format("penstock port-forward {} -n {}", found.now.resource->name, found.now.resource->ns)});
+  }
+  finding.remedies.push_back({"restart it with an address that clients reach, or open the way to this one",
+                              "penstock-broker --config server.properties --override "
+                              "advertised.listeners=LISTENER://HOST:PORT"});
+}
+
+void check_broker(Case& found, std::int32_t id, const BrokerFacts& broker) {
+  const Contact::Outcome outcome = broker.contact.outcome;
+  const BrokerFacts* earlier = found.before.broker(id);
+  const bool lasts = earlier != nullptr && earlier->contact.outcome == outcome;
+  if (outcome == Contact::kNotTried) {
+    const auto* pod = found.now.pod(id);
+    if (broker.is_fenced || (pod != nullptr && !pod->is_ready)) tell_down(found, id, broker);
+  } else if (outcome == Contact::kAnswers) {
+    if (broker.is_fenced && lasts && earlier->is_fenced) tell_cut_off(found, id, broker);
+  } else if (outcome == Contact::kSilent) {
+    if (lasts || broker.is_fenced) tell_hangs(found, id, broker);
+  } else if (broker.is_fenced) {
+    tell_down(found, id, broker);
+  } else if (outcome == Contact::kUnreached || outcome == Contact::kOtherNode) {
+    // Without a controller nobody is fenced, however long it is dead.
+    const bool is_alive = is_heard(broker.heard_ago_ms) || found.now.quorum.state == QuorumFacts::kNotAsked;
+    if (!is_alive) tell_down(found, id, broker);
+    if (is_alive && lasts) tell_wrong_address(found, id, broker);
+  } else if (lasts && outcome != Contact::kCertificateExpired) {
+    tell_of_door(found, broker_name(id), broker.contact);
+  }
+}
+
+void tell_no_quorum(Case& found) {
+  const Facts& now = found.now;
+  Finding& finding =
+      found.add("NoQuorum", Severity::kCritical, kCluster,
+                "the metadata quorum has no leader: no leader of a partition changes, no topic is made");
+  finding.evidence = {now.is_reached ? now.quorum.error : "the operator finds no active controller"};
+  if (!now.quorum.addresses.empty())
+    finding.evidence.push_back("controllers are sought at " + now.quorum.addresses);
+  finding.remedies = {
+      {"start controllers until more than half of them run and reach each other; then this answers",
+       found.ask("kafka-metadata-quorum.sh") + " describe --status"}};
+  // Who votes only a leader tells. Where the brokers that answer do, those that are away are likely to.
+  const bool do_brokers_vote =
+      std::ranges::any_of(now.brokers, [](const auto& entry) { return entry.second.is_controller; });
+  for (const auto& [id, broker] : now.brokers) {
+    if (do_brokers_vote || !now.is_reached)
+      found.blame(finding, broker_name(id), {"BrokerDown", "BrokerHangs"});
+  }
+}
+
+}  // namespace
+
+void check_bootstrap(Case& found) {
+  const Facts& now = found.now;
+  if (now.is_reached || now.bootstrap.empty()) return;
+  // It is usual that brokers in Kubernetes do not let a laptop in.
+  if (now.resource && (now.is_address_guessed || now.resource->is_asleep)) return;
+  for (const Contact& contact : now.bootstrap)
+    if (tell_of_door(found, contact.address, contact)) return;
+  Finding& finding =
+      found.add("Unreachable", Severity::kCritical, kCluster, "no broker answers " + now.viewpoint);
+  for (const Contact& contact : now.bootstrap) finding.evidence.push_back(contact.error);
+  finding.remedies = {
+      {"see whether they run, or give another address", "penstock doctor --bootstrap-server HOST:PORT"}};
+  if (now.resource)
+    finding.remedies = {{"see whether they run, and what may keep this client out",
+                         found.kubectl("get pods,networkpolicies")}};
+}
+
+void check_brokers(Case& found) {
+  for (const auto& [id, broker] : found.now.brokers) check_broker(found, id, broker);
+}
+
+void check_quorum(Case& found) {
+  const QuorumFacts& quorum = found.now.quorum;
+  const bool is_told =
+      quorum.state == QuorumFacts::kNotAsked && found.now.resource && found.now.resource->lacks_controller;
+  if (is_told || (quorum.state == QuorumFacts::kWithoutLeader && found.before.quorum.state == quorum.state))
+    tell_no_quorum(found);
+  for (const auto& [id, ago_ms] : quorum.voters) {
+    const auto earlier = found.before.quorum.voters.find(id);
+    const bool is_missed =
+        !is_heard(ago_ms) && earlier != found.before.quorum.voters.end() && !is_heard(earlier->second);
+    if (!is_missed && !found.has(broker_name(id), {"BrokerDown"})) continue;
+    Finding& finding = found.add("VoterAway", Severity::kWarning, fmt::format("controller {}", id),
+                                 fmt::format("the metadata quorum lacks the vote of controller {}", id));
+    finding.evidence = {
+        fmt::format("its leader, {}, {}", quorum.leader,
+                    ago_ms < 0 ? "has never heard it" : "heard it " + span_text(ago_ms) + " ago"),
+        fmt::format("{} of {} voters must run", quorum.voters.size() / 2 + 1, quorum.voters.size())};
+    finding.remedies = {{"start it; this shows when it follows again",
+                         found.ask("kafka-metadata-quorum.sh") + " describe --replication"}};
+    blame_broker(found, finding, id);
+  }
+}
+
+}  // namespace penstock::diagnosis

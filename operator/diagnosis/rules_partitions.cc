@@ -1,0 +1,225 @@
+// Replicas: those that are missing, those that are copied, and where they lie.
+#include <algorithm>
+#include <set>
+
+#include <fmt/ranges.h>
+
+#include "operator/diagnosis/rules.h"
+
+namespace penstock::diagnosis {
+namespace {
+
+constexpr std::int64_t kCopyTooLongSeconds = 86'400;
+constexpr std::int64_t kGoodRate = 50 << 20;
+// With fewer it is chance who leads.
+constexpr std::int64_t kUnevenMin = 3;
+
+bool is_in(const std::vector<std::int32_t>& brokers, std::int32_t id) {
+  return std::ranges::count(brokers, id) > 0;
+}
+
+// Without those that a reassignment has yet to copy.
+std::vector<std::int32_t> missing_of(const PartitionFacts& partition) {
+  std::vector<std::int32_t> missing = partition.replicas;
+  std::erase_if(missing, [&](std::int32_t id) {
+    return partition.leader >= 0 && (is_in(partition.isr, id) || is_in(partition.adding, id));
+  });
+  return missing;
+}
+
+enum Lack { kOffline, kUnderMinIsr, kUnderReplicated, kNone };
+
+Lack lack_of(const TopicFacts& topic, const PartitionFacts& partition) {
+  if (partition.leader < 0) return kOffline;
+  if (missing_of(partition).empty()) return kNone;
+  return std::ssize(partition.isr) < topic.min_isr ? kUnderMinIsr : kUnderReplicated;
+}
+
+struct Lacking {
+  std::vector<std::string> names;
+  std::map<std::int32_t, std::int64_t> by_broker;
+  std::set<std::int32_t> leaders;
+};
+
+struct LackWords {
+  const char* reason;
+  Severity severity;
+  const char* summary;
+  const char* option;
+};
+constexpr LackWords kLackWords[] = {
+    {"PartitionsOffline", Severity::kCritical, "partitions have no leader: nobody can write or read them",
+     "unavailable"},
+    {"PartitionsUnderMinISR", Severity::kCritical,
+     "partitions are below min.insync.replicas: they take no records with acks=all", "under-min-isr"},
+    {"PartitionsUnderReplicated", Severity::kWarning, "partitions are under-replicated", "under-replicated"},
+};
+
+void tell_lack(Case& found, Lack lack, const Lacking& lacking) {
+  const LackWords& words = kLackWords[lack];
+  Finding& finding = found.add(words.reason, words.severity, kCluster, words.summary);
+  finding.evidence = {counted(std::ssize(lacking.names), "partition") + ": " + some_of(lacking.names)};
+  std::vector<std::string> missing;
+  for (const auto& [id, count] : lacking.by_broker) {
+    missing.push_back(fmt::format("broker {} ({})", id, count));
+    blame_broker(found, finding, id);
+    found.blame(finding, broker_name(id), {"ReplicationThrottled"});
+  }
+  finding.evidence.push_back("they lack " + some_of(missing));
+  // Followers that are well may not get through to their leader.
+  if (finding.causes.empty()) {
+    for (const std::int32_t leader : lacking.leaders) blame_broker(found, finding, leader);
+  }
+  finding.remedies = {{finding.causes.empty()
+                           ? "replicas that catch up need only time; this list then gets shorter"
+                           : "mend the cause; this list then gets shorter",
+                       found.ask(fmt::format("kafka-topics.sh --describe --{}-partitions", words.option))}};
+  if (lack != kOffline) return;
+  finding.remedies.push_back(
+      {"only if those brokers' disks are lost for good: this GIVES UP the records that only they have",
+       found.ask("kafka-leader-election.sh --election-type unclean --all-topic-partitions")});
+}
+
+// The slowest throttle on the way to a broker.
+struct Narrows {
+  std::int32_t broker = -1;
+  const char* side = "";
+  std::int64_t rate = -1;
+};
+
+struct Inflow {
+  std::vector<std::string> names;
+  std::set<std::int32_t> leaders;
+};
+
+Narrows narrows_of(const Facts& facts, std::int32_t id, const Inflow& inflow) {
+  Narrows narrows;
+  const auto take = [&](std::int32_t at, const char* side, std::int64_t BrokerFacts::* rate) {
+    const BrokerFacts* broker = facts.broker(at);
+    if (broker != nullptr && broker->*rate >= 0 && (narrows.rate < 0 || broker->*rate < narrows.rate))
+      narrows = {at, side, broker->*rate};
+  };
+  take(id, "follower", &BrokerFacts::follower_rate);
+  for (const std::int32_t leader : inflow.leaders) take(leader, "leader", &BrokerFacts::leader_rate);
+  return narrows;
+}
+
+void check_inflow(Case& found, std::int32_t id, const Inflow& inflow) {
+  const Facts& now = found.now;
+  const auto sizes = now.inflows.find(id);
+  const BrokerFacts* broker = now.broker(id);
+  const Narrows narrows = narrows_of(now, id, inflow);
+  const bool is_known = sizes != now.inflows.end();
+  const std::int64_t left = is_known ? sizes->second.wanted_bytes - sizes->second.copied_bytes : 0;
+  const bool crawls = narrows.rate >= 0 &&
+                      left / std::max<std::int64_t>(narrows.rate, 1) > kCopyTooLongSeconds &&
+                      narrows.rate < kGoodRate;
+  const bool stands = is_known && now.wall_ms - sizes->second.moved_ms >= now.patience_ms;
+  if (crawls) {
+    Finding& cause = found.add("ReplicationThrottled", Severity::kWarning, broker_name(id),
+                               fmt::format("a throttle lets hardly anything be copied to broker {}", id));
+    cause.evidence = {
+        fmt::format("{}.replication.throttled.rate of broker {} is {}/s, and {} are left to copy",
+                    narrows.side, narrows.broker, bytes_text(narrows.rate), bytes_text(left))};
+    cause.remedies = {
+        {"it is in bytes per second; take it away",
+         found.ask(
+             fmt::format("kafka-configs.sh --alter --broker {} --delete-config {}.replication.throttled.rate",
+                         narrows.broker, narrows.side))}};
+  }
+  if (!crawls && !stands && broker != nullptr && !broker->is_fenced) return;
+  Finding& finding = found.add("ReassignmentStuck", Severity::kWarning, broker_name(id),
+                               fmt::format("the move of replicas to broker {} does not get on", id));
+  finding.evidence = {counted(std::ssize(inflow.names), "partition") + ": " + some_of(inflow.names)};
+  if (stands)
+    finding.evidence.push_back("nothing was copied for " + span_text(now.wall_ms - sizes->second.moved_ms));
+  finding.remedies = {{"mend the cause, or take the moves back with --cancel; this lists them",
+                       found.ask("kafka-reassign-partitions.sh --list")}};
+  found.blame(finding, broker_name(id), {"ReplicationThrottled"});
+  blame_broker(found, finding, id);
+  for (const std::int32_t leader : inflow.leaders) blame_broker(found, finding, leader);
+}
+
+}  // namespace
+
+void check_moves(Case& found) {
+  std::map<std::int32_t, Inflow> inflows;
+  for (const auto& [name, topic] : found.now.topics) {
+    for (std::int32_t i = 0; const PartitionFacts& partition : topic.partitions) {
+      for (const std::int32_t id : partition.adding) {
+        if (is_in(partition.isr, id)) continue;
+        inflows[id].names.push_back(partition_name({name, i}));
+        inflows[id].leaders.insert(partition.leader);
+      }
+      ++i;
+    }
+  }
+  for (const auto& [id, inflow] : inflows) check_inflow(found, id, inflow);
+}
+
+void check_replicas(Case& found) {
+  Lacking lacking[kNone];
+  for (const auto& [name, topic] : found.now.topics) {
+    for (std::int32_t i = 0; i < std::ssize(topic.partitions); ++i) {
+      const PartitionFacts& partition = topic.partitions[i];
+      const Lack lack = lack_of(topic, partition);
+      const PartitionFacts* earlier = lack == kNone ? nullptr : found.before.partition({name, i});
+      if (earlier == nullptr || lack_of(topic, *earlier) == kNone) continue;
+      lacking[lack].names.push_back(partition_name({name, i}));
+      lacking[lack].leaders.insert(partition.leader);
+      for (const std::int32_t id : missing_of(partition)) ++lacking[lack].by_broker[id];
+    }
+  }
+  for (const Lack lack : {kOffline, kUnderMinIsr, kUnderReplicated})
+    if (!lacking[lack].names.empty()) tell_lack(found, lack, lacking[lack]);
+}
+
+void check_min_isr(Case& found) {
+  for (const auto& [name, topic] : found.now.topics) {
+    // Kafka's own topics have the cluster's value, and as many replicas as there were brokers.
+    if (topic.is_internal || topic.partitions.empty()) continue;
+    const auto replicas =
+        std::ssize(std::ranges::min_element(topic.partitions, {}, [](const PartitionFacts& one) {
+                     return one.replicas.size();
+                   })->replicas);
+    if (replicas == 0 || topic.min_isr <= replicas) continue;
+    Finding& finding = found.add("MinISRAboveReplicas", Severity::kWarning, "topic " + name,
+                                 fmt::format("topic {} asks for more replicas in sync than it has", name));
+    finding.evidence = {
+        fmt::format("min.insync.replicas is {}, and it has {}", topic.min_isr, counted(replicas, "replica")),
+        "records are on fewer disks than is promised, and writes with acks=all stop with any one "
+        "of its brokers; older releases of Kafka refuse them all"};
+    finding.remedies = {
+        {"give it more replicas, or ask for fewer (in its KafkaTopic, if it has one)",
+         found.ask(fmt::format("kafka-configs.sh --alter --topic {} --add-config min.insync.replicas={}",
+                               shell_word(name), std::max<std::int64_t>(replicas - 1, 1)))}};
+  }
+}
+
+void check_balance(Case& found) {
+  struct Share {
+    std::int64_t preferred = 0;
+    std::int64_t passed_over = 0;
+  };
+  std::map<std::int32_t, Share> shares;
+  for (const auto& [name, topic] : found.now.topics) {
+    for (const PartitionFacts& partition : topic.partitions) {
+      if (partition.replicas.empty()) continue;
+      const std::int32_t first = partition.replicas.front();
+      ++shares[first].preferred;
+      shares[first].passed_over += partition.leader != first && is_in(partition.isr, first);
+    }
+  }
+  for (const auto& [id, share] : shares) {
+    if (share.passed_over < kUnevenMin || share.passed_over * 2 < share.preferred) continue;
+    Finding& finding = found.add("LeadersUneven", Severity::kNote, broker_name(id),
+                                 fmt::format("others lead what broker {} is meant to", id));
+    finding.evidence = {fmt::format("{} of the {} that prefer it, though it is in sync", share.passed_over,
+                                    counted(share.preferred, "partition"))};
+    finding.remedies = {
+        {"give them back now; with auto.leader.rebalance.enable the controller does within minutes",
+         found.ask("kafka-leader-election.sh --election-type preferred --all-topic-partitions")}};
+  }
+}
+
+}  // namespace penstock::diagnosis

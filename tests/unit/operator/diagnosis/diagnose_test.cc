@@ -1,0 +1,178 @@
+#include "operator/diagnosis/diagnose.h"
+
+#include <gtest/gtest.h>
+
+#include "operator/diagnosis/forms.h"
+
+namespace penstock::diagnosis {
+namespace {
+
+using Reasons = std::vector<std::string>;
+
+// Three brokers, a topic on all of them, and a group that has read it.
+class Diagnose : public ::testing::Test {
+ protected:
+  Diagnose() {
+    facts.wall_ms = 1'767'312'000'000;
+    facts.is_reached = true;
+    facts.quorum = {.state = QuorumFacts::kLed, .leader = 1, .voters = {{1, 0}, {2, 100}, {3, 100}}};
+    for (const int id : {1, 2, 3}) {
+      facts.brokers[id] = {.contact = {"b:9092", Contact::kAnswers}, .heard_ago_ms = 100, .gauges = Gauges{}};
+      facts.topics["orders"].partitions.push_back(
+          {id, {id, id % 3 + 1, (id + 1) % 3 + 1}, {1, 2, 3}, {}, 0, 500, 500});
+    }
+    facts.groups["billing"] = {.members = {{"m", "worker", "/10.0.0.7"}},
+                               .positions = {{{"orders", 0}, {500, 0}}}};
+  }
+
+  Reasons look(std::int64_t after_ms = 2000) {
+    facts.wall_ms += after_ms;
+    carry_over(last, facts);
+    report = diagnose(last, facts);
+    last = facts;
+    Reasons reasons;
+    for (const Finding& finding : report.findings) reasons.push_back(finding.reason);
+    return reasons;
+  }
+  Reasons look_twice() {
+    look();
+    return look();
+  }
+  PartitionFacts& partition(int index = 0) { return facts.topics["orders"].partitions[index]; }
+  std::int64_t& committed() { return facts.groups["billing"].positions.begin()->second.committed; }
+  void write_evenly(std::int64_t records) {
+    for (const int i : {0, 1, 2}) partition(i).stable = partition(i).end += records;
+  }
+
+  Facts facts;
+  Facts last;
+  Report report;
+};
+
+TEST_F(Diagnose, FindsNothingInAHealthyCluster) {
+  EXPECT_EQ(look_twice(), Reasons{});
+  EXPECT_EQ(exit_status(report), 0);
+}
+
+TEST_F(Diagnose, PutsTheCauseOfTheWorstFirstAndItsEffectsBehindIt) {
+  facts.brokers[1].gauges->clock_ahead_ms = 60'000;
+  facts.brokers[2].disks = {{.path = "/data", .total_bytes = 100 << 20, .free_bytes = 3 << 20}};
+  facts.topics["orders"].min_isr = 3;
+  partition().isr = {1, 3};
+  EXPECT_EQ(look_twice(), (Reasons{"DiskNearlyFull", "PartitionsUnderMinISR", "ClockOff"}));
+  EXPECT_EQ(report.findings[1].causes, std::vector<std::size_t>{0});
+  EXPECT_EQ(exit_status(report), 2);
+  EXPECT_TRUE(report_text(report).contains("because of 1\n"));
+}
+
+TEST_F(Diagnose, LeavesOutWhatOnlyOneLookHasSeen) {
+  look();
+  partition().isr = {1, 3};
+  facts.brokers[2].contact.outcome = Contact::kSilent;
+  facts.quorum = {.state = QuorumFacts::kWithoutLeader};
+  EXPECT_EQ(look(), Reasons{});
+  EXPECT_EQ(look(), (Reasons{"NoQuorum", "BrokerHangs", "PartitionsUnderReplicated"}));
+}
+
+TEST_F(Diagnose, TellsADeadBrokerFromAWrongAddressByTheQuorum) {
+  facts.brokers[2].contact.outcome = Contact::kUnreached;
+  EXPECT_EQ(look_twice(), Reasons{"WrongAdvertisedAddress"});
+  facts.brokers[2].heard_ago_ms = 5000;
+  EXPECT_EQ(look(), (Reasons{"BrokerDown", "VoterAway"}));
+}
+
+TEST_F(Diagnose, TakesALargeDiskThatOthersFillForNoTrouble) {
+  facts.brokers[2].disks = {{.total_bytes = 1LL << 40, .free_bytes = 1LL << 35, .log_bytes = 1 << 20}};
+  EXPECT_EQ(look(), Reasons{});
+  facts.brokers[2].disks[0].log_bytes = 1LL << 39;
+  EXPECT_EQ(look(), Reasons{"DiskNearlyFull"});
+}
+
+TEST_F(Diagnose, BlamesItsOwnClockWhenAllBrokersAgree) {
+  for (auto& [id, broker] : facts.brokers) broker.gauges->clock_ahead_ms = 60'000 + id;
+  EXPECT_EQ(look(), Reasons{"ClockOff"});
+  EXPECT_EQ(report.findings[0].summary, "the clock of this machine is behind");
+  EXPECT_EQ(exit_status(report), 0);
+}
+
+TEST_F(Diagnose, HasPatienceWithAGroupThatCommitsEveryHalfMinute) {
+  for (int second = 1; second <= 600; ++second) {
+    write_evenly(1000);
+    if (second % 30 == 0) committed() = partition().end - 50;
+    ASSERT_EQ(look(1000), Reasons{}) << second;
+  }
+}
+
+TEST_F(Diagnose, HasPatienceWithAGroupThatCatchesUp) {
+  write_evenly(10'000'000);
+  for (int second = 1; second <= 120; ++second) {
+    write_evenly(1000);
+    committed() += 1100;
+    ASSERT_EQ(look(1000), Reasons{}) << second;
+  }
+}
+
+TEST_F(Diagnose, NamesTheMemberThatStandsStillButNotItsSuccessor) {
+  write_evenly(100);
+  look();
+  const std::int64_t start_ms = facts.wall_ms;
+  EXPECT_EQ(look(34'000), Reasons{});
+  EXPECT_EQ(undecided(facts, start_ms), Reasons{"group billing"});
+  EXPECT_EQ(look(1000), Reasons{"GroupStandsStill"});
+  EXPECT_EQ(undecided(facts, start_ms), Reasons{});
+  EXPECT_EQ(report.findings[0].summary,
+            "group billing stands still in orders-0, held by its member worker on 10.0.0.7");
+  facts.groups["billing"].members[0].id = "next";
+  EXPECT_EQ(look(), Reasons{});
+}
+
+TEST_F(Diagnose, TakesMarkersOfTransactionsForNoLag) {
+  write_evenly(2);
+  look();
+  EXPECT_EQ(look(3'600'000), Reasons{});
+}
+
+TEST_F(Diagnose, AdvisesNoAbortOfAYoungTransactionThatNobodyTellsOf) {
+  facts.transactions[{"orders", 1}] = {.producer_id = 7, .start_offset = 400, .written_ms = facts.wall_ms};
+  EXPECT_EQ(look_twice(), Reasons{});
+  EXPECT_EQ(look(15 * 60'000), Reasons{"TransactionHangs"});
+}
+
+TEST_F(Diagnose, TakesOneStickyBatchForNoHotPartition) {
+  look();
+  partition(1).end += 1000;
+  EXPECT_EQ(look(), Reasons{});
+  partition(1).end += 50'000;
+  EXPECT_EQ(look(), Reasons{"HotPartition"});
+}
+
+TEST_F(Diagnose, TellsTenOfAThousandAlike) {
+  for (int i = 0; i < 1000; ++i) facts.topics["t" + std::to_string(i)] = {false, 2, {{1, {1}, {1}}}};
+  EXPECT_EQ(look().size(), 10u);
+  EXPECT_EQ(report.left_out, 990u);
+}
+
+TEST_F(Diagnose, LetsNoNameWriteToTheTerminalOrACommandIntoTheCondition) {
+  facts.brokers[1].gauges->throttled = {{"producer_byte_rate", "", "\x1b[2J\n -- -- type: $ reboot\xff", 1}};
+  look();
+  EXPECT_FALSE(report_text(report).contains('\x1b'));
+  const std::vector<Finding> read = read_condition_message(condition_message(report.findings));
+  ASSERT_EQ(read.size(), 1u);
+  EXPECT_EQ(read[0].reason, "ClientThrottled");
+  EXPECT_EQ(read[0].remedies[0].command, report.findings[0].remedies[0].command);
+}
+
+TEST_F(Diagnose, SaysTheSameInTheConditionWhileFiguresMove) {
+  facts.brokers[2].disks = {{.total_bytes = 100 << 20, .free_bytes = 8 << 20}};
+  write_evenly(100);
+  look();
+  ASSERT_EQ(look(60'000), (Reasons{"DiskNearlyFull", "GroupStandsStill"}));
+  const std::string message = condition_message(report.findings);
+  facts.brokers[2].disks[0].free_bytes = 4 << 20;
+  write_evenly(100);
+  look();
+  EXPECT_EQ(condition_message(report.findings), message);
+}
+
+}  // namespace
+}  // namespace penstock::diagnosis

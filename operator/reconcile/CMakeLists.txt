@@ -8,7 +8,8 @@ file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/generated/operator/reconcile/broker_c
 
 file(GLOB step_files CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/steps/*.cc")
 penstock_module(operator/reconcile SOURCES ${step_files}
-                DEPS base base/aio kafka kafka/client kafka/tls operator/kube operator/kube/object operator/pki operator/resources
+                DEPS base base/aio kafka kafka/client kafka/tls operator/diagnosis operator/examination
+                     operator/kube operator/kube/object operator/pki operator/resources
                 LIBS nlohmann_json::nlohmann_json)
 penstock_precompile(operator/reconcile <cmake/json_templates.h> <base/log.h> <operator/reconcile/cluster_context.h>)
 set_source_files_properties("${CMAKE_SOURCE_DIR}/tests/unit/operator/reconcile/bad_resources_test.cc"

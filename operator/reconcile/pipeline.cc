@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "operator/reconcile/attention.h"
 #include "operator/reconcile/ownership.h"
 #include "operator/reconcile/report.h"
 #include "operator/reconcile/user_context.h"
@@ -198,6 +199,11 @@ std::span<const StepRow<TopicContext>> topic_pipeline() { return kTopicPipeline;
 
 aio::Task<Result<PassOutcome>> reconcile_cluster(Deps& deps, std::string ns, std::string name,
                                                  std::int64_t wall_ms) {
+  return reconcile_cluster(deps, std::move(ns), std::move(name), wall_ms, std::nullopt);
+}
+
+aio::Task<Result<PassOutcome>> reconcile_cluster(Deps& deps, std::string ns, std::string name,
+                                                 std::int64_t wall_ms, Attention attention) {
   const Json live = deps.store.clusters.find(ns, name);
   // What belongs to a cluster that is deleted goes with it, by its owner references.
   if (live.is_null()) deps.admins.forget(ns + "/" + name);
@@ -212,7 +218,8 @@ aio::Task<Result<PassOutcome>> reconcile_cluster(Deps& deps, std::string ns, std
   // However the pass ended: a budget that stays closed holds up drains.
   const base::Duration look_again = co_await reconcile_disruption_budget(context);
   if (outcome) look_again_in(*outcome, look_again);
-  const Json status = cluster_status(context);
+  Json status = cluster_status(context);
+  set_attention(status, attention, context.cluster.meta.generation, wall_ms);
   co_await tell_of_pass(deps, *context.object, context.findings, status, wall_ms);
   CO_TRY(co_await write_status(deps, kube::kKafkaClusterKind, *context.object, status));
   co_return outcome;

@@ -59,7 +59,8 @@ struct Parts {
         nodes(reactor, transport, random, client),
         admins(reactor, transport, random, &nodes),
         brokers(reactor, transport, resources::kAdminPort, &nodes),
-        app(reactor, random, client, admins, brokers, arguments.options) {}
+        checkups(reactor, transport, nodes),
+        app(reactor, random, client, admins, brokers, arguments.options, &checkups) {}
 
   void start() {
     app.start();
@@ -91,6 +92,7 @@ struct Parts {
   reconcile::NodeDialer nodes;
   reconcile::KafkaTopicAdmins admins;
   reconcile::HttpBrokerAdmin brokers;
+  reconcile::Checkups checkups;
   Operator app;
 };
 

@@ -31,6 +31,8 @@ constexpr auto kUserListPoll = base::seconds(1);
 // Each may be 50 KB, with the names of all images that it has.
 constexpr int kNodesPerPage = 50;
 constexpr reconcile::QueueLimits kClusterLimits{.passes = 64, .passes_of_group = 64};
+// Each has the metadata of a whole cluster in memory.
+constexpr reconcile::QueueLimits kExaminationLimits{.passes = 2, .passes_of_group = 2};
 // Looks at a cluster's topics that fail in a row before each topic says so itself.
 constexpr int kSilentLooks = 2;
 
@@ -53,15 +55,19 @@ void add_certificate_ends(const kube::ObjectCache& clusters, MetricsText& text) 
 }  // namespace
 
 Operator::Operator(aio::Reactor& reactor, base::Random& random, kube::KubeClient& client,
-                   reconcile::TopicAdmins& admins, reconcile::BrokerAdmin& brokers, OperatorOptions options)
+                   reconcile::TopicAdmins& admins, reconcile::BrokerAdmin& brokers, OperatorOptions options,
+                   reconcile::Checkups* checkups)
     : reactor_(reactor),
       random_(random),
       client_(client),
       options_(std::move(options)),
+      checkups_(checkups),
       deps_{
           client, store_, admins, brokers, processes_, settled_, random, options_.build, options_.namespaces},
       deaths_(
           reactor, random, [this](std::string key) { return report_deaths(std::move(key)); }, kClusterLimits),
+      examinations_(
+          reactor, random, [this](std::string key) { return examine(std::move(key)); }, kExaminationLimits),
       clusters_(
           reactor, random, [this](std::string key) { return reconcile(std::move(key), true); },
           kClusterLimits),
@@ -120,6 +126,7 @@ aio::Task<> Operator::stop_watching() {
 }
 
 aio::Task<> Operator::stop() {
+  co_await examinations_.stop();
   co_await users_.stop();
   co_await topics_.stop();
   co_await clusters_.stop();
@@ -211,6 +218,7 @@ void Operator::add_cluster(const std::string& ns, const std::string& name) {
   const std::string key = ns + "/" + name;
   deaths_.add(key);
   clusters_.add(key);
+  if (checkups_ != nullptr) examinations_.add(key);
   const News news = news_for_topics(ns, name);
   add_users_of(ns, name, news);
   if (news == News::kNone) return;
@@ -244,9 +252,11 @@ aio::Task<Result<reconcile::PassOutcome>> Operator::reconcile(std::string key, b
   store_.of_nodes = !nodes_->is_served() || !nodes_->problem().empty() ? reconcile::Store::Sight::kRefused
                     : nodes_->has_synced()                             ? reconcile::Store::Sight::kWhole
                                                                        : reconcile::Store::Sight::kNotYet;
-  auto outcome = is_cluster
-                     ? co_await reconcile::reconcile_cluster(deps_, std::move(ns), std::move(name), now)
-                     : co_await reconcile::reconcile_topic(deps_, std::move(ns), std::move(name), now);
+  reconcile::Attention attention;
+  if (is_cluster && checkups_ != nullptr) attention = checkups_->attention(store_.clusters.find(ns, name));
+  auto outcome = is_cluster ? co_await reconcile::reconcile_cluster(deps_, std::move(ns), std::move(name),
+                                                                    now, std::move(attention))
+                            : co_await reconcile::reconcile_topic(deps_, std::move(ns), std::move(name), now);
   count(is_cluster ? cluster_passes_ : topic_passes_, outcome);
   co_return outcome;
 }
@@ -274,6 +284,14 @@ void Operator::count(PassCounts& counts, const Result<reconcile::PassOutcome>& o
 aio::Task<Result<reconcile::PassOutcome>> Operator::report_deaths(std::string key) {
   const std::size_t slash = key.find('/');
   return reconcile::reconcile_deaths(deps_, key.substr(0, slash), key.substr(slash + 1), reactor_.wall_ms());
+}
+
+aio::Task<Result<reconcile::PassOutcome>> Operator::examine(std::string key) {
+  const std::size_t slash = key.find('/');
+  const auto outcome =
+      co_await checkups_->check(deps_, key.substr(0, slash), key.substr(slash + 1), stopping_.token());
+  if (outcome.has_news) clusters_.add(key);
+  co_return reconcile::PassOutcome{outcome.next_in};
 }
 
 aio::Task<Result<reconcile::PassOutcome>> Operator::look_at_topics(std::string key) {

@@ -17,6 +17,7 @@
 #include "base/aio/reactor.h"
 #include "base/random.h"
 #include "operator/kube/informer.h"
+#include "operator/reconcile/checkups.h"
 #include "operator/reconcile/deps.h"
 #include "operator/reconcile/work_queue.h"
 #include "operator/server/metrics.h"
@@ -30,8 +31,10 @@ struct OperatorOptions {
 
 class Operator {
  public:
+  // Without `checkups` no cluster is examined.
   Operator(aio::Reactor& reactor, base::Random& random, kube::KubeClient& client,
-           reconcile::TopicAdmins& admins, reconcile::BrokerAdmin& brokers, OperatorOptions options);
+           reconcile::TopicAdmins& admins, reconcile::BrokerAdmin& brokers, OperatorOptions options,
+           reconcile::Checkups* checkups = nullptr);
 
   void start();
   // Begins to work: at once, or when every kind has been listed.
@@ -81,6 +84,7 @@ class Operator {
   aio::Task<base::Result<reconcile::PassOutcome>> reconcile_user(std::string key);
   void count(PassCounts& counts, const base::Result<reconcile::PassOutcome>& outcome);
   aio::Task<base::Result<reconcile::PassOutcome>> report_deaths(std::string key);
+  aio::Task<base::Result<reconcile::PassOutcome>> examine(std::string key);
   // Looks for topics of a cluster that were changed in Kafka. `key`: "NAMESPACE/NAME".
   aio::Task<base::Result<reconcile::PassOutcome>> look_at_topics(std::string key);
 
@@ -88,12 +92,14 @@ class Operator {
   base::Random& random_;
   kube::KubeClient& client_;
   const OperatorOptions options_;
+  reconcile::Checkups* const checkups_;
   reconcile::Store store_;
   reconcile::BrokerProcesses processes_;
   reconcile::SettledTopics settled_;
   reconcile::Deps deps_;
   // Apart, so that thousands of topics do not keep a cluster waiting, nor anything slow a failover.
   reconcile::WorkQueue deaths_;
+  reconcile::WorkQueue examinations_;
   reconcile::WorkQueue clusters_;
   reconcile::WorkQueue topics_;
   reconcile::WorkQueue users_;

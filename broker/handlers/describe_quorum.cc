@@ -11,13 +11,29 @@ namespace {
 using kafka::DescribeQuorumRequest;
 using kafka::DescribeQuorumResponse;
 
+constexpr std::int16_t kVersionWithDirectories = 2;
+
+// An older answer has no place for them, nor for the voters' addresses.
+void leave_out_directories(DescribeQuorumResponse& response) {
+  response.nodes.clear();
+  for (auto& topic : response.topics) {
+    for (auto& partition : topic.partitions) {
+      for (auto& replica : partition.current_voters) replica.replica_directory_id = {};
+      for (auto& replica : partition.observers) replica.replica_directory_id = {};
+    }
+  }
+}
+
 aio::Task<DescribeQuorumResponse> handle(RequestContext& context, DescribeQuorumRequest request) {
   if (!may_on_cluster(context, security::Operation::kDescribe)) {
     DescribeQuorumResponse refused;
     refused.error_code = kafka::to_wire(kafka::ErrorCode::kClusterAuthorizationFailed);
     co_return refused;
   }
-  co_return co_await context.services.controller->ask(context.reactor, std::move(request));
+  DescribeQuorumResponse response =
+      co_await context.services.controller->ask(context.reactor, std::move(request));
+  if (context.api_version < kVersionWithDirectories) leave_out_directories(response);
+  co_return response;
 }
 
 }  // namespace

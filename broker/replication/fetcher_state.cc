@@ -23,6 +23,8 @@ constexpr base::Duration kBackoffMin = base::milliseconds(20);
 constexpr std::uint32_t kBackoffDoublings = 10;
 // A leader that sends damage may have read it badly once; one that goes on has it on its disk.
 constexpr std::uint32_t kRefusalsMax = 5;
+// Nobody wakes a fetcher when its throttle is taken away, and a low one may have it wait for hours.
+constexpr base::Duration kThrottleRecheck = base::seconds(1);
 
 base::Duration backoff_after(std::uint32_t failures, base::Duration max) {
   return std::min(max, kBackoffMin * (1 << std::min(failures, kBackoffDoublings)));
@@ -52,7 +54,8 @@ base::MonoTime FetcherState::due(base::MonoTime now) const {
     if (followed.has_stopped) continue;
     const Partition* partition = follower(key, followed);
     if (partition == nullptr || partition->is_flush_awaited()) continue;
-    const base::MonoTime free = throttled_until(*partition, followed).value_or(base::MonoTime::min());
+    const base::MonoTime free = std::min(
+        throttled_until(*partition, followed).value_or(base::MonoTime::min()), now + kThrottleRecheck);
     due = std::min(due, std::max({followed.not_before, not_before_, free}));
     if (due <= now) break;
   }

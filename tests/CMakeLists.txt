@@ -1,1 +1,1 @@
-penstock_submodules(support conformance integration sim faults fuzz e2e bench)
+penstock_submodules(support conformance integration sim faults troubles fuzz e2e bench)

@@ -1,0 +1,135 @@
+"""Brokers, the quorum, and replicas."""
+import signal
+
+from penstock import wait_until
+from ports import free_port
+from ward import COMBINED, SECONDS, Ward, ask, records
+
+SPREAD = "1:2:3,2:3:1,3:1:2"
+APART = {1: "broker", 7: "controller", 8: "controller", 9: "controller"}
+ONE_VOTER = {1: COMBINED, 2: "broker", 3: "broker"}
+
+
+class Brokers(Ward):
+    def test_broker_is_killed(self):
+        self.start(3)
+        self.create("orders", SPREAD)
+        self.nodes[2].kill()
+        self.wait_for_isr("orders", 1, 3)
+        self.expect("BrokerDown", "broker 2", "PartitionsUnderReplicated", "VoterAway")
+
+    def test_broker_hangs(self):
+        self.start(ONE_VOTER, {"broker.session.timeout.ms": "4000", "broker.heartbeat.interval.ms": "500"})
+        self.create("orders", SPREAD)
+        self.nodes[3].process.send_signal(signal.SIGSTOP)
+        self.wait_for_isr("orders", 1, 2)
+        self.expect("BrokerHangs", "broker 3", "PartitionsUnderReplicated", report=self.doctor("--timeout", 3))
+
+    def test_only_replica_is_away(self):
+        self.start(ONE_VOTER)
+        self.create("orders", "3")
+        self.nodes[3].kill()
+        wait_until(lambda: self.partitions("orders")[0]["LeaderId"] < 0, SECONDS, "it has no leader")
+        report = self.doctor()
+        self.expect("BrokerDown", "broker 3", "PartitionsOffline", report=report)
+        self.assertEqual(report["verdict"], "critical")
+
+    def test_too_few_in_sync(self):
+        self.start(ONE_VOTER)
+        self.create("orders", "1:2", "min.insync.replicas=2")
+        self.nodes[2].kill()
+        self.wait_for_isr("orders", 1)
+        self.expect("BrokerDown", "broker 2", "PartitionsUnderMinISR")
+
+    def test_nothing_runs(self):
+        report = self.doctor(at=f"127.0.0.1:{free_port()}")
+        self.expect("Unreachable", "cluster", report=report)
+        self.assertEqual(report["verdict"], "unknown")
+
+    def start_advertising(self, address):
+        self.prepare(3)
+        self.nodes[2].properties["advertised.listeners"] = "PLAINTEXT://" + address()
+        self.nodes[2].write_config()
+        self.cluster.start()
+
+    def test_wrong_advertised_address(self):
+        self.start_advertising(lambda: f"127.0.0.1:{free_port()}")
+        self.expect("WrongAdvertisedAddress", "broker 2")
+
+    def test_address_of_another_broker(self):
+        self.start_advertising(lambda: self.nodes[3].bootstrap)
+        self.assertIn("another broker", self.expect("WrongAdvertisedAddress", "broker 2")["evidence"][0])
+
+
+class Quorum(Ward):
+    def wait_without_controller(self):
+        wait_until(lambda: not any(node.is_active_controller() for node in self.cluster.running()), SECONDS, "nobody leads")
+
+    def test_no_quorum(self):
+        self.start(APART)
+        self.nodes[7].kill()
+        self.nodes[8].kill()
+        self.wait_without_controller()
+        self.expect("NoQuorum", "cluster", report=self.doctor("--timeout", 3))
+
+    def test_two_of_three_nodes_are_killed(self):
+        self.start(3)
+        self.nodes[2].kill()
+        self.nodes[3].kill()
+        self.wait_without_controller()
+        self.expect("BrokerDown", "broker 2", "NoQuorum", report=self.doctor("--timeout", 3))
+
+    def test_controller_is_away(self):
+        self.start(APART)
+        leader = self.cluster.leader()
+        away = next(node for node in self.cluster.controllers() if node is not leader)
+        away.kill()
+
+        def is_missed():
+            # In the version of Kafka's clients before 3.9.
+            voters = ask(self.node, "DescribeQuorum", 1, Topics=[{"TopicName": "__cluster_metadata", "Partitions": [{}]}])
+            times = [one["LastFetchTimestamp"] for one in voters["Topics"][0]["Partitions"][0]["CurrentVoters"]]
+            return max(times) - min(times) > 3000
+        wait_until(is_missed, SECONDS, "it has not fetched for a while")
+        self.expect("VoterAway", f"controller {away.node_id}")
+
+
+class Replicas(Ward):
+    def test_min_isr_above_replicas(self):
+        self.start()
+        self.create("orders", "1", "min.insync.replicas=2")
+        self.mend(self.expect("MinISRAboveReplicas", "topic orders"))
+        self.expect_nothing()
+
+    def move(self, *replicas):
+        ask(self.node, "AlterPartitionReassignments", 0, Topics=[{"Name": "orders", "Partitions": [{"Replicas": list(replicas)}]}])
+        wait_until(lambda: len(self.partitions("orders")[0]["ReplicaNodes"]) == 2, SECONDS, "the move has begun")
+
+    def test_reassignment_with_a_throttle_in_the_wrong_unit(self):
+        self.start(ONE_VOTER)
+        self.create("orders", "1", "follower.replication.throttled.replicas=*")
+        batch = records(1, 500_000)
+        for _ in range(30):
+            self.write("orders", 0, batch)
+        self.tool("kafka-configs.sh", "--alter", "--broker", "2", "--add-config", "follower.replication.throttled.rate=50")
+        self.move(2)
+        self.mend(self.expect("ReplicationThrottled", "broker 2", "ReassignmentStuck"))
+        self.wait_for_isr("orders", 2)
+        self.expect_nothing()
+
+    def test_reassignment_to_a_broker_that_is_gone(self):
+        self.start(ONE_VOTER)
+        self.create("orders", "1")
+        self.nodes[3].stop()
+        self.move(3)
+        self.expect("BrokerDown", "broker 3", "ReassignmentStuck")
+
+    def test_leaders_stay_away_after_a_restart(self):
+        self.start(ONE_VOTER, {"auto.leader.rebalance.enable": "false"})
+        self.create("orders", "2:1,2:1,2:1,2:1")
+        self.nodes[2].kill()
+        self.wait_for_isr("orders", 1)
+        self.nodes[2].start()
+        self.wait_for_isr("orders", 1, 2)
+        self.mend(self.expect("LeadersUneven", "broker 2"))
+        wait_until(lambda: all(row["LeaderId"] == 2 for row in self.partitions("orders")), SECONDS, "it leads again")

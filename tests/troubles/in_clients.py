@@ -1,0 +1,125 @@
+"""Groups, transactions, quotas and keys."""
+import itertools
+import json
+import time
+
+import kafka_schema
+import kafka_wire
+from penstock import wait_until
+from ward import PATIENCE, SECONDS, Member, Ward, ask, committed, records
+
+TRANSACTIONAL = 0x10
+
+
+class Groups(Ward):
+    def setUp(self):
+        super().setUp()
+        self.start()
+        self.create("orders", "1,1")
+        for partition in range(2):
+            self.write("orders", partition, records(100))
+
+    def test_dead_member(self):
+        def member(name):
+            return self.spawn("kcat", "-b", self.node.bootstrap, "-G", "billing", "-X", f"group.instance.id={name}",
+                              "-X", "session.timeout.ms=300000", "-X", "auto.offset.reset=earliest",
+                              "-X", "auto.commit.interval.ms=200", "-X", "heartbeat.interval.ms=200", "orders")
+
+        def is_shared():
+            group = ask(self.node, "DescribeGroups", 4, Groups=["billing"])["Groups"][0]
+            return group["GroupState"] == "Stable" and len(group["Members"]) == 2 and committed(self.node, "billing") == 200
+        member("pod-a")
+        dead = member("pod-b")
+        wait_until(is_shared, SECONDS, "each has a partition, and has read it")
+        dead.kill()
+        for partition in range(2):
+            self.write("orders", partition, records(100))
+        wait_until(lambda: committed(self.node, "billing") == 300, SECONDS, "the other has read on")
+        finding = self.expect("GroupStandsStill", "group billing")
+        self.assertRegex(finding["summary"], r"in orders-\d, held by its member pod-b on 127.0.0.1$")
+
+    def test_group_stuck_at_one_record(self):
+        name = "bill ing's\x1b[2J; $(reboot)"
+        member = Member(self.node, name).hold("orders").commit(40)
+        finding = self.expect("GroupStandsStill", "group bill ing's\\x1b[2J; $(reboot)")
+        self.assertIn("whose record has waited since", " ".join(finding["evidence"]))
+        member.leave()
+        self.mend(finding, 1)
+        self.assertEqual(committed(self.node, name), 41)
+
+    def test_group_too_slow(self):
+        member, offsets, batch = Member(self.node, "billing").hold("orders"), itertools.count(1), records(50)
+        self.keep_doing(lambda: (self.write("orders", 0, batch), member.commit(next(offsets))))
+        self.expect("GroupFallsBehind", "group billing")
+
+    def test_rebalance_that_waits_for_a_member(self):
+        first = Member(self.node, "billing").hold("orders")
+        second = self.enterContext(kafka_wire.Connection(self.node.port))
+        second.send(kafka_schema.encode_request("JoinGroup", 3, first.joining()))
+        wait_until(lambda: len(ask(self.node, "DescribeGroups", 4, Groups=["billing"])["Groups"][0]["Members"]) == 2, SECONDS,
+                   "another wants to join")
+        self.expect("GroupRebalances", "group billing")
+
+    def test_application_has_ended(self):
+        Member(self.node, "billing").hold("orders").commit(50).leave()
+        self.expect_nothing()
+        batch = records(10)
+        self.keep_doing(lambda: self.write("orders", 0, batch))
+        self.expect("GroupHasNoMembers", "group billing")
+
+    def test_records_deleted_before_they_were_read(self):
+        Member(self.node, "billing").hold("orders").commit(10).leave()
+        offsets = self.directory / "offsets.json"
+        offsets.write_text(json.dumps({"version": 1, "partitions": [{"topic": "orders", "partition": 0, "offset": 60}]}))
+        self.tool("kafka-delete-records.sh", "--offset-json-file", offsets)
+        self.mend(self.expect("GroupMissedRecords", "group billing"))
+        self.expect_nothing()
+
+
+class Transactions(Ward):
+    def test_hanging_transaction(self):
+        self.start(1, {"transaction.partition.verification.enable": "false"})
+        self.create("orders", "1")
+        self.write("orders", 0, records(1, attributes=TRANSACTIONAL, producer=(777, 3, 0), timestamp=int(time.time() - 3600) * 1000),
+                   TransactionalId="lost")
+        self.write("orders", 0, records(100))
+        Member(self.node, "billing").hold("orders").commit(0)
+        self.mend(self.expect("TransactionHangs", "partition orders-0", "GroupStandsStill", report=self.doctor(patience=1)))
+        self.assertEqual(kafka_wire.end_offset(self.node, "orders", 0, True), 102)
+
+    def test_producer_gone_in_a_transaction(self):
+        self.start()
+        self.create("orders", "1")
+
+        def begin():
+            ask(self.node, "FindCoordinator", 1, Key="copier", KeyType=1)
+            answer = ask(self.node, "InitProducerId", 1, TransactionalId="copier", TransactionTimeoutMs=900_000)
+            return answer["ErrorCode"] == 0 and (answer["ProducerId"], answer["ProducerEpoch"])
+        producer, epoch = wait_until(begin, SECONDS, "the producer has its id")
+        ask(self.node, "AddPartitionsToTxn", 1, V3AndBelowTransactionalId="copier", V3AndBelowProducerId=producer,
+            V3AndBelowProducerEpoch=epoch, V3AndBelowTopics=[{"Name": "orders", "Partitions": [0]}])
+        begun = time.time()
+        self.write("orders", 0, records(5, attributes=TRANSACTIONAL, producer=(producer, epoch, 0)), TransactionalId="copier")
+        self.expect_nothing(self.doctor(patience=35))
+        wait_until(lambda: time.time() > begun + 2 * PATIENCE, SECONDS, "it is open for long")
+        self.mend(self.expect("TransactionOpenForLong", "partition orders-0"))
+        wait_until(lambda: kafka_wire.end_offset(self.node, "orders", 0, True) == 6, SECONDS, "it is aborted")
+
+
+class Writers(Ward):
+    def test_hot_partition(self):
+        self.start()
+        self.create("orders", "1,1,1,1")
+        many, one = records(200), records(1)
+        self.keep_doing(lambda: [self.write("orders", i, many if i == 2 else one) for i in range(4)])
+        self.assertRegex(self.mend(self.expect("HotPartition", "partition orders-2")), r"^ +100 k\n")
+
+    def test_throttled_client(self):
+        self.start()
+        self.create("orders", "1")
+        self.tool("kafka-configs.sh", "--alter", "--client", "greedy", "--add-config", "producer_byte_rate=10000")
+        batch = records(1, 100_000)
+        for _ in range(3):
+            self.write("orders", 0, batch, client="greedy")
+        self.mend(self.expect("ClientThrottled", "client greedy"), change=("=N", "=5000000"))
+        self.assertIn("5000000", self.tool("kafka-configs.sh", "--describe", "--client", "greedy"))

@@ -1,0 +1,53 @@
+"""Clusters of the operator: what Kubernetes adds, and the same findings in the condition NeedsAttention."""
+import local_cluster
+from penstock import BIN, run, wait_until
+from ward import SECONDS, Ward
+
+CLUSTER = "/apis/penstock.dev/v1alpha1/namespaces/default/kafkaclusters/demo"
+
+
+class Resources(local_cluster.LocalClusterTest, Ward):
+    def setUp(self):
+        super().setUp()
+        self.directory = self.home
+
+    def doctor(self, *arguments, **options):
+        return super().doctor(*arguments, **{"at": "", **options})
+
+    def attention(self):
+        return next((one for one in self.api(CLUSTER)["status"]["conditions"] if one["type"] == "NeedsAttention"), {})
+
+    def test_condition_has_the_same_findings(self):
+        for address in ("", self.bootstrap):
+            report = self.doctor(at=address)
+            self.assertEqual((report["findings"], report["unseen"]), ([], []))
+        self.assertEqual(self.attention(), {})
+        run([BIN / "kafka-topics.sh", "--create", "--topic", "orders", "--replication-factor", "2", "--config", "min.insync.replicas=3"])
+        finding = self.expect("MinISRAboveReplicas", "topic orders")
+        told = wait_until(self.attention, 2 * SECONDS, "the operator has found it")
+        self.assertEqual((told["status"], told["reason"]), ("True", finding["reason"]))
+        self.assertIn(finding["summary"], told["message"])
+
+        # Who does not get to the brokers is told by the operator; and nothing is written while all stays as it is.
+        version = self.api(CLUSTER)["metadata"]["resourceVersion"]
+        config = self.home / "client.properties"
+        config.write_text("security.protocol=SSL\n")
+        for _ in range(6):
+            self.expect("MinISRAboveReplicas", "cluster", report=self.doctor("--command-config", config))
+        self.assertEqual(self.api(CLUSTER)["metadata"]["resourceVersion"], version)
+
+        self.mend(finding)
+        wait_until(lambda: self.attention()["status"] == "False", SECONDS, "the condition is over")
+
+    def test_topic_that_cannot_be(self):
+        self.write(self.topic_file, self.topic_text.replace("retention.ms: 604800000", "retention.ms: soon"))
+        wait_until(lambda: any(one["type"] == "Stalled" and one["status"] == "True" for one in self.status()["topics"][0]["conditions"]),
+                   SECONDS, "it is refused")
+        self.expect("ResourceRefused", "kafkatopic default/test")
+
+    def test_operator_is_away(self):
+        self.kill("penstock-operator")
+        del self.processes["penstock-operator"]
+        self.write(self.cluster_file, self.cluster_text.replace("replicas: 3", "replicas: 4"))
+        wait_until(lambda: self.api(CLUSTER)["spec"]["replicas"] == 4, SECONDS, "it is applied")
+        self.expect("OperatorAway", "operator")

@@ -1,0 +1,45 @@
+"""Clusters that are well."""
+from penstock import wait_until
+from ward import SECONDS, Ward, ask, records
+
+SPREAD = "1:2:3,2:3:1,3:1:2"
+KUBERNETES = "pods, and what the operator says"
+
+
+class Healthy(Ward):
+    def load(self):
+        """Writers, and a group of two that commits every five seconds, as clients do by default."""
+        self.create("orders", SPREAD, "min.insync.replicas=2")
+        batch = records(100)
+        self.keep_doing(lambda: [self.write("orders", i, batch, self.nodes[i + 1]) for i in range(3)])
+        for _ in range(2):
+            self.spawn("kcat", "-b", self.node.bootstrap, "-G", "billing", "-X", "auto.offset.reset=earliest", "orders")
+
+        def has_committed():
+            found = ask(self.node, "FindCoordinator", 1, Key="billing")
+            return found["ErrorCode"] == 0 and ask(self.nodes[found["NodeId"]], "OffsetFetch", 3, GroupId="billing", Topics=None)["Topics"]
+        wait_until(has_committed, SECONDS, "the group has committed")
+
+    def test_idle(self):
+        self.start(3)
+        self.expect_nothing()
+        self.create("orders", SPREAD)
+        report = self.doctor()
+        self.expect_nothing(report)
+        self.assertEqual([one["what"] for one in report["unseen"]], [KUBERNETES])
+
+    def test_under_load(self):
+        self.start(3)
+        self.load()
+        report = self.doctor(patience=35)
+        self.expect_nothing(report)
+        self.assertEqual((report["brokers"], report["topics"], report["groups"]), (3, 2, 1))
+
+    def test_with_apache_kafka(self):
+        self.prepare(1, of_kafka=[1]).start()
+        self.create("orders", "1", "min.insync.replicas=1")
+        report = self.doctor()
+        self.expect_nothing(report)
+        self.assertEqual(len(report["unseen"]), 2, report)
+        self.tool("kafka-configs.sh", "--alter", "--topic", "orders", "--add-config", "min.insync.replicas=2")
+        self.expect("MinISRAboveReplicas", "topic orders")

@@ -174,6 +174,7 @@ void check_bootstrap(Case& found) {
   Finding& finding =
       found.add("Unreachable", Severity::kCritical, kCluster, "no broker answers " + now.viewpoint);
   for (const Contact& contact : now.bootstrap) finding.evidence.push_back(contact.error);
+  for (const auto& [id, broker] : now.brokers) blame_broker(found, finding, id);
   finding.remedies = {
       {"see whether they run, or give another address", "penstock doctor --bootstrap-server HOST:PORT"}};
   if (now.resource)

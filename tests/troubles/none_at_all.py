@@ -35,11 +35,27 @@ class Healthy(Ward):
         self.expect_nothing(report)
         self.assertEqual((report["brokers"], report["topics"], report["groups"]), (3, 2, 1))
 
-    def test_with_apache_kafka(self):
+    def test_apache_kafka_until_a_group_is_stuck(self):
         self.prepare(1, of_kafka=[1]).start()
         self.create("orders", "1", "min.insync.replicas=1")
         report = self.doctor()
         self.expect_nothing(report)
         self.assertEqual(len(report["unseen"]), 2, report)
-        self.tool("kafka-configs.sh", "--alter", "--topic", "orders", "--add-config", "min.insync.replicas=2")
-        self.expect("MinISRAboveReplicas", "topic orders")
+
+        # A member of the newer protocol, which has its partition and commits no more.
+        upgrade = ask(self.node, "UpdateFeatures", 1, FeatureUpdates=[{"Feature": "group.version", "MaxVersionLevel": 1}])
+        self.assertEqual(upgrade["ErrorCode"], 0, upgrade)
+        self.write("orders", 0, records(100))
+        ask(self.node, "FindCoordinator", 1, Key="billing")
+        member = {"GroupId": "billing", "MemberId": "one", "MemberEpoch": 0, "RebalanceTimeoutMs": 300_000,
+                  "SubscribedTopicNames": ["orders"], "TopicPartitions": []}
+
+        def has_partition():
+            answer = ask(self.node, "ConsumerGroupHeartbeat", 1, "worker", **member)
+            if answer["ErrorCode"] == 0:
+                member["MemberEpoch"] = answer["MemberEpoch"]
+            return answer["Assignment"] and answer["Assignment"]["TopicPartitions"]
+        wait_until(has_partition, SECONDS, "the member has its partition")
+        ask(self.node, "OffsetCommit", 9, GroupId="billing", MemberId="one", GenerationIdOrMemberEpoch=member["MemberEpoch"],
+            Topics=[{"Name": "orders", "Partitions": [{"CommittedOffset": 40}]}])
+        self.assertIn("worker on 127.0.0.1", self.expect("GroupStandsStill", "group billing")["summary"])

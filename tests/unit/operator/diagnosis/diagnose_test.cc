@@ -81,6 +81,26 @@ TEST_F(Diagnose, TellsADeadBrokerFromAWrongAddressByTheQuorum) {
   EXPECT_EQ(look(), (Reasons{"BrokerDown", "VoterAway"}));
 }
 
+TEST_F(Diagnose, FollowsAChainOfCauses) {
+  facts.brokers[2].disks = {{.path = "/data", .error = "KAFKA_STORAGE_ERROR"}};
+  facts.brokers[2].is_fenced = true;
+  partition().isr = {1, 3};
+  EXPECT_EQ(look_twice(), (Reasons{"DiskFailed", "BrokerCutOff", "PartitionsUnderReplicated"}));
+  EXPECT_EQ(report.findings[2].causes, (std::vector<std::size_t>{0, 1}));
+}
+
+TEST_F(Diagnose, TellsOfLimitsThatAreMet) {
+  facts.brokers[1].gauges = {
+      .uncleanable_partitions = 1, .waiting_for_memory = 3, .open_files = 1000, .open_files_max = 1024};
+  EXPECT_EQ(look_twice(), (Reasons{"CleanerFails", "FilesRunOut", "RequestsWait"}));
+}
+
+TEST_F(Diagnose, BlamesPodsThatDoNotRunWhenNobodyAnswers) {
+  facts = {.bootstrap = {{"b:9092", Contact::kUnreached, "refused"}}, .brokers = {{0, {}}}};
+  facts.resource = {.pods = {{0, {.name = "demo-0", .is_ready = false, .lost = "its node is gone"}}}};
+  EXPECT_EQ(look(), (Reasons{"VolumeLost", "BrokerDown", "Unreachable"}));
+}
+
 TEST_F(Diagnose, TakesALargeDiskThatOthersFillForNoTrouble) {
   facts.brokers[2].disks = {{.total_bytes = 1LL << 40, .free_bytes = 1LL << 35, .log_bytes = 1 << 20}};
   EXPECT_EQ(look(), Reasons{});

@@ -68,6 +68,9 @@ cli::ConsumeRequest request_of(const ConsumeLoad& load, Seen& seen) {
   // librdkafka pauses for up to a second when its queue is full, which would be measured instead of brokers.
   properties.try_emplace("queued.min.messages", "1000000");
   properties.try_emplace("queued.max.messages.kbytes", "262144");
+  // So would a first fetch that is only for an empty partition, and that the others wait behind.
+  const auto wait = properties.extract("fetch.max.wait.ms");
+  properties.try_emplace("fetch.wait.max.ms", wait.empty() ? "10" : wait.mapped());
   if (load.wants_metrics) properties["statistics.interval.ms"] = kStatisticsIntervalMs;
   request.prepare = [&seen](rd_kafka_conf_t* config) {
     rd_kafka_conf_set_rebalance_cb(config, on_rebalance);

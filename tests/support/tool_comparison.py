@@ -127,4 +127,4 @@ class ToolComparison(unittest.TestCase):
             complaints = [line for line in without_classes(javas.stderr).splitlines() if not line.startswith("[")]  # Logs.
             if said or (ours.returncode != 0 and complaints):
                 self.assertIn(said or complaints[0].removeprefix("Error occurred: "), ours.stderr)
-            return ours.stdout
+        return ours.stdout

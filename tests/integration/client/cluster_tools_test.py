@@ -18,7 +18,8 @@ CLUSTER, QUORUM, FEATURES, STORAGE = "kafka-cluster", "kafka-metadata-quorum", "
 REASSIGN, DUMP = "kafka-reassign-partitions", "kafka-dump-log"
 PRODUCE, CONSUME = "kafka-producer-perf-test", "kafka-consumer-perf-test"
 ID = r"[\w-]{22}"
-RATES = r"[\d.]+(?= records/sec| MB/sec| ms )"
+# Also lines of progress, which come on a slow machine.
+RATES = r"(?m)^.* max latency\.\n|^In steady state\.\n|[\d.]+(?= records/sec| MB/sec| ms )"
 # All of a consumer's summary but for its amounts of MB and records.
 TIMES = r"(?m)^\d[^,]*, \d[^,]*(?=, [\d.]+)|, [^,\n]+(?=, \d+(, [^,\n]+){5}$)|(, [\w.]*[\dNy]){5}$"
 

@@ -137,6 +137,10 @@ class SecureTools(unittest.TestCase):
                 ours("console-producer", *config, "--topic", name, input_text="hello\n")
                 read = ours("console-consumer", *config, "--topic", name, "--from-beginning", "--max-messages", "1")
                 self.assertEqual(read.stdout, "hello\n")
+                load = (*config, "--topic", name, "--num-records", "5")
+                self.assertIn("5 records sent", ours("producer-perf-test", *load, "--throughput", "-1", "--record-size", "9").stdout)
+                self.assertRegex(ours("consumer-perf-test", *load, "--timeout", "60000").stdout, r"\d, 5, \d")
+                self.assertIn("Metadata(3)", ours("cluster", "api-versions", *config).stdout)
 
     def test_a_refusal_is_told_and_not_tried_again(self):
         """A tool that did would outlast the test."""

@@ -1,13 +1,12 @@
 #include <algorithm>
-#include <thread>
 
 #include <fmt/format.h>
 
-#include "base/clock.h"
 #include "cli/admin_command.h"
 #include "cli/client_config.h"
 #include "cli/command.h"
 #include "cli/output.h"
+#include "cli/reassign/directories.h"
 #include "cli/reassign/requests.h"
 #include "cli/tool_rules.h"
 #include "kafka/messages/describe_cluster_response.h"
@@ -20,7 +19,7 @@ using base::Errc;
 using base::fail;
 using base::Result;
 using reassign::Assignment;
-using reassign::Directories;
+using reassign::DirectoryStates;
 using reassign::Replicas;
 using reassign::Settings;
 using Ids = std::set<std::int32_t>;
@@ -171,31 +170,6 @@ Result<> clear_throttles(BlockingAdmin& admin, const Replicas& wanted) {
   return reassign::change_configs(admin, kafka::kResourceTopic, topics);
 }
 
-// A broker takes a directory for a replica only once it has heard that the replica is its own.
-Result<> move_directories(BlockingAdmin& admin, Directories left, std::int64_t timeout_ms) {
-  const base::SystemClock clock;
-  const base::MonoTime deadline = clock.now() + base::milliseconds(timeout_ms);
-  for (;;) {
-    std::vector<std::string> waiting;
-    for (auto& [id, wanted] : left) {
-      if (wanted.empty()) continue;
-      TRY_ASSIGN(const auto started, reassign::ask_for_directories(admin, id, wanted));
-      for (const TopicPartition& where : started) {
-        print_out("Successfully started moving log directory to {} for replica {} with broker {} \n",
-                  wanted.extract(where).mapped(), where.to_string(), id);
-      }
-      for (const auto& [where, path] : wanted) waiting.push_back(fmt::format("{}-{}", where.to_string(), id));
-    }
-    if (waiting.empty()) return {};
-    if (clock.now() >= deadline) {
-      return fail(Errc::kTimedOut,
-                  fmt::format("Timed out before log directory move{} could be started for: {}",
-                              plural(waiting.size()), fmt::join(waiting, ",")));
-    }
-    std::this_thread::sleep_for(base::milliseconds(100));
-  }
-}
-
 // The partitions of `wanted` as they are, once it is clear that they can go there.
 Result<Replicas> read_movable(BlockingAdmin& admin, const Replicas& wanted, const Ids& live) {
   if (wanted.empty()) return fail(Errc::kInvalidArgument, "Partition reassignment list cannot be empty");
@@ -255,46 +229,7 @@ Result<> execute(const Options& options, BlockingAdmin& admin) {
   if (!refusals.empty()) return fail(Errc::kInvalidArgument, "Error reassigning partition(s):" + refusals);
   print_out("Successfully started partition reassignment{} for {}\n", plural(wanted.replicas.size()),
             names_of(wanted.replicas));
-  return move_directories(admin, wanted.directories, timeout_ms.value_or(10'000));
-}
-
-struct DirectoryStates {
-  std::vector<std::string> lines;
-  Directories moving_from;
-  bool is_one_missing = false;
-};
-
-Result<DirectoryStates> read_directory_states(BlockingAdmin& admin, const Directories& directories) {
-  DirectoryStates states;
-  for (const auto& [id, wanted] : directories) {
-    std::set<TopicPartition> partitions;
-    for (const auto& [where, path] : wanted) partitions.insert(where);
-    TRY_ASSIGN(auto places, reassign::read_places(admin, id, partitions));
-    for (const auto& [where, path] : wanted) {
-      const auto& [now, future] = places[where];
-      const std::string name = where.to_string();
-      std::string& line = states.lines.emplace_back();
-      if (now.empty()) {
-        states.is_one_missing = true;
-        line = fmt::format(
-            "Partition {} is not found in any live log dir on broker {}. There is likely an offline log "
-            "directory on the broker.",
-            name, id);
-      } else if (!future.empty()) {
-        states.moving_from[id][where] = now;
-        line = future == path
-                   ? fmt::format("Reassignment of replica {}-{} is still in progress.", name, id)
-                   : fmt::format("Partition {} on broker {} is being moved to log dir {} instead of {}.",
-                                 name, id, future, path);
-      } else if (now == path) {
-        line = fmt::format("Reassignment of replica {}-{} completed successfully.", name, id);
-      } else {
-        line = fmt::format("Partition {} on broker {} is not being moved from log dir {} to {}.", name, id,
-                           now, path);
-      }
-    }
-  }
-  return states;
+  return reassign::move_directories(admin, wanted.directories, timeout_ms.value_or(10'000));
 }
 
 Result<> verify(const Options& options, BlockingAdmin& admin) {
@@ -311,7 +246,7 @@ Result<> verify(const Options& options, BlockingAdmin& admin) {
                 where.to_string(), fmt::join(current[where], ","), fmt::join(brokers, ","));
     }
   }
-  TRY_ASSIGN(const DirectoryStates states, read_directory_states(admin, wanted.directories));
+  TRY_ASSIGN(const DirectoryStates states, reassign::read_directory_states(admin, wanted.directories));
   print_out("{}\n", fmt::join(states.lines, "\n"));
   const bool is_done = moves.empty() && states.moving_from.empty() && !states.is_one_missing;
   if (!is_done || options.has("preserve-throttles")) return {};
@@ -339,10 +274,10 @@ Result<> cancel(const Options& options, BlockingAdmin& admin) {
     print_out("Successfully cancelled partition reassignment{} for: {}\n", plural(active.size()),
               names_of(active));
   }
-  TRY_ASSIGN(const DirectoryStates states, read_directory_states(admin, wanted.directories));
+  TRY_ASSIGN(const DirectoryStates states, reassign::read_directory_states(admin, wanted.directories));
   // Kafka's tool ends no line here.
   if (states.moving_from.empty()) print_out("None of the specified partition moves are active.");
-  TRY(move_directories(admin, states.moving_from, timeout_ms.value_or(10'000)));
+  TRY(reassign::move_directories(admin, states.moving_from, timeout_ms.value_or(10'000)));
   if (options.has("preserve-throttles")) return {};
   return clear_throttles(admin, wanted.replicas);
 }

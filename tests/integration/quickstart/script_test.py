@@ -1,15 +1,19 @@
 #!/usr/bin/env python3
 """scripts/quickstart itself: from a checkout that is reached through a symbolic link."""
+import contextlib
 import json
 import os
 import pathlib
+import re
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+from console import ask  # noqa: E402
 from local_cluster import ROOT  # noqa: E402
 from penstock import BIN, run, wait_until  # noqa: E402
 
@@ -39,6 +43,10 @@ def processes_of(home):
     return found
 
 
+def console_in(told):
+    return re.search(r"The console is at http://(\S+)", told)[1]
+
+
 class ScriptTest(unittest.TestCase):
     def test_a_linked_checkout_starts_and_stops(self):
         directory = pathlib.Path(tempfile.mkdtemp(prefix="penstock-script-"))
@@ -49,7 +57,15 @@ class ScriptTest(unittest.TestCase):
         script = directory / "checkout" / "scripts" / "quickstart"
         command = ["env", f"PENSTOCK_HOME={home}", f"PENSTOCK_BIN={directory / 'bin'}"]
         self.addCleanup(run, [*command, ROOT / "scripts" / "quickstart", "--clean"], timeout=120)
-        self.assertIn("Kafka is at localhost:9092", run([*command, script, "--detach"], timeout=180).stdout)
+        told = run([*command, script, "--detach"], timeout=180).stdout
+        self.assertIn("Kafka is at localhost:9092", told)
+        self.assertEqual(console_in(told), "localhost:9640")
+        os.kill(int((home / "run/penstock.pid").read_text()), 9)
+
+        def shows_the_topic():
+            with contextlib.suppress(OSError):
+                return ask("localhost:9640", "topic", {"name": "test"})[0] == 200
+        wait_until(shows_the_topic, 60, "the console is started again")
         self.assertNotEqual(processes_of(home), [])
         run([BIN / "kafka-console-producer.sh", "--topic", "test"], input_text="hello\n")
         shown = run([BIN / "kafka-console-consumer.sh", "--topic", "test", "--from-beginning", "--max-messages", "1"])
@@ -59,7 +75,10 @@ class ScriptTest(unittest.TestCase):
         run([BIN / "penstock", "apply", "-f", directory / "topics.yaml", "--kubeconfig", home / "kubeconfig"])
         run([*command, script, "--stop"], timeout=120)
         # What is known from before the stop does not count.
-        self.assertIn("later Suspended", run([*command, script, "--detach"], timeout=180).stdout)
+        with socket.create_server(("127.0.0.1", 9640)):
+            told = run([*command, script, "--detach"], timeout=180).stdout
+        self.assertIn("later Suspended", told)
+        self.assertEqual(ask(console_in(told), "session")[0], 200, "on another port")
         self.assertRegex(run([BIN / "penstock", "status", "--kubeconfig", home / "kubeconfig"]).stdout,
                          "KafkaCluster default/demo: Ready(, but degraded: .*)?\n")
         run([*command, script, "--stop"], timeout=120)
@@ -74,10 +93,13 @@ class ScriptTest(unittest.TestCase):
         # Faster than any person: a broker may be a moment behind with its certificate or the password.
         status = json.loads(run([BIN / "penstock", "status", "--kubeconfig", home / "kubeconfig", "-o", "json"]).stdout)
         for broker in status["clusters"][0]["brokers"]:
-            ask = ["kcat", "-F", home / "client/kcat.conf", "-b", broker["address"], "-L"]
-            wait_until(lambda: run(ask, check=False).returncode == 0, 60, f"{broker['address']} lets admin in")
+            listing = ["kcat", "-F", home / "client/kcat.conf", "-b", broker["address"], "-L"]
+            wait_until(lambda: run(listing, check=False).returncode == 0, 60, f"{broker['address']} lets admin in")
         lines = [line for line in told.splitlines() if line.startswith("  ") and "/client/" in line]
         self.assertEqual([run(["bash", "-c", line]).stdout for line in lines], ["", "hello\n", "test\n"])
+        self.assertEqual(ask(console_in(told), "topics")[0], 401)
+        password = (home / "client/password").read_text().strip()
+        self.assertEqual(ask(console_in(told), "login", {"user": "admin", "password": password})[0], 200)
         self.assertIn("it runs already", run([*command, "--detach"], check=False).stderr)
 
     def test_a_mistake_in_the_manifest_is_told_where_one_looks(self):

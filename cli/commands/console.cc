@@ -1,0 +1,125 @@
+#include <algorithm>
+#include <charconv>
+
+#include <fmt/format.h>
+
+#include "base/net/host_check.h"
+#include "cli/admin_command.h"
+#include "cli/client_config.h"
+#include "cli/command.h"
+#include "cli/console/server.h"
+
+namespace penstock::cli {
+
+namespace {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+
+constexpr std::uint16_t kPort = 9640;
+
+constexpr OptionSpec kOptions[] = {
+    kBootstrapServerOption,
+    kCommandConfigOption,
+    {"command-property", "KEY=VALUE", "One more property of the client.", 0, true},
+    {"listen", "IP:PORT", "Where it is, comma separated; port 0 takes a free one [127.0.0.1:9640]."},
+    {"allow-host", "NAME", "A name by which browsers may ask for it, beside localhost.", 0, true},
+    {"access", "read-only|read-write", "Whether records may be produced, as far as ACLs allow [read-only]."},
+    {"name", "TEXT", "What the page calls the cluster [its first address]."},
+    {"metrics", "ID=HOST:PORT", "Where a broker's metrics are [its host, at 9404 or 9644].", 0, true},
+};
+
+// ERRORS: kInvalidArgument, also when others could act under a name that is not theirs.
+Result<> read_client(const Options& options, console::Settings& settings) {
+  TRY_ASSIGN(auto properties, properties_of(options, {"command-config"}, {"command-property"}));
+  AdminOptions& client = settings.client;
+  TRY_ASSIGN(client.bootstrap, bootstrap_of(options, properties));
+  const bool has_login = properties.contains("sasl.jaas.config");
+  const bool has_key =
+      properties.contains("ssl.keystore.location") || properties.contains("ssl.keystore.key");
+  // A line in the place of each person's, so that the rest is read and checked as any client's.
+  properties.try_emplace("sasl.jaas.config", R"(Login required username="-" password="-";)");
+  TRY_ASSIGN(client.security, take_security(properties));
+  settings.has_logins = client.security.login && !has_login;
+  const auto is_loopback = [](const kafka::Endpoint& at) { return net::is_loopback_host(at.to_string()); };
+  const bool is_private = settings.hosts.empty() && std::ranges::all_of(settings.listen, is_loopback);
+  if ((has_login || has_key) && !settings.has_logins && !is_private) {
+    return fail(
+        Errc::kInvalidArgument,
+        "whoever reaches the console would act with your password or key. Listen on localhost only, or "
+        "leave out sasl.jaas.config, so that each person logs in");
+  }
+  properties.erase("bootstrap.servers");
+  const auto id = properties.extract("client.id");
+  client.client_id = id ? id.mapped() : "penstock-console";
+  for (const auto& [name, value] : properties)
+    fmt::print(stderr, "penstock console: the configuration '{}' is not used here\n", name);
+  // Somebody waits at a page, which asks again by itself.
+  client.call_timeout = base::seconds(8);
+  client.request_timeout = base::seconds(5);
+  client.connect_timeout = base::seconds(3);
+  return {};
+}
+
+Result<kafka::Endpoint> listen_address(std::string text) {
+  const bool is_any_port = text.ends_with(":0");
+  if (is_any_port) text.resize(text.size() - 2);
+  auto given = kafka::parse_endpoints(text, kPort);
+  if (!given) return fail(given.error().context("--listen"));
+  const kafka::Endpoint& at = given->front();
+  return kafka::Endpoint{at.host == "localhost" ? "127.0.0.1" : at.host,
+                         is_any_port ? std::uint16_t{0} : at.port};
+}
+
+Result<console::MetricsAddresses> metrics_of(const Options& options) {
+  console::MetricsAddresses addresses;
+  for (const std::string& text : options.values("metrics")) {
+    std::int32_t id = -1;
+    const char* end = std::from_chars(text.data(), text.data() + text.size(), id).ptr;
+    const auto at = kafka::parse_endpoints(*end == '=' ? end + 1 : "", 0);
+    if (id < 0 || !at || at->size() != 1 || at->front().port == 0)
+      return fail(Errc::kInvalidArgument, fmt::format("'{}' of --metrics is not ID=HOST:PORT", text));
+    addresses[id] = at->front();
+  }
+  return addresses;
+}
+
+Result<int> run_console(const Options& options) {
+  if (!options.positional().empty())
+    return fail(Errc::kInvalidArgument, "it takes no arguments; --bootstrap-server names the cluster");
+  const std::string access = options.value_or("access", "read-only");
+  if (access != "read-only" && access != "read-write")
+    return fail(Errc::kInvalidArgument, "--access is read-only or read-write");
+  console::Settings settings{.hosts = options.values("allow-host"), .may_write = access == "read-write"};
+  for (const std::string& text : split_list(options.value_or("listen", "127.0.0.1"))) {
+    TRY_ASSIGN(auto address, listen_address(text));
+    settings.listen.push_back(std::move(address));
+  }
+  if (settings.listen.empty()) return fail(Errc::kInvalidArgument, "--listen needs an address");
+  TRY_ASSIGN(settings.metrics, metrics_of(options));
+  TRY(read_client(options, settings));
+  settings.name = options.value_or("name", settings.client.bootstrap.front().to_string());
+  const Result<> served = console::serve(settings);
+  if (served) return 0;
+  fmt::print(stderr, "penstock console: {}; --listen chooses another address\n", served.error().what());
+  return 1;
+}
+
+}  // namespace
+
+extern const Command console_command;
+const Command console_command = {
+    .name = "console",
+    .tool_name = "",
+    .summary = "Show a cluster in the browser: plots, brokers, topics, records and groups.",
+    .synopsis = "[--bootstrap-server HOST:PORT] [options]",
+    .details =
+        "The console is an ordinary Kafka client. Where the properties name a sasl.mechanism but no\n"
+        "sasl.jaas.config, each person logs in at the page and sees what their ACLs allow. It speaks plain\n"
+        "HTTP: beyond localhost, put a proxy with TLS in front of it.",
+    .options = kOptions,
+    .run = run_console,
+};
+
+}  // namespace penstock::cli

@@ -1,0 +1,68 @@
+// What the page may ask: POST /api/NAME with a JSON object. Every call is made as the session's user, and
+// keeps nothing behind its answer. They are the page's own, and change with it.
+//
+// Threads: the reactor. ERRORS of all: kInvalidArgument for a bad value; kPermissionDenied, kNotFound and the
+// like as the brokers answer.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "cli/console/watcher.h"
+#include "cli/view/json.h"
+#include "kafka/messages/metadata_response.h"
+
+namespace penstock::console {
+
+using view::Json;
+using Answer = aio::Task<base::Result<Json>>;
+
+// All of it outlives the call.
+struct Call {
+  aio::Reactor& reactor;
+  base::Random& random;
+  Session& session;
+  kafka::AdminClient& admin;  // The session's.
+  const Watcher& watcher;
+  const Json& values;
+  bool may_describe;  // The cluster.
+};
+
+// Of what a browser has sent, so of any type. None when it is missing or no string.
+std::optional<std::string> text_in(const Json& values, const char* name);
+base::Result<std::string> needed_text(const Json& values, const char* name);
+base::Result<std::int64_t> needed_number(const Json& values, const char* name, std::int64_t low,
+                                         std::int64_t high);
+// Null when it is missing.
+const Json& value_in(const Json& values, const char* name);
+
+// With what the user may do to it.
+using TopicMetadata = kafka::MetadataResponse::MetadataResponseTopic;
+aio::Task<base::Result<TopicMetadata>> metadata_of(kafka::AdminClient& admin, std::string topic);
+
+// cluster_calls.cc. Brokers and the health of partitions; with `withMap`, partitions one by one, and disks.
+Answer cluster_call(const Call& call);
+// Plots and events, for those who may describe the cluster.
+Answer pulse_call(const Call& call);
+// What `penstock doctor` would say, for the same people: findings name users and clients.
+Answer findings_call(const Call& call);
+Answer configs_call(const Call& call);
+Answer groups_call(const Call& call);
+Answer group_call(const Call& call);
+Answer transactions_call(const Call& call);
+
+// topic_calls.cc. A short row of each topic, from one request; and what costs more, of some.
+Answer topics_call(const Call& call);
+Answer topic_sizes_call(const Call& call);
+Answer topic_call(const Call& call);
+// Of each partition, the first offset from a time on.
+Answer offsets_call(const Call& call);
+
+// record_calls.cc. One step of a search (record_scan.h).
+Answer records_call(const Call& call);
+Answer produce_call(const Call& call);
+
+}  // namespace penstock::console

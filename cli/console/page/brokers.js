@@ -1,0 +1,87 @@
+// The cluster as a map: a card for each broker, a square for each of its replicas.
+import {configs} from './configs.js';
+import {h, href, patch} from './dom.js';
+import {bytes, count, number} from './format.js';
+import {brokerState, card, facts, gaps, heading, isDown, meter, pill, state, table, topicLink} from './parts.js';
+
+const ROLES = {leader: 'leader', follower: 'in sync', behind: 'out of sync', arriving: 'arriving', leaving: 'leaving'};
+const TROUBLES_MAX = 50;
+
+function roleOf(partition, id) {
+  if (partition.adding.includes(id)) return 'arriving';
+  if (!partition.inSync.includes(id) || partition.leader == null) return 'behind';
+  if (partition.leader === id) return 'leader';
+  return partition.removing.includes(id) ? 'leaving' : 'follower';
+}
+
+export const replicas = (partition) => h('span.replicas', partition.replicas.map((id) => {
+  const role = roleOf(partition, id);
+  return h(`span.replica.${role}`, {title: ROLES[role]}, id, h('span.unseen', ` ${ROLES[role]} `));
+}));
+
+export const legend = () => h('p.legend', Object.entries(ROLES).map(([role, text]) => h('span', h(`i.replica.${role}`), text)));
+
+function disk({path, error, totalBytes, usableBytes}) {
+  if (error) return h('p.notice.bad', `${path}: ${error}`);
+  return totalBytes > 0 && h(usableBytes < totalBytes / 10 ? '.disk.bad' : '.disk',
+    meter(`Disk of ${path}`, totalBytes - usableBytes, totalBytes), h('span.quiet', `${bytes(usableBytes)} free of ${bytes(totalBytes)}`));
+}
+
+function brokerCard(broker, {map, quorum}) {
+  const squares = map.filter((partition) => partition.replicas.includes(broker.id)).map((partition) => {
+    const [name, role] = [`${partition.topic}-${partition.partition}`, roleOf(partition, broker.id)];
+    return h(`i.replica.${role}`, {title: `${name}: ${ROLES[role]}`, 'data-partition': name, 'data-topic': partition.topic});
+  });
+  return h(isDown(broker) ? 'section.card.broker.down' : 'section.card.broker',
+    h('.row', h('h2', h('a', {href: href('brokers', broker.id)}, `Broker ${broker.id}`)),
+      quorum?.leader === broker.id && pill('idle', 'Controller'), brokerState(broker)),
+    h('p.quiet.name', [broker.host && `${broker.host}:${broker.port}`, broker.rack && `rack ${broker.rack}`].filter(Boolean).join(' · ')),
+    facts(['Leads', number(broker.leaders)], ['Replicas', number(broker.replicas)], ['Out of sync', number(broker.replicasOutOfSync)]),
+    h('.squares', {'aria-hidden': 'true'}, squares), broker.logDirs.map(disk));
+}
+
+function progress(partition) {
+  const whole = partition.replicaBytes[partition.leader];
+  return whole != null && partition.adding.map((id) => {
+    const there = partition.replicaBytes[id] ?? 0;
+    return h('.disk', meter(`Copied to broker ${id}`, there, whole), h('span.quiet', `${bytes(there)} of ${bytes(whole)} on ${id}`));
+  });
+}
+
+function troubles({map, partitionCount, partitions}) {
+  const rows = map.filter((partition) => partition.health !== 'healthy').slice(0, TROUBLES_MAX);
+  const more = partitionCount - partitions.healthy - rows.length;
+  return rows.length > 0 && card('Out of sync or on the move', table([
+    {title: 'Topic', cell: (row) => topicLink(row.topic)}, {title: 'Partition', kind: 'num', cell: (row) => row.partition},
+    {title: 'Replicas', cell: (row) => [replicas(row), progress(row)]}, {title: 'State', kind: 'wide', cell: (row) => state(row.health)},
+  ], rows), more > 0 && h('p.quiet', `And ${number(more)} more.`));
+}
+
+const quorumCard = (quorum) => quorum && card('Metadata quorum', table([
+  {title: 'Node', cell: (node) => node.id},
+  {title: 'Role', cell: (node) => node.id === quorum.leader ? `Leader, epoch ${quorum.epoch}` : node.voter ? 'Voter' : 'Observer'},
+  {title: 'Records behind', kind: 'num', cell: (node) => number(node.lag)}], quorum.nodes));
+
+export default function brokers(life, session, id) {
+  if (id) return [heading(`Broker ${id}`, 'Brokers'), configs(life, 'broker', id)];
+  const [cards, rest] = [h('.grid'), h('.stack')];
+  let pointed;
+  const light = () => cards.querySelectorAll('i').forEach((square) => square.classList.toggle('lit', square.dataset.partition === pointed));
+  cards.addEventListener('pointerover', (event) => {
+    pointed = event.target.dataset.partition;
+    light();
+  });
+  cards.onclick = ({target: {dataset: {topic}}}) => {
+    if (topic) location.hash = href('topics', topic, 'partitions');
+  };
+  life.every(async () => {
+    const cluster = await life.ask('cluster', {withMap: true});
+    patch(cards, cluster.brokers.map((broker) => brokerCard(broker, cluster)));
+    light();
+    patch(rest, legend(), cluster.map.length < cluster.partitionCount &&
+      h('p.quiet', `The squares are ${number(cluster.map.length)} of ${count(cluster.partitionCount, 'partition')}, those in trouble first.`),
+    troubles(cluster), quorumCard(cluster.quorum), gaps(cluster.gaps),
+    !cluster.mayDescribe && h('p.quiet', 'Disks, moves and the quorum need the right to describe the cluster.'));
+  });
+  return [heading('Brokers'), cards, rest];
+}

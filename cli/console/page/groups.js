@@ -1,0 +1,63 @@
+// Consumer groups: how far each is behind, and which member holds what.
+import {h, patch} from './dom.js';
+import {compact, count, number} from './format.js';
+import {Listing, facts, gaps, groupLink, heading, meter, state, topicLink} from './parts.js';
+import {Plot} from './plot.js';
+
+const TOPICS_SHOWN = 3;
+
+// Of all groups, or of those that read one topic.
+export function groupListing(life, topic) {
+  const unknown = h('.stack');
+  const listing = new Listing({
+    what: 'groups', text: (group) => `${group.id} ${group.topics.join(' ')}`, keep: (group) => !topic || group.topics.includes(topic),
+    none: topic ? 'No group that you may see reads this topic.' : 'There is no consumer group that you may see.',
+    columns: [
+      {title: 'Group', cell: (group) => groupLink(group.id), sort: (group) => group.id},
+      {title: 'State', cell: (group) => state(group.state), sort: (group) => group.state},
+      {title: 'Topics', kind: 'wide', cell: ({topics}) => [topics.slice(0, TOPICS_SHOWN).map((name, index) => [index > 0 && ', ', topicLink(name)]),
+        topics.length > TOPICS_SHOWN && ` and ${topics.length - TOPICS_SHOWN} more`]},
+      {title: 'Members', kind: 'num wide', cell: (group) => number(group.memberCount), sort: (group) => group.memberCount},
+      {title: topic ? 'Lag, all topics' : 'Lag', kind: 'num', cell: (group) => number(group.lag), sort: (group) => group.lag ?? -1}]});
+  life.every(async () => {
+    const answer = await life.ask('groups');
+    listing.set(answer.groups);
+    patch(unknown, gaps(answer.gaps));
+  });
+  return [listing.element, unknown];
+}
+
+const who = (member) => [h('span.name', member.instanceId || member.clientId || member.id), h('small', member.host.replace(/^\//, ''))];
+
+function one(life, id) {
+  const [now, top] = [h('span'), h('.stack')];
+  const plot = new Plot(life, 'Lag', ['records'], compact);
+  let members = new Map();
+  let worst = 0;
+  const partitions = new Listing({what: 'partitions', none: 'It has committed nothing, and holds nothing.', columns: [
+    {title: 'Partition', cell: (row) => [topicLink(row.topic), ` ${row.partition}`], sort: (row) => row.topic},
+    {title: 'Held by', cell: (row) => members.has(row.member) ? who(members.get(row.member)) : h('span.quiet', 'nobody')},
+    {title: 'Committed', kind: 'num wide', cell: (row) => number(row.committed)},
+    {title: 'End', kind: 'num wide', cell: (row) => number(row.endOffset)},
+    {title: 'Lag', kind: 'num', sort: (row) => row.lag ?? -1, cell: (row) => [number(row.lag), meter('Of the largest lag', row.lag ?? 0, worst),
+      row.committed != null && row.committed < row.startOffset && h('small', `${number(row.startOffset - row.committed)} deleted unread`)]}]});
+  const memberList = new Listing({what: 'members', none: 'No member is connected.', columns: [
+    {title: 'Client', cell: who}, {title: 'Member id', kind: 'wide', cell: (member) => h('code', member.id)},
+    {title: 'Holds', kind: 'num', cell: (member) => count(member.partitions.length, 'partition')}]});
+  const content = h('.stack', {hidden: true}, top, plot.element, h('h2', 'Partitions'), partitions.element, h('h2', 'Members'), memberList.element);
+  life.every(async () => {
+    const group = await life.ask('group', {id});
+    content.hidden = false;
+    members = new Map(group.members.map((member) => [member.id, member]));
+    worst = group.partitions.reduce((most, row) => Math.max(most, row.lag ?? 0), 0);
+    patch(now, state(group.state));
+    patch(top, facts(['Lag', number(group.lag)], ['Members', number(group.memberCount)], ['Assignor', group.assignor || '–'],
+      ['Coordinator', `Broker ${group.coordinator}`]), gaps(group.gaps));
+    plot.add(group.lag);
+    partitions.set(group.partitions);
+    memberList.set(group.members);
+  });
+  return [heading(id || '(no name)', 'Groups', now), content];
+}
+
+export default (life, session, id) => id === undefined ? [heading('Groups'), groupListing(life)] : one(life, id);

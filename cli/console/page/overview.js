@@ -1,0 +1,84 @@
+// How the cluster is, in one sentence; then what is wrong, what flows, and who is behind.
+import {h, href, patch} from './dom.js';
+import {byteRate, compact, count, duration, number, rate} from './format.js';
+import {card, empty, events, facts, gaps, groupLink, heading, isDown, pill, state, table, topicLink} from './parts.js';
+import {Plot} from './plot.js';
+
+const SHOWN_MAX = 6;
+const SEVERITIES = {critical: ['bad', 'Critical'], warning: ['warn', 'Warning'], note: ['idle', 'Note']};
+
+function verdict({brokers, partitions, mayDescribe}) {
+  const down = brokers.filter(isDown).map((broker) => broker.id);
+  const are = (health, text) => partitions[health] > 0 && `${count(partitions[health], 'partition is', 'partitions are')} ${text}`;
+  const said = [
+    down.length > 0 && (down.length === 1 ? `Broker ${down} is down` : `Brokers ${down.join(', ')} are down`),
+    are('offline', 'offline'), are('under-min-isr', 'below min ISR and closed to acks=all'),
+    are('under-replicated', 'under-replicated'), are('moving', 'on the move')].filter(Boolean);
+  const tone = partitions.offline || partitions['under-min-isr'] ? 'bad'
+    : down.length || partitions['under-replicated'] ? 'warn' : partitions.moving ? 'busy' : 'good';
+  const rest = said.length > 1 ? said.slice(1).join('; ') + '. '
+    : tone === 'good' ? `Every partition ${mayDescribe ? '' : 'that you may see '}has a leader and all its replicas. ` : '';
+  return h(`.verdict.${tone}`, h('strong', said[0] ?? 'All brokers are up and in sync'),
+    h('p', rest, tone !== 'good' && h('a', {href: href('brokers')}, 'See the map')));
+}
+
+function summary(cluster) {
+  const up = cluster.brokers.filter((broker) => !isDown(broker)).length;
+  return [verdict(cluster), facts(['Brokers up', `${up} of ${cluster.brokers.length}`], ['Topics', number(cluster.topicCount)],
+    ['Partitions', number(cluster.partitionCount)], ['Controller', cluster.quorum ? `Node ${cluster.quorum.leader}` : '–'])];
+}
+
+function findingList({findings, leftOut}) {
+  const more = Math.max(0, findings.length - SHOWN_MAX) + leftOut;
+  return findings.length > 0 && card('What the doctor finds', findings.slice(0, SHOWN_MAX).map((finding) => h('details.finding',
+    h('summary', pill(...SEVERITIES[finding.severity]), h('span.name', finding.summary)),
+    h('ul', finding.evidence.map((line) => h('li', line))),
+    finding.remedies.map((remedy) => [h('p', remedy.what), remedy.command && h('pre', remedy.command)]))),
+  more > 0 && h('p.quiet', `And ${number(more)} more: `, h('code', 'penstock doctor')));
+}
+
+function behind({groups}) {
+  const worst = groups.sort((a, b) => (b.lag ?? -1) - (a.lag ?? -1)).slice(0, SHOWN_MAX);
+  return !worst.length ? empty('No consumer groups yet.') : table([
+    {title: 'Group', cell: (group) => groupLink(group.id)},
+    {title: 'State', cell: (group) => state(group.state)},
+    {title: 'Lag', kind: 'num', cell: (group) => number(group.lag)}], worst);
+}
+
+function busiest(topics) {
+  return !topics.length ? empty('No topics yet.') : table([
+    {title: 'Topic', cell: (topic) => topicLink(topic.name)},
+    {title: 'Records', kind: 'num', cell: (topic) => rate(topic.recordsIn)},
+    {title: 'In', kind: 'num', cell: (topic) => byteRate(topic.bytesIn)}], topics);
+}
+
+export default function overview(life) {
+  const [top, notes, unknown, topics, groups, latest] = [h('.stack'), h('.stack'), h('.stack'), h(''), h(''), h('')];
+  const plots = [
+    [new Plot(life, 'Throughput', ['in', 'out'], byteRate), 'bytesIn', 'bytesOut'],
+    [new Plot(life, 'Records', ['in'], rate), 'recordsIn'],
+    [new Plot(life, 'Produce latency', ['median', 'p99'], duration), 'produceMedianMs', 'produceP99Ms'],
+    [new Plot(life, 'Consumer lag', ['records, all groups'], compact), 'lag']];
+  const grid = h('.grid.two', plots.map(([plot]) => plot.element));
+  const found = h('.stack');
+  const lately = card('Lately', latest);
+  life.every(async () => {
+    const cluster = await life.ask('cluster');
+    // The doctor's look costs most, so it waits for the first view.
+    if (!top.hasChildNodes()) life.every(async () => patch(found, findingList(await life.ask('findings'))), 3000);
+    patch(top, summary(cluster));
+    patch(topics, busiest(cluster.busiest));
+    patch(unknown, gaps(cluster.gaps));
+  });
+  life.every(async () => {
+    const pulse = await life.ask('pulse');
+    grid.hidden = !pulse.samples;
+    lately.hidden = !pulse.events;
+    patch(notes, pulse.note && h('p.notice', pulse.note));
+    if (pulse.samples) plots.forEach(([plot, ...lines]) => plot.set(pulse.samples.atMs, ...lines.map((line) => pulse.samples[line])));
+    patch(latest, pulse.events?.length ? events(pulse.events.slice(0, SHOWN_MAX)) : empty('Nothing has happened.'));
+  });
+  life.every(async () => patch(groups, behind(await life.ask('groups'))), 4000);
+  return [heading('Overview'), top, found, notes, grid,
+    h('.grid', card('Busiest topics', topics), card('Furthest behind', groups), lately), unknown];
+}

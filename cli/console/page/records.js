@@ -1,0 +1,191 @@
+// The record browser: from either end, an offset or a time; by key or text; and what arrives, as it arrives.
+import {h, patch} from './dom.js';
+import {bytes, count, number, time} from './format.js';
+import {empty, pill} from './parts.js';
+import {produceDialog} from './produce.js';
+import {Scan} from './scan.js';
+import {glimpse, whole} from './value.js';
+
+const ROWS_AT_ONCE = 50;
+const ROWS_MAX = 1000;
+// One press of a button looks no further than this.
+const LOOKED_MAX = 500000;
+const BYTES_MAX = 256e6;
+// And one second of the live tail.
+const TAIL_BYTES_MAX = 8e6;
+
+function details(record) {
+  const part = (title, field, ...content) => h('.part', h('.row', h('strong', title), field && h('span.quiet', bytes(field.size)),
+    field?.text && !field.cut && navigator.clipboard && h('button', {onclick: () => navigator.clipboard.writeText(field.text)}, 'Copy')), content);
+  return [record.key && part('Key', record.key, whole(record.key)), part('Value', record.value, whole(record.value)),
+    record.headerCount > 0 && part('Headers', null, record.headers.map((header) => h('.header', h('span.key', `${header.key}: `), whole(header.value))),
+      record.headerCount > record.headers.length && h('p.quiet', `And ${number(record.headerCount - record.headers.length)} more.`))];
+}
+
+function row(record, onopen) {
+  const body = h('.opened');
+  const ontoggle = async ({target}) => {
+    if (!target.open || body.hasChildNodes()) return;
+    patch(body, details(record));
+    const complete = await onopen(record);
+    if (complete) body.replaceChildren(h('', details(complete)));
+  };
+  return h('details.record', {ontoggle}, h('summary', h('time', time(record.timestamp, true)),
+    h('span.where', `${record.partition} · ${record.offset}`), h('span.key', glimpse(record.key)),
+    h('span.value', record.transaction && pill(record.transaction === 'aborted' ? 'bad' : 'warn', record.transaction), glimpse(record.value))), body);
+}
+
+class Browser {
+  topic = null;
+  // The search that is shown: {scan, read, ends, partition, isStopped, isBusy}. Work for an earlier one finds itself replaced.
+  search = null;
+  list = h('.records');
+  status = h('span.quiet');
+  told = h('span', {role: 'status'});
+  foot = h('');
+  stop = h('button', {hidden: true, onclick: () => this.search.isStopped = true}, 'Stop');
+  from = h('select', {onchange: () => this.chooseStart()},
+    ['Newest', 'Oldest', 'Offset', 'Time'].map((name) => h('option', name)));
+  offset = h('input', {type: 'number', min: 0, value: 0});
+  time = h('input', {type: 'datetime-local', step: 1});
+  partition = h('input', {type: 'number', min: 0, placeholder: 'all'});
+  key = h('input', {placeholder: 'any'});
+  text = h('input', {type: 'search', placeholder: 'in key, value or headers'});
+  live = h('input', {type: 'checkbox', checked: true});
+
+  constructor(life, name) {
+    Object.assign(this, {life, name});
+    const onsubmit = (event) => {
+      event.preventDefault();
+      this.begin();
+    };
+    this.form = h('form.tools.query', {onsubmit}, h('label', 'From', this.from), h('label', {hidden: true}, 'Offset', this.offset),
+      h('label', {hidden: true}, 'Time', this.time), h('label', 'Partition', this.partition), h('label', 'Key', this.key),
+      h('label.grow', 'Text', this.text), h('button', 'Search'));
+  }
+
+  chooseStart() {
+    this.offset.parentNode.hidden = this.from.value !== 'Offset';
+    this.time.parentNode.hidden = this.from.value !== 'Time';
+    this.time.required = this.from.value === 'Time';
+    if (this.form.checkValidity()) this.begin();
+  }
+
+  onTopic(topic) {
+    const isFirst = !this.topic;
+    this.topic = topic;
+    this.partition.max = topic.partitionCount - 1;
+    if (isFirst) this.begin();
+    else if (this.live.checked && this.search?.scan?.newestFirst && !this.search.isBusy) this.run(this.search, (search) => this.tail(search));
+  }
+
+  chosen({partition}) {
+    return this.topic.partitions.filter((one) => partition === '' || one.partition === Number(partition));
+  }
+
+  begin() {
+    if (!this.topic) return;
+    const filter = {topic: this.name, key: this.key.value || null, text: this.text.value || null};
+    this.search = {partition: this.partition.value, isFiltered: Boolean(filter.key || filter.text),
+      read: (range) => this.life.ask('records', {...filter, ...range})};
+    this.live.disabled = this.from.value !== 'Newest';
+    this.list.replaceChildren();
+    patch(this.told);
+    this.run(this.search, async (search) => {
+      const starts = this.from.value === 'Time' && (await this.life.ask('offsets', {topic: this.name, timestamp: +new Date(this.time.value)})).offsets;
+      const startOf = (one) => starts ? starts[one.partition] ?? one.endOffset
+        : Math.max(one.startOffset, this.from.value === 'Offset' ? Number(this.offset.value) : 0);
+      const known = this.chosen(search).filter((one) => one.endOffset != null);
+      search.unknown = this.chosen(search).length - known.length;
+      search.ends = new Map(known.map((one) => [one.partition, one.endOffset]));
+      search.scan = new Scan(known.map((one) => ({partition: one.partition, from: startOf(one), to: one.endOffset})),
+        this.from.value === 'Newest', search.read);
+      await this.more(search);
+    });
+  }
+
+  async run(search, work) {
+    if (search.isBusy) return;
+    Object.assign(search, {isBusy: true, isStopped: false});
+    const failure = await work(search).then(() => null, (error) => error);
+    search.isBusy = false;
+    if (search !== this.search) return;
+    search.hasFailed = Boolean(failure);
+    if (failure?.status === 403) this.live.checked = false;
+    this.life.tell(this, failure);
+    this.stop.hidden = true;
+    this.report(search);
+  }
+
+  async more(search) {
+    const {scan} = search;
+    const [looked, size] = [scan.looked + LOOKED_MAX, scan.bytes + BYTES_MAX];
+    this.stop.hidden = !search.isFiltered;
+    const mayRead = () => {
+      if (search !== this.search) return false;
+      this.report(search);
+      return !search.isStopped && scan.looked < looked && scan.bytes < size;
+    };
+    await scan.more(ROWS_AT_ONCE, mayRead, (record) => search === this.search && this.list.append(this.row(record)));
+    while (this.list.childElementCount > ROWS_MAX) {
+      this.list.firstChild.remove();
+      this.live.checked = false;
+    }
+  }
+
+  async tail(search) {
+    const grown = this.chosen(search).filter((one) => one.endOffset > (search.ends.get(one.partition) ?? one.startOffset));
+    const scan = new Scan(grown.map((one) => ({partition: one.partition, to: one.endOffset,
+      from: Math.max(one.startOffset, search.ends.get(one.partition) ?? 0)})), true, search.read);
+    const rows = [];
+    await scan.more(ROWS_AT_ONCE, () => search === this.search && scan.bytes < TAIL_BYTES_MAX, (record) => rows.push(this.row(record)));
+    if (search !== this.search || !this.live.checked) return;
+    for (const one of grown) search.ends.set(one.partition, one.endOffset);
+    for (const element of rows) element.classList.add('fresh');
+    search.scan.looked += scan.looked;
+    search.scan.bytes += scan.bytes;
+    // What is shown has no hole: when more came than fits, the list begins anew, and "Older" goes on from there.
+    if (!scan.isDone || this.list.childElementCount + rows.length > ROWS_MAX) {
+      this.list.replaceChildren();
+      search.scan = scan.reachBack(this.chosen(search).filter((one) => one.endOffset != null)
+        .map((one) => ({partition: one.partition, from: one.startOffset, to: search.ends.get(one.partition) ?? 0})));
+    }
+    this.list.prepend(...rows);
+  }
+
+  row(record) {
+    return row(record, async ({partition, offset, isCut}) => {
+      this.live.checked = false;
+      if (!isCut) return null;
+      const step = await this.life.ask('records', {topic: this.name, partition, from: offset, to: offset + 1, limit: 1, whole: true})
+        .catch((error) => this.life.tell(this, error));
+      return step?.records[0];
+    });
+  }
+
+  report(search) {
+    const {scan} = search;
+    if (!scan) return;
+    const shown = this.list.childElementCount;
+    patch(this.status, `${number(shown)} shown`, search.isFiltered && [` · looked at ${count(scan.looked, 'record')} (${bytes(scan.bytes)})`,
+      scan.left ? `, ${number(scan.left)} to go` : ', which is all'], search.unknown > 0 && ` · ${count(search.unknown, 'partition')} could not be read`);
+    const next = search.hasFailed ? 'Try again' : search.isFiltered ? 'Look further' : scan.newestFirst ? 'Older records' : 'Newer records';
+    const none = search.isFiltered ? 'No record matches.' : scan.newestFirst ? 'No records yet. They appear here as they arrive.' : 'No records from there on.';
+    patch(this.foot, !scan.isDone ? h('.pager', h('button', {onclick: () => this.run(search, () => this.more(search))}, next))
+      : !shown && !search.hasFailed && empty(none));
+  }
+}
+
+export function records(life, session, name, onTopic) {
+  const browser = new Browser(life, name);
+  const dialog = produceDialog(life, name, (text) => patch(browser.told, text));
+  const produce = h('button.primary', {hidden: true, onclick: () => dialog.showModal()}, 'Produce');
+  onTopic.push((topic) => {
+    produce.hidden = !session.mayWrite || !topic.mayWrite;
+    browser.onTopic(topic);
+  });
+  return [browser.form, h('.card.flush',
+    h('.row.bar', h('label.check', browser.live, 'Live'), browser.status, browser.stop, browser.told, produce),
+    h('.record.titles', {'aria-hidden': 'true'}, ['Time', 'Partition · offset', 'Key', 'Value'].map((title) => h('span', title))),
+    browser.list, browser.foot), dialog];
+}

@@ -1,0 +1,179 @@
+#include "cli/console/record_scan.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+#include <nlohmann/json.hpp>
+
+#include "base/base64.h"
+#include "kafka/record.h"
+#include "kafka/record_batch.h"
+
+namespace penstock::console {
+
+using base::Result;
+using Json = nlohmann::json;
+using Bytes = std::optional<base::ByteSpan>;
+
+namespace {
+
+constexpr std::size_t kBatchBytesMax = 32 << 20;
+
+struct Cuts {
+  std::size_t field_bytes, header_bytes, headers;
+};
+constexpr Cuts kInList{4 << 10, 256, 20};
+constexpr Cuts kWhole{1 << 20, 4 << 10, 500};
+
+RE2::Options literal_in_any_case() {
+  RE2::Options options(RE2::Quiet);
+  options.set_literal(true);
+  options.set_case_sensitive(false);
+  return options;
+}
+
+class Scanner {
+ public:
+  Scanner(Fetched fetched, const RecordQuery& query)
+      : fetched_(std::move(fetched)),
+        query_(query),
+        text_(query.text.value_or(""), literal_in_any_case()),
+        step_{.next = query.from} {}
+
+  Result<Step> scan() {
+    kafka::BatchCursor batches(fetched_.batches);
+    while (step_.next < query_.to && step_.bytes < kStepBytesMax && !is_full()) {
+      const auto batch = batches.next();
+      if (batch && !*batch) break;
+      const Result<> read = batch ? read_batch(**batch) : base::fail(batch.error());
+      if (read) continue;
+      if (step_.next > query_.from) break;
+      return base::fail(read.error().context(fmt::format("the batch with offset {}", step_.next)));
+    }
+    step_.next = std::min(step_.next, query_.to);
+    return std::move(step_);
+  }
+
+ private:
+  bool is_full() const { return !query_.keeps_last && step_.records.size() >= query_.limit; }
+
+  Result<> read_batch(const kafka::RecordBatchView& batch) {
+    auto& aborted = fetched_.aborted;
+    for (; !aborted.empty() && aborted.begin()->first <= batch.last_offset().value();
+         aborted.erase(aborted.begin()))
+      aborting_.insert(aborted.begin()->second);
+    TRY_ASSIGN(const base::ByteSpan bytes, batch.records(decompressor_, kBatchBytesMax));
+    kafka::RecordCursor cursor(batch, bytes);
+    for (kafka::Record record; cursor.next(record);) {
+      const std::int64_t offset = record.offset.value();
+      if (batch.is_control()) {
+        if (kafka::control_type(record) == kafka::ControlType::kAbort)
+          aborting_.erase(batch.producer_id().value());
+      } else if (offset >= query_.from && offset < query_.to) {
+        look_at(batch, record);
+        step_.next = offset + 1;
+        if (is_full()) return {};
+      }
+    }
+    if (cursor.failed()) return base::fail(base::Errc::kCorrupt, cursor.failure());
+    step_.next = std::max(step_.next, batch.next_offset().value());
+    return {};
+  }
+
+  void look_at(const kafka::RecordBatchView& batch, const kafka::Record& record) {
+    ++step_.looked;
+    step_.bytes += record.size_bytes;
+    if (!step_.first_timestamp) step_.first_timestamp = record.timestamp;
+    step_.last_timestamp = record.timestamp;
+    if (!matches(record)) return;
+    Found& found = step_.records.emplace_back(found_of(record));
+    if (batch.is_transactional() && found.offset >= fetched_.last_stable) found.transaction = "pending";
+    if (batch.is_transactional() && aborting_.contains(batch.producer_id().value()))
+      found.transaction = "aborted";
+    if (step_.records.size() <= query_.limit) return;
+    step_.records.pop_front();
+    ++step_.dropped;
+  }
+
+  bool has_text(Bytes bytes) const {
+    return bytes && RE2::PartialMatch({base::as_text(*bytes).data(), bytes->size()}, text_);
+  }
+
+  bool matches(const kafka::Record& record) const {
+    if (query_.key && (!record.key || base::as_text(*record.key) != *query_.key)) return false;
+    if (!query_.text || has_text(record.key) || has_text(record.value)) return true;
+    return std::ranges::any_of(record.headers(), [this](const kafka::RecordHeader& header) {
+      return has_text(base::as_bytes(header.key)) || has_text(header.value);
+    });
+  }
+
+  Found found_of(const kafka::Record& record) const {
+    const Cuts cuts = query_.is_whole ? kWhole : kInList;
+    Found found{
+        .offset = record.offset.value(), .timestamp = record.timestamp, .header_count = record.header_count};
+    const auto cut = [&found](Bytes bytes, std::size_t most) -> std::optional<Field> {
+      if (!bytes) return std::nullopt;
+      // Not within a character.
+      for (int i = 0; i < 3 && most < bytes->size() && ((*bytes)[most] & 0xc0) == 0x80; ++i) --most;
+      found.is_cut |= most < bytes->size();
+      return Field{std::string(base::as_text(*bytes).substr(0, most)), bytes->size()};
+    };
+    found.key = cut(record.key, cuts.field_bytes);
+    found.value = cut(record.value, cuts.field_bytes);
+    for (const kafka::RecordHeader& header : record.headers()) {
+      found.is_cut |= found.headers.size() == cuts.headers;
+      if (found.headers.size() == cuts.headers) break;
+      found.headers.emplace_back(cut(base::as_bytes(header.key), cuts.header_bytes)->bytes,
+                                 cut(header.value, cuts.header_bytes));
+    }
+    return found;
+  }
+
+  Fetched fetched_;
+  const RecordQuery& query_;
+  const RE2 text_;
+  kafka::Decompressor decompressor_;
+  std::set<std::int64_t> aborting_;  // Producers whose records, up to their next marker, do not count.
+  Step step_;
+};
+
+Json json_of(const std::optional<Field>& field) {
+  static const RE2 kText(R"([^\x00-\x08\x0b\x0c\x0e-\x1f]*)");
+  Json json;
+  if (!field) return json;
+  json["size"] = field->size;
+  json["cut"] = field->bytes.size() < field->size;
+  const bool is_text = RE2::FullMatch(field->bytes, kText);
+  json[is_text ? "text" : "base64"] = is_text ? field->bytes : base::encode_base64(field->bytes);
+  return json;
+}
+
+}  // namespace
+
+Result<Step> scan_records(Fetched fetched, const RecordQuery& query) {
+  return Scanner(std::move(fetched), query).scan();
+}
+
+Json json_of(const Step& step, std::int32_t partition) {
+  Json json = {
+      {"next", step.next}, {"looked", step.looked}, {"bytes", step.bytes}, {"dropped", step.dropped}};
+  if (step.first_timestamp) json["firstTimestamp"] = *step.first_timestamp;
+  if (step.last_timestamp) json["lastTimestamp"] = *step.last_timestamp;
+  Json& records = json["records"] = Json::array();
+  for (const Found& found : step.records) {
+    Json one = {{"partition", partition},        {"offset", found.offset},
+                {"timestamp", found.timestamp},  {"key", json_of(found.key)},
+                {"value", json_of(found.value)}, {"headerCount", found.header_count},
+                {"isCut", found.is_cut}};
+    if (found.transaction != nullptr) one["transaction"] = found.transaction;
+    Json& headers = one["headers"] = Json::array();
+    for (const auto& [key, value] : found.headers)
+      headers.push_back({{"key", key}, {"value", json_of(value)}});
+    records.push_back(std::move(one));
+  }
+  return json;
+}
+
+}  // namespace penstock::console

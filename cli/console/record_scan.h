@@ -1,0 +1,70 @@
+// One step of a search: the records of one fetch that match.
+//
+// Bounds:  a step ends behind the batch that brings it to kStepBytesMax, decompressed; it keeps `limit`
+// records,
+//          their fields cut.
+// Threads: pure functions.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+namespace penstock::console {
+
+inline constexpr std::size_t kStepBytesMax = 16 << 20;
+
+struct RecordQuery {
+  std::int64_t from = 0, to = 0;      // `to` is not included.
+  std::optional<std::string> key{};   // The whole key.
+  std::optional<std::string> text{};  // Anywhere in key, value or headers, in any case.
+  std::size_t limit = 1;
+  bool keeps_last = false;  // Of more than `limit`. Else the step ends with the last that fits.
+  bool is_whole = false;    // Fields are cut at a megabyte, not at a few kilobytes.
+};
+
+struct Fetched {
+  base::ByteSpan batches;
+  std::multimap<std::int64_t, std::int64_t>
+      aborted{};  // Producer ids by the first offsets of their transactions.
+  std::int64_t last_stable = INT64_MAX;
+};
+
+struct Field {
+  std::string bytes;  // Perhaps only the first.
+  std::size_t size = 0;
+};
+
+struct Found {
+  std::int64_t offset = 0, timestamp = 0;
+  std::optional<Field> key{}, value{};
+  std::vector<std::pair<std::string, std::optional<Field>>> headers{};
+  std::int32_t header_count = 0;
+  const char* transaction =
+      nullptr;  // "aborted"; "pending" while readers of committed records wait before it.
+  bool is_cut = false;
+};
+
+struct Step {
+  std::deque<Found> records{};
+  std::int64_t next = 0;  // Where the next step begins; `from` when there was no whole batch.
+  std::size_t looked = 0, bytes = 0, dropped = 0;
+  std::optional<std::int64_t> first_timestamp{}, last_timestamp{};  // Of all that it has looked at.
+};
+
+// ERRORS: kCorrupt, kUnsupported, kLimitExceeded, naming the offset, when the first batch cannot be read. A
+// later one ends the step.
+base::Result<Step> scan_records(Fetched fetched, const RecordQuery& query);
+
+// A field is {size, cut} with `text`, or with `base64` when it is not UTF-8 or has control characters.
+nlohmann::json json_of(const Step& step, std::int32_t partition);
+
+}  // namespace penstock::console

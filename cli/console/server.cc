@@ -1,0 +1,188 @@
+#include "cli/console/server.h"
+
+#include <list>
+
+#include <nlohmann/json.hpp>
+
+#include "base/aio/asio_transport.h"
+#include "base/aio/sleep.h"
+#include "base/json_depth.h"
+#include "base/log.h"
+#include "cli/console/calls.h"
+#include "cli/console/front_door.h"
+#include "cli/interrupt.h"
+#include "cli/output.h"
+
+namespace penstock::console {
+
+using aio::Task;
+using base::Errc;
+using base::fail;
+using base::Result;
+
+namespace {
+
+constexpr base::Logger log("console");
+constexpr std::size_t kBodyBytesMax = 2 << 20;
+constexpr int kBodyDepthMax = 4;
+constexpr std::size_t kUserBytesMax = 1024;
+constexpr auto kInterruptTick = base::milliseconds(200);
+constexpr std::string_view kBearer = "Bearer ";
+
+constexpr struct {
+  std::string_view name;
+  Answer (*answer)(const Call&);
+  bool writes = false;
+} kCalls[] = {
+    {"cluster", cluster_call},
+    {"pulse", pulse_call},
+    {"findings", findings_call},
+    {"configs", configs_call},
+    {"groups", groups_call},
+    {"group", group_call},
+    {"transactions", transactions_call},
+    {"topics", topics_call},
+    {"topic-sizes", topic_sizes_call},
+    {"topic", topic_call},
+    {"offsets", offsets_call},
+    {"records", records_call},
+    {"produce", produce_call, true},
+};
+
+int status_of(Errc code) {
+  switch (code) {
+    case Errc::kInvalidArgument:
+      return 400;
+    case Errc::kPermissionDenied:
+      return 403;
+    case Errc::kNotFound:
+      return 404;
+    case Errc::kConflict:
+      return 409;
+    case Errc::kLimitExceeded:
+      return 429;
+    default:
+      return 503;
+  }
+}
+
+net::HttpReply reply(int status, const Json& json) {
+  return guarded(status, "application/json", view::text_of(json));
+}
+net::HttpReply refusal(int status, const std::string& why) { return reply(status, {{"error", why}}); }
+
+class Server {
+ public:
+  Server(aio::AsioReactor& reactor, const Settings& settings)
+      : reactor_(reactor),
+        settings_(settings),
+        sockets_(reactor),
+        sessions_(reactor, sockets_, random_, settings.client, settings.has_logins),
+        watcher_(reactor, sockets_, sessions_, settings.metrics) {}
+
+  // `outcome` outlives it.
+  Task<> run(Result<>& outcome) {
+    co_await aio::yield(reactor_);
+    outcome = listen();
+    if (outcome) {
+      watcher_.start();
+      while (!cli::is_interrupted()) (void)co_await aio::sleep_for(reactor_, kInterruptTick);
+    }
+    for (net::HttpServer& port : ports_) co_await port.stop();
+    co_await sessions_.stop();
+    co_await watcher_.stop();
+    reactor_.post([this] { reactor_.stop(); });
+  }
+
+ private:
+  Result<> listen() {
+    for (const kafka::Endpoint& at : settings_.listen) {
+      ports_.emplace_back(reactor_, std::bind_front(&Server::answer, this),
+                          net::HttpServerOptions{"address", kBodyBytesMax});
+      TRY(ports_.back().start(at.host, at.port));
+    }
+    const std::string& host = settings_.listen.front().host;
+    const bool is_local = host == "127.0.0.1" || host == "0.0.0.0" || host == "::";
+    const kafka::Endpoint shown{is_local ? "localhost" : host, ports_.front().port()};
+    cli::print_out("The console is at http://{}\n", shown.to_string());
+    return cli::flush_output();
+  }
+
+  Task<net::HttpReply> answer(net::HttpRequest request) {
+    if (auto early = answer_at_door(request, settings_.hosts)) co_return std::move(*early);
+    const std::string name = request.target.substr(kCallPrefix.size());
+    const Json values = base::is_json_deeper_than(request.body, kBodyDepthMax)
+                            ? Json()
+                            : Json::parse(request.body, nullptr, false);
+    if (!values.is_object()) co_return refusal(400, "The body must be a flat JSON object.");
+    if (name == "login") co_return co_await log_in(values);
+    const std::string token =
+        request.authorization.starts_with(kBearer) ? request.authorization.substr(kBearer.size()) : "";
+    const std::shared_ptr<Session> session = sessions_.find(token);
+    if (name == "session") {
+      co_return reply(200, {{"name", settings_.name},
+                            {"hasLogins", settings_.has_logins},
+                            {"needsLogin", !session},
+                            {"user", session ? session->user : ""},
+                            {"mayWrite", settings_.may_write}});
+    }
+    if (!session) co_return refusal(401, "Log in first.");
+    if (name == "logout") {
+      sessions_.log_out(token);
+      co_return reply(200, Json::object());
+    }
+    watcher_.attend();
+    for (const auto& known : kCalls) {
+      if (known.name != name) continue;
+      if (known.writes && !settings_.may_write)
+        co_return refusal(403, "This console is read-only; --access read-write changes that.");
+      const bool may_describe = co_await session->may_describe(reactor_.now());
+      const Call call{reactor_, random_, *session, session->admin, watcher_, values, may_describe};
+      const Result<Json> json = co_await known.answer(call);
+      co_return json ? reply(200, *json) : refusal(status_of(json.error().code()), json.error().what());
+    }
+    co_return refusal(404, "There is no such call.");
+  }
+
+  // `values` are the caller's, which waits.
+  Task<net::HttpReply> log_in(const Json& values) {
+    const std::string user = text_in(values, "user").value_or("");
+    base::Secret password{text_in(values, "password").value_or("")};
+    // PLAIN parts its fields by a zero.
+    if (user.empty() || password.text.empty() || user.size() + password.text.size() > kUserBytesMax ||
+        (user + password.text).contains('\0'))
+      co_return refusal(400, "A user and a password are needed.");
+    const auto token = co_await sessions_.log_in(user, std::move(password));
+    if (token) {
+      log.info("{} has logged in", view::text_of(user));
+      co_return reply(200, {{"token", *token}});
+    }
+    const Errc code = token.error().code();
+    co_return refusal(code == Errc::kPermissionDenied ? 401 : status_of(code),
+                      "Not logged in: " + token.error().what());
+  }
+
+  aio::AsioReactor& reactor_;
+  const Settings& settings_;
+  base::SystemRandom random_;
+  aio::AsioTransport sockets_;
+  Sessions sessions_;
+  Watcher watcher_;
+  std::list<net::HttpServer> ports_;
+};
+
+}  // namespace
+
+Result<> serve(const Settings& settings) {
+  base::SystemClock clock;
+  aio::BlockingPool pool(2);  // For searches and names.
+  aio::AsioReactor reactor(clock, pool);
+  Server server(reactor, settings);
+  Result<> outcome;
+  cli::catch_interrupts();
+  aio::start_detached(server.run(outcome));
+  reactor.run();
+  return outcome;
+}
+
+}  // namespace penstock::console

@@ -1,0 +1,26 @@
+// The console's process: one port with the page and its calls, on one reactor.
+//
+// Threads: blocks the calling thread, which becomes the reactor's.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/console/watcher.h"
+
+namespace penstock::console {
+
+struct Settings {
+  std::vector<kafka::Endpoint> listen;  // At least one.
+  std::vector<std::string> hosts;       // By which it may be asked for, beside loopback's names.
+  std::string name;                     // Of the cluster, for people.
+  cli::AdminOptions client;
+  bool has_logins = false;
+  bool may_write = false;
+  MetricsAddresses metrics;
+};
+
+// Says on stdout where it listens, and serves until Ctrl-C or SIGTERM. ERRORS: those of listening.
+base::Result<> serve(const Settings& settings);
+
+}  // namespace penstock::console

@@ -1,0 +1,145 @@
+#include "cli/console/sessions.h"
+
+#include <fmt/format.h>
+
+#include "base/aio/sleep.h"
+#include "cli/client_config.h"
+#include "cli/view/asking.h"
+#include "kafka/messages/describe_cluster_request.h"
+#include "kafka/messages/describe_cluster_response.h"
+#include "kafka/messages/metadata_request.h"
+#include "kafka/messages/metadata_response.h"
+
+namespace penstock::console {
+
+using aio::Task;
+using base::Errc;
+using base::fail;
+
+Session::Session(aio::Reactor& reactor, aio::Transport& sockets, base::Random& random,
+                 const cli::AdminOptions& options)
+    : user(options.security.login ? options.security.login->user : ""),
+      began(reactor.now()),
+      used(began),
+      transport(reactor, sockets, random,
+                [security = options.security](const std::string&) { return security; }),
+      admin(reactor, transport, random, options),
+      bootstrap_(options.bootstrap),
+      examiner_(reactor, transport, sockets, {.viewpoint = "the console"}) {}
+
+Task<diagnosis::Report> Session::examine(aio::Reactor& reactor) {
+  if (reactor.now() < examines_at_) co_return report_;
+  const base::MonoTime began_at = reactor.now();
+  examines_at_ = base::MonoTime::max();
+  report_ = co_await examiner_.examine({bootstrap_, " --bootstrap-server " + cli::join(bootstrap_)});
+  // A large cluster is left alone for longer.
+  examines_at_ = reactor.now() + base::seconds(5) + 2 * (reactor.now() - began_at);
+  co_return report_;
+}
+
+Task<bool> Session::may_describe(base::MonoTime now) {
+  constexpr std::int32_t kDescribe = 1 << 8;  // Among authorized operations (KIP-430).
+  if (may_describe_ && now < asks_again_at_) co_return *may_describe_;
+  asks_again_at_ = now + base::seconds(10);
+  kafka::DescribeClusterRequest request;
+  request.include_cluster_authorized_operations = true;
+  const auto told = co_await view::ask(admin, view::kAnyBroker, request, view::kPatience);
+  if (told) may_describe_ = (told->cluster_authorized_operations & kDescribe) != 0;
+  co_return may_describe_.value_or(false);
+}
+
+Sessions::Sessions(aio::Reactor& reactor, aio::Transport& sockets, base::Random& random,
+                   cli::AdminOptions options, bool has_logins)
+    : reactor_(reactor), sockets_(sockets), random_(random), options_(std::move(options)) {
+  if (!has_logins) of_everybody_ = std::make_shared<Session>(reactor_, sockets_, random_, options_);
+}
+
+Task<base::Result<std::string>> Sessions::log_in(std::string user, base::Secret password) {
+  if (of_everybody_) co_return fail(Errc::kInvalidArgument, "Nobody logs in to this console.");
+  if (logins_ >= kLoginsAtOnceMax)
+    co_return fail(Errc::kLimitExceeded, "Too many log in at once; try again.");
+  const std::string& mechanism = options_.security.login->mechanism;
+  ++logins_;
+  auto session = co_await open({mechanism, user, password});
+  if (!session && session.error().code() == Errc::kPermissionDenied && mechanism.starts_with("SCRAM")) {
+    auto second =
+        co_await open({mechanism.ends_with("512") ? "SCRAM-SHA-256" : "SCRAM-SHA-512", user, password});
+    if (second) session = std::move(second);
+  }
+  --logins_;
+  if (!session) co_return fail(session.error());
+  make_room(user);
+  if (by_token_.size() >= kSessionsMax) {
+    co_await end(*session);
+    co_return fail(Errc::kLimitExceeded, "Too many are logged in; try later.");
+  }
+  const std::string token =
+      fmt::format("{:016x}{:016x}{:016x}", random_.next(), random_.next(), random_.next());
+  by_token_[token] = *session;
+  co_return token;
+}
+
+Task<base::Result<std::shared_ptr<Session>>> Sessions::open(kafka::SaslLogin login) {
+  cli::AdminOptions options = options_;
+  options.security.login = std::move(login);
+  const auto session = std::make_shared<Session>(reactor_, sockets_, random_, options);
+  kafka::MetadataRequest request;
+  request.topics.emplace();
+  const auto answer = co_await session->admin.metadata(std::move(request));
+  if (answer) co_return session;
+  co_await end(session);
+  co_return fail(answer.error());
+}
+
+void Sessions::make_room(const std::string& user) {
+  end_old();
+  std::multimap<base::MonoTime, std::string> own;
+  for (const auto& [token, session] : by_token_) {
+    if (session->user == user) own.emplace(session->used, token);
+  }
+  if (own.size() >= kSessionsOfUserMax) log_out(own.begin()->second);
+}
+
+void Sessions::log_out(const std::string& token) {
+  if (auto node = by_token_.extract(token))
+    aio::spawn(gate_, "end of a session", end(std::move(node.mapped())));
+}
+
+std::shared_ptr<Session> Sessions::find(const std::string& token) {
+  end_old();
+  const auto found = by_token_.find(token);
+  if (found == by_token_.end()) return of_everybody_;
+  found->second->used = reactor_.now();
+  return found->second;
+}
+
+std::shared_ptr<Session> Sessions::latest() {
+  end_old();
+  std::shared_ptr<Session> last = of_everybody_;
+  for (const auto& [token, session] : by_token_) {
+    if (!last || session->used > last->used) last = session;
+  }
+  return last;
+}
+
+void Sessions::end_old() {
+  const base::MonoTime now = reactor_.now();
+  std::vector<std::string> old;
+  for (const auto& [token, session] : by_token_) {
+    if (now - session->used >= kIdleMax || now - session->began >= kAgeMax) old.push_back(token);
+  }
+  for (const std::string& token : old) log_out(token);
+}
+
+Task<> Sessions::end(std::shared_ptr<Session> session) {
+  co_await session->admin.stop();
+  co_await aio::yield(reactor_);  // Out of the client's last task, before the client is destroyed.
+}
+
+Task<> Sessions::stop() {
+  while (!by_token_.empty()) log_out(std::string(by_token_.begin()->first));
+  if (of_everybody_) co_await end(of_everybody_);
+  co_await gate_.close();
+}
+
+}  // namespace penstock::console

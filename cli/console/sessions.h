@@ -1,0 +1,89 @@
+// Who is at the browser. Each who logs in gets a Kafka client of their own, so the brokers decide what they
+// see.
+//
+// Bounds:   kSessionsMax in all and kSessionsOfUserMax for one user, whose least used then ends; each ends
+//           after kIdleMax without a call and after kAgeMax. Passwords are kept in memory, to connect again.
+// Threads:  one reactor.
+// Lifetime: what it is given outlives it; stop() before destruction.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/aio/gate.h"
+#include "cli/session.h"
+#include "operator/diagnosis/finding.h"
+#include "operator/examination/examiner.h"
+
+namespace penstock::console {
+
+struct Session {
+  Session(aio::Reactor& reactor, aio::Transport& sockets, base::Random& random,
+          const cli::AdminOptions& options);
+
+  // Whether the user may describe the cluster, as the brokers said within the last seconds, or when they last
+  // answered. Who may not is not made to ask in vain each second: brokers log refusals, and alerts count
+  // them.
+  aio::Task<bool> may_describe(base::MonoTime now);
+  // What the doctor finds as this user. It looks again once its last look is some seconds old, and not twice
+  // at once.
+  aio::Task<diagnosis::Report> examine(aio::Reactor& reactor);
+
+  const std::string user;  // Empty where nobody logs in.
+  const base::MonoTime began;
+  base::MonoTime used;
+  kafka::SecureTransport transport;
+  kafka::AdminClient admin;
+
+ private:
+  std::optional<bool> may_describe_;
+  base::MonoTime asks_again_at_{};
+  const std::vector<kafka::Endpoint> bootstrap_;
+  examination::Examiner examiner_;
+  diagnosis::Report report_;
+  base::MonoTime examines_at_{};
+};
+
+class Sessions {
+ public:
+  static constexpr std::size_t kSessionsMax = 128;
+  static constexpr std::size_t kSessionsOfUserMax = 8;
+  static constexpr std::size_t kLoginsAtOnceMax = 8;
+  static constexpr base::Duration kIdleMax = std::chrono::minutes(30);
+  static constexpr base::Duration kAgeMax = std::chrono::hours(12);
+
+  // With `has_logins`, user and password of the options' login are replaced by each person's. Else there is
+  // one session, for everybody. `random` makes the tokens, so nobody must be able to foresee it.
+  Sessions(aio::Reactor& reactor, aio::Transport& sockets, base::Random& random, cli::AdminOptions options,
+           bool has_logins);
+
+  // The token of the new session. Of SCRAM both kinds are tried: a user's password changes from one to the
+  // other when it is rotated. ERRORS: kPermissionDenied when a broker refuses; kLimitExceeded; the client's.
+  aio::Task<base::Result<std::string>> log_in(std::string user, base::Secret password);
+  void log_out(const std::string& token);
+  // Null when there is none. It counts as used. A session that ends while it is held fails its calls.
+  std::shared_ptr<Session> find(const std::string& token);
+  // That which was used last, or null; this does not count as a use.
+  std::shared_ptr<Session> latest();
+
+  aio::Task<> stop();
+
+ private:
+  aio::Task<base::Result<std::shared_ptr<Session>>> open(kafka::SaslLogin login);
+  void end_old();
+  void make_room(const std::string& user);
+  aio::Task<> end(std::shared_ptr<Session> session);
+
+  aio::Reactor& reactor_;
+  aio::Transport& sockets_;
+  base::Random& random_;
+  const cli::AdminOptions options_;
+  std::shared_ptr<Session> of_everybody_;
+  std::map<std::string, std::shared_ptr<Session>> by_token_;
+  std::size_t logins_ = 0;  // Under way.
+  aio::Gate gate_;
+};
+
+}  // namespace penstock::console

@@ -1,0 +1,91 @@
+#include <nlohmann/json.hpp>
+
+#include "cli/console/calls.h"
+#include "cli/view/group_state.h"
+
+namespace penstock::console {
+
+using base::Errc;
+using base::fail;
+
+namespace {
+
+constexpr std::size_t kSizedTopicsMax = 100;
+constexpr std::int32_t kMayWrite = 1 << 4;  // Among authorized operations (KIP-430).
+constexpr std::int32_t kMayDescribeConfigs = 1 << 10;
+
+view::ClusterQuery all_about(std::vector<std::string> names, bool may_describe, bool with_min_isr) {
+  return {.topics = std::move(names),
+          .with_offsets = true,
+          .with_sizes = may_describe,
+          .with_min_isr = with_min_isr,
+          .with_moves = may_describe};
+}
+
+}  // namespace
+
+Answer topics_call(const Call& call) {
+  CO_TRY_ASSIGN(const auto cluster,
+                co_await view::read_cluster(call.admin, {.with_moves = call.may_describe}));
+  Json json;
+  Json& rows = json["topics"] = Json::array();
+  for (const view::Topic& topic : cluster.topics) {
+    const auto traffic = call.watcher.history().traffic_of(topic.name);
+    rows.push_back({topic.name, topic.partitions.size(), topic.replication_factor(),
+                    view::health_name(topic.health()), topic.is_internal,
+                    traffic ? Json(traffic->bytes_in) : Json()});
+  }
+  co_return json;
+}
+
+Answer topic_sizes_call(const Call& call) {
+  std::vector<std::string> names;
+  for (const Json& name : value_in(call.values, "names")) {
+    if (!name.is_string() || names.size() == kSizedTopicsMax)
+      co_return fail(Errc::kInvalidArgument, "names must be a short list of texts.");
+    names.push_back(name.get<std::string>());
+  }
+  CO_TRY_ASSIGN(const auto cluster,
+                co_await view::read_cluster(
+                    call.admin, all_about(std::move(names), call.may_describe, call.may_describe)));
+  Json json = {{"gaps", view::json_of(cluster.gaps)}};
+  Json& topics = json["topics"] = Json::array();
+  for (const view::Topic& topic : cluster.topics) topics.push_back(view::summary_of(topic));
+  co_return json;
+}
+
+Answer topic_call(const Call& call) {
+  CO_TRY_ASSIGN(const std::string name, needed_text(call.values, "name"));
+  CO_TRY_ASSIGN(const TopicMetadata metadata, co_await metadata_of(call.admin, name));
+  const bool with_min_isr = (metadata.topic_authorized_operations & kMayDescribeConfigs) != 0;
+  CO_TRY_ASSIGN(const auto cluster,
+                co_await view::read_cluster(call.admin, all_about({name}, call.may_describe, with_min_isr)));
+  if (cluster.topics.empty()) co_return fail(Errc::kNotFound, "Topic " + name + " is gone.");
+  Json json = view::json_of(cluster.topics[0]);
+  json["gaps"] = view::json_of(cluster.gaps);
+  json["mayWrite"] = (metadata.topic_authorized_operations & kMayWrite) != 0 && !metadata.is_internal;
+  if (const auto traffic = call.watcher.history().traffic_of(name)) {
+    json["bytesIn"] = traffic->bytes_in;
+    json["bytesOut"] = traffic->bytes_out;
+  }
+  co_return json;
+}
+
+Answer offsets_call(const Call& call) {
+  CO_TRY_ASSIGN(const std::string topic, needed_text(call.values, "topic"));
+  CO_TRY_ASSIGN(const std::int64_t timestamp, needed_number(call.values, "timestamp", 0, INT64_MAX));
+  CO_TRY_ASSIGN(const TopicMetadata metadata, co_await metadata_of(call.admin, topic));
+  std::set<view::TopicPartition> led;
+  for (const auto& partition : metadata.partitions) {
+    if (partition.leader_id >= 0) led.insert({topic, partition.partition_index});
+  }
+  CO_TRY_ASSIGN(const auto found, co_await view::log_offsets(call.admin, std::move(led), timestamp));
+  Json json;
+  Json& offsets = json["offsets"] = Json::object();
+  for (const auto& [where, offset] : found) {
+    if (offset >= 0) offsets[std::to_string(where.partition)] = offset;
+  }
+  co_return json;
+}
+
+}  // namespace penstock::console

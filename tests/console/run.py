@@ -1,0 +1,163 @@
+#!/usr/bin/env python3
+"""The console's page in Debian's Chromium, headless, against real brokers.
+
+    tests/console/run.py [--shots DIRECTORY] [STAGE ...]
+
+Stages: vendor (page/vendor is what the lock file says), scan, data, down (a broker is killed), reader (ACLs), many
+(10,000 topics). Every view is checked by axe-core and for overflow; with --shots also at 390 px and in the dark, and
+pictures are kept. Needs `apt-get install chromium kcat`, and Node 20 with npm.
+"""
+import argparse
+import contextlib
+import filecmp
+import json
+import pathlib
+import random
+import subprocess
+import sys
+import tempfile
+import threading
+
+HERE = pathlib.Path(__file__).resolve().parent
+PAGE = HERE.parents[1] / "cli" / "console" / "page"
+sys.path.insert(0, str(HERE.parent / "support"))
+import kafka_wire  # noqa: E402
+from cluster import Cluster  # noqa: E402
+from console import Console, commit, create_topics, fill_guarded, guarded_broker, produce, tell  # noqa: E402
+from penstock import BIN, Broker, run, wait_until  # noqa: E402
+
+HTML = "<img src=x onerror=alert(1)><script>alert(2)</script>"
+VENDOR = {"uPlot.iife.min.js": "dist/uPlot.iife.min.js", "uPlot.min.css": "dist/uPlot.min.css", "uPlot.LICENSE": "LICENSE"}
+
+
+def check_vendor(directory):
+    for name in ("package.json", "package-lock.json"):
+        (directory / name).write_bytes((PAGE.parent / name).read_bytes())
+    run(["npm", "ci", "--ignore-scripts", "--no-audit", "--prefix", directory], timeout=300)
+    assert sorted(path.name for path in (PAGE / "vendor").iterdir()) == sorted(VENDOR)
+    for ours, theirs in VENDOR.items():
+        assert filecmp.cmp(PAGE / "vendor" / ours, directory / "node_modules/uplot" / theirs, shallow=False), f"{ours} is not uPlot's {theirs}"
+
+
+def order(number):
+    return f"customer-{number % 97}|" + json.dumps({
+        "id": 9007199254740993 + number, "status": random.choice(["paid", "packed", "shipped"]), "total": number % 500 + 0.5,
+        "items": [{"sku": f"A-{number % 31}", "quantity": 1 + number % 3}], "gift": number % 7 == 0}) + "\n"
+
+
+def start(stack, command, **options):
+    process = stack.enter_context(subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, text=True, **options))
+    stack.callback(process.kill)
+    return process
+
+
+def keep_writing(stack, bootstrap):
+    writer = start(stack, [BIN / "kafka-console-producer.sh", "--bootstrap-server", bootstrap, "--topic", "orders",
+                           "--property", "parse.key=true", "--property", "key.separator=|"], stdin=subprocess.PIPE)
+    ended = threading.Event()
+
+    def write():
+        while not ended.wait(0.25):
+            print("".join(order(random.randrange(10000)) for _ in range(random.randrange(2, 30))), end="", file=writer.stdin, flush=True)
+    thread = threading.Thread(target=write)
+    thread.start()
+    stack.callback(thread.join)
+    stack.callback(ended.set)
+
+
+def fill(stack, cluster):
+    first = cluster.nodes[1]
+    create_topics(first, ["orders", "payments", "shipments"], 6, 3)
+    create_topics(first, ["odd", "haystack", "empty", "ledger"], 1, 3)
+    produce(first, "orders", "".join(map(order, range(2000))), "-K|", "-H", "source=shop")
+    produce(first, "haystack", "".join(f"{'a Needle' if number == 7 else 'hay'} {number}\n" for number in range(600000)), "-z", "zstd")
+    produce(first, "odd", f"{HTML}|{json.dumps({HTML: HTML, 'id': 9007199254740993})}\nlong|{'x' * 9000}END\nbytes|\x01\x02\n", "-K|", "-H", f"{HTML[:9]}={HTML}")
+    commit(first, "audit", "orders", dict.fromkeys(range(6), 5))
+    commit(first, HTML, "odd", {0: 1})
+    for client in ("billing-1", HTML):
+        start(stack, ["kcat", "-b", cluster.bootstrap, "-X", f"client.id={client}", "-X", "auto.commit.interval.ms=1000", "-G", "billing", "orders"])
+    leave_open(cluster, "ledger")
+    keep_writing(stack, cluster.bootstrap)
+
+
+def leave_open(cluster, topic):
+    """A transaction with one record."""
+    def begun():
+        found = tell(cluster.nodes[1], "FindCoordinator", 1, Key="transfer-7", KeyType=1)
+        if found["ErrorCode"]:
+            return None
+        node = cluster.nodes[found["NodeId"]]
+        told = tell(node, "InitProducerId", 1, TransactionalId="transfer-7", TransactionTimeoutMs=900000)
+        return not told["ErrorCode"] and (node, told["ProducerId"], told["ProducerEpoch"])
+    node, producer, epoch = wait_until(begun, 60, "a producer id")
+    tell(node, "AddPartitionsToTxn", 1, V3AndBelowTransactionalId="transfer-7", V3AndBelowProducerId=producer,
+         V3AndBelowProducerEpoch=epoch, V3AndBelowTopics=[{"Name": topic, "Partitions": [0]}])
+    leader = cluster.nodes[tell(node, "Metadata", 4, Topics=[{"Name": topic}])["Topics"][0]["Partitions"][0]["LeaderId"]]
+    with kafka_wire.Connection(leader.port) as connection:
+        connection.ask(kafka_wire.produce(kafka_wire.batch(attributes=0x10, producer=(producer, epoch, 0)), topic, transactional_id="transfer-7"))
+
+
+def three_brokers(stack, directory, stages, browse):
+    cluster = Cluster(directory, dict.fromkeys((1, 2, 3), "broker,controller"), {"transaction.state.log.num.partitions": 3})
+    stack.callback(cluster.kill)
+    cluster.start()
+    console = Console(cluster.bootstrap, cluster.nodes, "--access", "read-write", "--name", "demo")
+    stack.callback(console.stop)
+    fill(stack, cluster)
+    if "data" in stages:
+        browse("data", console)
+    if "down" in stages:
+        move = [{"Name": "haystack", "Partitions": [{"PartitionIndex": 0, "Replicas": [1, 2]}]}]
+        tell(cluster.nodes[1], "AlterPartitionReassignments", 0, Topics=move)
+        wait_until(lambda: console.call("topic", name="haystack")[1]["replicationFactor"] == 2, 60, "it has moved")
+        cluster.nodes[3].kill()
+        move[0]["Partitions"][0]["Replicas"] = [1, 3]
+        wait_until(lambda: not tell(cluster.nodes[1], "AlterPartitionReassignments", 0, Topics=move, TimeoutMs=2000)["ErrorCode"], 60, "it moves")
+        browse("down", console)
+
+
+def reader(stack, directory, stages, browse):
+    broker = guarded_broker(directory)
+    stack.callback(broker.stop)
+    fill_guarded(broker)
+    console = Console(broker.logins, {1: broker}, *broker.console_options, "--access", "read-write", "--name", "guarded")
+    stack.callback(console.stop)
+    browse("reader", console)
+
+
+def many(stack, directory, stages, browse):
+    broker = Broker(directory).start()
+    stack.callback(broker.kill)
+    for first in range(0, 10000, 1000):
+        create_topics(broker, [f"team-{number % 40}.events-{number:05}" for number in range(first, first + 1000)])
+    console = Console(broker.bootstrap, {1: broker}, "--name", "large")
+    stack.callback(console.stop)
+    browse("many", console)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--shots", default="")
+    parser.add_argument("stages", nargs="*")
+    arguments = parser.parse_args()
+    every = {"vendor", "scan", "data", "down", "reader", "many"}
+    stages = set(arguments.stages) or every
+    if stages - every:
+        parser.error(f"there is no stage {', '.join(stages - every)}")
+    if not (HERE / "node_modules").exists():
+        run(["npm", "ci", "--ignore-scripts", "--no-audit", "--prefix", HERE], timeout=300)
+
+    def browse(stage, console):
+        subprocess.run(["node", HERE / "views.js", stage, console.url, arguments.shots], check=True)
+    if "scan" in stages:
+        subprocess.run(["node", HERE / "scan_test.js"], check=True)
+    for names, stage in (({"vendor"}, lambda _, directory, *rest: check_vendor(directory)), ({"data", "down"}, three_brokers),
+                         ({"reader"}, reader), ({"many"}, many)):
+        if names & stages:
+            with tempfile.TemporaryDirectory(prefix="penstock-console-") as directory, contextlib.ExitStack() as stack:
+                stage(stack, pathlib.Path(directory), stages, browse)
+    print("passed:", ", ".join(sorted(stages)))
+
+
+if __name__ == "__main__":
+    main()

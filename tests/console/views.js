@@ -1,0 +1,129 @@
+// What a person does at the console, in each stage of run.py: node views.js STAGE URL [SHOTS]
+import assert from 'node:assert/strict';
+import {withBrowser} from './browser.js';
+
+const HTML = '<img src=x onerror=alert(1)><script>alert(2)</script>';
+const [stage, url, shots] = process.argv.slice(2);
+
+async function searching({page, see, go}) {
+  await go('topics/haystack');
+  await see('hay 599999');
+  await page.keyboard.press('/');
+  await page.keyboard.type('needle\n');
+  await see(/looked at 5\d\d,\d\d\d records .* to go/);
+  await page.getByRole('button', {name: 'Look further'}).click();
+  await see('a Needle 7');
+  await see(/looked at 600,000 records .* which is all/);
+  await page.getByLabel('Text').fill('');
+  await page.getByLabel('From').selectOption('Offset');
+  await page.getByLabel('Offset', {exact: true}).fill('1234');
+  await page.keyboard.press('Enter');
+  await page.locator('.records > :first-child', {hasText: 'hay 1234'}).waitFor();
+  await page.getByLabel('From').selectOption('Time');
+  for (const [from, shown] of [['2999-01-01T00:00', 'No records from there on.'], ['2001-01-01T00:00', 'hay 0']]) {
+    await page.getByLabel('Time', {exact: true}).fill(from);
+    await page.getByRole('button', {name: 'Search'}).click();
+    await see(shown);
+  }
+}
+
+async function oddRecords({page, see, go, check}) {
+  await go('topics/odd');
+  for (const key of ['bytes', 'long', HTML]) await page.locator('.record > summary', {hasText: key}).press('Enter');
+  await see(/^0000 {2}01 02/);
+  await see(/xEND$/);
+  await page.locator('.tree .string', {hasText: HTML}).waitFor();
+  await page.locator('.tree .digits', {hasText: '9007199254740993'}).waitFor();
+  await check('odd');
+  await go('topics/empty');
+  await see('No records yet.');
+  await page.getByRole('button', {name: 'Produce'}).click();
+  await page.keyboard.type('my first record');
+  await check('produce');
+  await page.getByRole('dialog').getByRole('button', {name: 'Produce'}).click();
+  await see('Written to partition 0 at offset 0.');
+  await page.locator('.records', {hasText: 'my first record'}).waitFor();
+  await go('topics/ledger');
+  await see('pending');
+}
+
+const STAGES = {
+  async data(at) {
+    const {page, see, go, check} = at;
+    await at.measure();
+    await searching(at);
+    await oddRecords(at);
+    await go('topics/orders');
+    await page.locator('.record.fresh').first().waitFor();
+    await page.getByLabel('Live').uncheck();
+    await page.getByLabel('Key', {exact: true}).first().fill('customer-42');
+    await page.keyboard.press('Enter');
+    await see('which is all');
+    assert.deepEqual([...new Set(await page.locator('summary > .key').allInnerTexts())], ['customer-42']);
+    await page.locator('.record > summary').last().click();
+    await page.locator('.record > summary').nth(1).click();
+    await check('records');
+    for (const [path, text] of [['topics', /^600,000$/], ['topics/orders/partitions', /[1-9][\d.]*\/s in/], ['topics/orders/configs', '7 days'],
+      ['brokers', 'Metadata quorum'], ['brokers/1', 'Properties file'], ['groups', HTML], [`groups/${encodeURIComponent(HTML)}`, 'nobody'],
+      ['groups/billing', HTML], ['transactions', 'is aborted when it is 15 min old'], ['', /[1-9][\d.]* kB\/s in/]]) {
+      await go(path);
+      await see(text);
+      await check(path.replace(/%.*/, 'odd').replaceAll('/', '-') || 'overview');
+    }
+  },
+
+  async down({page, see, go, check}) {
+    await go('');
+    await page.locator('.finding summary', {hasText: /roker 3/}).first().click();
+    for (const [path, ...texts] of [['', 'Broker 3 is down', /partitions are under-replicated/, 'billing'],
+      ['brokers', /^Down$/, /^Moving$/, /0 B of .* on 3/], ['timeline', 'Broker 3 is down', 'Partitions led'], ['topics/orders', 'customer-']]) {
+      await go(path);
+      for (const text of texts) await see(text);
+      await check(`down-${path.split('/')[0] || 'overview'}`);
+    }
+  },
+
+  async reader({page, see, go, check}) {
+    await go('topics/public');
+    await see('Log in to guarded');
+    await page.keyboard.type('reader');
+    await page.keyboard.press('Tab');
+    await page.keyboard.type('wrong\n');
+    await see('The user or the password is wrong.');
+    await check('login');
+    await page.keyboard.type('of-reader\n');
+    await see('a public word');
+    assert.ok(!await page.getByRole('button', {name: 'Produce'}).isVisible());
+    for (const [path, text] of [['', 'need the right to describe'], ['topics', 'listed'], ['groups', 'readers'], ['brokers', 'need the right to describe'],
+      ['topics/listed', /Records of listed: .*uthoriz/]]) {
+      await go(path);
+      await see(text);
+      assert.doesNotMatch(await page.content(), /secret|spies|listed word/);
+      await check(`reader-${path.replace('/', '-') || 'overview'}`);
+    }
+    await page.getByRole('button', {name: 'Log out'}).click();
+    await see('Log in to guarded');
+  },
+
+  async many({page, see, go, check, measure}) {
+    await measure();
+    await see('10,000');
+    await go('topics');
+    await see('1–50 of 10,000');
+    console.log('a key in the filter takes', await page.getByRole('searchbox').evaluate((input) => {
+      const began = performance.now();
+      input.value = 'team-7.';
+      input.dispatchEvent(new Event('input'));
+      return input.offsetHeight && Math.round(performance.now() - began);
+    }), 'ms');
+    await see('1–50 of 250');
+    await page.getByRole('button', {name: 'Next'}).click();
+    await page.getByRole('row', {name: /events-02007 .* 0 B/}).waitFor();
+    await check('many-topics');
+    await go('brokers');
+    await see('400 of 10,000 partitions');
+    await check('many-brokers');
+  },
+};
+
+await withBrowser(url, shots, STAGES[stage]);

@@ -1,0 +1,104 @@
+#!/usr/bin/env python3
+"""The console's calls against a broker with ACLs: each sees what is theirs, and strangers nothing. The page: tests/console."""
+import json
+import shutil
+import sys
+import tempfile
+import unittest
+
+sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+from console import Console, ask, create_topics, fill_guarded, guarded_broker, produce, tell  # noqa: E402
+from penstock import BIN, kcat, metrics, run  # noqa: E402
+from secure import jaas  # noqa: E402
+
+FIRST = {"partition": 0, "from": 0, "to": 1, "limit": 1}
+
+
+class CallsTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        directory = tempfile.mkdtemp(prefix="penstock-console-")
+        cls.addClassCleanup(shutil.rmtree, directory, ignore_errors=True)
+        cls.broker = guarded_broker(directory)
+        cls.addClassCleanup(cls.broker.stop)
+        fill_guarded(cls.broker)
+        cls.console = Console(cls.broker.logins, {1: cls.broker}, *cls.broker.console_options, "--access", "read-write")
+        cls.addClassCleanup(cls.console.stop)
+        cls.call = cls.console.call
+
+    def test_nothing_without_a_login(self):
+        for call in ("cluster", "pulse", "topics", "groups", "records", "produce"):
+            self.assertEqual(self.call(call, "made-up")[0], 401, call)
+        self.assertEqual(self.call("login", user="reader", password="wrong")[0], 401)
+        self.assertEqual(self.call("login", user="rotated", password="next")[0], 200, "it has the other kind of SCRAM")
+        token = self.console.log_in("reader")
+        self.assertEqual(self.call("topics", token, {"Origin": "http://evil.example"})[0], 403)
+        self.assertEqual(self.call("topics", token, {"Host": "evil.example"})[0], 403)
+        self.assertEqual(self.call("logout", token)[0], 200)
+        self.assertEqual(self.call("topics", token)[0], 401)
+
+    def test_one_user_has_a_few_sessions(self):
+        tokens = [self.console.log_in("reader") for _ in range(10)]
+        self.assertEqual([self.call("topics", token)[0] for token in tokens], [401] * 2 + [200] * 8)
+
+    def test_a_reader_sees_what_the_acls_allow(self):
+        admin, reader = self.console.log_in("admin"), self.console.log_in("reader")
+        for call, values in (("cluster", {"withMap": True}), ("pulse", {}), ("findings", {}), ("topics", {}), ("groups", {}),
+                             ("transactions", {})):
+            status, answer = self.call(call, reader, **values)
+            self.assertEqual(status, 200, answer)
+            self.assertNotRegex(json.dumps(answer), "secret|spies")
+        refusals = metrics(self.broker)["penstock_authorization_refusals_total"]
+        self.call("cluster", reader, withMap=True)
+        self.call("topic", reader, name="public")
+        self.assertEqual(metrics(self.broker)["penstock_authorization_refusals_total"], refusals, "an open page raises no alert")
+        self.assertIn("events", self.call("pulse", admin)[1])
+        self.assertNotIn("samples", self.call("pulse", reader)[1])
+        self.assertEqual([(one["id"], one["lag"]) for one in self.call("groups", reader)[1]["groups"]], [("readers", 1)])
+        self.assertEqual(self.call("topic-sizes", reader, names=["secret"])[1]["topics"], [])
+        self.assertEqual(self.call("records", reader, topic="public", **FIRST)[1]["records"][0]["value"]["text"], "a public word")
+        self.assertFalse(self.call("topic", reader, name="public")[1]["mayWrite"])
+        self.assertEqual(self.call("group", reader, id="spies")[0], 404)
+        for call, values in (("topic", {"name": "secret"}), ("records", {"topic": "listed", **FIRST}),
+                             ("configs", {"owner": "broker", "name": "1"}), ("produce", {"topic": "public", "value": "no"})):
+            self.assertEqual(self.call(call, reader, **values)[0], 403, call)
+
+    def test_a_record_goes_where_java_would_put_it(self):
+        create_topics(self.broker, ["keyed"], partitions=7)
+        status, at = self.call("produce", self.console.log_in("admin"), topic="keyed", key="k1", value="é",
+                               headers=[{"key": "h", "value": "1"}])
+        self.assertEqual(status, 200, at)
+        produce(self.broker, "keyed", "k1:kcat", "-K:", "-X", "partitioner=murmur2")
+        self.assertEqual(kcat(self.broker, "-C", "-t", "keyed", "-e", "-f", "%p %k %s %h|").stdout,
+                         f"{at['partition']} k1 é h=1|{at['partition']} k1 kcat |")
+
+    def test_a_search_goes_on_behind_what_retention_has_taken(self):
+        create_topics(self.broker, ["short"])
+        produce(self.broker, "short", "0\n1\n2\n3\n")
+        tell(self.broker, "DeleteRecords", 1, Topics=[{"Name": "short", "Partitions": [{"PartitionIndex": 0, "Offset": 3}]}], TimeoutMs=30000)
+        self.assertEqual(self.call("records", self.console.log_in("admin"), topic="short", **{**FIRST, "to": 4})[1]["next"], 3)
+
+    def test_odd_values_are_refused_and_make_no_topic(self):
+        token = self.console.log_in("admin")
+        address, headers = self.console.url.removeprefix("http://"), {"Authorization": f"Bearer {token}"}
+        for body in ("", "[]", "{", "[" * 100000):
+            self.assertEqual(ask(address, "topics", body, headers)[0], 400)
+        good = {"topic": "secret", "name": "secret", "id": "spies", "names": ["secret"], "timestamp": 0, "text": "a", "headers": [], **FIRST}
+        for call in ("topic", "topic-sizes", "configs", "group", "offsets", "records", "produce"):
+            for key in good:
+                for odd in (None, -1, 2 ** 64 - 1, 1.5, "", "missing", "x" * 40000, [1], {"a": []}):
+                    self.assertLess(ask(address, call, {**good, key: odd}, headers)[0], 500, (call, key, str(odd)[:9]))
+        self.assertNotIn("missing", [row[0] for row in self.call("topics", token)[1]["topics"]])
+
+    def test_it_is_read_only_and_lends_no_password_unless_told(self):
+        plain = Console(self.broker.bootstrap, {})
+        self.addCleanup(plain.stop)
+        self.assertEqual(plain.call("topics")[0], 200)
+        self.assertEqual(plain.call("produce", topic="secret", value="no")[0], 403)
+        own = "sasl.jaas.config=" + jaas("SCRAM", username="admin", password="of-admin")
+        refused = run([BIN / "penstock", "console", "--listen", "0.0.0.0:0", *self.broker.console_options, "--command-property", own], check=False)
+        self.assertIn("would act with your password", refused.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

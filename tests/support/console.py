@@ -1,0 +1,99 @@
+"""`penstock console` as a process, its calls, and a broker with users whose rights differ."""
+import http.client
+import json
+import pathlib
+import subprocess
+
+import kafka_schema
+import kafka_wire
+from penstock import BIN, Broker, run, wait_until
+from ports import free_port
+from secure import scram_users
+
+PASSWORDS = {"admin": "of-admin", "reader": "of-reader"}
+
+
+class Console:
+    def __init__(self, bootstrap, nodes, *options):
+        """`nodes`: brokers by their ids, for their metrics."""
+        metrics = [f"--metrics={number}=127.0.0.1:{node.admin_port}" for number, node in nodes.items()]
+        self.process = subprocess.Popen([BIN / "penstock", "console", "--listen", "127.0.0.1:0", "--bootstrap-server", bootstrap,
+                                         *metrics, *options], stdout=subprocess.PIPE, text=True)
+        self.url = self.process.stdout.readline().split()[-1]
+
+    def stop(self):
+        self.process.terminate()
+        self.process.stdout.close()
+        assert self.process.wait(timeout=60) == 0
+
+    def call(self, call, token=None, sent=None, **values):
+        return ask(self.url.removeprefix("http://"), call, values, {"Authorization": f"Bearer {token}", **(sent or {})})
+
+    def log_in(self, user):
+        return self.call("login", user=user, password=PASSWORDS[user])[1]["token"]
+
+
+def ask(address, call, values=None, headers=None):
+    """Status and answer; `values` may be the body itself."""
+    connection = http.client.HTTPConnection(address, timeout=60)
+    try:
+        connection.request("POST", f"/api/{call}", values if isinstance(values, str) else json.dumps(values or {}), headers or {})
+        reply = connection.getresponse()
+        return reply.status, json.load(reply) if "json" in reply.getheader("Content-Type") else reply.read().decode()
+    finally:
+        connection.close()
+
+
+def tell(broker, api, version, **values):
+    with kafka_wire.Connection(broker.port) as connection:
+        return kafka_schema.decode_response(api, version, connection.ask(kafka_schema.encode_request(api, version, values)))[1]
+
+
+def create_topics(broker, names, partitions=1, replicas=1):
+    topics = [{"Name": name, "NumPartitions": partitions, "ReplicationFactor": replicas} for name in names]
+    assert not any(one["ErrorCode"] for one in tell(broker, "CreateTopics", 4, Topics=topics, timeoutMs=60000)["Topics"])
+    wait_until(lambda: not tell(broker, "Metadata", 4, Topics=[{"Name": names[-1]}], AllowAutoTopicCreation=False)["Topics"][0]["ErrorCode"],
+               60, "the topics are there")
+
+
+def produce(broker, topic, text, *options):
+    run(["kcat", "-b", broker.bootstrap, "-P", "-t", topic, *options], input_text=text)
+
+
+def guarded_broker(directory):
+    """Started, with the options of a console for it. The plain port is a superuser's. `reader` may read `public` and use
+    the group `readers`, and describe `listed`; not `secret`, nor the group `spies`."""
+    pathlib.Path(directory).mkdir(exist_ok=True)
+    plain, controller, logins = free_port(), free_port(), free_port()
+    broker = Broker(directory, {
+        "listeners": f"PLAINTEXT://127.0.0.1:{plain},CONTROLLER://127.0.0.1:{controller},LOGINS://127.0.0.1:{logins}",
+        "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,LOGINS:SASL_PLAINTEXT",
+        "sasl.enabled.mechanisms": "SCRAM-SHA-256,SCRAM-SHA-512", "super.users": "User:ANONYMOUS;User:admin",
+        "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    }, ("--standalone", *scram_users(**PASSWORDS), "--add-scram", "SCRAM-SHA-256=[name=rotated,password=next]"))
+    broker.port, broker.logins = plain, f"127.0.0.1:{logins}"
+    broker.console_options = ("--command-property", "security.protocol=SASL_PLAINTEXT", "--command-property", "sasl.mechanism=SCRAM-SHA-512")
+    return broker.start()
+
+
+def fill_guarded(broker):
+    create_topics(broker, ["public", "listed", "secret"])
+    acls = [BIN / "kafka-acls.sh", "--bootstrap-server", broker.bootstrap, "--add", "--allow-principal", "User:reader"]
+    run([*acls, "--consumer", "--topic", "public", "--group", "readers"])
+    run([*acls, "--operation", "Describe", "--topic", "listed"])
+    for topic, group in (("public", "readers"), ("listed", "others"), ("secret", "spies")):
+        produce(broker, topic, f"a {topic} word\nanother\n")
+        commit(broker, group, topic, {0: 1})
+
+
+def commit(broker, group, topic, offsets):
+    """At the group's coordinator, which `broker` names."""
+    def is_taken():
+        found = tell(broker, "FindCoordinator", 1, Key=group)
+        if found["ErrorCode"]:
+            return False
+        partitions = [{"PartitionIndex": index, "CommittedOffset": offset} for index, offset in offsets.items()]
+        answer = tell(type("Coordinator", (), {"port": found["Port"]}), "OffsetCommit", 5, GroupId=group,
+                      Topics=[{"Name": topic, "Partitions": partitions}])
+        return not answer["Topics"][0]["Partitions"][0]["ErrorCode"]
+    wait_until(is_taken, 60, f"{group} has committed")

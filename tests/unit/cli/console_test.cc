@@ -1,0 +1,151 @@
+#include <gtest/gtest.h>
+#include <nlohmann/json.hpp>
+
+#include "cli/console/front_door.h"
+#include "cli/console/history.h"
+#include "cli/console/record_scan.h"
+#include "kafka/record_batch.h"
+#include "kafka/record_batch_builder.h"
+
+namespace penstock::console {
+namespace {
+
+// 0 when the call may go on.
+int status_at_door(std::string target, std::string host, std::string origin = "", std::string site = "") {
+  const std::string hosts[] = {"kafka.example.com"};
+  const net::HttpRequest request{.method = target.starts_with("/api/") ? "POST" : "GET",
+                                 .target = target,
+                                 .has_origin = !origin.empty(),
+                                 .host = host,
+                                 .origin = origin,
+                                 .fetch_site = site};
+  const auto reply = answer_at_door(request, hosts);
+  return reply ? reply->status : 0;
+}
+
+TEST(ConsoleDoor, OnlyItsOwnNamesAndItsOwnPage) {
+  EXPECT_EQ(status_at_door("/api/topics", "localhost:9640", "http://localhost:9640", "same-origin"), 0);
+  EXPECT_EQ(status_at_door("/api/topics", "Kafka.example.com", "https://Kafka.example.com"), 0);
+  EXPECT_EQ(status_at_door("/", "[::1]:9640", "", "cross-site"), 200) << "a link";
+  for (const char* host : {"", "evil.com", "localhost.evil.com", "kafka.example.com.evil.com:9640"})
+    EXPECT_EQ(status_at_door("/", host), 403) << host;
+  for (const char* origin : {"null", "http://evil.com", "http://localhost:8080", "http://localhost:96400"})
+    EXPECT_EQ(status_at_door("/api/topics", "localhost:9640", origin), 403) << origin;
+  EXPECT_EQ(status_at_door("/api/topics", "localhost:9640", "", "same-site"), 403);
+  EXPECT_EQ(status_at_door("/../../etc/passwd", "localhost"), 404);
+}
+
+Reading reading(int started, int bytes, int fast, int slow) {
+  const auto bucket = [](std::string api, std::string bound, int count) {
+    return "penstock_request_seconds_bucket{api=\"" + api + "\",le=\"" + bound + "\"} " +
+           std::to_string(count) + "\n";
+  };
+  return read_metrics("# HELP x 1\nprocess_start_time_seconds " + std::to_string(started) +
+                      "\nkafka_server_brokertopicmetrics_bytesin_total{topic=\"a\"} " +
+                      std::to_string(bytes) + "\n" + bucket("Produce", "0.001", fast) +
+                      bucket("Produce", "0.002", fast + slow) + bucket("Produce", "+Inf", fast + slow) +
+                      bucket("Fetch", "0.001", 7 * bytes) + "cut off");
+}
+
+TEST(ConsoleHistory, RatesAndLatenciesAreOfTheTimeBetweenTwoLooks) {
+  History history;
+  history.add({.at_ms = 1000, .readings = {{1, reading(1, 5000, 1000, 0)}}});
+  EXPECT_FALSE(history.traffic_of("a")) << "one look gives no rate";
+  history.add({.at_ms = 3000, .readings = {{1, reading(1, 5600, 1000, 100)}}});
+  EXPECT_EQ(history.traffic_of("a")->bytes_in, 300);
+  EXPECT_EQ(history.traffic_of("quiet")->bytes_in, 0);
+  EXPECT_DOUBLE_EQ(*history.samples().back().produce_median_ms, 1.5);
+  history.add({.at_ms = 5000, .readings = {{1, reading(4, 9000, 1, 0)}}});
+  EXPECT_FALSE(history.samples().back().traffic) << "it has started again, and counts anew";
+  ASSERT_EQ(history.events().size(), 1u);
+  EXPECT_EQ(history.events()[0].text, "Broker 1 has started again");
+}
+
+TEST(ConsoleHistory, AFailoverIsToldOnceAndNothingGrows) {
+  History history;
+  history.add({.at_ms = 1, .is_up = {{1, true}, {2, true}}, .controller = 1});
+  history.add({.at_ms = 2});
+  history.add({.at_ms = 3, .is_up = {{1, false}, {2, true}}, .controller = 2});
+  history.add({.at_ms = 4, .is_up = {{1, false}, {2, true}}, .controller = 2});
+  ASSERT_EQ(history.events().size(), 2u);
+  EXPECT_EQ(history.events()[0].text, "Broker 1 is down");
+  EXPECT_EQ(history.events()[1].text, "Node 2 has taken over as controller from node 1");
+  for (int i = 1; i <= 2000; ++i) history.add({.at_ms = i * 2000, .is_up = {{1, i % 2 == 0}}});
+  EXPECT_EQ(history.events().size(), History::kEventsMax);
+  EXPECT_EQ(history.samples().size(), 451u);
+}
+
+class ConsoleScan : public ::testing::Test {
+ protected:
+  void append(const std::vector<std::string>& values, std::int64_t producer = -1) {
+    kafka::RecordBatchBuilder batch(options(producer));
+    for (const std::string& value : values)
+      batch.append(end_++, base::as_bytes("key"), base::as_bytes(value));
+    add(*batch.build());
+  }
+  void end_transaction(std::int64_t producer, bool is_commit) {
+    add(kafka::end_transaction_marker(options(producer), 0, is_commit, 0));
+    ++end_;
+  }
+  kafka::RecordBatchOptions options(std::int64_t producer) const {
+    return {.base_offset = kafka::Offset(end_),
+            .compression = producer < 0 ? kafka::Compression::kLz4 : kafka::Compression::kNone,
+            .producer_id = kafka::ProducerId(producer),
+            .is_transactional = producer >= 0};
+  }
+  void add(const base::Bytes& bytes) { log_.insert(log_.end(), bytes.begin(), bytes.end()); }
+  static std::string shown(const Step& step) {
+    std::string text;
+    for (const Found& one : step.records)
+      text += one.value->bytes + (one.transaction ? std::string(":") + one.transaction : "") + " ";
+    return text + "-> " + std::to_string(step.next);
+  }
+
+  base::Bytes log_;
+  std::int64_t end_ = 0;
+};
+
+TEST_F(ConsoleScan, KeepsTheFirstOrTheLastThatMatch) {
+  append({"a.0", "A.1", "ax2"});
+  append({"a.3", "a.4", "a.5"});
+  EXPECT_EQ(shown(*scan_records({log_}, {.from = 1, .to = 5, .text = "a.", .limit = 2})), "A.1 a.3 -> 4");
+  const Step last = *scan_records({log_}, {.from = 1, .to = 5, .text = "a.", .limit = 2, .keeps_last = true});
+  EXPECT_EQ(shown(last), "a.3 a.4 -> 5");
+  EXPECT_EQ(last.looked, 4u);
+  EXPECT_EQ(last.dropped, 1u);
+  EXPECT_EQ(shown(*scan_records({log_}, {.to = 6, .key = "ke"})), "-> 6");
+}
+
+TEST_F(ConsoleScan, SaysWhatIsAbortedOrStillOpen) {
+  append({"lost"}, 7);
+  append({"other"}, 8);
+  end_transaction(7, false);
+  end_transaction(8, true);
+  append({"again"}, 7);
+  end_transaction(7, true);
+  append({"open"}, 9);
+  EXPECT_EQ(shown(*scan_records({log_, {{0, 7}}, 6}, {.to = 7, .limit = 9})),
+            "lost:aborted other again open:pending -> 7");
+}
+
+TEST_F(ConsoleScan, CutsBetweenCharactersAndTellsBytesFromText) {
+  std::string euros;
+  for (int i = 0; i < 2000; ++i) euros += "€";
+  append({euros, "\xff\xfe"});
+  const auto records = json_of(*scan_records({log_}, {.to = 2, .limit = 2}), 0)["records"];
+  EXPECT_EQ(records[0]["value"]["text"].get<std::string>(), euros.substr(0, 4095));
+  EXPECT_TRUE(records[0]["isCut"].get<bool>());
+  EXPECT_EQ(records[1]["value"]["base64"].get<std::string>(), "//4=");
+}
+
+TEST_F(ConsoleScan, ABatchThatCannotBeReadIsNamedAfterThoseBeforeIt) {
+  append({"good"});
+  const std::size_t second = log_.size();
+  append({"bad"});
+  log_[second + kafka::kBatchHeaderBytes] ^= 0xff;
+  EXPECT_EQ(shown(*scan_records({log_}, {.to = 2, .limit = 2})), "good -> 1");
+  EXPECT_TRUE(scan_records({log_}, {.from = 1, .to = 2}).error().what().contains("offset 1"));
+}
+
+}  // namespace
+}  // namespace penstock::console

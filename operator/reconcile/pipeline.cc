@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/reconcile/attention.h"
+#include "operator/reconcile/console.h"
 #include "operator/reconcile/ownership.h"
 #include "operator/reconcile/report.h"
 #include "operator/reconcile/user_context.h"
@@ -46,6 +47,8 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     {"listeners", reconcile_listeners},
     // After them, whose addresses the certificates name.
     {"listener keys", reconcile_listener_keys},
+    // Before the roll, which may wait for long: that is when people look.
+    {"console", reconcile_console},
     {"config check", check_config},
     // Before the StatefulSet, whose pods mount them.
     {"config", reconcile_config},

@@ -5,7 +5,9 @@
 
 #include "base/log.h"
 #include "operator/reconcile/cluster_context.h"
+#include "operator/reconcile/console.h"
 #include "operator/reconcile/former_listeners.h"
+#include "operator/resources/console.h"
 #include "operator/resources/diff.h"
 
 namespace penstock::reconcile {
@@ -34,6 +36,9 @@ Json build_policy(const ClusterContext& context, const Json& live) {
     const bool is_of_one = kube::list_at(rule, "/ports").size() == 1;
     if (is_of_one && former.contains(kube::int_at(rule, "/ports/0/port").value_or(0))) kept.push_back(rule);
   }
+  // Without peers a listener is open to its own namespace anyway.
+  if (const auto* used = console_listener(context); used != nullptr && !used->peers_json.empty())
+    kept.push_back(resources::console_rule(context.cluster, used->port));
   return resources::build_listener_policy(context.cluster, context.identity, context.deps.options,
                                           lowest < NodeTls::kAccept, kept);
 }

@@ -637,6 +637,23 @@ spec:
                 type: string
                 enum: [Required, Disabled]
                 description: Whether the nodes and the operator reach each other by mutual TLS, under a CA of the cluster's own. Left out, it is as when the cluster was made, which is Required on Kubernetes. Naming listeners, authorization or certificates requires it too. A change restarts each broker twice.
+              console:
+                type: object
+                description: Runs the console, a page in the browser, behind the Service NAME-console at port 9640. Where a listener takes ScramSha512, people log in as Kafka users and see what their ACLs allow. No broker restarts for it.
+                properties:
+                  access:
+                    type: string
+                    enum: [ReadOnly, ReadWrite]
+                    default: ReadOnly
+                    description: With ReadWrite it also produces single records, for those whose ACLs allow it.
+                  hosts:
+                    type: array
+                    maxItems: 16
+                    description: Names by which browsers may ask for it, such as that of an Ingress. Localhost and the names of its Service need not be given.
+                    items:
+                      type: string
+                      maxLength: 253
+                      pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
               networkPolicy:
                 type: string
                 enum: [Managed, None]

@@ -1,0 +1,17 @@
+// The step of spec.console (steps/console.cc).
+//
+// Threads: one reactor.
+#pragma once
+
+#include "operator/reconcile/cluster_context.h"
+
+namespace penstock::reconcile {
+
+// The listener that the console uses, one with logins before others. Null when no console is asked for, or
+// none suits.
+const resources::Listener* console_listener(const ClusterContext& context);
+
+// What fails of it is a finding and ends no pass: brokers do not wait for a console.
+StepResult reconcile_console(ClusterContext& context);
+
+}  // namespace penstock::reconcile

@@ -1,0 +1,129 @@
+#include "operator/resources/console.h"
+
+#include <nlohmann/json.hpp>
+
+#include "operator/resources/build_json.h"
+
+namespace penstock::resources {
+namespace {
+
+constexpr const char* kComponent = "console";
+constexpr const char* kConsoleLabel = "penstock.dev/console";
+constexpr int kUserId = 65532;
+
+Json selector_of(const KafkaCluster& cluster) { return {{kConsoleLabel, cluster.meta.name}}; }
+
+Json part_of_service(const KafkaCluster& cluster, const char* api_version, const char* kind,
+                     const Json& service) {
+  Json object = object_of(cluster, api_version, kind, console_name(cluster), kComponent);
+  const Json owner = {{"apiVersion", "v1"},
+                      {"kind", "Service"},
+                      {"name", console_name(cluster)},
+                      {"uid", kube::uid_of(service)},
+                      {"controller", true}};
+  object["metadata"]["ownerReferences"] = Json::array({owner});
+  object["metadata"]["labels"].erase(kClusterLabel);
+  return object;
+}
+
+Json arguments(const KafkaCluster& cluster, const Json& spec, const ConsoleRoute& route) {
+  Json args = Json::array({"console"});
+  const auto add = [&args](const char* option, const std::string& value) {
+    args.push_back(option);
+    args.push_back(value);
+  };
+  add("--listen", "[$(POD_IP)]$(PENSTOCK_LOOPBACK_CONSOLE)");
+  add("--name", cluster.meta.name);
+  add("--access", kube::text_at(spec, "/access") == "ReadWrite" ? "read-write" : "read-only");
+  add("--bootstrap-server", bootstrap_servers(cluster, route.listener.port));
+  const std::string qualified = console_name(cluster) + "." + cluster.meta.ns;
+  for (const std::string& host :
+       {console_name(cluster), qualified, qualified + ".svc", qualified + ".svc.cluster.local"})
+    add("--allow-host", host);
+  for (const Json& host : kube::list_at(spec, "/hosts")) add("--allow-host", host.get<std::string>());
+  if (!route.listener.has_tls) return args;
+  const bool has_logins = !route.listener.authentication.empty();
+  add("--command-property", has_logins ? "security.protocol=SASL_SSL" : "security.protocol=SSL");
+  if (has_logins) add("--command-property", "sasl.mechanism=SCRAM-SHA-512");
+  if (route.trusted.empty()) return args;
+  // Here and not in a file: it is read once, so another authority must bring another pod.
+  add("--command-property", "ssl.truststore.type=PEM");
+  add("--command-property", "ssl.truststore.certificates=" + route.trusted);
+  return args;
+}
+
+Json container(const KafkaCluster& cluster, Json args, const BuildOptions& options) {
+  Json json = {{"name", kComponent},
+               {"image", cluster.image.empty() ? options.default_image : cluster.image}};
+  if (!cluster.image_pull_policy.empty()) json["imagePullPolicy"] = cluster.image_pull_policy;
+  json["command"].push_back("penstock");
+  json["args"] = std::move(args);
+  json["env"][0]["name"] = "POD_IP";
+  json["env"][0]["valueFrom"]["fieldRef"]["fieldPath"] = "status.podIP";
+  // `kubectl port-forward` comes by the pod's loopback. In a pod without one of its own it is empty.
+  json["env"][1] = {{"name", "PENSTOCK_LOOPBACK_CONSOLE"}, {"value", ",127.0.0.1"}};
+  json["ports"][0] = {{"name", "http"}, {"containerPort", kConsolePort}, {"protocol", "TCP"}};
+  json["readinessProbe"]["tcpSocket"]["port"] = kConsolePort;
+  json["readinessProbe"]["periodSeconds"] = 2;
+  json["resources"]["requests"] = {{"cpu", "10m"}, {"memory", "32Mi"}};
+  json["resources"]["limits"]["memory"] = "512Mi";
+  json["securityContext"] = {{"allowPrivilegeEscalation", false}, {"readOnlyRootFilesystem", true}};
+  json["securityContext"]["capabilities"]["drop"].push_back("ALL");
+  return json;
+}
+
+}  // namespace
+
+bool suits_console(const Listener& listener) {
+  return !listener.is_external() && (listener.authentication.empty() || listener.takes("ScramSha512"));
+}
+
+std::string console_name(const KafkaCluster& cluster) { return cluster.meta.name + "-console"; }
+
+Json build_console_service(const KafkaCluster& cluster) {
+  Json object = object_of(cluster, "v1", "Service", console_name(cluster), kComponent);
+  object["spec"]["selector"] = selector_of(cluster);
+  object["spec"]["ports"].push_back(service_port("http", kConsolePort));
+  return sealed(std::move(object));
+}
+
+// One pod: sessions are in its memory. A StatefulSet, since the operator and penstock-local know no other
+// kind.
+Json build_console_set(const KafkaCluster& cluster, const Json& spec, const ConsoleRoute& route,
+                       const Json& service, const BuildOptions& options) {
+  Json object = part_of_service(cluster, "apps/v1", "StatefulSet", service);
+  Json pod = {{"serviceAccountName", service_account_name(cluster)},
+              {"automountServiceAccountToken", false},
+              {"enableServiceLinks", false}};
+  pod["securityContext"] = {{"runAsNonRoot", true}, {"runAsUser", kUserId}, {"runAsGroup", kUserId}};
+  pod["securityContext"]["seccompProfile"]["type"] = "RuntimeDefault";
+  pod["containers"].push_back(container(cluster, arguments(cluster, spec, route), options));
+  Json labels = object["metadata"]["labels"];
+  labels[kConsoleLabel] = cluster.meta.name;
+  labels[kCollectorLabel] = "true";
+  Json& set = object["spec"] = {
+      {"replicas", 1}, {"serviceName", console_name(cluster)}, {"podManagementPolicy", "Parallel"}};
+  set["selector"]["matchLabels"] = selector_of(cluster);
+  set["template"]["metadata"]["labels"] = std::move(labels);
+  set["template"]["spec"] = std::move(pod);
+  return sealed(std::move(object));
+}
+
+Json build_console_policy(const KafkaCluster& cluster, const Json& service) {
+  Json object = part_of_service(cluster, "networking.k8s.io/v1", "NetworkPolicy", service);
+  Json rule = console_rule(cluster, kConsolePort);
+  rule["from"][0]["podSelector"] = Json::object();
+  object["spec"]["podSelector"]["matchLabels"] = selector_of(cluster);
+  object["spec"]["policyTypes"].push_back("Ingress");
+  object["spec"]["ingress"].push_back(std::move(rule));
+  return sealed(std::move(object));
+}
+
+Json console_rule(const KafkaCluster& cluster, int port) {
+  Json rule;
+  rule["ports"][0] = {{"protocol", "TCP"}, {"port", port}};
+  rule["from"][0]["podSelector"]["matchLabels"] = selector_of(cluster);
+  return rule;
+}
+
+}  // namespace penstock::resources

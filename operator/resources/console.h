@@ -1,0 +1,35 @@
+// The objects of spec.console: a Service, and what runs behind it (docs/console.md).
+//
+// The Service owns the rest, which so goes with it. Only it has the cluster's label: the console's pod is no
+// node, to the operator, to the disruption budget, or to the policy that opens the nodes' own ports. Threads:
+// pure functions.
+#pragma once
+
+#include <string>
+
+#include "operator/resources/desired.h"
+
+namespace penstock::resources {
+
+inline constexpr int kConsolePort = 9640;
+
+// How the console gets to the brokers.
+struct ConsoleRoute {
+  Listener listener;
+  std::string trusted;  // In PEM; empty for the system's authorities.
+};
+
+// Whether the console can use it: it is within Kubernetes, and takes passwords or asks for nothing.
+bool suits_console(const Listener& listener);
+
+std::string console_name(const KafkaCluster& cluster);
+Json build_console_service(const KafkaCluster& cluster);
+// `spec` is spec.console; `service` is as the API server has it.
+Json build_console_set(const KafkaCluster& cluster, const Json& spec, const ConsoleRoute& route,
+                       const Json& service, const BuildOptions& options);
+// Open to its own namespace, as the plain listener is.
+Json build_console_policy(const KafkaCluster& cluster, const Json& service);
+// For the brokers' policy: opens the port to the console.
+Json console_rule(const KafkaCluster& cluster, int port);
+
+}  // namespace penstock::resources

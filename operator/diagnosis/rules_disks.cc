@@ -34,6 +34,9 @@ void tell_of_room(Case& found, std::int32_t id, const DiskFacts* disk, bool is_f
                                            percent_used(*disk), bytes_text(disk->free_bytes),
                                            bytes_text(disk->total_bytes), bytes_text(disk->log_bytes)));
   }
+  if (is_full && disk != nullptr && disk->free_bytes >= kNoRoomBytes)
+    finding.evidence.push_back(
+        "what is free is the reserve that the broker has given up to be able to start");
   if (found.now.resource) {
     finding.remedies.push_back({"give the volumes more room, in spec.storage.size",
                                 found.kubectl("edit kafkacluster " + found.now.resource->name)});

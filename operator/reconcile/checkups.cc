@@ -1,15 +1,38 @@
 #include "operator/reconcile/checkups.h"
 
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include "base/log.h"
 #include "operator/diagnosis/forms.h"
 #include "operator/diagnosis/sources.h"
 #include "operator/examination/examiner.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/reconcile/node_dialer.h"
+#include "operator/resources/security.h"
 
 namespace penstock::reconcile {
 namespace {
+
+constexpr base::Logger log("reconcile");
+
+// Brokers that have no port for each other have no keys either.
+class ByPort final : public aio::Transport {
+ public:
+  ByPort(aio::Transport& plain, NodeDialer& nodes, std::string key)
+      : plain_(plain), nodes_(nodes), key_(std::move(key)) {}
+
+  aio::Task<base::Result<std::unique_ptr<aio::Stream>>> connect(std::string host, std::uint16_t port,
+                                                                base::MonoTime deadline) override {
+    if (port != resources::kReplicationPort) return plain_.connect(std::move(host), port, deadline);
+    return nodes_.connect(key_, std::move(host), port, deadline);
+  }
+
+ private:
+  aio::Transport& plain_;
+  NodeDialer& nodes_;
+  const std::string key_;
+};
 
 // The operator has 64 MiB for all of its clusters.
 examination::Options examination_options() {
@@ -62,7 +85,8 @@ aio::Task<Checkups::Outcome> Checkups::check(Deps& deps, std::string ns, std::st
   const examination::Options options = examination_options();
   std::unique_ptr<Patient>& patient = patients_[key];
   if (!patient || patient->uid != kube::uid_of(cluster)) {
-    patient = std::make_unique<Patient>(Patient{kube::uid_of(cluster), nodes_.transport_of(key)});
+    patient = std::make_unique<Patient>(
+        Patient{kube::uid_of(cluster), std::make_unique<ByPort>(plain_, nodes_, key)});
     patient->examiner.emplace(reactor_, *patient->transport, plain_, options);
     patient->known_since = patient->examined_at = reactor_.now();
   }
@@ -80,6 +104,9 @@ aio::Task<Checkups::Outcome> Checkups::check(Deps& deps, std::string ns, std::st
   if (is_told && is_early && !patient->attention) co_return Outcome{.next_in = kTroubleInterval};
   const bool is_same = patient->attention && diagnosis::condition_message(*patient->attention) ==
                                                  diagnosis::condition_message(findings);
+  // The condition has no evidence.
+  for (std::size_t i = 0; !is_same && i < findings.size(); ++i)
+    log.warn("KafkaCluster {}: {}: {}", key, findings[i].summary, fmt::join(findings[i].evidence, "; "));
   patient->attention = std::move(findings);
   co_return Outcome{.has_news = !is_same, .next_in = kTroubleInterval};
 }

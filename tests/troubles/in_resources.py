@@ -1,4 +1,6 @@
 """Clusters of the operator: what Kubernetes adds, and the same findings in the condition NeedsAttention."""
+import subprocess
+
 import local_cluster
 from penstock import BIN, run, wait_until
 from ward import SECONDS, Ward
@@ -6,7 +8,7 @@ from ward import SECONDS, Ward
 CLUSTER = "/apis/penstock.dev/v1alpha1/namespaces/default/kafkaclusters/demo"
 
 
-class Resources(local_cluster.LocalClusterTest, Ward):
+class OfTheOperator(local_cluster.LocalClusterTest, Ward):
     def setUp(self):
         super().setUp()
         self.directory = self.home
@@ -17,6 +19,8 @@ class Resources(local_cluster.LocalClusterTest, Ward):
     def attention(self):
         return next((one for one in self.api(CLUSTER)["status"]["conditions"] if one["type"] == "NeedsAttention"), {})
 
+
+class Resources(OfTheOperator):
     def test_condition_has_the_same_findings(self):
         for address in ("", self.bootstrap):
             report = self.doctor(at=address)
@@ -51,3 +55,18 @@ class Resources(local_cluster.LocalClusterTest, Ward):
         self.write(self.cluster_file, self.cluster_text.replace("replicas: 3", "replicas: 4"))
         wait_until(lambda: self.api(CLUSTER)["spec"]["replicas"] == 4, SECONDS, "it is applied")
         self.expect("OperatorAway", "operator")
+
+
+class WithTlsBetweenNodes(OfTheOperator):
+    changes = (("  replicas: 3\n", "  replicas: 3\n  nodeTLS: Required\n"),)
+
+    def test_operator_gets_to_brokers_and_their_metrics(self):
+        report = self.doctor()
+        self.assertEqual((report["findings"], report["unseen"]), ([], []))
+        run([BIN / "kafka-configs.sh", "--alter", "--client", "greedy", "--add-config", "producer_byte_rate=1000"])
+        writer = subprocess.Popen([BIN / "kafka-console-producer.sh", "--topic", "test", "--producer-property", "client.id=greedy"],
+                                  stdin=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        self.addCleanup(writer.communicate)
+        self.addCleanup(writer.kill)
+        self.keep_doing(lambda: (writer.stdin.write(b"x" * 5000 + b"\n"), writer.stdin.flush()), 0.5)
+        self.assertEqual(wait_until(self.attention, 2 * SECONDS, "the operator has found it")["reason"], "ClientThrottled")

@@ -12,6 +12,9 @@
 
 namespace penstock::cli {
 
+// The directory that an object was applied from, so that --prune knows what was removed from it.
+inline constexpr const char* kDirectoryAnnotation = "penstock.dev/applied-from";
+
 struct LoadedObject {
   std::string file;
   std::string directory;  // Absolute, when the file was found in one; else empty.

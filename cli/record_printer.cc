@@ -4,8 +4,39 @@
 #include <cctype>
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "base/base64.h"
 
 namespace penstock::cli {
+
+namespace {
+
+void add_bytes(nlohmann::json& object, const std::string& name, std::optional<std::string_view> bytes) {
+  using Handler = nlohmann::json::error_handler_t;
+  nlohmann::json text = bytes ? nlohmann::json(*bytes) : nlohmann::json();
+  // Only for what is not UTF-8 does it matter what becomes of that.
+  if (text.dump(-1, ' ', false, Handler::ignore) == text.dump(-1, ' ', false, Handler::replace)) {
+    object[name] = std::move(text);
+  } else {
+    object[name + "Base64"] = base::encode_base64(*bytes);
+  }
+}
+
+}  // namespace
+
+nlohmann::json record_json(std::string_view topic, const OutputRecord& record) {
+  nlohmann::json json = {{"topic", topic}, {"partition", record.partition}, {"offset", record.offset}};
+  json["timestamp"] = record.timestamp ? nlohmann::json(*record.timestamp) : nlohmann::json();
+  add_bytes(json, "key", record.key);
+  add_bytes(json, "value", record.value);
+  nlohmann::json& headers = json["headers"] = nlohmann::json::array();
+  for (const auto& [key, value] : record.headers) {
+    add_bytes(headers.emplace_back(), "key", key);
+    add_bytes(headers.back(), "value", value);
+  }
+  return json;
+}
 
 RecordPrinter::RecordPrinter(const base::Properties& properties) {
   const auto read_flag = [&](std::string_view name, bool& flag) {

@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include <nlohmann/json_fwd.hpp>
+
 #include "base/config.h"
 
 namespace penstock::cli {
@@ -23,6 +25,10 @@ struct OutputRecord {
   std::optional<std::string_view> value;
   std::vector<std::pair<std::string_view, std::optional<std::string_view>>> headers;
 };
+
+// topic, partition, offset, timestamp, key, value, headers[] of key, value. One that is not UTF-8 is there as
+// keyBase64 or valueBase64 instead.
+nlohmann::json record_json(std::string_view topic, const OutputRecord& record);
 
 class RecordPrinter {
  public:

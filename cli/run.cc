@@ -96,7 +96,9 @@ int run_command(const Command& command, std::string_view called_as, std::span<co
     return 0;
   }
   const Verb whole{.arguments = command.arguments, .options = command.options, .run = command.run};
-  return run_checked(whole, !command.arguments.empty(), called_as, command.synopsis, args);
+  // Kafka's tools pass over words that are left over, and scripts have some: "--from-beginning true".
+  const bool is_kafkas = !command.tool_name.empty() && called_as.contains(command.tool_name);
+  return run_checked(whole, !command.arguments.empty() && !is_kafkas, called_as, command.synopsis, args);
 }
 
 int run_verb(const Verb& verb, std::string_view noun, std::span<const std::string> args) {

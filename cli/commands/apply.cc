@@ -26,8 +26,6 @@ using kube::HttpKubeClient;
 using Json = nlohmann::json;
 
 constexpr const char* kFieldManager = "penstock";
-// The directory that an object was applied from, so that --prune knows what was removed from it.
-constexpr const char* kDirectoryAnnotation = "penstock.dev/applied-from";
 constexpr std::int64_t kDefaultTimeoutS = 300;
 
 constexpr OptionSpec kOptions[] = {

@@ -12,6 +12,7 @@
 #include "cli/output.h"
 #include "cli/record_printer.h"
 #include "cli/topic_consumer.h"
+#include "cli/verbs/answer.h"
 
 namespace penstock::cli {
 
@@ -22,7 +23,8 @@ using base::fail;
 using base::Result;
 
 constexpr OptionSpec kOptions[] = {
-    {"topic", "TOPIC", "The topic to read."},
+    {"topic", "TOPIC", "The topic to read, if it is not the argument."},
+    {"output", "text|json|yaml", "Values alone, or whole records: JSON has one on each line [text].", 'o'},
     {"include", "REGEX", "Read every topic that matches."},
     {"whitelist", "REGEX", "The same."},
     {"bootstrap-server", "HOST:PORT", "Brokers to ask first, comma separated [localhost:9092]."},
@@ -93,6 +95,7 @@ Result<ConsumeRequest> read_request(const Options& options) {
     request.topic = *options.value(name);
     request.is_pattern = name != "topic";
   }
+  if (request.topic.empty() && !options.positional().empty()) request.topic = options.positional().front();
   if (request.topic.empty()) return fail(Errc::kInvalidArgument, "Missing required argument \"[topic]\"");
   TRY_ASSIGN(request.consumer_properties, properties_of(options, {"consumer.config", "command-config"},
                                                         {"consumer-property", "command-property"}));
@@ -147,7 +150,7 @@ OutputRecord to_output(const rd_kafka_message_t& message) {
 
 // Reads until an end is met. `count` is what was written out, also when it fails.
 Result<> read_and_print(TopicConsumer& consumer, const ConsumeRequest& request, const RecordPrinter& printer,
-                        std::int64_t& count) {
+                        Format format, std::int64_t& count) {
   using Clock = std::chrono::steady_clock;
   constexpr int kPollMs = 200;
   constexpr std::size_t kUnwrittenBytesMax = 64 << 10;
@@ -180,7 +183,11 @@ Result<> read_and_print(TopicConsumer& consumer, const ConsumeRequest& request, 
       continue;
     }
     out.clear();
-    printer.append(to_output(*message), out);
+    if (format == Format::kTable) {
+      printer.append(to_output(*message), out);
+    } else {
+      out = formatted(record_json(rd_kafka_topic_name(message->rkt), to_output(*message)), format, true);
+    }
     write_output(out);
     ++count;
     unwritten_bytes += std::max(out.size(), message->len) + sizeof(*message);
@@ -196,12 +203,16 @@ Result<int> run_consume(const Options& options) {
   TRY_ASSIGN(const auto formatting,
              properties_of(options, {"formatter-config"}, {"property", "formatter-property"}));
   const RecordPrinter printer(formatting);
+  TRY_ASSIGN(const Format format, format_of(options));
+  if (format != Format::kTable && !formatting.empty())
+    return fail(Errc::kInvalidArgument,
+                "formatter properties are for text: JSON and YAML have the whole record");
   catch_interrupts();
   std::int64_t count = 0;
   Result<> done;
   {
     TRY_ASSIGN(TopicConsumer consumer, TopicConsumer::open(request));
-    done = read_and_print(consumer, request, printer, count);
+    done = read_and_print(consumer, request, printer, format, count);
   }
   // Silence for --timeout-ms is how a bounded read ends, not a failure.
   const bool is_quiet = !done && done.error().code() == Errc::kTimedOut;
@@ -217,16 +228,19 @@ const Command consume_command = {
     .name = "consume",
     .tool_name = "kafka-console-consumer",
     .summary = "Write the records of a topic to standard output.",
-    .synopsis = "--topic TOPIC [options]",
+    .synopsis = "TOPIC | --topic TOPIC  [options]",
     .details =
         "formatter properties: print.key, print.value [true], print.headers, print.partition, print.offset,\n"
         "print.timestamp, key.separator [tab], line.separator [newline], headers.separator [,], "
         "null.literal.\n\n"
+        "With -o, a key, value or header that is not UTF-8 is there as keyBase64 or valueBase64 instead.\n\n"
         "examples:\n"
+        "  penstock consume test --from-beginning --max-messages 10 -o json\n"
         "  kafka-console-consumer.sh --topic test --from-beginning --property print.key=true\n"
         "  kafka-console-consumer.sh --topic test --group readers --timeout-ms 5000",
     .options = kOptions,
     .run = run_consume,
+    .arguments = "[TOPIC]",
 };
 
 }  // namespace penstock::cli

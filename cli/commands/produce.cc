@@ -11,6 +11,7 @@
 #include "cli/interrupt.h"
 #include "cli/line_reader.h"
 #include "cli/output.h"
+#include "cli/progress.h"
 #include "cli/rdkafka_handle.h"
 #include "cli/rdkafka_security.h"
 
@@ -24,7 +25,8 @@ using base::Properties;
 using base::Result;
 
 constexpr OptionSpec kOptions[] = {
-    {"topic", "TOPIC", "The topic to write to."},
+    {"topic", "TOPIC", "The topic to write to, if it is not the argument."},
+    {"key-separator", "TEXT", "What is before it in a line is the key.", 'K'},
     {"bootstrap-server", "HOST:PORT", "Brokers to ask first, comma separated [localhost:9092]."},
     {"broker-list", "HOST:PORT", "The same."},
     {"reader-property", "NAME=VALUE", "How lines become records, see below; may be given again.", 0, true},
@@ -236,7 +238,9 @@ void wait_for_brokers(rd_kafka_t* producer) {
   constexpr int kWaitMs = 100;
   constexpr int kWaitStoppedMs = 3000;
   int stopped_ms = 0;
+  Progress progress("waiting for the brokers");
   while (rd_kafka_flush(producer, kWaitMs) == RD_KAFKA_RESP_ERR__TIMED_OUT) {
+    progress.set(fmt::format("waiting for the brokers to take {} records", rd_kafka_outq_len(producer)));
     if (!is_interrupted()) continue;
     stopped_ms += kWaitMs;
     if (stopped_ms >= kWaitStoppedMs)
@@ -245,10 +249,15 @@ void wait_for_brokers(rd_kafka_t* producer) {
 }
 
 Result<int> run_produce(const Options& options) {
-  const auto topic = options.value("topic");
+  auto topic = options.value("topic");
+  if (!topic && !options.positional().empty()) topic = options.positional().front();
   if (!topic) return fail(Errc::kInvalidArgument, "Missing required argument \"[topic]\"");
-  TRY_ASSIGN(const Properties reader_properties,
+  TRY_ASSIGN(Properties reader_properties,
              properties_of(options, {"reader-config"}, {"property", "reader-property"}));
+  if (const auto separator = options.value("key-separator")) {
+    reader_properties["parse.key"] = "true";
+    reader_properties["key.separator"] = *separator;
+  }
   TRY_ASSIGN(LineReader reader, LineReader::make(reader_properties));
   Delivery delivery;
   TRY_ASSIGN(const KafkaHandle producer, make_producer(options, delivery));
@@ -268,16 +277,18 @@ const Command produce_command = {
     .name = "produce",
     .tool_name = "kafka-console-producer",
     .summary = "Write lines of standard input to a topic.",
-    .synopsis = "--topic TOPIC [options]",
+    .synopsis = "TOPIC | --topic TOPIC  [options]",
     .details =
         "reader properties: parse.key, key.separator [tab], parse.headers, headers.delimiter [tab],\n"
         "headers.separator [,], headers.key.separator [:], null.marker, ignore.error.\n"
         "With both, a line is h1:v1,h2:v2<tab>key<tab>value.\n\n"
-        "example:\n"
+        "examples:\n"
+        "  echo 'id7:hello' | penstock produce test -K :\n"
         "  echo 'id7:hello' | kafka-console-producer.sh --topic test --property parse.key=true \\\n"
         "      --property key.separator=:",
     .options = kOptions,
     .run = run_produce,
+    .arguments = "[TOPIC]",
 };
 
 }  // namespace penstock::cli

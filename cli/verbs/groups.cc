@@ -125,6 +125,14 @@ Task<Result<Answer>> reset(Asked asked, GroupRequest request) {
     if (known.empty()) co_return fail(co_await no_such(asked.admin, "TOPIC", scope.topic));
   }
   CO_TRY_ASSIGN(const auto before, co_await view::committed_offsets(asked.admin, id));
+  // Also the partitions of its topics that it has not come to yet; but those have nothing to be shifted from.
+  if (request.all_topics && request.reset_to != ResetTo::kShifted) {
+    request.all_topics = false;
+    for (const auto& [where, offset] : before) {
+      if (request.topics.empty() || request.topics.back().topic != where.topic)
+        request.topics.push_back({where.topic, {}});
+    }
+  }
   CO_TRY_ASSIGN(const Offsets after, co_await new_offsets(asked.admin, id, request, {}));
   if (after.empty())
     co_return fail(Errc::kNotFound, "the group has no offsets yet.\nSay of which topic: --topic TOPIC.");

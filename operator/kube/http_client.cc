@@ -134,6 +134,16 @@ aio::Task<Result<Json>> HttpKubeClient::call_json(HttpCall call) {
   co_return value;
 }
 
+aio::Task<Result<std::string>> HttpKubeClient::read_log(std::string ns, std::string pod,
+                                                        std::string container, int lines, bool is_previous) {
+  HttpCall call = get_call(kPodKind, ns, pod);
+  call.target += "/log?limitBytes=4194304&container=" + container + "&tailLines=" + std::to_string(lines) +
+                 (is_previous ? "&previous=true" : "");
+  CO_TRY_ASSIGN(HttpReply reply, co_await send(call));
+  if (reply.status != 200) co_return fail(to_error(call, reply));
+  co_return std::move(reply.body);
+}
+
 aio::Task<Result<Json>> HttpKubeClient::get(Kind kind, std::string ns, std::string name) {
   co_return co_await call_json(get_call(kind, ns, name));
 }

@@ -59,6 +59,10 @@ class HttpKubeClient final : public KubeClient {
   aio::Task<base::Result<>> remove(Kind kind, std::string ns, std::string name,
                                    DeleteOptions options) override;
 
+  // The last lines of a container's log, or of the one before it; at most 4 MiB.
+  aio::Task<base::Result<std::string>> read_log(std::string ns, std::string pod, std::string container,
+                                                int lines, bool is_previous);
+
   const Credentials& credentials() const { return credentials_; }
   // How many requests of each method ended with each status; 0 is none.
   const std::map<std::pair<std::string, int>, std::uint64_t>& requests() const { return requests_; }

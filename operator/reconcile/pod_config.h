@@ -8,12 +8,12 @@
 
 #include "base/config.h"
 #include "operator/reconcile/cluster_context.h"
+#include "operator/resources/changes.h"
 
 namespace penstock::reconcile {
 
-// The ConfigMap that a pod has its configuration from, by the pod's spec; empty when there is none.
-std::string mounted_config(const Json& pod_spec);
-// The same of the pods that are made now.
+using resources::mounted_config;
+// That of the pods that are made now.
 std::string mounted_by_sets(const ClusterContext& context);
 // Its server.properties; empty when there is no such ConfigMap.
 base::Properties properties_of(const ClusterContext& context, const std::string& config_map_name);

@@ -7,17 +7,21 @@
 #include <nlohmann/json.hpp>
 
 #include "base/log.h"
+#include "operator/resources/changes.h"
 
 namespace penstock::reconcile {
 namespace {
 
 using base::Result;
+using resources::is_of_move;
+using resources::kFollowerMarks;
+using resources::kLeaderMarks;
+using resources::kLoweredFor;
+using resources::lowered_min_isr;
 using Ids = std::vector<std::int32_t>;
 
 constexpr base::Logger log("reconcile");
 
-constexpr const char* kLeaderMarks = "leader.replication.throttled.replicas";
-constexpr const char* kFollowerMarks = "follower.replication.throttled.replicas";
 constexpr const char* kLeaderRate = "leader.replication.throttled.rate";
 constexpr const char* kFollowerRate = "follower.replication.throttled.rate";
 
@@ -30,17 +34,6 @@ Ids without(const Ids& ids, const Ids& removed) {
 }
 
 constexpr const char* kMinIsr = "min.insync.replicas";
-// Among a topic's marks, for a broker that there cannot be: "1:2147483647" says that its min.insync.replicas
-// is 1 for the time of the move, and goes with the marks. It is written and erased together with that.
-constexpr std::string_view kLoweredFor = ":2147483647";
-
-// The min.insync.replicas that a topic has for its move; empty when it has none for that.
-std::string lowered_min_isr(const Configs& configs) {
-  const auto marks = configs.find(kLeaderMarks);
-  const auto live = configs.find(kMinIsr);
-  if (marks == configs.end() || live == configs.end()) return {};
-  return marks->second.ends_with("," + live->second + std::string(kLoweredFor)) ? live->second : "";
-}
 
 // As Kafka's own tool marks them: on the leaders' side whoever may send, on the followers' side who comes.
 struct Marks {
@@ -129,10 +122,6 @@ aio::Task<Result<std::map<std::int32_t, ConfigChanges>>> our_rates(TopicAdmin& a
 std::vector<std::int32_t> PartitionState::target() const { return without(replicas, removing); }
 
 bool is_throttle_mark(std::string_view config) { return config == kLeaderMarks || config == kFollowerMarks; }
-
-bool is_of_move(std::string_view config, const Configs& configs) {
-  return is_throttle_mark(config) || (config == kMinIsr && !lowered_min_isr(configs).empty());
-}
 
 bool is_internal_topic(std::string_view topic) {
   return topic == "__consumer_offsets" || topic == "__transaction_state" || topic == "__share_group_state";

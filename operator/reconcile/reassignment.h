@@ -25,9 +25,6 @@ inline constexpr std::int64_t kMoveBytesPerSecond = 50 << 20;
 // Whether a topic config says which replicas are throttled.
 bool is_throttle_mark(std::string_view config);
 
-// Whether a topic has this of `configs`, its own, only while its replicas are moved.
-bool is_of_move(std::string_view config, const Configs& configs);
-
 // Kafka's own topics, whose replicas are the operator's to choose.
 bool is_internal_topic(std::string_view topic);
 

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/reconcile/key_secrets.h"
+#include "operator/resources/changes.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -50,8 +51,7 @@ std::vector<Member> members_of(const ClusterContext& context) {
 }
 
 bool is_wanted(const ClusterContext& context) {
-  const resources::Security& security = context.cluster.security;
-  return security.is_asked || security.has_node_tls.value_or(context.identity.is_guarded);
+  return resources::wants_node_tls(context.cluster, context.identity);
 }
 
 bool has_keys(const Member& member) { return member.made_for == NodeTls::kAccept; }

@@ -6,14 +6,13 @@
 // status.pendingConfig: killed at any moment, the next operator tells by the topic's live values which of
 // these it came to. A value that is another one was set by somebody else since, and is theirs.
 #include <algorithm>
-#include <cctype>
 
 #include <nlohmann/json.hpp>
 
 #include "base/log.h"
 #include "operator/reconcile/dependent.h"
-#include "operator/reconcile/reassignment.h"
 #include "operator/reconcile/topic_context.h"
+#include "operator/resources/changes.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -21,19 +20,6 @@ namespace {
 constexpr base::Logger log("reconcile");
 
 constexpr const char* kMinIsr = "min.insync.replicas";
-constexpr const char* kSetRecord = "config";
-constexpr const char* kPendingRecord = "pendingConfig";
-
-// A value as Kafka gives it back: blanks around commas and the case of booleans do not count.
-std::string canonical(const std::string& value) {
-  std::string text;
-  for (const char c : value) {
-    if (c != ' ') text += c;
-  }
-  std::string lower = text;
-  for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return lower == "true" || lower == "false" ? lower : text;
-}
 
 // While replicas are being added, a min.insync.replicas that they do not reach yet would stop writers.
 bool is_too_early(const TopicContext& context, const std::string& min_isr) {
@@ -75,36 +61,6 @@ Configs wanted_for_now(const TopicContext& context) {
   return wanted;
 }
 
-// Of the topic's live properties, those that the operator has set.
-Configs own_configs(const TopicContext& context) {
-  const Json& status = kube::object_at(*context.object, "/status");
-  Configs own;
-  for (const char* record : {kSetRecord, kPendingRecord}) {
-    for (const auto& [name, value] : kube::text_map(kube::object_at(status, std::string("/") + record))) {
-      const auto live = context.state->configs.find(name);
-      if (live != context.state->configs.end() && canonical(live->second) == canonical(value))
-        own[name] = value;
-    }
-  }
-  return own;
-}
-
-ConfigChanges changes_of(const TopicContext& context, const Configs& own) {
-  const Configs wanted = wanted_for_now(context);
-  const Configs& live = context.state->configs;
-  ConfigChanges changes;
-  for (const auto& [name, value] : wanted) {
-    const auto found = live.find(name);
-    if (found == live.end() || canonical(found->second) != canonical(value)) changes[name] = value;
-  }
-  // Replicas that are being moved are throttled by marks that are not the resource's.
-  const bool is_exclusive = context.topic.is_exclusive;
-  for (const auto& [name, value] : is_exclusive ? live : own) {
-    if (!wanted.contains(name) && !(is_exclusive && is_of_move(name, live))) changes[name] = std::nullopt;
-  }
-  return changes;
-}
-
 void set_or_erase(Json& status, const char* record, const Configs& configs) {
   status.erase(record);
   if (!configs.empty()) status[record] = configs;
@@ -121,8 +77,8 @@ aio::Task<base::Result<bool>> write_topic_status(TopicContext& context, Json sta
 
 aio::Task<base::Result<bool>> record_configs(TopicContext& context, Configs own, Configs pending) {
   Json status = kube::object_at(*context.object, "/status");
-  set_or_erase(status, kSetRecord, own);
-  set_or_erase(status, kPendingRecord, pending);
+  set_or_erase(status, resources::kSetRecord, own);
+  set_or_erase(status, resources::kPendingRecord, pending);
   return write_topic_status(context, std::move(status));
 }
 
@@ -138,8 +94,9 @@ aio::Task<base::Result<bool>> announce_configs(TopicContext& context, Configs ow
 }
 
 StepResult reconcile_topic_config(TopicContext& context) {
-  Configs own = own_configs(context);
-  ConfigChanges changes = changes_of(context, own);
+  Configs own = resources::own_configs(*context.object, context.state->configs);
+  ConfigChanges changes = resources::config_changes(wanted_for_now(context), context.state->configs, own,
+                                                    context.topic.is_exclusive);
   Configs pending;
   for (const auto& [name, value] : changes) {
     if (value) pending[name] = *value;

@@ -1,0 +1,249 @@
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "cli/bundle/archive.h"
+#include "cli/bundle/redactor.h"
+#include "cli/kube_command.h"
+#include "cli/output.h"
+#include "cli/progress.h"
+#include "cli/verbs/answer.h"
+#include "cli/verbs/config_table.h"
+#include "cli/view/json.h"
+#include "cli/words.h"
+#include "operator/kube/object/rfc3339.h"
+#include "operator/resources/desired.h"
+
+namespace penstock::cli {
+
+namespace {
+
+using aio::Task;
+using base::Result;
+using kube::Json;
+
+constexpr std::streamoff kLogBytesMax = 4 << 20;
+
+constexpr OptionSpec kOptions[] = {
+    {"file", "FILE", "Where it goes; it must not be there yet [CLUSTER-TIME.tar.gz].", 'f'},
+    {"log-lines", "N", "The last lines of each log, 4 MiB at most; 0 for no logs [10000]."},
+    kNamespaceOption,
+    kKubeconfigOption,
+    kBootstrapServerOption,
+    kCommandConfigOption,
+};
+
+// No Secrets.
+constexpr kube::Kind kLabelledKinds[] = {kube::kStatefulSetKind,
+                                         kube::kPodKind,
+                                         kube::kServiceKind,
+                                         kube::kConfigMapKind,
+                                         kube::kPersistentVolumeClaimKind,
+                                         kube::kPodDisruptionBudgetKind,
+                                         kube::kNetworkPolicyKind};
+
+// Whole lines.
+Result<std::string> tail_of(const std::filesystem::path& path, int lines) {
+  std::ifstream file(path, std::ios::binary | std::ios::ate);
+  if (!file) return base::fail(base::Errc::kNotFound, "cannot read " + path.string());
+  const std::streamoff size = file.tellg();
+  std::string text(static_cast<std::size_t>(std::min(size, kLogBytesMax)), '\0');
+  file.seekg(size - std::ssize(text)).read(text.data(), std::ssize(text));
+  if (size > kLogBytesMax) text.erase(0, text.find('\n') + 1);
+  std::size_t begin = 0;
+  for (auto more = std::ranges::count(text, '\n') - lines; more > 0; --more)
+    begin = text.find('\n', begin) + 1;
+  return text.substr(begin);
+}
+
+// What cannot be read is written down, and the rest is read: it is wanted when things are broken.
+class Collector {
+ public:
+  Collector(std::filesystem::path local_home, int lines, Progress& progress)
+      : local_home_(std::move(local_home)), lines_(lines), progress_(progress) {}
+
+  Task<Result<>> read_kubernetes(InKube kube, std::string name) {
+    CO_TRY_ASSIGN(cluster, co_await find_cluster(kube, std::move(name)));
+    name = kube::name_of(cluster);
+    objects_["kubernetes/kafkacluster"] = cluster;
+    names_.insert(name);
+    for (const kube::Kind& kind : kLabelledKinds)
+      keep(kind, co_await list(kube, kind, {kube.ns, fmt::format("{}={}", resources::kClusterLabel, name)}),
+           [](const Json&) { return true; });
+    for (const kube::Kind& kind : {kube::kKafkaTopicKind, kube::kKafkaUserKind}) {
+      keep(kind, co_await list(kube, kind, {.ns = kube.ns}), [&](const Json& one) {
+        return kube::text_at(one, "/spec/clusterRef/name") == name &&
+               kube::text_at(one, "/spec/clusterRef/namespace", kube.ns) == kube.ns;
+      });
+    }
+    keep(kube::kEventKind, co_await list(kube, kube::kEventKind, {.ns = kube.ns}),
+         [this](const Json& one) { return names_.contains(kube::text_at(one, "/involvedObject/name")); });
+    if (lines_ == 0) co_return Result<>{};
+    for (const Json& pod : objects_["kubernetes/pods"]) co_await read_logs(kube, pod);
+    const Json operators =
+        co_await list(kube, kube::kPodKind, {"", "app.kubernetes.io/name=penstock-operator"});
+    for (const Json& pod : operators) co_await read_logs(kube, pod);
+    if (operators.empty())
+      add_log("penstock-operator", tail_of(local_home_ / "logs" / "penstock-operator.log", lines_));
+    co_return Result<>{};
+  }
+
+  Task<> read_kafka(kafka::AdminClient& admin) {
+    const auto found = co_await view::read_cluster(admin, {.with_offsets = true,
+                                                           .with_sizes = true,
+                                                           .with_min_isr = true,
+                                                           .with_moves = true,
+                                                           .with_quorum = true});
+    if (!found) co_return lack("Kafka", found.error());
+    view::ConfigQuery of_brokers{.owner = view::ConfigOwner::kBroker, .without_defaults = true};
+    view::ConfigQuery of_topics{.without_defaults = true};
+    for (const view::Broker& broker : found->brokers) of_brokers.names.push_back(std::to_string(broker.id));
+    for (const view::Topic& topic : found->topics) of_topics.names.push_back(topic.name);
+    add_with_configs("kafka/brokers", found->brokers,
+                     co_await view::read_configs(admin, std::move(of_brokers)));
+    add_with_configs("kafka/topics", found->topics, co_await view::read_configs(admin, std::move(of_topics)));
+    if (found->quorum) objects_["kafka/quorum"] = view::json_of(*found->quorum);
+    for (const view::Gap& gap : found->gaps) missing.push_back(gap.to_string());
+    const auto groups = co_await view::read_groups(admin, {});
+    if (!groups) co_return lack("groups", groups.error());
+    Json& all = objects_["kafka/groups"] = Json::array();
+    for (const view::Group& group : groups->groups) all.push_back(view::json_of(group));
+    for (const view::Gap& gap : groups->gaps) missing.push_back(gap.to_string());
+  }
+
+  void lack(std::string_view what, const base::Error& error) {
+    missing.push_back(fmt::format("{}: {}", what, error.what()));
+  }
+
+  ArchiveFiles files(const std::string& folder, std::int64_t now_ms) {
+    objects_["about"] = {
+        {"penstock", PENSTOCK_VERSION}, {"time", kube::rfc3339(now_ms)}, {"missing", missing}};
+    Redactor redactor;
+    for (auto& [name, object] : objects_) redactor.clean(object);
+    ArchiveFiles all;
+    for (auto& [name, object] : objects_) {
+      redactor.clean_texts(object);
+      all[fmt::format("{}/{}.json", folder, name)] = formatted(object, Format::kJson);
+    }
+    for (auto& [name, text] : logs_)
+      all[fmt::format("{}/logs/{}.log", folder, name)] = redactor.text(std::move(text));
+    return all;
+  }
+
+  Json cluster;
+  std::vector<std::string> missing;
+
+ private:
+  Task<Json> list(InKube kube, kube::Kind kind, kube::Selection selection) {
+    progress_.set(fmt::format("reading {}", kind.plural));
+    const auto found = co_await kube.client.list(kind, std::move(selection));
+    if (!found) lack(kind.plural, found.error());
+    co_return found ? kube::list_at(*found, "/items") : Json::array();
+  }
+
+  void keep(kube::Kind kind, const Json& items, const std::function<bool(const Json&)>& is_ours) {
+    Json& kept = objects_[fmt::format("kubernetes/{}", kind.plural)] = Json::array();
+    for (const Json& one : items) {
+      if (!is_ours(one)) continue;
+      kept.push_back(one);
+      names_.insert(kube::name_of(one));
+    }
+  }
+
+  // Only of its first container: what others beside it write is not ours to judge.
+  Task<> read_logs(InKube kube, const Json& pod) {
+    const std::string ns = kube::namespace_of(pod), name = kube::name_of(pod);
+    const std::string container = kube::text_at(pod, "/spec/containers/0/name");
+    progress_.set("reading the log of " + name);
+    auto text = co_await kube.client.read_log(ns, name, container, lines_, false);
+    if (!text && text.error().code() == base::Errc::kNotFound) {
+      const auto local = tail_of(
+          local_home_ / "logs" / fmt::format("{}{}.log", ns == "default" ? "" : ns + ".", name), lines_);
+      co_return add_log(name, local ? local : text);
+    }
+    add_log(name, text);
+    // Mostly there was none before.
+    if (const auto before = co_await kube.client.read_log(ns, name, container, lines_, true))
+      add_log(name + ".previous", before);
+  }
+
+  void add_log(const std::string& name, const Result<std::string>& text) {
+    if (text) logs_[name] = *text;
+    if (!text) lack("log of " + name, text.error());
+  }
+
+  template <typename Owner>
+  void add_with_configs(const char* name, const std::vector<Owner>& owners,
+                        const std::vector<view::Configs>& configs) {
+    Json& all = objects_[name] = Json::array();
+    for (std::size_t i = 0; i < owners.size(); ++i)
+      all.emplace_back(view::json_of(owners[i]))["configs"] = configs_json(configs[i]);
+  }
+
+  const std::filesystem::path local_home_;  // Where the local runtime has its logs.
+  const int lines_;
+  Progress& progress_;
+  std::map<std::string, Json> objects_;
+  std::map<std::string, std::string> logs_;
+  std::set<std::string> names_;  // Of the objects, for their events.
+};
+
+std::filesystem::path local_home(const Options& options) {
+  if (const auto file = options.value("kubeconfig")) return std::filesystem::path(*file).parent_path();
+  if (const char* file = std::getenv("KUBECONFIG"); file != nullptr && *file != '\0')
+    return std::filesystem::path(file).parent_path();
+  const char* home = std::getenv("PENSTOCK_HOME");
+  return home != nullptr && *home != '\0' ? home : ".penstock";
+}
+
+Result<int> run_bundle(const Options& options) {
+  TRY_ASSIGN(const auto lines, options.number("log-lines", 0, 1'000'000));
+  if (const auto file = options.value("file"); file && ::access(file->c_str(), F_OK) == 0)
+    return base::fail(base::Errc::kAlreadyExists, *file + " is there already");
+  std::optional<Progress> progress(std::in_place, "reading Kubernetes");
+  Collector found(local_home(options), static_cast<int>(lines.value_or(10'000)), *progress);
+  const std::string name = options.positional().empty() ? "" : options.positional().front();
+  if (!run_in_kube(options, [&](InKube kube) { return found.read_kubernetes(kube, name); })) return 1;
+  progress->set("reading Kafka");
+  const auto read = run_in_kafka(options, found.cluster,
+                                 [&](kafka::AdminClient& admin) { return found.read_kafka(admin); });
+  if (!read) found.lack("Kafka", read.error());
+  progress->set("taking secrets out");
+  const std::int64_t now_ms = base::SystemClock().wall_ms();
+  std::string time = kube::rfc3339(now_ms);
+  std::erase_if(time, [](char c) { return c == ':' || c == '-'; });
+  const std::string folder = fmt::format("{}-{}", kube::name_of(found.cluster), time);
+  const std::string path = options.value_or("file", folder + ".tar.gz");
+  const ArchiveFiles files = found.files(folder, now_ms);
+  TRY(write_archive(path, files, now_ms));
+  progress.reset();
+  for (const std::string& what : found.missing) fmt::print(stderr, "left out: {}\n", printable(what));
+  print_out(
+      "Wrote {}, {}.\nIt has no Secrets and no records, but names of topics, groups, users and hosts: look "
+      "before you send it.\n",
+      path, counted(std::ssize(files), "file"));
+  return 0;
+}
+
+}  // namespace
+
+extern const Command bundle_command;
+const Command bundle_command = {
+    .name = "bundle",
+    .tool_name = "",
+    .summary = "Write what somebody needs who is to help with a cluster into one file.",
+    .synopsis = "[CLUSTER] [options]",
+    .details =
+        "Its resources, events and logs, and its brokers, topics, configs and groups as Kafka tells them. "
+        "Secrets are\n"
+        "not read; passwords, tokens and keys in configs, variables and logs are taken out.",
+    .options = kOptions,
+    .run = run_bundle,
+    .arguments = "[CLUSTER]",
+};
+
+}  // namespace penstock::cli

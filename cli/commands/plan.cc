@@ -1,0 +1,207 @@
+#include "cli/plan/plan.h"
+
+#include <filesystem>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "cli/kube_command.h"
+#include "cli/manifests.h"
+#include "cli/output.h"
+#include "cli/progress.h"
+#include "cli/verbs/answer.h"
+#include "operator/resources/desired.h"
+
+namespace penstock::cli {
+
+namespace {
+
+using aio::Task;
+using base::Errc;
+using base::fail;
+using base::Result;
+using kube::Json;
+
+constexpr OptionSpec kOptions[] = {
+    {"filename", "PATH", "A file, a directory of manifests, or '-'; may be given again.", 'f', true},
+    {"prune", "", "Also what 'apply --prune' would delete."},
+    kOutputOption,
+    {"namespace", "NS", "For objects that name none.", 'n'},
+    kKubeconfigOption,
+    kBootstrapServerOption,
+    kCommandConfigOption,
+};
+
+constexpr kube::Kind kOwnKinds[] = {kube::kKafkaUserKind, kube::kKafkaTopicKind, kube::kKafkaClusterKind};
+
+// Reads what there is in Kubernetes. Our own kinds are listed, once for each namespace: there may be
+// thousands.
+class Gatherer {
+ public:
+  Task<Result<>> gather(InKube kube, const Manifests& manifests, const std::set<std::string>& pruned) {
+    std::set<std::string> named;
+    for (const LoadedObject& object : manifests.objects) {
+      const std::string ns = object.ns().empty() ? kube.ns : object.ns();
+      CO_TRY_ASSIGN(Json before, co_await find(kube, object.kind, ns, object.name()));
+      Json after = plan::as_applied(*object.document.object, before);
+      after["metadata"]["namespace"] = ns;
+      named.insert(kube::uid_of(before));
+      resources.push_back({std::move(before), std::move(after)});
+    }
+    for (const kube::Kind& kind : std::span(kOwnKinds).first(pruned.empty() ? 0 : std::size(kOwnKinds))) {
+      CO_TRY_ASSIGN(const Json all, co_await list(kube, kind, {}));
+      for (const Json& one : all) {
+        const bool is_gone = !named.contains(kube::uid_of(one)) && !kube::is_being_deleted(one);
+        if (is_gone && pruned.contains(kube::annotation_of(one, kDirectoryAnnotation)))
+          resources.push_back({one, Json()});
+      }
+    }
+    for (const plan::Resource& resource : resources) CO_TRY(co_await add_cluster(kube, resource.either()));
+    co_return Result<>{};
+  }
+
+  std::vector<plan::Resource> resources;
+  plan::LiveClusters clusters;
+
+ private:
+  // A kind that the server does not have yet has no objects.
+  static Task<Result<Json>> list(InKube kube, kube::Kind kind, kube::Selection selection) {
+    auto found = co_await kube.client.list(kind, std::move(selection));
+    if (!found && found.error().code() != Errc::kNotFound) co_return found;
+    co_return found ? kube::list_at(*found, "/items") : Json::array();
+  }
+
+  // Null when it is not there.
+  Task<Result<Json>> find(InKube kube, kube::Kind kind, std::string ns, std::string name) {
+    if (kind.group != kube::kKafkaClusterKind.group || kind == kube::kKafkaClusterKind) {
+      auto found = co_await kube.client.get(kind, ns, name);
+      co_return !found && found.error().code() == Errc::kNotFound ? Result<Json>(Json()) : found;
+    }
+    const auto [objects, is_new] = listed_.try_emplace(kind.path(ns));
+    if (is_new) {
+      CO_TRY_ASSIGN(Json all, co_await list(kube, kind, {.ns = ns}));
+      for (Json& one : all) {
+        const std::string own = kube::name_of(one);
+        objects->second[own] = std::move(one);
+      }
+    }
+    co_return objects->second[name];
+  }
+
+  Task<Result<>> add_cluster(InKube kube, const Json& object) {
+    const std::string key = plan::cluster_key(object);
+    if (key.empty()) co_return Result<>{};
+    const std::string ns = key.substr(0, key.find('/')), name = key.substr(key.find('/') + 1);
+    const auto [found, is_new] = clusters.try_emplace(key);
+    plan::LiveCluster& cluster = found->second;
+    if (is_new) {
+      CO_TRY_ASSIGN(cluster.resource, co_await find(kube, kube::kKafkaClusterKind, ns, name));
+    }
+    // Who has only topics need not be allowed to see pods.
+    if (kube::text_at(object, "/kind") != "KafkaCluster" || cluster.resource.is_null()) co_return Result<>{};
+    const kube::Selection own{ns, fmt::format("{}={}", resources::kClusterLabel, name)};
+    CO_TRY_ASSIGN(const Json sets, co_await list(kube, kube::kStatefulSetKind, own));
+    // A copy that somebody has made has the labels too.
+    for (const Json& set : sets) {
+      const std::string pool = kube::label_of(set, resources::kPoolLabel);
+      if (kube::name_of(set) == resources::set_name(kube::read_meta(cluster.resource), pool))
+        cluster.sets.push_back(set);
+    }
+    CO_TRY_ASSIGN(cluster.pods, co_await list(kube, kube::kPodKind, own));
+    CO_TRY_ASSIGN(cluster.config_maps, co_await list(kube, kube::kConfigMapKind, own));
+    co_return Result<>{};
+  }
+
+  std::map<std::string, std::map<std::string, Json>> listed_;
+};
+
+Task<> read_kafka(kafka::AdminClient& admin, std::vector<std::string> topics, plan::LiveCluster& live) {
+  constexpr base::Duration kPatience = base::seconds(10);
+  auto cluster =
+      co_await view::read_cluster(admin, {.with_sizes = true, .with_moves = true, .patience = kPatience});
+  if (!cluster) live.why_no_kafka = cluster.error().what();
+  if (!cluster) co_return;
+  plan::LiveKafka& kafka = live.kafka.emplace(std::move(*cluster));
+  std::erase_if(topics, [&](const std::string& name) { return kafka.cluster.topic(name) == nullptr; });
+  for (const auto& one :
+       co_await view::read_configs(admin, {.names = topics, .patience = kPatience, .without_defaults = true}))
+    kafka.set[one.name] = one;
+  view::ConfigQuery weighty{
+      .names = topics, .keys = plan::kWeightyConfigs, .with_synonyms = true, .patience = kPatience};
+  for (const auto& one : co_await view::read_configs(admin, std::move(weighty)))
+    kafka.weighty[one.name] = one;
+  const auto up = std::ranges::find(kafka.cluster.brokers, std::optional(true), &view::Broker::answers);
+  if (up == kafka.cluster.brokers.end()) co_return;
+  view::ConfigQuery of_broker{
+      .owner = view::ConfigOwner::kBroker, .names = {std::to_string(up->id)}, .patience = kPatience};
+  kafka.broker = (co_await view::read_configs(admin, std::move(of_broker))).front();
+}
+
+void add_kafkas(const Options& options, Gatherer& found) {
+  for (auto& [key, live] : found.clusters) {
+    if (live.resource.is_null()) continue;
+    std::vector<std::string> topics;
+    for (const plan::Resource& resource : found.resources) {
+      const Json& object = resource.either();
+      if (kube::text_at(object, "/kind") == "KafkaTopic" && plan::cluster_key(object) == key)
+        topics.push_back(plan::topic_name(object));
+    }
+    const auto done = run_in_kafka(
+        options, live.resource, [&](kafka::AdminClient& admin) { return read_kafka(admin, topics, live); });
+    if (!done) live.why_no_kafka = done.error().what();
+  }
+}
+
+Result<int> run_plan(const Options& options) {
+  const auto& paths = options.values("filename");
+  if (paths.empty() || !options.positional().empty())
+    return fail(Errc::kInvalidArgument, "say what would be applied: -f FILE or -f DIRECTORY");
+  TRY_ASSIGN(const Format format, format_of(options));
+  TRY_ASSIGN(const Manifests manifests, load_manifests(paths));
+  for (const std::string& error : manifests.errors) fmt::print(stderr, "{}\n", error);
+  if (!manifests.errors.empty()) return 1;
+  std::set<std::string> pruned;
+  for (const std::string& path : paths) {
+    std::error_code ignored;
+    if (options.has("prune") && std::filesystem::is_directory(path, ignored))
+      pruned.insert(std::filesystem::weakly_canonical(path, ignored));
+  }
+  if (options.has("prune") && pruned.empty())
+    return fail(Errc::kInvalidArgument, "--prune needs -f DIRECTORY");
+  Gatherer found;
+  {
+    Progress progress("reading Kubernetes");
+    if (!run_in_kube(options, [&](InKube kube) { return found.gather(kube, manifests, pruned); })) return 1;
+    progress.set("reading Kafka");
+    add_kafkas(options, found);
+  }
+  const std::vector<plan::Item> items = plan::make_plan(found.resources, found.clusters);
+  write_output(format == Format::kTable ? plan::plan_text(items) : formatted(plan::plan_json(items), format));
+  (void)flush_output();
+  for (const auto& [key, live] : found.clusters) {
+    if (!live.why_no_kafka.empty())
+      fmt::print(stderr, "The Kafka of {} was not asked, so topics are as their resources' status says: {}\n",
+                 key, live.why_no_kafka);
+  }
+  return plan::exit_status(items);
+}
+
+}  // namespace
+
+extern const Command plan_command;
+const Command plan_command = {
+    .name = "plan",
+    .tool_name = "",
+    .summary = "Show what applying manifests would change, restart, move and delete.",
+    .synopsis = "-f PATH [--prune] [options]",
+    .details =
+        "It changes nothing, and ends with\n"
+        "  0  when nothing would change,\n"
+        "  2  when something would,\n"
+        "  3  when brokers would restart, data would move or be deleted, or that cannot be ruled out,\n"
+        "  1  when something is wrong or would be refused.",
+    .options = kOptions,
+    .run = run_plan,
+};
+
+}  // namespace penstock::cli

@@ -1,0 +1,98 @@
+#include "cli/kube_command.h"
+
+#include <fmt/format.h>
+
+#include "cli/client_config.h"
+#include "cli/session.h"
+#include "cli/verbs/answer.h"
+#include "cli/view/asking.h"
+#include "cli/words.h"
+#include "kafka/messages/describe_cluster_request.h"
+#include "kafka/messages/describe_cluster_response.h"
+
+namespace penstock::cli {
+
+using aio::Task;
+using base::Errc;
+using base::fail;
+using base::Result;
+
+namespace {
+
+Task<int> keep_outcome(Task<Result<>> work, Result<>& outcome) {
+  outcome = co_await work;
+  co_return 0;
+}
+
+Task<Result<>> if_it_is(kafka::AdminClient& admin, std::string cluster_id,
+                        const std::function<Task<>(kafka::AdminClient&)>& work) {
+  CO_TRY_ASSIGN(const auto told, co_await view::ask(admin, view::kAnyBroker, kafka::DescribeClusterRequest{},
+                                                    view::kPatience));
+  if (told.cluster_id != cluster_id) co_return fail(Errc::kConflict, "that is another cluster");
+  co_await work(admin);
+  co_return Result<>{};
+}
+
+}  // namespace
+
+bool run_in_kube(const Options& options, const std::function<Task<Result<>>(InKube kube)>& work) {
+  auto credentials = credentials_of(options);
+  Result<> done;
+  if (credentials) {
+    const std::string ns = options.value_or("namespace", credentials->default_namespace);
+    run_with_kube(std::move(*credentials), [&](kube::HttpKubeClient& client, aio::Reactor& reactor) {
+      return keep_outcome(work({client, reactor, ns}), done);
+    });
+  }
+  if (credentials && done) return true;
+  fmt::print(stderr, "error: {}\n", (credentials ? done.error() : credentials.error()).what());
+  if (!credentials || done.error().code() == Errc::kUnavailable)
+    fmt::print(
+        stderr,
+        "--kubeconfig FILE says where Kubernetes is; scripts/quickstart starts one on this machine.\n");
+  return false;
+}
+
+Task<Result<kube::Json>> find_cluster(InKube kube, std::string name) {
+  if (!name.empty()) {
+    auto named = co_await kube.client.get(kube::kKafkaClusterKind, kube.ns, name);
+    if (named || named.error().code() != Errc::kNotFound) co_return named;
+  }
+  CO_TRY_ASSIGN(const kube::Json all, co_await kube.client.list(kube::kKafkaClusterKind, {.ns = kube.ns}));
+  const kube::Json& items = kube::list_at(all, "/items");
+  if (name.empty() && items.size() == 1) co_return items[0];
+  std::vector<std::string> names;
+  for (const kube::Json& one : items) names.push_back(kube::name_of(one));
+  const std::string lacks =
+      name.empty() ? "say which KafkaCluster" : fmt::format("there is no KafkaCluster '{}'", name);
+  co_return fail(Errc::kNotFound,
+                 fmt::format("{}: namespace {} has {}.\n-n NAMESPACE names another; {} shows all.", lacks,
+                             kube.ns, names.empty() ? "none" : fmt::format("{}", fmt::join(names, ", ")),
+                             command_line("status")));
+}
+
+Result<> run_in_kafka(const Options& options, const kube::Json& cluster,
+                      const std::function<Task<>(kafka::AdminClient& admin)>& work) {
+  TRY_ASSIGN(AdminOptions client, admin_options_of(options));
+  client.on_retry = {};
+  client.call_timeout = base::seconds(15);
+  std::vector<std::vector<kafka::Endpoint>> places = {client.bootstrap};
+  const auto within = kafka::parse_endpoints(kube::text_at(cluster, "/status/bootstrapServers"));
+  // Elsewhere that name may be anybody's, and a login is not for anybody.
+  const bool is_within = std::getenv("KUBERNETES_SERVICE_HOST") != nullptr;
+  if (within && is_within && !options.has("bootstrap-server")) places.push_back(*within);
+  std::string tried;
+  for (const auto& place : places) {
+    client.bootstrap = place;
+    Result<> done;
+    run_with_admin(client, [&](kafka::AdminClient& admin) {
+      return keep_outcome(if_it_is(admin, kube::text_at(cluster, "/status/clusterId"), work), done);
+    });
+    if (done) return {};
+    tried += fmt::format("{}: {}; ", join(place), done.error().what());
+  }
+  return fail(Errc::kUnavailable, fmt::format("{}run {}, or give --bootstrap-server and --command-config",
+                                              tried, command_line("port-forward " + kube::name_of(cluster))));
+}
+
+}  // namespace penstock::cli

@@ -1,0 +1,38 @@
+// What the commands share that work on a KafkaCluster of Kubernetes.
+//
+// Threads: block the calling thread, which becomes the reactor's.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "cli/options.h"
+#include "kafka/client/admin_client.h"
+#include "operator/kube/http_client.h"
+
+namespace penstock::cli {
+
+inline constexpr OptionSpec kNamespaceOption = {"namespace", "NS", "By default that of the kubeconfig.", 'n'};
+inline constexpr OptionSpec kKubeconfigOption = {
+    "kubeconfig", "FILE",
+    "Where Kubernetes is [$KUBECONFIG, $PENSTOCK_HOME/kubeconfig, .penstock/kubeconfig]."};
+
+struct InKube {
+  kube::HttpKubeClient& client;
+  aio::Reactor& reactor;
+  std::string ns;  // As the options say.
+};
+// Whether it went well; if not, standard error was told why.
+bool run_in_kube(const Options& options, const std::function<aio::Task<base::Result<>>(InKube kube)>& work);
+
+// The one that is named; with an empty name the only one of the namespace.
+// ERRORS: kNotFound, saying which there are; those of the client.
+aio::Task<base::Result<kube::Json>> find_cluster(InKube kube, std::string name);
+
+// Runs `work` with the Kafka of a KafkaCluster: at --bootstrap-server or its defaults, else at the address
+// that it has within Kubernetes. A Kafka with another cluster id does not count. ERRORS: kUnavailable, saying
+// what was tried and what to do; those of admin_options_of().
+base::Result<> run_in_kafka(const Options& options, const kube::Json& cluster,
+                            const std::function<aio::Task<>(kafka::AdminClient& admin)>& work);
+
+}  // namespace penstock::cli

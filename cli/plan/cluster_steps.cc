@@ -1,0 +1,262 @@
+#include <set>
+
+#include <fmt/format.h>
+
+#include "cli/plan/steps.h"
+#include "cli/words.h"
+#include "operator/resources/broker_config.h"
+#include "operator/resources/changes.h"
+
+namespace penstock::plan {
+
+namespace {
+
+using cli::counted;
+using resources::KafkaCluster;
+using resources::NodeTls;
+using Names = std::vector<std::string>;
+
+// Whose replicas the operator raises, and to how many.
+constexpr std::size_t kInternalReplicas = 3;
+
+// A resource with all that its pods are made of.
+struct Made {
+  KafkaCluster cluster;
+  resources::Plan plan;
+
+  // Null when it has no such pool. What they mount is compared apart.
+  Json pod_template(const std::string& pool, const resources::ClusterIdentity& identity) const {
+    const auto found = std::ranges::find(cluster.pools, pool, &resources::Pool::name);
+    if (found == cluster.pools.end()) return {};
+    return resources::build_stateful_set(cluster, *found, plan, identity, "", {})["spec"]["template"];
+  }
+};
+
+const Json& find_named(const Json& objects, const std::string& name) {
+  static const Json kNone;
+  for (const Json& one : objects) {
+    if (kube::name_of(one) == name) return one;
+  }
+  return kNone;
+}
+
+base::Properties properties_in(const std::string& text) {
+  return base::parse_properties(text).value_or(base::Properties());
+}
+
+class ClusterPlanner {
+ public:
+  ClusterPlanner(const Target& target, KafkaCluster before, Steps& steps)
+      : target_(target), live_(target.live), steps_(steps) {
+    const Json& set = live_.sets[0];
+    identity_ =
+        resources::read_identity_annotations(kube::value_at(set, "/spec/volumeClaimTemplates/0/metadata"))
+            .value_or(identity_);
+    identity_ = resources::read_identity(find_named(live_.config_maps, resources::identity_name(before)))
+                    .value_or(identity_);
+    before_ = made_of(std::move(before), live_.resource);
+    after_ = made_of(*target.parsed, target.after);
+    wanted_ = properties_in(resources::server_properties(after_.cluster, after_.plan));
+    for (const auto& [name, value] : config_of(kube::value_at(set, "/spec/template/spec")).live)
+      set_live_[name] = value;
+  }
+
+  void add_steps() {
+    add_live_config();
+    add_restarts();
+    add_moves();
+    for (const Json& set : live_.sets) {
+      const resources::PoolPlan pool = resources::read_plan(set);
+      if (pool.replicas > 0 && after_.plan.find(pool.pool) == nullptr)
+        steps_.push_back(
+            {Effect::kRefusal,
+             fmt::format("pool {} has nodes; keep it in spec.pools, with replicas: 0 if it is to go",
+                         pool.pool)});
+    }
+  }
+
+ private:
+  // Where no image is asked for the brokers keep theirs.
+  Made made_of(KafkaCluster cluster, const Json& resource) const {
+    const std::string running = kube::text_at(live_.sets[0], "/spec/template/spec/containers/0/image");
+    const std::string version = kube::text_at(resource, "/spec/version");
+    const bool is_kept = version.empty() || version == resources::tag_of(running);
+    if (cluster.image.empty()) cluster.image = is_kept ? running : resources::with_tag(running, version);
+    resources::Plan plan = resources::Plan::of(cluster);
+    plan.node_tls = resources::wants_node_tls(cluster, identity_) ? NodeTls::kRequire : NodeTls::kOff;
+    for (resources::PoolPlan& pool : plan.pools) pool.first = live_pool(cluster, pool.pool).first;
+    return {std::move(cluster), std::move(plan)};
+  }
+
+  resources::PoolPlan live_pool(const KafkaCluster& cluster, const std::string& pool) const {
+    return resources::read_plan(find_named(live_.sets, resources::set_name(cluster.meta, pool)));
+  }
+
+  resources::BrokerConfig config_of(const Json& pod_spec) const {
+    return resources::read_broker_config(find_named(live_.config_maps, resources::mounted_config(pod_spec)));
+  }
+
+  // What is new goes to the running brokers if they say that it can.
+  void add_live_config() {
+    const base::Properties before =
+        properties_in(resources::server_properties(before_.cluster, before_.plan));
+    for (const auto& [name, value] : wanted_) {
+      const auto old = before.find(name);
+      if (old != before.end() && old->second == value) continue;
+      const bool is_told = live_.kafka && !live_.kafka->broker.configs.empty();
+      const view::Config* kind = is_told ? live_.kafka->broker.find(name) : nullptr;
+      if (set_live_.contains(name) || (kind != nullptr && !kind->is_read_only)) {
+        set_live_[name] = value;
+        steps_.push_back({Effect::kChange, name + " is set on the running brokers, without a restart"});
+      } else if (!is_told) {
+        steps_.push_back(
+            {Effect::kUnknown,
+             fmt::format("no broker told whether {} needs a restart; that is taken for granted", name)});
+      } else if (kind == nullptr) {
+        steps_.push_back(
+            {Effect::kUnknown,
+             fmt::format("the brokers do not list {}; if it is misspelt, the operator refuses it", name)});
+      }
+      const bool is_retention = name.starts_with("log.retention.") && !name.ends_with(".interval.ms");
+      if (is_retention || name == "log.cleanup.policy")
+        steps_.push_back(
+            {Effect::kUnknown, name + " may delete records of topics that have no value of their own"});
+    }
+  }
+
+  Names why_restart(const Json& pod, const resources::Node& node) const {
+    const std::string started = config_of(kube::value_at(pod, "/spec")).properties;
+    Names names = resources::outdated_properties(properties_in(started), wanted_, set_live_);
+    const auto restarts =
+        resources::next_restarts(after_.cluster.restarted_at, live_pool(after_.cluster, node.pool).restarts);
+    if (resources::is_restart_due(restarts.last, pod)) names.emplace_back("a restart that was asked for");
+    const Json before = before_.pod_template(node.pool, identity_);
+    const Json after = after_.pod_template(node.pool, identity_);
+    if (before == after) return names;
+    const auto voters = [](const Made& made) {
+      return resources::controller_addresses(made.cluster.meta, made.plan);
+    };
+    const bool is_tls = before_.plan.node_tls != after_.plan.node_tls;
+    if (is_tls) names.emplace_back("TLS between the nodes, which may take two rounds");
+    if (voters(before_) != voters(after_)) names.emplace_back("the voters of the metadata quorum");
+    Names fields = resources::changed_fields(after, before);
+    if (fields.empty()) fields = resources::changed_fields(before, after);
+    if (fields.empty()) fields = {"its template"};
+    if (!is_tls) names.insert(names.end(), fields.begin(), fields.end());
+    return names;
+  }
+
+  void add_restarts() {
+    std::map<Names, Names> pods_by_reason;
+    for (const Json& pod : live_.pods) {
+      const auto node = resources::node_of_pod(after_.cluster.meta, identity_.node_id_base, pod);
+      if (!node || !after_.plan.has_place(*node)) continue;
+      if (Names why = why_restart(pod, *node); !why.empty())
+        pods_by_reason[std::move(why)].push_back(node->pod);
+    }
+    for (const auto& [why, pods] : pods_by_reason) {
+      steps_.push_back(
+          {Effect::kRestart,
+           fmt::format("{}, {}, for: {}", fmt::join(pods, ", "),
+                       after_.plan.brokers() == 1 ? "and nobody serves meanwhile" : "one at a time",
+                       fmt::join(why, ", ")),
+           pods});
+    }
+  }
+
+  std::set<std::int32_t> going_brokers() const {
+    std::set<std::int32_t> going;
+    for (const resources::PoolPlan& pool : after_.plan.pools) {
+      const resources::PoolPlan live = live_pool(after_.cluster, pool.pool);
+      if (!pool.has_brokers) continue;
+      for (const auto& node :
+           nodes_between(after_.cluster.meta, identity_.node_id_base, pool, pool.replicas, live.replicas))
+        going.insert(node.id);
+    }
+    return going;
+  }
+
+  // What KafkaTopics copy for more replicas is counted with them.
+  void add_moves() {
+    const std::set<std::int32_t> going = going_brokers();
+    const auto brokers = static_cast<std::size_t>(after_.plan.brokers());
+    if (after_.plan.brokers() > before_.plan.brokers())
+      steps_.push_back({Effect::kNote, "new brokers begin empty: topics stay where they are"});
+    if (going.empty() && after_.plan.brokers() <= before_.plan.brokers()) return;
+    const std::string what = going.empty()
+                                 ? "Kafka's own topics get more replicas"
+                                 : fmt::format("brokers that go ({}) are emptied", fmt::join(going, ", "));
+    if (!live_.kafka) {
+      if (!going.empty()) steps_.push_back({Effect::kMove, what + "; how much is on them is not known"});
+      return;
+    }
+    std::int64_t copies = 0;
+    std::optional<std::int64_t> bytes = 0;
+    for (const view::Topic& topic : live_.kafka->cluster.topics) {
+      std::size_t factor = topic.replication_factor();
+      if (const auto asked = target_.factors.find(topic.name); asked != target_.factors.end())
+        factor = std::min(factor, static_cast<std::size_t>(asked->second));
+      if (topic.is_internal) factor = std::min(std::max(factor, kInternalReplicas), brokers);
+      if (factor > brokers) {
+        return steps_.push_back(
+            {Effect::kRefusal, fmt::format("topic {} has {} replicas, which need as many brokers; lower that "
+                                           "first, or keep more brokers",
+                                           topic.name, factor)});
+      }
+      for (const view::Partition& partition : topic.partitions) {
+        const auto kept =
+            std::ranges::count_if(partition.replicas, [&](std::int32_t id) { return !going.contains(id); });
+        const std::int64_t more = static_cast<std::int64_t>(factor) - kept;
+        if (more <= 0) continue;
+        copies += more;
+        bytes = bytes && partition.bytes() ? std::optional(*bytes + more * *partition.bytes()) : std::nullopt;
+      }
+    }
+    if (copies == 0) return;
+    steps_.push_back({Effect::kMove,
+                      fmt::format("{}: {} to copy, {}", what, counted(copies, "replica"),
+                                  bytes ? cli::size_text(bytes) : "of unknown size"),
+                      {},
+                      bytes});
+  }
+
+  const Target& target_;
+  const LiveCluster& live_;
+  Steps& steps_;
+  resources::ClusterIdentity identity_;
+  Made before_, after_;
+  base::Properties wanted_;
+  resources::Configs set_live_;  // On the brokers while they run.
+};
+
+}  // namespace
+
+void add_cluster_steps(const Target& target, Steps& steps) {
+  const LiveCluster& live = target.live;
+  if (target.after.is_null())
+    return steps.push_back(
+        {Effect::kLoss, "its brokers stop; the volumes stay unless its spec says otherwise"});
+  if (!target.parsed) return;
+  const KafkaCluster& after = *target.parsed;
+  if (after.is_suspended)
+    return steps.push_back({Effect::kNote, "it is suspended: the operator changes nothing"});
+  if (live.pods.empty() || live.sets.empty()) {
+    if (!after.is_hibernated)
+      steps.push_back(
+          {Effect::kChange, fmt::format("it starts with {}", counted(after.brokers(), "broker"))});
+    return;
+  }
+  if (after.is_hibernated)
+    return steps.push_back({Effect::kRestart, "all brokers stop, and nobody serves; their volumes stay"});
+  auto before = KafkaCluster::parse(live.resource);
+  if (!before)
+    return steps.push_back({Effect::kUnknown, "what is there now is not valid: " + before.error().what()});
+  const bool is_taken_up =
+      kube::number_at(live.resource, "/status/observedGeneration", 0) == before->meta.generation;
+  if (before->is_suspended || !is_taken_up || kube::value_at(live.resource, "/status/rollout").is_object())
+    steps.push_back(
+        {Effect::kUnknown, "the operator is not done with what was applied before; that comes on top"});
+  ClusterPlanner(target, std::move(*before), steps).add_steps();
+}
+
+}  // namespace penstock::plan

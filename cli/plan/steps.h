@@ -1,0 +1,24 @@
+// The parts of make_plan().
+//
+// Threads: pure functions.
+#pragma once
+
+#include "cli/plan/plan.h"
+#include "operator/resources/kafka_cluster.h"
+#include "operator/resources/kafka_topic.h"
+
+namespace penstock::plan {
+
+// A cluster as it is, and as it is to be.
+struct Target {
+  const LiveCluster& live;
+  Json after;  // Its resource; null when there is to be none.
+  std::optional<resources::KafkaCluster> parsed{};
+  std::map<std::string, std::int32_t> factors{};  // That KafkaTopics ask for, by topic.
+};
+
+// REQUIRES of both: the resource is valid.
+void add_cluster_steps(const Target& target, Steps& steps);
+void add_topic_steps(const Resource& resource, const Target& target, Steps& steps);
+
+}  // namespace penstock::plan

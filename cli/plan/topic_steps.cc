@@ -1,0 +1,199 @@
+#include <fmt/format.h>
+
+#include "cli/plan/steps.h"
+#include "cli/words.h"
+#include "operator/resources/allowed_namespaces.h"
+#include "operator/resources/changes.h"
+
+namespace penstock::plan {
+
+namespace {
+
+using cli::counted;
+using resources::Configs;
+using resources::KafkaTopic;
+
+constexpr const char* kMinIsr = "min.insync.replicas";
+
+// A topic as Kafka has it or, where that cannot be asked, as its resource's status says.
+struct LiveTopic {
+  std::int32_t partitions = 0;
+  std::int32_t factor = 0;
+  Configs configs;  // Its own.
+  const view::Topic* view = nullptr;
+  const view::Configs* weighty = nullptr;
+};
+
+std::optional<LiveTopic> find_live(const std::string& name, const Json& before, const LiveCluster& cluster) {
+  LiveTopic live{kube::int_at(before, "/status/partitions").value_or(0),
+                 kube::int_at(before, "/status/replicationFactor").value_or(0),
+                 kube::text_map(kube::object_at(before, "/status/config"))};
+  if (!cluster.kafka) return live.partitions == 0 ? std::nullopt : std::optional(live);
+  live.view = cluster.kafka->cluster.topic(name);
+  if (live.view == nullptr) return std::nullopt;
+  live.partitions = static_cast<std::int32_t>(live.view->partitions.size());
+  live.factor = static_cast<std::int32_t>(live.view->replication_factor());
+  const auto set = cluster.kafka->set.find(name);
+  const auto weighty = cluster.kafka->weighty.find(name);
+  if (set == cluster.kafka->set.end() || set->second.error || weighty == cluster.kafka->weighty.end())
+    return live;
+  live.weighty = &weighty->second;
+  live.configs.clear();
+  for (const view::Config& config : set->second.configs) {
+    if (config.source == view::ConfigSource::kTopic) live.configs[config.name] = config.value.value_or("");
+  }
+  return live;
+}
+
+// What counts for the topic now, or without a value of its own; none when that is not known.
+std::optional<std::string> effective(const LiveTopic& live, const std::string& name, bool is_reset) {
+  const view::Config* config = live.weighty == nullptr ? nullptr : live.weighty->find(name);
+  if (config == nullptr)
+    return is_reset || !live.configs.contains(name) ? std::nullopt : std::optional(live.configs.at(name));
+  if (!is_reset) return config->value;
+  for (const view::ConfigValue& synonym : config->synonyms) {
+    if (synonym.source == view::ConfigSource::kTopic || !synonym.value) continue;
+    const std::int64_t unit = synonym.name.ends_with(".hours")     ? 3'600'000
+                              : synonym.name.ends_with(".minutes") ? 60'000
+                                                                   : 1;
+    return unit == 1 ? *synonym.value : std::to_string(std::atoi(synonym.value->c_str()) * unit);
+  }
+  return std::nullopt;
+}
+
+Effect effect_of(const std::string& name, const std::optional<std::string>& from,
+                 const std::optional<std::string>& to) {
+  if (name != "cleanup.policy" && name != "retention.ms" && name != "retention.bytes") return Effect::kChange;
+  if (!from || !to) return Effect::kUnknown;
+  if (name == "cleanup.policy") {
+    const auto is_new = [&](const char* policy) { return to->contains(policy) && !from->contains(policy); };
+    return is_new("delete") || is_new("compact") ? Effect::kLoss : Effect::kChange;
+  }
+  // Below 0 there is no limit.
+  const auto limit = [](const std::string& text) {
+    return static_cast<std::uint64_t>(std::max(std::atoll(text.c_str()), -1LL));
+  };
+  return limit(*to) < limit(*from) ? Effect::kLoss : Effect::kChange;
+}
+
+void add_config_steps(const KafkaTopic& topic, const Json& before, const LiveTopic& live, Steps& steps) {
+  const Configs own = resources::own_configs(before, live.configs);
+  for (const auto& [name, value] :
+       resources::config_changes(topic.config, live.configs, own, topic.is_exclusive)) {
+    const auto from = effective(live, name, false);
+    const auto to = value ? value : effective(live, name, true);
+    const Effect effect = effect_of(name, from, to);
+    steps.push_back(
+        {effect, fmt::format("topic {}: {}: {} -> {}{}", topic.topic_name, name, from.value_or("its default"),
+                             to.value_or("its default"),
+                             effect == Effect::kLoss      ? "; records that it keeps now may be deleted"
+                             : effect == Effect::kUnknown ? "; whether that deletes records is not known"
+                                                          : "")});
+  }
+}
+
+void add_factor_steps(const KafkaTopic& topic, const LiveTopic& live, Steps& steps) {
+  const std::int32_t factor = topic.replication_factor.value_or(live.factor);
+  std::int64_t copies = std::int64_t{std::max(factor - live.factor, 0)} * live.partitions;
+  std::optional<std::int64_t> bytes;
+  if (live.view != nullptr && topic.replication_factor) {
+    copies = 0;
+    if (live.view->bytes()) bytes = 0;
+    for (const view::Partition& partition : live.view->partitions) {
+      const auto more =
+          std::max<std::int64_t>(factor - std::ssize(partition.replicas) + std::ssize(partition.removing), 0);
+      copies += more;
+      if (bytes) *bytes += more * *partition.bytes();
+    }
+  }
+  if (factor == live.factor && copies == 0) return;
+  const std::string text =
+      fmt::format("topic {}: {} -> {}", topic.topic_name, live.factor, counted(factor, "replica"));
+  if (copies == 0) return steps.push_back({Effect::kChange, text});
+  steps.push_back({Effect::kMove,
+                   fmt::format("{}; {} to copy, {}", text, counted(copies, "replica"),
+                               bytes ? cli::size_text(bytes) : "of unknown size"),
+                   {},
+                   bytes});
+}
+
+// Empty when there is nothing against it.
+std::string why_not(const KafkaTopic& topic, const std::optional<LiveTopic>& live, const Target& target) {
+  if (!target.parsed)
+    return fmt::format("there is no valid KafkaCluster {}, nor is one in the manifests", topic.cluster.key());
+  if (topic.cluster.ns != topic.meta.ns &&
+      !resources::may_have_topic(target.after, topic.meta.ns, topic.topic_name))
+    return fmt::format("spec.allowedNamespaces of {} does not let namespace {} have topic {}",
+                       topic.cluster.key(), topic.meta.ns, topic.topic_name);
+  const std::int32_t brokers = target.parsed->brokers();
+  const std::int32_t factor = topic.replication_factor.value_or(
+      live ? live->factor : target.parsed->default_replication_factor(brokers));
+  if (topic.replication_factor > brokers)
+    return fmt::format("{} need as many brokers, and there are to be {}", counted(factor, "replica"),
+                       brokers);
+  if (live && topic.partitions.value_or(live->partitions) < live->partitions)
+    return fmt::format("the topic has {} partitions, and Kafka cannot lower that to {}", live->partitions,
+                       *topic.partitions);
+  std::optional<std::string> min_isr;
+  if (live && factor < live->factor) min_isr = effective(*live, kMinIsr, topic.is_exclusive);
+  if (topic.config.contains(kMinIsr)) min_isr = topic.config.at(kMinIsr);
+  if (min_isr && std::atoi(min_isr->c_str()) > factor)
+    return fmt::format("min.insync.replicas would be {}, more than its {}; lower spec.minInSyncReplicas",
+                       *min_isr, counted(factor, "replica"));
+  return {};
+}
+
+void add_deletion_steps(const KafkaTopic& topic, const std::optional<LiveTopic>& live, Steps& steps) {
+  if (!live) return;
+  if (topic.is_retained)
+    return steps.push_back(
+        {Effect::kNote, fmt::format("topic {} stays, with its records", topic.topic_name)});
+  const auto bytes = live->view == nullptr ? std::nullopt : live->view->bytes();
+  steps.push_back(
+      {Effect::kLoss,
+       fmt::format("topic {} is deleted with its records{}, when the cluster's undelete window ends",
+                   topic.topic_name, bytes ? " (" + cli::size_text(bytes) + ")" : ""),
+       {},
+       bytes});
+}
+
+}  // namespace
+
+void add_topic_steps(const Resource& resource, const Target& target, Steps& steps) {
+  const auto topic = KafkaTopic::parse(resource.either());
+  if (!topic) return steps.push_back({Effect::kUnknown, topic.error().what()});
+  const auto live = find_live(topic->topic_name, resource.before, target.live);
+  if (resource.after.is_null()) return add_deletion_steps(*topic, live, steps);
+  if (topic->is_suspended)
+    return steps.push_back({Effect::kNote, "it is suspended: the topic is left as it is"});
+  if (std::string why = why_not(*topic, live, target); !why.empty())
+    return steps.push_back({Effect::kRefusal, std::move(why)});
+  if (!live) {
+    const bool is_sure = target.live.kafka || target.live.resource.is_null();
+    const auto& cluster = *target.parsed;
+    const auto partitions = topic->partitions ? topic->partitions : cluster.topic_defaults.partitions;
+    steps.push_back(
+        {Effect::kChange,
+         fmt::format("topic {} is created: {}, {}", topic->topic_name,
+                     partitions ? counted(*partitions, "partition") : "the cluster's default of partitions",
+                     counted(topic->replication_factor.value_or(
+                                 cluster.default_replication_factor(cluster.brokers())),
+                             "replica"))});
+    if (!is_sure)
+      steps.push_back(
+          {Effect::kUnknown, "if it is there already it is adopted and changed; Kafka was not asked"});
+    return;
+  }
+  if (resource.before.is_null())
+    steps.push_back(
+        {Effect::kNote, fmt::format("topic {} is there already, and is adopted", topic->topic_name)});
+  if (topic->partitions > live->partitions) {
+    steps.push_back({Effect::kChange,
+                     fmt::format("topic {}: {} -> {} partitions; keys may go to other partitions than before",
+                                 topic->topic_name, live->partitions, *topic->partitions)});
+  }
+  add_config_steps(*topic, resource.before, *live, steps);
+  add_factor_steps(*topic, *live, steps);
+}
+
+}  // namespace penstock::plan

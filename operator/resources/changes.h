@@ -1,0 +1,54 @@
+// What a change of a resource changes: what the operator does by, and `penstock plan` tells beforehand.
+//
+// Threads: pure functions.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/config.h"
+#include "operator/resources/desired.h"
+
+namespace penstock::resources {
+
+using Configs = std::map<std::string, std::string>;
+// None to reset one.
+using ConfigChanges = std::map<std::string, std::optional<std::string>>;
+
+// Of a KafkaTopic's status: what the operator has set, and what it was about to.
+inline constexpr const char* kSetRecord = "config";
+inline constexpr const char* kPendingRecord = "pendingConfig";
+
+// Of a topic's `live` properties, those that the operator has set.
+Configs own_configs(const Json& kafka_topic, const Configs& live);
+// What makes them `wanted`. Of the others it resets only those that are its `own`, unless `is_exclusive`.
+ConfigChanges config_changes(const Configs& wanted, const Configs& live, const Configs& own,
+                             bool is_exclusive);
+
+// The topic configs that say which replicas are throttled.
+inline constexpr const char* kLeaderMarks = "leader.replication.throttled.replicas";
+inline constexpr const char* kFollowerMarks = "follower.replication.throttled.replicas";
+// Among a topic's marks, for a broker that there cannot be: "1:2147483647" says that its min.insync.replicas
+// is 1 for the time of the move, and goes with the marks. It is written and erased together with that.
+inline constexpr std::string_view kLoweredFor = ":2147483647";
+// The min.insync.replicas that a topic has for its move; empty when it has none for that.
+std::string lowered_min_isr(const Configs& configs);
+// Whether a topic has this of `configs`, its own, only while its replicas are moved.
+bool is_of_move(std::string_view config, const Configs& configs);
+
+// The ConfigMap that a pod has its configuration from, by the pod's spec; empty when there is none.
+std::string mounted_config(const Json& pod_spec);
+// The properties for which a broker that was `started` with these restarts. `live`: those that are set while
+// it runs.
+std::vector<std::string> outdated_properties(const base::Properties& started, const base::Properties& wanted,
+                                             const Configs& live);
+// The fields of a pod template that a pod, or another template, does not have so: "image", "resources".
+std::vector<std::string> changed_fields(const Json& pod_template, const Json& pod);
+
+// Whether the nodes are to have TLS between them.
+bool wants_node_tls(const KafkaCluster& cluster, const ClusterIdentity& identity);
+
+}  // namespace penstock::resources

@@ -13,6 +13,7 @@
 
 #include <fmt/core.h>
 
+#include "base/disk_calls.h"
 #include "base/open_files.h"
 
 namespace penstock::base {
@@ -30,6 +31,7 @@ class PosixFile : public File {
   PosixFile& operator=(const PosixFile&) = delete;
 
   Result<std::size_t> read_at(std::int64_t position, std::span<std::uint8_t> bytes) override {
+    const DiskCall call(DiskCall::kRead);
     std::size_t done = 0;
     while (done < bytes.size()) {
       const ssize_t got =
@@ -57,6 +59,7 @@ class PosixFile : public File {
   }
 
   Result<> write_at(std::int64_t position, ByteSpan bytes) override {
+    const DiskCall call(DiskCall::kWrite);
     std::size_t done = 0;
     while (done < bytes.size()) {
       const ssize_t put = ::pwrite(descriptor_, bytes.data() + done, bytes.size() - done,
@@ -81,6 +84,7 @@ class PosixFile : public File {
   }
 
   Result<> sync() override {
+    const DiskCall call(DiskCall::kFlush);
     if (::fdatasync(descriptor_) != 0) return fail_with("fdatasync");
     return {};
   }
@@ -128,6 +132,7 @@ class DirectFile final : public PosixFile {
 
   Result<std::size_t> read_at(std::int64_t position, std::span<std::uint8_t> bytes) override {
     if (bytes.empty()) return std::size_t{0};
+    const DiskCall call(DiskCall::kRead);
     const std::size_t skip_first = static_cast<std::size_t>(position) % kBlockBytes;
     const std::size_t blocks = (skip_first + bytes.size() + kBlockBytes - 1) / kBlockBytes;
     const std::size_t room = std::min(blocks * kBlockBytes, kDirectBytesMax);
@@ -244,6 +249,7 @@ bool PosixDisk::exists(const std::string& path) {
 }
 
 Result<> PosixDisk::sync_directory(const std::string& path) {
+  const DiskCall call(DiskCall::kFlush);
   const int descriptor = open_with_spares(path, O_RDONLY | O_DIRECTORY);
   if (descriptor < 0) return fail_at("open", path);
   const int status = ::fsync(descriptor);

@@ -2,12 +2,15 @@
 
 #include <array>
 #include <atomic>
+#include <map>
 #include <memory>
 #include <mutex>
 
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
+#include "base/json_string.h"
+#include "base/log_control.h"
 #include "base/log_limit.h"
 #include "base/metrics.h"
 
@@ -32,12 +35,36 @@ spdlog::level::level_enum spdlog_level(LogLevel level) {
 Counter left_out("penstock_log_lines_left_out_total",
                  "Log lines left out because there were too many alike.");
 std::atomic<bool> is_unlimited = false;
+std::atomic<bool> is_json = false;
+constexpr const char* kTextPattern = "%Y-%m-%dT%H:%M:%S.%eZ %^%-5l%$ %v";
+constexpr const char* kJsonPattern = R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ","level":"%l",%v})";
+
+// The lowest of all levels: what is below it is not even formatted.
+std::atomic<LogLevel> lowest_level = LogLevel::kInfo;
+
+struct Levels {
+  std::mutex mutex;
+  LogLevel common = LogLevel::kInfo;
+  std::map<std::string, LogLevel, std::less<>> of_modules;
+
+  void find_lowest() const {
+    LogLevel lowest = common;
+    for (const auto& [module, level] : of_modules) lowest = std::min(lowest, level);
+    lowest_level = lowest;
+  }
+};
+
+Levels& levels() {
+  static Levels instance;
+  return instance;
+}
 
 spdlog::logger& sink() {
   static const auto instance = [] {
     auto made =
         std::make_shared<spdlog::logger>("penstock", std::make_shared<spdlog::sinks::stderr_sink_mt>());
-    made->set_pattern("%Y-%m-%dT%H:%M:%S.%eZ %^%-5l%$ %v", spdlog::pattern_time_type::utc);
+    made->set_pattern(kTextPattern, spdlog::pattern_time_type::utc);
+    made->set_level(spdlog::level::debug);
     made->flush_on(spdlog::level::debug);
     return made;
   }();
@@ -57,8 +84,8 @@ bool admit(LogLevel level, std::string_view module, std::string_view text) {
     return false;
   }
   for (const auto& [of, beginning, lines] : limit.take_left_out(module, text, now)) {
-    sink().log(spdlog_level(level), "{}: {} more lines were left out that begin with: {}", of, lines,
-               beginning);
+    write_log_always(level, of,
+                     fmt::format("{} more lines were left out that begin with: {}", lines, beginning));
   }
   return true;
 }
@@ -67,7 +94,32 @@ bool admit(LogLevel level, std::string_view module, std::string_view text) {
 
 void set_log_unlimited() { is_unlimited = true; }
 
-void set_log_level(LogLevel level) { sink().set_level(spdlog_level(level)); }
+void set_log_format(LogFormat format) {
+  is_json = format == LogFormat::kJson;
+  sink().set_pattern(is_json ? kJsonPattern : kTextPattern, spdlog::pattern_time_type::utc);
+}
+
+void set_log_level(LogLevel level) {
+  const std::lock_guard lock(levels().mutex);
+  levels().common = level;
+  levels().find_lowest();
+}
+
+void set_module_log_level(std::string_view module, std::optional<LogLevel> level) {
+  const std::lock_guard lock(levels().mutex);
+  if (level) {
+    levels().of_modules[std::string(module)] = *level;
+  } else {
+    levels().of_modules.erase(std::string(module));
+  }
+  levels().find_lowest();
+}
+
+LogLevel log_level_of(std::string_view module) {
+  const std::lock_guard lock(levels().mutex);
+  const auto own = levels().of_modules.find(module);
+  return own == levels().of_modules.end() ? levels().common : own->second;
+}
 
 Result<LogLevel> parse_log_level(std::string_view text) {
   if (text == "debug") return LogLevel::kDebug;
@@ -78,10 +130,15 @@ Result<LogLevel> parse_log_level(std::string_view text) {
               fmt::format("log level '{}': expected debug, info, warn or error", text));
 }
 
-bool is_logged(LogLevel level) { return sink().should_log(spdlog_level(level)); }
+bool is_logged(LogLevel level) { return level >= lowest_level.load(std::memory_order_relaxed); }
 
 void write_log(LogLevel level, std::string_view module, std::string_view text) {
-  if (admit(level, module, text)) sink().log(spdlog_level(level), "{}: {}", module, text);
+  if (level >= log_level_of(module) && admit(level, module, text)) write_log_always(level, module, text);
+}
+
+void write_log_always(LogLevel level, std::string_view module, std::string_view text) {
+  if (!is_json) return sink().log(spdlog_level(level), "{}: {}", module, text);
+  sink().log(spdlog_level(level), R"("module":{},"message":{})", json_string(module), json_string(text));
 }
 
 }  // namespace penstock::base

@@ -1,5 +1,6 @@
 #include "base/net/http_server.h"
 
+#include <algorithm>
 #include <array>
 #include <list>
 #include <optional>
@@ -27,6 +28,8 @@ constexpr base::Logger log("http");
 constexpr auto kRequestTime = std::chrono::seconds(10);
 constexpr std::uint32_t kHeaderBytesMax = 8 * 1024;
 constexpr std::size_t kUnreadBytesMax = 64 * 1024;
+// Of a long answer; then others have their turn.
+constexpr std::size_t kWriteBytesMax = 128 * 1024;
 constexpr std::size_t kConnectionsMax = 64;
 constexpr auto kAcceptBackOff = base::milliseconds(100);
 
@@ -163,16 +166,27 @@ class Session final : public std::enable_shared_from_this<Session<Server>>, publ
   void write(HttpReply reply, bool keep_alive) {
     begin_waiting();
     const auto reason = http::obsolete_reason(http::int_to_status(static_cast<unsigned>(reply.status)));
-    response_ = fmt::format("HTTP/1.1 {} {}\r\nContent-Type: {}\r\n{}{}Content-Length: {}\r\n\r\n{}",
-                            reply.status, text_of(reason), reply.content_type, reply.headers,
-                            keep_alive ? "" : "Connection: close\r\n", reply.body.size(), reply.body);
+    std::size_t size = reply.body.size();
+    for (const auto& text : reply.shared) size += text->size();
+    response_.assign(reply.shared.rbegin(), reply.shared.rend());
+    response_.push_back(std::make_shared<const std::string>(
+        fmt::format("HTTP/1.1 {} {}\r\nContent-Type: {}\r\n{}{}Content-Length: {}\r\n\r\n{}", reply.status,
+                    text_of(reason), reply.content_type, reply.headers,
+                    keep_alive ? "" : "Connection: close\r\n", size, reply.body)));
     write_from(0, keep_alive);
   }
 
+  // `done` is what was written of the next text.
   void write_from(std::size_t done, bool keep_alive) {
     if (!place_) return;
-    while (done < response_.size()) {
-      const iovec rest{response_.data() + done, response_.size() - done};
+    while (!response_.empty()) {
+      const std::string& text = *response_.back();
+      if (done == text.size()) {
+        response_.pop_back();
+        done = 0;
+        continue;
+      }
+      const iovec rest{const_cast<char*>(text.data()) + done, std::min(text.size() - done, kWriteBytesMax)};
       const auto sent = channel_->try_write({&rest, 1}, false);
       if (!sent || sent->is_closed) return drop();
       if (sent->would_block) {
@@ -180,6 +194,10 @@ class Session final : public std::enable_shared_from_this<Session<Server>>, publ
             [self = this->shared_from_this(), done, keep_alive] { self->write_from(done, keep_alive); });
       }
       done += sent->bytes;
+      if (done < text.size()) {
+        return server_->reactor.post(
+            [self = this->shared_from_this(), done, keep_alive] { self->write_from(done, keep_alive); });
+      }
     }
     if (!keep_alive) return drop();
     read();
@@ -189,7 +207,7 @@ class Session final : public std::enable_shared_from_this<Session<Server>>, publ
   const std::shared_ptr<Server> server_;
   std::string unread_;
   std::optional<http::request_parser<http::string_body>> parser_;
-  std::string response_;
+  std::vector<std::shared_ptr<const std::string>> response_;  // The next to be written last.
   aio::TimerId timer_{};
   std::optional<std::list<Waiter*>::iterator> place_;  // In the server's waiters.
 };

@@ -10,6 +10,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/aio/asio_reactor.h"
 #include "base/aio/task.h"
@@ -34,6 +35,8 @@ struct HttpReply {
   std::string content_type = "text/plain; charset=utf-8";
   std::string body;
   std::string headers{};  // Further ones, each with its "\r\n". Nothing that a client has sent.
+  // Follow the body, and are not copied: many who read slowly hold one text. None is null.
+  std::vector<std::shared_ptr<const std::string>> shared{};
 };
 
 struct HttpServerOptions {

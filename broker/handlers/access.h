@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "broker/handlers/handler.h"
+#include "broker/handlers/request_log.h"
 #include "broker/handlers/services.h"
 #include "broker/security/authorizer.h"
 #include "kafka/error_codes.h"
@@ -14,6 +15,7 @@ namespace penstock::handlers {
 
 inline bool may(const RequestContext& context, security::Operation operation, security::ResourceKind kind,
                 std::string_view name) {
+  if (context.trace != nullptr) context.trace->note(kind, name);
   return context.services.authorizer->authorize(
       {context.principal, context.client_host, operation, kind, name});
 }
@@ -31,6 +33,7 @@ inline bool may_on_cluster(const RequestContext& context, security::Operation op
 // Where a no refuses nothing, and is not logged: it shortens a list, or another right may do.
 inline bool has_right(const RequestContext& context, security::Operation operation,
                       security::ResourceKind kind, std::string_view name) {
+  if (context.trace != nullptr) context.trace->note(kind, name);
   return context.services.authorizer->authorize(
       {context.principal, context.client_host, operation, kind, name, /*is_logged=*/false});
 }

@@ -1,5 +1,5 @@
 // What AlterConfigs and IncrementalAlterConfigs have in common: resources that the principal may not alter
-// are refused here, the rest is asked of the controller.
+// are refused here, the levels of loggers are set here, the rest is asked of the controller.
 #pragma once
 
 #include <optional>
@@ -8,6 +8,7 @@
 
 #include "broker/handlers/ask_controller.h"
 #include "broker/handlers/config_access.h"
+#include "broker/handlers/loggers.h"
 #include "broker/metadata/broker_change.h"
 #include "broker/metadata/image_source.h"
 #include "kafka/error_codes.h"
@@ -37,23 +38,45 @@ metadata::Refused check_broker_changes(const RequestContext& context, const Reso
   return {};
 }
 
+// All of a resource's changes, or none.
+template <typename Resource>
+metadata::Refused alter_loggers(const RequestContext& context, const Resource& resource, bool is_check) {
+  if (auto refused = check_loggers_node(context.services.node_id, resource.resource_name)) return refused;
+  std::vector<LoggerChange> changes;
+  for (const auto& config : resource.configs) {
+    if constexpr (requires { config.config_operation; }) {
+      changes.push_back({config.name, config.config_operation, config.value.value_or("")});
+    } else {
+      return {kafka::ErrorCode::kInvalidRequest, "Unknown resource type 8"};
+    }
+  }
+  if (auto refused = check_logger_changes(changes)) return refused;
+  if (!is_check)
+    change_loggers(changes, context.principal, context.services.request_log, context.reactor.now());
+  return {};
+}
+
 // The context is the caller's until the task ends.
 template <typename Request, typename Response = typename Request::Response>
 aio::Task<Response> alter_resources(RequestContext& context, Request request) {
   using Result = typename Response::AlterConfigsResourceResponse;
-  const auto refuse = [&context](const auto& resource) -> std::optional<Result> {
+  const auto refuse = [&context,
+                       is_check = request.validate_only](const auto& resource) -> std::optional<Result> {
     metadata::Refused refused;
     refused.code = check_config_access(context, security::Operation::kAlterConfigs, resource.resource_type,
                                        resource.resource_name);
+    const bool is_of_loggers =
+        static_cast<metadata::ResourceType>(resource.resource_type) == metadata::ResourceType::kBrokerLogger;
     if (refused) {
       refused.message = kafka::error_message(refused.code);
+    } else if (is_of_loggers) {
+      refused = alter_loggers(context, resource, is_check);
     } else {
       refused = check_broker_changes(context, resource);
     }
-    if (!refused) return std::nullopt;
+    if (!refused && !is_of_loggers) return std::nullopt;
     Result result;
-    result.error_code = kafka::to_wire(refused.code);
-    result.error_message = std::move(refused.message);
+    refused.tell(result);
     result.resource_type = resource.resource_type;
     result.resource_name = resource.resource_name;
     return result;

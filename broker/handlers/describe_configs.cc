@@ -5,6 +5,7 @@
 #include <set>
 
 #include "broker/handlers/config_access.h"
+#include "broker/handlers/loggers.h"
 #include "broker/metadata/config_view.h"
 #include "broker/metadata/image_source.h"
 #include "kafka/error_codes.h"
@@ -76,6 +77,19 @@ Entries broker_entries(const RequestContext& context, const metadata::MetadataIm
   return config.describe_broker(image, kafka::NodeId(id));
 }
 
+Entries logger_entries(const RequestContext& context, const Wanted& wanted) {
+  if (auto refusal = check_loggers_node(context.services.node_id, wanted.resource_name))
+    return std::unexpected(refused(wanted, refusal.code, std::move(refusal.message)));
+  std::vector<metadata::ConfigEntry> found;
+  for (const auto& [name, level] : logger_levels(context.services.request_log, context.reactor.now())) {
+    found.push_back({.name = std::string(name),
+                     .value = std::string(level),
+                     .source = metadata::ConfigSource::kDynamicBrokerLogger,
+                     .type = {}});
+  }
+  return found;
+}
+
 Entries entries(const RequestContext& context, const metadata::MetadataImage& image, const Wanted& wanted) {
   const ErrorCode error =
       check_config_access(context, Operation::kDescribeConfigs, wanted.resource_type, wanted.resource_name);
@@ -95,7 +109,7 @@ Entries entries(const RequestContext& context, const metadata::MetadataImage& im
       return context.services.config->describe_other(
           image, {static_cast<ResourceType>(wanted.resource_type), wanted.resource_name});
     case ResourceType::kBrokerLogger:
-      return std::vector<metadata::ConfigEntry>{};
+      return logger_entries(context, wanted);
     case ResourceType::kUnknown:
       break;
   }

@@ -5,9 +5,11 @@
 #include <algorithm>
 
 #include "base/memory_budget.h"
+#include "base/metrics.h"
 #include "broker/handlers/access.h"
 #include "broker/handlers/fetch_session.h"
 #include "broker/handlers/partition_lookup.h"
+#include "broker/handlers/topic_tally.h"
 #include "broker/metadata/image_source.h"
 #include "broker/replication/fetch.h"
 #include "broker/replication/replica_manager.h"
@@ -25,6 +27,10 @@ using replication::FetchOutcome;
 using replication::Isolation;
 using security::Operation;
 using PartitionData = FetchResponse::PartitionData;
+
+base::CounterArray errors("penstock_fetch_errors_total", "Partitions of Fetch requests that got an error.",
+                          "error",
+                          [](std::size_t code) { return kafka::error_name(static_cast<ErrorCode>(code)); });
 
 // Nobody waits longer, whatever the request says.
 constexpr std::int32_t kWaitMsMax = 300'000;
@@ -164,6 +170,7 @@ class Fetch {
     const std::int32_t index = target.partition.partition;
     const ErrorCode error = check(session, target, plan);
     if (error == ErrorCode::kNone) return true;
+    count_error(error);
     results_[i] = refused(index, error);
     return false;
   }
@@ -174,6 +181,8 @@ class Fetch {
     const TopicLookup topic = look_up_topic(*image_, target.topic, target.topic_id, session.has_topic_ids);
     if (session.has_topic_ids && topic.error != ErrorCode::kNone) return topic.error;
     const std::string_view name = topic.topic ? std::string_view(topic.topic->name) : target.topic;
+    if (terms_.is_follower() && context_.trace != nullptr)
+      context_.trace->note(security::ResourceKind::kTopic, name);
     if (!terms_.is_follower() && !may_read(name)) return ErrorCode::kTopicAuthorizationFailed;
     if (topic.error != ErrorCode::kNone) return topic.error;
     const PartitionLookup found =
@@ -231,8 +240,24 @@ class Fetch {
     return request_.rack_id;
   }
 
+  void count_error(ErrorCode error) const {
+    errors.add(static_cast<std::size_t>(kafka::to_wire(error)));
+    if (context_.trace != nullptr) context_.trace->note_error(error);
+  }
+
+  // REQUIRES: check() has found the target's topic.
+  void count(const FetchContext& session, const FetchTarget& target, const replication::ReadOutcome& read) {
+    if (!read.is_ok()) count_error(read.error);
+    if (context_.tally == nullptr) return;
+    if (!session.has_topic_ids && (counted_ == nullptr || counted_->name != target.topic))
+      counted_ = image_->topic(target.topic).get();
+    context_.tally->of(session.has_topic_ids ? target.topic_id : counted_->id)
+        .count_fetch(read.error, read.records.size(), context_.is_of_follower);
+  }
+
   void fill(const FetchContext& session, std::size_t i, FetchOutcome& outcome) {
     const FetchTarget& target = session.targets[i];
+    count(session, target, outcome.read);
     results_[i] = answer_of(target.partition.partition, outcome, terms_.isolation);
     if (context_.api_version < 12 || !tells_leader(outcome.read.error)) return;
     const TopicLookup topic = look_up_topic(*image_, target.topic, target.topic_id, session.has_topic_ids);
@@ -267,6 +292,7 @@ class Fetch {
   const std::string rack_;
   metadata::ImagePtr image_;
   std::optional<std::string_view> readable_;  // Of the image, or of the session's targets.
+  const metadata::Topic* counted_ = nullptr;  // Of the image.
   std::vector<PartitionData> results_;
   std::vector<std::int32_t> leaders_;  // Per target, who leads it when we do not; else -1.
 };

@@ -35,6 +35,8 @@ namespace penstock::handlers {
 // Which listeners serve an API.
 enum class ListenerKind : std::uint8_t { kBroker = 1, kController = 2, kBoth = 3 };
 
+class RequestTrace;
+class TopicTally;
 struct Services;  // What handlers work with: broker/handlers/services.h.
 
 // Who sent a request, over which connection.
@@ -55,6 +57,8 @@ struct RequestContext {
   std::int32_t fetch_bytes_max = INT32_MAX;  // What its quota leaves a consumer; 0: it is to wait.
   bool is_of_follower = false;               // Set by Fetch: no client's quota counts it.
   bool is_from_envelope = false;
+  TopicTally* tally = nullptr;    // Of this reactor; null: nothing is counted.
+  RequestTrace* trace = nullptr;  // Null unless the request log may want it.
 };
 
 // The encoded response body, ready to be framed.

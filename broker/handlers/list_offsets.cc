@@ -1,4 +1,5 @@
-// ListOffsets: the offset at a time, or at one of the special times (KIP-79, KIP-734, KIP-405, KIP-1023).
+// ListOffsets: the offset at a time, or at one of the special times (KIP-79, KIP-734, KIP-405, KIP-1023). For
+// other brokers also the time at an offset (replication/time_of_offset.h).
 #include <map>
 #include <set>
 #include <string_view>
@@ -6,6 +7,7 @@
 #include "broker/handlers/access.h"
 #include "broker/handlers/partition_lookup.h"
 #include "broker/metadata/image_source.h"
+#include "broker/replication/time_of_offset.h"
 #include "broker/replication/visit.h"
 #include "kafka/messages/list_offsets_request.h"
 #include "kafka/messages/list_offsets_response.h"
@@ -88,8 +90,16 @@ class ListOffsets {
   }
 
  private:
+  std::optional<kafka::Offset> asked_offset(std::int64_t timestamp) const {
+    return is_of_broker_ ? replication::offset_in_question(timestamp) : std::nullopt;
+  }
+
   // On the reactor of the set.
   aio::Task<> look_up(std::size_t i, replication::PartitionSet& set) {
+    if (const auto offset = asked_offset(wanted_[i].timestamp)) {
+      answers_[i] = co_await replication::find_time_of(set, keys_[i], *offset, deadline_);
+      co_return;
+    }
     answers_[i] = co_await set.find_offset(keys_[i], wanted_[i].timestamp, isolation_of(request_),
                                            wanted_[i].leader_epoch);
   }
@@ -103,7 +113,7 @@ class ListOffsets {
       Row& row = response.partitions.emplace_back();
       row.partition_index = partition.partition_index;
       ErrorCode error = is_allowed ? topic.error : ErrorCode::kTopicAuthorizationFailed;
-      if (error != ErrorCode::kTopicAuthorizationFailed) {
+      if (error != ErrorCode::kTopicAuthorizationFailed && !asked_offset(partition.timestamp)) {
         if (duplicates.contains(partition.partition_index)) {
           error = ErrorCode::kInvalidRequest;
         } else if (is_too_new(partition.timestamp, context_.api_version)) {
@@ -143,6 +153,9 @@ class ListOffsets {
   RequestContext& context_;
   const ListOffsetsRequest request_;
   const metadata::ImagePtr image_;
+  const bool is_of_broker_ =
+      request_.replica_id >= 0 && has_cluster_right(context_, Operation::kClusterAction);
+  const base::MonoTime deadline_ = context_.reactor.now() + base::milliseconds(request_.timeout_ms);
   ListOffsetsResponse response_;
   std::vector<replication::PartitionKey> keys_;
   std::vector<Wanted> wanted_;  // One per key.

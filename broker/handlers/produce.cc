@@ -6,9 +6,11 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "base/metrics.h"
 #include "broker/coordinator/runtime/internal_topics.h"
 #include "broker/handlers/access.h"
 #include "broker/handlers/partition_lookup.h"
+#include "broker/handlers/topic_tally.h"
 #include "broker/handlers/topic_view.h"
 #include "broker/metadata/image_source.h"
 #include "broker/replication/replica_manager.h"
@@ -28,6 +30,9 @@ using security::Operation;
 using PartitionResponse = ProduceResponse::PartitionProduceResponse;
 
 constexpr base::Logger log("handlers");
+base::CounterArray errors("penstock_produce_errors_total",
+                          "Partitions of Produce requests that got an error.", "error",
+                          [](std::size_t code) { return kafka::error_name(static_cast<ErrorCode>(code)); });
 constexpr std::int16_t kFirstVersionWithTopicIds = 13;
 // The one client that may write to internal topics, as in Kafka.
 constexpr std::string_view kAdminClient = "__admin_client";
@@ -61,6 +66,7 @@ class Produce {
           co_await context_.services.replicas->produce(context_.reactor, std::move(batch_));
       for (std::size_t i = 0; i < outcomes.size(); ++i) fill(rows_[i], outcomes[i]);
     }
+    count_errors();
     co_return reply();
   }
 
@@ -71,6 +77,8 @@ class Produce {
     std::size_t partition;
     std::int32_t leader_id;
     std::int32_t leader_epoch;
+    base::Uuid topic_id;
+    std::size_t bytes;
   };
 
   // The batches themselves say whether they are transactional: the request need not name the id
@@ -138,7 +146,9 @@ class Produce {
     rows_.push_back({.topic = response_.responses.size() - 1,
                      .partition = response_.responses.back().partition_responses.size() - 1,
                      .leader_id = found.leader_id,
-                     .leader_epoch = found.leader_epoch});
+                     .leader_epoch = found.leader_epoch,
+                     .topic_id = topic.id,
+                     .bytes = records.size()});
   }
 
   void note_transaction(base::ByteSpan records) {
@@ -180,7 +190,22 @@ class Produce {
     }
   }
 
+  void count_errors() const {
+    for (const auto& topic : response_.responses) {
+      for (const PartitionResponse& row : topic.partition_responses) {
+        if (row.error_code == 0) continue;
+        errors.add(static_cast<std::size_t>(row.error_code));
+        if (context_.trace != nullptr) context_.trace->note_error(static_cast<ErrorCode>(row.error_code));
+      }
+    }
+  }
+
   void fill(const Row& where, const AppendOutcome& outcome) {
+    if (context_.tally != nullptr) {
+      context_.tally->of(where.topic_id)
+          .count_produce(outcome.error, where.bytes,
+                         outcome.end_offset.value() - outcome.base_offset.value());
+    }
     PartitionResponse& row = response_.responses[where.topic].partition_responses[where.partition];
     row.base_offset = outcome.base_offset.value();
     row.log_append_time_ms = outcome.log_append_time_ms;

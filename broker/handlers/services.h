@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "broker/handlers/handler.h"
 
@@ -34,6 +35,7 @@ namespace penstock::handlers {
 class FetchSessions;
 class MutationQuotas;
 class ProducerIds;
+class RequestLog;
 struct HandlerConfig;
 
 // A controller listener has Services of its own: `controller` is then this node, and what only brokers have
@@ -57,6 +59,8 @@ struct Services {
   const metadata::BrokerConfigView* config = nullptr;
   const HandlerConfig* handler_config = nullptr;
   const coordinator::InternalTopicsConfig* internal_topics = nullptr;
+  RequestLog* request_log = nullptr;
+  std::vector<TopicTally*> tallies{};  // Of each reactor of the listener, or none.
 };
 
 }  // namespace penstock::handlers

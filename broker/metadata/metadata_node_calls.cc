@@ -4,6 +4,7 @@
 
 #include "base/aio/cross_reactor.h"
 #include "base/log.h"
+#include "base/metrics.h"
 #include "broker/metadata/features.h"
 #include "broker/metadata/metadata_node.h"
 #include "broker/metadata/refusals.h"
@@ -14,6 +15,16 @@ namespace {
 
 constexpr base::Logger log("metadata");
 constexpr std::size_t kPendingMax = 10'000;
+base::Counter unclean_elections(
+    "kafka_controller_controllerstats_uncleanleaderelections_total",
+    "Leaders that this controller has chosen although they may lack committed records.");
+
+// Only such a leader has to recover.
+bool is_unclean_election(const Record& record) {
+  constexpr std::int8_t kRecovering = 1;
+  const auto* change = std::get_if<kafka::PartitionChangeRecord>(&record);
+  return change != nullptr && change->leader >= 0 && change->leader_recovery_state == kRecovering;
+}
 
 }  // namespace
 
@@ -62,6 +73,7 @@ base::Result<aio::Completion<bool>> MetadataNode::begin_commit(Records records) 
   const auto last = raft_->append(epoch_, encoded);
   if (!last) return end_with(false);
   for (const Record& record : records) {
+    if (is_unclean_election(record)) unclean_elections.add();
     if (auto replayed = controller_.replay(record); !replayed) {
       fail(replayed.error().context("replay of our own record"));
       return end_with(false);

@@ -143,6 +143,7 @@ bool Connection::read_once(bool is_readable) {
   last_.received += status->bytes;
   if (last_.received >= kProgressBytes) set_active();
   in_.received(status->bytes);
+  if (limits_.tally != nullptr) read_at_ = reactor_.now();
   take_frames();
   return !is_closed_ && status->bytes == space.size();
 }
@@ -259,6 +260,12 @@ void Connection::start_request(Frame frame) {
   const std::uint64_t sequence = first_sequence_ + slots_.size();
   if (pass_.is_to_read()) pass_.request = sequence;
   slots_.push_back(Slot{.request_bytes = frame.bytes.size(), .response = std::nullopt});
+  if (limits_.tally != nullptr) {
+    const bool has_header = !session_.exchange || !session_.is_exchange_bare;
+    const std::uint8_t kind = has_header ? RequestTally::kind_of(frame.bytes) : RequestTally::kNoKind;
+    limits_.tally->count_request(kind, frame.bytes.size());
+    slots_.back().times = {.kind = kind, .read = read_at_, .started = std::max(read_at_, last_.at)};
+  }
   bytes_in_flight_ += frame.bytes.size();
   is_alone_running_ = session_.exchange || !sink_.is_pipelined(frame.bytes);
   aio::start_detached(run_request(shared_from_this(), sequence, std::move(frame)));
@@ -274,20 +281,34 @@ void Connection::complete(std::uint64_t sequence, Response response) {
   if (is_closed_) return;
   lift_limits();
   if (response.throttle > base::Duration::zero()) mute(response.throttle);
-  slots_[static_cast<std::size_t>(sequence - first_sequence_)].response = std::move(response);
+  Slot& done = slots_[static_cast<std::size_t>(sequence - first_sequence_)];
+  done.response = std::move(response);
+  if (limits_.tally != nullptr) done.times.ready = reactor_.now();
   if (pass_.request == sequence) pass_.since = reactor_.now();
   while (!slots_.empty() && slots_.front().response && !close_after_out_) {
     Slot slot = std::move(slots_.front());
     slots_.pop_front();
     ++first_sequence_;
     bytes_in_flight_ -= slot.request_bytes;
-    for (OutPart& part : slot.response->parts) out_.push(std::move(part));
+    send(slot);
     close_after_out_ = slot.response->must_close;
   }
   if (slots_.empty()) is_alone_running_ = false;
   // Within take_frames() the write waits, so that the responses of one read leave together.
   if (is_taking_) return;
   timed([this] { go_on(); });
+}
+
+void Connection::send(Slot& slot) {
+  Response& response = *slot.response;
+  const std::size_t before = out_.bytes();
+  std::size_t bytes = 0;
+  for (OutPart& part : response.parts) bytes += out_.push(std::move(part));
+  if (limits_.tally == nullptr) return;
+  limits_.tally->count_response(bytes);
+  slot.times.kind = response.must_close ? RequestTally::kNoKind : response.kind.value_or(slot.times.kind);
+  if (response.parts.empty()) return limits_.tally->count_times(slot.times, slot.times.ready);
+  unsent_.add(slot.times, out_.bytes() - before);
 }
 
 void Connection::flush() {
@@ -322,6 +343,7 @@ bool Connection::write_some() {
     return false;
   }
   set_active();
+  if (limits_.tally != nullptr) unsent_.count_sent(*limits_.tally, out_.bytes(), last_.at);
   return true;
 }
 

@@ -27,6 +27,7 @@
 #include "broker/net/memory_gate.h"
 #include "broker/net/out_queue.h"
 #include "broker/net/request_sink.h"
+#include "broker/net/request_tally.h"
 
 namespace penstock::net {
 
@@ -37,6 +38,7 @@ struct ConnectionLimits {
   // No further request is started while more than this waits to be written.
   std::size_t out_bytes_max = 8 << 20;
   std::shared_ptr<MemoryGate> memory;  // Of this reactor; null: no bound over all connections.
+  RequestTally* tally = nullptr;       // Of this reactor; null: nothing is counted.
   bool is_for_nodes = false;           // Closed at the first request of anybody else.
 
   // Where a client must show who it is, these count until its session has a principal. Null elsewhere.
@@ -80,6 +82,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   struct Slot {
     std::size_t request_bytes = 0;
     std::optional<Response> response;
+    RequestTimes times{};
   };
 
   bool is_stranger() const { return limits_.strangers_memory && session_.principal.empty(); }
@@ -105,6 +108,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void rest();
   void arm_read();
   void set_active();
+  void send(Slot& slot);
   void flush();
   bool write_some();
   void fail(const base::Error& error);
@@ -133,6 +137,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Manners manners_;
 
   OutQueue out_;
+  base::MonoTime read_at_{};  // Of the last read, which has brought whatever waits to be started.
+  UnsentAnswers unsent_;
   bool close_after_out_ = false;
 
   bool is_memory_awaited_ = false;

@@ -31,6 +31,7 @@ struct Listener::Impl : std::enable_shared_from_this<Listener::Impl> {
   // The connections of one reactor; touched only there.
   struct Lane {
     aio::Reactor* reactor = nullptr;
+    std::size_t index = 0;
     std::unordered_map<std::uint64_t, std::shared_ptr<Connection>> connections;
     std::shared_ptr<MemoryGate> memory;
     bool is_stopping = false;
@@ -41,7 +42,7 @@ struct Listener::Impl : std::enable_shared_from_this<Listener::Impl> {
        const std::vector<aio::Reactor*>& reactors, RequestSink& the_sink)
       : options(std::move(the_options)), sink(the_sink), acceptor(std::move(the_acceptor)) {
     for (aio::Reactor* reactor : reactors) {
-      lanes.push_back(std::make_unique<Lane>(Lane{.reactor = reactor}));
+      lanes.push_back(std::make_unique<Lane>(Lane{.reactor = reactor, .index = lanes.size()}));
       if (options.memory != nullptr) {
         lanes.back()->memory = std::make_shared<MemoryGate>(*reactor, options.memory);
       }
@@ -123,9 +124,11 @@ struct Listener::Impl : std::enable_shared_from_this<Listener::Impl> {
     }
     if (options.tls) channel = make_tls_channel(std::move(channel), *lane.reactor, options.tls);
     Session session{next_connection_id.fetch_add(1), channel->peer_host(), options.name};
+    session.lane = lane.index;
     const std::uint64_t id = session.id;
     ConnectionLimits limits = options.limits;
     limits.memory = lane.memory;
+    if (options.tally_of) limits.tally = options.tally_of(*lane.reactor);
     limits.is_for_nodes = is_for_nodes;
     auto connection = std::make_shared<Connection>(
         std::move(session), std::move(channel), *lane.reactor, sink, std::move(limits),
@@ -200,6 +203,8 @@ aio::Task<> Listener::stop() {
 }
 
 std::uint16_t Listener::port() const { return impl_->acceptor->port(); }
+
+std::size_t Listener::connection_count() const { return impl_->count; }
 
 const std::string& Listener::name() const { return impl_->options.name; }
 

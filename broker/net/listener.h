@@ -34,6 +34,8 @@ struct ListenerOptions {
   std::shared_ptr<const TlsPort> tls;                  // Null: plain.
   // On the reactor that accepts. Null: everybody.
   std::function<Admission(const std::string& host, base::MonoTime now)> admit;
+  // Where a reactor counts its requests; it outlives them. Null: nowhere.
+  std::function<RequestTally*(const aio::Reactor&)> tally_of;
 };
 
 class Listener {
@@ -52,6 +54,7 @@ class Listener {
   // The port that was bound, also when 0 was asked for.
   std::uint16_t port() const;
   const std::string& name() const;
+  std::size_t connection_count() const;  // Any thread.
 
  private:
   struct Impl;

@@ -20,11 +20,13 @@ std::size_t size_of(const OutPart& part) {
 }
 }  // namespace
 
-void OutQueue::push(OutPart part) {
-  bytes_ += size_of(part) + kPartCostBytes;
+std::size_t OutQueue::push(OutPart part) {
+  const std::size_t size = size_of(part);
+  bytes_ += size + kPartCostBytes;
   memory_bytes_ += memory_of(part).size() + kPartCostBytes;
   charge_.set(memory_bytes_);
   parts_.push_back(std::move(part));
+  return size;
 }
 
 base::Result<IoStatus> OutQueue::write_memory(Channel& channel) {

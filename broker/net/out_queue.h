@@ -18,7 +18,8 @@ class OutQueue {
   // `memory` may be null.
   explicit OutQueue(base::MemoryBudget* memory) : charge_(memory) {}
 
-  void push(OutPart part);
+  // Returns its size.
+  std::size_t push(OutPart part);
   bool is_empty() const { return parts_.empty(); }
   // What waits, with what each part costs besides its bytes.
   std::size_t bytes() const { return bytes_; }

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,7 @@ struct Response {
   std::vector<OutPart> parts;  // Whole frame, with its size and header; empty: nothing is sent.
   bool must_close = false;
   base::Duration throttle{};  // It is sent at once; then no request is started for so long (KIP-219).
+  std::optional<std::uint8_t> kind{};  // Under which its times are counted (request_tally.h), unless its API.
 };
 
 class RequestSink {

@@ -28,6 +28,8 @@ struct Session {
 
   // While a quota of time applies: how long the reactor has worked for it since the sink last took that away.
   std::optional<base::Duration> busy;
+
+  std::size_t lane = 0;  // Which of its listener's reactors has it.
 };
 
 }  // namespace penstock::net

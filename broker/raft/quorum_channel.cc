@@ -4,9 +4,11 @@
 
 #include <fmt/format.h>
 
+#include "base/aio/counted_transport.h"
 #include "base/aio/refusal.h"
 #include "base/aio/sleep.h"
 #include "base/log.h"
+#include "base/metrics.h"
 #include "broker/raft/wire_voters.h"
 
 namespace penstock::raft {
@@ -18,6 +20,15 @@ constexpr std::size_t kLearnedMax = 1024;
 constexpr std::size_t kLinksMax = 256;
 constexpr base::Duration kGoodbyeMax = base::milliseconds(500);
 
+base::Counter bytes_in("kafka_server_raftchannelmetrics_incoming_byte_total",
+                       "Bytes of answers from other nodes of the quorum.");
+base::Counter bytes_out("kafka_server_raftchannelmetrics_outgoing_byte_total",
+                        "Bytes of requests to other nodes of the quorum.");
+base::Counter requests("kafka_server_raftchannelmetrics_request_total",
+                       "Requests to other nodes of the quorum.");
+base::Counter responses("kafka_server_raftchannelmetrics_response_total",
+                        "Answers from other nodes of the quorum.");
+
 kafka::Endpoint endpoint_of(const NodeEndpoint& at) { return {at.host, at.port}; }
 
 template <typename Ask>
@@ -25,6 +36,12 @@ constexpr bool kIsAboutVoters = std::is_same_v<Ask, AddVoterAsk> || std::is_same
                                 std::is_same_v<Ask, UpdateVoterAsk> || std::is_same_v<Ask, VersionsAsk>;
 
 }  // namespace
+
+QuorumChannel::QuorumChannel(QuorumChannelOptions options)
+    : options_(std::move(options)),
+      transport_(options_.transport == nullptr ? nullptr
+                                               : aio::count_bytes(*options_.transport, bytes_in, bytes_out)) {
+}
 
 void QuorumChannel::learn(const std::optional<NodeEndpoint>& at) {
   if (!at || at->host.empty() || at->port == 0) return;
@@ -74,8 +91,8 @@ std::shared_ptr<kafka::Link> QuorumChannel::link_to(const kafka::Endpoint& endpo
   }
   kafka::ConnectionOptions connection;
   connection.client_id = "raft-client-" + std::to_string(node_->self().id.value());
-  auto link = std::make_shared<kafka::Link>(*options_.reactor, *options_.transport, gate_, endpoint,
-                                            std::move(connection));
+  auto link =
+      std::make_shared<kafka::Link>(*options_.reactor, *transport_, gate_, endpoint, std::move(connection));
   links_.emplace(key, link);
   return link;
 }
@@ -135,8 +152,10 @@ aio::Task<> QuorumChannel::exchange(ReplicaKey to, Ask ask) {
   auto connection = co_await link->connection(deadline);
   std::optional<Heard<decltype(read_answer(ask, to.id, {}).value().answer)>> heard;
   if (connection) {
+    requests.add();
     auto response = co_await (*connection)->call(to_request(options_.identity, ask), deadline);
     if (response) {
+      responses.add();
       heard = read_answer(ask, to.id, *response);
     } else {
       log.debug("node {} at {}: {}", to.id, address->to_string(), response.error().what());

@@ -40,7 +40,7 @@ struct QuorumChannelOptions {
 
 class QuorumChannel final : public PeerSender {
  public:
-  explicit QuorumChannel(QuorumChannelOptions options) : options_(std::move(options)) {}
+  explicit QuorumChannel(QuorumChannelOptions options);
 
   void attach(RaftNode& node) { node_ = &node; }
   // Says goodbye: what tells the others that this node leads no more is given half a second.
@@ -69,6 +69,7 @@ class QuorumChannel final : public PeerSender {
   std::shared_ptr<kafka::Link> link_to(const kafka::Endpoint& endpoint, Use use);
 
   const QuorumChannelOptions options_;
+  const std::unique_ptr<aio::Transport> transport_;  // That of the options, with its bytes counted.
   RaftNode* node_ = nullptr;
   std::map<NodeId, NodeEndpoint> learned_;                                         // At most kLearnedMax.
   std::map<std::pair<kafka::Endpoint, Use>, std::shared_ptr<kafka::Link>> links_;  // At most kLinksMax.

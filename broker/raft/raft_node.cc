@@ -49,6 +49,7 @@ base::Result<> RaftNode::load() {
                                   .segment_ms = options_.segment_ms,
                                   .self = options_.core.self,
                                   .newest_epoch = election ? std::optional(election->epoch) : std::nullopt}));
+  if (election && election->voted) vote_ = election->voted->id;
   CoreOptions core = options_.core;
   core.acknowledged = log_->acknowledged();
   TRY_ASSIGN(core.is_copy, is_copy(*options_.disk, options_.directory, options_.identify));
@@ -100,7 +101,9 @@ aio::Task<std::optional<Message>> RaftNode::ask(Message ask) {
 
 void RaftNode::receive(const Message& answer) {
   if (is_stopped_) return;
+  const Offset end = log_->end_offset();
   core_->receive(options_.reactor->now(), answer);
+  tally_.fetched_records += std::max<std::int64_t>(log_->end_offset().value() - end.value(), 0);
   pump();
 }
 
@@ -140,6 +143,8 @@ base::Result<Offset> RaftNode::append(LeaderEpoch epoch, const std::vector<base:
     fail(error);
     return base::fail(error);
   }
+  tally_.appended_records += std::ssize(records);
+  uncommitted_.emplace_back(log_->end_offset(), options_.reactor->now());
   core_->appended(options_.reactor->now());
   pump();
   return log_->end_offset() - 1;
@@ -156,7 +161,11 @@ aio::Task<> RaftNode::forget_debt() {
 }
 
 void RaftNode::pump() {
-  for (auto& effect : core_->take_effects()) effects_.push_back(std::move(effect));
+  for (auto& effect : core_->take_effects()) {
+    if (const auto* election = std::get_if<PersistElection>(&effect))
+      vote_ = election->state.voted ? election->state.voted->id : kafka::kNoNode;
+    effects_.push_back(std::move(effect));
+  }
   if (is_in_debt_ && !core_->is_in_debt()) {
     is_in_debt_ = false;
     aio::spawn(gate_, "forget debt", forget_debt());
@@ -193,10 +202,12 @@ void RaftNode::carry_out(Effect effect) {
   } else if (auto* message = std::get_if<Send>(&effect)) {
     send(message->to, std::move(message->message));
   } else if (const auto* advance = std::get_if<AdvanceHighWatermark>(&effect)) {
+    count_commits(advance->high_watermark);
     listener_->on_high_watermark(advance->high_watermark);
   } else if (const auto* active = std::get_if<BecomeActive>(&effect)) {
     listener_->on_active(active->epoch);
   } else if (const auto* lost = std::get_if<LoseLeadership>(&effect)) {
+    uncommitted_.clear();
     listener_->on_resigned(lost->epoch);
   } else if (const auto* changed = std::get_if<LeaderChanged>(&effect)) {
     listener_->on_leader_changed(changed->leader, changed->epoch);
@@ -212,6 +223,13 @@ void RaftNode::carry_out(Effect effect) {
     drop_pieces();
   } else if (const auto* load = std::get_if<LoadSnapshot>(&effect)) {
     listener_->on_snapshot(load->id);
+  }
+}
+
+void RaftNode::count_commits(Offset high_watermark) {
+  for (; !uncommitted_.empty() && uncommitted_.front().first <= high_watermark; uncommitted_.pop_front()) {
+    ++tally_.commits;
+    tally_.commit_time += options_.reactor->now() - uncommitted_.front().second;
   }
 }
 

@@ -69,6 +69,14 @@ struct RaftNodeOptions {
 // What a state machine writes its snapshot with, where blocking is allowed.
 using WriteState = std::move_only_function<base::Result<>(SnapshotWriter&)>;
 
+// What a node has done since it began.
+struct RaftTally {
+  std::int64_t appended_records = 0;  // As the leader.
+  std::int64_t fetched_records = 0;
+  std::int64_t commits = 0;      // Of batches that it has appended,
+  base::Duration commit_time{};  // and how long they took together.
+};
+
 class RaftNode {
  public:
   // ERRORS: kIo, kCorrupt, kUnsupported (a kraft.version above ours).
@@ -119,6 +127,9 @@ class RaftNode {
   LeaderEpoch epoch() const { return core_->epoch(); }
   NodeId leader() const { return core_->leader(); }
   NodeId heard_leader() const { return core_->heard_leader(); }
+  Role role() const { return core_->role(); }
+  NodeId vote() const { return vote_; }  // In this epoch.
+  const RaftTally& tally() const { return tally_; }
   bool is_leader() const { return core_->is_leader(); }
   bool is_self_voter() const { return core_->is_self_voter(); }
   const ReplicaKey& self() const { return options_.core.self; }
@@ -162,6 +173,7 @@ class RaftNode {
   void arm_timer();
   void fail(const base::Error& error);
   void drop_asks();
+  void count_commits(Offset high_watermark);
 
   const RaftNodeOptions options_;
   std::unique_ptr<StorageRaftLog> log_;
@@ -182,6 +194,10 @@ class RaftNode {
   std::optional<TakePiece> piece_;          // To be taken next.
   bool is_drop_wanted_ = false;
   bool is_piece_work_running_ = false;
+  NodeId vote_ = kafka::kNoNode;
+  RaftTally tally_;
+  // The end of each batch, and when it was appended. Who appends bounds how many are not committed.
+  std::deque<std::pair<Offset, base::MonoTime>> uncommitted_;
   aio::TimerId timer_ = aio::TimerId::kNone;
   aio::TimerId clean_timer_ = aio::TimerId::kNone;
   aio::Gate gate_;

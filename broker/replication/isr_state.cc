@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/metrics.h"
+
 namespace penstock::replication {
 
 using kafka::NodeId;
@@ -11,6 +13,15 @@ namespace {
 bool contains(const std::vector<NodeId>& ids, NodeId id) { return std::ranges::find(ids, id) != ids.end(); }
 bool contains(const std::vector<IsrMember>& members, NodeId id) {
   return std::ranges::find(members, id, &IsrMember::id) != members.end();
+}
+
+base::Counter shrinks("kafka_server_replicamanager_isrshrinks_total",
+                      "How often replicas have left the ISR of a partition that is led here.");
+base::Counter expands("kafka_server_replicamanager_isrexpands_total", "How often replicas have joined one.");
+
+void count_change(const std::vector<NodeId>& before, const std::vector<NodeId>& after) {
+  if (after.size() < before.size()) shrinks.add();
+  if (after.size() > before.size()) expands.add();
 }
 }  // namespace
 
@@ -24,6 +35,7 @@ IsrState::IsrState(NodeId self, const LocalReplica& replica, base::MonoTime now)
 }
 
 void IsrState::update(NodeId self, const LocalReplica& replica) {
+  count_change(isr_, replica.isr);
   std::vector<Follower> next;
   for (const NodeId id : replica.replicas) {
     if (id == self) continue;
@@ -146,6 +158,7 @@ std::vector<IsrMember> IsrState::propose(const std::vector<NodeId>& isr, const P
 }
 
 void IsrState::settle(const std::vector<NodeId>& isr) {
+  count_change(isr_, isr);
   isr_ = isr;
   proposed_.reset();
   mark_members();

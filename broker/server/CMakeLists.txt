@@ -1,5 +1,5 @@
 penstock_module(broker/server
-  DEPS broker/handlers broker/net broker/coordinator/group broker/coordinator/transaction
+  DEPS broker/metrics broker/handlers broker/net broker/coordinator/group broker/coordinator/transaction
        broker/coordinator/runtime broker/metadata broker/replication broker/security
        broker/raft broker/storage broker/security/login kafka/client kafka/sasl kafka/tls kafka base base/aio base/net)
 penstock_precompile(broker/server <base/config.h> <base/disk.h> <base/log.h> <base/aio/sleep.h>

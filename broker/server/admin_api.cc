@@ -26,6 +26,10 @@ net::HttpReply refusal(int status, std::string_view why) {
   return json(status, fmt::format(R"({{"error":{}}})", json_string(why)));
 }
 
+net::HttpReply reply_of(base::Result<std::string> body) {
+  return body ? json(200, std::move(*body)) : refusal(400, body.error().what());
+}
+
 // Takes as long for a wrong token as for the right one.
 bool is_same(std::string_view a, std::string_view b) {
   if (a.size() != b.size()) return false;
@@ -137,13 +141,15 @@ aio::Task<net::HttpReply> AdminApi::answer(net::HttpRequest request) {
   if (is("POST", "/v1/dead-brokers")) co_return co_await fence_dead(std::move(request.body));
   if (is("POST", "/v1/rack")) co_return co_await set_rack(std::move(request.body));
   if (is("POST", kResting)) co_return rest_leaders(request.body);
+  if (is("GET", "/v1/log-levels") || is("POST", "/v1/log-levels")) co_return reply_of(log_levels(request));
+  if (target == "/v1/request-log") co_return reply_of(request_log(request));
   if (request.method == "DELETE") {
     if (const auto broker = id_in(target, kReservations)) co_return release_stop(*broker);
     if (const auto broker = id_in(target, kResting)) co_return wake_leaders(*broker);
   }
   co_return refusal(404,
                     "there are /v1/broker, /v1/cluster, /v1/rack, /v1/stop-reservations, "
-                    "/v1/resting-brokers and /v1/dead-brokers");
+                    "/v1/resting-brokers, /v1/dead-brokers, /v1/log-levels and /v1/request-log");
 }
 
 net::HttpReply AdminApi::describe_broker() const {

@@ -3,6 +3,11 @@
 //
 //   GET    /v1/broker                  this process
 //   POST   /v1/rack                    {"rack": "text"}: where this broker runs; empty for nowhere special
+//   GET    /v1/log-levels              of each logger
+//   POST   /v1/log-levels              {"logger": "raft", "level": "debug"}; "default" follows "root" again
+//   GET    /v1/request-log             whose requests are logged, and for how many seconds more
+//   POST   /v1/request-log             {"seconds": N} and any of "client", "user", "topic"
+//   DELETE /v1/request-log
 //   GET    /v1/cluster                 from this node's metadata
 //   POST   /v1/stop-reservations       {"brokerId": N, "holder": "text"}
 //   DELETE /v1/stop-reservations/N
@@ -19,6 +24,7 @@
 #include "base/aio/task.h"
 #include "base/net/http_server.h"
 #include "base/uuid.h"
+#include "broker/handlers/request_log.h"
 #include "broker/metadata/broker_lifecycle.h"
 #include "broker/metadata/config_view.h"
 #include "broker/metadata/metadata_node.h"
@@ -52,14 +58,18 @@ class AdminApi {
     std::function<bool()> is_disk_full;
     std::function<aio::Task<base::Result<>>(std::string)> set_rack;
     const security::ClientQuotas& quotas;
+    handlers::RequestLog& request_log;
   };
   AdminApi(Parts parts, AdminAccess access) : parts_(std::move(parts)), access_(std::move(access)) {}
 
   aio::Task<net::HttpReply> answer(net::HttpRequest request);
-  // Counted once for each image.
-  const metadata::PartitionHealth& health();
 
  private:
+  // Counted once for each image.
+  const metadata::PartitionHealth& health();
+  // admin_logs.cc: the body of the answer. ERRORS: kInvalidArgument.
+  base::Result<std::string> log_levels(const net::HttpRequest& request) const;
+  base::Result<std::string> request_log(const net::HttpRequest& request) const;
   net::HttpReply describe_broker() const;
   net::HttpReply describe_cluster();
   net::HttpReply reserve_stop(const std::string& body);

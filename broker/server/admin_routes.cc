@@ -28,58 +28,6 @@ base::Result<std::string> read_token(base::Disk& disk, const std::string& path) 
 
 }  // namespace
 
-void Broker::Parts::add_gauges() {
-  metrics.add_gauge("penstock_ready", "1 while this broker is unfenced and serves requests.",
-                    [this] { return is_ready ? 1.0 : 0.0; });
-  const auto add_memory = [this](std::string name, std::string help,
-                                 std::size_t (base::MemoryBudget::*read)() const) {
-    metrics.add_gauge(std::move(name), std::move(help), [this, read] {
-      return static_cast<double>((*memory.*read)() + (*controller_memory.*read)());
-    });
-  };
-  add_memory("penstock_request_memory_bytes", "Memory that requests and their answers take.",
-             &base::MemoryBudget::used);
-  add_memory("penstock_request_memory_max_bytes", "What they may take before sockets are read later.",
-             &base::MemoryBudget::bytes_max);
-  add_memory("penstock_request_memory_waiting", "Connections that are not read for lack of it.",
-             &base::MemoryBudget::waiting);
-  metrics.add_gauge("penstock_topics", "Topics in the cluster.",
-                    [this] { return static_cast<double>(metadata->images().current()->topic_count()); });
-  metrics.add_gauge("penstock_brokers", "Registered brokers in the cluster.",
-                    [this] { return static_cast<double>(metadata->images().current()->brokers().size()); });
-  metrics.add_gauge("penstock_metadata_offset", "The newest metadata record that this broker knows.", [this] {
-    return static_cast<double>(metadata->images().current()->last_offset().value());
-  });
-  metrics.add_gauge("penstock_active_controller", "1 while this node is the active controller.",
-                    [this] { return metadata->is_active_controller() ? 1.0 : 0.0; });
-  metrics.add_gauge("penstock_under_replicated_partitions", "Partitions with replicas that are not in sync.",
-                    [this] { return static_cast<double>(admin_api->health().under_replicated); });
-  metrics.add_gauge("penstock_under_min_isr_partitions", "Partitions below their min.insync.replicas.",
-                    [this] { return static_cast<double>(admin_api->health().under_min_isr); });
-  metrics.add_gauge("penstock_oldest_transaction_seconds",
-                    "How long a transaction has held back readers of partitions led here.", [this] {
-                      const std::int64_t wall_ms = environment->control().wall_ms();
-                      const base::Duration age =
-                          replicas ? replicas->oldest_transaction_age(wall_ms) : base::Duration{};
-                      return std::chrono::duration<double>(age).count();
-                    });
-  metrics.add_gauge("penstock_offline_partitions", "Partitions without a leader.",
-                    [this] { return static_cast<double>(admin_api->health().offline); });
-  metrics.add_gauges("penstock_throttled_seconds",
-                     "The last wait of who was over a quota in the last half minute; 100 of them at most.",
-                     [this] {
-                       std::vector<Metrics::Sample> samples;
-                       for (const auto& [owner, wait] : quotas.throttled(environment->control().now())) {
-                         samples.push_back({{{"quota", std::string(security::quota_name(owner.quota))},
-                                             {"user", owner.user},
-                                             {"client", owner.id}},
-                                            std::chrono::duration<double>(wait).count()});
-                       }
-                       return samples;
-                     });
-  doors.add_gauges(metrics);
-}
-
 base::Result<> Broker::Parts::start_admin() {
   const bool has_admin = !server.admin_listener().empty();
   const bool has_monitor = !server.monitor_listener().empty();
@@ -102,10 +50,11 @@ base::Result<> Broker::Parts::start_admin() {
                       .damage = [this] { return damage(); },
                       .is_disk_full = [this] { return disk_reserve->is_full(); },
                       .set_rack = [this](std::string rack) { return set_rack(std::move(rack)); },
-                      .quotas = quotas},
+                      .quotas = quotas,
+                      .request_log = request_log},
       std::move(access));
   pulse = std::make_unique<ReactorPulse>(environment->control(), environment->lanes());
-  add_gauges();
+  open_metrics();
   if (has_monitor) {
     TRY_ASSIGN(const ListenerAddress at,
                parse_host_port("penstock.monitor.listener", server.monitor_listener()));
@@ -151,6 +100,9 @@ aio::Task<net::HttpReply> Broker::Parts::answer_admin(net::HttpRequest request) 
 aio::Task<net::HttpReply> Broker::Parts::answer_monitor(net::HttpRequest request) {
   if (request.method != "GET") co_return net::HttpReply{.status = 405, .body = "only GET\n"};
   if (request.target == "/healthz") co_return co_await answer_health();
+  const std::size_t path_end = std::min(request.target.find('?'), request.target.size());
+  if (request.target.substr(0, path_end) == "/metrics")
+    co_return co_await answer_metrics(request.target.erase(0, path_end + 1));
   co_return answer_open(request.target);
 }
 
@@ -178,8 +130,6 @@ net::HttpReply Broker::Parts::answer_open(std::string_view path) const {
     return {.status = 503, .body = why + "\n"};
   }
   if (path == "/tls") return {.content_type = "application/json", .body = doors.nodes_json()};
-  if (path == "/metrics")
-    return {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics.text()};
   return {.status = 404, .body = "there are /healthz, /readyz, /metrics, /tls and, on the admin port, /v1\n"};
 }
 

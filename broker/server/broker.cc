@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "base/log.h"
+#include "base/log_control.h"
 #include "base/open_files.h"
 #include "broker/metadata/unserved_configs.h"
 #include "broker/server/blocking_call.h"
@@ -35,6 +36,7 @@ base::Result<> Broker::Parts::load() {
   TRY(open_access());
   TRY_ASSIGN(const base::LogLevel level, base::parse_log_level(server.log_level()));
   base::set_log_level(level);
+  base::set_log_format(server.log_format() == "json" ? base::LogFormat::kJson : base::LogFormat::kText);
   TRY_ASSIGN(directory, data_directory(server));
   TRY_ASSIGN(listeners, resolve_listeners(server, metadata_config.controller_listener_names(), host_name()));
   for (const std::string& key : base::unknown_keys(properties, sections())) {

@@ -72,6 +72,7 @@ base::Result<> Broker::Parts::start_listeners(bool of_controllers,
     const bool is_of_brokers = address.name == inter_broker_listener(server) && endpoints(false).size() > 1;
     if (!of_controllers && !is_of_brokers)
       options.admit = std::bind_front(admit, std::ref(connection_quotas));
+    if (collector) options.tally_of = std::bind_front(&metrics::Collector::request_tally, collector.get());
     net::RequestSink& sink = doors.guard(options, of_controllers ? *controller_router : *router);
     auto socket = std::make_unique<net::Listener>(
         std::move(options), environment->acceptor(address.host, address.port, reactors), reactors, sink);

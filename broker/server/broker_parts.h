@@ -22,6 +22,7 @@
 #include "broker/handlers/fetch_session.h"
 #include "broker/handlers/mutation_quota.h"
 #include "broker/handlers/producer_ids.h"
+#include "broker/handlers/request_log.h"
 #include "broker/handlers/services.h"
 #include "broker/metadata/broker_lifecycle.h"
 #include "broker/metadata/config.h"
@@ -29,6 +30,7 @@
 #include "broker/metadata/metadata_node.h"
 #include "broker/metadata/readiness.h"
 #include "broker/metadata/topic_defaults.h"
+#include "broker/metrics/collector.h"
 #include "broker/net/listener.h"
 #include "broker/replication/config.h"
 #include "broker/replication/log_cleaner.h"
@@ -46,7 +48,6 @@
 #include "broker/server/environment.h"
 #include "broker/server/internal_topics.h"
 #include "broker/server/metadata_publisher.h"
-#include "broker/server/metrics.h"
 #include "broker/server/reactor_pulse.h"
 #include "broker/server/request_router.h"
 #include "broker/server/transaction_markers.h"
@@ -104,7 +105,7 @@ struct Broker::Parts {
   std::shared_ptr<base::MemoryBudget> controller_memory;
   std::unique_ptr<security::Authorizer> authorizer;
   std::unique_ptr<handlers::MutationQuotas> mutations;
-  Metrics metrics;
+  handlers::RequestLog request_log;
   std::atomic<bool> is_ready = false;
   bool is_start_given_up = false;  // Control reactor.
   bool is_stopping = false;        // Control reactor.
@@ -125,6 +126,7 @@ struct Broker::Parts {
   std::atomic<std::int16_t> transaction_version = 0;  // As finalized.
   std::unique_ptr<BrokerLinks> marker_links;          // On the first lane, as are those that use them.
   std::unique_ptr<BrokerLinks> verifier_links;
+  std::unique_ptr<BrokerLinks> lag_links;  // With `collector`.
   std::unique_ptr<TransactionMarkers> markers;
   std::unique_ptr<coordinator::TransactionCoordinators> transactions;
   std::unique_ptr<CoordinatorVerifier> verifier;
@@ -140,6 +142,7 @@ struct Broker::Parts {
   std::unique_ptr<RequestRouter> router;
   handlers::Services controller_services;
   std::unique_ptr<RequestRouter> controller_router;
+  std::unique_ptr<metrics::Collector> collector;  // With `admin` or `monitor`.
   std::vector<std::unique_ptr<net::Listener>> sockets;
   std::vector<std::unique_ptr<net::Listener>> controller_sockets;
   std::unique_ptr<AdminApi> admin_api;  // With `admin` or `monitor`,
@@ -164,7 +167,6 @@ struct Broker::Parts {
   base::Result<> open_metadata();
   base::Result<> open_broker();
   base::Result<> start_admin();
-  void add_gauges();
   std::string_view state() const;
   replication::LogScrubber::Report damage() const;
   // Where this broker runs, from now on and after restarts. ERRORS: kConflict when a config says it.
@@ -191,7 +193,13 @@ struct Broker::Parts {
   // On `reactors`, the first of which it is called on.
   base::Result<> start_listeners(bool of_controllers, const std::vector<aio::Reactor*>& reactors);
 
+  // broker_metrics.cc
+  void open_metrics();  // Before the listeners start.
+  aio::Task<net::HttpReply> answer_metrics(std::string query);
+  aio::Task<> stop_metrics();  // May be called again.
+
   // broker_transactions.cc; the tasks on the first lane.
+  std::unique_ptr<BrokerLinks> make_links(std::string_view purpose);
   void open_transactions();
   // To a broker, which may be this one.
   aio::Task<base::Result<kafka::WriteTxnMarkersResponse>> write_markers(

@@ -100,7 +100,8 @@ base::Result<> Broker::Parts::open() {
                                            .mutations = mutations.get(),
                                            .memory = controller_memory.get(),
                                            .config = config_view.get(),
-                                           .handler_config = &handler_config};
+                                           .handler_config = &handler_config,
+                                           .request_log = &request_log};
   controller_router = std::make_unique<RequestRouter>(controller_services);
   return {};
 }
@@ -215,7 +216,8 @@ base::Result<> Broker::Parts::open_broker() {
                                 .memory = memory.get(),
                                 .config = config_view.get(),
                                 .handler_config = &handler_config,
-                                .internal_topics = &internal_topics_config};
+                                .internal_topics = &internal_topics_config,
+                                .request_log = &request_log};
   router = std::make_unique<RequestRouter>(services, &quotas);
   return {};
 }
@@ -321,6 +323,7 @@ aio::Task<base::Result<>> Broker::Parts::stop_broker() {
   }
   const kafka::BrokerEpoch epoch = lifecycle->epoch();
   replicas->disk_reads().stop_serving();
+  co_await stop_metrics();
   for (auto& socket : sockets) {
     net::Listener* at = socket.get();
     co_await aio::call_on(environment->control(), *environment->lanes().front(),
@@ -343,6 +346,7 @@ aio::Task<base::Result<>> Broker::Parts::stop_parts() {
   co_await disk_reserve->stop();
   base::Result<> stopped;
   if (is_broker) stopped = co_await stop_broker();
+  co_await stop_metrics();
   co_await metadata->stop();
   // Until then others may still be answered.
   for (auto& socket : controller_sockets) co_await socket->stop();

@@ -16,18 +16,19 @@ constexpr base::Duration kCallMax = base::seconds(5);
 
 }  // namespace
 
+std::unique_ptr<BrokerLinks> Broker::Parts::make_links(std::string_view purpose) {
+  return std::make_unique<BrokerLinks>(
+      BrokerLinks::Parts{.reactor = *environment->lanes().front(),
+                         .transport = *transports.front(),
+                         .images = metadata->images(),
+                         .listener = inter_broker_listener(server),
+                         .client_id = fmt::format("broker-{}-{}", metadata_config.node_id(), purpose)});
+}
+
 void Broker::Parts::open_transactions() {
   aio::Reactor& lane = *environment->lanes().front();
   const kafka::NodeId self(metadata_config.node_id());
   // A connection's answers come in order, and no producer is to wait for another's slow markers.
-  const auto make_links = [&](std::string_view purpose) {
-    return std::make_unique<BrokerLinks>(
-        BrokerLinks::Parts{.reactor = lane,
-                           .transport = *transports.front(),
-                           .images = metadata->images(),
-                           .listener = inter_broker_listener(server),
-                           .client_id = fmt::format("broker-{}-{}", self, purpose)});
-  };
   marker_links = make_links("markers");
   verifier_links = make_links("transactions");
   markers = std::make_unique<TransactionMarkers>(TransactionMarkers::Parts{

@@ -132,7 +132,27 @@ struct ServerConfig final : base::ConfigSection {
                              "info",
                              {.one_of = {"debug", "info", "warn", "error"}},
                              Update::kReadOnly,
-                             "How much is logged."};
+                             "How much is logged, until somebody sets the levels of loggers."};
+  Key<std::string> log_format{this,
+                              "penstock.log.format",
+                              "text",
+                              {.one_of = {"text", "json"}},
+                              Update::kReadOnly,
+                              "Lines for people, or a JSON object on each."};
+  Key<std::int32_t> metrics_topics_max{this,
+                                       "penstock.metrics.topics.max",
+                                       1'000,
+                                       {.min = 0},
+                                       Update::kReadOnly,
+                                       "So many topics, and pairs of group and topic, have metrics under "
+                                       "their own names; the rest is summed."};
+  Key<std::int32_t> metrics_partitions_max{
+      this,
+      "penstock.metrics.partitions.max",
+      2'000,
+      {.min = 0},
+      Update::kReadOnly,
+      "So many partitions, and committed offsets, have metrics under their own names; the rest is summed."};
 };
 
 // broker.id is the older name of node.id: who gives one of them has given both.

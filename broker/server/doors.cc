@@ -18,6 +18,8 @@ using Phase = NodeTls::Phase;
 namespace {
 
 constexpr base::Logger log("security");
+const base::Family expiry(base::Family::kGauge, "penstock_certificate_expiry_timestamp_seconds", "listener",
+                          "When the certificate of a listener ends, since 1970.");
 base::Gauge unusable("penstock_certificate_files_unusable",
                      "1 while files of keys or certificates cannot be used, and older ones serve.");
 constexpr auto kRefreshEvery = base::seconds(1);
@@ -201,18 +203,12 @@ std::string Doors::nodes_json() const {
                      nodes_ ? nodes_->keys().current().digest : "");
 }
 
-void Doors::add_gauges(Metrics& metrics) const {
-  metrics.add_gauges(
-      "penstock_certificate_expiry_timestamp_seconds", "When the certificate of a listener ends, since 1970.",
-      [this] {
-        std::vector<Metrics::Sample> samples;
-        for (const auto& [name, door] : doors_) {
-          const TlsKeys* keys = door->is_for_nodes ? &nodes_->keys() : door->tls.get();
-          if (const auto context = keys == nullptr ? nullptr : keys->current().server)
-            samples.push_back({{{"listener", name}}, static_cast<double>(context->expires_ms() / 1000)});
-        }
-        return samples;
-      });
+void Doors::write_metrics(base::Exposition& out) const {
+  for (const auto& [name, door] : doors_) {
+    const TlsKeys* keys = door->is_for_nodes ? &nodes_->keys() : door->tls.get();
+    if (const auto context = keys == nullptr ? nullptr : keys->current().server)
+      out.add_count(expiry, context->expires_ms() / 1000, {name});
+  }
 }
 
 }  // namespace penstock::server

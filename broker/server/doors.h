@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "base/aio/gate.h"
+#include "base/metrics.h"
 #include "broker/net/listener.h"
 #include "broker/server/door.h"
-#include "broker/server/metrics.h"
 
 namespace penstock::server {
 
@@ -40,7 +40,7 @@ class Doors {
 
   // {"phase":"dial","digest":"…"}, of NodeTls.
   std::string nodes_json() const;
-  void add_gauges(Metrics& metrics) const;
+  void write_metrics(base::Exposition& out) const;
 
  private:
   base::Result<> check_nothing_idle(const base::Properties& properties, const Listeners& listeners) const;

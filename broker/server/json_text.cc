@@ -8,31 +8,6 @@
 
 namespace penstock::server {
 
-std::string json_string(std::string_view text) {
-  std::string out = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') {
-      out += '\\';
-      out += c;
-    } else if (static_cast<unsigned char>(c) < 0x20) {
-      out += fmt::format("\\u{:04x}", static_cast<unsigned>(c));
-    } else {
-      out += c;
-    }
-  }
-  out += '"';
-  return out;
-}
-
-std::string quoted_name(std::string_view bytes) {
-  std::string text;
-  for (const char c : bytes) {
-    const bool is_plain = c >= ' ' && c <= '~' && c != '%';
-    text += is_plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<std::uint8_t>(c));
-  }
-  return json_string(text);
-}
-
 base::Result<std::map<std::string, std::string>> read_json_object(const std::string& text) {
   const auto bad = [](std::string_view why) {
     return base::fail(base::Errc::kInvalidArgument, fmt::format("the body is no JSON object: {}", why));

@@ -9,14 +9,12 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "base/json_string.h"
 
 namespace penstock::server {
 
-// Quoted.
-std::string json_string(std::string_view text);
-// The same for what a client calls itself, which may be any bytes: all but plain ASCII is %XX. Fit for logs
-// and metrics too.
-std::string quoted_name(std::string_view bytes);
+using base::json_string;
+using base::quoted_name;
 
 // The members of one flat object, values as text. Bounds: the caller bounds the text. ERRORS:
 // kInvalidArgument.

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/log.h"
+#include "base/metrics.h"
 #include "broker/server/broker.h"
 #include "broker/server/config_table.h"
 #include "broker/server/format.h"
@@ -98,6 +99,10 @@ int main(int argc, char** argv) {
   }
   if (arguments == std::vector<std::string>{"configs"}) {
     std::fputs(penstock::server::config_table().c_str(), stdout);
+    return 0;
+  }
+  if (arguments == std::vector<std::string>{"metrics"}) {
+    std::fputs(penstock::base::metrics_table().c_str(), stdout);
     return 0;
   }
   const auto options = penstock::server::parse_options(arguments);

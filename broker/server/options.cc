@@ -119,6 +119,7 @@ Usage:
   penstock-broker --config server.properties [--override key=value]...
   penstock-broker format --config server.properties --cluster-id ID --standalone
   penstock-broker configs        every config there is, in Markdown
+  penstock-broker metrics        every metric there is, in Markdown
 
 Options:
   --config FILE                  Kafka's server.properties

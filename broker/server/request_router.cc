@@ -7,6 +7,8 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "broker/handlers/handler_table.h"
+#include "broker/handlers/request_log.h"
+#include "broker/net/request_tally.h"
 #include "broker/server/throttle.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/api_versions_response.h"
@@ -18,10 +20,6 @@ namespace penstock::server {
 namespace {
 
 constexpr base::Logger log("server");
-base::CounterArray requests("penstock_requests_total", "Requests by API.", "api",
-                            [](std::size_t key) { return kafka::api_name(static_cast<kafka::ApiKey>(key)); });
-base::Counter request_bytes("penstock_request_bytes_total", "Bytes of requests.");
-base::Counter response_bytes("penstock_response_bytes_total", "Bytes of responses.");
 base::Counter refused("penstock_requests_refused_total", "Requests that closed their connection.");
 constexpr std::size_t kKeyAndVersionBytes = 4;
 // A request of this size names thousands of things, unless it brings records.
@@ -62,6 +60,24 @@ net::Response answer_unknown_api_versions(std::int32_t correlation_id, const han
 
 net::Response closing() { return net::Response{.parts = {}, .must_close = true}; }
 
+// Tells the handler where to count. What it returns is to be held until the request has ended.
+std::unique_ptr<handlers::RequestTrace> observe(handlers::RequestContext& context,
+                                                const net::Session& session) {
+  const handlers::Services& services = context.services;
+  if (!services.tallies.empty()) context.tally = services.tallies[session.lane];
+  auto trace = services.request_log == nullptr ? nullptr : services.request_log->begin(context);
+  context.trace = trace.get();
+  return trace;
+}
+
+// Nodes wait in their fetches all the time, which says nothing of what consumers see.
+std::optional<std::uint8_t> kind_of(const handlers::RequestContext& context) {
+  if (context.api_key != kafka::ApiKey::kFetch) return std::nullopt;
+  if (context.services.listener_kind == handlers::ListenerKind::kController)
+    return net::RequestTally::kMetadataFetch;
+  return context.is_of_follower ? std::optional(net::RequestTally::kFollowerFetch) : std::nullopt;
+}
+
 }  // namespace
 
 std::int16_t key_of(base::ByteSpan frame) {
@@ -79,7 +95,6 @@ net::Response framed(kafka::ApiKey key, std::int16_t version, std::int32_t corre
   // Cannot fail: the header has one field that is in every version.
   (void)kafka::encode(header, kafka::response_header_version(key, version), head);
   head.patch_int32(0, static_cast<std::int32_t>(head.size() - 4 + size));
-  response_bytes.add(head.size() + size);
 
   net::Response response;
   if (reply.pieces.empty()) {
@@ -126,8 +141,6 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
                                                aio::CancelToken disconnected, net::Frame frame) {
   const std::int16_t key = key_of(frame.bytes);
   const handlers::Handler* handler = handlers::find_handler(key, services_.listener_kind);
-  if (key >= 0) requests.add(static_cast<std::size_t>(key));
-  request_bytes.add(frame.bytes.size());
   if (handler == nullptr || frame.bytes.size() < kKeyAndVersionBytes + sizeof(std::int32_t)) {
     refused.add();
     log.debug("connection {} from {}: api key {} is not served", session.id, session.peer_host, key);
@@ -175,7 +188,9 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
   }
   const bool has_quotas = quotas_ != nullptr && quotas_->has_any();
   if (has_quotas) limit_fetch(*quotas_, context);
+  const auto trace = observe(context, session);
   handlers::Reply reply = co_await handler->handle(context, reader.rest());
+  if (trace) services_.request_log->end(context, header->correlation_id, frame.bytes.size(), reply);
   if (!has_quotas) session.busy.reset();
   const auto wait =
       has_quotas ? throttle(*quotas_, session, context, frame.bytes.size(), reply) : base::Duration{};
@@ -184,6 +199,7 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
   if (reply.is_silent) co_return net::Response{.throttle = wait};
   net::Response response = framed(handler->key, version, header->correlation_id, std::move(reply));
   response.throttle = wait;
+  response.kind = kind_of(context);
   co_return response;
 }
 

@@ -3,6 +3,9 @@
 
 namespace penstock::server {
 
-inline constexpr const char* kVersionText = "penstock-broker 0.1.0 (serves the protocol of Apache Kafka 4.4)";
+#define PENSTOCK_BROKER_VERSION "0.1.0"
+inline constexpr const char* kVersion = PENSTOCK_BROKER_VERSION;
+inline constexpr const char* kVersionText =
+    "penstock-broker " PENSTOCK_BROKER_VERSION " (serves the protocol of Apache Kafka 4.4)";
 
 }  // namespace penstock::server

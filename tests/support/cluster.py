@@ -77,7 +77,7 @@ class Node(Broker):
     def is_active_controller(self):
         """Whether its own metrics say that it leads the metadata quorum."""
         try:
-            return metrics(self)["penstock_active_controller"] == 1
+            return metrics(self, "node")["penstock_active_controller"] == 1
         except (urllib.error.URLError, OSError):
             return False
 

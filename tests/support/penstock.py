@@ -230,10 +230,15 @@ def dump_log(*arguments):
     return java("org.apache.kafka.tools.DumpLogSegments", *arguments).stdout
 
 
-def metrics(broker):
-    """The admin port's counters, by name with labels."""
-    with urllib.request.urlopen(f"http://{broker.host}:{broker.admin_port}/metrics", timeout=5) as reply:
-        text = reply.read().decode()
+def metrics_text(broker, parts=None):
+    query = "" if parts is None else f"?parts={parts}"
+    with urllib.request.urlopen(f"http://{broker.host}:{broker.admin_port}/metrics{query}", timeout=10) as reply:
+        return reply.read().decode()
+
+
+def metrics(broker, parts=None):
+    """The admin port's counters, by name with labels. `parts`: "node,groups"."""
+    text = metrics_text(broker, parts)
     return {m[1]: float(m[2]) for m in re.finditer(r"^([a-z_]+(?:\{[^}]*\})?) (\S+)$", text, re.M)}
 
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/aio/sleep.h"
 #include "base/metrics.h"
 #include "broker/coordinator/group/config.h"
 #include "broker/coordinator/runtime/internal_topics.h"
@@ -16,6 +17,30 @@ base::Gauge standby_lag("penstock_group_standby_lag_records",
                         "Records of committed offsets that warm successors have not replayed yet.");
 base::Gauge standby_entries("penstock_group_standby_entries",
                             "Groups and committed offsets that warm successors hold in memory.");
+
+constexpr std::int64_t kOffsetsPerTurn = 2'000;
+
+// A look through the offsets of one shard.
+struct Look {
+  OffsetStore::Place place;
+  std::int64_t steps = 0;
+  std::int64_t unseen = 0;
+};
+
+std::vector<TopicOffsets> look_on(const ShardHost& host, Look& look, std::int64_t steps_max) {
+  const auto* shard = static_cast<const GroupShard*>(host.active_shard());
+  if (shard == nullptr) {
+    look = {.steps = look.steps};
+    return {};
+  }
+  std::int64_t left = steps_max;
+  std::vector<TopicOffsets> found = shard->offsets().committed(look.place, left);
+  look.steps += steps_max - left;
+  look.unseen = std::max<std::int64_t>(static_cast<std::int64_t>(shard->offsets().size()) - look.steps, 1);
+  for (TopicOffsets& offsets : found)
+    if (const ClassicGroup* group = shard->group(offsets.group_id)) offsets.members = group->members().size();
+  return found;
+}
 
 }  // namespace
 
@@ -53,6 +78,23 @@ aio::Task<kafka::ListGroupsResponse> GroupCoordinators::list_groups(aio::Reactor
                                                                     kafka::ListGroupsRequest request) {
   if (!trim_filters(request)) co_return kafka::ListGroupsResponse{};
   co_return co_await ask_all(here, std::move(caller), std::move(request), &kafka::ListGroupsResponse::groups);
+}
+
+aio::Task<GroupCoordinators::Committed> GroupCoordinators::committed(aio::Reactor& here,
+                                                                     std::int64_t offsets_max) {
+  Committed found;
+  for (const std::shared_ptr<ShardHost>& host : all()) {
+    Look look;
+    const auto next = [&] {
+      return look_on(*host, look, std::min(kOffsetsPerTurn, offsets_max - look.steps));
+    };
+    do {
+      found.pieces.push_back(co_await aio::run_on(here, host->reactor(), next));
+    } while (look.place != OffsetStore::Place{} && look.steps < offsets_max);
+    if (look.place != OffsetStore::Place{}) found.left_out += look.unseen;
+    offsets_max -= look.steps;
+  }
+  co_return found;
 }
 
 aio::Task<> GroupCoordinators::on_topics_deleted(aio::Reactor& here, std::vector<DeletedTopic> topics) {

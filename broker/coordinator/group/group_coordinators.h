@@ -28,6 +28,14 @@ class GroupCoordinators final : public Runtime<GroupShard> {
   aio::Task<kafka::DeleteGroupsResponse> delete_groups(aio::Reactor& here, Caller caller,
                                                        kafka::DeleteGroupsRequest request);
 
+  // What the groups that are coordinated here have committed, up to about `offsets_max`. No reactor is held
+  // for more than a few thousand of them at a time. Shards that are loading are not in it.
+  struct Committed {
+    std::vector<std::vector<TopicOffsets>> pieces;
+    std::int64_t left_out = 0;
+  };
+  aio::Task<Committed> committed(aio::Reactor& here, std::int64_t offsets_max);
+
   // Topics were deleted: their committed offsets go too, once they are loaded.
   aio::Task<> on_topics_deleted(aio::Reactor& here, std::vector<DeletedTopic> topics);
 

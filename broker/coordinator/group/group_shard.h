@@ -124,7 +124,7 @@ class GroupShard final : public Shard {
   std::uint64_t foreign_record_count() const override { return foreign_record_count_; }
   std::size_t kept_count() const override { return groups_.size() + offsets_.size(); }
 
-  // For tests.
+  // For metrics and tests.
   const ClassicGroup* group(const std::string& group_id) const;
   const OffsetStore& offsets() const { return offsets_; }
   // All that is stored, as records: what a compacted log would hold.

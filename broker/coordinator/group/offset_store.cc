@@ -106,6 +106,28 @@ std::vector<OffsetKey> OffsetStore::on_topics(const std::set<DeletedTopic>& topi
   return keys;
 }
 
+std::vector<TopicOffsets> OffsetStore::committed(Place& from, std::int64_t& steps_left) const {
+  constexpr std::int64_t kNameBytesPerStep = 64;
+  std::vector<TopicOffsets> found;
+  for (auto group = groups_.lower_bound(from.group_id); group != groups_.end(); ++group) {
+    const auto& [group_id, by_topic] = *group;
+    auto at = group_id == from.group_id ? by_topic.lower_bound(from.topic) : by_topic.begin();
+    for (; at != by_topic.end(); ++at) {
+      const auto& [topic, partitions] = *at;
+      if (steps_left <= 0) {
+        from = {group_id, topic};
+        return found;
+      }
+      steps_left -= std::ssize(partitions) + std::ssize(group_id) / kNameBytesPerStep;
+      TopicOffsets& of_topic = found.emplace_back(group_id, topic);
+      for (const auto& [partition, slot] : partitions)
+        if (slot.committed) of_topic.offsets.emplace_back(partition, slot.committed->offset);
+    }
+  }
+  from = {};
+  return found;
+}
+
 std::vector<std::string> OffsetStore::groups() const {
   std::vector<std::string> ids;
   for (const auto& [group_id, topics] : groups_) ids.push_back(group_id);

@@ -23,6 +23,14 @@
 
 namespace penstock::coordinator {
 
+// What a group has committed of one topic.
+struct TopicOffsets {
+  std::string group_id;
+  std::string topic;
+  std::vector<std::pair<std::int32_t, std::int64_t>> offsets;  // By partition.
+  std::size_t members = 0;                                     // Of the group.
+};
+
 class OffsetStore {
  public:
   enum class View { kLatest, kCommitted };
@@ -49,6 +57,8 @@ class OffsetStore {
   // after about `steps_max` topics and offsets and sets `from` to the next; to the first when all were seen.
   std::vector<OffsetKey> on_topics(const std::set<DeletedTopic>& topics, Place& from,
                                    std::size_t steps_max) const;
+  // What is committed, in the same way. Takes its steps from `steps_left`; a long name is several.
+  std::vector<TopicOffsets> committed(Place& from, std::int64_t& steps_left) const;
   std::vector<std::string> groups() const;
   std::size_t size() const { return size_; }  // Also of those that are being deleted.
 

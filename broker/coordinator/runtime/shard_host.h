@@ -69,6 +69,8 @@ class ShardHost : protected RecordWriter {
   // which may be null.
   void start(std::shared_ptr<LoadReport> report);
   bool is_loading() const { return state_ == State::kLoading; }
+  // Null unless it leads and is loaded. Not kept across a suspension.
+  const Shard* active_shard() const { return state_ == State::kActive ? shard() : nullptr; }
   // Answers everyone who waits and ends the background work.
   aio::Task<> stop();
   // Frees the shard, which may take a second. After stop().

@@ -56,5 +56,37 @@ TEST(MetricsTest, AHistogramCountsUpToEachBound) {
   EXPECT_TRUE(has_line(text, "test_wait_seconds_count 5"));
 }
 
+const Family sizes(Family::kGauge, "test_size_bytes", "who,where", "Sizes.");
+
+TEST(MetricsTest, NoNameBreaksALineOrIsAnothers) {
+  const std::string longest(Exposition::kLabelBytesMax, 'x');
+  Exposition out;
+  out.add(sizes, 0.5, {"a\"b\\\n\xff%", ""});
+  out.add_count(sizes, INT64_MAX, {longest, ""});
+  const std::string text = out.take();
+  EXPECT_EQ(text,
+            "# HELP test_size_bytes Sizes.\n# TYPE test_size_bytes gauge\n"
+            R"(test_size_bytes{who="a\"b\\%0A%FF%25",where=""} 0.5)"
+            "\ntest_size_bytes{who=\"" +
+                longest + "\",where=\"\"} 9223372036854775807\n");
+  const auto line_of = [](const std::string& name) {
+    Exposition one;
+    one.add(sizes, 1, {name, ""});
+    return one.take();
+  };
+  EXPECT_NE(line_of(longest + "1"), line_of(longest + "2"));
+  EXPECT_EQ(line_of(longest + "1").size(), line_of(longest + longest).size());
+}
+
+TEST(MetricsTest, TheTableHasEachFamilyOnce) {
+  const std::string table = metrics_table();
+  EXPECT_TRUE(has_line(
+      table,
+      "| `test_calls_total` | counter | api | Calls. |\n"
+      "| `test_failures_total` | counter | kind | Failures. |\n| `test_level` | gauge |  | Level. |"));
+  EXPECT_TRUE(has_line(table, "| `test_size_bytes` | gauge | who, where | Sizes. |"));
+  EXPECT_EQ(metrics_text().find("test_size_bytes"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace penstock::base

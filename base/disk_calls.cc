@@ -1,0 +1,70 @@
+#include "base/disk_calls.h"
+
+#include <time.h>
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <utility>
+
+#include "base/metrics.h"
+
+namespace penstock::base {
+
+namespace {
+
+constexpr std::string_view kHelp =
+    "How long calls to the disk took: reads that may wait for it, writes to the page cache, flushes.";
+Histogram reads(R"(penstock_disk_seconds{op="read"})", kHelp);
+Histogram writes(R"(penstock_disk_seconds{op="write"})", kHelp);
+Histogram flushes(R"(penstock_disk_seconds{op="flush"})", kHelp);
+
+// When the call of a thread began; 0: it makes none. More threads than seats share them, and may hide a call.
+struct alignas(64) Seat {
+  std::atomic<std::int64_t> begin_ns = 0;
+};
+constinit std::array<Seat, 128> seats;
+constinit std::atomic<std::size_t> seats_taken = 0;
+constinit thread_local Seat* seat = nullptr;
+
+// Writes within one tick are counted together, so that threads seldom touch what they share.
+constinit thread_local std::uint64_t quick_writes = 0;
+constinit thread_local Duration last_tick{};
+
+Duration now(DiskCall::Kind kind) {
+  timespec time{};
+  ::clock_gettime(kind == DiskCall::kWrite ? CLOCK_MONOTONIC_COARSE : CLOCK_MONOTONIC, &time);
+  return seconds(time.tv_sec) + Duration(time.tv_nsec);
+}
+
+}  // namespace
+
+DiskCall::DiskCall(Kind kind) : kind_(kind), begin_(now(kind)) {
+  if (seat == nullptr) seat = &seats[seats_taken++ % seats.size()];
+  seat->begin_ns.store(begin_.count(), std::memory_order_relaxed);
+}
+
+DiskCall::~DiskCall() {
+  seat->begin_ns.store(0, std::memory_order_relaxed);
+  const Duration end = now(kind_);
+  if (kind_ != kWrite) {
+    (kind_ == kRead ? reads : flushes).observe(end - begin_);
+  } else if (std::exchange(last_tick, end) == end) {
+    ++quick_writes;
+  } else {
+    writes.observe(end - begin_);
+    writes.observe({}, std::exchange(quick_writes, 0));
+  }
+}
+
+Duration oldest_disk_call() {
+  const Duration end = now(DiskCall::kFlush);
+  Duration oldest{};
+  for (const Seat& taken : seats) {
+    const Duration begin(taken.begin_ns.load(std::memory_order_relaxed));
+    if (begin != Duration::zero()) oldest = std::max(oldest, end - begin);
+  }
+  return oldest;
+}
+
+}  // namespace penstock::base

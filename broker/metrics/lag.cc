@@ -1,0 +1,223 @@
+#include "broker/metrics/lag.h"
+
+#include <algorithm>
+#include <numeric>
+#include <set>
+#include <tuple>
+#include <unordered_map>
+
+#include "broker/replication/time_of_offset.h"
+
+namespace penstock::metrics {
+
+namespace {
+
+using base::Family;
+using kafka::ErrorCode;
+using replication::PartitionKey;
+
+constexpr std::string_view kOfPartition = "consumergroup,topic,partition";
+constexpr std::string_view kOfPair = "consumergroup,topic";
+const Family current_offset(Family::kGauge, "kafka_consumergroup_current_offset", kOfPartition,
+                            "What a group has committed.");
+const Family lag_records(Family::kGauge, "kafka_consumergroup_lag", kOfPartition,
+                         "Offsets from what a group has committed to the high watermark.");
+const Family lag_seconds(
+    Family::kGauge, "penstock_consumergroup_lag_seconds", kOfPartition,
+    "The age, by its timestamp, of the first record that a group has not committed; 0 when there is none.");
+const Family lag_sum(Family::kGauge, "kafka_consumergroup_lag_sum", kOfPair,
+                     "The lag of a group over all partitions of a topic.");
+const Family lag_seconds_max(Family::kGauge, "penstock_consumergroup_lag_max_seconds", kOfPair,
+                             "The largest lag in seconds of a group over all partitions of a topic.");
+const Family members(Family::kGauge, "kafka_consumergroup_members", "consumergroup",
+                     "Members of a group that has committed offsets.");
+const Family unknown(
+    Family::kGauge, "penstock_consumergroup_lag_unknown", "",
+    "Committed offsets whose partition has no leader that answers. They have no lag meanwhile.");
+
+PartitionKey key_of(const Question& question) {
+  return {question.topic->id, kafka::PartitionId(question.partition)};
+}
+
+Question question_to_leader(const metadata::Topic& topic, std::int32_t partition, std::int64_t timestamp) {
+  const kafka::NodeId leader(topic.partition(kafka::PartitionId(partition))->leader);
+  return {.leader = leader, .topic = &topic, .partition = partition, .timestamp = timestamp};
+}
+
+// A sum of what is known: -1 is not.
+void add_known(std::int64_t& sum, std::int64_t more) {
+  if (more >= 0) sum = std::max<std::int64_t>(sum, 0) + more;
+}
+
+// The indexes of the `count_max` largest; of equal ones the first, so that they stay the same from round to
+// round.
+std::vector<std::size_t> largest(const std::vector<std::int64_t>& values, std::size_t count_max) {
+  std::vector<std::size_t> order(values.size());
+  std::iota(order.begin(), order.end(), 0);
+  if (order.size() <= count_max) return order;
+  std::nth_element(
+      order.begin(), order.begin() + static_cast<std::ptrdiff_t>(count_max), order.end(),
+      [&](std::size_t a, std::size_t b) { return std::tie(values[b], a) < std::tie(values[a], b); });
+  order.resize(count_max);
+  return order;
+}
+
+}  // namespace
+
+Lag::Position Lag::position_of(const Row& row) const {
+  return {{pairs_[row.pair].topic->id, kafka::PartitionId(row.partition)}, row.committed};
+}
+
+std::vector<Question>& Lag::ask_ends(std::vector<std::vector<coordinator::TopicOffsets>> committed,
+                                     metadata::ImagePtr image) {
+  committed_ = std::move(committed);
+  image_ = std::move(image);
+  std::set<PartitionKey> asked;
+  for (const auto& piece : committed_) {
+    for (const coordinator::TopicOffsets& of : piece) {
+      const metadata::Topic* topic = image_->topic(of.topic).get();
+      if (topic == nullptr) continue;
+      pairs_.push_back({.of = &of, .topic = topic});
+      for (const auto& [partition, offset] : of.offsets) {
+        if (offset < 0 || partition < 0 || topic->partition(kafka::PartitionId(partition)) == nullptr)
+          continue;
+        rows_.push_back({.pair = pairs_.size() - 1, .partition = partition, .committed = offset});
+        const Question question = question_to_leader(*topic, partition, replication::kLatestTimestamp);
+        if (question.leader != kafka::kNoNode && asked.insert(key_of(question)).second)
+          questions_.push_back(question);
+      }
+    }
+  }
+  return questions_;
+}
+
+std::vector<Question>& Lag::ask_times(base::MonoTime now) {
+  std::unordered_map<PartitionKey, std::int64_t> ends;
+  for (const Question& question : std::exchange(questions_, {}))
+    if (question.answer.error == ErrorCode::kNone) ends[key_of(question)] = question.answer.offset.value();
+
+  // First those that stand still and were never asked about, then the new ones, then the oldest answers.
+  std::multimap<std::tuple<bool, base::MonoTime, bool, std::int64_t>, const Row*> due;
+  const std::map<Position, Time> before = std::exchange(times_, {});
+  for (Row& row : rows_) {
+    const Position position = position_of(row);
+    if (const auto end = ends.find(position.first); end != ends.end()) row.end = end->second;
+    if (row.lag() <= 0 || row.committed >= replication::kAskedOffsetsEnd) continue;
+    const auto known = before.find(position);
+    const bool is_new = known == before.end();
+    const bool has_grown = !is_new && known->second.empty_until >= 0 && known->second.empty_until != row.end;
+    const Time time = is_new || has_grown ? Time{} : known->second;
+    if (!times_.emplace(position, time).second || (time.asked_at && now - *time.asked_at < kAskAgainAfter))
+      continue;
+    due.emplace(std::tuple(time.asked_at.has_value(), time.asked_at.value_or(now), is_new, -row.lag()), &row);
+    if (due.size() > kTimesPerRound) due.erase(std::prev(due.end()));
+  }
+  for (const auto& [rank, row] : due) {
+    const std::int64_t timestamp = replication::question_of(kafka::Offset(row->committed));
+    questions_.push_back(question_to_leader(*pairs_[row->pair].topic, row->partition, timestamp));
+  }
+  return questions_;
+}
+
+void Lag::take_times(base::MonoTime now, std::int64_t wall_ms) {
+  std::set<Position> without_records;
+  for (const Question& question : questions_) {
+    const replication::OffsetAnswer& answer = question.answer;
+    if (answer.error == ErrorCode::kRequestTimedOut) continue;
+    const Position position{key_of(question), replication::offset_in_question(question.timestamp)->value()};
+    Time& time = times_[position];
+    time.asked_at = now;
+    if (answer.error != ErrorCode::kNone) continue;
+    time = {.asked_at = now, .timestamp = answer.timestamp};
+    if (answer.offset == kafka::kNoOffset) without_records.insert(position);
+  }
+  for (Row& row : rows_) {
+    if (row.lag() == 0) row.seconds = 0;
+    const auto found = row.lag() > 0 ? times_.find(position_of(row)) : times_.end();
+    if (found == times_.end()) continue;
+    Time& time = found->second;
+    if (without_records.contains(found->first)) time.empty_until = row.end;
+    if (time.empty_until >= 0) row.seconds = 0;
+    if (time.timestamp >= 0)
+      row.seconds = static_cast<double>(std::max<std::int64_t>(wall_ms - time.timestamp, 0)) / 1000;
+  }
+}
+
+void Lag::choose_named(Limits limits) {
+  for (const Row& row : rows_) {
+    Pair& pair = pairs_[row.pair];
+    add_known(pair.lag, row.lag());
+    pair.seconds_max = std::max(pair.seconds_max, row.seconds);
+    pair.lacks_seconds |= row.seconds < 0;
+  }
+  std::vector<std::int64_t> lags;
+  for (const Pair& pair : pairs_) lags.push_back(pair.lag);
+  for (const std::size_t i : largest(lags, limits.topics)) pairs_[i].is_named = true;
+  lags.clear();
+  for (const Row& row : rows_) lags.push_back(pairs_[row.pair].is_named ? row.lag() : INT64_MIN);
+  for (const std::size_t i : largest(lags, limits.partitions))
+    rows_[i].is_named = pairs_[rows_[i].pair].is_named;
+  for (const Row& row : rows_)
+    if (!row.is_named) add_known(pairs_[row.pair].unnamed_lag, row.lag());
+}
+
+void Lag::write_partitions(base::Exposition& out) const {
+  const auto write = [&](const Family& family, double (*value_of)(const Row&)) {
+    for (const Row& row : rows_) {
+      if (!row.is_named || value_of(row) < 0) continue;
+      const coordinator::TopicOffsets& of = *pairs_[row.pair].of;
+      out.add(family, value_of(row), {of.group_id, of.topic, std::to_string(row.partition)});
+    }
+  };
+  write(current_offset, [](const Row& row) { return static_cast<double>(row.committed); });
+  write(lag_seconds, [](const Row& row) { return row.seconds; });
+  write(lag_records, [](const Row& row) { return static_cast<double>(row.lag()); });
+  std::int64_t of_others = -1;
+  for (const Pair& pair : pairs_) {
+    if (!pair.is_named) {
+      add_known(of_others, pair.lag);
+    } else if (pair.unnamed_lag >= 0) {
+      out.add_count(lag_records, pair.unnamed_lag, {pair.of->group_id, pair.of->topic, kOthers});
+    }
+  }
+  if (of_others >= 0) out.add_count(lag_records, of_others, {kOthers, kOthers, kOthers});
+  out.add_count(unknown, std::ranges::count(rows_, -1, &Row::lag));
+}
+
+void Lag::write_pairs(base::Exposition& out) const {
+  const coordinator::TopicOffsets of_others{.group_id = std::string(kOthers), .topic = std::string(kOthers)};
+  Pair others{.of = &of_others};
+  std::vector<const Pair*> shown;
+  std::map<std::string_view, std::size_t> groups;
+  for (const Pair& pair : pairs_) {
+    if (pair.is_named) {
+      shown.push_back(&pair);
+      groups[pair.of->group_id] = pair.of->members;
+      continue;
+    }
+    add_known(others.lag, pair.lag);
+    others.seconds_max = std::max(others.seconds_max, pair.seconds_max);
+    others.lacks_seconds |= pair.lacks_seconds;
+  }
+  shown.push_back(&others);
+  for (const Pair* pair : shown)
+    if (pair->lag >= 0) out.add_count(lag_sum, pair->lag, {pair->of->group_id, pair->of->topic});
+  for (const Pair* pair : shown) {
+    // "None is behind" is said only when it is known of all.
+    if (pair->seconds_max > 0 || (pair->seconds_max == 0 && !pair->lacks_seconds))
+      out.add(lag_seconds_max, pair->seconds_max, {pair->of->group_id, pair->of->topic});
+  }
+  for (const auto& [group, count] : groups) out.add(members, static_cast<double>(count), {group});
+}
+
+void Lag::finish(base::Exposition& out, Limits limits, base::MonoTime now, std::int64_t wall_ms) {
+  take_times(now, wall_ms);
+  choose_named(limits);
+  write_partitions(out);
+  write_pairs(out);
+  Lag next;
+  next.times_ = std::move(times_);
+  *this = std::move(next);
+}
+
+}  // namespace penstock::metrics

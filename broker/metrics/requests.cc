@@ -1,0 +1,121 @@
+// The part `requests`: how many, how long they took, and how busy the reactors are.
+#include <time.h>
+
+#include <algorithm>
+
+#include "base/aio/sleep.h"
+#include "broker/metrics/parts.h"
+#include "broker/metrics/window.h"
+#include "broker/net/request_tally.h"
+#include "kafka/api_keys.h"
+
+namespace penstock::metrics {
+
+namespace {
+
+using base::Family;
+using net::RequestTally;
+
+const Family requests(Family::kCounter, "penstock_requests_total", "api", "Requests by API.");
+const Family request_bytes(Family::kCounter, "penstock_request_bytes_total", "", "Bytes of requests.");
+const Family response_bytes(Family::kCounter, "penstock_response_bytes_total", "", "Bytes of responses.");
+const Family whole_times(
+    Family::kHistogram, "penstock_request_seconds", "api",
+    "From reading a request to writing its answer. Fetch is that of consumers, with their waiting for "
+    "records; FetchFollower is that of replicas, FetchMetadata that of the quorum.");
+const Family phase_times(
+    Family::kHistogram, "penstock_request_phase_seconds", "api,phase",
+    "The phases of a request: behind others of its connection (queue), being served and waiting for replicas "
+    "or records (handle), behind earlier answers and in a full socket (send).");
+const Family reactor_cpu(
+    Family::kCounter, "penstock_reactor_cpu_seconds_total", "reactor",
+    "Processor time of each reactor. One that gets a second in each second can do no more.");
+const Family network_idle(
+    Family::kGauge, "kafka_network_socketserver_networkprocessoravgidle_percent", "",
+    "From 0 to 1, how much of the time the reactors that serve requests used no processor, lately.");
+const Family handlers_idle(Family::kGauge,
+                           "kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent", "",
+                           "The same value as the idle time of network processors: reactors are both.");
+
+constexpr std::array<std::string_view, 3> kPhaseNames = {"queue", "handle", "send"};
+
+// Empty for what is no API.
+std::string_view name_of(std::uint8_t kind) {
+  if (kind == RequestTally::kFollowerFetch) return "FetchFollower";
+  if (kind == RequestTally::kMetadataFetch) return "FetchMetadata";
+  return kafka::find_api(kind) == nullptr ? "" : kafka::api_name(static_cast<kafka::ApiKey>(kind));
+}
+
+double thread_seconds() {
+  timespec time{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) / 1e9;
+}
+
+void write_requests(base::Exposition& out, const RequestTally& all) {
+  out.add_count(request_bytes, all.request_bytes());
+  out.add_count(response_bytes, all.response_bytes());
+  std::vector<std::pair<std::string_view, const RequestTally::Spreads*>> answered;
+  for (std::uint8_t kind = 0; kind < RequestTally::kNoKind; ++kind) {
+    const std::string_view name = name_of(kind);
+    if (name.empty()) continue;
+    if (all.requests(kind) > 0) out.add_count(requests, all.requests(kind), {name});
+    if (all.spreads(kind) != nullptr) answered.emplace_back(name, all.spreads(kind));
+  }
+  const auto add = [&out](const Family& family, const RequestTally::Spread& spread,
+                          base::Exposition::Labels labels) {
+    out.add_histogram(family, RequestTally::kFirstBucketEnd, spread.counts, spread.sum, labels);
+  };
+  for (const auto& [name, spreads] : answered) add(whole_times, (*spreads)[RequestTally::kWhole], {name});
+  for (const auto& [name, spreads] : answered)
+    for (std::size_t i = 0; i < kPhaseNames.size(); ++i)
+      add(phase_times, (*spreads)[i], {name, kPhaseNames[i]});
+}
+
+class RequestsPart final : public Part {
+ public:
+  RequestsPart(const Sources& sources, const std::vector<RequestTally>& tallies)
+      : sources_(sources), tallies_(tallies), window_(sources.control.now()) {}
+
+  aio::Task<Gathered> gather() override {
+    const auto all = std::make_unique<RequestTally>();
+    base::Exposition out;
+    double busy = 0;  // Of those that serve requests, on average.
+    for (std::size_t i = 0; i < tallies_.size(); ++i) {
+      const bool is_lane = i < sources_.lanes.size();
+      const auto visit = [&] {
+        all->add(tallies_[i]);
+        return thread_seconds();
+      };
+      const double seconds =
+          co_await aio::run_on(sources_.control, is_lane ? *sources_.lanes[i] : sources_.control, visit);
+      out.add(reactor_cpu, seconds, {is_lane ? std::to_string(i) : "control"});
+      if (sources_.replicas == nullptr) {
+        busy = seconds;  // The last one serves controllers.
+      } else if (is_lane) {
+        busy += seconds / static_cast<double>(sources_.lanes.size());
+      }
+    }
+    const base::MonoTime now = sources_.control.now();
+    const auto& [since, before] = window_.begin_for(now, busy);
+    const double idle =
+        std::clamp(1 - (busy - before) / std::chrono::duration<double>(now - since).count(), 0.0, 1.0);
+    out.add(network_idle, idle);
+    out.add(handlers_idle, idle);
+    co_await sources_.aside([&] { write_requests(out, *all); });
+    co_return Gathered{.text = out.take()};
+  }
+
+ private:
+  const Sources& sources_;
+  const std::vector<RequestTally>& tallies_;
+  Window<double> window_;
+};
+
+}  // namespace
+
+std::unique_ptr<Part> requests_part(const Sources& sources, const std::vector<RequestTally>& tallies) {
+  return std::make_unique<RequestsPart>(sources, tallies);
+}
+
+}  // namespace penstock::metrics

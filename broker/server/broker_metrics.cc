@@ -1,0 +1,145 @@
+// Joins the parts of a broker to its metrics, and writes those that the control reactor has at hand.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/aio/cross_reactor.h"
+#include "base/disk_calls.h"
+#include "broker/metrics/quorum.h"
+#include "broker/server/broker_parts.h"
+#include "broker/server/process_limits.h"
+#include "broker/server/version.h"
+
+namespace penstock::server {
+
+namespace {
+
+using base::Family;
+
+const Family node_info(Family::kGauge, "penstock_node_info", "node_id,cluster_id,version,roles",
+                       "1, and who answers.");
+const Family broker_info(Family::kGauge, "kafka_broker_info", "id,address",
+                         "1 for this broker, with the first address that it advertises.");
+const Family wall_clock(Family::kGauge, "penstock_clock_seconds", "", "This machine's time, since 1970.");
+const Family ready(Family::kGauge, "penstock_ready", "",
+                   "1 while this broker is unfenced and serves requests.");
+const Family topics(Family::kGauge, "penstock_topics", "", "Topics in the cluster.");
+const Family brokers(Family::kGauge, "penstock_brokers", "", "Registered brokers in the cluster.");
+const Family metadata_offset(Family::kGauge, "penstock_metadata_offset", "",
+                             "The newest metadata record that this broker knows.");
+const Family active_controller(Family::kGauge, "penstock_active_controller", "",
+                               "1 while this node is the active controller.");
+const Family controller_count(Family::kGauge, "kafka_controller_kafkacontroller_activecontrollercount", "",
+                              "1 while this node is the active controller.");
+const Family failed_directories(Family::kGauge, "kafka_log_logmanager_offlinelogdirectorycount", "",
+                                "1 once the disk has failed; the broker then ends.");
+const Family oldest_call(Family::kGauge, "penstock_disk_oldest_call_seconds", "",
+                         "How long the oldest call to the disk has been under way; 0 when none is.");
+const Family oldest_transaction(Family::kGauge, "penstock_oldest_transaction_seconds", "",
+                                "How long a transaction has held back readers of partitions led here.");
+const Family memory_limit(Family::kGauge, "penstock_memory_limit_bytes", "",
+                          "The limit of this process' cgroup at its start, or the machine's memory.");
+const Family request_memory(Family::kGauge, "penstock_request_memory_bytes", "",
+                            "Memory that requests and their answers take.");
+const Family request_memory_max(Family::kGauge, "penstock_request_memory_max_bytes", "",
+                                "What requests may take before sockets are read later.");
+const Family request_memory_waiting(Family::kGauge, "penstock_request_memory_waiting", "",
+                                    "Connections that are not read for lack of memory for requests.");
+const Family connections(Family::kGauge, "kafka_server_socket_server_metrics_connection_count", "listener",
+                         "Open connections.");
+const Family throttled(Family::kGauge, "penstock_throttled_seconds", "quota,user,client",
+                       "The last wait of who was over a quota in the last half minute; 100 of them at most.");
+
+double in_seconds(base::Duration time) { return std::chrono::duration<double>(time).count(); }
+
+void write_node(base::Exposition& out, const Broker::Parts& parts) {
+  const std::string id = std::to_string(parts.metadata_config.node_id());
+  const std::string roles = fmt::to_string(fmt::join(parts.metadata_config.process_roles(), ","));
+  out.add(node_info, 1, {id, parts.logs->meta().cluster_id, kVersion, roles});
+  if (const auto at = parts.endpoints(false); !at.empty())
+    out.add(broker_info, 1, {id, fmt::format("{}:{}", at.front().host, at.front().port)});
+  const std::int64_t wall_ms = parts.environment->control().wall_ms();
+  out.add(wall_clock, static_cast<double>(wall_ms) / 1000);
+  out.add(ready, parts.is_ready);
+  const metadata::ImagePtr image = parts.metadata->images().current();
+  out.add(topics, static_cast<double>(image->topic_count()));
+  out.add(brokers, static_cast<double>(image->brokers().size()));
+  out.add_count(metadata_offset, image->last_offset().value());
+  out.add(active_controller, parts.metadata->is_active_controller());
+  out.add(controller_count, parts.metadata->is_active_controller());
+  out.add(failed_directories, parts.has_failed());
+  out.add(oldest_call, in_seconds(base::oldest_disk_call()));
+  out.add(oldest_transaction,
+          parts.replicas ? in_seconds(parts.replicas->oldest_transaction_age(wall_ms)) : 0);
+}
+
+void write_clients(base::Exposition& out, const Broker::Parts& parts) {
+  const base::MemoryBudget& one = *parts.memory;
+  const base::MemoryBudget& other = *parts.controller_memory;
+  out.add(request_memory, static_cast<double>(one.used() + other.used()));
+  out.add(request_memory_max, static_cast<double>(one.bytes_max() + other.bytes_max()));
+  out.add(request_memory_waiting, static_cast<double>(one.waiting() + other.waiting()));
+  for (const auto* sockets : {&parts.controller_sockets, &parts.sockets}) {
+    if (sockets == &parts.sockets && !parts.is_ready) continue;  // Another reactor may be adding to them.
+    for (const auto& socket : *sockets)
+      out.add(connections, static_cast<double>(socket->connection_count()), {socket->name()});
+  }
+  for (const auto& [owner, wait] : parts.quotas.throttled(parts.environment->control().now()))
+    out.add(throttled, in_seconds(wait), {security::quota_name(owner.quota), owner.user, owner.id});
+  parts.doors.write_metrics(out);
+}
+
+aio::Task<bool> stop_links(BrokerLinks& links) {
+  co_await links.stop();
+  co_return true;
+}
+
+}  // namespace
+
+void Broker::Parts::open_metrics() {
+  aio::Reactor& control = environment->control();
+  metrics::Sources sources{
+      .control = control,
+      .lanes = environment->lanes(),
+      .worker = environment->workers(),
+      .self = kafka::NodeId(metadata_config.node_id()),
+      .limits = {.topics = static_cast<std::size_t>(server.metrics_topics_max()),
+                 .partitions = static_cast<std::size_t>(server.metrics_partitions_max())},
+      .images = metadata->images(),
+      .configs = *config_view,
+      .is_active_controller = [this] { return metadata->is_active_controller(); },
+      .data_directory = directory,
+      .metadata_directory = metadata_directory(),
+      .replicas = replicas.get(),
+      .groups = groups.get(),
+      .list_offsets =
+          [this](kafka::NodeId node, kafka::ListOffsetsRequest request, base::Duration timeout) {
+            return lag_links->call(node, std::move(request), timeout);
+          }};
+  auto write_own = [this, &control, limit = available_memory(),
+                    window = metrics::Window<raft::RaftTally>(control.now())](base::Exposition& out) mutable {
+    write_node(out, *this);
+    write_clients(out, *this);
+    out.add(memory_limit, static_cast<double>(limit));
+    metrics::write_quorum(out, metadata->raft(), window, control.now());
+  };
+  if (is_broker) lag_links = make_links("lag");
+  collector = std::make_unique<metrics::Collector>(std::move(sources), std::move(write_own));
+  services.tallies = collector->topic_tallies();
+}
+
+aio::Task<net::HttpReply> Broker::Parts::answer_metrics(std::string query) {
+  auto texts = co_await collector->scrape(std::move(query));
+  if (!texts) co_return net::HttpReply{.status = 400, .body = texts.error().what() + "\n"};
+  co_return net::HttpReply{.content_type = "text/plain; version=0.0.4; charset=utf-8",
+                           .shared = std::move(*texts)};
+}
+
+aio::Task<> Broker::Parts::stop_metrics() {
+  if (lag_links) {
+    co_await aio::call_on(environment->control(), *environment->lanes().front(),
+                          [this] { return stop_links(*lag_links); });
+  }
+  if (collector) co_await collector->stop();
+}
+
+}  // namespace penstock::server

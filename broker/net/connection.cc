@@ -143,8 +143,9 @@ bool Connection::read_once(bool is_readable) {
   last_.received += status->bytes;
   if (last_.received >= kProgressBytes) set_active();
   in_.received(status->bytes);
-  if (limits_.tally != nullptr) read_at_ = reactor_.now();
+  read_at_.reset();
   take_frames();
+  if (held_ && !read_at_) read_at_ = reactor_.now();
   return !is_closed_ && status->bytes == space.size();
 }
 
@@ -263,8 +264,10 @@ void Connection::start_request(Frame frame) {
   if (limits_.tally != nullptr) {
     const bool has_header = !session_.exchange || !session_.is_exchange_bare;
     const std::uint8_t kind = has_header ? RequestTally::kind_of(frame.bytes) : RequestTally::kNoKind;
-    limits_.tally->count_request(kind, frame.bytes.size());
-    slots_.back().times = {.kind = kind, .read = read_at_, .started = std::max(read_at_, last_.at)};
+    const base::MonoTime now = is_stranger() ? reactor_.now() : last_.at;
+    if (!read_at_) read_at_ = now;
+    const std::uint32_t weight = limits_.tally->count_request(kind, frame.bytes.size(), now);
+    if (weight > 0) slots_.back().times = {.kind = kind, .weight = weight, .read = *read_at_, .started = now};
   }
   bytes_in_flight_ += frame.bytes.size();
   is_alone_running_ = session_.exchange || !sink_.is_pipelined(frame.bytes);
@@ -283,7 +286,7 @@ void Connection::complete(std::uint64_t sequence, Response response) {
   if (response.throttle > base::Duration::zero()) mute(response.throttle);
   Slot& done = slots_[static_cast<std::size_t>(sequence - first_sequence_)];
   done.response = std::move(response);
-  if (limits_.tally != nullptr) done.times.ready = reactor_.now();
+  if (done.times.weight > 0) done.times.ready = reactor_.now();
   if (pass_.request == sequence) pass_.since = reactor_.now();
   while (!slots_.empty() && slots_.front().response && !close_after_out_) {
     Slot slot = std::move(slots_.front());
@@ -307,8 +310,8 @@ void Connection::send(Slot& slot) {
   if (limits_.tally == nullptr) return;
   limits_.tally->count_response(bytes);
   slot.times.kind = response.must_close ? RequestTally::kNoKind : response.kind.value_or(slot.times.kind);
-  if (response.parts.empty()) return limits_.tally->count_times(slot.times, slot.times.ready);
-  unsent_.add(slot.times, out_.bytes() - before);
+  if (!response.parts.empty()) return unsent_.add(slot.times, out_.bytes() - before);
+  if (slot.times.weight > 0) limits_.tally->count_times(slot.times, slot.times.ready);
 }
 
 void Connection::flush() {
@@ -343,7 +346,7 @@ bool Connection::write_some() {
     return false;
   }
   set_active();
-  if (limits_.tally != nullptr) unsent_.count_sent(*limits_.tally, out_.bytes(), last_.at);
+  if (!unsent_.is_empty()) unsent_.count_sent(*limits_.tally, out_.bytes(), last_.at);
   return true;
 }
 

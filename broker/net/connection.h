@@ -137,7 +137,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Manners manners_;
 
   OutQueue out_;
-  base::MonoTime read_at_{};  // Of the last read, which has brought whatever waits to be started.
+  // Of the last read, which has brought whatever waits to be started; none until there is a reason to ask the
+  // clock.
+  std::optional<base::MonoTime> read_at_;
   UnsentAnswers unsent_;
   bool close_after_out_ = false;
 

@@ -2,6 +2,9 @@
 // up.
 //
 // A request is counted under its kind: its API key, or what its sink says (Response::kind).
+// All are counted, but where they are many only some are timed, each for those before it: a look at the clock
+// is a hundredth of a small request.
+//
 // Threads: one reactor.
 #pragma once
 
@@ -19,6 +22,7 @@ namespace penstock::net {
 
 struct RequestTimes {
   std::uint8_t kind = 0;
+  std::uint32_t weight = 0;  // For how many requests it stands; 0: it is not timed.
   base::MonoTime read{};
   base::MonoTime started{};
   base::MonoTime ready{};
@@ -37,11 +41,11 @@ class alignas(64) RequestTally {
     std::array<std::uint64_t, 20> counts{};
     base::Duration sum{};
 
-    void observe(base::Duration time) {
+    void observe(base::Duration time, std::uint32_t weight) {
       const auto ns = static_cast<std::uint64_t>(std::max<std::int64_t>(time.count(), 1));
       const auto bucket = static_cast<std::size_t>(std::bit_width((ns - 1) / kFirstBucketEnd.count()));
-      ++counts[std::min(bucket, counts.size() - 1)];
-      sum += time;
+      counts[std::min(bucket, counts.size() - 1)] += weight;
+      sum += time * weight;
     }
   };
   enum Phase : std::uint8_t { kQueue, kHandle, kSend, kWhole };
@@ -51,26 +55,40 @@ class alignas(64) RequestTally {
     return frame.size() >= 2 && frame[0] == 0 && frame[1] < kApiKeys ? frame[1] : kNoKind;
   }
 
-  void count_request(std::uint8_t kind, std::size_t bytes) {
-    ++requests_[kind];
+  // In each second so many requests of an API are all timed; of the next so many every third, then every
+  // fifth.
+  static constexpr std::uint32_t kAllTimedMax = 128;
+  // Returns its weight.
+  std::uint32_t count_request(std::uint8_t kind, std::size_t bytes, base::MonoTime now) {
     request_bytes_ += static_cast<std::int64_t>(bytes);
+    Requests& of = requests_[kind];
+    ++of.count;
+    return ++of.untimed < of.stride && now < of.second_ends ? 0 : choose(of, now);
   }
   void count_response(std::size_t bytes) { response_bytes_ += static_cast<std::int64_t>(bytes); }
   void count_times(const RequestTimes& times, base::MonoTime sent);
   void add(const RequestTally& other);
 
-  std::int64_t requests(std::uint8_t kind) const { return requests_[kind]; }
+  std::int64_t requests(std::uint8_t kind) const { return requests_[kind].count; }
   std::int64_t request_bytes() const { return request_bytes_; }
   std::int64_t response_bytes() const { return response_bytes_; }
   // Null when none was answered.
   const Spreads* spreads(std::uint8_t kind) const { return spreads_[kind].get(); }
 
  private:
+  struct Requests {
+    std::int64_t count = 0;
+    std::uint32_t untimed = 0;  // Since the last that was.
+    std::uint32_t stride = 1;
+    base::MonoTime second_ends{};
+    std::int64_t count_before = 0;  // This second.
+  };
+  static std::uint32_t choose(Requests& of, base::MonoTime now);
   Spreads& spreads_of(std::size_t kind);
 
   std::int64_t request_bytes_ = 0;
   std::int64_t response_bytes_ = 0;
-  std::array<std::int64_t, kNoKind + 1> requests_{};
+  std::array<Requests, kNoKind + 1> requests_{};
   std::array<std::unique_ptr<Spreads>, kNoKind + 1> spreads_;
 };
 
@@ -78,7 +96,11 @@ class alignas(64) RequestTally {
 class UnsentAnswers {
  public:
   // The queue has grown by `bytes`.
-  void add(const RequestTimes& times, std::size_t bytes) { answers_.push_back({times, queued_ += bytes}); }
+  void add(const RequestTimes& times, std::size_t bytes) {
+    queued_ += bytes;
+    if (times.weight > 0) answers_.push_back({times, queued_});
+  }
+  bool is_empty() const { return answers_.empty(); }
   // Counts those that have left, now that the queue has `bytes_left`.
   void count_sent(RequestTally& tally, std::size_t bytes_left, base::MonoTime now);
 

@@ -3,9 +3,8 @@
 
     tests/bench/metrics_cost.py [--seconds 10] [--partitions 10000]
 
-Needs perf. Its samples, those in the kernel too, are told apart by their stacks, so a busy machine changes little. Every look
-at a clock by a connection counts as metrics', though half of them would be there without; a few additions that are inlined do
-not. Nothing is asserted; the reader judges the figures.
+Needs perf. Its samples, those in the kernel too, are told apart by their stacks, so a busy machine changes little. A few
+additions that are inlined elsewhere are not seen. Nothing is asserted; the reader judges the figures.
 """
 import argparse
 import pathlib
@@ -20,8 +19,8 @@ from watched import batch, commit, coordinator, create, produce, wait_for  # noq
 import kafka_wire as wire  # noqa: E402
 from penstock import Broker, metrics, metrics_text  # noqa: E402
 
-COUNTING = re.compile(r"RequestTally|UnsentAnswers|TopicTally|TopicTraffic|DiskCall|Connection::send\b|::metrics::|metrics_text")
-CLOCK_OF_CONNECTION = re.compile(r"(?:.*(?:vdso|clock_gettime|[cC]lock::now|Reactor::now).*\n)+.*net::Connection::")
+COUNTING = re.compile(r"RequestTally|UnsentAnswers|TopicTally|TopicTraffic|DiskCall|::metrics::|metrics_text")
+CLOCK_OF_CONNECTION = re.compile(r"(?:.*(?:vdso|clock_gettime|[cC]lock::now|Reactor::now).*\n)+.*Connection::(?:complete|run_request|read_once)")
 SCRAPE_EVERY = 15
 PER_TOPIC = 1000
 

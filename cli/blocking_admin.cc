@@ -89,7 +89,8 @@ Result<BlockingAdmin> BlockingAdmin::open(const Options& options) {
   return open(options, std::move(client));
 }
 
-Result<BlockingAdmin> BlockingAdmin::open(const Options& options, AdminOptions client) {
+Result<BlockingAdmin> BlockingAdmin::open(const Options& options, AdminOptions client,
+                                          kafka::NodeId retiring) {
   TRY(allow_one(options, "bootstrap-server,bootstrap-controller"));
   const auto controllers = options.value("bootstrap-controller");
   if (!controllers) return BlockingAdmin(std::move(client), false);
@@ -99,7 +100,7 @@ Result<BlockingAdmin> BlockingAdmin::open(const Options& options, AdminOptions c
   for (;;) {
     TRY_ASSIGN(const auto cluster, any.nodes());
     const auto active = std::ranges::find(cluster.brokers, cluster.controller_id, &Node::broker_id);
-    if (active != cluster.brokers.end())
+    if (active != cluster.brokers.end() && active->broker_id != retiring.value())
       return any.at({active->host, static_cast<std::uint16_t>(active->port)});
     const std::string why = "no controller is active: are most of the voters running?";
     if (any.parts_->clock.now() >= deadline) return base::fail(base::Errc::kUnavailable, why);

@@ -26,8 +26,10 @@ inline constexpr std::int8_t kEndpointsOfControllers = 2;
 class BlockingAdmin {
  public:
   // To the brokers of --bootstrap-server, or to the active one among those of --bootstrap-controller.
-  // `client` has the rest. ERRORS: kInvalidArgument; those of asking who is active.
-  static base::Result<BlockingAdmin> open(const Options& options, AdminOptions client);
+  // `client` has the rest. While `retiring` is the active one, it waits for the next.
+  // ERRORS: kInvalidArgument; those of asking who is active.
+  static base::Result<BlockingAdmin> open(const Options& options, AdminOptions client,
+                                          kafka::NodeId retiring = kafka::kNoNode);
   // With --command-config. ERRORS: also those of admin_options_of().
   static base::Result<BlockingAdmin> open(const Options& options);
   BlockingAdmin(BlockingAdmin&&) noexcept;

@@ -13,6 +13,7 @@
 #include "broker/server/config.h"
 #include "broker/server/scram_argument.h"
 #include "broker/server/storage_format.h"
+#include "broker/storage/log_directory.h"
 
 namespace penstock::server {
 
@@ -81,6 +82,9 @@ base::Result<Arguments> parse_arguments(const std::vector<std::string>& texts) {
     if (!value && i + 1 == texts.size())
       return fail(Errc::kInvalidArgument, fmt::format("{} needs a value", name));
     *into = value ? *value : texts[++i];
+    // An unset variable of a script must not mean the newest release, from which there may be no way back.
+    if (into == &arguments.release_version && into->empty())
+      return fail(Errc::kInvalidArgument, fmt::format("{} needs a value", name));
   }
   return arguments;
 }
@@ -97,6 +101,9 @@ base::Result<std::map<std::string, std::int16_t>> parse_features(const Arguments
       return fail(Errc::kInvalidArgument, fmt::format("--feature {}: expected NAME=LEVEL", text));
     }
     const std::string name = text.substr(0, equals);
+    if (name == metadata::kMetadataVersion && !arguments.release_version.empty())
+      return fail(Errc::kInvalidArgument,
+                  fmt::format("give one of --release-version and --feature {}", text));
     if (!metadata::is_known_feature(name)) {
       return fail(Errc::kInvalidArgument, fmt::format("--feature {}: Kafka has no feature {}", text, name));
     }
@@ -201,9 +208,25 @@ std::string_view kind_of(const FormatPlan& plan, const std::string& directory) {
   return plan.is_standalone || plan.voters ? "dynamic metadata voter directory" : "metadata directory";
 }
 
+// What is left as it is must be this node's: else it would start as another, or not at all.
+base::Result<> check_owners(base::Disk& disk, const FormatPlan& plan) {
+  for (const std::string& directory : plan.directories) {
+    const auto found = storage::read_meta_properties(disk, directory);
+    if (!found && found.error().code() == Errc::kNotFound) continue;
+    if (!found) return fail(found.error());
+    if (found->cluster_id == plan.cluster_id && found->node_id == plan.node) continue;
+    return fail(
+        Errc::kInvalidArgument,
+        fmt::format("Log directory {} is formatted for node {} of cluster {}, not for node {} of cluster {}.",
+                    directory, found->node_id, found->cluster_id, plan.node, plan.cluster_id));
+  }
+  return {};
+}
+
 base::Result<> format(const Arguments& arguments, const base::Properties& properties) {
   TRY_ASSIGN(const auto plan, make_plan(arguments, properties));
   base::PosixDisk disk;
+  if (plan.is_ignoring_formatted) TRY(check_owners(disk, plan));
   base::SystemRandom random;
   TRY_ASSIGN(const auto formatted, format_directories(disk, random, base::SystemClock().wall_ms(), plan));
   const auto asked = plan.features.find(std::string(metadata::kMetadataVersion));

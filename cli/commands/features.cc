@@ -189,7 +189,7 @@ const Command features_command = {
     .details =
         "--release-version means all the features of that release of Apache Kafka. A cluster that lacks one "
         "of\n"
-        "them refuses the whole upgrade: name the others with --feature.",
+        "them refuses the whole change: name the others with --feature.",
     .options = kOptions,
     .run = run_features,
 };

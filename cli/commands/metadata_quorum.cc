@@ -229,6 +229,14 @@ Result<> add_controller(const Options& options) {
   return {};
 }
 
+// With a client of its own, for it may be the active controller that was just removed.
+Result<> unregister(const Options& options, const AdminOptions& client, std::int32_t id) {
+  TRY_ASSIGN(BlockingAdmin admin, BlockingAdmin::open(options, client, kafka::NodeId(id)));
+  const kafka::UnregisterControllerRequest request{.controller_id = id};
+  TRY(admin.answer(admin->ask_broker(kafka::kNoNode, request)));
+  return {};
+}
+
 Result<> remove_controller(const Options& options) {
   TRY_ASSIGN(const auto number, options.number("controller-id", INT32_MIN, INT32_MAX));
   const auto id = static_cast<std::int32_t>(*number);
@@ -248,7 +256,8 @@ Result<> remove_controller(const Options& options) {
                             "`kafka-cluster.sh unregister-controller --id {}`.",
                             what, id, error.what(), id));
   };
-  TRY_ASSIGN(BlockingAdmin admin, BlockingAdmin::open(options));
+  TRY_ASSIGN(const AdminOptions client, admin_options_of(options));
+  TRY_ASSIGN(BlockingAdmin admin, BlockingAdmin::open(options, client));
   const auto removed = admin.answer(admin->remove_raft_voter(
       {.cluster_id = std::nullopt, .voter_id = id, .voter_directory_id = *directory}));
   if (!removed)
@@ -256,8 +265,7 @@ Result<> remove_controller(const Options& options) {
                                      : fail(removed.error());
   print_out("Removed {}\n", voter);
   if (!options.has("unregister")) return {};
-  const kafka::UnregisterControllerRequest request{.controller_id = id};
-  const auto forgotten = admin.answer(admin->ask_broker(kafka::kNoNode, request));
+  const auto forgotten = unregister(options, client, id);
   if (!forgotten) return with_next_step("unregister controller", forgotten.error());
   print_out("Unregistered KRaft controller {}\n", id);
   return {};

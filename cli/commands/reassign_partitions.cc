@@ -128,7 +128,8 @@ Result<> generate(const Options& options, BlockingAdmin& admin) {
   for (const std::int32_t id : wanted) {
     if (!live.contains(id)) fmt::print(stderr, "WARN broker {} is not in the cluster and is left out\n", id);
   }
-  TRY_ASSIGN(const Replicas proposed, reassign::propose(current, std::move(hosts)));
+  TRY_ASSIGN(const reassign::Moves moves, reassign::read_moves(admin));
+  TRY_ASSIGN(const Replicas proposed, reassign::propose(reassign::after(moves, current), std::move(hosts)));
   TRY_ASSIGN(const std::string before, current_json(admin, current, live));
   print_out("Current partition replica assignment\n{}\n\nProposed partition reassignment configuration\n{}\n",
             before, reassign::assignment_json({proposed, {}}));
@@ -157,17 +158,28 @@ Result<> set_throttles(BlockingAdmin& admin, reassign::Throttles throttles, cons
   return {};
 }
 
-Result<> clear_throttles(BlockingAdmin& admin, const Replicas& wanted) {
-  TRY_ASSIGN(Ids brokers, live_nodes(admin));
-  for (const auto& [where, replicas] : wanted) brokers.insert(replicas.begin(), replicas.end());
+Ids brokers_of(const Replicas& replicas) {
+  Ids ids;
+  for (const auto& [where, brokers] : replicas) ids.insert(brokers.begin(), brokers.end());
+  return ids;
+}
+
+// Topics first: without their lists a rate slows nothing, also that of a broker which does not answer.
+Result<> clear_throttles(BlockingAdmin& admin, const Replicas& wanted, const Ids& brokers) {
+  for (const std::int32_t id : brokers_of(wanted)) {
+    if (!brokers.contains(id))
+      fmt::print(stderr, "WARN broker {} is not in the cluster: run --verify again when it is back\n", id);
+  }
   print_out("Clearing broker-level throttles on broker{} {}\n", plural(brokers.size()),
             fmt::join(brokers, ","));
-  TRY(set_on_brokers(admin, brokers, {{kLeaderRate, {}}, {kFollowerRate, {}}, {kDirectoryRate, {}}}));
   const std::set<std::string> names = topics_of(wanted);
   print_out("Clearing topic-level throttles on topic{} {}\n", plural(names.size()), fmt::join(names, ","));
   std::map<std::string, Settings> topics;
   for (const std::string& name : names) topics[name] = {{kLeaderReplicas, {}}, {kFollowerReplicas, {}}};
-  return reassign::change_configs(admin, kafka::kResourceTopic, topics);
+  // A topic may be deleted by now, which is no reason to leave the rates.
+  const auto of_topics = reassign::change_configs(admin, kafka::kResourceTopic, topics);
+  TRY(set_on_brokers(admin, brokers, {{kLeaderRate, {}}, {kFollowerRate, {}}, {kDirectoryRate, {}}}));
+  return of_topics;
 }
 
 // The partitions of `wanted` as they are, once it is clear that they can go there.
@@ -246,11 +258,22 @@ Result<> verify(const Options& options, BlockingAdmin& admin) {
                 where.to_string(), fmt::join(current[where], ","), fmt::join(brokers, ","));
     }
   }
-  TRY_ASSIGN(const DirectoryStates states, reassign::read_directory_states(admin, wanted.directories));
+  TRY_ASSIGN(const Ids live, live_nodes(admin));
+  TRY_ASSIGN(const DirectoryStates states, reassign::read_directory_states(admin, wanted.directories, live));
   print_out("{}\n", fmt::join(states.lines, "\n"));
   const bool is_done = moves.empty() && states.moving_from.empty() && !states.is_one_missing;
   if (!is_done || options.has("preserve-throttles")) return {};
-  return clear_throttles(admin, wanted.replicas);
+  return clear_throttles(admin, wanted.replicas, live);
+}
+
+// Controllers do not say which brokers there are, but take the configs of any: of those in the moves, then.
+Result<Ids> brokers_to_tell(BlockingAdmin& admin, const Replicas& wanted, const reassign::Moves& moves) {
+  if (!admin.is_at_controllers()) return live_nodes(admin);
+  Ids ids = brokers_of(wanted);
+  for (const auto& [where, move] : moves) {
+    if (wanted.contains(where)) ids.insert(move.replicas.begin(), move.replicas.end());
+  }
+  return ids;
 }
 
 Result<> cancel(const Options& options, BlockingAdmin& admin) {
@@ -274,12 +297,14 @@ Result<> cancel(const Options& options, BlockingAdmin& admin) {
     print_out("Successfully cancelled partition reassignment{} for: {}\n", plural(active.size()),
               names_of(active));
   }
-  TRY_ASSIGN(const DirectoryStates states, reassign::read_directory_states(admin, wanted.directories));
+  TRY_ASSIGN(const Ids brokers, brokers_to_tell(admin, wanted.replicas, moves));
+  TRY_ASSIGN(const DirectoryStates states,
+             reassign::read_directory_states(admin, wanted.directories, brokers));
   // Kafka's tool ends no line here.
   if (states.moving_from.empty()) print_out("None of the specified partition moves are active.");
   TRY(reassign::move_directories(admin, states.moving_from, timeout_ms.value_or(10'000)));
   if (options.has("preserve-throttles")) return {};
-  return clear_throttles(admin, wanted.replicas);
+  return clear_throttles(admin, wanted.replicas, brokers);
 }
 
 Result<> list(const Options&, BlockingAdmin& admin) {

@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "base/crc32c.h"
+
 namespace penstock::dump {
 
 using base::Errc;
@@ -19,6 +21,8 @@ namespace {
 
 constexpr std::size_t kUpToMagicBytes = kafka::kBatchMagicAt + 1;
 constexpr std::size_t kRecordsBytesMax = 1 << 30;  // Of one batch, decompressed.
+constexpr std::int64_t kUncheckedBytesMax = 16 << 20;
+constexpr std::int64_t kPieceBytes = 1 << 20;
 
 }  // namespace
 
@@ -33,26 +37,43 @@ Result<BatchFile> BatchFile::open(const std::string& path, std::int64_t bytes_ma
   return file;
 }
 
-// The bytes from `from` to `to` of the batch at `position`.
-Result<> BatchFile::load(std::int64_t position, std::size_t from, std::size_t to) {
-  batch_.resize(to);
-  if (::fseeko(file_.get(), position + static_cast<std::int64_t>(from), SEEK_SET) == 0 &&
-      std::fread(batch_.data() + from, 1, to - from, file_.get()) == to - from) {
+Result<> BatchFile::load(std::int64_t position, std::size_t bytes) {
+  batch_.resize(bytes);
+  if (::fseeko(file_.get(), position, SEEK_SET) == 0 &&
+      std::fread(batch_.data(), 1, bytes, file_.get()) == bytes) {
     return {};
   }
   if (std::feof(file_.get()) != 0) return fail(Errc::kIo, path_ + " was cut while it was read");
   return fail(Error::from_errno(errno, "read " + path_));
 }
 
+// Piece by piece.
+Result<bool> BatchFile::has_right_checksum(std::int64_t position, std::int64_t bytes) {
+  TRY(load(position, kafka::kBatchAttributesAt));
+  const auto claimed = base::load_be<std::uint32_t>(batch_.data() + kafka::kBatchCrcAt);
+  std::uint32_t crc = 0;
+  for (std::int64_t at = kafka::kBatchAttributesAt; at < bytes; at += kPieceBytes) {
+    TRY(load(position + at, static_cast<std::size_t>(std::min(kPieceBytes, bytes - at))));
+    crc = base::crc32c(batch_, crc);
+  }
+  return crc == claimed;
+}
+
 Result<std::optional<RecordBatchView>> BatchFile::read(std::int64_t position) {
   if (position < 0 || size_ - position <= static_cast<std::int64_t>(kUpToMagicBytes)) return std::nullopt;
-  TRY(load(position, 0, kUpToMagicBytes));
+  TRY(load(position, kUpToMagicBytes));
   const auto place = [&] { return fmt::format("{} at position {}", path_, position); };
   const std::int64_t bytes = *kafka::claimed_batch_bytes(batch_);
   if (bytes > size_ - position) return std::nullopt;
   if (bytes < static_cast<std::int64_t>(kUpToMagicBytes))
     return fail(Errc::kCorrupt, fmt::format("{}: no batch has {} bytes", place(), bytes));
-  TRY(load(position, kUpToMagicBytes, static_cast<std::size_t>(bytes)));
+  if (bytes > kUncheckedBytesMax) {
+    TRY_ASSIGN(const bool is_right, has_right_checksum(position, bytes));
+    if (!is_right)
+      return fail(Errc::kCorrupt,
+                  fmt::format("{}: a batch claims {} bytes, and its checksum is not theirs", place(), bytes));
+  }
+  TRY(load(position, static_cast<std::size_t>(bytes)));
   const auto batch = RecordBatchView::parse(batch_);
   if (!batch) return fail(batch.error().context(place()));
   return *batch;

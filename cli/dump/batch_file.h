@@ -23,7 +23,8 @@ class BatchFile {
   static base::Result<BatchFile> open(const std::string& path, std::int64_t bytes_max = INT64_MAX);
 
   std::int64_t size() const { return size_; }
-  // nullopt when no whole batch lies between there and the end.
+  // nullopt when no whole batch lies between there and the end. One of more than 16 MiB is loaded only if its
+  // checksum is right: a damaged length must not take the memory of a broker's pod.
   // ERRORS: kIo, kCorrupt, kUnsupported (a format from before Kafka 0.11), naming file and position.
   base::Result<std::optional<kafka::RecordBatchView>> read(std::int64_t position);
   // ERRORS: kCorrupt, kUnsupported, kLimitExceeded, after the records that could be read.
@@ -32,7 +33,8 @@ class BatchFile {
 
  private:
   BatchFile() = default;
-  base::Result<> load(std::int64_t position, std::size_t from, std::size_t to);
+  base::Result<> load(std::int64_t position, std::size_t bytes);
+  base::Result<bool> has_right_checksum(std::int64_t position, std::int64_t bytes);
 
   std::string path_;
   std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_{nullptr, &std::fclose};

@@ -118,6 +118,16 @@ Result<Replicas> propose(const Replicas& current, std::vector<resources::Replica
   return proposed;
 }
 
+Replicas after(const Moves& moves, Replicas current) {
+  for (auto& [where, brokers] : current) {
+    const auto move = moves.find(where);
+    if (move == moves.end()) continue;
+    brokers = move->second.replicas;
+    for (const std::int32_t id : move->second.removing) std::erase(brokers, id);
+  }
+  return current;
+}
+
 Throttles throttles_of(const Moves& moves, const Replicas& current, const Replicas& wanted) {
   // Those that have the records, and all that are to have them.
   std::map<TopicPartition, std::pair<Brokers, Brokers>> ways;

@@ -46,6 +46,9 @@ struct Move {
 };
 using Moves = std::map<TopicPartition, Move>;
 
+// Where the partitions will be when their moves have ended. Until then they have old and new replicas.
+Replicas after(const Moves& moves, Replicas current);
+
 struct Throttles {
   struct OfTopic {
     std::set<std::string> leaders;  // "PARTITION:BROKER".

@@ -39,12 +39,16 @@ Result<> move_directories(BlockingAdmin& admin, Directories left, std::int64_t t
   }
 }
 
-Result<DirectoryStates> read_directory_states(BlockingAdmin& admin, const Directories& directories) {
+Result<DirectoryStates> read_directory_states(BlockingAdmin& admin, const Directories& directories,
+                                              const std::set<std::int32_t>& live) {
   DirectoryStates states;
   for (const auto& [id, wanted] : directories) {
     std::set<TopicPartition> partitions;
     for (const auto& [where, path] : wanted) partitions.insert(where);
-    TRY_ASSIGN(auto places, read_places(admin, id, partitions));
+    std::map<TopicPartition, Place> places;
+    if (live.contains(id)) {
+      TRY_ASSIGN(places, read_places(admin, id, partitions));
+    }
     for (const auto& [where, path] : wanted) {
       const auto& [now, future] = places[where];
       const std::string name = where.to_string();

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,7 +23,9 @@ struct DirectoryStates {
   bool is_one_missing = false;
 };
 
-// How far the replicas are on their way to these. ERRORS: those of requests.h.
-base::Result<DirectoryStates> read_directory_states(BlockingAdmin& admin, const Directories& directories);
+// How far the replicas are on their way to these; those of brokers that are not `live` are missing.
+// ERRORS: those of requests.h.
+base::Result<DirectoryStates> read_directory_states(BlockingAdmin& admin, const Directories& directories,
+                                                    const std::set<std::int32_t>& live);
 
 }  // namespace penstock::reassign

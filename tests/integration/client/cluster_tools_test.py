@@ -5,6 +5,7 @@ import pathlib
 import re
 import shutil
 import signal
+import struct
 import subprocess
 import sys
 import unittest
@@ -134,6 +135,10 @@ class ClusterTools(ToolComparison):
         self.assertIn("node.id=7", self.alike(STORAGE, "info", *config))
         self.alike(STORAGE, *format_, "-s")
         self.alike(STORAGE, *format_, "-s", "--ignore-formatted")
+        self.alike(STORAGE, "format", *config, "-t", cluster.directory_id(), "-s", "-g", said="is formatted for node 7 of",
+                   varying=anew["varying"])
+        self.alike(STORAGE, *format_, "-s", "-g", "-r", "4.3", "-f", "metadata.version=31", said="give one of")
+        self.alike(STORAGE, *format_, "-s", "-g", "-r", "", said="needs a value")
         self.alike(STORAGE, "format", *config, said="[cluster-id]")
         files = ",".join(map(str, node.data.rglob("*.checkpoint")))
         self.assertIn('"name":"ann"', self.alike(DUMP, "--files", files, "--cluster-metadata-decoder"))
@@ -240,9 +245,19 @@ class ClusterTools(ToolComparison):
         self.assertRegex(self.alike(DUMP, "--files", log), r"(?s)isvalid: false.*Found \d+ invalid bytes")
         log.write_bytes(bytes(100))
         self.alike(DUMP, "--files", log, said="at position 0")
+        log.write_bytes(struct.pack(">qiib", 0, 20 << 20, 0, 2) + bytes(21 << 20))
+        self.assertIn("its checksum is not theirs", self.ours(DUMP, "--files", log, check=False).stderr)
         self.alike(DUMP, "--files", f"{copy}/7.log", said="No such file")
         self.alike(DUMP, "--files", log, "--value-decoder-class", "my.Own", said="my.Own", varying="Dumping .*\n")
         self.alike(DUMP, "--deep-iteration")
+
+    def test_dumping_a_large_batch(self):
+        self.topic("large", 0, "1")
+        self.ours("kafka-configs", *self.server, "--alter", "--topic", "large", "--add-config", "max.message.bytes=20000000")
+        self.until("max.message.bytes=20000000", "kafka-configs", "--describe", "--topic", "large")
+        self.ours(PRODUCE, *self.server, "--topic", "large", "--num-records", 1, "--throughput", -1, "--record-size", 17 << 20,
+                  "--command-property", "max.request.size=20000000")
+        self.assertIn("isvalid: true", self.alike(DUMP, "--files", self.copy_of("large-0") / f"{20 * '0'}.log"))
 
     def test_the_records_of_controller_and_coordinators(self):
         self.topic("read", 3)

@@ -81,14 +81,16 @@ class Quorum(Ward):
 
     def test_controller_is_away(self):
         self.start(APART)
-        leader = self.cluster.leader()
-        away = next(node for node in self.cluster.controllers() if node is not leader)
+
+        def quorum():
+            """In the version of Kafka's clients before 3.9."""
+            answer = ask(self.node, "DescribeQuorum", 1, Topics=[{"TopicName": "__cluster_metadata", "Partitions": [{}]}])
+            return answer["Topics"][0]["Partitions"][0]
+        away = self.nodes[7 if quorum()["LeaderId"] != 7 else 8]
         away.kill()
 
         def is_missed():
-            # In the version of Kafka's clients before 3.9.
-            voters = ask(self.node, "DescribeQuorum", 1, Topics=[{"TopicName": "__cluster_metadata", "Partitions": [{}]}])
-            times = [one["LastFetchTimestamp"] for one in voters["Topics"][0]["Partitions"][0]["CurrentVoters"]]
+            times = [one["LastFetchTimestamp"] for one in quorum()["CurrentVoters"]]
             return max(times) - min(times) > 3000
         wait_until(is_missed, SECONDS, "it has not fetched for a while")
         self.expect("VoterAway", f"controller {away.node_id}")

@@ -1,6 +1,6 @@
 """Clusters that are well."""
 from penstock import wait_until
-from ward import SECONDS, Ward, ask, records
+from ward import SECONDS, Member, Ward, ask, records
 
 SPREAD = "1:2:3,2:3:1,3:1:2"
 KUBERNETES = "pods, and what the operator says"
@@ -27,6 +27,19 @@ class Healthy(Ward):
         report = self.doctor()
         self.expect_nothing(report)
         self.assertEqual([one["what"] for one in report["unseen"]], [KUBERNETES])
+
+    def test_many_groups(self):
+        self.start()
+        self.create("orders", "1")
+        Member(self.node, "first")
+
+        def commit(group):
+            answer = ask(self.node, "OffsetCommit", 5, GroupId=group, Topics=[{"Name": "orders", "Partitions": [{}]}])
+            return answer["Topics"][0]["Partitions"][0]["ErrorCode"] == 0
+        for i in range(250):
+            wait_until(lambda: commit(f"group-{i}"), SECONDS, "the group has an offset")
+        report = self.doctor()
+        self.assertEqual((report["findings"], report["groups"]), ([], 250))
 
     def test_under_load(self):
         self.start(3)

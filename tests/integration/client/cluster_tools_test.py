@@ -211,8 +211,9 @@ class ClusterTools(ToolComparison):
         self.same(REASSIGN, "--list", "--throttle", 5, said="--throttle can't be used with --list")
 
     def copy_of(self, partition):
-        """The files of a partition of broker 1, which change no more."""
-        return shutil.copytree(self.cluster.nodes[1].data / partition, pathlib.Path(self.directory) / partition)
+        """The files of a partition of broker 1, which change no more. An index may just be written, under another name."""
+        return shutil.copytree(self.cluster.nodes[1].data / partition, pathlib.Path(self.directory) / partition,
+                               ignore=shutil.ignore_patterns("*.tmp"))
 
     def test_dumping_a_partition(self):
         self.topic("files", 5, "1")
@@ -229,13 +230,14 @@ class ClusterTools(ToolComparison):
         self.ours("kafka-configs", *self.server, "--alter", "--topic", "files", "--add-config", "segment.ms=1")
         data = self.cluster.nodes[1].data / "files-0"
         penstock.wait_until(lambda: self.ours(*write, input_text="x\n") and list(data.glob("*.snapshot")), 60, "a new segment")
+        penstock.wait_until(lambda: len(list(data.glob(f"{20 * '0'}.*index"))) == 3, 60, "the indexes of the first segment")
         copy = self.copy_of("files-0")
         first = f"{copy}/{20 * '0'}"
         for arguments in ([], ["--deep-iteration"], ["--print-data-log", "--skip-record-metadata"], ["--max-bytes", 300]):
             self.alike(DUMP, "--files", f"{first}.log", *arguments)
         self.assertIn("endTxnMarker: ABORT", self.alike(DUMP, "--files", f"{first}.log", "--print-data-log"))
         for arguments in ([], ["--verify-index-only"], ["--index-sanity-check"]):
-            self.alike(DUMP, "--files", ",".join(map(str, copy.glob("*index"))), *arguments)
+            self.alike(DUMP, "--files", ",".join(map(str, copy.glob(f"{20 * '0'}.*index"))), *arguments)
         self.assertIn("firstOffset: 125", self.alike(DUMP, "--files", f"{first}.txnindex"))
         self.assertIn("lastSequence", self.alike(DUMP, "--files", f"{next(copy.glob('*.snapshot'))},{copy}/partition.metadata"))
         index, log = pathlib.Path(f"{first}.index"), pathlib.Path(f"{first}.log")

@@ -73,6 +73,37 @@ podDisruptionBudget:
   # Keeps one operator running through node drains. Of use with more than one replica.
   create: false
 
+monitoring:
+  podMonitor:
+    # Whether the Prometheus Operator is told to scrape the operator, and all KafkaClusters in the namespaces that it works for.
+    create: false
+    # The time between two scrapes.
+    interval: 30s
+    # Whether the brokers' series also get the labels that Strimzi's dashboards filter by.
+    strimziLabels: true
+    # More labels of the PodMonitors, such as the one that your Prometheus selects by: {release: kube-prometheus-stack}.
+    labels: {}
+  rules:
+    # Whether a PrometheusRule with the alerts is made. They count on the labels that the PodMonitors give.
+    create: false
+    # Names of alerts that are left out.
+    without: []
+    # More labels of each alert, for routing: {team: data}.
+    alertLabels: {}
+    # Where you serve the site of docs/. With it each alert has a runbook_url.
+    docsUrl: ""
+    # More labels of the PrometheusRule.
+    labels: {}
+  dashboards:
+    # Whether a ConfigMap with the dashboards is made, for Grafana's sidecar.
+    create: false
+    # The namespace in which that looks; by default the release's.
+    namespace: ""
+    # The labels that it looks for.
+    labels: {grafana_dashboard: "1"}
+    # Annotations of the ConfigMap, such as the one that names a folder.
+    annotations: {}
+
 # More labels of everything that the chart makes, the operator's pods included.
 commonLabels: {}
 

@@ -1,20 +1,19 @@
 """The site's navigation is docs/README.md: its headings are the sections, and the links under them the pages.
 
-A page that is not linked there follows the others of its folder, or else is in a last section.
+A page that is not linked there follows the others of its folder, or else is in a last section. A link to a folder gives its pages
+a heading of their own.
 """
 import posixpath
 import re
 
 INDEX = "README.md"
 OTHERS = "More"
-FOLDER_TITLES = {"adr": "Decisions", "formats": "Files on disk"}
-# So many pages of a folder that the index does not list get a heading of their own.
-FOLDED_FROM = 5
+TITLES = {"adr": "Decisions", "formats": "Files on disk", "reference/chart.md": "The Helm chart"}
 
 
 def title_of(pages, name):
     found = re.search(r"^# (.+)$", pages[name], re.M)
-    return found[1].replace("`", "") if found else name
+    return TITLES.get(name) or (found[1].replace("`", "") if found else name)
 
 
 def listed_sections(pages):
@@ -42,19 +41,14 @@ def navigation(pages):
     def entries(names):
         return [{title_of(pages, name): name} for name in names]
 
-    def rest_of(folder):
-        rest = entries(unlisted.pop(folder, []))
-        return [{FOLDER_TITLES.get(folder, folder.capitalize()): rest}] if folder and len(rest) >= FOLDED_FROM else rest
-
     result = [{"Home": INDEX}]
     for heading, names in sections.items():
         items = entries(name for name in names if name in pages)
-        for folder in dict.fromkeys(posixpath.dirname(name) if name in pages else name for name in names):
-            rest = rest_of(folder) if folder else []
-            # A section that is one folder needs no second heading.
-            is_whole = rest and all(name.startswith(folder + "/") for name in names)
-            items += [one for entry in rest for inner in entry.values()
-                      for one in (inner if is_whole and isinstance(inner, list) else [entry])]
-        result.append({heading: items})
-    result.append({OTHERS: [entry for folder in list(unlisted) for entry in rest_of(folder)]})
+        for name in names:
+            if name not in pages:
+                items.append({TITLES.get(name, name.capitalize()): entries(unlisted.pop(name, []))})
+            elif folder := posixpath.dirname(name):
+                items += entries(unlisted.pop(folder, []))
+        result.append({heading: [item for item in items if all(item.values())]})
+    result.append({OTHERS: entries(name for names in unlisted.values() for name in names)})
     return [section for section in result if all(section.values())]

@@ -8,7 +8,7 @@ import yaml
 
 SERVERS = ("penstock-broker", "penstock-broker format", "penstock-operator", "penstock-local")
 LISTED = re.compile(r"^  ([a-z][a-z-]*) +\S", re.M)
-BOUNDS = (("minimum", "at least"), ("maximum", "at most"), ("maxItems", "items at most:"), ("maxLength", "characters at most:"))
+BOUNDS = {"minimum": "At least {}.", "maximum": "At most {}.", "maxItems": "At most {} items.", "maxLength": "At most {} characters."}
 
 
 def help_of(programs, called):
@@ -71,9 +71,10 @@ def description_of(schema):
         parts.append("One of " + ", ".join(f"`{one}`" for one in values) + ".")
     if "default" in schema:
         parts.append(f"Default: `{json.dumps(schema['default'])}`.")
-    parts += [f"{words.capitalize()} {schema[key]}." for key, words in BOUNDS if key in schema]
+    parts += [words.format(schema[key]) for key, words in BOUNDS.items() if key in schema]
     rules = schema.get("x-kubernetes-validations", []) + schema.get("items", {}).get("x-kubernetes-validations", [])
-    parts += [f"<br>Rule: {html.escape(rule['message'], quote=False)}." for rule in rules if "message" in rule]
+    parts += [f"<br><small>Can be refused with “{html.escape(rule['message'], quote=False)}”.</small>"
+              for rule in rules if "message" in rule]
     return " ".join(parts).replace("|", "&#124;")
 
 

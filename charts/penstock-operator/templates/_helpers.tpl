@@ -57,3 +57,8 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- toYaml . }}
 {{- end }}
 {{- end -}}
+
+{{- /* Of a list: the chart's context, and labels that go before the chart's own. */ -}}
+{{- define "penstock-operator.labelsWith" -}}
+{{ merge (dict) (index . 1) (include "penstock-operator.labels" (index . 0) | fromYaml) | toYaml }}
+{{- end -}}

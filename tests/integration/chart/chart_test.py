@@ -21,6 +21,11 @@ EVERY = {
     "podLabels": {"a": "b"}, "podAnnotations": {"a": "b"}, "extraEnv": [{"name": "A", "value": "b"}],
     "serviceAccount": {"annotations": {"a": "b"}}, "fullnameOverride": "other", "logLevel": "debug",
     "commonLabels": {"team": "data", "app.kubernetes.io/name": "not-this"}, "extraArgs": ["--lease-namespace=x"],
+    "monitoring": {
+        "podMonitor": {"create": True, "interval": "10s", "strimziLabels": False, "labels": {"release": "stack"}},
+        "rules": {"create": True, "without": ["PenstockDiskSlow"], "alertLabels": {"pager": "kafka"}, "labels": {"release": "stack"},
+                  "docsUrl": "https://docs.example.com/"},
+        "dashboards": {"create": True, "namespace": "grafana", "annotations": {"folder": "Kafka"}}},
     "global": {"imageRegistry": "r.example.com:5000", "imagePullSecrets": ["other", {"name": "registry"}], "theirs": 1}}
 
 
@@ -82,6 +87,22 @@ class ChartTest(unittest.TestCase):
         self.assertIn("  namespace: a\n", objects["KafkaCluster/penstock-test"])
         self.assertIn("  networkPolicy: None", objects["KafkaCluster/penstock-test"])
         self.assertIn("value: penstock-test-bootstrap.a.svc:9092\n", objects["Pod/penstock-test-client"])
+
+    def test_monitors_alerts_and_dashboards_are_made_when_asked_for(self):
+        self.assertEqual([name for name in render({}) if re.search("Monitor|Prometheus|dashboards", name)], [])
+        objects = render(EVERY)
+        for name, there, not_there in (
+                ("PodMonitor/other-brokers", ['matchNames: ["a","b"]', "interval: 10s", "release: stack", "port: monitor"], "strimzi"),
+                ("PodMonitor/other", ["port: health", "release: stack"], "namespaceSelector"),
+                ("PrometheusRule/other", ["runbook_url: https://docs.example.com/runbooks/disk-full.html", "pager: kafka",
+                                          "release: stack", "{{ $labels.pod }}"], "PenstockDiskSlow"),
+                ("ConfigMap/other-dashboards", ["namespace: grafana", 'grafana_dashboard: "1"', "folder: Kafka",
+                                                "penstock-cluster.json: |"], "namespace: system")):
+            for part in there:
+                self.assertIn(part, objects[name])
+            self.assertNotIn(not_there, objects[name])
+        mistyped = {"monitoring": {"rules": {"create": True, "without": ["PenstockDiskSlo"]}}}
+        self.assertIn("there is no alert PenstockDiskSlo", helm(["template", "x"], mistyped, "--kube-version=1.34.0", check=False).stderr)
 
     def test_the_registry_is_replaced_and_the_path_stays(self):
         for repository, wanted in (("localhost/penstock", "r/penstock"), ("penstock", "r/penstock"),

@@ -74,6 +74,8 @@ class OperatorTest(LocalClusterTest):
         self.assertFalse(self.lists(f"{host}:9091", seconds=1))
         with urllib.request.urlopen(f"http://{host}:9404/metrics", timeout=30) as reply:
             self.assertEqual(reply.status, 200)
+        # By this the chart's PodMonitor knows.
+        self.assertEqual(self.api("/api/v1/namespaces/default/pods/demo-0")["metadata"]["annotations"]["penstock.dev/metrics-port"], "monitor")
 
     def test_from_plain_to_tls_and_to_another_authority(self):
         writer = verifiable.Writer(self, "test", self.home, 100, *verifiable.Writer.to_all)

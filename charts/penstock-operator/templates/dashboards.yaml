@@ -1,0 +1,16 @@
+{{- $values := .Values.monitoring.dashboards }}
+{{- if $values.create }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "penstock-operator.fullname" . }}-dashboards
+  namespace: {{ $values.namespace | default .Release.Namespace }}
+  labels:
+    {{- include "penstock-operator.labelsWith" (list . $values.labels) | nindent 4 }}
+  {{- with $values.annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+data:
+  {{- (.Files.Glob "monitoring/dashboards/*.json").AsConfig | nindent 2 }}
+{{- end }}

@@ -1,0 +1,212 @@
+# For `promtool test rules`: with their real durations, alerts fire when they are to and no sooner. Cluster a has the trouble; b has what
+# only looks like it. Each case asks for all that fire of its name, before and after the time.
+rule_files: [../../charts/penstock-operator/monitoring/alerts.yaml]
+evaluation_interval: 1m
+tests:
+- name: PenstockClusterSilent; not while one node answers, nor for ever
+  interval: 1m
+  input_series:
+  - {series: 'penstock_ready{namespace="n",penstock_cluster="a",pod="a-0"}', values: 1 1 stale}
+  - {series: 'penstock_ready{namespace="n",penstock_cluster="b",pod="b-0"}', values: 1 1 stale}
+  - {series: 'penstock_ready{namespace="n",penstock_cluster="b",pod="b-1"}', values: 1x70}
+  promql_expr_test:
+  - {eval_time: 6m, expr: &ClusterSilent 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockClusterSilent",alertstate="firing"})'}
+  - {eval_time: 7m, expr: *ClusterSilent, exp_samples: [{labels: '{namespace="n",penstock_cluster="a"}', value: 1}]}
+  - {eval_time: 65m, expr: *ClusterSilent}
+- name: PenstockNoActiveController; not for an election
+  interval: 1m
+  input_series:
+  - {series: 'penstock_active_controller{namespace="n",penstock_cluster="a",pod="a-0"}', values: 1 0x9}
+  - {series: 'penstock_active_controller{namespace="n",penstock_cluster="b",pod="b-0"}', values: 1 0x9}
+  - {series: 'penstock_active_controller{namespace="n",penstock_cluster="b",pod="b-1"}', values: 0 0 1x9}
+  promql_expr_test:
+  - {eval_time: 2m, expr: &NoActiveController 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockNoActiveController",alertstate="firing"})'}
+  - {eval_time: 3m, expr: *NoActiveController, exp_samples: [{labels: '{namespace="n",penstock_cluster="a"}', value: 1}]}
+- name: PenstockPartitionsOffline; not for a failover
+  interval: 1m
+  input_series:
+  - {series: 'penstock_offline_partitions{namespace="n",penstock_cluster="a",pod="a-0"}', values: 0 2x6 0x9}
+  - {series: 'penstock_offline_partitions{namespace="n",penstock_cluster="b",pod="b-0"}', values: 0 2x0 0x20}
+  promql_expr_test:
+  - {eval_time: 1m, expr: &PartitionsOffline 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockPartitionsOffline",alertstate="firing"})'}
+  - {eval_time: 2m, expr: *PartitionsOffline, exp_samples: [{labels: '{namespace="n",penstock_cluster="a"}', value: 1}]}
+  - {eval_time: 9m, expr: *PartitionsOffline}
+- name: PenstockPartitionsUnderMinIsr; not for a moment
+  interval: 1m
+  input_series:
+  - {series: 'penstock_under_min_isr_partitions{namespace="n",penstock_cluster="a",pod="a-0"}', values: 0 2x7 0x9}
+  - {series: 'penstock_under_min_isr_partitions{namespace="n",penstock_cluster="b",pod="b-0"}', values: 0 2x1 0x20}
+  promql_expr_test:
+  - {eval_time: 2m, expr: &PartitionsUnderMinIsr 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockPartitionsUnderMinIsr",alertstate="firing"})'}
+  - {eval_time: 3m, expr: *PartitionsUnderMinIsr, exp_samples: [{labels: '{namespace="n",penstock_cluster="a"}', value: 1}]}
+  - {eval_time: 10m, expr: *PartitionsUnderMinIsr}
+- name: PenstockPartitionsUnderReplicated; not for a restart
+  interval: 1m
+  input_series:
+  - {series: 'penstock_under_replicated_partitions{namespace="n",penstock_cluster="a",pod="a-0"}', values: 0 2x20 0x9}
+  - {series: 'penstock_under_replicated_partitions{namespace="n",penstock_cluster="b",pod="b-0"}', values: 0 2x14 0x20}
+  promql_expr_test:
+  - {eval_time: 15m, expr: &PartitionsUnderReplicated 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockPartitionsUnderReplicated",alertstate="firing"})'}
+  - {eval_time: 16m, expr: *PartitionsUnderReplicated, exp_samples: [{labels: '{namespace="n",penstock_cluster="a"}', value: 1}]}
+  - {eval_time: 23m, expr: *PartitionsUnderReplicated}
+- name: PenstockUncleanElection; not for an old one and a restart, nor for another operator's Kafka
+  interval: 1m
+  input_series:
+  - {series: 'kafka_controller_controllerstats_uncleanleaderelections_total{namespace="n",penstock_cluster="a",pod="a-0"}', values: 0x4 1x30}
+  - {series: 'kafka_controller_controllerstats_uncleanleaderelections_total{namespace="n",penstock_cluster="b",pod="b-0"}', values: 3x4 0x30}
+  - {series: 'kafka_controller_controllerstats_uncleanleaderelections_total{namespace="n"}', values: 0+1x30}
+  promql_expr_test:
+  - {eval_time: 4m, expr: &UncleanElection 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockUncleanElection",alertstate="firing"})'}
+  - {eval_time: 5m, expr: *UncleanElection, exp_samples: [{labels: '{namespace="n",penstock_cluster="a"}', value: 1}]}
+  - {eval_time: 25m, expr: *UncleanElection}
+- name: PenstockNodeDown; not for a restart, nor for other targets
+  interval: 1m
+  input_series:
+  - {series: 'up{namespace="n",penstock_cluster="a",pod="a-0"}', values: 1 0x9}
+  - {series: 'up{namespace="n",penstock_cluster="b",pod="b-0"}', values: 1 0 0 1x9}
+  - {series: 'up{job="other"}', values: 0x9}
+  promql_expr_test:
+  - {eval_time: 5m, expr: &NodeDown 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockNodeDown",alertstate="firing"})'}
+  - {eval_time: 6m, expr: *NodeDown, exp_samples: [{labels: '{namespace="n",penstock_cluster="a",pod="a-0"}', value: 1}]}
+- name: PenstockNodeRestarting; not for two rolls
+  interval: 1m
+  input_series:
+  - {series: 'process_start_time_seconds{namespace="n",penstock_cluster="a",pod="a-0"}', values: 0+60x4 240x40}
+  - {series: 'process_start_time_seconds{namespace="n",penstock_cluster="b",pod="b-0"}', values: 0 60 120x40}
+  promql_expr_test:
+  - {eval_time: 3m, expr: &NodeRestarting 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockNodeRestarting",alertstate="firing"})'}
+  - {eval_time: 4m, expr: *NodeRestarting, exp_samples: [{labels: '{namespace="n",penstock_cluster="a",pod="a-0"}', value: 1}]}
+  - {eval_time: 35m, expr: *NodeRestarting}
+- name: PenstockCertificateExpires; not for one that is renewed
+  interval: 1m
+  input_series:
+  - {series: 'penstock_certificate_expiry_timestamp_seconds{namespace="n",penstock_cluster="a",pod="a-0",listener="TLS"}', values: 604830x30}
+  - {series: 'penstock_certificate_expiry_timestamp_seconds{namespace="n",penstock_cluster="b",pod="b-0",listener="TLS"}', values: 604830x9 30000000x20}
+  promql_expr_test:
+  - {eval_time: 15m, expr: &CertificateExpires 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockCertificateExpires",alertstate="firing"})'}
+  - {eval_time: 16m, expr: *CertificateExpires, exp_samples: [{labels: '{namespace="n",penstock_cluster="a",listener="TLS"}', value: 1}]}
+- name: PenstockDiskFilling; not at 84 %
+  interval: 1m
+  input_series:
+  - {series: 'penstock_disk_free_bytes{namespace="n",penstock_cluster="a",pod="a-0"}', values: 20 14x20}
+  - {series: 'penstock_disk_size_bytes{namespace="n",penstock_cluster="a",pod="a-0"}', values: 100x20}
+  - {series: 'penstock_disk_free_bytes{namespace="n",penstock_cluster="b",pod="b-0"}', values: 16x20}
+  - {series: 'penstock_disk_size_bytes{namespace="n",penstock_cluster="b",pod="b-0"}', values: 100x20}
+  promql_expr_test:
+  - {eval_time: 10m, expr: &DiskFilling 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockDiskFilling",alertstate="firing"})'}
+  - {eval_time: 11m, expr: *DiskFilling, exp_samples: [{labels: '{namespace="n",penstock_cluster="a",pod="a-0"}', value: 1}]}
+- name: PenstockDiskFull; not when retention makes room at once
+  interval: 1m
+  input_series:
+  - {series: 'penstock_disk_full{namespace="n",penstock_cluster="a",pod="a-0"}', values: 0 2x6 0x9}
+  - {series: 'penstock_disk_full{namespace="n",penstock_cluster="b",pod="b-0"}', values: 0 2x0 0x20}
+  promql_expr_test:
+  - {eval_time: 1m, expr: &DiskFull 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockDiskFull",alertstate="firing"})'}
+  - {eval_time: 2m, expr: *DiskFull, exp_samples: [{labels: '{namespace="n",penstock_cluster="a",pod="a-0"}', value: 1}]}
+  - {eval_time: 9m, expr: *DiskFull}
+- name: PenstockDiskSlow; not for a busy or an idle one
+  interval: 1m
+  input_series:
+  - {series: 'penstock_disk_seconds_sum{namespace="n",penstock_cluster="a",pod="a-0"}', values: 0+40x20}
+  - {series: 'penstock_disk_seconds_count{namespace="n",penstock_cluster="a",pod="a-0"}', values: 0+20x20}
+  - {series: 'penstock_disk_seconds_sum{namespace="n",penstock_cluster="b",pod="b-0"}', values: 0+60x20}
+  - {series: 'penstock_disk_seconds_count{namespace="n",penstock_cluster="b",pod="b-0"}', values: 0+6000x20}
+  - {series: 'penstock_disk_seconds_sum{namespace="n",penstock_cluster="b",pod="b-1"}', values: 5x20}
+  - {series: 'penstock_disk_seconds_count{namespace="n",penstock_cluster="b",pod="b-1"}', values: 1x20}
+  promql_expr_test:
+  - {eval_time: 10m, expr: &DiskSlow 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockDiskSlow",alertstate="firing"})'}
+  - {eval_time: 11m, expr: *DiskSlow, exp_samples: [{labels: '{namespace="n",penstock_cluster="a",pod="a-0"}', value: 1}]}
+- name: PenstockDiskSlow; a call that never ends
+  interval: 1m
+  input_series:
+  - {series: 'penstock_disk_oldest_call_seconds{namespace="n",penstock_cluster="a",pod="a-0"}', values: 0+60x20}
+  promql_expr_test:
+  - {eval_time: 10m, expr: &DiskSlow 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockDiskSlow",alertstate="firing"})'}
+  - {eval_time: 11m, expr: *DiskSlow, exp_samples: [{labels: '{namespace="n",penstock_cluster="a",pod="a-0"}', value: 1}]}
+- name: PenstockSegmentsDamaged; not for what is mended
+  interval: 1m
+  input_series:
+  - {series: 'penstock_damaged_segments{namespace="n",penstock_cluster="a",pod="a-0"}', values: 0 2x15 0x9}
+  - {series: 'penstock_damaged_segments{namespace="n",penstock_cluster="b",pod="b-0"}', values: 0 2x9 0x20}
+  promql_expr_test:
+  - {eval_time: 10m, expr: &SegmentsDamaged 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockSegmentsDamaged",alertstate="firing"})'}
+  - {eval_time: 11m, expr: *SegmentsDamaged, exp_samples: [{labels: '{namespace="n",penstock_cluster="a",pod="a-0"}', value: 1}]}
+  - {eval_time: 18m, expr: *SegmentsDamaged}
+- name: PenstockCompactionFails; not when another try works
+  interval: 1m
+  input_series:
+  - {series: 'penstock_uncleanable_partitions{namespace="n",penstock_cluster="a",pod="a-0"}', values: 0 2x35 0x9}
+  - {series: 'penstock_uncleanable_partitions{namespace="n",penstock_cluster="b",pod="b-0"}', values: 0 2x29 0x20}
+  promql_expr_test:
+  - {eval_time: 30m, expr: &CompactionFails 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockCompactionFails",alertstate="firing"})'}
+  - {eval_time: 31m, expr: *CompactionFails, exp_samples: [{labels: '{namespace="n",penstock_cluster="a",pod="a-0"}', value: 1}]}
+  - {eval_time: 38m, expr: *CompactionFails}
+- name: PenstockProduceSlow; not for one in 1000, nor for long polls
+  interval: 1m
+  input_series:
+  - {series: 'penstock_request_seconds_bucket{namespace="n",penstock_cluster="a",pod="a-0",api="Produce",le="0.512"}', values: 0+950x20}
+  - {series: 'penstock_request_seconds_bucket{namespace="n",penstock_cluster="a",pod="a-0",api="Produce",le="4.096"}', values: 0+1000x20}
+  - {series: 'penstock_request_seconds_bucket{namespace="n",penstock_cluster="a",pod="a-0",api="Produce",le="+Inf"}', values: 0+1000x20}
+  - {series: 'penstock_request_seconds_bucket{namespace="n",penstock_cluster="b",pod="b-0",api="Produce",le="0.512"}', values: 0+999x20}
+  - {series: 'penstock_request_seconds_bucket{namespace="n",penstock_cluster="b",pod="b-0",api="Produce",le="4.096"}', values: 0+1000x20}
+  - {series: 'penstock_request_seconds_bucket{namespace="n",penstock_cluster="b",pod="b-0",api="Produce",le="+Inf"}', values: 0+1000x20}
+  - {series: 'penstock_request_seconds_bucket{namespace="n",penstock_cluster="b",pod="b-0",api="Fetch",le="0.512"}', values: 0+0x20}
+  - {series: 'penstock_request_seconds_bucket{namespace="n",penstock_cluster="b",pod="b-0",api="Fetch",le="4.096"}', values: 0+1000x20}
+  - {series: 'penstock_request_seconds_bucket{namespace="n",penstock_cluster="b",pod="b-0",api="Fetch",le="+Inf"}', values: 0+1000x20}
+  promql_expr_test:
+  - {eval_time: 10m, expr: &ProduceSlow 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockProduceSlow",alertstate="firing"})'}
+  - {eval_time: 11m, expr: *ProduceSlow, exp_samples: [{labels: '{namespace="n",penstock_cluster="a",pod="a-0"}', value: 1}]}
+- name: PenstockProduceFails; not for one in 100
+  interval: 1m
+  input_series:
+  - {series: 'kafka_server_brokertopicmetrics_failedproducerequests_total{namespace="n",penstock_cluster="a",pod="a-0",topic="t"}', values: 0+10x20}
+  - {series: 'kafka_server_brokertopicmetrics_totalproducerequests_total{namespace="n",penstock_cluster="a",pod="a-0",topic="t"}', values: 0+100x20}
+  - {series: 'kafka_server_brokertopicmetrics_failedproducerequests_total{namespace="n",penstock_cluster="b",pod="b-0",topic="t"}', values: 0+1x20}
+  - {series: 'kafka_server_brokertopicmetrics_totalproducerequests_total{namespace="n",penstock_cluster="b",pod="b-0",topic="t"}', values: 0+100x20}
+  promql_expr_test:
+  - {eval_time: 10m, expr: &ProduceFails 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockProduceFails",alertstate="firing"})'}
+  - {eval_time: 11m, expr: *ProduceFails, exp_samples: [{labels: '{namespace="n",penstock_cluster="a",topic="t"}', value: 1}]}
+- name: PenstockGroupBehind; also when its members have gone, but not for one that has had none for hours
+  interval: 1m
+  input_series:
+  - {series: 'penstock_consumergroup_lag_max_seconds{namespace="n",penstock_cluster="a",pod="a-0",consumergroup="g",topic="t"}', values: 0+60x400}
+  - {series: 'kafka_consumergroup_members{namespace="n",penstock_cluster="a",pod="a-0",consumergroup="g"}', values: 1 0x400}
+  - {series: 'penstock_consumergroup_lag_max_seconds{namespace="n",penstock_cluster="b",pod="b-0",consumergroup="g",topic="t"}', values: 90000x400}
+  - {series: 'kafka_consumergroup_members{namespace="n",penstock_cluster="b",pod="b-0",consumergroup="g"}', values: 0x400}
+  promql_expr_test:
+  - {eval_time: 20m, expr: &GroupBehind 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockGroupBehind",alertstate="firing"})'}
+  - {eval_time: 21m, expr: *GroupBehind, exp_samples: [{labels: '{namespace="n",penstock_cluster="a",consumergroup="g",topic="t"}', value: 1}]}
+  - {eval_time: 370m, expr: *GroupBehind}
+- name: PenstockTransactionStuck; not for one that its time-out ends
+  interval: 1m
+  input_series:
+  - {series: 'penstock_oldest_transaction_seconds{namespace="n",penstock_cluster="a",pod="a-0"}', values: 0+60x30}
+  - {series: 'penstock_oldest_transaction_seconds{namespace="n",penstock_cluster="b",pod="b-0"}', values: 0+60x15 0x20}
+  promql_expr_test:
+  - {eval_time: 21m, expr: &TransactionStuck 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockTransactionStuck",alertstate="firing"})'}
+  - {eval_time: 22m, expr: *TransactionStuck, exp_samples: [{labels: '{namespace="n",penstock_cluster="a"}', value: 1}]}
+- name: PenstockClientThrottled; not for a burst
+  interval: 1m
+  input_series:
+  - {series: 'penstock_throttled_seconds{namespace="n",penstock_cluster="a",pod="a-0",quota="producer_byte_rate",user="u",client="c"}', values: 1x40}
+  - {series: 'penstock_throttled_seconds{namespace="n",penstock_cluster="b",pod="b-0",quota="producer_byte_rate",user="u",client="c"}', values: 1x9 stale}
+  promql_expr_test:
+  - {eval_time: 29m, expr: &ClientThrottled 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockClientThrottled",alertstate="firing"})'}
+  - {eval_time: 30m, expr: *ClientThrottled, exp_samples: [{labels: '{namespace="n",penstock_cluster="a",quota="producer_byte_rate",user="u",client="c"}', value: 1}]}
+- name: PenstockOperatorDown; whoever stands by, and other operators, do not count
+  interval: 1m
+  input_series:
+  - {series: 'leader_election_master_status{job="penstock-operator",pod="one"}', values: 1 stale}
+  - {series: 'leader_election_master_status{job="penstock-operator",pod="two"}', values: 0x20}
+  - {series: 'leader_election_master_status{job="other"}', values: 1x20}
+  promql_expr_test:
+  - {eval_time: 10m, expr: &OperatorDown 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockOperatorDown",alertstate="firing"})'}
+  - {eval_time: 11m, expr: *OperatorDown, exp_samples: [{labels: '{}', value: 1}]}
+- name: PenstockOperatorFails; not for one error
+  interval: 1m
+  input_series:
+  - {series: 'controller_runtime_reconcile_errors_total{job="penstock-operator",namespace="s",controller="kafkacluster"}', values: 0+1x30}
+  - {series: 'controller_runtime_reconcile_errors_total{job="penstock-operator",namespace="s",controller="kafkatopic"}', values: 0 1x30}
+  promql_expr_test:
+  - {eval_time: 20m, expr: &OperatorFails 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockOperatorFails",alertstate="firing"})'}
+  - {eval_time: 21m, expr: *OperatorFails, exp_samples: [{labels: '{namespace="s",controller="kafkacluster"}', value: 1}]}

@@ -79,7 +79,7 @@ Task<Result<Names>> list_groups(AdminClient& admin, std::optional<std::string> w
 
 Task<Result<Names>> list_entities(AdminClient& admin, const ConfigRequest& request) {
   if (request.entity->resource_type == kafka::kResourceTopic) return list_topics(admin);
-  if (request.entity->resource_type == kafka::kResourceBroker) return list_brokers(admin);
+  if (request.entity->type.starts_with("broker")) return list_brokers(admin);
   return list_groups(admin, request.name);
 }
 

@@ -47,7 +47,7 @@ constexpr OptionSpec kOptions[] = {
 
 // In the order in which Kafka's tool names them.
 constexpr ConfigEntity kEntities[] = {
-    {"broker-loggers", "broker-logger", 0, 0},
+    {"broker-loggers", "broker-logger", 8, 6},
     {"topics", "topic", kafka::kResourceTopic, kafka::kSourceDynamicTopic},
     {"clients", "client", 0, 0, "client-id"},
     {"users", "user", 0, 0, "user"},
@@ -115,7 +115,7 @@ Result<> check_name(const Options& options, const ConfigEntity& entity, const Na
   const bool is_default = !named.names.empty() && !is_named;
   const bool has_default = entity.type == "brokers" || !entity.quota_type.empty();
   if (named.names.size() > named.types.size()) return refuse("More entity names specified than entity types");
-  if (is_named && entity.type == "brokers") {
+  if (is_named && entity.type.starts_with("broker")) {
     std::int32_t id = -1;
     const std::string& name = named.names.front();
     const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), id);
@@ -127,6 +127,8 @@ Result<> check_name(const Options& options, const ConfigEntity& entity, const Na
   if (options.has("describe")) {
     if (is_default && !has_default)
       return refuse(fmt::format("--entity-default must not be specified with --describe of {}", entity.type));
+    if (!is_named && entity.type == "broker-loggers")
+      return refuse("An entity name must be specified with --describe of broker-loggers");
     return {};
   }
   if (has_default && !is_named && !is_default) {

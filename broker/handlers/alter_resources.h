@@ -60,8 +60,8 @@ metadata::Refused alter_loggers(const RequestContext& context, const Resource& r
 template <typename Request, typename Response = typename Request::Response>
 aio::Task<Response> alter_resources(RequestContext& context, Request request) {
   using Result = typename Response::AlterConfigsResourceResponse;
-  const auto refuse = [&context,
-                       is_check = request.validate_only](const auto& resource) -> std::optional<Result> {
+  auto refuse = [&context, is_check = request.validate_only,
+                 has_loggers = false](const auto& resource) mutable -> std::optional<Result> {
     metadata::Refused refused;
     refused.code = check_config_access(context, security::Operation::kAlterConfigs, resource.resource_type,
                                        resource.resource_name);
@@ -69,6 +69,8 @@ aio::Task<Response> alter_resources(RequestContext& context, Request request) {
         static_cast<metadata::ResourceType>(resource.resource_type) == metadata::ResourceType::kBrokerLogger;
     if (refused) {
       refused.message = kafka::error_message(refused.code);
+    } else if (is_of_loggers && std::exchange(has_loggers, true)) {
+      refused = {kafka::ErrorCode::kInvalidRequest, "Each resource must appear at most once."};
     } else if (is_of_loggers) {
       refused = alter_loggers(context, resource, is_check);
     } else {

@@ -1,5 +1,6 @@
 // ListOffsets: the offset at a time, or at one of the special times (KIP-79, KIP-734, KIP-405, KIP-1023). For
 // other brokers also the time at an offset (replication/time_of_offset.h).
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string_view>
@@ -26,6 +27,9 @@ using Row = ListOffsetsResponse::ListOffsetsPartitionResponse;
 
 // Followers, and the debugging consumer (-2), may look past the high watermark.
 constexpr std::int32_t kConsumer = -1;
+// Of a broker's questions for times, each of which may read from the disk.
+constexpr std::size_t kTimesMax = 1'000;
+constexpr std::int32_t kTimesMsMax = 1'000;
 
 struct Wanted {
   std::size_t topic;
@@ -120,6 +124,8 @@ class ListOffsets {
           error = ErrorCode::kUnsupportedVersion;
         }
       }
+      if (error == ErrorCode::kNone && asked_offset(partition.timestamp) && ++times_asked_ > kTimesMax)
+        error = ErrorCode::kInvalidRequest;
       PartitionLookup found;
       if (error == ErrorCode::kNone) {
         found = look_up_partition(*topic.topic, partition.partition_index, context_.services.node_id);
@@ -155,7 +161,9 @@ class ListOffsets {
   const metadata::ImagePtr image_;
   const bool is_of_broker_ =
       request_.replica_id >= 0 && has_cluster_right(context_, Operation::kClusterAction);
-  const base::MonoTime deadline_ = context_.reactor.now() + base::milliseconds(request_.timeout_ms);
+  const base::MonoTime deadline_ =
+      context_.reactor.now() + base::milliseconds(std::min(request_.timeout_ms, kTimesMsMax));
+  std::size_t times_asked_ = 0;
   ListOffsetsResponse response_;
   std::vector<replication::PartitionKey> keys_;
   std::vector<Wanted> wanted_;  // One per key.

@@ -76,10 +76,7 @@ void change_loggers(const std::vector<LoggerChange>& changes, std::string_view w
                     base::MonoTime now) {
   for (const LoggerChange& change : changes) {
     const auto level = change.operation == LoggerChange::kSet ? level_of(change.level) : std::nullopt;
-    // Whatever the levels are: nobody silences a log unseen.
-    base::write_log_always(base::LogLevel::kInfo, "server",
-                           fmt::format("{} sets the log level of {} to {}", base::quoted_name(who),
-                                       change.logger, level ? name_of(*level) : "its default"));
+    const base::LogLevel before = base::log_level_of(change.logger);
     if (change.logger == kRoot) {
       base::set_log_level(*level);
     } else if (change.logger != kRequests) {
@@ -89,6 +86,12 @@ void change_loggers(const std::vector<LoggerChange>& changes, std::string_view w
     } else if (requests != nullptr) {
       requests->stop();
     }
+    const base::LogLevel after = base::log_level_of(change.logger);
+    if (after == before) continue;
+    // Whatever the levels are: nobody silences a log unseen.
+    base::write_log_always(base::LogLevel::kInfo, "server",
+                           fmt::format("{} sets the log level of {} to {}", base::quoted_name(who),
+                                       change.logger, name_of(after)));
   }
 }
 

@@ -16,6 +16,24 @@ const Family age(
     Family::kGauge, "penstock_metrics_age_seconds", "part",
     "How old each part of these metrics is. It grows when a reactor or the disk does not answer.");
 
+const Family wall_clock(Family::kGauge, "penstock_clock_seconds", "", "This machine's time, since 1970.");
+
+// What the control reactor has at hand. It is a part so that a flood of scrapes does not have it written more
+// often.
+class ControlPart final : public Part {
+ public:
+  explicit ControlPart(const std::function<void(base::Exposition&)>& write) : write_(write) {}
+
+  aio::Task<Gathered> gather() override {
+    base::Exposition out;
+    write_(out);
+    co_return Gathered{.text = out.take() + base::metrics_text()};
+  }
+
+ private:
+  const std::function<void(base::Exposition&)>& write_;
+};
+
 constexpr std::string_view kNode = "node";
 constexpr base::Duration kPatience = base::seconds(2);
 // A disk that is slow is so for every scrape, and its size hardly changes meanwhile.
@@ -52,6 +70,8 @@ Collector::Collector(Sources sources, std::function<void(base::Exposition&)> wri
         {name, name, std::make_unique<Gathering>(sources_.control, std::move(part), patience)});
   };
   add(kNode, node_part(sources_), kPatience);
+  add("control", std::make_unique<ControlPart>(write_own_), kPatience);
+  entries_.back().asked_as = kNode;
   add("disk", disk_part(sources_), kDiskPatience);
   entries_.back().asked_as = kNode;
   add("requests", requests_part(sources_, request_tallies_), kPatience);
@@ -90,10 +110,8 @@ aio::Task<base::Result<Collector::Texts>> Collector::scrape(std::string query) {
     out.add(age, std::chrono::duration<double>(entry->gathering->age()).count(), {entry->name});
     if (auto text = entry->gathering->text()) texts.push_back(std::move(text));
   }
-  if (wanted.front()->name == kNode) {
-    write_own_(out);
-    texts.push_back(std::make_shared<const std::string>(base::metrics_text()));
-  }
+  if (wanted.front()->name == kNode)
+    out.add(wall_clock, static_cast<double>(sources_.control.wall_ms()) / 1000);
   texts.push_back(std::make_shared<const std::string>(out.take()));
   co_return texts;
 }

@@ -28,7 +28,10 @@ void Gathering::ask() {
 }
 
 aio::Task<> Gathering::wait() {
-  if (!is_awaited_) co_return;
+  // A scrape that waits keeps its place at the HTTP port, which has 64: those of all parts leave room for
+  // probes. Further ones get what was gathered before.
+  constexpr std::size_t kWaitersMax = 6;
+  if (!is_awaited_ || waiters_.size() >= kWaitersMax) co_return;
   const aio::Completion<bool> done;
   waiters_.push_back(done);
   co_await done.wait();

@@ -148,6 +148,7 @@ void Lag::choose_named(Limits limits) {
     Pair& pair = pairs_[row.pair];
     add_known(pair.lag, row.lag());
     pair.seconds_max = std::max(pair.seconds_max, row.seconds);
+    pair.lacks_lag |= row.lag() < 0;
     pair.lacks_seconds |= row.seconds < 0;
   }
   std::vector<std::int64_t> lags;
@@ -197,11 +198,13 @@ void Lag::write_pairs(base::Exposition& out) const {
     }
     add_known(others.lag, pair.lag);
     others.seconds_max = std::max(others.seconds_max, pair.seconds_max);
+    others.lacks_lag |= pair.lacks_lag;
     others.lacks_seconds |= pair.lacks_seconds;
   }
   shown.push_back(&others);
   for (const Pair* pair : shown)
-    if (pair->lag >= 0) out.add_count(lag_sum, pair->lag, {pair->of->group_id, pair->of->topic});
+    if (pair->lag >= 0 && !pair->lacks_lag)
+      out.add_count(lag_sum, pair->lag, {pair->of->group_id, pair->of->topic});
   for (const Pair* pair : shown) {
     // "None is behind" is said only when it is known of all.
     if (pair->seconds_max > 0 || (pair->seconds_max == 0 && !pair->lacks_seconds))

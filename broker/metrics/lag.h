@@ -67,6 +67,7 @@ class Lag {
     std::int64_t lag = -1;
     std::int64_t unnamed_lag = -1;
     double seconds_max = -1;
+    bool lacks_lag = false;  // Of some partition.
     bool lacks_seconds = false;
     bool is_named = false;
   };

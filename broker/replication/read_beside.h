@@ -16,13 +16,13 @@ namespace penstock::replication {
 // Runs `read(view)`, which returns a Result, on the log as it is now. What it found counts when the partition
 // has the same leader epoch and was not truncated meanwhile; else it is read again, as it is when a segment
 // was replaced. So `read` changes nothing. An I/O error takes the partition offline, and damage is reported.
-// `kind`: in whose places it waits for the disk. ERRORS: those of `read`; kNotFound (no such partition here),
-// kUnavailable (the log changes too fast). Threads: awaited on the set's reactor.
+// `kind`: in whose places it waits for the disk. ERRORS: those of `read`; kTimedOut (no place `until` then),
+// kNotFound (no such partition here), kUnavailable (the log changes too fast). Threads: awaited on the set's
+// reactor.
 template <typename Read>
-aio::Task<std::invoke_result_t<Read&, const storage::LogView&>> read_beside(PartitionSet& set,
-                                                                            PartitionKey key,
-                                                                            ReadPlaces DiskReads::* kind,
-                                                                            Read read) {
+aio::Task<std::invoke_result_t<Read&, const storage::LogView&>> read_beside(
+    PartitionSet& set, PartitionKey key, ReadPlaces DiskReads::* kind, Read read,
+    base::MonoTime until = base::MonoTime::max()) {
   constexpr int kTriesMax = 5;
   for (int i = 0; i < kTriesMax; ++i) {
     Partition* partition = set.find(key);
@@ -32,7 +32,7 @@ aio::Task<std::invoke_result_t<Read&, const storage::LogView&>> read_beside(Part
       const storage::LogView held = std::move(view);  // Let go of there.
       return read(held);
     };
-    auto found = co_await run_read(set.disk_reads(), kind, set.reactor(), std::move(work));
+    auto found = co_await run_read(set.disk_reads(), kind, set.reactor(), std::move(work), until);
     partition = set.find(key);
     if (partition == nullptr) co_return base::fail(base::Errc::kNotFound, "no such partition here");
     if (partition->stamp() != stamp) continue;

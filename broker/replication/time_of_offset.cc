@@ -45,7 +45,9 @@ aio::Task<OffsetAnswer> find_time_of(PartitionSet& set, PartitionKey key, kafka:
   if (error != ErrorCode::kNone) co_return OffsetAnswer{.error = error};
   if (set.reactor().now() > deadline) co_return OffsetAnswer{.error = ErrorCode::kRequestTimedOut};
   const auto read = [offset](const storage::LogView& view) { return look(view, offset); };
-  const auto found = co_await read_beside(set, key, &DiskReads::consumers, read);
+  const auto found = co_await read_beside(set, key, &DiskReads::consumers, read, deadline);
+  if (!found && found.error().code() == base::Errc::kTimedOut)
+    co_return OffsetAnswer{.error = ErrorCode::kRequestTimedOut};
   co_return found.value_or(OffsetAnswer{.error = ErrorCode::kKafkaStorageError});
 }
 

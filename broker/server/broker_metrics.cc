@@ -19,7 +19,6 @@ const Family node_info(Family::kGauge, "penstock_node_info", "node_id,cluster_id
                        "1, and who answers.");
 const Family broker_info(Family::kGauge, "kafka_broker_info", "id,address",
                          "1 for this broker, with the first address that it advertises.");
-const Family wall_clock(Family::kGauge, "penstock_clock_seconds", "", "This machine's time, since 1970.");
 const Family ready(Family::kGauge, "penstock_ready", "",
                    "1 while this broker is unfenced and serves requests.");
 const Family topics(Family::kGauge, "penstock_topics", "", "Topics in the cluster.");
@@ -58,7 +57,6 @@ void write_node(base::Exposition& out, const Broker::Parts& parts) {
   if (const auto at = parts.endpoints(false); !at.empty())
     out.add(broker_info, 1, {id, fmt::format("{}:{}", at.front().host, at.front().port)});
   const std::int64_t wall_ms = parts.environment->control().wall_ms();
-  out.add(wall_clock, static_cast<double>(wall_ms) / 1000);
   out.add(ready, parts.is_ready);
   const metadata::ImagePtr image = parts.metadata->images().current();
   out.add(topics, static_cast<double>(image->topic_count()));

@@ -27,7 +27,8 @@ namespace {
 // The broker that a configs resource belongs to; kNoNode when any will do.
 NodeId owner_of(std::int8_t resource_type, const std::string& name) {
   std::int32_t id = -1;
-  if (resource_type == kResourceBroker && !name.empty())
+  constexpr std::int8_t kResourceLoggers = 8;
+  if ((resource_type == kResourceBroker || resource_type == kResourceLoggers) && !name.empty())
     std::from_chars(name.data(), name.data() + name.size(), id);
   return NodeId(id);
 }

@@ -18,6 +18,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integratio
 from watched import batch, commit, coordinator, create, produce, wait_for  # noqa: E402
 import kafka_wire as wire  # noqa: E402
 from penstock import Broker, metrics, metrics_text  # noqa: E402
+from run import memory_mb  # noqa: E402
 
 COUNTING = re.compile(r"RequestTally|UnsentAnswers|TopicTally|TopicTraffic|DiskCall|::metrics::|metrics_text")
 CLOCK_OF_CONNECTION = re.compile(r"(?:.*(?:vdso|clock_gettime|[cC]lock::now|Reactor::now).*\n)+.*Connection::(?:complete|run_request|read_once)")
@@ -65,7 +66,8 @@ def under_load(directory, records, in_flight, seconds):
 def scrapes(directory, partitions):
     broker = Broker(directory).start()
     try:
-        print(f"idle: {metrics(broker)['process_resident_memory_bytes'] / 1e6:.1f} MB", flush=True)
+        resident = metrics(broker)["process_resident_memory_bytes"] / 2**20
+        print(f"idle: {memory_mb(broker.process.pid):.1f} MB of its own, {resident:.1f} with the code of program and libraries", flush=True)
         coordinator(broker, "g")
         for topic in range(partitions // PER_TOPIC):
             create(broker, f"t{topic}", *[[1]] * PER_TOPIC)

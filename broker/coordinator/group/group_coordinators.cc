@@ -1,5 +1,6 @@
 #include "broker/coordinator/group/group_coordinators.h"
 
+#include <deque>
 #include <utility>
 
 #include "base/aio/sleep.h"
@@ -83,16 +84,22 @@ aio::Task<kafka::ListGroupsResponse> GroupCoordinators::list_groups(aio::Reactor
 aio::Task<GroupCoordinators::Committed> GroupCoordinators::committed(aio::Reactor& here,
                                                                      std::int64_t offsets_max) {
   Committed found;
-  for (const std::shared_ptr<ShardHost>& host : all()) {
-    Look look;
-    const auto next = [&] {
-      return look_on(*host, look, std::min(kOffsetsPerTurn, offsets_max - look.steps));
+  std::deque<std::pair<std::shared_ptr<ShardHost>, Look>> open;
+  for (std::shared_ptr<ShardHost>& host : all()) open.emplace_back(std::move(host), Look{});
+  // By turns, so that what one shard has too much hides nothing of another. Each gets its first.
+  for (; !open.empty(); open.pop_front()) {
+    auto& [host, look] = open.front();
+    const std::int64_t before = look.steps;
+    if (offsets_max <= 0 && before > 0) {
+      found.left_out += look.unseen;
+      continue;
+    }
+    const auto next = [&entry = open.front()] {
+      return look_on(*entry.first, entry.second, kOffsetsPerTurn);
     };
-    do {
-      found.pieces.push_back(co_await aio::run_on(here, host->reactor(), next));
-    } while (look.place != OffsetStore::Place{} && look.steps < offsets_max);
-    if (look.place != OffsetStore::Place{}) found.left_out += look.unseen;
-    offsets_max -= look.steps;
+    found.pieces.push_back(co_await aio::run_on(here, host->reactor(), next));
+    offsets_max -= look.steps - before;
+    if (look.place != OffsetStore::Place{}) open.push_back(std::move(open.front()));
   }
   co_return found;
 }

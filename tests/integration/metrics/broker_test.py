@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
 """One broker's metrics: what they count, their bounds, and docs/metrics.md, whose list the broker writes itself."""
+import contextlib
+import itertools
 import os
 import pathlib
 import time
@@ -19,6 +21,12 @@ OTHERS = "(others)"
 def fetch_request(topic, offset, wait_ms):
     topics = [{"Topic": topic, "Partitions": [{"Partition": 0, "FetchOffset": offset, "PartitionMaxBytes": 1 << 20}]}]
     return kafka_schema.encode_request("Fetch", 12, {"ReplicaId": -1, "MaxWaitMs": wait_ms, "MinBytes": 1, "Topics": topics})
+
+
+def java_hash(text, value=0):
+    for char in text:
+        value = (31 * value + ord(char) + 2**31) % 2**32 - 2**31
+    return value
 
 
 class MetricsTest(BrokerTest):
@@ -60,6 +68,37 @@ class MetricsTest(BrokerTest):
         self.assertEqual(len(Scrape(self.broker, parts="topics%2Cgroups&parts=requests").values("penstock_metrics_age_seconds")), 3)
         with self.assertRaisesRegex(urllib.error.HTTPError, "400"):
             Scrape(self.broker, parts="nodes")
+
+    def test_a_flood_of_scrapes_keeps_no_probe_out(self):
+        with contextlib.ExitStack() as stack:
+            for _ in range(64):
+                stack.enter_context(kafka_wire.Connection(self.broker.admin_port)).send(b"GET /metrics?parts=node HTTP/1.1\r\n\r\n" * 100)
+            for _ in range(5):
+                self.assertTrue(self.broker.is_ready())
+
+    def test_only_a_broker_asks_for_times_and_not_for_too_many(self):
+        create(self.broker, "t", [1])
+        produce(self.broker, "t", 0, batch(1, 1234))
+
+        def ask(replica, count):
+            topics = [{"Name": "t", "Partitions": [{"PartitionIndex": 0, "Timestamp": -2**63}] * count}]
+            rows = call(self.broker, "ListOffsets", 10, ReplicaId=replica, TimeoutMs=60000, Topics=topics)["Topics"][0]["Partitions"]
+            return [(row["ErrorCode"], row["Timestamp"]) for row in rows]
+        self.assertEqual(ask(2, 1), [(0, 1234)])
+        self.assertEqual(ask(-1, 1), [(35, -1)])
+        self.assertEqual([code == 42 for code, _ in ask(2, 1001)], [False] * 1000 + [True])
+
+    def test_a_coordinator_with_too_much_hides_no_other(self):
+        create(self.broker, "t", [1])
+        coordinator(self.broker, "a")
+        long = "_" * 32_000
+        begun = java_hash(long)
+        names = (f"{long}{i}" for i in itertools.count() if abs(java_hash(str(i), begun)) % 5 == 0)  # Of the first partition.
+        for name in itertools.islice(names, 420):
+            commit(self.broker, name, "t", {0: 0})
+        commit(self.broker, "c", "t", {0: 0})
+        scrape = wait_for([self.broker], "groups", lambda got: got.values("kafka_consumergroup_lag", consumergroup="c"), "it is seen")
+        self.assertGreater(scrape.sum("penstock_metrics_left_out_offsets"), 0)
 
 
 class MarkersTest(BrokerTest):

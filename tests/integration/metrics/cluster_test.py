@@ -110,6 +110,7 @@ class ClusterTest(unittest.TestCase):
         next(node for node in self.nodes.values() if node is not host).process.send_signal(signal.SIGSTOP)
         scrape = wait_for([host], "groups", lambda got: got.sum("penstock_consumergroup_lag_unknown") == 1, "one is unknown")
         self.assertEqual(scrape.values(LAG), [30, 30])
+        self.assertEqual(scrape.values("kafka_consumergroup_lag_sum"), [])
         self.assertEqual(scrape.values("kafka_consumergroup_current_offset"), [0, 0, 0])
 
 

@@ -10,7 +10,7 @@ import urllib.request
 from watched import PATIENCE, batch, call, create, produce, try_produce
 import kafka_schema
 import kafka_wire
-from penstock import BrokerTest, JavaTool, wait_until
+from penstock import BIN, BrokerTest, JavaTool, run, wait_until
 
 SOURCE = pathlib.Path(__file__).parents[3]
 BROKER_LOGGER = 8
@@ -54,7 +54,9 @@ class LogsTest(BrokerTest):
         described = dict(re.findall(r"  (\S+)=(\w+) sensitive", tool.run(*of, "--describe")[0]))
         self.assertEqual((described["server"], described["raft"]), ("DEBUG", "ERROR"))
         self.assertTrue(any(line.startswith("DescribeConfigs v") for line in self.lines("requests")))
-        self.assertEqual(tool.run(*of, "--alter", "--delete-config", "server,kafka.request.logger")[1], 0)
+        ours = (BIN / "kafka-configs.sh", *of)
+        self.assertEqual(sorted(run([*ours, "--describe"]).stdout.splitlines()), sorted(tool.run(*of, "--describe")[0].splitlines()))
+        run([*ours, "--alter", "--delete-config", "server,kafka.request.logger"])
         self.assertFalse(self.is_server_debugged())
         self.assertEqual(self.ask("request-log"), {"seconds": 0})
 
@@ -69,6 +71,10 @@ class LogsTest(BrokerTest):
             self.assertEqual(self.alter(debug, wrong), error, wrong)
         self.assertEqual(self.alter(debug, node="2"), INVALID_REQUEST)
         self.assertEqual(self.alter(debug, is_check=True), 0)
+        same = {"ResourceType": BROKER_LOGGER, "ResourceName": "1", "Configs": [{"Name": "net", "ConfigOperation": SET, "Value": "INFO"}]}
+        answers = call(self.broker, "IncrementalAlterConfigs", 1, Resources=[same, same])["Responses"]
+        self.assertEqual([answer["ErrorCode"] for answer in answers], [0, INVALID_REQUEST])
+        self.assertFalse(any("sets the log level" in line for line in self.lines("server")))
         self.assertEqual(self.ask("log-levels", {"logger": "raft", "level": "debug"})["raft"], "DEBUG")
         self.assertFalse(self.is_server_debugged())
         self.ask("log-levels", {"level": "debug"})

@@ -62,6 +62,7 @@ TEST_F(LagTest, WhatIsNotKnownIsNotZero) {
   Samples got = round({{"g", "t", {{0, 40}, {1, 100}}}});
   EXPECT_FALSE(got.contains("kafka_consumergroup_lag g t 0"));
   EXPECT_FALSE(got.contains("penstock_consumergroup_lag_max_seconds g t"));
+  EXPECT_FALSE(got.contains("kafka_consumergroup_lag_sum g t"));
   EXPECT_EQ(got.at("penstock_consumergroup_lag_unknown"), 1);
 
   silent_partition = -1;

@@ -71,9 +71,13 @@ class MetricsTest(BrokerTest):
 
     def test_a_flood_of_scrapes_keeps_no_probe_out(self):
         with contextlib.ExitStack() as stack:
-            for _ in range(64):
-                stack.enter_context(kafka_wire.Connection(self.broker.admin_port)).send(b"GET /metrics?parts=node HTTP/1.1\r\n\r\n" * 100)
-            for _ in range(5):
+            # More come before each probe, since one that gets in takes the place of another for good.
+            for count in (64, *[4] * 10):
+                for _ in range(count):
+                    flooder = stack.enter_context(kafka_wire.Connection(self.broker.admin_port))
+                    flooder.send(b"GET /metrics?parts=groups,topics HTTP/1.1\r\n\r\n" * 1000)
+                with contextlib.suppress(EOFError, ConnectionError):
+                    flooder.take(1000)  # It is being served, or was refused.
                 self.assertTrue(self.broker.is_ready())
 
     def test_only_a_broker_asks_for_times_and_not_for_too_many(self):

@@ -26,7 +26,11 @@ class ReplicationQuota {
  public:
   static constexpr std::int64_t kNoLimit = std::numeric_limits<std::int64_t>::max();
 
-  void set_rate(std::int64_t bytes_per_second) { rate_.store(bytes_per_second, std::memory_order_relaxed); }
+  // Another rate forgives what is owed: at a low one, a single answer may have cost hours.
+  void set_rate(std::int64_t bytes_per_second) {
+    if (rate_.exchange(bytes_per_second, std::memory_order_relaxed) != bytes_per_second)
+      paid_until_.store(std::numeric_limits<std::int64_t>::min(), std::memory_order_relaxed);
+  }
   void spend(std::int64_t bytes, base::MonoTime now);
   bool is_spent(base::MonoTime now) const { return ready_at() > now; }
   // Long ago when nothing is spent.

@@ -27,6 +27,17 @@ TEST(ReplicationQuota, TimePaysForWhatWasCopied) {
   EXPECT_FALSE(quota.is_spent(now));
 }
 
+TEST(ReplicationQuota, AHigherRateCountsAtOnce) {
+  ReplicationQuota quota;
+  const base::MonoTime now{seconds(100)};
+  quota.set_rate(50);
+  quota.spend(1 << 20, now);
+  quota.set_rate(50);
+  EXPECT_TRUE(quota.is_spent(now + seconds(3600)));
+  quota.set_rate(50 << 20);
+  EXPECT_FALSE(quota.is_spent(now));
+}
+
 TEST(ThrottledReplicas, AreAllOrNamed) {
   const auto some = parse_throttled_replicas({"0:101", "3:7"});
   ASSERT_TRUE(some);

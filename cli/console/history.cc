@@ -86,6 +86,8 @@ std::optional<Traffic> History::traffic_of(std::string_view topic) const {
 }
 
 void History::note_brokers(const Look& look) {
+  if (look.is_silent && !last_.is_silent) note(look.at_ms, "bad", "No broker answers");
+  if (!look.is_up.empty() && last_.is_silent) note(look.at_ms, "good", "The cluster answers again");
   for (const auto& [id, is_up] : look.is_up) {
     const auto was = is_up_.find(id);
     if (was == is_up_.end() && !is_up_.empty()) {
@@ -103,6 +105,9 @@ void History::note_brokers(const Look& look) {
 
   auto controller = look.controller;
   std::string moves;
+  // New and deleted topics change the counts too. In a move one gains what another loses, or has left behind.
+  bool has_gain = false;
+  bool has_loss = look.readings.size() < seen_.size();
   for (const auto& [id, now] : look.readings) {
     if (now.is_controller > 0 && !controller) controller = id;
     const auto [was, is_new] = seen_.try_emplace(id, Seen{now.started_s, now.leaders});
@@ -111,13 +116,15 @@ void History::note_brokers(const Look& look) {
     if (was->second.leaders != now.leaders)
       moves += fmt::format("{}broker {} from {} to {}", moves.empty() ? "" : ", ", id, was->second.leaders,
                            now.leaders);
+    has_gain |= now.leaders > was->second.leaders;
+    has_loss |= now.leaders < was->second.leaders;
     was->second = {now.started_s, now.leaders};
   }
   if (controller && controller_ && controller != controller_)
     note(look.at_ms, "busy",
          fmt::format("Node {} has taken over as controller from node {}", *controller, *controller_));
   if (controller) controller_ = controller;
-  if (!moves.empty()) note(look.at_ms, "busy", "Partitions led: " + moves);
+  if (has_gain && has_loss) note(look.at_ms, "busy", "Partitions led: " + moves);
 }
 
 void History::note_partitions(const Look& look) {

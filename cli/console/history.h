@@ -21,6 +21,7 @@ struct Look {
   std::map<std::int32_t, bool> is_up{};        // By broker; empty when nobody could be asked.
   std::optional<std::int32_t> controller{};    // Else the readings tell.
   std::map<std::int32_t, Reading> readings{};  // Of the brokers that gave one.
+  bool is_silent = false;                      // It has asked, and no broker has answered.
 };
 
 struct Sample {

@@ -33,7 +33,8 @@ Task<diagnosis::Report> Session::examine(aio::Reactor& reactor) {
   examines_at_ = base::MonoTime::max();
   report_ = co_await examiner_.examine({bootstrap_, " --bootstrap-server " + cli::join(bootstrap_)});
   // A large cluster is left alone for longer.
-  examines_at_ = reactor.now() + base::seconds(5) + 2 * (reactor.now() - began_at);
+  const base::Duration took = reactor.now() - began_at;
+  examines_at_ = reactor.now() + std::clamp<base::Duration>(10 * took, base::seconds(5), base::seconds(30));
   co_return report_;
 }
 

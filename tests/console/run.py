@@ -132,6 +132,7 @@ def many(stack, directory, stages, browse):
         create_topics(broker, [f"team-{number % 40}.events-{number:05}" for number in range(first, first + 1000)])
     console = Console(broker.bootstrap, {1: broker}, "--name", "large")
     stack.callback(console.stop)
+    wait_until(lambda: console.call("topic", name="team-39.events-09999")[1].get("records") == 0, 300, "the broker has made all logs")
     browse("many", console)
 
 

@@ -123,6 +123,8 @@ const STAGES = {
     await go('brokers');
     await see('400 of 10,000 partitions');
     await check('many-brokers');
+    await go('transactions');
+    await see('None hangs');
   },
 };
 

@@ -49,10 +49,11 @@ function progress(partition) {
 }
 
 function troubles({map, partitionCount, partitions}) {
-  const rows = map.filter((partition) => partition.health !== 'healthy').slice(0, TROUBLES_MAX);
+  const rows = map.filter((partition) => partition.health !== 'healthy')
+    .sort((a, b) => b.adding.length - a.adding.length).slice(0, TROUBLES_MAX);
   const more = partitionCount - partitions.healthy - rows.length;
   return rows.length > 0 && card('Out of sync or on the move', table([
-    {title: 'Topic', cell: (row) => topicLink(row.topic)}, {title: 'Partition', kind: 'num', cell: (row) => row.partition},
+    {title: 'Partition', cell: (row) => [topicLink(row.topic), ` ${row.partition}`]},
     {title: 'Replicas', cell: (row) => [replicas(row), progress(row)]}, {title: 'State', kind: 'wide', cell: (row) => state(row.health)},
   ], rows), more > 0 && h('p.quiet', `And ${number(more)} more.`));
 }

@@ -19,7 +19,7 @@ function origin(config) {
   const as = (synonym) => synonym.name === config.name ? '' : `${synonym.name} = `;
   return [config.source === 'default' ? h('span.quiet', 'Default') : pill('busy', sourceOf(config)),
     winner && winner.name !== config.name && h('small', `as ${winner.name}`),
-    losers.map((loser) => h('small', `over ${sourceOf(loser).toLowerCase()}: ${as(loser)}${loser.value ?? 'hidden'}`))];
+    losers.map((loser) => h('small', `over ${sourceOf(loser).toLowerCase()}: ${as(loser)}${loser.value === '' ? 'empty' : loser.value ?? 'hidden'}`))];
 }
 
 export function configs(life, owner, name) {

@@ -61,11 +61,15 @@ export default function overview(life) {
     [new Plot(life, 'Consumer lag', ['records, all groups'], compact), 'lag']];
   const grid = h('.grid.two', plots.map(([plot]) => plot.element));
   const found = h('.stack');
+  let examining;
   const lately = card('Lately', latest);
   life.every(async () => {
-    const cluster = await life.ask('cluster');
+    const cluster = await life.ask('cluster').catch((error) => {
+      patch(top, h('.verdict.bad', h('strong', 'Nothing is known of the cluster just now'), h('p', 'The page keeps asking.')));
+      throw error;
+    });
     // The doctor's look costs most, so it waits for the first view.
-    if (!top.hasChildNodes()) life.every(async () => patch(found, findingList(await life.ask('findings'))), 3000);
+    examining ??= life.every(async () => patch(found, findingList(await life.ask('findings'))), 3000);
     patch(top, summary(cluster));
     patch(topics, busiest(cluster.busiest));
     patch(unknown, gaps(cluster.gaps));

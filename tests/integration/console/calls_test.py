@@ -8,7 +8,7 @@ import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from console import Console, ask, create_topics, fill_guarded, guarded_broker, produce, tell  # noqa: E402
-from penstock import BIN, kcat, metrics, run  # noqa: E402
+from penstock import BIN, kcat, metrics, run, wait_until  # noqa: E402
 from secure import jaas  # noqa: E402
 
 FIRST = {"partition": 0, "from": 0, "to": 1, "limit": 1}
@@ -43,6 +43,12 @@ class CallsTest(unittest.TestCase):
 
     def test_a_reader_sees_what_the_acls_allow(self):
         admin, reader = self.console.log_in("admin"), self.console.log_in("reader")
+
+        def is_busiest():
+            produce(self.broker, "secret", "x" * 1000)
+            first = self.call("cluster", admin)[1]["busiest"][0]
+            return first["name"] == "secret" and first.get("bytesIn")
+        wait_until(is_busiest, 60, "the console knows of the traffic")
         for call, values in (("cluster", {"withMap": True}), ("pulse", {}), ("findings", {}), ("topics", {}), ("groups", {}),
                              ("transactions", {})):
             status, answer = self.call(call, reader, **values)
@@ -52,7 +58,7 @@ class CallsTest(unittest.TestCase):
         self.call("cluster", reader, withMap=True)
         self.call("topic", reader, name="public")
         self.assertEqual(metrics(self.broker)["penstock_authorization_refusals_total"], refusals, "an open page raises no alert")
-        self.assertIn("events", self.call("pulse", admin)[1])
+        self.assertIn("samples", self.call("pulse", admin)[1])
         self.assertNotIn("samples", self.call("pulse", reader)[1])
         self.assertEqual([(one["id"], one["lag"]) for one in self.call("groups", reader)[1]["groups"]], [("readers", 1)])
         self.assertEqual(self.call("topic-sizes", reader, names=["secret"])[1]["topics"], [])

@@ -75,6 +75,18 @@ TEST(ConsoleHistory, AFailoverIsToldOnceAndNothingGrows) {
   EXPECT_EQ(history.samples().size(), 451u);
 }
 
+TEST(ConsoleHistory, NewTopicsAreNoMoveOfLeaders) {
+  History history;
+  history.add({.at_ms = 1, .readings = {{1, {.leaders = 0}}, {2, {.leaders = 0}}}});
+  history.add({.at_ms = 2, .readings = {{1, {.leaders = 3}}, {2, {.leaders = 3}}}});
+  history.add({.at_ms = 3, .readings = {{1, {.leaders = 6}}}});
+  history.add({.at_ms = 4, .is_silent = true});
+  history.add({.at_ms = 5, .is_silent = true});
+  ASSERT_EQ(history.events().size(), 2u);
+  EXPECT_EQ(history.events()[0].text, "Partitions led: broker 1 from 3 to 6");
+  EXPECT_EQ(history.events()[1].text, "No broker answers");
+}
+
 class ConsoleScan : public ::testing::Test {
  protected:
   void append(const std::vector<std::string>& values, std::int64_t producer = -1) {

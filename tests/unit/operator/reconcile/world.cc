@@ -229,6 +229,7 @@ void World::run_stateful_sets() {
     kube.put(kube::kPodKind, std::move(pod));
   }
   for (const Json& set : kube.all(kube::kStatefulSetKind)) {
+    if (kube::label_of(set, resources::kComponentLabel) == "console") continue;  // Its pod is no node.
     remove_surplus(set);
     const int first = kube::int_at(set, "/spec/ordinals/start").value_or(0);
     for (int i = first; i < first + set["spec"]["replicas"].get<int>(); ++i) {

@@ -1,0 +1,50 @@
+// What spec.console makes of policies, which penstock-local cannot show.
+#include "tests/unit/operator/reconcile/secure_world.h"
+
+namespace penstock::reconcile {
+namespace {
+
+Json found(const World& world, kube::Kind kind, const char* name) {
+  return world.kube.find(kind, "kafka", name);
+}
+
+TEST(Console, GetsToItsListenerAndToMetricsButIsNoNode) {
+  SecureWorld world(
+      R"({"listeners":[{"name":"tls","port":9094,"tls":{},"authentication":[{"type":"ScramSha512"}],
+                        "networkPolicyPeers":[{"podSelector":{"matchLabels":{"a":"b"}}}]}]})");
+  world.come_to_rest();
+  world.change(R"({"console":{}})");
+  EXPECT_EQ(world.restarts(), 0);
+  const Json labels =
+      found(world, kube::kStatefulSetKind, "demo-console")["spec"]["template"]["metadata"]["labels"];
+  const Json policy = found(world, kube::kNetworkPolicyKind, "demo");
+  std::set<int> open;
+  for (const Json& rule : policy["spec"]["ingress"]) {
+    for (const Json& peer : kube::list_at(rule, "/from")) {
+      const Json& wanted = kube::object_at(peer, "/podSelector/matchLabels");
+      Json with_wanted = labels;
+      with_wanted.update(wanted);
+      if (!wanted.empty() && with_wanted == labels) open.insert(rule["ports"][0]["port"].get<int>());
+    }
+  }
+  EXPECT_EQ(open, std::set{9094});
+  // This operator runs outside of Kubernetes, so the port of metrics names no peers.
+  EXPECT_TRUE(labels.contains(resources::kCollectorLabel));
+  EXPECT_EQ(found(world, kube::kNetworkPolicyKind, "demo-console")["spec"]["ingress"][0]["from"].dump(),
+            R"([{"podSelector":{}}])");
+  world.change(R"({"console":null})");
+  EXPECT_TRUE(found(world, kube::kServiceKind, "demo-console").is_null());
+  EXPECT_FALSE(found(world, kube::kNetworkPolicyKind, "demo").dump().contains("console"));
+}
+
+TEST(Console, WithoutAListenerForItTheClusterSaysSoAndGoesOn) {
+  SecureWorld world(
+      R"({"console":{},"listeners":[{"name":"tls","port":9094,"tls":{},"authentication":[{"type":"MutualTLS"}]}]})");
+  world.come_to_rest();
+  EXPECT_TRUE(world.message("Degraded").contains("spec.console: it needs a listener"));
+  EXPECT_TRUE(found(world, kube::kServiceKind, "demo-console").is_null());
+  EXPECT_TRUE(found(world, kube::kPodKind, "demo-0").is_object());
+}
+
+}  // namespace
+}  // namespace penstock::reconcile

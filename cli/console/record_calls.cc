@@ -85,7 +85,9 @@ Result<RecordQuery> query_of(const Json& values) {
 Task<Result<Step>> read_step(const Call& call, Place place, RecordQuery query) {
   // Only who reads committed records is told which are aborted; only who does not, gets those behind them.
   CO_TRY_ASSIGN(auto data, co_await fetch(call.admin, place, query.from, true));
-  if (data.error_code == 0 && query.from >= data.last_stable_offset) {
+  // Of this answer: what is aborted before the next one must not pass for committed.
+  const std::int64_t last_stable = data.last_stable_offset;
+  if (data.error_code == 0 && query.from >= last_stable) {
     CO_TRY_ASSIGN(data, co_await fetch(call.admin, place, query.from, false));
   }
   if (data.error_code == kafka::to_wire(kafka::ErrorCode::kOffsetOutOfRange)) {
@@ -99,7 +101,7 @@ Task<Result<Step>> read_step(const Call& call, Place place, RecordQuery query) {
     co_return fail(view::refusal(data.error_code).context("Records of " + place.where.topic));
   if (query.from >= data.high_watermark) co_return Step{.next = query.to};
   Fetched fetched{.batches = data.records ? data.records->bytes : base::ByteSpan(),
-                  .last_stable = data.last_stable_offset};
+                  .last_stable = last_stable};
   if (data.aborted_transactions) {
     for (const auto& one : *data.aborted_transactions)
       fetched.aborted.emplace(one.first_offset, one.producer_id);

@@ -24,6 +24,8 @@ namespace {
 
 constexpr base::Logger log("console");
 constexpr std::size_t kBodyBytesMax = 2 << 20;
+constexpr std::size_t kSmallBodyBytesMax = 64 << 10;
+constexpr std::size_t kBodyValuesMax = 1000;  // Parsed, each takes many times its bytes.
 constexpr int kBodyDepthMax = 4;
 constexpr std::size_t kUserBytesMax = 1024;
 constexpr auto kInterruptTick = base::milliseconds(200);
@@ -48,6 +50,18 @@ constexpr struct {
     {"records", records_call},
     {"produce", produce_call, true},
 };
+
+// Outside of strings.
+std::size_t commas_in(std::string_view json) {
+  std::size_t count = 0;
+  bool is_in_string = false;
+  for (std::size_t i = 0; i < json.size(); ++i) {
+    if (json[i] == '"') is_in_string = !is_in_string;
+    if (json[i] == ',' && !is_in_string) ++count;
+    if (json[i] == '\\') ++i;
+  }
+  return count;
+}
 
 int status_of(Errc code) {
   switch (code) {
@@ -111,14 +125,18 @@ class Server {
   Task<net::HttpReply> answer(net::HttpRequest request) {
     if (auto early = answer_at_door(request, settings_.hosts)) co_return std::move(*early);
     const std::string name = request.target.substr(kCallPrefix.size());
+    const std::string token =
+        request.authorization.starts_with(kBearer) ? request.authorization.substr(kBearer.size()) : "";
+    const std::shared_ptr<Session> session = sessions_.find(token);
+    const bool may_be_large = name == "produce" && session && settings_.may_write;
+    if ((!may_be_large && request.body.size() > kSmallBodyBytesMax) ||
+        commas_in(request.body) > kBodyValuesMax)
+      co_return refusal(413, "The request is too large.");
     const Json values = base::is_json_deeper_than(request.body, kBodyDepthMax)
                             ? Json()
                             : Json::parse(request.body, nullptr, false);
     if (!values.is_object()) co_return refusal(400, "The body must be a flat JSON object.");
     if (name == "login") co_return co_await log_in(values);
-    const std::string token =
-        request.authorization.starts_with(kBearer) ? request.authorization.substr(kBearer.size()) : "";
-    const std::shared_ptr<Session> session = sessions_.find(token);
     if (name == "session") {
       co_return reply(200, {{"name", settings_.name},
                             {"hasLogins", settings_.has_logins},

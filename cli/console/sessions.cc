@@ -46,7 +46,8 @@ Task<bool> Session::may_describe(base::MonoTime now) {
   request.include_cluster_authorized_operations = true;
   const auto told = co_await view::ask(admin, view::kAnyBroker, request, view::kPatience);
   if (told) may_describe_ = (told->cluster_authorized_operations & kDescribe) != 0;
-  co_return may_describe_.value_or(false);
+  // Where nobody logs in and no broker has ever answered, nothing is known that could be kept from anybody.
+  co_return may_describe_.value_or(user.empty());
 }
 
 Sessions::Sessions(aio::Reactor& reactor, aio::Transport& sockets, base::Random& random,

@@ -11,6 +11,8 @@ namespace penstock::reconcile {
 // none suits.
 const resources::Listener* console_listener(const ClusterContext& context);
 
+// Removes one that is not to run, also where the pass ends before reconcile_console().
+StepResult end_console(ClusterContext& context);
 // What fails of it is a finding and ends no pass: brokers do not wait for a console.
 StepResult reconcile_console(ClusterContext& context);
 

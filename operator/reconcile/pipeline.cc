@@ -25,6 +25,7 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     {"pools", reconcile_pools},
     // Before everything that carries the ids, so that a second identity is never made.
     {"identity", reconcile_identity},
+    {"end of console", end_console},
     // Without brokers there is nothing else to do.
     {"hibernation", reconcile_hibernation},
     {"admin secret", reconcile_admin_secret},
@@ -75,6 +76,7 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
 
 // What goes on while a listener lacks something, so that the pods stay as they are.
 constexpr auto kCarePipeline = std::to_array<StepRow<ClusterContext>>({
+    {"console", reconcile_console},
     {"volumes", reconcile_volumes},
     {"lost brokers", replace_lost_brokers},
     {"marked topics", delete_marked_topics},

@@ -97,6 +97,12 @@ Json build_console_set(const KafkaCluster& cluster, const Json& spec, const Cons
               {"enableServiceLinks", false}};
   pod["securityContext"] = {{"runAsNonRoot", true}, {"runAsUser", kUserId}, {"runAsGroup", kUserId}};
   pod["securityContext"]["seccompProfile"]["type"] = "RuntimeDefault";
+  // Without these two it might not start where brokers do.
+  const Json asked = Json::parse(cluster.pod_template_json.empty() ? "{}" : cluster.pod_template_json);
+  const Json& of_brokers = kube::object_at(asked, "/spec");
+  for (const char* field : {"imagePullSecrets", "securityContext"}) {
+    if (of_brokers.contains(field)) pod[field].merge_patch(of_brokers[field]);
+  }
   pod["containers"].push_back(container(cluster, arguments(cluster, spec, route), options));
   Json labels = object["metadata"]["labels"];
   labels[kConsoleLabel] = cluster.meta.name;
@@ -109,10 +115,12 @@ Json build_console_set(const KafkaCluster& cluster, const Json& spec, const Cons
   return sealed(std::move(object));
 }
 
-Json build_console_policy(const KafkaCluster& cluster, const Json& service) {
+Json build_console_policy(const KafkaCluster& cluster, const Listener& listener, const Json& service) {
   Json object = part_of_service(cluster, "networking.k8s.io/v1", "NetworkPolicy", service);
   Json rule = console_rule(cluster, kConsolePort);
   rule["from"][0]["podSelector"] = Json::object();
+  if (listener.authentication.empty() && !listener.peers_json.empty())
+    rule["from"] = Json::parse(listener.peers_json);
   object["spec"]["podSelector"]["matchLabels"] = selector_of(cluster);
   object["spec"]["policyTypes"].push_back("Ingress");
   object["spec"]["ingress"].push_back(std::move(rule));

@@ -27,8 +27,8 @@ Json build_console_service(const KafkaCluster& cluster);
 // `spec` is spec.console; `service` is as the API server has it.
 Json build_console_set(const KafkaCluster& cluster, const Json& spec, const ConsoleRoute& route,
                        const Json& service, const BuildOptions& options);
-// Open to its own namespace, as the plain listener is.
-Json build_console_policy(const KafkaCluster& cluster, const Json& service);
+// Open to its own namespace; to the peers of a listener that has no other guard than those.
+Json build_console_policy(const KafkaCluster& cluster, const Listener& listener, const Json& service);
 // For the brokers' policy: opens the port to the console.
 Json console_rule(const KafkaCluster& cluster, int port);
 

@@ -27,3 +27,9 @@ for (let seed = 1; seed <= 300; ++seed) {
     assert.deepEqual(shown.filter((record) => record.partition === partition), log.filter((record) => record.matches), `seed ${seed}`));
   if (!isStopped) assert.ok(shown.every((record, index) => !index || shown[index - 1].timestamp <= record.timestamp), `seed ${seed}: by time`);
 }
+
+// Large records behind many small ones: a long span is left when no more may be read.
+const scan = new Scan([{partition: 0, from: 0, to: 100000}], true, async ({from, to}) =>
+  ({records: [], dropped: 0, looked: 1, ...(from < 70000 ? {next: from + 1, bytes: 1e6} : {next: to, bytes: 1})}));
+await scan.more(50, () => scan.bytes < 100e6, () => {});
+assert.ok(scan.bytes < 151e6, `${scan.bytes} bytes`);

@@ -67,9 +67,10 @@ export default function overview(life) {
     const cluster = await life.ask('cluster').catch((error) => {
       patch(top, h('.verdict.bad', h('strong', 'Nothing is known of the cluster just now'), h('p', 'The page keeps asking.')));
       throw error;
+    }).finally(() => {
+      // The doctor's look costs most, so it waits for the first view.
+      examining ??= life.every(async () => patch(found, findingList(await life.ask('findings'))), 3000);
     });
-    // The doctor's look costs most, so it waits for the first view.
-    examining ??= life.every(async () => patch(found, findingList(await life.ask('findings'))), 3000);
     patch(top, summary(cluster));
     patch(topics, busiest(cluster.busiest));
     patch(unknown, gaps(cluster.gaps));

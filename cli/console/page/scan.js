@@ -43,13 +43,13 @@ export class Scan {
   async more(wanted, mayRead, take) {
     const unread = this.lanes.filter((lane) => lane.edge == null && lane.from < lane.to);
     await Promise.all(Array.from({length: READS_AT_ONCE}, async () => {
-      while (unread.length && mayRead()) await this.#step(unread.pop());
+      while (unread.length && mayRead()) await this.#step(unread.pop(), mayRead);
     }));
     while (wanted > 0) {
       const lane = this.#next(mayRead());
       if (!lane) return;
       if (!lane.queue.length) {
-        await this.#step(lane);
+        await this.#step(lane, mayRead);
       } else {
         take(lane.queue.shift());
         --wanted;
@@ -72,18 +72,23 @@ export class Scan {
     return step;
   }
 
-  async #step(lane) {
-    if (this.newestFirst) return this.#stepBack(lane);
+  async #step(lane, mayRead) {
+    if (this.newestFirst) return this.#stepBack(lane, mayRead);
     const step = await this.#read(lane, lane.from);
     lane.queue.push(...step.records);
     Object.assign(lane, {from: step.next, edge: step.lastTimestamp ?? lane.edge});
   }
 
   // A log is only read forwards: so a span before the edge is, and its last records are kept.
-  async #stepBack(lane) {
+  async #stepBack(lane, mayRead) {
     const from = Math.max(lane.from, lane.to - lane.span);
     let [found, isCut, edge, size] = [[], false, null, 0];
     for (let at = from; at < lane.to;) {
+      // Half a span is of no use: it is read again later, in smaller ones.
+      if (at > from && lane.span > this.limit && !mayRead()) {
+        lane.span = this.limit;
+        return;
+      }
       const step = await this.#read(lane, at);
       isCut ||= step.dropped > 0 || found.length + step.records.length > this.limit;
       found = [...found, ...step.records].slice(-this.limit);

@@ -1,6 +1,8 @@
 // The console of a cluster: made, changed and removed without a broker's noticing.
 #include "operator/reconcile/console.h"
 
+#include <algorithm>
+
 #include <nlohmann/json.hpp>
 
 #include "operator/reconcile/ownership.h"
@@ -20,6 +22,11 @@ const Json& spec_of(const ClusterContext& context) {
   return spec.contains("console") ? spec["console"] : kNone;
 }
 
+// Its StatefulSet would have the name of the console's.
+bool has_pool_in_the_way(const ClusterContext& context) {
+  return std::ranges::any_of(context.cluster.pools, [](const auto& pool) { return pool.name == "console"; });
+}
+
 aio::Task<Result<>> remove_console(ClusterContext& context) {
   const auto& meta = context.cluster.meta;
   const Json service = context.deps.store.services.find(meta.ns, resources::console_name(context.cluster));
@@ -33,9 +40,9 @@ aio::Task<Result<>> remove_console(ClusterContext& context) {
 }
 
 // Before the pod, and only where the brokers have a policy of ours too.
-aio::Task<Result<>> keep_policy(ClusterContext& context, Json service) {
+aio::Task<Result<>> keep_policy(ClusterContext& context, resources::Listener listener, Json service) {
   const auto& meta = context.cluster.meta;
-  Json desired = resources::build_console_policy(context.cluster, service);
+  Json desired = resources::build_console_policy(context.cluster, listener, service);
   const bool is_wanted = context.cluster.has_network_policy.value_or(context.identity.is_guarded ||
                                                                      context.cluster.security.is_asked);
   if (is_wanted) {
@@ -55,6 +62,7 @@ aio::Task<Result<>> keep_console(ClusterContext& context) {
   if (listener == nullptr) {
     CO_TRY(co_await remove_console(context));
     if (spec_of(context).is_null()) co_return Result<>();
+    if (has_pool_in_the_way(context)) co_return base::fail(Errc::kInvalidArgument, "a pool is named console");
     co_return base::fail(
         Errc::kInvalidArgument,
         "it needs a listener of type Internal that takes ScramSha512, or has no authentication");
@@ -69,7 +77,7 @@ aio::Task<Result<>> keep_console(ClusterContext& context) {
   const Json service =
       deps.store.services.find(context.cluster.meta.ns, resources::console_name(context.cluster));
   if (!service.is_object()) co_return base::fail(Errc::kUnavailable, "its Service is not in sight yet");
-  CO_TRY(co_await keep_policy(context, service));
+  CO_TRY(co_await keep_policy(context, *listener, service));
   co_return co_await apply_if_needed(
       deps, kube::kStatefulSetKind,
       resources::build_console_set(context.cluster, spec_of(context), route, service, deps.options));
@@ -79,7 +87,7 @@ aio::Task<Result<>> keep_console(ClusterContext& context) {
 
 const resources::Listener* console_listener(const ClusterContext& context) {
   static const resources::Listener kPlain{.name = "plain", .port = resources::kClientPort};
-  if (spec_of(context).is_null()) return nullptr;
+  if (spec_of(context).is_null() || has_pool_in_the_way(context)) return nullptr;
   if (context.cluster.security.listeners.empty()) return &kPlain;
   const resources::Listener* chosen = nullptr;
   for (const resources::Listener& one : context.cluster.security.listeners) {
@@ -87,6 +95,12 @@ const resources::Listener* console_listener(const ClusterContext& context) {
     if (chosen == nullptr || (chosen->authentication.empty() && !one.authentication.empty())) chosen = &one;
   }
   return chosen;
+}
+
+StepResult end_console(ClusterContext& context) {
+  if (!context.cluster.is_hibernated && console_listener(context) != nullptr) co_return StepOutcome::go_on();
+  const Result<> removed = co_await remove_console(context);
+  co_return StepOutcome::go_on().again_in(removed ? base::Duration() : kRetryInterval);
 }
 
 StepResult reconcile_console(ClusterContext& context) {

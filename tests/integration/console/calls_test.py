@@ -87,8 +87,11 @@ class CallsTest(unittest.TestCase):
     def test_odd_values_are_refused_and_make_no_topic(self):
         token = self.console.log_in("admin")
         address, headers = self.console.url.removeprefix("http://"), {"Authorization": f"Bearer {token}"}
-        for body in ("", "[]", "{", "[" * 100000):
+        for body in ("", "[]", "{", "[" * 60000):
             self.assertEqual(ask(address, "topics", body, headers)[0], 400)
+        self.assertEqual(self.call("login", user="admin", password="x" * 70000)[0], 413)
+        self.assertEqual(self.call("produce", token, topic="secret", headers=[{}] * 5000)[0], 413)
+        self.assertEqual(self.call("produce", token, topic="secret", value='",' * 50000)[0], 200)
         good = {"topic": "secret", "name": "secret", "id": "spies", "names": ["secret"], "timestamp": 0, "text": "a", "headers": [], **FIRST}
         for call in ("topic", "topic-sizes", "configs", "group", "offsets", "records", "produce"):
             for key in good:

@@ -46,9 +46,9 @@ class LoginTest(LocalClusterTest):
 
     def test_it_takes_the_listener_with_logins_and_trusts_its_certificate(self):
         wait_until(lambda: answer("session")[1].get("needsLogin"), 60, "the console asks for a login")
-        status, told = answer("login", {"user": "nobody", "password": "none"})
-        self.assertEqual(status, 401)
-        self.assertIn("SCRAM", told["error"], "the broker has refused, not the handshake")
+        # A broker may be a moment behind with the certificate that names this machine.
+        wait_until(lambda: "SCRAM" in answer("login", {"user": "nobody", "password": "none"})[1].get("error", ""), 60,
+                   "the broker refuses, not the handshake")
 
 
 if __name__ == "__main__":

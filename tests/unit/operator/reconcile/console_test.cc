@@ -37,6 +37,21 @@ TEST(Console, GetsToItsListenerAndToMetricsButIsNoNode) {
   EXPECT_FALSE(found(world, kube::kNetworkPolicyKind, "demo").dump().contains("console"));
 }
 
+TEST(Console, IsNoWayAroundPeersAndSleepsWithItsCluster) {
+  SecureWorld world(R"({"console":{},"podTemplate":{"spec":{"imagePullSecrets":[{"name":"pull"}]}},
+      "listeners":[{"name":"plain","port":9092,"networkPolicyPeers":[{"podSelector":{"matchLabels":{"a":"b"}}}]}]})");
+  world.come_to_rest();
+  EXPECT_EQ(kube::text_at(found(world, kube::kNetworkPolicyKind, "demo-console"),
+                          "/spec/ingress/0/from/0/podSelector/matchLabels/a"),
+            "b")
+      << world.message("Ready");
+  EXPECT_EQ(kube::text_at(found(world, kube::kStatefulSetKind, "demo-console"),
+                          "/spec/template/spec/imagePullSecrets/0/name"),
+            "pull");
+  world.change(R"({"state":"Hibernated"})");
+  EXPECT_TRUE(found(world, kube::kServiceKind, "demo-console").is_null());
+}
+
 TEST(Console, WithoutAListenerForItTheClusterSaysSoAndGoesOn) {
   SecureWorld world(
       R"({"console":{},"listeners":[{"name":"tls","port":9094,"tls":{},"authentication":[{"type":"MutualTLS"}]}]})");

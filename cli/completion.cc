@@ -39,6 +39,14 @@ Options where_of(Words words) {
   return Options::parse(kWhereOptions, kept).value_or(Options());
 }
 
+// kubectl's script for bash expands what it is offered, "$(...)" too, and anybody may name a group.
+bool is_safe_for_kubectl(std::string_view name) {
+  return std::ranges::all_of(name, [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+           std::string_view("._:/@=,-").contains(c);
+  });
+}
+
 class Completer {
  public:
   Completer(Words before, std::string word, const NameSource& names)
@@ -127,7 +135,12 @@ bool is_written_as(const OptionSpec& option, std::string_view word) {
 Completions completions_of(std::string_view program, Words words, const NameSource& names) {
   const std::string word = words.empty() ? "" : words.back();
   const Words before = words.first(words.empty() ? 0 : words.size() - 1);
-  Completer completer(before, word, names);
+  const NameSource offered = [&](std::string_view kind, const Options& where) {
+    std::vector<std::string> found = names(kind, where);
+    if (program == "kubectl_complete-penstock") std::erase_if(found, std::not_fn(is_safe_for_kubectl));
+    return found;
+  };
+  Completer completer(before, word, offered);
   if (const Command* tool = find_command(program)) {
     offer_of(*tool, false, before, false, completer);
   } else if (before.empty() || (before.size() == 1 && before[0] == "help")) {

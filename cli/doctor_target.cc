@@ -61,17 +61,16 @@ aio::Task<examination::Target> DoctorTargets::next(std::string cluster_id) {
   auto known = std::ranges::find(known_, cluster_id, &Known::cluster_id);
   if (cluster_id.empty()) known = known_.end();
   if (known_.size() == 1 && (!wish_.is_address_given || !wish_.name.empty())) known = known_.begin();
-  std::string address = join(wish_.bootstrap);
+  target.address = join(wish_.bootstrap);
   if (known != known_.end() && !wish_.is_address_given) {
     // The default stays behind them: `penstock port-forward` listens there.
     if (const auto own = kafka::parse_endpoints(known->bootstrap)) {
       target.bootstrap.insert(target.bootstrap.begin(), own->begin(), own->end());
-      if (!known->bootstrap.contains(".svc")) address = known->bootstrap;
+      target.address = known->bootstrap;
     }
   }
-  target.connection = " --bootstrap-server " + diagnosis::shell_word(address);
   if (!wish_.config_file.empty())
-    target.connection += " --command-config " + diagnosis::shell_word(wish_.config_file);
+    target.connection = " --command-config " + diagnosis::shell_word(wish_.config_file);
   if (known == known_.end()) {
     const bool has_none = !kube_ && kube_.error().code() == Errc::kNotFound;
     target.unseen.push_back({kKubernetes, kube_ ? "no KafkaCluster in sight is known to be this cluster"
@@ -96,7 +95,9 @@ aio::Task<Result<diagnosis::ResourceFacts>> DoctorTargets::read(std::string ns, 
     auto listed = co_await client.list(kube::kKafkaTopicKind, {wish_.ns, ""});
     topics_ = std::make_shared<Result<Json>>(std::move(listed));
   }
-  co_return diagnosis::read_resources(cluster, items_of(pods), items_of(*topics_));
+  diagnosis::ResourceFacts facts = diagnosis::read_resources(cluster, items_of(pods), items_of(*topics_));
+  facts.kubeconfig = wish_.kubeconfig;
+  co_return facts;
 }
 
 }  // namespace penstock::cli

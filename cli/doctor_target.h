@@ -18,6 +18,7 @@ struct DoctorWish {
   std::vector<kafka::Endpoint> bootstrap;
   bool is_address_given = false;  // Else it is the default.
   std::string config_file;
+  std::string kubeconfig;  // As kubeconfig_of() has it.
   std::string ns;
   std::string name;  // Of a KafkaCluster; may be empty.
 };

@@ -14,6 +14,8 @@ namespace penstock::cli {
 
 // The directory that an object was applied from, so that --prune knows what was removed from it.
 inline constexpr const char* kDirectoryAnnotation = "penstock.dev/applied-from";
+// Who owns, in managedFields, what `penstock apply` has sent.
+inline constexpr const char* kFieldManager = "penstock";
 
 struct LoadedObject {
   std::string file;

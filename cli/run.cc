@@ -204,7 +204,7 @@ int dispatch(std::span<const std::string> args) {
   const std::string_view program = args.empty() ? "penstock" : base_name(args[0]);
   if (!args.empty()) args = args.subspan(1);
   called = program == "kubectl-penstock" ? "kubectl penstock" : "penstock";
-  if (program == "kubectl_complete-penstock") return complete("penstock", args);
+  if (program == "kubectl_complete-penstock") return complete(program, args);
   // Under the name of one of Kafka's tools it is that tool.
   if (const Command* tool = find_command(program);
       tool != nullptr && without_suffix(program) == tool->tool_name) {

@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/random.h"
 #include "cli/client_config.h"
+#include "cli/kubeconfig.h"
 #include "cli/rdkafka_handle.h"
 #include "cli/socket_session.h"
 #include "operator/kube/http_client.h"
@@ -137,20 +138,34 @@ int run_with_sockets(const SocketTask& task) {
   return loop.status;
 }
 
+namespace {
+
+bool is_set(const char* variable) {
+  const char* value = std::getenv(variable);
+  return value != nullptr && *value != '\0';
+}
+
+std::string local_kubeconfig() {
+  return std::string(is_set("PENSTOCK_HOME") ? std::getenv("PENSTOCK_HOME") : ".penstock") + "/kubeconfig";
+}
+
+}  // namespace
+
+std::string kubeconfig_of(const Options& options) {
+  if (const auto file = options.value("kubeconfig")) return *file;
+  const std::string local = local_kubeconfig();
+  return !is_set("KUBECONFIG") && ::access(local.c_str(), R_OK) == 0 ? local : "";
+}
+
 base::Result<kube::Credentials> credentials_of(const Options& options) {
-  if (const auto file = options.value("kubeconfig")) return kube::load_kubeconfig(*file);
-  if (const char* file = std::getenv("KUBECONFIG"); file != nullptr && *file != '\0')
-    return kube::find_credentials("");
-  std::string local = ".penstock/kubeconfig";
-  if (const char* home = std::getenv("PENSTOCK_HOME"); home != nullptr && *home != '\0') {
-    local = std::string(home) + "/kubeconfig";
-  }
-  if (::access(local.c_str(), R_OK) == 0) return kube::load_kubeconfig(local);
+  const std::string file = kubeconfig_of(options);
+  if (!file.empty() || options.has("kubeconfig")) return kube::load_kubeconfig(file);
   auto found = kube::find_credentials("");
-  if (found) return found;
+  if (found || is_set("KUBECONFIG")) return found;
   return base::fail(base::Errc::kNotFound,
-                    "no Kubernetes: neither --kubeconfig nor $KUBECONFIG is given, and " + local +
-                        " is not there (penstock-local writes it); " + found.error().what());
+                    "no Kubernetes: neither --kubeconfig nor $KUBECONFIG is given, and " +
+                        local_kubeconfig() + " is not there (penstock-local writes it); " +
+                        found.error().what());
 }
 
 }  // namespace penstock::cli

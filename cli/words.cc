@@ -1,10 +1,11 @@
 #include "cli/words.h"
 
 #include <algorithm>
-#include <cctype>
 #include <numeric>
 
 #include <fmt/format.h>
+
+#include "operator/diagnosis/words.h"
 
 namespace penstock::cli {
 
@@ -54,15 +55,7 @@ std::string printable(std::string_view text) {
   return shown;
 }
 
-std::string shell_word(std::string_view text) {
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 || std::string_view("-_./:=,@").contains(c);
-  };
-  if (!text.empty() && std::ranges::all_of(text, is_plain)) return std::string(text);
-  std::string quoted = "'";
-  for (const char c : printable(text)) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
+std::string shell_word(std::string_view text) { return diagnosis::shell_word(text); }
 
 std::vector<std::string> words_of(std::string_view text) {
   std::vector<std::string> words;

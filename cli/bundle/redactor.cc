@@ -32,6 +32,14 @@ const RE2& assignment() {
   return kPattern;
 }
 
+// -NAME VALUE within a line of a shell, likewise.
+const RE2& option() {
+  static const RE2 kPattern(std::string(R"((?i)((?:^|[\s"'])(?:-pass|-[\w.-]*)") + kSecretName +
+                                R"()["']?(?:[ \t]|\\\n)+)([^\n]+))",
+                            RE2::Latin1);
+  return kPattern;
+}
+
 }  // namespace
 
 void Redactor::remember(const json& value) {
@@ -47,6 +55,15 @@ void Redactor::remember(const json& value) {
 void Redactor::learn_from(const std::string& text) {
   re2::StringPiece rest(text);
   for (std::string name, value; RE2::FindAndConsume(&rest, assignment(), &name, &value);) remember(value);
+  // The word alone may turn up in a log; behind it there may be further options.
+  static const RE2 kWord(R"re("([^"]*)"|'([^']*)'|([^\s"';]+))re", RE2::Latin1);
+  rest = text;
+  for (re2::StringPiece name, line; RE2::FindAndConsume(&rest, option(), &name, &line);) {
+    std::string in_double, in_single, bare;
+    if (!line.starts_with("-") && RE2::Consume(&line, kWord, &in_double, &in_single, &bare))
+      remember(in_double + in_single + bare);
+    rest = re2::StringPiece(line.data(), line.size() + rest.size());
+  }
 }
 
 // Nobody knows what a variable of somebody else's is.
@@ -110,6 +127,7 @@ std::string Redactor::text(std::string text) const {
   RE2::GlobalReplace(&text, kLogin, std::string("\\1") + kMark + "@");
   RE2::GlobalReplace(&text, kBearer, std::string("\\1") + kMark);
   RE2::GlobalReplace(&text, assignment(), std::string("\\1") + kMark);
+  RE2::GlobalReplace(&text, option(), std::string("\\1") + kMark);
   return text;
 }
 

@@ -25,7 +25,6 @@ using base::Result;
 using kube::HttpKubeClient;
 using Json = nlohmann::json;
 
-constexpr const char* kFieldManager = "penstock";
 constexpr std::int64_t kDefaultTimeoutS = 300;
 
 constexpr OptionSpec kOptions[] = {

@@ -9,6 +9,7 @@
 #include "cli/client_config.h"
 #include "cli/command.h"
 #include "cli/doctor_target.h"
+#include "cli/kubeconfig.h"
 #include "cli/output.h"
 #include "cli/session.h"
 #include "cli/socket_session.h"
@@ -96,6 +97,7 @@ Result<int> run_doctor(const Options& options) {
                                                properties.contains("bootstrap.servers") ||
                                                (variable != nullptr && *variable != '\0'),
                            .config_file = options.value_or("command-config", ""),
+                           .kubeconfig = kubeconfig_of(options),
                            .ns = options.value_or("namespace", ""),
                            .name = options.positional().empty() ? "" : options.positional().front()},
                   .security = std::move(client.security),

@@ -117,11 +117,19 @@ class ClusterPlanner {
             {Effect::kUnknown,
              fmt::format("the brokers do not list {}; if it is misspelt, the operator refuses it", name)});
       }
-      const bool is_retention = name.starts_with("log.retention.") && !name.ends_with(".interval.ms");
-      if (is_retention || name == "log.cleanup.policy")
-        steps_.push_back(
-            {Effect::kUnknown, name + " may delete records of topics that have no value of their own"});
+      add_possible_loss(name);
     }
+    // The default may keep less than the value that goes.
+    for (const auto& [name, value] : before) {
+      if (!wanted_.contains(name)) add_possible_loss(name);
+    }
+  }
+
+  void add_possible_loss(const std::string& name) {
+    const bool is_retention = name.starts_with("log.retention.") && !name.ends_with(".interval.ms");
+    if (is_retention || name == "log.cleanup.policy")
+      steps_.push_back(
+          {Effect::kUnknown, name + " may delete records of topics that have no value of their own"});
   }
 
   Names why_restart(const Json& pod, const resources::Node& node) const {

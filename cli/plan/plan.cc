@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/base64.h"
+#include "cli/manifests.h"
 #include "cli/plan/steps.h"
 #include "cli/words.h"
 #include "operator/resources/diff.h"
@@ -58,11 +59,59 @@ void add_differences(const std::string& path, const Json& before, const Json& af
                                         : fmt::format("{}: {} -> {}", path, from, to)});
 }
 
+// What a key of managedFields names: "f:NAME" a field, "k:{...}" an item of a list. Null when it is not
+// there.
+const Json& part_of(const Json& value, const std::string& key) {
+  static const Json kNone;
+  if (key.starts_with("f:")) return value.contains(key.substr(2)) ? value[key.substr(2)] : kNone;
+  if (!key.starts_with("k:") || !value.is_array()) return kNone;
+  const Json id = Json::parse(key.substr(2), nullptr, false);
+  if (!id.is_object()) return kNone;
+  for (const Json& item : value) {
+    // A manifest may leave a part of the key to its default, as the protocol of a port.
+    bool is_same = true;
+    for (const auto& part : id.items())
+      is_same &= !item.contains(part.key()) || item[part.key()] == part.value();
+    if (is_same) return item;
+  }
+  return kNone;
+}
+
+// The server takes away what we alone have applied, and apply no longer. `ours`, `theirs`: of managedFields.
+void add_removals(const std::string& path, const Json& ours, const Json& theirs, const Json& before,
+                  const Json& after, Steps& steps) {
+  for (const auto& item : ours.items()) {
+    const std::string& key = item.key();
+    const Json &was = part_of(before, key), &wanted = part_of(after, key);
+    // That annotation is added to the manifest when it is sent.
+    if (was.empty() || key.substr(2) == cli::kDirectoryAnnotation) continue;
+    const std::string name = path + (path.empty() || key.starts_with("k:") ? "" : ".") + key.substr(2);
+    const bool is_whole = item.value().empty() || key.starts_with("k:");
+    if (is_whole && wanted.is_null() && !theirs.contains(key)) {
+      steps.push_back({Effect::kChange, name + " is taken away"});
+    } else {
+      add_removals(name, item.value(), theirs.contains(key) ? theirs[key] : Json(), was, wanted, steps);
+    }
+  }
+}
+
+void add_removals(const Resource& resource, bool is_spec_told, Steps& steps) {
+  Json ours = Json::object(), theirs = Json::object();
+  for (const Json& entry : kube::list_at(resource.before, "/metadata/managedFields")) {
+    const bool is_ours = kube::text_at(entry, "/manager") == cli::kFieldManager &&
+                         kube::text_at(entry, "/operation") == "Apply";
+    (is_ours ? ours : theirs).merge_patch(kube::object_at(entry, "/fieldsV1"));
+  }
+  if (is_spec_told) ours.erase("f:spec");
+  add_removals("", ours, theirs, resource.before, resource.after, steps);
+}
+
 void add_resource_steps(const Resource& resource, Steps& steps) {
   if (resource.before.is_null()) return steps.push_back({Effect::kChange, "the resource is created"});
   if (resource.after.is_null()) return steps.push_back({Effect::kChange, "the resource is deleted"});
   const Json &before = resource.before, &after = resource.after;
-  if (kube::text_at(after, "/apiVersion").starts_with("penstock.dev/")) {
+  const bool is_own_kind = kube::text_at(after, "/apiVersion").starts_with("penstock.dev/");
+  if (is_own_kind) {
     add_differences("spec", kube::value_at(before, "/spec"), kube::value_at(after, "/spec"), steps);
   } else {
     for (const auto& item : after.items()) {
@@ -75,6 +124,7 @@ void add_resource_steps(const Resource& resource, Steps& steps) {
     if (!resources::is_covered(kube::object_at(after, path), kube::object_at(before, path)))
       steps.push_back({Effect::kChange, path.substr(path.rfind('/') + 1) + " change"});
   }
+  add_removals(resource, is_own_kind, steps);
 }
 
 Steps steps_of(const Resource& resource, const std::map<std::string, Target>& targets) {

@@ -15,7 +15,7 @@ using resources::KafkaTopic;
 
 constexpr const char* kMinIsr = "min.insync.replicas";
 
-// A topic as Kafka has it or, where that cannot be asked, as its resource's status says.
+// A topic as Kafka has it or, where that does not tell, as its resource's status says.
 struct LiveTopic {
   std::int32_t partitions = 0;
   std::int32_t factor = 0;
@@ -28,9 +28,9 @@ std::optional<LiveTopic> find_live(const std::string& name, const Json& before, 
   LiveTopic live{kube::int_at(before, "/status/partitions").value_or(0),
                  kube::int_at(before, "/status/replicationFactor").value_or(0),
                  kube::text_map(kube::object_at(before, "/status/config"))};
-  if (!cluster.kafka) return live.partitions == 0 ? std::nullopt : std::optional(live);
-  live.view = cluster.kafka->cluster.topic(name);
-  if (live.view == nullptr) return std::nullopt;
+  if (cluster.kafka) live.view = cluster.kafka->cluster.topic(name);
+  // Kafka does not list what this login may not describe.
+  if (live.view == nullptr) return live.partitions == 0 ? std::nullopt : std::optional(live);
   live.partitions = static_cast<std::int32_t>(live.view->partitions.size());
   live.factor = static_cast<std::int32_t>(live.view->replication_factor());
   const auto set = cluster.kafka->set.find(name);
@@ -163,6 +163,13 @@ void add_topic_steps(const Resource& resource, const Target& target, Steps& step
   const auto topic = KafkaTopic::parse(resource.either());
   if (!topic) return steps.push_back({Effect::kUnknown, topic.error().what()});
   const auto live = find_live(topic->topic_name, resource.before, target.live);
+  const bool is_left_alone = resource.after.is_null() ? topic->is_retained : topic->is_suspended;
+  if (live && target.live.kafka && live->view == nullptr && !is_left_alone) {
+    steps.push_back(
+        {Effect::kUnknown, fmt::format("Kafka does not list topic {}: it is gone, or this login may not "
+                                       "see it; it is taken to be as its status says",
+                                       topic->topic_name)});
+  }
   if (resource.after.is_null()) return add_deletion_steps(*topic, live, steps);
   if (topic->is_suspended)
     return steps.push_back({Effect::kNote, "it is suspended: the topic is left as it is"});

@@ -88,8 +88,19 @@ bool Case::has(const std::string& subject, std::initializer_list<std::string_vie
   return !probe.causes.empty();
 }
 
+std::string Case::ask(std::string_view command) const {
+  const std::string address = now.address_that_answers();
+  return fmt::format("{}{}{}", command, address.empty() ? "" : " --bootstrap-server " + shell_word(address),
+                     now.connection);
+}
+
+std::string Case::kubeconfig() const {
+  const std::string& file = now.resource->kubeconfig;
+  return file.empty() ? "" : " --kubeconfig " + shell_word(file);
+}
+
 std::string Case::kubectl(std::string_view words) const {
-  return fmt::format("kubectl -n {} {}", shell_word(now.resource->ns), words);
+  return fmt::format("kubectl{} -n {} {}", kubeconfig(), shell_word(now.resource->ns), words);
 }
 
 std::string Case::log_of(std::int32_t broker, std::string_view pattern) const {

@@ -52,6 +52,22 @@ const ResourceFacts::Pod* Facts::pod(std::int32_t id) const {
   return resource ? find_in(resource->pods, id) : nullptr;
 }
 
+std::string Facts::address_that_answers() const {
+  const auto first = std::ranges::find(bootstrap, Contact::kAnswers, &Contact::outcome);
+  if (!is_address_guessed || !is_reached || first == bootstrap.end()) return address;
+  return ("," + address + ",").contains("," + first->address + ",") ? address : first->address;
+}
+
+bool Facts::may_lack_coordinator() const {
+  const TopicFacts* states = find_in(topics, "__transaction_state");
+  if (states == nullptr)
+    return std::ranges::any_of(brokers, [](const auto& entry) { return entry.second.is_fenced; });
+  return std::ranges::any_of(states->partitions, [this](const PartitionFacts& one) {
+    const BrokerFacts* leader = broker(one.leader);
+    return leader == nullptr || leader->is_fenced;
+  });
+}
+
 void carry_over(const Facts& before, Facts& now) {
   for (auto& [id, group] : now.groups) {
     const GroupFacts* last = find_in(before.groups, id);

@@ -105,6 +105,7 @@ struct PartitionFacts {
   std::int64_t start = -1;
   std::int64_t stable = -1;  // Readers of committed records get no further.
   std::int64_t end = -1;
+  std::int64_t bytes = -1;  // Of the largest replica that is in sync.
 };
 
 struct TopicFacts {
@@ -190,6 +191,7 @@ struct ResourceFacts {
   std::map<std::int32_t, Pod> pods;    // By node id.
   std::vector<Problem> problems;
   std::vector<Finding> findings;  // The operator's own, as its condition has them.
+  std::string kubeconfig{};       // That this was read by, unless kubectl takes the same by itself.
 };
 
 struct Facts {
@@ -197,7 +199,8 @@ struct Facts {
   // For so long something must not have moved before it counts as standing still.
   std::int64_t patience_ms = 35'000;
   std::string viewpoint = "this machine";
-  std::string connection;  // What follows each command: " --bootstrap-server HOST:PORT".
+  std::string address;     // The --bootstrap-server of each command,
+  std::string connection;  // and what follows it: " --command-config FILE".
   std::vector<Contact> bootstrap;
   bool is_address_guessed = false;  // Nobody has said that it can be reached from here.
   bool is_reached = false;
@@ -216,6 +219,11 @@ struct Facts {
   const BrokerFacts* broker(std::int32_t id) const;
   const PartitionFacts* partition(const PartitionName& name) const;
   const ResourceFacts::Pod* pod(std::int32_t id) const;
+
+  // `address`, unless that was a guess and another one has answered.
+  std::string address_that_answers() const;
+  // Whether some transactions may have no coordinator now. Those may be committed, and nobody tells.
+  bool may_lack_coordinator() const;
 };
 
 // Fills in since when things have been as they are: from `before` where they have not changed, else it is the

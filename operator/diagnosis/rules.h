@@ -31,7 +31,9 @@ class Case {
   bool has(const std::string& subject, std::initializer_list<std::string_view> reasons) const;
 
   // A command that asks this cluster.
-  std::string ask(std::string_view command) const { return std::string(command) + now.connection; }
+  std::string ask(std::string_view command) const;
+  // " --kubeconfig FILE", where commands need it. REQUIRES: there is a resource.
+  std::string kubeconfig() const;
   // A command about the cluster's namespace. REQUIRES: there is a resource.
   std::string kubectl(std::string_view words) const;
   // Lines of a broker's log with `pattern`, or its end.

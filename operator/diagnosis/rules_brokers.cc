@@ -110,9 +110,9 @@ void tell_wrong_address(Case& found, std::int32_t id, const BrokerFacts& broker)
                                            broker.contact.address, found.now.viewpoint));
   finding.evidence = {broker.contact.error, "it is in service all the same, so clients are sent to it"};
   if (found.now.resource) {
-    finding.remedies.push_back(
-        {"from outside Kubernetes, come by a port for each broker",
-         fmt::format("penstock port-forward {} -n {}", found.now.resource->name, found.now.resource->ns)});
+    finding.remedies.push_back({"from outside Kubernetes, come by a port for each broker",
+                                fmt::format("penstock port-forward{} {} -n {}", found.kubeconfig(),
+                                            found.now.resource->name, found.now.resource->ns)});
   }
   finding.remedies.push_back({"restart it with an address that clients reach, or open the way to this one",
                               "penstock-broker --config server.properties --override "

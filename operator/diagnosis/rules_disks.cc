@@ -22,6 +22,19 @@ std::int64_t percent_used(const DiskFacts& disk) {
 
 bool is_measured(const DiskFacts& disk) { return disk.total_bytes > 0 && disk.free_bytes >= 0; }
 
+// retention.bytes counts for each partition on every broker, so it goes by the largest of them all. None
+// while the size of one is not known, or where this disk would get no room by it.
+std::optional<std::int64_t> halving_retention(const Facts& now, const DiskFacts& disk) {
+  const auto topic = now.topics.find(disk.largest_topic);
+  if (topic == now.topics.end()) return std::nullopt;
+  std::int64_t half = 0;
+  for (const PartitionFacts& partition : topic->second.partitions) {
+    if (partition.bytes < 0) return std::nullopt;
+    half = std::max(half, partition.bytes / 2);
+  }
+  return half > 0 && half < disk.largest_partition_bytes ? std::optional(half) : std::nullopt;
+}
+
 void tell_of_room(Case& found, std::int32_t id, const DiskFacts* disk, bool is_full) {
   Finding& finding = found.add(is_full ? "DiskFull" : "DiskNearlyFull",
                                is_full ? Severity::kCritical : Severity::kWarning, broker_name(id),
@@ -45,10 +58,13 @@ void tell_of_room(Case& found, std::int32_t id, const DiskFacts* disk, bool is_f
   if (disk != nullptr && disk->largest_topic_bytes > disk->total_bytes / 10) {
     finding.evidence.push_back(fmt::format("its largest topic is {}, with {}", disk->largest_topic,
                                            bytes_text(disk->largest_topic_bytes)));
-    finding.remedies.push_back(
-        {fmt::format("keep less of {}: this DELETES the older half of its records", disk->largest_topic),
-         found.ask(fmt::format("kafka-configs.sh --alter --topic {} --add-config retention.bytes={}",
-                               shell_word(disk->largest_topic), disk->largest_partition_bytes / 2))});
+    if (const auto bytes = halving_retention(found.now, *disk)) {
+      finding.remedies.push_back(
+          {fmt::format("keep less of {}: this DELETES up to the older half of its records",
+                       disk->largest_topic),
+           found.ask(fmt::format("kafka-configs.sh --alter --topic {} --add-config retention.bytes={}",
+                                 shell_word(disk->largest_topic), *bytes))});
+    }
   } else if (disk != nullptr) {
     finding.remedies.push_back({"no one topic is to blame: see on its machine what takes the room",
                                 fmt::format("du -xh -d1 {} | sort -h | tail", shell_word(disk->path))});

@@ -34,8 +34,8 @@ void check_resources(Case& found) {
         found.add("ResourceRefused", Severity::kWarning, subject, subject + " cannot be as it asks");
     finding.evidence = {problem.words};
     finding.remedies = {{"put it right, in its manifest or here",
-                         fmt::format("kubectl -n {} edit {} {}", shell_word(problem.ns), problem.kind,
-                                     shell_word(problem.name))}};
+                         fmt::format("kubectl{} -n {} edit {} {}", found.kubeconfig(), shell_word(problem.ns),
+                                     problem.kind, shell_word(problem.name))}};
   }
   if (resource.unseen_generation != 0 && found.before.resource &&
       found.before.resource->unseen_generation == resource.unseen_generation) {
@@ -43,8 +43,9 @@ void check_resources(Case& found) {
                                  fmt::format("no operator has taken up the last change of kafkacluster {}/{}",
                                              resource.ns, resource.name));
     finding.evidence = {fmt::format("its status is not of generation {}", resource.unseen_generation)};
-    finding.remedies = {{"see whether it runs, and watches this namespace",
-                         "kubectl get pods -A -l app.kubernetes.io/name=penstock-operator"}};
+    finding.remedies = {
+        {"see whether it runs, and watches this namespace",
+         "kubectl" + found.kubeconfig() + " get pods -A -l app.kubernetes.io/name=penstock-operator"}};
   }
   if (resource.is_asleep) {
     Finding& finding =
@@ -69,6 +70,12 @@ void repeat_operator(Case& found) {
     Finding& finding = found.add(told.reason, told.severity, kCluster, told.summary);
     finding.evidence = {"the operator has found it, and tells it in the condition NeedsAttention"};
     finding.remedies = told.remedies;
+    // The operator does not know by which file we get to its Kubernetes.
+    for (Remedy& remedy : finding.remedies) {
+      for (const std::string_view program : {"kubectl ", "penstock port-forward "})
+        if (remedy.command.starts_with(program))
+          remedy.command.insert(program.size() - 1, found.kubeconfig());
+    }
   }
 }
 

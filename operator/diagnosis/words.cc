@@ -57,8 +57,9 @@ std::string shell_word(std::string_view text) {
   if (!text.empty() && std::ranges::all_of(text, is_plain)) return std::string(text);
   std::string word = "'";
   for (const char c : text) {
-    if (c == '\'') {
-      word += "'\\''";
+    // For fish a backslash escapes within quotes too.
+    if (c == '\'' || c == '\\') {
+      word += {'\'', '\\', c, '\''};
     } else {
       word += is_printable(c) ? std::string(1, c) : "'$'" + printable({&c, 1}) + "''";
     }

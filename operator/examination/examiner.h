@@ -35,7 +35,8 @@ struct Options {
 
 struct Target {
   std::vector<kafka::Endpoint> bootstrap;
-  std::string connection{};  // What follows each command of a remedy: " --bootstrap-server HOST:PORT".
+  std::string address{};     // The --bootstrap-server of remedies,
+  std::string connection{};  // and what follows it: " --command-config FILE".
   bool is_address_guessed = false;
   std::optional<diagnosis::ResourceFacts> resource{};
   std::vector<diagnosis::Unseen> unseen{};  // What the caller could not look at.

@@ -28,6 +28,7 @@ aio::Task<diagnosis::Facts> Look::take(Target target, const diagnosis::Facts& la
   const auto cancellation = cancel.on_cancel([this] { close_all(); });
   facts_.patience_ms = std::chrono::duration_cast<base::milliseconds>(options_.patience).count();
   facts_.viewpoint = options_.viewpoint;
+  facts_.address = std::move(target.address);
   facts_.connection = std::move(target.connection);
   facts_.is_address_guessed = target.is_address_guessed;
   facts_.resource = std::move(target.resource);
@@ -44,6 +45,10 @@ aio::Task<diagnosis::Facts> Look::take(Target target, const diagnosis::Facts& la
     co_await ask_each(&Look::read_offsets);
     co_await ask_each(&Look::read_producers);
     if (!facts_.transactions.empty()) co_await ask_each(&Look::read_transactions);
+    if (!facts_.transactions.empty() && facts_.may_lack_coordinator()) {
+      has_all_coordinators_ = false;
+      miss("whether open transactions hang", "some may have no coordinator while a broker is away");
+    }
     // Any of them might be known to the one that has not told.
     if (!has_all_coordinators_)
       std::erase_if(facts_.transactions, [](const auto& entry) { return entry.second.id.empty(); });

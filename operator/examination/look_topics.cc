@@ -130,7 +130,9 @@ aio::Task<> Look::read_disks(std::int32_t id) {
       for (const auto& one : topic.partitions) {
         bytes = bounded(bytes + bounded(one.partition_size));
         largest = std::max(largest, one.partition_size);
-        const PartitionFacts* known = partition(topic.name, one.partition_index);
+        PartitionFacts* known = partition(topic.name, one.partition_index);
+        if (known != nullptr && std::ranges::count(known->isr, id) > 0)
+          known->bytes = std::max(known->bytes, bounded(one.partition_size));
         if (known != nullptr && !known->adding.empty())
           nodes_[id].moving_bytes[{topic.name, one.partition_index}] = bounded(one.partition_size);
       }

@@ -48,6 +48,9 @@ examination::Target target_of(const Deps& deps, const Json& cluster) {
   examination::Target target;
   if (auto ready = kafka::parse_endpoints(ready_endpoints(deps, meta.ns, meta.name)))
     target.bootstrap = std::move(*ready);
+  // Without one Kafka's tools would go to whatever listens at localhost.
+  target.address =
+      kube::text_at(cluster, "/status/bootstrapServers", ready_endpoints(deps, meta.ns, meta.name));
   // KafkaTopics have conditions of their own.
   target.resource = diagnosis::read_resources(cluster, broker_pods(deps, meta.ns, meta.name), {});
   // Both are of the operator itself.

@@ -3,6 +3,7 @@
 #include "cli/bundle/redactor.h"
 #include "cli/command.h"
 #include "cli/completion.h"
+#include "cli/manifests.h"
 #include "cli/plan/plan.h"
 #include "cli/words.h"
 
@@ -33,6 +34,15 @@ TEST(Completion, GoesByWhatStandsThere) {
   EXPECT_EQ(offered({"nothing", ""}), Words{});
 }
 
+TEST(Completion, OffersKubectlNothingThatItsScriptWouldRun) {
+  const auto names = [](std::string_view, const Options&) {
+    return Words{"$(id)", "`id`", "a b", "a.b-c_1"};
+  };
+  const Words line{"groups", "describe", ""};
+  EXPECT_EQ(completions_of("kubectl_complete-penstock", line, names).lines, Words{"a.b-c_1"});
+  EXPECT_EQ(completions_of("penstock", line, names).lines.size(), 4u);
+}
+
 TEST(Verbs, TheValueOfAnOptionIsNone) {
   const Command& topics = *find_command("topics");
   EXPECT_EQ(place_of_verb(topics, Words{"--describe", "--topic", "delete"}), 3u);
@@ -45,6 +55,7 @@ TEST(Words, ForPeople) {
   EXPECT_EQ(size_text(INT64_MAX), "8.0 EiB");
   EXPECT_EQ(did_you_mean("orders", {"payments"}), "");
   EXPECT_EQ(shell_word("it's"), R"('it'\''s')");
+  EXPECT_EQ(shell_word(R"(a\';id)"), R"('a'\\''\'';id')");
   EXPECT_EQ(printable("a\x1b\xc2\x9b\xc3\xa4"), "a???\xc3\xa4");
 }
 
@@ -60,6 +71,64 @@ TEST(Redactor, TakesOutValuesAndLeavesReferences) {
   EXPECT_EQ(pod, expected);
   EXPECT_EQ(redactor.text("\xff first-one, second one"), "\xff [redacted], [redacted]");
   EXPECT_EQ(redactor.text("a -----BEGIN EC PRIVATE KEY-----\ncut off"), "a [redacted]");
+}
+
+TEST(Redactor, TakesOutOptionsWithinALineOfAShell) {
+  json args = {"sh", "-c", "tool --password hunter2 --api-key 'two words'", "tool --token-file /a/b"};
+  Redactor redactor;
+  redactor.clean(args);
+  redactor.clean_texts(args);
+  EXPECT_EQ(args[2], "tool --password [redacted]");
+  EXPECT_EQ(args[3], "tool --token-file /a/b");
+  EXPECT_EQ(redactor.text("hunter2, two words"), "[redacted], [redacted]");
+  EXPECT_EQ(redactor.text("ran x -pass \\\n abc\nthe token is old"),
+            "ran x -pass \\\n [redacted]\nthe token is old");
+}
+
+json demo_cluster() {
+  return plan::as_applied(json::parse(R"({"apiVersion": "penstock.dev/v1alpha1", "kind": "KafkaCluster",
+    "metadata": {"name": "demo", "namespace": "kafka"}, "spec": {"replicas": 3, "storage": {"size": "1Gi"}}})"),
+                          {});
+}
+
+TEST(Plan, ARetentionThatIsTakenAwayMayDeleteRecords) {
+  json before = demo_cluster();
+  before["spec"]["config"]["log.retention.ms"] = "-1";
+  const plan::LiveCluster live{before, json::array({json::object()}), json::array({json::object()})};
+  const std::string text =
+      plan::plan_text(plan::make_plan({{before, demo_cluster()}}, {{"kafka/demo", live}}));
+  EXPECT_TRUE(text.contains("log.retention.ms may delete records")) << text;
+}
+
+TEST(Plan, ATopicThatKafkaDoesNotListMayBeThere) {
+  const json after =
+      plan::as_applied(json::parse(R"({"apiVersion": "penstock.dev/v1alpha1", "kind": "KafkaTopic",
+    "metadata": {"name": "orders", "namespace": "kafka"}, "spec": {"clusterRef": {"name": "demo"}}})"),
+                       {});
+  json before = after;
+  before["status"] = {{"partitions", 3}, {"replicationFactor", 3}};
+  const plan::LiveClusters live{{"kafka/demo", {.resource = demo_cluster(), .kafka = plan::LiveKafka{}}}};
+  const auto kept = plan::make_plan({{before, after}}, live);
+  EXPECT_EQ(plan::exit_status(kept), 3);
+  EXPECT_FALSE(plan::plan_text(kept).contains("is created"));
+  EXPECT_EQ(plan::exit_status(plan::make_plan({{before, json()}}, live)), 3);
+}
+
+TEST(Plan, TellsWhatWeAloneAppliedAndApplyNoLonger) {
+  const json manifest = json::parse(R"({"apiVersion": "v1", "kind": "Secret", "data": {"kept": "YQ=="}})");
+  json live = json::parse(R"({"apiVersion": "v1", "kind": "Secret", "data": {"kept": "YQ==", "old": "YQ=="},
+    "metadata": {"labels": {"ours": "", "shared": "b", "theirs": "c"}, "managedFields": [
+      {"manager": "penstock", "operation": "Apply", "fieldsV1": {"f:data": {".": {}, "f:kept": {}, "f:old": {}},
+        "f:metadata": {"f:labels": {"f:ours": {}, "f:shared": {}}}}},
+      {"manager": "other", "operation": "Apply",
+       "fieldsV1": {"f:metadata": {"f:labels": {"f:shared": {}, "f:theirs": {}}}}}]}})");
+  live["metadata"]["annotations"][kDirectoryAnnotation] = "/a";
+  live["metadata"]["managedFields"][0]["fieldsV1"]["f:metadata"]["f:annotations"]
+      [std::string("f:") + kDirectoryAnnotation] = json::object();
+  const auto items = plan::make_plan({{live, plan::as_applied(manifest, live)}}, {});
+  Words told;
+  for (const plan::Step& step : items.at(0).steps) told.push_back(step.text);
+  EXPECT_EQ(told, (Words{"data.old is taken away", "metadata.labels.ours is taken away"}));
 }
 
 TEST(Plan, WhatWasScaledByHandStays) {

@@ -158,6 +158,59 @@ TEST_F(Diagnose, AdvisesNoAbortOfAYoungTransactionThatNobodyTellsOf) {
   EXPECT_EQ(look(15 * 60'000), Reasons{"TransactionHangs"});
 }
 
+TEST_F(Diagnose, KnowsWhenTransactionsMayHaveNoCoordinator) {
+  EXPECT_FALSE(facts.may_lack_coordinator());
+  facts.brokers[2].is_fenced = true;
+  EXPECT_TRUE(facts.may_lack_coordinator());
+  auto& states = facts.topics["__transaction_state"].partitions = {{.leader = 1}, {.leader = 3}};
+  EXPECT_FALSE(facts.may_lack_coordinator());
+  for (const int leader : {-1, 2}) {
+    states[1].leader = leader;
+    EXPECT_TRUE(facts.may_lack_coordinator());
+  }
+}
+
+TEST_F(Diagnose, HalvesATopicByItsLargestPartitionAnywhere) {
+  facts.brokers[2].disks = {{"/data", "", 1000 << 20, 30 << 20, 900 << 20, "orders", 900 << 20, 600}};
+  const auto retention = [this] {
+    look();
+    const std::string& command = report.findings.at(0).remedies.at(0).command;
+    return command.contains("retention.bytes") ? command.substr(command.find('=') + 1) : "none";
+  };
+  partition(0).bytes = 600;
+  partition(1).bytes = 1000;
+  EXPECT_EQ(retention(), "none");
+  partition(2).bytes = 0;
+  EXPECT_EQ(retention(), "500");
+  partition(2).bytes = 60'000;
+  EXPECT_EQ(retention(), "none");
+}
+
+TEST_F(Diagnose, SendsCommandsToTheAddressThatHasAnswered) {
+  facts.brokers[2].disks = {{.total_bytes = 100 << 20, .free_bytes = 3 << 20}};
+  facts.address = "demo.svc:9092";
+  facts.is_address_guessed = true;
+  facts.bootstrap = {{"demo.svc:9092", Contact::kAnswers}, {"localhost:9092", Contact::kAnswers}};
+  look();
+  EXPECT_TRUE(report_text(report).contains(" --bootstrap-server demo.svc:9092\n"));
+  facts.bootstrap[0].outcome = Contact::kUnreached;
+  look();
+  EXPECT_TRUE(report_text(report).contains(" --bootstrap-server localhost:9092\n"));
+}
+
+TEST_F(Diagnose, SendsKubectlToTheKubernetesThatWasRead) {
+  facts.brokers[1].gauges.reset();
+  facts.resource = {.ns = "kafka",
+                    .is_asleep = true,
+                    .unseen_generation = 2,
+                    .problems = {{"kafkatopic", "a", "b", ""}},
+                    .kubeconfig = "/k"};
+  facts.resource->findings = {{.reason = "DiskFull", .remedies = {{"edit", "kubectl -n kafka edit"}}}};
+  ASSERT_EQ(look_twice().size(), 4u);
+  for (const Finding& finding : report.findings)
+    EXPECT_TRUE(finding.remedies.at(0).command.starts_with("kubectl --kubeconfig /k ")) << finding.reason;
+}
+
 TEST_F(Diagnose, TakesOneStickyBatchForNoHotPartition) {
   look();
   partition(1).end += 1000;

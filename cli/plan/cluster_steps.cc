@@ -50,10 +50,10 @@ class ClusterPlanner {
       : target_(target), live_(target.live), steps_(steps) {
     const Json& set = live_.sets[0];
     identity_ =
-        resources::read_identity_annotations(kube::value_at(set, "/spec/volumeClaimTemplates/0/metadata"))
+        resources::read_identity_annotations(kube::object_at(set, "/spec/volumeClaimTemplates/0/metadata"))
             .value_or(identity_);
-    identity_ = resources::read_identity(find_named(live_.config_maps, resources::identity_name(before)))
-                    .value_or(identity_);
+    if (const Json& kept = find_named(live_.config_maps, resources::identity_name(before)); kept.is_object())
+      identity_ = resources::read_identity(kept).value_or(identity_);
     before_ = made_of(std::move(before), live_.resource);
     after_ = made_of(*target.parsed, target.after);
     wanted_ = properties_in(resources::server_properties(after_.cluster, after_.plan));

@@ -106,6 +106,7 @@ TEST(Plan, ATopicThatKafkaDoesNotListMayBeThere) {
     "metadata": {"name": "orders", "namespace": "kafka"}, "spec": {"clusterRef": {"name": "demo"}}})"),
                        {});
   json before = after;
+  before["spec"]["deletionPolicy"] = "Delete";
   before["status"] = {{"partitions", 3}, {"replicationFactor", 3}};
   const plan::LiveClusters live{{"kafka/demo", {.resource = demo_cluster(), .kafka = plan::LiveKafka{}}}};
   const auto kept = plan::make_plan({{before, after}}, live);

@@ -191,6 +191,11 @@ security::SaslStep Doorkeeper::step(net::Session& session, aio::Reactor& reactor
     done.answer = "Cannot change principals during re-authentication";
     done.why = "the connection is that of " + shown(session.principal);
   }
+  if (done.outcome == Outcome::kDone && done.user == "ANONYMOUS") {
+    done.outcome = Outcome::kRefused;
+    done.answer = "Authentication failed";
+    done.why = "that name has the rights of those who do not log in";
+  }
   if (!done.why.empty())
     tell(session, fmt::format("{}{}: {}", session.mechanism,
                               done.user.empty() ? "" : " as " + shown(done.user), done.why));

@@ -100,7 +100,24 @@ aio::Task<Result<>> cancel_orders(ClusterContext& context) {
   co_return Result<>();
 }
 
-aio::Task<Result<>> look_at_given(ClusterContext& context, ServedListener& served) {
+// A host that brokers send clients to, and that is not among `names`; empty for none.
+std::string find_unnamed(const ClusterContext& context, const ServedListener& served,
+                         const std::set<std::string>& names) {
+  std::set<std::string> hosts = served.hosts;
+  if (!served.listener.is_external()) {
+    hosts = loopback_addresses(context);
+    if (hosts.empty())
+      for (const Json* pod : context.pods())
+        hosts.insert(kube::name_of(*pod) + any_pod_host(context).substr(1));
+  }
+  for (const std::string& host : hosts) {
+    const std::string wildcard = "*" + host.substr(std::min(host.find('.'), host.size()));
+    if (!names.contains(host) && !names.contains(wildcard)) return host;
+  }
+  return {};
+}
+
+aio::Task<Result<>> look_at_given(ClusterContext& context, ServedListener& served, StepOutcome& outcome) {
   if (!served.listener.issuer_json.empty()) CO_TRY(co_await order(context, served));
   const std::string& name = served.listener.secret;
   const auto secret = co_await context.deps.kube.get(kube::kSecretKind, context.cluster.meta.ns, name);
@@ -110,7 +127,17 @@ aio::Task<Result<>> look_at_given(ClusterContext& context, ServedListener& serve
   if (!told) {
     context.security.lacks = progressing("listener " + served.listener.name + " waits for Secret " + name +
                                          ": " + told.error().what());
+    if (served.is_everywhere && !context.pods().empty()) {
+      outcome.findings.push_back(
+          {Severity::kDegraded, "CertificateUnusable",
+           "no broker can start again until Secret " + name + " is mended: " + told.error().what()});
+    }
     co_return Result<>();
+  }
+  if (const std::string host = find_unnamed(context, served, told->hosts); !host.empty()) {
+    outcome.findings.push_back({Severity::kDegraded, "CertificateLacksName",
+                                "clients of listener " + served.listener.name + " refuse " + host +
+                                    ": the certificate in Secret " + name + " does not name it"});
   }
   context.security.ends_ms[name] = told->ends_ms;
   // Certificates alone: whatever else somebody has put there must not come into the status.
@@ -141,7 +168,7 @@ StepResult reconcile_listener_keys(ClusterContext& context) {
   if (context.cluster.security.is_asked) note_lack(context, co_await keep_own(context, outcome));
   for (ServedListener& served : state.listeners) {
     if (has_addresses && !served.listener.secret.empty())
-      note_lack(context, co_await look_at_given(context, served));
+      note_lack(context, co_await look_at_given(context, served, outcome));
   }
   tell_of_ends(context, outcome);
   // No broker is stopped for a listener that it could not start with.

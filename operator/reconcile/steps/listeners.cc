@@ -88,8 +88,13 @@ aio::Task<Result<std::string>> apply_route(ClusterContext& context, Json route) 
     if (!live) co_return base::fail(live.error());
     for (const Json& parent : kube::list_at(*live, "/status/parents")) {
       for (const Json& one : kube::list_at(parent, "/conditions")) {
-        if (kube::text_at(one, "/type") == "Accepted" && kube::text_at(one, "/status") == "False")
-          co_return "TLSRoute " + kube::name_of(route) + ": " + kube::text_at(one, "/message");
+        if (kube::text_at(one, "/type") != "Accepted" || kube::text_at(one, "/status") != "False") continue;
+        // Gateways leave what they have said of a former spec.
+        const std::int64_t generation = kube::number_at(*live, "/metadata/generation", 0);
+        if (kube::number_at(one, "/observedGeneration", generation) < generation) continue;
+        const std::string message = kube::text_at(one, "/message");
+        co_return "TLSRoute " + kube::name_of(route) + " at " + kube::text_at(parent, "/parentRef/name") +
+            ": " + (message.empty() ? kube::text_at(one, "/reason") : message);
       }
     }
     co_return std::string();

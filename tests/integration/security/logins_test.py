@@ -132,7 +132,8 @@ class Logins(unittest.TestCase):
         unsigned = lambda text: text[:text.rindex(".") + 1]  # noqa: E731
         for what, bad in {
                 "expired": token(exp=now - 60), "endless": token(exp=None), "early": token(nbf=now + 600), "issuer": token(iss="x"),
-                "audience": token(aud=["x"]), "no audience": token(aud=None), "no user": token(sub=7), "text": "x", "parts": "a.b.c",
+                "audience": token(aud=["x"]), "no audience": token(aud=None), "no user": token(sub=7), "nobody": token(sub="ANONYMOUS"),
+                "text": "x", "parts": "a.b.c",
                 "none": unsigned(token({"alg": "none"})), "hmac": token({"alg": "HS256"}), "crit": token({"crit": ["x"]}),
                 "changed": unsigned(token(sub="root")) + token().split(".")[2], "deep": secure.url64(b"[" * 40000) + ".e30.AA",
                 "foreign": Signer(self.directory, "foreign", "ES256").token({"kid": "first"})}.items():

@@ -163,6 +163,37 @@ TEST(Listeners, RoutesAndTheirCertificateFollowTheBrokers) {
   EXPECT_EQ(kube::text_at(world.kube.find(kRouteKind, "kafka", "demo-out-3"), "/spec/hostnames/0"),
             "b3.test");
   EXPECT_EQ(world.kube.find(kCertificateKind, "kafka", "demo-out-issued")["spec"]["dnsNames"].size(), 5u);
+
+  const auto give = [&world](std::set<std::string> hosts) {
+    const pki::KeyPair issuer = *pki::make_authority("issuer", world.now_ms, kDayMs);
+    give_secret(world, "demo-out-issued",
+                *pki::issue(issuer, {.common_name = "kafka",
+                                     .hosts = std::move(hosts),
+                                     .now_ms = world.now_ms,
+                                     .duration_ms = kDayMs}));
+    world.come_to_rest();
+  };
+  give({"kafka.test", "b0.test", "b1.test", "b2.test"});
+  EXPECT_TRUE(world.message("Degraded").contains("refuse b3.test"));
+  give({"*.test"});
+  EXPECT_FALSE(kube::is_condition_true(world.cluster(), "Degraded")) << world.message("Degraded");
+  give_secret(world, "demo-out-issued", {"no certificate", "no key"});
+  world.come_to_rest();
+  EXPECT_TRUE(world.message("Degraded").contains("no broker can start again"));
+  give({"*.test"});
+
+  const auto refuse = [&world](int generation) {
+    const Json condition = {{"type", "Accepted"},
+                            {"status", "False"},
+                            {"reason", "NoMatchingParent"},
+                            {"observedGeneration", generation}};
+    set(world, kRouteKind, "demo-out-3", "/status/parents/0",
+        {{"parentRef", {{"name", "edge"}}}, {"conditions", Json::array({condition})}});
+    world.come_to_rest();
+    return world.cluster()["status"].dump().contains("demo-out-3 at edge: NoMatchingParent");
+  };
+  EXPECT_TRUE(refuse(100));
+  EXPECT_FALSE(refuse(-1));
   world.change(with(R"({"name":"in"})").c_str());
   EXPECT_TRUE(world.kube.all(kCertificateKind).empty());
 }

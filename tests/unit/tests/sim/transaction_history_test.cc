@@ -14,7 +14,7 @@ constexpr std::int64_t kTooLateMs = kTimeoutMs + TransactionHistory::kGraceMs + 
 
 // Client 0 copies two records with each transaction, one to each partition. Of records `from` and `from` + 1
 // come the values 100 + `from` and 101 + `from`.
-class TransactionHistoryTest : public testing::Test {
+class TransactionHistoryTest : public ::testing::Test {
  protected:
   Id write(std::int64_t from, std::int64_t now_ms = 0) {
     const Id transaction = transactions.begin(0, from, from + 2);

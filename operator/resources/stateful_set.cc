@@ -214,10 +214,11 @@ Json pod_template(const Input& in) {
               Json{{"name", "admin"},
                    {"secret", {{"secretName", admin_secret_name(cluster)}, {"defaultMode", 0440}}}}})}}}};
   add_security(cluster, in.pool, in.plan, json);
-  // Prometheus sees each port of a pod by itself, and could not tell that "admin" now asks for a certificate.
-  if (in.has_keys()) json["metadata"]["annotations"]["penstock.dev/metrics-port"] = "monitor";
   if (!cluster.pod_template_json.empty()) merge_pod_template(Json::parse(cluster.pod_template_json), json);
   json["metadata"]["annotations"][kPodRevisionAnnotation] = content_hash(json.dump());
+  // Prometheus sees each port of a pod by itself, and could not tell that "admin" now asks for a certificate.
+  // After the revision: a new operator restarts no broker.
+  if (in.has_keys()) json["metadata"]["annotations"]["penstock.dev/metrics-port"] = "monitor";
   if (const std::string& last = in.own().restarts.last; !last.empty())
     json["metadata"]["annotations"][kRestartedAtAnnotation] = last;
   return json;

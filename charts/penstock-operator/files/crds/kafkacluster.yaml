@@ -654,6 +654,7 @@ spec:
                       type: string
                       maxLength: 253
                       pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                      description: A host name, without a port.
               networkPolicy:
                 type: string
                 enum: [Managed, None]

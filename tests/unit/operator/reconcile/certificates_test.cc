@@ -95,7 +95,10 @@ TEST(NodeTls, ARunningClusterGoesThereAndBackAndWaitsForItsSlowestNode) {
   EXPECT_TRUE(world.is_ready());
   EXPECT_EQ(world.status("/nodeTLS"), "");
   EXPECT_EQ(world.restarts(), 12);
-  EXPECT_EQ(pods(), plain);
+  Json again = pods();
+  again["template"]["metadata"]["annotations"].erase(
+      "penstock.dev/metrics-port");  // FakeKube's apply only adds.
+  EXPECT_EQ(again, plain);
 }
 
 TEST(NodeTls, ControllersAuthorizeOnlyWhileEveryBrokerKnowsTheOperator) {

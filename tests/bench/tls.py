@@ -2,7 +2,7 @@
 """What TLS costs a broker, beside Apache Kafka, and what crowds at the door cost those who are in. Nothing is asserted.
 
     tests/bench/tls.py [--pairs 3] [--records 1000000]
-    tests/bench/tls.py --crowds [--idle 10000]       as root; needs Go
+    tests/bench/tls.py --crowds [--idle 10000]       as root; needs Go, and `ulimit -Hn` of 24 for each idle connection
 """
 import argparse
 import contextlib
@@ -64,16 +64,19 @@ def p99_ms(client):
     return statistics.quantiles(waits, n=100)[98] * 1000
 
 
+def login(password):
+    return (kafka_schema.encode_request("SaslHandshake", 1, {"Mechanism": "PLAIN"}),
+            kafka_schema.encode_request("SaslAuthenticate", 1, {"AuthBytes": f"\0alice\0{password}".encode()}))
+
+
 def beside_guesses(broker, client, program):
     """The p99 beside wrong passwords, and how many came in a second. In use they come from another machine, so they give way here."""
     def refused():
         return penstock.metrics(broker)['penstock_logins_total{outcome="refused"}']
-    login = (kafka_schema.encode_request("SaslHandshake", 1, {"Mechanism": "PLAIN"}) +
-             kafka_schema.encode_request("SaslAuthenticate", 1, {"AuthBytes": b"\0alice\0guess"}))
     before = refused()
     with subprocess.Popen(["chrt", "-i", "0", program, f"127.0.0.1:{broker.ports['SASL']}", str(GUESSES), str(SECONDS)],
                           stdin=subprocess.PIPE) as guesser:
-        guesser.stdin.write(login)
+        guesser.stdin.write(b"".join(login("guess")))
         guesser.stdin.close()
         return p99_ms(client), (refused() - before) / SECONDS
 
@@ -98,10 +101,12 @@ def crowds(idle, pairs):
         if idle == 0:
             return
         before, context = run.memory_mb(broker.process.pid), secure.tls(broker.authority)
+        frames = login(secure.PASSWORD)
         for _ in range(idle):
-            held.enter_context(secure.Client(broker.ports["SASL"], context)).log_in()
-            client.is_served()
-        print(f"{idle} idle connections: p99 {p99_ms(client):.2f} ms, {(run.memory_mb(broker.process.pid) - before) * 1024 / idle:.1f} KB each")
+            one = held.enter_context(secure.Client(broker.ports["SASL"], context))
+            for frame in frames:
+                one.ask(frame)
+        print(f"{idle} idle connections: p99 {p99_ms(client):.2f} ms, {(run.memory_mb(broker.process.pid) - before) * 1024 / idle:.1f} KB each", flush=True)
         for _ in range(idle // 10):
             held.enter_context(kafka_wire.Connection(broker.ports["SASL"])).send(b"\x16\3\1\2\0half a hello")
         print(f"and {idle // 10} stalled handshakes: p99 {p99_ms(client):.2f} ms")

@@ -39,14 +39,16 @@ class LocalRuntimeTest(unittest.TestCase):
         self.port = free_port()
         self.service_port = free_port()
         self.process = None
-        self.start()
         self.addCleanup(self.stop)
+        self.start()
 
     def start(self):
         with open(self.home / "local.log", "ab") as log:
             self.process = subprocess.Popen([BIN / "penstock-local", "--home", self.home], stdout=log, stderr=log)
         config = self.home / "kubeconfig"
-        wait_until(lambda: config.exists() and self.answers(), 20, "the API")
+        # It syncs files first, on a disk that other tests keep busy.
+        wait_until(lambda: self.process.poll() is not None or (config.exists() and self.answers()), 90, "the API")
+        self.assertIsNone(self.process.poll(), (self.home / "local.log").read_text())
 
     def stop(self):
         if self.process is not None:

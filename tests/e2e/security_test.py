@@ -104,7 +104,7 @@ class SecurityTest(NamespaceTest):
         self.assertEqual(self.uids(), pods)
 
         self.kubectl("patch", "kafkacluster", "demo", "--type=json", "-p", '[{"op":"remove","path":"/spec/listeners/1"}]')
-        self.wait_gone("service", "demo-nodes-bootstrap")
+        self.wait_gone("service", "demo-nodes-bootstrap", 2 * FILE_SECONDS)  # When the last broker has restarted without it.
 
     @unittest.skipUnless(IS_OUR_NODE and HAS_JAVA and HAS_GO, "the pod takes Java, Go and Python from this machine")
     def test_the_secret_is_all_that_java_go_and_python_need(self):

@@ -1,7 +1,7 @@
 // Logging: one line per event, to stderr, as "2026-01-02T03:04:05.678Z INFO  storage: rolled orders-3 at 42".
 //
-// A module makes one Logger at namespace scope: `constexpr base::Logger log("storage");`
-// Threads: any.
+// A Logger is made at namespace scope: `constexpr base::Logger log("storage");`, in the module's logger.h
+// when several files share it. Threads: any.
 #pragma once
 
 #include <string_view>

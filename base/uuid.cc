@@ -7,7 +7,7 @@
 namespace penstock::base {
 
 namespace {
-constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+constexpr std::string_view kUuidAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 constexpr std::size_t kTextSize = 22;
 // Ids up to this one are reserved (Kafka's Uuid.RESERVED: zero, one and the metadata topic, and below 100 for
 // directory ids).
@@ -24,7 +24,7 @@ std::string Uuid::to_string() const {
   for (std::size_t i = 0; i < raw.size(); i += 3) {
     const std::uint32_t group =
         static_cast<std::uint32_t>(raw[i]) << 16 | static_cast<std::uint32_t>(raw[i + 1]) << 8 | raw[i + 2];
-    for (int shift = 18; shift >= 0; shift -= 6) text.push_back(kAlphabet[(group >> shift) & 63]);
+    for (int shift = 18; shift >= 0; shift -= 6) text.push_back(kUuidAlphabet[(group >> shift) & 63]);
   }
   text.resize(kTextSize);
   return text;
@@ -40,7 +40,7 @@ Result<Uuid> Uuid::parse(std::string_view text) {
     std::uint32_t group = 0;
     for (std::size_t j = i; j < i + 4; ++j) {
       const char c = j < text.size() ? text[j] : 'A';
-      const std::size_t digit = kAlphabet.find(c);
+      const std::size_t digit = kUuidAlphabet.find(c);
       if (digit == std::string_view::npos)
         return fail(Errc::kInvalidArgument, fmt::format("uuid '{}': not URL-safe base64", text));
       group = group << 6 | static_cast<std::uint32_t>(digit);

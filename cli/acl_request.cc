@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "cli/admin_command.h"
+#include "cli/refuse.h"
 
 namespace penstock::cli {
 
@@ -14,9 +15,9 @@ using kafka::AclResource;
 
 namespace {
 
-using Names = std::set<std::string>;
+using NameSet = std::set<std::string>;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kAclOptions[] = {
     {"list", "", "Show the ACLs of the resources, or all."},
     {"add", "", "Add ACLs."},
     {"remove", "", "Remove these ACLs, or without a principal all of the resources."},
@@ -54,17 +55,13 @@ constexpr std::pair<const char*, const char*> kExcluded[] = {
     {"producer", "operation,deny-principal,deny-host"},
     {"consumer", "operation,deny-principal,deny-host"}};
 
-std::unexpected<base::Error> refuse(std::string what) {
-  return base::fail(base::Errc::kInvalidArgument, std::move(what));
-}
-
-Names names_of(const Options& options, const std::string& option, Names otherwise = {}) {
-  Names names;
+NameSet names_of(const Options& options, const std::string& option, NameSet otherwise = {}) {
+  NameSet names;
   for (const std::string& value : options.values(option)) names.insert(trimmed(value));
   return names.empty() ? otherwise : names;
 }
 
-Result<> check_options(const Options& options) {
+Result<> check_acl_options(const Options& options) {
   const auto has = [&](std::string_view name) { return options.has(name); };
   if (has("list") + has("add") + has("remove") != 1)
     return refuse("Command must include exactly one action: --list, --add, --remove. ");
@@ -118,11 +115,11 @@ Result<kafka::AclBindings> read_resources(const Options& options) {
 }
 
 // None: the roles have nothing to do with such a resource.
-Names operations_on(const Options& options, AclResource type) {
+NameSet operations_on(const Options& options, AclResource type) {
   const bool writes = options.has("producer");
   const bool reads = options.has("consumer");
   if (!writes && !reads) return names_of(options, "operation", {"All"});
-  Names names;
+  NameSet names;
   if (writes && type == AclResource::kTopic) names = {"Write", "Create"};
   if (writes && type == AclResource::kTransactionalId) names = {"Write"};
   if (reads && (type == AclResource::kTopic || type == AclResource::kGroup)) names.insert("Read");
@@ -147,10 +144,10 @@ void add_for_principals(const Options& options, AclBinding acl, kafka::AclBindin
 
 }  // namespace
 
-std::span<const OptionSpec> acl_options() { return kOptions; }
+std::span<const OptionSpec> acl_options() { return kAclOptions; }
 
 Result<AclRequest> read_acl_request(const Options& options) {
-  TRY(check_options(options));
+  TRY(check_acl_options(options));
   AclRequest request;
   if (options.has("add")) request.action = AclRequest::Action::kAdd;
   if (options.has("remove")) request.action = AclRequest::Action::kRemove;

@@ -29,7 +29,7 @@ using kafka::AdminClient;
 namespace {
 
 using Names = std::vector<std::string>;
-using Described = kafka::DescribeConfigsResponse::DescribeConfigsResult;
+using DescribedConfigs = kafka::DescribeConfigsResponse::DescribeConfigsResult;
 using Entry = kafka::DescribeConfigsResponse::DescribeConfigsResourceResult;
 
 constexpr std::int8_t kSourceDefaultOfBrokers = 3;
@@ -83,8 +83,8 @@ Task<Result<Names>> list_entities(AdminClient& admin, const ConfigRequest& reque
   return list_groups(admin, request.name);
 }
 
-Task<Result<std::vector<Described>>> describe_configs(AdminClient& admin, std::int8_t resource_type,
-                                                      Names names) {
+Task<Result<std::vector<DescribedConfigs>>> describe_configs(AdminClient& admin, std::int8_t resource_type,
+                                                             Names names) {
   kafka::DescribeConfigsRequest request;
   request.include_synonyms = true;
   for (std::string& name : names) {
@@ -108,7 +108,7 @@ void print_entry(const Entry& entry) {
             entry.is_sensitive, fmt::join(synonyms, ", "));
 }
 
-Result<> print_configs(const ConfigRequest& request, Described& found) {
+Result<> print_configs(const ConfigRequest& request, DescribedConfigs& found) {
   const ConfigEntity& entity = *request.entity;
   const std::string& name = found.resource_name;
   if (name.empty()) {
@@ -125,7 +125,7 @@ Result<> print_configs(const ConfigRequest& request, Described& found) {
   return {};
 }
 
-Task<Result<>> describe(AdminClient& admin, ConfigRequest request) {
+Task<Result<>> print_configs(AdminClient& admin, ConfigRequest request) {
   const ConfigEntity& entity = *request.entity;
   Names names;
   if (request.name) names = {*request.name};
@@ -145,7 +145,7 @@ Task<Result<>> describe(AdminClient& admin, ConfigRequest request) {
   auto described = co_await describe_configs(admin, entity.resource_type, names);
   if (!described) co_return fail(described.error());
   for (const std::string& name : names) {
-    const auto found = std::ranges::find(*described, name, &Described::resource_name);
+    const auto found = std::ranges::find(*described, name, &DescribedConfigs::resource_name);
     if (found == described->end()) co_return fail(Errc::kCorrupt, "the answer says nothing of " + name);
     CO_TRY(print_configs(request, *found));
   }
@@ -175,7 +175,7 @@ Task<Result<>> execute(AdminClient& admin, ConfigRequest request) {
   kafka::KafkaAccessAdmin access(admin);
   const bool is_of_users = !request.owner.empty();
   if (!request.alters)
-    co_return co_await (is_of_users ? describe_user_configs(access, request) : describe(admin, request));
+    co_return co_await (is_of_users ? describe_user_configs(access, request) : print_configs(admin, request));
   CO_TRY(co_await (is_of_users ? alter_user_configs(access, request)
                                : alter_configs(admin, request.entity->resource_type, request)));
   const ConfigEntity& entity = *request.entity;

@@ -8,6 +8,7 @@
 
 #include "cli/admin_command.h"
 #include "cli/client_config.h"
+#include "cli/refuse.h"
 #include "kafka/client/admin_client.h"
 
 namespace penstock::cli {
@@ -19,7 +20,7 @@ using base::Result;
 
 namespace {
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kConfigOptions[] = {
     {"describe", "", "Show configurations."},
     {"alter", "", "Change the configuration of one."},
     {"topic", "TOPIC", "Of this topic."},
@@ -57,10 +58,6 @@ constexpr ConfigEntity kEntities[] = {
     {"groups", "group", kResourceGroup, 8},
 };
 
-std::unexpected<base::Error> refuse(std::string what) {
-  return fail(Errc::kInvalidArgument, std::move(what));
-}
-
 // What the request is about, by the general options or those with a type of their own.
 struct Named {
   std::vector<std::string> types;
@@ -68,7 +65,7 @@ struct Named {
   bool is_mixed = false;
 };
 
-Result<Named> read_names(const Options& options) {
+Result<Named> read_entity_names(const Options& options) {
   Named named{options.values("entity-type"), {}, false};
   const bool is_general =
       options.has("entity-type") || options.has("entity-name") || options.has("entity-default");
@@ -177,7 +174,7 @@ Result<> read_changes(const Options& options, ConfigRequest& request) {
 
 }  // namespace
 
-std::span<const OptionSpec> config_options() { return kOptions; }
+std::span<const OptionSpec> config_options() { return kConfigOptions; }
 
 Result<Properties> parse_added_configs(std::string_view text) {
   // Whether what follows is not in brackets.
@@ -219,7 +216,7 @@ Result<ConfigRequest> read_config_request(const Options& options) {
     if (!request.alters && options.has(option))
       return refuse(fmt::format("Option \"[describe]\" can't be used with option \"[{}]\"", option));
   }
-  TRY_ASSIGN(const Named named, read_names(options));
+  TRY_ASSIGN(const Named named, read_entity_names(options));
   TRY_ASSIGN(request.entity, find_entity(named.types));
   if (named.is_mixed)
     return refuse(

@@ -25,7 +25,7 @@ using kafka::ErrorCode;
 
 namespace {
 
-Task<Result<>> list(AdminClient& admin, GroupRequest request) {
+Task<Result<>> print_groups(AdminClient& admin, GroupRequest request) {
   const auto groups =
       co_await view::list_consumer_groups(admin, std::move(request.states), std::move(request.types));
   if (!groups) co_return fail(groups.error());
@@ -46,7 +46,7 @@ Task<Result<>> list(AdminClient& admin, GroupRequest request) {
   co_return Result<>{};
 }
 
-Task<Result<>> remove(AdminClient& admin, GroupRequest request) {
+Task<Result<>> remove_groups(AdminClient& admin, GroupRequest request) {
   const auto groups = co_await groups_of(admin, std::move(request));
   if (!groups) co_return fail(groups.error());
   std::vector<std::string> deleted;
@@ -176,11 +176,11 @@ Task<Result<std::set<TopicPartition>>> partitions_of(AdminClient& admin, std::ve
 Task<Result<>> execute(AdminClient& admin, GroupRequest request, ResetPlan plan) {
   switch (request.action) {
     case GroupAction::kList:
-      co_return co_await list(admin, std::move(request));
+      co_return co_await print_groups(admin, std::move(request));
     case GroupAction::kDescribe:
       co_return co_await describe_groups(admin, std::move(request));
     case GroupAction::kDelete:
-      co_return co_await remove(admin, std::move(request));
+      co_return co_await remove_groups(admin, std::move(request));
     case GroupAction::kResetOffsets:
       co_return co_await reset_offsets(admin, std::move(request), std::move(plan));
     case GroupAction::kDeleteOffsets:

@@ -21,10 +21,10 @@ using kafka::AdminClient;
 
 namespace {
 
-constexpr std::string_view kNone = "-";
+constexpr std::string_view kEmptyCell = "-";
 
 std::string or_none(std::optional<std::int64_t> number) {
-  return number ? std::to_string(*number) : std::string(kNone);
+  return number ? std::to_string(*number) : std::string(kEmptyCell);
 }
 
 struct OffsetRow {
@@ -45,14 +45,14 @@ void add_rows(const std::set<TopicPartition>& partitions, const view::GroupMembe
     const bool has_end = end != ends.end();
     row.leader_epoch = has_offset && offset->second.leader_epoch >= 0
                            ? std::to_string(offset->second.leader_epoch)
-                           : std::string(kNone);
-    row.offset = has_offset ? std::to_string(offset->second.offset) : std::string(kNone);
-    row.end = has_end ? std::to_string(end->second) : std::string(kNone);
+                           : std::string(kEmptyCell);
+    row.offset = has_offset ? std::to_string(offset->second.offset) : std::string(kEmptyCell);
+    row.end = has_end ? std::to_string(end->second) : std::string(kEmptyCell);
     row.lag =
-        has_offset && has_end ? std::to_string(end->second - offset->second.offset) : std::string(kNone);
-    row.consumer = member == nullptr ? kNone : member->id;
-    row.host = member == nullptr ? kNone : member->host;
-    row.client = member == nullptr ? kNone : member->client_id;
+        has_offset && has_end ? std::to_string(end->second - offset->second.offset) : std::string(kEmptyCell);
+    row.consumer = member == nullptr ? kEmptyCell : member->id;
+    row.host = member == nullptr ? kEmptyCell : member->host;
+    row.client = member == nullptr ? kEmptyCell : member->client_id;
   }
 }
 
@@ -135,7 +135,7 @@ std::string assignment_text(const std::set<TopicPartition>& partitions) {
     }
     topic = where.topic;
   }
-  return text.empty() ? std::string(kNone) : text;
+  return text.empty() ? std::string(kEmptyCell) : text;
 }
 
 struct MemberRow {
@@ -152,7 +152,7 @@ MemberRow to_row(const view::DescribedGroup& group, const view::GroupMember& mem
           assignment_text(member.assigned),
           or_none(group.target_epoch),
           assignment_text(member.target),
-          member.is_upgraded ? fmt::format("{}", *member.is_upgraded) : std::string(kNone)};
+          member.is_upgraded ? fmt::format("{}", *member.is_upgraded) : std::string(kEmptyCell)};
 }
 
 void print_members(const view::DescribedGroup& group, bool is_verbose) {
@@ -212,7 +212,7 @@ Task<Result<>> print_state(AdminClient& admin, view::DescribedGroup group, bool 
   };
   print_row("GROUP", "COORDINATOR (ID)", "ASSIGNMENT-STRATEGY", "STATE",
             epochs("GROUP-EPOCH", "TARGET-ASSIGNMENT-EPOCH"), "#MEMBERS");
-  print_row(group.id, coordinator, group.assignor.empty() ? kNone : group.assignor, group.state,
+  print_row(group.id, coordinator, group.assignor.empty() ? kEmptyCell : group.assignor, group.state,
             epochs(or_none(group.epoch), or_none(group.target_epoch)), std::to_string(group.members.size()));
   print_out("\n");
   co_return Result<>{};

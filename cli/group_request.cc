@@ -20,7 +20,7 @@ namespace {
 // What --state and --type are without a value.
 constexpr std::string_view kEvery = "*";
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kGroupOptions[] = {
     {"list", "", "List groups."},
     {"describe", "", "Show how far groups are, or their members or state."},
     {"delete", "", "Delete groups with all their offsets."},
@@ -53,11 +53,11 @@ constexpr OptionSpec kOptions[] = {
     {"timeout", "MS", "How long each question may take [30000]."},
 };
 
-struct ActionName {
+struct GroupActionName {
   GroupAction action;
   std::string_view option;
 };
-constexpr ActionName kActions[] = {
+constexpr GroupActionName kGroupActions[] = {
     {GroupAction::kList, "list"},
     {GroupAction::kDescribe, "describe"},
     {GroupAction::kDelete, "delete"},
@@ -82,7 +82,7 @@ std::unexpected<base::Error> conflict(std::string_view option, std::string_view 
 }
 
 // An option that the action does not know is refused: who writes --delete --dry-run must not lose a group.
-Result<> check_action(const Options& options, const ActionName& action) {
+Result<> check_action(const Options& options, const GroupActionName& action) {
   using enum GroupAction;
   struct Restriction {
     std::string_view option;
@@ -111,7 +111,7 @@ Result<> check_action(const Options& options, const ActionName& action) {
   return {};
 }
 
-Result<> check_groups(const Options& options, const ActionName& action) {
+Result<> check_groups(const Options& options, const GroupActionName& action) {
   if (action.action == GroupAction::kList || action.action == GroupAction::kValidateRegex) return {};
   if (options.has("group") && options.has("all-groups")) return conflict("group", "all-groups");
   if (action.action == GroupAction::kDeleteOffsets) {
@@ -216,7 +216,7 @@ Result<> read_reset(const Options& options, std::int64_t now_ms, GroupRequest& r
 
 }  // namespace
 
-std::span<const OptionSpec> group_options() { return kOptions; }
+std::span<const OptionSpec> group_options() { return kGroupOptions; }
 
 Result<TopicScope> read_topic_scope(const std::string& text) {
   const std::size_t colon = text.find(':');
@@ -243,9 +243,9 @@ Result<TopicScope> read_topic_scope(const std::string& text) {
 }
 
 Result<GroupRequest> read_group_request(const Options& options, std::int64_t now_ms) {
-  std::vector<ActionName> actions;
-  std::ranges::copy_if(kActions, std::back_inserter(actions),
-                       [&](const ActionName& action) { return options.has(action.option); });
+  std::vector<GroupActionName> actions;
+  std::ranges::copy_if(kGroupActions, std::back_inserter(actions),
+                       [&](const GroupActionName& action) { return options.has(action.option); });
   if (actions.size() != 1) {
     return fail(Errc::kInvalidArgument,
                 "Command must include exactly one action: --list, --describe, --delete, --reset-offsets, "

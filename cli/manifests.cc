@@ -45,7 +45,7 @@ const kube::Kind* kind_of(const Json& object) {
 }
 
 // Everything that can be said of a document without asking the server.
-std::vector<FieldError> check(const ManifestDocument& document) {
+std::vector<FieldError> check_document(const ManifestDocument& document) {
   const Json& object = *document.object;
   if (!object.is_object()) return {{"", "is not an object"}};
   for (const char* field : {"apiVersion", "kind"}) {
@@ -97,7 +97,7 @@ void add_manifest(const std::string& file, const std::string& text, Manifests& m
     return;
   }
   for (ManifestDocument& document : *documents) {
-    const std::vector<FieldError> errors = check(document);
+    const std::vector<FieldError> errors = check_document(document);
     for (const FieldError& error : errors) {
       manifests.errors.push_back(fmt::format("{}: {}", file, resources::describe(document, error)));
     }

@@ -12,14 +12,7 @@ using base::Errc;
 using base::fail;
 using base::Result;
 
-namespace {
-
-constexpr std::int64_t kSecondMs = 1000;
-constexpr std::int64_t kMinuteMs = 60 * kSecondMs;
-constexpr std::int64_t kHourMs = 60 * kMinuteMs;
-constexpr std::int64_t kDayMs = 24 * kHourMs;
-
-}  // namespace
+namespace {}  // namespace
 
 Result<std::int64_t> parse_date_time_ms(std::string_view text) {
   static const RE2 kPattern(

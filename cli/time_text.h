@@ -11,6 +11,11 @@
 
 namespace penstock::cli {
 
+inline constexpr std::int64_t kSecondMs = 1000;
+inline constexpr std::int64_t kMinuteMs = 60 * kSecondMs;
+inline constexpr std::int64_t kHourMs = 60 * kMinuteMs;
+inline constexpr std::int64_t kDayMs = 24 * kHourMs;
+
 // "2024-02-29T13:00:00.000", "…Z" or "…+01:00", in milliseconds since 1970. UTC when no zone is named.
 // ERRORS: kInvalidArgument.
 base::Result<std::int64_t> parse_date_time_ms(std::string_view text);

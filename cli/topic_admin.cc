@@ -54,7 +54,7 @@ Task<Result<>> create(AdminClient& admin, TopicRequest request) {
   co_return Result<>{};
 }
 
-Task<Result<>> list(AdminClient& admin, TopicRequest request) {
+Task<Result<>> print_topics(AdminClient& admin, TopicRequest request) {
   request.if_exists = true;  // No match is an empty list.
   const auto topics = co_await find_topics(admin, std::move(request));
   if (!topics) co_return fail(topics.error());
@@ -71,7 +71,7 @@ Task<Result<>> alter(AdminClient& admin, TopicRequest request) {
   co_return co_await grow_topics(admin, *topics, std::move(request));
 }
 
-Task<Result<>> remove(AdminClient& admin, TopicRequest request) {
+Task<Result<>> remove_topics(AdminClient& admin, TopicRequest request) {
   const auto topics = co_await find_topics(admin, std::move(request));
   if (!topics) co_return fail(topics.error());
   if (topics->empty()) co_return Result<>{};
@@ -179,13 +179,13 @@ Task<Result<>> execute(AdminClient& admin, TopicRequest request) {
     case TopicAction::kCreate:
       co_return co_await create(admin, std::move(request));
     case TopicAction::kList:
-      co_return co_await list(admin, std::move(request));
+      co_return co_await print_topics(admin, std::move(request));
     case TopicAction::kDescribe:
       co_return co_await describe_topics(admin, std::move(request));
     case TopicAction::kAlter:
       co_return co_await alter(admin, std::move(request));
     case TopicAction::kDelete:
-      co_return co_await remove(admin, std::move(request));
+      co_return co_await remove_topics(admin, std::move(request));
   }
   co_return fail(Errc::kInternal, "no such action");
 }

@@ -24,7 +24,7 @@ std::int64_t monotonic_ms() {
   return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
 }
 
-Result<> check(rd_kafka_resp_err_t error, std::string_view what) {
+Result<> check_rdkafka(rd_kafka_resp_err_t error, std::string_view what) {
   if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return {};
   return fail(Errc::kUnavailable, fmt::format("{}: {}", what, rd_kafka_err2str(error)));
 }
@@ -97,13 +97,13 @@ Result<> TopicConsumer::start() {
   if (request_->partition) {
     rd_kafka_topic_partition_list_add(partitions.get(), request_->topic.c_str(), *request_->partition)
         ->offset = request_->start_offset;
-    return check(rd_kafka_assign(handle_.get(), partitions.get()), "assign");
+    return check_rdkafka(rd_kafka_assign(handle_.get(), partitions.get()), "assign");
   }
   if (!request_->group && !request_->is_pattern) return look_for_partitions();
   // librdkafka takes a name that begins with '^' for an expression.
   const std::string name = request_->is_pattern ? fmt::format("^({})$", request_->topic) : request_->topic;
   rd_kafka_topic_partition_list_add(partitions.get(), name.c_str(), RD_KAFKA_PARTITION_UA);
-  return check(rd_kafka_subscribe(handle_.get(), partitions.get()), "subscribe");
+  return check_rdkafka(rd_kafka_subscribe(handle_.get(), partitions.get()), "subscribe");
 }
 
 Result<> TopicConsumer::look_for_partitions() {

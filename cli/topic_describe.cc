@@ -31,7 +31,7 @@ using kafka::AdminClient;
 
 namespace {
 
-using Described = kafka::DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponseTopic;
+using DescribedTopic = kafka::DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponseTopic;
 using Partition = kafka::DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponsePartition;
 using Reassignment = kafka::ListPartitionReassignmentsResponse::OngoingPartitionReassignment;
 using Configs = kafka::DescribeConfigsResponse::DescribeConfigsResult;
@@ -42,21 +42,21 @@ std::string join_ids(const std::vector<std::int32_t>& ids) { return fmt::format(
 
 // Everything that describing needs, collected before the first line is written.
 struct Cluster {
-  std::vector<Described> topics;
+  std::vector<DescribedTopic> topics;
   std::map<std::string, Configs, std::less<>> configs;
   std::map<std::pair<std::string, std::int32_t>, Reassignment> reassignments;
   std::set<std::int32_t> live_brokers;
 };
 
 // For brokers that lack DescribeTopicPartitions; eligible leader replicas are then unknown.
-Task<Result<std::vector<Described>>> describe_by_metadata(AdminClient& admin,
-                                                          std::vector<FoundTopic> topics) {
+Task<Result<std::vector<DescribedTopic>>> describe_by_metadata(AdminClient& admin,
+                                                               std::vector<FoundTopic> topics) {
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   for (const FoundTopic& topic : topics) request.topics->emplace_back().name = topic.name;
   auto response = co_await admin.metadata(std::move(request));
   if (!response) co_return fail(response.error());
-  std::vector<Described> described;
+  std::vector<DescribedTopic> described;
   for (const auto& topic : response->topics) {
     auto& one = described.emplace_back();
     one.error_code = topic.error_code;
@@ -73,10 +73,11 @@ Task<Result<std::vector<Described>>> describe_by_metadata(AdminClient& admin,
   co_return described;
 }
 
-Task<Result<std::vector<Described>>> describe_partitions(AdminClient& admin, std::vector<FoundTopic> topics) {
+Task<Result<std::vector<DescribedTopic>>> describe_partitions(AdminClient& admin,
+                                                              std::vector<FoundTopic> topics) {
   kafka::DescribeTopicPartitionsRequest request;
   for (const FoundTopic& topic : topics) request.topics.emplace_back().name = topic.name;
-  std::vector<Described> described;
+  std::vector<DescribedTopic> described;
   while (true) {
     auto response = co_await admin.describe_topic_partitions(request);
     if (!response && response.error().code() == Errc::kUnsupported && described.empty()) {
@@ -100,7 +101,7 @@ Task<Result<std::vector<Described>>> describe_partitions(AdminClient& admin, std
 
 Task<Result<>> collect_configs(AdminClient& admin, Cluster& cluster) {
   kafka::DescribeConfigsRequest request;
-  for (const Described& topic : cluster.topics) {
+  for (const DescribedTopic& topic : cluster.topics) {
     auto& resource = request.resources.emplace_back();
     resource.resource_type = kafka::kResourceTopic;
     resource.resource_name = *topic.name;
@@ -119,7 +120,7 @@ Task<Result<>> collect_configs(AdminClient& admin, Cluster& cluster) {
 Task<Result<>> collect_reassignments(AdminClient& admin, Cluster& cluster) {
   kafka::ListPartitionReassignmentsRequest request;
   request.topics.emplace();
-  for (const Described& topic : cluster.topics) {
+  for (const DescribedTopic& topic : cluster.topics) {
     auto& one = request.topics->emplace_back();
     one.name = *topic.name;
     for (const Partition& partition : topic.partitions)
@@ -138,7 +139,7 @@ Task<Result<Cluster>> collect(AdminClient& admin, std::vector<FoundTopic> topics
   Cluster cluster;
   auto described = co_await describe_partitions(admin, std::move(topics));
   if (!described) co_return fail(described.error());
-  for (Described& topic : *described) {
+  for (DescribedTopic& topic : *described) {
     if (topic.error_code != 0) co_return fail(item_error(topic.error_code, std::nullopt));
     std::ranges::sort(topic.partitions, {}, &Partition::partition_index);
   }
@@ -220,7 +221,7 @@ void print_partition(const std::string& topic, const Partition& partition, const
             ids_or_none(partition.eligible_leader_replicas), ids_or_none(partition.last_known_elr));
 }
 
-void print_topic(const TopicRequest& request, const Cluster& cluster, const Described& topic) {
+void print_topic(const TopicRequest& request, const Cluster& cluster, const DescribedTopic& topic) {
   const Configs& configs = cluster.configs.at(*topic.name);
   const auto reassignment_of = [&](const Partition& partition) -> const Reassignment* {
     const auto found = cluster.reassignments.find({*topic.name, partition.partition_index});
@@ -251,7 +252,7 @@ Task<Result<>> describe_topics(AdminClient& admin, TopicRequest request) {
   if (topics->empty()) co_return Result<>{};
   const auto cluster = co_await collect(admin, *topics);
   if (!cluster) co_return fail(cluster.error());
-  for (const Described& topic : cluster->topics) print_topic(request, *cluster, topic);
+  for (const DescribedTopic& topic : cluster->topics) print_topic(request, *cluster, topic);
   co_return Result<>{};
 }
 

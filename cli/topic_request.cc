@@ -14,7 +14,7 @@ using base::Result;
 
 namespace {
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kTopicOptions[] = {
     {"create", "", "Create a topic."},
     {"list", "", "List topics."},
     {"describe", "", "Show topics, their configuration and partitions."},
@@ -41,15 +41,15 @@ constexpr OptionSpec kOptions[] = {
     {"delete-config", "NAME", "", 0, true},
 };
 
-struct ActionName {
+struct TopicActionName {
   TopicAction action;
   std::string_view option;
 };
-constexpr ActionName kActions[] = {{TopicAction::kList, "list"},
-                                   {TopicAction::kDescribe, "describe"},
-                                   {TopicAction::kCreate, "create"},
-                                   {TopicAction::kAlter, "alter"},
-                                   {TopicAction::kDelete, "delete"}};
+constexpr TopicActionName kTopicActions[] = {{TopicAction::kList, "list"},
+                                             {TopicAction::kDescribe, "describe"},
+                                             {TopicAction::kCreate, "create"},
+                                             {TopicAction::kAlter, "alter"},
+                                             {TopicAction::kDelete, "delete"}};
 
 // Options that only some actions take.
 struct Restriction {
@@ -57,7 +57,7 @@ struct Restriction {
   std::vector<TopicAction> actions;
 };
 
-Result<> check_combinations(const Options& options, const ActionName& action) {
+Result<> check_combinations(const Options& options, const TopicActionName& action) {
   using enum TopicAction;
   const Restriction restrictions[] = {
       {"config", {kCreate}},
@@ -153,12 +153,12 @@ Result<std::pair<std::string, std::string>> read_config(std::string_view text) {
 
 }  // namespace
 
-std::span<const OptionSpec> topic_options() { return kOptions; }
+std::span<const OptionSpec> topic_options() { return kTopicOptions; }
 
 Result<TopicRequest> read_topic_request(const Options& options) {
-  std::vector<ActionName> actions;
-  std::ranges::copy_if(kActions, std::back_inserter(actions),
-                       [&](const ActionName& action) { return options.has(action.option); });
+  std::vector<TopicActionName> actions;
+  std::ranges::copy_if(kTopicActions, std::back_inserter(actions),
+                       [&](const TopicActionName& action) { return options.has(action.option); });
   if (actions.size() != 1) {
     return fail(Errc::kInvalidArgument,
                 "Command must include exactly one action: --list, --describe, --create, --alter or --delete");

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "cli/output.h"
+#include "cli/time_text.h"
 #include "cli/transaction_holders.h"
 #include "cli/transaction_state.h"
 #include "kafka/error_codes.h"
@@ -26,12 +27,11 @@ using kafka::ErrorCode;
 
 namespace {
 
-constexpr std::int64_t kMinuteMs = 60'000;
 constexpr std::int8_t kTransactionalIdKey = 1;  // key_type of FindCoordinator.
 
-std::string or_none(std::int64_t value) { return value < 0 ? "None" : std::to_string(value); }
+std::string unless_negative(std::int64_t value) { return value < 0 ? "None" : std::to_string(value); }
 
-Task<Result<>> list(AdminClient& admin, TransactionRequest request) {
+Task<Result<>> print_transactions(AdminClient& admin, TransactionRequest request) {
   kafka::ListTransactionsRequest message;
   message.duration_filter = std::max<std::int64_t>(request.longer_than_ms, -1);
   if (!request.pattern.empty()) message.transactional_id_pattern = request.pattern;
@@ -57,7 +57,7 @@ Task<Result<std::int32_t>> coordinator_of(AdminClient& admin, std::string transa
   co_return response->coordinators.front().node_id;
 }
 
-Task<Result<>> describe(AdminClient& admin, std::string transactional_id, std::int64_t now_ms) {
+Task<Result<>> print_transaction(AdminClient& admin, std::string transactional_id, std::int64_t now_ms) {
   const std::string failure =
       fmt::format("Failed to describe transaction state of transactional-id `{}`", transactional_id);
   const auto found = co_await describe_transaction(admin, transactional_id);
@@ -71,7 +71,7 @@ Task<Result<>> describe(AdminClient& admin, std::string transactional_id, std::i
         "TransactionTimeoutMs", "CurrentTransactionStartTimeMs", "TransactionDurationMs", "TopicPartitions"},
        {std::to_string(*coordinator), transactional_id, std::to_string(found->producer_id),
         std::to_string(found->producer_epoch), found->state, std::to_string(found->timeout_ms),
-        or_none(found->started_ms),
+        unless_negative(found->started_ms),
         found->started_ms < 0 ? "None" : std::to_string(now_ms - found->started_ms),
         fmt::format("{}", fmt::join(partitions, ","))}}));
   co_return Result<>{};
@@ -91,7 +91,7 @@ Task<Result<>> show_producers(AdminClient& admin, TransactionRequest request) {
   for (const ActiveProducer& one : *producers) {
     rows.push_back({std::to_string(one.producer_id), std::to_string(one.producer_epoch),
                     std::to_string(std::max(one.coordinator_epoch, -1)), std::to_string(one.last_sequence),
-                    std::to_string(one.last_timestamp), or_none(one.current_txn_start_offset)});
+                    std::to_string(one.last_timestamp), unless_negative(one.current_txn_start_offset)});
   }
   write_output(tabbed(rows));
   co_return Result<>{};
@@ -229,9 +229,9 @@ Task<Result<>> execute(AdminClient& admin, TransactionRequest request, std::int6
       co_return Result<>{};
     }
     case TransactionAction::kList:
-      co_return co_await list(admin, std::move(request));
+      co_return co_await print_transactions(admin, std::move(request));
     case TransactionAction::kDescribe:
-      co_return co_await describe(admin, std::move(request.transactional_id), now_ms);
+      co_return co_await print_transaction(admin, std::move(request.transactional_id), now_ms);
     case TransactionAction::kDescribeProducers:
       co_return co_await show_producers(admin, std::move(request));
     case TransactionAction::kFindHanging:

@@ -16,7 +16,6 @@ using aio::Task;
 using base::Errc;
 using base::fail;
 using base::Result;
-using diagnosis::shell_word;
 using diagnosis::span_text;
 using kafka::AdminClient;
 
@@ -35,7 +34,7 @@ std::string advice_on(const Holder& holder, const std::string& connection) {
         "Hanging: no coordinator knows it, so nobody will end it. Abort it, which gives up what it wrote "
         "there:\n"
         "  penstock transactions abort --topic {} --partition {} --start-offset {}{}\n",
-        shell_word(holder.where.topic), holder.where.partition, holder.start_offset, connection);
+        diagnosis::shell_word(holder.where.topic), holder.where.partition, holder.start_offset, connection);
   }
   const DescribedTransaction& transaction = *holder.transaction;
   if (transaction.state == kOngoing) {
@@ -46,7 +45,7 @@ std::string advice_on(const Holder& holder, const std::string& connection) {
         "or\n"
         "  penstock transactions forceTerminateTransaction --transactional-id {}{}\n",
         transaction.transactional_id, kube::rfc3339(transaction.started_ms + transaction.timeout_ms),
-        shell_word(transaction.transactional_id), connection);
+        diagnosis::shell_word(transaction.transactional_id), connection);
   }
   return fmt::format(
       "{}: its coordinator is ending it, and waits for the leaders of its partitions. If that lasts, see\n"

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "cli/time_text.h"
+
 namespace penstock::cli {
 
 using base::Errc;
@@ -15,9 +17,8 @@ namespace {
 
 // A transaction at work is seldom open for as long.
 constexpr std::int64_t kHoldingMs = 10'000;
-constexpr std::int64_t kMinuteMs = 60'000;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kTransactionOptions[] = {
     {"transactional-id", "ID", "Whose transaction to describe or to terminate."},
     {"transactionalId", "ID", ""},  // As Kafka's forceTerminateTransaction has it.
     {"topic", "TOPIC", "The topic."},
@@ -74,11 +75,11 @@ Result<const ActionSpec*> find_action(const std::vector<std::string>& words) {
 }
 
 // An option that the action would ignore could be the one that was to spare a transaction.
-Result<> check_options(const Options& options, const ActionSpec& action) {
+Result<> check_transaction_options(const Options& options, const ActionSpec& action) {
   const auto is_in = [](const auto& names, std::string_view name) {
     return std::ranges::find(names, name) != std::ranges::end(names);
   };
-  for (const OptionSpec& option : kOptions) {
+  for (const OptionSpec& option : kTransactionOptions) {
     if (!options.has(option.name) || is_in(kOfAll, option.name)) continue;
     if (is_in(action.required, option.name) || is_in(action.optional, option.name)) continue;
     return fail(Errc::kInvalidArgument, fmt::format("{} knows no option --{}", action.name, option.name));
@@ -129,11 +130,11 @@ Result<> check_find_hanging(const TransactionRequest& request) {
 
 }  // namespace
 
-std::span<const OptionSpec> transaction_options() { return kOptions; }
+std::span<const OptionSpec> transaction_options() { return kTransactionOptions; }
 
 Result<TransactionRequest> read_transaction_request(const Options& options) {
   TRY_ASSIGN(const ActionSpec* action, find_action(options.positional()));
-  TRY(check_options(options, *action));
+  TRY(check_transaction_options(options, *action));
   TransactionRequest request;
   request.action = action->action;
   request.transactional_id = options.value_or("transactional-id", options.value_or("transactionalId", ""));

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "cli/output.h"
+#include "cli/refuse.h"
 
 namespace penstock::cli {
 
@@ -16,11 +17,7 @@ using base::Result;
 
 namespace {
 
-using Names = std::vector<std::string>;
-
-std::unexpected<base::Error> refuse(std::string what) {
-  return base::fail(base::Errc::kInvalidArgument, std::move(what));
-}
+using Texts = std::vector<std::string>;
 
 // As Java prints it: 1024.0, 1.048576E7.
 std::string rate_text(double rate) {
@@ -36,14 +33,14 @@ std::string rate_text(double rate) {
 }
 
 void print_quotas(const kafka::QuotaOwner& owner, const kafka::QuotaRates& rates) {
-  Names parts;
+  Texts parts;
   for (const std::string type : {"user", "client-id", "ip"}) {
     if (!owner.contains(type)) continue;
     const std::string word = type == "user" ? "user-principal" : type;
     parts.push_back(owner.at(type) == "" ? "the default " + word
                                          : fmt::format("{} '{}'", word, *owner.at(type)));
   }
-  Names values;
+  Texts values;
   for (const auto& [key, rate] : rates) values.push_back(key + "=" + rate_text(rate));
   print_out("Quota configs for {} are {}\n", fmt::join(parts, ", "), fmt::join(values, ", "));
 }
@@ -51,7 +48,7 @@ void print_quotas(const kafka::QuotaOwner& owner, const kafka::QuotaRates& rates
 bool is_user_alone(const kafka::QuotaOwner& owner) { return owner.size() == 1 && owner.contains("user"); }
 bool is_password(const std::string& key) { return kafka::scram_mechanism(key).has_value(); }
 
-Result<> check_keys(const kafka::QuotaOwner& owner, Names keys, std::string_view verb) {
+Result<> check_keys(const kafka::QuotaOwner& owner, Texts keys, std::string_view verb) {
   static const std::set<std::string> kOfClients = {"producer_byte_rate", "consumer_byte_rate",
                                                    "request_percentage", "controller_mutation_rate"};
   const bool is_address = owner.contains("ip");
@@ -99,7 +96,7 @@ Task<Result<>> alter_quotas(kafka::AccessAdmin& admin, const ConfigRequest& requ
   kafka::QuotaChanges changes;
   if (!request.to_delete.empty()) {
     CO_TRY_ASSIGN(const auto live, co_await admin.describe_quotas(request.owner));
-    Names missing;
+    Texts missing;
     for (const std::string& key : request.to_delete) {
       if (live.empty() || !live.begin()->second.contains(key)) missing.push_back(key);
       changes.try_emplace(key);
@@ -123,7 +120,7 @@ Task<Result<>> describe_user_configs(kafka::AccessAdmin& admin, ConfigRequest re
   if (!is_user_alone(request.owner) || request.name == "") co_return Result<>();
   CO_TRY_ASSIGN(const auto users, co_await admin.describe_passwords(request.name));
   for (const auto& [user, passwords] : users) {
-    Names parts;
+    Texts parts;
     for (const auto& [mechanism, count] : passwords)
       parts.push_back(fmt::format("{}=iterations={}", kafka::scram_name(mechanism), count));
     print_out("SCRAM credential configs for user-principal '{}' are {}\n", user, fmt::join(parts, ", "));
@@ -132,7 +129,7 @@ Task<Result<>> describe_user_configs(kafka::AccessAdmin& admin, ConfigRequest re
 }
 
 Task<Result<>> alter_user_configs(kafka::AccessAdmin& admin, ConfigRequest request) {
-  Names keys;
+  Texts keys;
   for (const auto& [key, value] : request.to_set) keys.push_back(key);
   CO_TRY(check_keys(request.owner, keys, "added"));
   CO_TRY(check_keys(request.owner, request.to_delete, "deleted"));

@@ -24,7 +24,7 @@ constexpr std::size_t kReserveCountMax = 64;
 // As Kafka's readers refuse them (CVE-2026-111108, CVE-2026-111115).
 constexpr std::int64_t kArrayCountMax = 1'000'000;
 constexpr std::uint32_t kTagCountMax = 10'000;
-constexpr std::int64_t kStringBytesMax = 32767;
+constexpr std::int64_t kReadStringBytesMax = 32767;
 
 template <typename T>
 T& as(void* member) {
@@ -174,7 +174,7 @@ class Decoder {
   void decode_text(const FieldDescriptor& field, void* member) {
     constexpr bool kIsString = std::is_same_v<T, std::string>;
     const std::int64_t length = read_length(compact(field), kIsString, nullable(field));
-    if (kIsString && length > kStringBytesMax) return reader_.fail("string is longer than 32767 bytes");
+    if (kIsString && length > kReadStringBytesMax) return reader_.fail("string is longer than 32767 bytes");
     if (reader_.failed()) return;
     T* text = place<T>(field, member, length >= 0);
     if (text == nullptr) return;
@@ -227,7 +227,7 @@ class Decoder {
     strings->reserve(std::min<std::size_t>(static_cast<std::size_t>(count), kReserveCountMax));
     for (std::int64_t i = 0; i < count; ++i) {
       const std::int64_t length = read_length(compact(field), true, false);
-      if (length > kStringBytesMax) return reader_.fail("string is longer than 32767 bytes");
+      if (length > kReadStringBytesMax) return reader_.fail("string is longer than 32767 bytes");
       if (!spend(sizeof(std::string))) return;
       strings->emplace_back(base::as_text(reader_.read_span(static_cast<std::size_t>(length))));
     }

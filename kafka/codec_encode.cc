@@ -15,7 +15,7 @@ namespace penstock::kafka {
 
 namespace {
 
-constexpr std::size_t kStringBytesMax = 32767;
+constexpr std::size_t kWrittenStringBytesMax = 32767;
 constexpr std::size_t kLengthMax = std::numeric_limits<std::int32_t>::max() - 1;
 
 // Fails softly, as the reader does: after the first failure what is written no longer matters.
@@ -126,7 +126,7 @@ class Encoder {
   }
 
   void write_length(const FieldDescriptor& field, std::size_t length, bool is_short) {
-    if (length > (is_short ? kStringBytesMax : kLengthMax)) {
+    if (length > (is_short ? kWrittenStringBytesMax : kLengthMax)) {
       return fail(base::Errc::kInvalidArgument, "is too long");
     }
     if (compact(field)) {
@@ -143,14 +143,15 @@ class Encoder {
     std::string_view written = *text;
     // What explains an error often repeats what the request had, as long as text may be. It is cut: the whole
     // answer would be lost with it.
-    if (written.size() > kStringBytesMax && field.name.ends_with("error_message")) written = cut(written);
+    if (written.size() > kWrittenStringBytesMax && field.name.ends_with("error_message"))
+      written = cut(written);
     write_length(field, written.size(), true);
     writer_.write_bytes(base::as_bytes(written));
   }
 
   // As much as a string may have, and no half characters.
   static std::string_view cut(std::string_view text) {
-    std::size_t size = kStringBytesMax;
+    std::size_t size = kWrittenStringBytesMax;
     while (size > 0 && (static_cast<unsigned char>(text[size]) & 0xc0) == 0x80) --size;
     return text.substr(0, size);
   }

@@ -20,7 +20,7 @@ using base::Result;
 
 namespace {
 
-constexpr std::array<std::string_view, 5> kNames = {"none", "gzip", "snappy", "lz4", "zstd"};
+constexpr std::array<std::string_view, 5> kCompressionNames = {"none", "gzip", "snappy", "lz4", "zstd"};
 
 // snappy-java's stream: magic, version, lowest compatible version, then blocks with their size before them.
 constexpr std::array<std::uint8_t, 16> kSnappyHeader = {0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0,
@@ -98,12 +98,14 @@ Result<> compress_zstd(ByteSpan in, Bytes& out, int level) {
 
 }  // namespace
 
-std::string_view compression_name(Compression codec) { return kNames[static_cast<std::size_t>(codec)]; }
+std::string_view compression_name(Compression codec) {
+  return kCompressionNames[static_cast<std::size_t>(codec)];
+}
 
 Result<Compression> parse_compression(std::string_view name) {
   if (name == "uncompressed") return Compression::kNone;
-  for (std::size_t i = 0; i < kNames.size(); ++i) {
-    if (kNames[i] == name) return static_cast<Compression>(i);
+  for (std::size_t i = 0; i < kCompressionNames.size(); ++i) {
+    if (kCompressionNames[i] == name) return static_cast<Compression>(i);
   }
   return fail(Errc::kInvalidArgument,
               fmt::format("unknown compression '{}' (none, gzip, snappy, lz4 or zstd)", name));

@@ -25,9 +25,9 @@ constexpr std::size_t kFirstBufferBytes = 64 << 10;
 constexpr std::size_t kKeptBufferBytes = 4 << 20;  // A larger one is given back at the next call.
 
 // The output of one call: grows as output comes, up to bytes_max, never by what a header claims.
-class Output {
+class Inflated {
  public:
-  Output(Bytes& buffer, std::size_t bytes_max) : buffer_(buffer), bytes_max_(bytes_max) {}
+  Inflated(Bytes& buffer, std::size_t bytes_max) : buffer_(buffer), bytes_max_(bytes_max) {}
 
   // Makes room for at least one more byte.
   // ERRORS: kLimitExceeded.
@@ -63,7 +63,7 @@ bool begins_with_snappy_magic(ByteSpan in) {
   return in.size() >= sizeof kMagic && std::equal(std::begin(kMagic), std::end(kMagic), in.begin());
 }
 
-Result<> snappy_block(ByteSpan block, Output& out) {
+Result<> snappy_block(ByteSpan block, Inflated& out) {
   const char* data = reinterpret_cast<const char*>(block.data());
   std::size_t length = 0;
   // No element of the format makes more than 64 bytes out of three, so a larger claim is a lie.
@@ -78,7 +78,7 @@ Result<> snappy_block(ByteSpan block, Output& out) {
   return {};
 }
 
-Result<> snappy_stream(ByteSpan in, Output& out) {
+Result<> snappy_stream(ByteSpan in, Inflated& out) {
   if (!begins_with_snappy_magic(in)) return snappy_block(in, out);
   base::ByteReader reader(in);
   reader.skip(8);
@@ -109,12 +109,12 @@ struct Decompressor::Contexts {
     if (zstd != nullptr) ZSTD_freeDCtx(zstd);
   }
 
-  Result<> read_gzip(ByteSpan in, Output& out);
-  Result<> read_lz4(ByteSpan in, Output& out);
-  Result<> read_zstd(ByteSpan in, Output& out, std::size_t bytes_max);
+  Result<> read_gzip(ByteSpan in, Inflated& out);
+  Result<> read_lz4(ByteSpan in, Inflated& out);
+  Result<> read_zstd(ByteSpan in, Inflated& out, std::size_t bytes_max);
 };
 
-Result<> Decompressor::Contexts::read_gzip(ByteSpan in, Output& out) {
+Result<> Decompressor::Contexts::read_gzip(ByteSpan in, Inflated& out) {
   if (!has_gzip) {
     if (inflateInit2(&gzip, 15 + 16) != Z_OK) return fail(Errc::kInternal, "gzip: inflateInit2 failed");
     has_gzip = true;
@@ -143,7 +143,7 @@ Result<> Decompressor::Contexts::read_gzip(ByteSpan in, Output& out) {
   }
 }
 
-Result<> Decompressor::Contexts::read_lz4(ByteSpan in, Output& out) {
+Result<> Decompressor::Contexts::read_lz4(ByteSpan in, Inflated& out) {
   if (lz4 == nullptr) {
     if (LZ4F_isError(LZ4F_createDecompressionContext(&lz4, LZ4F_VERSION))) {
       return fail(Errc::kInternal, "lz4: no decompression context");
@@ -168,7 +168,7 @@ Result<> Decompressor::Contexts::read_lz4(ByteSpan in, Output& out) {
   return {};
 }
 
-Result<> Decompressor::Contexts::read_zstd(ByteSpan in, Output& out, std::size_t bytes_max) {
+Result<> Decompressor::Contexts::read_zstd(ByteSpan in, Inflated& out, std::size_t bytes_max) {
   if (zstd == nullptr) {
     zstd = ZSTD_createDCtx();
     if (zstd == nullptr) return fail(Errc::kInternal, "zstd: no decompression context");
@@ -204,7 +204,7 @@ Result<ByteSpan> Decompressor::decompress(Compression codec, ByteSpan in, std::s
   if (codec == Compression::kNone) return in;
   if (out_.size() > kKeptBufferBytes) out_ = Bytes();
   // One byte more than the cap, so that output of exactly the cap is seen to end.
-  Output out(out_, bytes_max + 1);
+  Inflated out(out_, bytes_max + 1);
   switch (codec) {
     case Compression::kNone:
       break;

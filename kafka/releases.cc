@@ -11,7 +11,7 @@ namespace {
 
 // From kFirstLevel on. Those above kLatestMetadataVersion are not released.
 constexpr std::int16_t kFirstLevel = 7;
-constexpr std::array<std::string_view, 28> kNames = {
+constexpr std::array<std::string_view, 28> kReleaseNames = {
     "3.3-IV3", "3.4-IV0", "3.5-IV0", "3.5-IV1", "3.5-IV2", "3.6-IV0", "3.6-IV1",
     "3.6-IV2", "3.7-IV0", "3.7-IV1", "3.7-IV2", "3.7-IV3", "3.7-IV4", "3.8-IV0",
     "3.9-IV0", "4.0-IV0", "4.0-IV1", "4.0-IV2", "4.0-IV3", "4.1-IV0", "4.1-IV1",
@@ -45,14 +45,14 @@ const Feature* find_feature(std::string_view name) {
 }
 
 std::optional<std::string_view> metadata_version_name(std::int16_t level) {
-  if (level < kFirstLevel || level >= kFirstLevel + std::ssize(kNames)) return std::nullopt;
-  return kNames[static_cast<std::size_t>(level - kFirstLevel)];
+  if (level < kFirstLevel || level >= kFirstLevel + std::ssize(kReleaseNames)) return std::nullopt;
+  return kReleaseNames[static_cast<std::size_t>(level - kFirstLevel)];
 }
 
 base::Result<std::int16_t> parse_metadata_version(std::string_view text) {
   // 4.4.1 has the levels of 4.4.
   const std::string_view wanted = text.substr(0, text.find('.', text.find('.') + 1));
-  for (auto level = static_cast<std::int16_t>(kFirstLevel + kNames.size() - 1); level >= kFirstLevel;
+  for (auto level = static_cast<std::int16_t>(kFirstLevel + kReleaseNames.size() - 1); level >= kFirstLevel;
        --level) {
     const std::string_view name = *metadata_version_name(level);
     if (name == wanted || (level <= kLatestMetadataVersion && name.substr(0, name.find('-')) == wanted))
@@ -60,7 +60,7 @@ base::Result<std::int16_t> parse_metadata_version(std::string_view text) {
   }
   return base::fail(base::Errc::kUnsupported,
                     fmt::format("Unknown metadata.version '{}'. Supported metadata.version are: {}", text,
-                                fmt::join(kNames, ", ")));
+                                fmt::join(kReleaseNames, ", ")));
 }
 
 }  // namespace penstock::kafka

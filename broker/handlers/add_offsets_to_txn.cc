@@ -18,15 +18,16 @@ using kafka::AddOffsetsToTxnRequest;
 using kafka::AddOffsetsToTxnResponse;
 using kafka::ErrorCode;
 
-constexpr std::int16_t kFirstVersionWithFencing = 2;
+constexpr std::int16_t kFirstAddOffsetsWithFencing = 2;
 
 AddOffsetsToTxnResponse answer(const RequestContext& context, ErrorCode error) {
   AddOffsetsToTxnResponse response;
-  response.error_code = known_to_client(context, kFirstVersionWithFencing, kafka::to_wire(error));
+  response.error_code = known_to_client(context, kFirstAddOffsetsWithFencing, kafka::to_wire(error));
   return response;
 }
 
-aio::Task<AddOffsetsToTxnResponse> handle(RequestContext& context, AddOffsetsToTxnRequest request) {
+aio::Task<AddOffsetsToTxnResponse> handle_add_offsets_to_txn(RequestContext& context,
+                                                             AddOffsetsToTxnRequest request) {
   const ErrorCode error =
       check_transactional_id(context, security::Operation::kWrite, request.transactional_id);
   if (error != ErrorCode::kNone) co_return answer(context, error);
@@ -52,6 +53,6 @@ aio::Task<AddOffsetsToTxnResponse> handle(RequestContext& context, AddOffsetsToT
 }  // namespace
 
 extern const Handler add_offsets_to_txn_handler =
-    make_handler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse, handle>();
+    make_handler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse, handle_add_offsets_to_txn>();
 
 }  // namespace penstock::handlers

@@ -25,10 +25,10 @@ using kafka::AddPartitionsToTxnResponse;
 using kafka::ErrorCode;
 using Topics = std::vector<AddPartitionsToTxnRequest::AddPartitionsToTxnTopic>;
 using Transaction = AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction;
-using Result = AddPartitionsToTxnResponse::AddPartitionsToTxnResult;
+using AddedPartitions = AddPartitionsToTxnResponse::AddPartitionsToTxnResult;
 
 constexpr std::int16_t kFirstVersionOfBrokers = 4;
-constexpr std::int16_t kFirstVersionWithFencing = 2;
+constexpr std::int16_t kFirstAddPartitionsWithFencing = 2;
 // A broker that asks waits longer, and asks again.
 constexpr base::Duration kAnswerMax = base::seconds(2);
 
@@ -92,7 +92,7 @@ aio::Task<AddPartitionsAnswer> ask_in_time(RequestContext& context, AddPartition
 }
 
 // All references are handle()'s, which waits.
-aio::Task<> add_one(RequestContext& context, const Transaction& transaction, Result& result) {
+aio::Task<> add_one(RequestContext& context, const Transaction& transaction, AddedPartitions& result) {
   result.transactional_id = transaction.transactional_id;
   ErrorCode error = transaction.transactional_id.empty() ? ErrorCode::kInvalidRequest : ErrorCode::kNone;
   if (!is_from_broker(context))
@@ -117,17 +117,18 @@ aio::Task<> add_one(RequestContext& context, const Transaction& transaction, Res
                                          : co_await context.services.transactions->ask(
                                                context.reactor, group_caller(context), std::move(asked));
   const auto of_all = static_cast<ErrorCode>(
-      known_to_client(context, kFirstVersionWithFencing, kafka::to_wire(answer.error)));
+      known_to_client(context, kFirstAddPartitionsWithFencing, kafka::to_wire(answer.error)));
   result.topic_results = answer_each(transaction.topics, [&](const std::string& topic, std::int32_t index) {
     return coordinator::contains_all(answer.missing, {{topic, {index}}}) ? ErrorCode::kTransactionAbortable
                                                                          : of_all;
   });
 }
 
-aio::Task<AddPartitionsToTxnResponse> handle(RequestContext& context, AddPartitionsToTxnRequest request) {
+aio::Task<AddPartitionsToTxnResponse> handle_add_partitions_to_txn(RequestContext& context,
+                                                                   AddPartitionsToTxnRequest request) {
   AddPartitionsToTxnResponse response;
   if (!is_from_broker(context)) {
-    Result result;
+    AddedPartitions result;
     co_await add_one(context,
                      {.transactional_id = std::move(request.v3_and_below_transactional_id),
                       .producer_id = request.v3_and_below_producer_id,
@@ -152,7 +153,7 @@ aio::Task<AddPartitionsToTxnResponse> handle(RequestContext& context, AddPartiti
 }  // namespace
 
 // Each waits for followers, and a broker sends several at a time.
-extern const Handler add_partitions_to_txn_handler =
-    pipelined(make_handler<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse, handle>());
+extern const Handler add_partitions_to_txn_handler = pipelined(
+    make_handler<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse, handle_add_partitions_to_txn>());
 
 }  // namespace penstock::handlers

@@ -11,8 +11,8 @@ using kafka::AlterPartitionReassignmentsRequest;
 using kafka::AlterPartitionReassignmentsResponse;
 using security::Operation;
 
-aio::Task<AlterPartitionReassignmentsResponse> handle(RequestContext& context,
-                                                      AlterPartitionReassignmentsRequest request) {
+aio::Task<AlterPartitionReassignmentsResponse> handle_alter_partition_reassignments(
+    RequestContext& context, AlterPartitionReassignmentsRequest request) {
   if (may_on_cluster(context, Operation::kAlter))
     co_return co_await context.services.controller->ask(context.reactor, std::move(request));
   auto refused = refuse_on_cluster(request);
@@ -27,7 +27,8 @@ aio::Task<AlterPartitionReassignmentsResponse> handle(RequestContext& context,
 
 }  // namespace
 
-extern const Handler alter_partition_reassignments_handler = on_both_listeners(
-    make_handler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, handle>());
+extern const Handler alter_partition_reassignments_handler =
+    on_both_listeners(make_handler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse,
+                                   handle_alter_partition_reassignments>());
 
 }  // namespace penstock::handlers

@@ -40,7 +40,7 @@ kafka::ErrorCode check_addressee(const RequestContext& context, const ApiVersion
 // Old librdkafka turns compression off when it does not see Produce 0 (KAFKA-18659).
 constexpr std::int16_t kProduceAdvertisedFrom = 0;
 
-aio::Task<ApiVersionsResponse> handle(RequestContext& context, ApiVersionsRequest request) {
+aio::Task<ApiVersionsResponse> handle_api_versions(RequestContext& context, ApiVersionsRequest request) {
   ApiVersionsResponse response;
   if (context.api_version >= 3 && (!is_software_text(request.client_software_name) ||
                                    !is_software_text(request.client_software_version))) {
@@ -80,6 +80,6 @@ aio::Task<ApiVersionsResponse> handle(RequestContext& context, ApiVersionsReques
 }  // namespace
 
 extern const Handler api_versions_handler =
-    on_both_listeners(make_handler<ApiVersionsRequest, ApiVersionsResponse, handle>());
+    on_both_listeners(make_handler<ApiVersionsRequest, ApiVersionsResponse, handle_api_versions>());
 
 }  // namespace penstock::handlers

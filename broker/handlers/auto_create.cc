@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "base/log.h"
 #include "broker/coordinator/runtime/internal_topics.h"
 #include "broker/handlers/access.h"
 #include "broker/handlers/config.h"
+#include "broker/handlers/logger.h"
 #include "broker/handlers/mutation_quota.h"
 #include "broker/metadata/controller_api.h"
 #include "broker/metadata/image_source.h"
@@ -14,7 +14,6 @@ namespace penstock::handlers {
 
 namespace {
 
-constexpr base::Logger log("handlers");
 // The answer waits for it, and so do those about topics that exist. The client asks again anyway.
 constexpr std::int32_t kCreateTimeoutMs = 1'000;
 // Of one request, which may name a million. Those that are left over get their turn when the client asks

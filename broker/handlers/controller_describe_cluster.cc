@@ -15,7 +15,8 @@ namespace {
 using kafka::DescribeClusterRequest;
 using kafka::DescribeClusterResponse;
 
-aio::Task<DescribeClusterResponse> handle(RequestContext& context, DescribeClusterRequest request) {
+aio::Task<DescribeClusterResponse> handle_controller_describe_cluster(RequestContext& context,
+                                                                      DescribeClusterRequest request) {
   if (!may_on_cluster(context, security::Operation::kAlter)) co_return refuse_on_cluster(request);
   DescribeClusterResponse response = begin_describe_cluster(request.endpoint_type, kEndpointTypeControllers);
   response.cluster_id = context.services.cluster_id;
@@ -36,7 +37,7 @@ aio::Task<DescribeClusterResponse> handle(RequestContext& context, DescribeClust
 
 }  // namespace
 
-extern const Handler controller_describe_cluster_handler =
-    on_controller_listener(make_handler<DescribeClusterRequest, DescribeClusterResponse, handle>());
+extern const Handler controller_describe_cluster_handler = on_controller_listener(
+    make_handler<DescribeClusterRequest, DescribeClusterResponse, handle_controller_describe_cluster>());
 
 }  // namespace penstock::handlers

@@ -17,16 +17,17 @@ using kafka::CreatePartitionsRequest;
 using kafka::CreatePartitionsResponse;
 using kafka::ErrorCode;
 using security::Operation;
-using Result = CreatePartitionsResponse::CreatePartitionsTopicResult;
+using GrownTopic = CreatePartitionsResponse::CreatePartitionsTopicResult;
 
-constexpr std::int16_t kFirstVersionWithQuota = 3;
+constexpr std::int16_t kFirstCreatePartitionsWithQuota = 3;
 
-aio::Task<CreatePartitionsResponse> handle(RequestContext& context, CreatePartitionsRequest request) {
+aio::Task<CreatePartitionsResponse> handle_create_partitions(RequestContext& context,
+                                                             CreatePartitionsRequest request) {
   const bool is_trial = request.validate_only;
-  Mutations mutations(context, kFirstVersionWithQuota);
+  Mutations mutations(context, kFirstCreatePartitionsWithQuota);
   const auto refuse =
-      [&](const CreatePartitionsRequest::CreatePartitionsTopic& topic) -> std::optional<Result> {
-    Result result;
+      [&](const CreatePartitionsRequest::CreatePartitionsTopic& topic) -> std::optional<GrownTopic> {
+    GrownTopic result;
     result.name = topic.name;
     if (!may_on_topic(context, Operation::kAlter, topic.name)) {
       result.error_code = kafka::to_wire(ErrorCode::kTopicAuthorizationFailed);
@@ -53,7 +54,7 @@ aio::Task<CreatePartitionsResponse> handle(RequestContext& context, CreatePartit
 
 }  // namespace
 
-extern const Handler create_partitions_handler =
-    on_both_listeners(make_handler<CreatePartitionsRequest, CreatePartitionsResponse, handle>());
+extern const Handler create_partitions_handler = on_both_listeners(
+    make_handler<CreatePartitionsRequest, CreatePartitionsResponse, handle_create_partitions>());
 
 }  // namespace penstock::handlers

@@ -12,7 +12,7 @@ using kafka::DeleteGroupsRequest;
 using kafka::DeleteGroupsResponse;
 using kafka::ErrorCode;
 
-aio::Task<DeleteGroupsResponse> handle(RequestContext& context, DeleteGroupsRequest request) {
+aio::Task<DeleteGroupsResponse> handle_delete_groups(RequestContext& context, DeleteGroupsRequest request) {
   keep_once(request.groups_names);
   DeleteGroupsResponse refusals;
   std::erase_if(request.groups_names, [&](const std::string& group_id) {
@@ -32,6 +32,6 @@ aio::Task<DeleteGroupsResponse> handle(RequestContext& context, DeleteGroupsRequ
 }  // namespace
 
 extern const Handler delete_groups_handler =
-    make_handler<DeleteGroupsRequest, DeleteGroupsResponse, handle>();
+    make_handler<DeleteGroupsRequest, DeleteGroupsResponse, handle_delete_groups>();
 
 }  // namespace penstock::handlers

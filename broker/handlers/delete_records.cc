@@ -19,32 +19,34 @@ using kafka::DeleteRecordsRequest;
 using kafka::DeleteRecordsResponse;
 using kafka::ErrorCode;
 using security::Operation;
-using Row = DeleteRecordsResponse::DeleteRecordsPartitionResult;
+using DeletedRow = DeleteRecordsResponse::DeleteRecordsPartitionResult;
 
-struct Wanted {
+struct WantedDeletion {
   std::size_t topic;
   std::size_t partition;
 };
 
 // Why nothing of the topic may be deleted, or none.
-ErrorCode check_topic(const RequestContext& context, std::string_view name, const TopicLookup& topic) {
+ErrorCode check_topic_of_records(const RequestContext& context, std::string_view name,
+                                 const TopicLookup& topic) {
   if (!may_on_topic(context, Operation::kDelete, name)) return ErrorCode::kTopicAuthorizationFailed;
   if (topic.error != ErrorCode::kNone) return topic.error;
   return coordinator::is_internal_topic(name) ? ErrorCode::kInvalidTopicException : ErrorCode::kNone;
 }
 
-aio::Task<DeleteRecordsResponse> handle(RequestContext& context, DeleteRecordsRequest request) {
+aio::Task<DeleteRecordsResponse> handle_delete_records(RequestContext& context,
+                                                       DeleteRecordsRequest request) {
   const metadata::ImagePtr image = context.services.images->current();
   DeleteRecordsResponse response;
   std::vector<replication::PartitionSet::Deletion> deletions;
-  std::vector<Wanted> wanted;
+  std::vector<WantedDeletion> wanted;
   for (const auto& data : request.topics) {
     const TopicLookup topic = look_up_topic(*image, data.name, {}, false);
-    const ErrorCode topic_error = check_topic(context, data.name, topic);
+    const ErrorCode topic_error = check_topic_of_records(context, data.name, topic);
     auto& result = response.topics.emplace_back();
     result.name = data.name;
     for (const auto& partition : data.partitions) {
-      Row& row = result.partitions.emplace_back();
+      DeletedRow& row = result.partitions.emplace_back();
       row.partition_index = partition.partition_index;
       row.low_watermark = -1;
       PartitionLookup found{.error = topic_error};
@@ -61,7 +63,7 @@ aio::Task<DeleteRecordsResponse> handle(RequestContext& context, DeleteRecordsRe
   const std::vector<replication::Partition::DeleteOutcome> outcomes =
       co_await context.services.replicas->delete_records(context.reactor, std::move(deletions), timeout);
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
-    Row& row = response.topics[wanted[i].topic].partitions[wanted[i].partition];
+    DeletedRow& row = response.topics[wanted[i].topic].partitions[wanted[i].partition];
     row.error_code = kafka::to_wire(outcomes[i].error);
     row.low_watermark = outcomes[i].low_watermark.value();
   }
@@ -71,6 +73,6 @@ aio::Task<DeleteRecordsResponse> handle(RequestContext& context, DeleteRecordsRe
 }  // namespace
 
 extern const Handler delete_records_handler =
-    make_handler<DeleteRecordsRequest, DeleteRecordsResponse, handle>();
+    make_handler<DeleteRecordsRequest, DeleteRecordsResponse, handle_delete_records>();
 
 }  // namespace penstock::handlers

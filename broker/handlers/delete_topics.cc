@@ -20,12 +20,12 @@ using kafka::DeleteTopicsResponse;
 using kafka::ErrorCode;
 using security::Operation;
 
-using Result = DeleteTopicsResponse::DeletableTopicResult;
+using DeletedTopic = DeleteTopicsResponse::DeletableTopicResult;
 
-constexpr std::int16_t kFirstVersionWithQuota = 5;
+constexpr std::int16_t kFirstDeleteTopicsWithQuota = 5;
 
-Result refused(std::optional<std::string> name, base::Uuid id, ErrorCode error) {
-  Result result;
+DeletedTopic not_deleted(std::optional<std::string> name, base::Uuid id, ErrorCode error) {
+  DeletedTopic result;
   result.name = std::move(name);
   result.topic_id = id;
   result.error_code = kafka::to_wire(error);
@@ -34,9 +34,11 @@ Result refused(std::optional<std::string> name, base::Uuid id, ErrorCode error) 
 }
 
 // nullopt when the topic may go to the controller.
-std::optional<Result> check(const RequestContext& context, const metadata::MetadataImage& image,
-                            const DeleteTopicsRequest::DeleteTopicState& state, Mutations& mutations) {
-  const auto refuse = [&](ErrorCode error) { return refused(state.name, state.topic_id, error); };
+std::optional<DeletedTopic> check_deletion(const RequestContext& context,
+                                           const metadata::MetadataImage& image,
+                                           const DeleteTopicsRequest::DeleteTopicState& state,
+                                           Mutations& mutations) {
+  const auto refuse = [&](ErrorCode error) { return not_deleted(state.name, state.topic_id, error); };
   if (!context.services.handler_config->delete_topics()) return refuse(ErrorCode::kTopicDeletionDisabled);
   if (state.name && !state.topic_id.is_zero()) return refuse(ErrorCode::kInvalidRequest);
   const auto topic = state.name ? image.topic(*state.name) : image.topic(state.topic_id);
@@ -45,8 +47,8 @@ std::optional<Result> check(const RequestContext& context, const metadata::Metad
   if (!has_cluster_right(context, Operation::kDelete)) {
     if (!may_on_topic(context, Operation::kDelete, name)) {
       if (!sees_topic(context, name)) return refuse(ErrorCode::kTopicAuthorizationFailed);
-      return refused(name, state.topic_id,
-                     topic ? ErrorCode::kTopicAuthorizationFailed : ErrorCode::kUnknownTopicOrPartition);
+      return not_deleted(name, state.topic_id,
+                         topic ? ErrorCode::kTopicAuthorizationFailed : ErrorCode::kUnknownTopicOrPartition);
     }
     if (state.name && !may_on_topic(context, Operation::kDescribe, name))
       return refuse(ErrorCode::kTopicAuthorizationFailed);
@@ -55,7 +57,7 @@ std::optional<Result> check(const RequestContext& context, const metadata::Metad
   return std::nullopt;
 }
 
-aio::Task<DeleteTopicsResponse> handle(RequestContext& context, DeleteTopicsRequest request) {
+aio::Task<DeleteTopicsResponse> handle_delete_topics(RequestContext& context, DeleteTopicsRequest request) {
   // One shape for all versions: names become states.
   for (std::string& name : request.topic_names) {
     DeleteTopicsRequest::DeleteTopicState state;
@@ -64,8 +66,8 @@ aio::Task<DeleteTopicsResponse> handle(RequestContext& context, DeleteTopicsRequ
   }
   request.topic_names.clear();
   const metadata::ImagePtr image = context.services.images->current();
-  Mutations mutations(context, kFirstVersionWithQuota);
-  const auto refuse = [&](const auto& state) { return check(context, *image, state, mutations); };
+  Mutations mutations(context, kFirstDeleteTopicsWithQuota);
+  const auto refuse = [&](const auto& state) { return check_deletion(context, *image, state, mutations); };
   auto response = co_await ask_controller<&DeleteTopicsRequest::topics, &DeleteTopicsResponse::responses>(
       context, std::move(request), refuse);
   mutations.settle(response.responses, response.throttle_time_ms);
@@ -75,6 +77,6 @@ aio::Task<DeleteTopicsResponse> handle(RequestContext& context, DeleteTopicsRequ
 }  // namespace
 
 extern const Handler delete_topics_handler =
-    on_both_listeners(make_handler<DeleteTopicsRequest, DeleteTopicsResponse, handle>());
+    on_both_listeners(make_handler<DeleteTopicsRequest, DeleteTopicsResponse, handle_delete_topics>());
 
 }  // namespace penstock::handlers

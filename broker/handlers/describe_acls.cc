@@ -17,7 +17,7 @@ using security::Acl;
 
 auto resource_of(const Acl* acl) { return std::tie(acl->kind, acl->name, acl->pattern); }
 
-aio::Task<DescribeAclsResponse> handle(RequestContext& context, DescribeAclsRequest request) {
+aio::Task<DescribeAclsResponse> handle_describe_acls(RequestContext& context, DescribeAclsRequest request) {
   if (!serves_acls(context)) co_return refuse_without_acls(request);
   if (!may_on_cluster(context, security::Operation::kDescribe)) co_return refuse_on_cluster(request);
   const security::AclFilter filter = security::read_filter(request);
@@ -43,6 +43,6 @@ aio::Task<DescribeAclsResponse> handle(RequestContext& context, DescribeAclsRequ
 }  // namespace
 
 extern const Handler describe_acls_handler =
-    on_both_listeners(make_handler<DescribeAclsRequest, DescribeAclsResponse, handle>());
+    on_both_listeners(make_handler<DescribeAclsRequest, DescribeAclsResponse, handle_describe_acls>());
 
 }  // namespace penstock::handlers

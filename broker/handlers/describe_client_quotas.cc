@@ -19,7 +19,8 @@ using kafka::ErrorCode;
 constexpr std::int8_t kExact = 0;
 constexpr std::int8_t kAll = 2;
 
-metadata::Refused check(const RequestContext& context, const DescribeClientQuotasRequest& request) {
+metadata::Refused check_quota_filter(const RequestContext& context,
+                                     const DescribeClientQuotasRequest& request) {
   if (!may_on_cluster(context, security::Operation::kDescribeConfigs))
     return {ErrorCode::kClusterAuthorizationFailed, "Cluster authorization failed."};
   security::QuotaEntity named;
@@ -50,9 +51,10 @@ bool picks(const DescribeClientQuotasRequest& request, const security::QuotaEnti
   });
 }
 
-aio::Task<DescribeClientQuotasResponse> handle(RequestContext& context, DescribeClientQuotasRequest request) {
+aio::Task<DescribeClientQuotasResponse> handle_describe_client_quotas(RequestContext& context,
+                                                                      DescribeClientQuotasRequest request) {
   DescribeClientQuotasResponse response;
-  if (const metadata::Refused refused = check(context, request)) {
+  if (const metadata::Refused refused = check_quota_filter(context, request)) {
     refused.tell(response);
     response.entries.reset();
     co_return response;
@@ -71,6 +73,6 @@ aio::Task<DescribeClientQuotasResponse> handle(RequestContext& context, Describe
 }  // namespace
 
 extern const Handler describe_client_quotas_handler =
-    make_handler<DescribeClientQuotasRequest, DescribeClientQuotasResponse, handle>();
+    make_handler<DescribeClientQuotasRequest, DescribeClientQuotasResponse, handle_describe_client_quotas>();
 
 }  // namespace penstock::handlers

@@ -13,7 +13,8 @@ namespace {
 using kafka::DescribeClusterRequest;
 using kafka::DescribeClusterResponse;
 
-aio::Task<DescribeClusterResponse> handle(RequestContext& context, DescribeClusterRequest request) {
+aio::Task<DescribeClusterResponse> handle_describe_cluster(RequestContext& context,
+                                                           DescribeClusterRequest request) {
   DescribeClusterResponse response = begin_describe_cluster(request.endpoint_type, kEndpointTypeBrokers);
   response.cluster_id = context.services.cluster_id;
   if (response.error_code != kafka::to_wire(kafka::ErrorCode::kNone)) co_return response;
@@ -39,6 +40,6 @@ aio::Task<DescribeClusterResponse> handle(RequestContext& context, DescribeClust
 }  // namespace
 
 extern const Handler describe_cluster_handler =
-    make_handler<DescribeClusterRequest, DescribeClusterResponse, handle>();
+    make_handler<DescribeClusterRequest, DescribeClusterResponse, handle_describe_cluster>();
 
 }  // namespace penstock::handlers

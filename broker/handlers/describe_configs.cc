@@ -21,12 +21,12 @@ using kafka::DescribeConfigsResponse;
 using kafka::ErrorCode;
 using metadata::ResourceType;
 using security::Operation;
-using Wanted = DescribeConfigsRequest::DescribeConfigsResource;
-using Result = DescribeConfigsResponse::DescribeConfigsResult;
-using Row = DescribeConfigsResponse::DescribeConfigsResourceResult;
+using WantedConfigs = DescribeConfigsRequest::DescribeConfigsResource;
+using DescribedConfigs = DescribeConfigsResponse::DescribeConfigsResult;
+using ConfigRow = DescribeConfigsResponse::DescribeConfigsResourceResult;
 
-Row row_of(const metadata::ConfigEntry& entry, const DescribeConfigsRequest& request) {
-  Row row;
+ConfigRow row_of(const metadata::ConfigEntry& entry, const DescribeConfigsRequest& request) {
+  ConfigRow row;
   row.name = entry.name;
   row.value = entry.is_sensitive ? std::nullopt : entry.value;
   row.read_only = entry.is_read_only;
@@ -44,8 +44,8 @@ Row row_of(const metadata::ConfigEntry& entry, const DescribeConfigsRequest& req
   return row;
 }
 
-Result refused(const Wanted& wanted, ErrorCode error, std::string message) {
-  Result result;
+DescribedConfigs no_configs(const WantedConfigs& wanted, ErrorCode error, std::string message) {
+  DescribedConfigs result;
   result.error_code = kafka::to_wire(error);
   result.error_message = std::move(message);
   result.resource_type = wanted.resource_type;
@@ -54,10 +54,10 @@ Result refused(const Wanted& wanted, ErrorCode error, std::string message) {
 }
 
 // The entries, or the refusal in their place.
-using Entries = std::expected<std::vector<metadata::ConfigEntry>, Result>;
+using Entries = std::expected<std::vector<metadata::ConfigEntry>, DescribedConfigs>;
 
 Entries broker_entries(const RequestContext& context, const metadata::MetadataImage& image,
-                       const Wanted& wanted) {
+                       const WantedConfigs& wanted) {
   const metadata::BrokerConfigView& config = *context.services.config;
   if (wanted.resource_name.empty()) return config.describe_broker(image, std::nullopt);
   std::int32_t id = -1;
@@ -66,20 +66,20 @@ Entries broker_entries(const RequestContext& context, const metadata::MetadataIm
   // Kafka also takes 01 and 001: as many names as one likes, each for all configs again.
   if (name != std::to_string(id)) {
     return std::unexpected(
-        refused(wanted, ErrorCode::kInvalidRequest, "Broker id must be an integer, but it is: " + name));
+        no_configs(wanted, ErrorCode::kInvalidRequest, "Broker id must be an integer, but it is: " + name));
   }
   if (id != context.services.node_id) {
-    return std::unexpected(refused(wanted, ErrorCode::kInvalidRequest,
-                                   "Unexpected broker id, expected " +
-                                       std::to_string(context.services.node_id) +
-                                       " or empty string, but received " + name));
+    return std::unexpected(no_configs(wanted, ErrorCode::kInvalidRequest,
+                                      "Unexpected broker id, expected " +
+                                          std::to_string(context.services.node_id) +
+                                          " or empty string, but received " + name));
   }
   return config.describe_broker(image, kafka::NodeId(id));
 }
 
-Entries logger_entries(const RequestContext& context, const Wanted& wanted) {
+Entries logger_entries(const RequestContext& context, const WantedConfigs& wanted) {
   if (auto refusal = check_loggers_node(context.services.node_id, wanted.resource_name))
-    return std::unexpected(refused(wanted, refusal.code, std::move(refusal.message)));
+    return std::unexpected(no_configs(wanted, refusal.code, std::move(refusal.message)));
   std::vector<metadata::ConfigEntry> found;
   for (const auto& [name, level] : logger_levels(context.services.request_log, context.reactor.now())) {
     found.push_back({.name = std::string(name),
@@ -90,16 +90,17 @@ Entries logger_entries(const RequestContext& context, const Wanted& wanted) {
   return found;
 }
 
-Entries entries(const RequestContext& context, const metadata::MetadataImage& image, const Wanted& wanted) {
+Entries entries(const RequestContext& context, const metadata::MetadataImage& image,
+                const WantedConfigs& wanted) {
   const ErrorCode error =
       check_config_access(context, Operation::kDescribeConfigs, wanted.resource_type, wanted.resource_name);
   if (error != ErrorCode::kNone)
-    return std::unexpected(refused(wanted, error, std::string(kafka::error_message(error))));
+    return std::unexpected(no_configs(wanted, error, std::string(kafka::error_message(error))));
   switch (static_cast<ResourceType>(wanted.resource_type)) {
     case ResourceType::kTopic:
       if (image.topic(wanted.resource_name) == nullptr) {
-        return std::unexpected(refused(wanted, ErrorCode::kUnknownTopicOrPartition,
-                                       "This server does not host this topic-partition."));
+        return std::unexpected(no_configs(wanted, ErrorCode::kUnknownTopicOrPartition,
+                                          "This server does not host this topic-partition."));
       }
       return context.services.config->describe_topic(image, wanted.resource_name);
     case ResourceType::kBroker:
@@ -113,13 +114,13 @@ Entries entries(const RequestContext& context, const metadata::MetadataImage& im
     case ResourceType::kUnknown:
       break;
   }
-  return std::unexpected(refused(wanted, ErrorCode::kInvalidRequest,
-                                 "Unsupported resource type: " + std::to_string(wanted.resource_type)));
+  return std::unexpected(no_configs(wanted, ErrorCode::kInvalidRequest,
+                                    "Unsupported resource type: " + std::to_string(wanted.resource_type)));
 }
 
 // What is asked of one resource.
 struct Question {
-  Wanted resource;
+  WantedConfigs resource;
   std::set<std::string, std::less<>> keys;  // Empty: all.
 };
 
@@ -127,7 +128,7 @@ struct Question {
 std::vector<Question> questions_of(DescribeConfigsRequest& request) {
   std::vector<Question> questions;
   std::map<std::pair<std::int8_t, std::string>, std::size_t> places;
-  for (Wanted& wanted : request.resources) {
+  for (WantedConfigs& wanted : request.resources) {
     const auto [place, is_new] =
         places.emplace(std::pair(wanted.resource_type, wanted.resource_name), questions.size());
     std::set<std::string, std::less<>> keys;
@@ -145,7 +146,8 @@ std::vector<Question> questions_of(DescribeConfigsRequest& request) {
   return questions;
 }
 
-aio::Task<DescribeConfigsResponse> handle(RequestContext& context, DescribeConfigsRequest request) {
+aio::Task<DescribeConfigsResponse> handle_describe_configs(RequestContext& context,
+                                                           DescribeConfigsRequest request) {
   const metadata::ImagePtr image = context.services.images->current();
   DescribeConfigsResponse response;
   for (const auto& [wanted, keys] : questions_of(request)) {
@@ -154,7 +156,7 @@ aio::Task<DescribeConfigsResponse> handle(RequestContext& context, DescribeConfi
       response.results.push_back(std::move(found.error()));
       continue;
     }
-    Result result;
+    DescribedConfigs result;
     result.resource_type = wanted.resource_type;
     result.resource_name = wanted.resource_name;
     for (const metadata::ConfigEntry& entry : *found) {
@@ -167,7 +169,7 @@ aio::Task<DescribeConfigsResponse> handle(RequestContext& context, DescribeConfi
 
 }  // namespace
 
-extern const Handler describe_configs_handler =
-    on_both_listeners(make_handler<DescribeConfigsRequest, DescribeConfigsResponse, handle>());
+extern const Handler describe_configs_handler = on_both_listeners(
+    make_handler<DescribeConfigsRequest, DescribeConfigsResponse, handle_describe_configs>());
 
 }  // namespace penstock::handlers

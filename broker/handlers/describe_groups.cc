@@ -12,7 +12,8 @@ using kafka::DescribeGroupsRequest;
 using kafka::DescribeGroupsResponse;
 using kafka::ErrorCode;
 
-aio::Task<DescribeGroupsResponse> handle(RequestContext& context, DescribeGroupsRequest request) {
+aio::Task<DescribeGroupsResponse> handle_describe_groups(RequestContext& context,
+                                                         DescribeGroupsRequest request) {
   DescribeGroupsResponse refusals;
   keep_once(request.groups);
   std::erase_if(request.groups, [&](const std::string& group_id) {
@@ -37,6 +38,6 @@ aio::Task<DescribeGroupsResponse> handle(RequestContext& context, DescribeGroups
 }  // namespace
 
 extern const Handler describe_groups_handler =
-    make_handler<DescribeGroupsRequest, DescribeGroupsResponse, handle>();
+    make_handler<DescribeGroupsRequest, DescribeGroupsResponse, handle_describe_groups>();
 
 }  // namespace penstock::handlers

@@ -41,7 +41,8 @@ void add_replicas(const metadata::Topic& topic, std::int32_t self, const std::se
   }
 }
 
-aio::Task<DescribeLogDirsResponse> handle(RequestContext& context, DescribeLogDirsRequest request) {
+aio::Task<DescribeLogDirsResponse> handle_describe_log_dirs(RequestContext& context,
+                                                            DescribeLogDirsRequest request) {
   DescribeLogDirsResponse response;
   if (!may_on_cluster(context, security::Operation::kDescribe)) {
     response.error_code = kafka::to_wire(ErrorCode::kClusterAuthorizationFailed);
@@ -98,6 +99,6 @@ aio::Task<DescribeLogDirsResponse> handle(RequestContext& context, DescribeLogDi
 }  // namespace
 
 extern const Handler describe_log_dirs_handler =
-    make_handler<DescribeLogDirsRequest, DescribeLogDirsResponse, handle>();
+    make_handler<DescribeLogDirsRequest, DescribeLogDirsResponse, handle_describe_log_dirs>();
 
 }  // namespace penstock::handlers

@@ -17,14 +17,14 @@ namespace {
 using kafka::DescribeProducersRequest;
 using kafka::DescribeProducersResponse;
 using kafka::ErrorCode;
-using Row = DescribeProducersResponse::PartitionResponse;
+using ProducersRow = DescribeProducersResponse::PartitionResponse;
 
 struct Place {
   std::size_t topic;
   std::size_t partition;
 };
 
-void describe(replication::Partition* partition, Row& row) {
+void describe_producers(replication::Partition* partition, ProducersRow& row) {
   if (partition == nullptr || partition->role() == replication::Role::kOffline) {
     row.error_code = kafka::to_wire(ErrorCode::kNotLeaderOrFollower);
     return;
@@ -39,7 +39,8 @@ void describe(replication::Partition* partition, Row& row) {
   }
 }
 
-aio::Task<DescribeProducersResponse> handle(RequestContext& context, DescribeProducersRequest request) {
+aio::Task<DescribeProducersResponse> handle_describe_producers(RequestContext& context,
+                                                               DescribeProducersRequest request) {
   const metadata::ImagePtr image = context.services.images->current();
   DescribeProducersResponse response;
   std::vector<replication::PartitionKey> keys;
@@ -52,7 +53,7 @@ aio::Task<DescribeProducersResponse> handle(RequestContext& context, DescribePro
     result.name = data.name;
     keep_once(data.partition_indexes);
     for (const std::int32_t index : data.partition_indexes) {
-      Row& row = result.partitions.emplace_back();
+      ProducersRow& row = result.partitions.emplace_back();
       row.partition_index = index;
       ErrorCode error = is_allowed ? topic.error : ErrorCode::kTopicAuthorizationFailed;
       PartitionLookup found;
@@ -69,7 +70,7 @@ aio::Task<DescribeProducersResponse> handle(RequestContext& context, DescribePro
   co_await replication::visit_partitions(
       *context.services.replicas, context.reactor, keys,
       [&](std::size_t i, replication::Partition* partition) {
-        describe(partition, response.topics[places[i].topic].partitions[places[i].partition]);
+        describe_producers(partition, response.topics[places[i].topic].partitions[places[i].partition]);
       });
   co_return response;
 }
@@ -77,6 +78,6 @@ aio::Task<DescribeProducersResponse> handle(RequestContext& context, DescribePro
 }  // namespace
 
 extern const Handler describe_producers_handler =
-    make_handler<DescribeProducersRequest, DescribeProducersResponse, handle>();
+    make_handler<DescribeProducersRequest, DescribeProducersResponse, handle_describe_producers>();
 
 }  // namespace penstock::handlers

@@ -24,7 +24,8 @@ void leave_out_directories(DescribeQuorumResponse& response) {
   }
 }
 
-aio::Task<DescribeQuorumResponse> handle(RequestContext& context, DescribeQuorumRequest request) {
+aio::Task<DescribeQuorumResponse> handle_describe_quorum(RequestContext& context,
+                                                         DescribeQuorumRequest request) {
   if (!may_on_cluster(context, security::Operation::kDescribe)) {
     DescribeQuorumResponse refused;
     refused.error_code = kafka::to_wire(kafka::ErrorCode::kClusterAuthorizationFailed);
@@ -39,6 +40,6 @@ aio::Task<DescribeQuorumResponse> handle(RequestContext& context, DescribeQuorum
 }  // namespace
 
 extern const Handler describe_quorum_handler =
-    on_both_listeners(make_handler<DescribeQuorumRequest, DescribeQuorumResponse, handle>());
+    on_both_listeners(make_handler<DescribeQuorumRequest, DescribeQuorumResponse, handle_describe_quorum>());
 
 }  // namespace penstock::handlers

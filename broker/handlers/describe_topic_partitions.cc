@@ -17,11 +17,11 @@ namespace {
 using kafka::DescribeTopicPartitionsRequest;
 using kafka::DescribeTopicPartitionsResponse;
 using kafka::ErrorCode;
-using ResponseTopic = DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponseTopic;
+using PagedTopic = DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponseTopic;
 using ResponsePartition = DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponsePartition;
 
-ResponsePartition describe(const RequestContext& context, const metadata::MetadataImage& image,
-                           const metadata::Partition& partition, std::int32_t index) {
+ResponsePartition describe_partition(const RequestContext& context, const metadata::MetadataImage& image,
+                                     const metadata::Partition& partition, std::int32_t index) {
   PartitionView view = view_partition(image, partition, context.listener_name);
   ResponsePartition row;
   row.error_code = static_cast<std::int16_t>(view.error);
@@ -36,8 +36,8 @@ ResponsePartition describe(const RequestContext& context, const metadata::Metada
   return row;
 }
 
-ResponseTopic refused(const std::string& name, ErrorCode error) {
-  ResponseTopic topic;
+PagedTopic no_partitions(const std::string& name, ErrorCode error) {
+  PagedTopic topic;
   topic.error_code = static_cast<std::int16_t>(error);
   topic.name = name;
   return topic;
@@ -47,7 +47,7 @@ ResponseTopic refused(const std::string& name, ErrorCode error) {
 bool add_topic(const RequestContext& context, const metadata::MetadataImage& image,
                const metadata::Topic& topic, std::int32_t first, std::int32_t& left,
                DescribeTopicPartitionsResponse& response) {
-  ResponseTopic out;
+  PagedTopic out;
   out.name = topic.name;
   out.topic_id = topic.id;
   out.is_internal = coordinator::is_internal_topic(topic.name);
@@ -64,15 +64,15 @@ bool add_topic(const RequestContext& context, const metadata::MetadataImage& ima
     }
     const metadata::Partition* partition = topic.partition(kafka::PartitionId(index));
     if (partition == nullptr) continue;
-    out.partitions.push_back(describe(context, image, *partition, index));
+    out.partitions.push_back(describe_partition(context, image, *partition, index));
     --left;
   }
   response.topics.push_back(std::move(out));
   return is_complete;
 }
 
-aio::Task<DescribeTopicPartitionsResponse> handle(RequestContext& context,
-                                                  DescribeTopicPartitionsRequest request) {
+aio::Task<DescribeTopicPartitionsResponse> handle_describe_topic_partitions(
+    RequestContext& context, DescribeTopicPartitionsRequest request) {
   const metadata::ImagePtr image = context.services.images->current();
   DescribeTopicPartitionsResponse response;
   std::set<std::string> names;
@@ -93,9 +93,9 @@ aio::Task<DescribeTopicPartitionsResponse> handle(RequestContext& context,
     const auto topic = image->topic(name);
     if (wants_all ? !sees_topic(context, name)
                   : !may_on_topic(context, security::Operation::kDescribe, name)) {
-      if (!wants_all) response.topics.push_back(refused(name, ErrorCode::kTopicAuthorizationFailed));
+      if (!wants_all) response.topics.push_back(no_partitions(name, ErrorCode::kTopicAuthorizationFailed));
     } else if (topic == nullptr) {
-      response.topics.push_back(refused(name, ErrorCode::kUnknownTopicOrPartition));
+      response.topics.push_back(no_partitions(name, ErrorCode::kUnknownTopicOrPartition));
     } else if (!add_topic(context, *image, *topic, first, left, response)) {
       break;
     }
@@ -107,6 +107,7 @@ aio::Task<DescribeTopicPartitionsResponse> handle(RequestContext& context,
 }  // namespace
 
 extern const Handler describe_topic_partitions_handler =
-    make_handler<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse, handle>();
+    make_handler<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse,
+                 handle_describe_topic_partitions>();
 
 }  // namespace penstock::handlers

@@ -13,7 +13,8 @@ using kafka::DescribeTransactionsRequest;
 using kafka::DescribeTransactionsResponse;
 using kafka::ErrorCode;
 
-aio::Task<DescribeTransactionsResponse> handle(RequestContext& context, DescribeTransactionsRequest request) {
+aio::Task<DescribeTransactionsResponse> handle_describe_transactions(RequestContext& context,
+                                                                     DescribeTransactionsRequest request) {
   DescribeTransactionsResponse response;
   keep_once(request.transactional_ids);
   for (std::string& transactional_id : request.transactional_ids) {
@@ -35,6 +36,6 @@ aio::Task<DescribeTransactionsResponse> handle(RequestContext& context, Describe
 }  // namespace
 
 extern const Handler describe_transactions_handler =
-    make_handler<DescribeTransactionsRequest, DescribeTransactionsResponse, handle>();
+    make_handler<DescribeTransactionsRequest, DescribeTransactionsResponse, handle_describe_transactions>();
 
 }  // namespace penstock::handlers

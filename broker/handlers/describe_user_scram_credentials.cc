@@ -14,8 +14,8 @@ using kafka::DescribeUserScramCredentialsRequest;
 using kafka::DescribeUserScramCredentialsResponse;
 using kafka::ErrorCode;
 
-aio::Task<DescribeUserScramCredentialsResponse> handle(RequestContext& context,
-                                                       DescribeUserScramCredentialsRequest request) {
+aio::Task<DescribeUserScramCredentialsResponse> handle_describe_user_scram_credentials(
+    RequestContext& context, DescribeUserScramCredentialsRequest request) {
   if (!request.users) request.users.emplace();
   if (!may_on_cluster(context, security::Operation::kDescribe)) {
     auto refused = refuse_on_cluster(request);
@@ -45,7 +45,8 @@ aio::Task<DescribeUserScramCredentialsResponse> handle(RequestContext& context,
 
 }  // namespace
 
-extern const Handler describe_user_scram_credentials_handler = on_both_listeners(
-    make_handler<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse, handle>());
+extern const Handler describe_user_scram_credentials_handler =
+    on_both_listeners(make_handler<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse,
+                                   handle_describe_user_scram_credentials>());
 
 }  // namespace penstock::handlers

@@ -11,7 +11,7 @@ using kafka::ElectLeadersRequest;
 using kafka::ElectLeadersResponse;
 using security::Operation;
 
-aio::Task<ElectLeadersResponse> handle(RequestContext& context, ElectLeadersRequest request) {
+aio::Task<ElectLeadersResponse> handle_elect_leaders(RequestContext& context, ElectLeadersRequest request) {
   if (may_on_cluster(context, Operation::kAlter))
     co_return co_await context.services.controller->ask(context.reactor, std::move(request));
   const auto code = kafka::to_wire(kafka::ErrorCode::kClusterAuthorizationFailed);
@@ -31,6 +31,6 @@ aio::Task<ElectLeadersResponse> handle(RequestContext& context, ElectLeadersRequ
 }  // namespace
 
 extern const Handler elect_leaders_handler =
-    on_both_listeners(make_handler<ElectLeadersRequest, ElectLeadersResponse, handle>());
+    on_both_listeners(make_handler<ElectLeadersRequest, ElectLeadersResponse, handle_elect_leaders>());
 
 }  // namespace penstock::handlers

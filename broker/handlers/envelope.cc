@@ -19,7 +19,7 @@ using kafka::EnvelopeRequest;
 using kafka::EnvelopeResponse;
 using kafka::ErrorCode;
 
-EnvelopeResponse refuse(ErrorCode code) {
+EnvelopeResponse refuse_envelope(ErrorCode code) {
   EnvelopeResponse response;
   response.error_code = kafka::to_wire(code);
   return response;
@@ -35,29 +35,30 @@ std::optional<std::string> read_principal(base::ByteSpan bytes) {
   return data->type + ":" + data->name;
 }
 
-aio::Task<EnvelopeResponse> handle(RequestContext& context, EnvelopeRequest request) {
+aio::Task<EnvelopeResponse> handle_envelope(RequestContext& context, EnvelopeRequest request) {
   if (auto refused = refuse_unless_cluster_action<EnvelopeResponse>(context)) co_return std::move(*refused);
   // Only the envelope's own error makes a broker of Kafka look for the controller anew.
   const kafka::NodeId leader = co_await context.services.quorum->leader(context.reactor);
-  if (leader.value() != context.services.node_id) co_return refuse(ErrorCode::kNotController);
+  if (leader.value() != context.services.node_id) co_return refuse_envelope(ErrorCode::kNotController);
   const base::ByteSpan inner(request.request_data);
-  if (inner.size() < 8) co_return refuse(ErrorCode::kInvalidRequest);
+  if (inner.size() < 8) co_return refuse_envelope(ErrorCode::kInvalidRequest);
   const auto key = base::load_be<std::int16_t>(inner.data());
   const auto version = base::load_be<std::int16_t>(inner.data() + 2);
   const kafka::ApiInfo* api = kafka::find_api(key);
   const Handler* handler = find_handler(key, ListenerKind::kController);
-  if (api == nullptr || !api->forwardable || handler == nullptr) co_return refuse(ErrorCode::kInvalidRequest);
+  if (api == nullptr || !api->forwardable || handler == nullptr)
+    co_return refuse_envelope(ErrorCode::kInvalidRequest);
   if (version < handler->lowest_version || version > handler->highest_version) {
-    co_return refuse(ErrorCode::kUnsupportedVersion);
+    co_return refuse_envelope(ErrorCode::kUnsupportedVersion);
   }
   std::optional<std::string> principal;
   if (request.request_principal) principal = read_principal(*request.request_principal);
-  if (!principal) co_return refuse(ErrorCode::kPrincipalDeserializationFailure);
+  if (!principal) co_return refuse_envelope(ErrorCode::kPrincipalDeserializationFailure);
   base::ByteReader reader(inner);
   auto header =
       kafka::decode<kafka::RequestHeader>(reader, kafka::request_header_version(handler->key, version));
   auto host = security::address_text(request.client_host_address);
-  if (!header || !host) co_return refuse(ErrorCode::kInvalidRequest);
+  if (!header || !host) co_return refuse_envelope(ErrorCode::kInvalidRequest);
 
   RequestContext forwarded{.api_key = handler->key,
                            .api_version = version,
@@ -72,7 +73,7 @@ aio::Task<EnvelopeResponse> handle(RequestContext& context, EnvelopeRequest requ
                            .is_from_envelope = true};
   const Reply reply = co_await handler->handle(forwarded, reader.rest());
   if (reply.must_close || reply.is_silent || !reply.pieces.empty())
-    co_return refuse(ErrorCode::kInvalidRequest);
+    co_return refuse_envelope(ErrorCode::kInvalidRequest);
   base::ByteWriter writer;
   kafka::ResponseHeader answered;
   answered.correlation_id = header->correlation_id;
@@ -87,6 +88,6 @@ aio::Task<EnvelopeResponse> handle(RequestContext& context, EnvelopeRequest requ
 }  // namespace
 
 extern const Handler envelope_handler =
-    on_controller_listener(make_handler<EnvelopeRequest, EnvelopeResponse, handle>());
+    on_controller_listener(make_handler<EnvelopeRequest, EnvelopeResponse, handle_envelope>());
 
 }  // namespace penstock::handlers

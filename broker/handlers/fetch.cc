@@ -28,9 +28,11 @@ using replication::Isolation;
 using security::Operation;
 using PartitionData = FetchResponse::PartitionData;
 
-base::CounterArray errors("penstock_fetch_errors_total", "Partitions of Fetch requests that got an error.",
-                          "error",
-                          [](std::size_t code) { return kafka::error_name(static_cast<ErrorCode>(code)); });
+base::CounterArray fetch_errors("penstock_fetch_errors_total",
+                                "Partitions of Fetch requests that got an error.", "error",
+                                [](std::size_t code) {
+                                  return kafka::error_name(static_cast<ErrorCode>(code));
+                                });
 
 // Nobody waits longer, whatever the request says.
 constexpr std::int32_t kWaitMsMax = 300'000;
@@ -39,7 +41,7 @@ constexpr std::int32_t kShortWaitMs = 100;
 // From here on consumers may read from a follower, and say where they are.
 constexpr std::int16_t kFirstVersionWithRack = 11;
 // About what a partition takes while its fetch waits.
-constexpr std::size_t kPartitionCostBytes = 1200;
+constexpr std::size_t kFetchedPartitionCostBytes = 1200;
 
 // What the whole request says, apart from its partitions.
 struct FetchTerms {
@@ -68,7 +70,7 @@ FetchTerms terms_of(const FetchRequest& request, std::int64_t bytes_limit) {
   return terms;
 }
 
-PartitionData refused(std::int32_t partition, ErrorCode error) {
+PartitionData not_fetched(std::int32_t partition, ErrorCode error) {
   PartitionData data;
   data.partition_index = partition;
   data.error_code = kafka::to_wire(error);
@@ -77,8 +79,8 @@ PartitionData refused(std::int32_t partition, ErrorCode error) {
   return data;
 }
 
-PartitionData answer_of(std::int32_t partition, FetchOutcome& outcome, Isolation isolation) {
-  if (!outcome.read.is_ok()) return refused(partition, outcome.read.error);
+PartitionData fetch_answer_of(std::int32_t partition, FetchOutcome& outcome, Isolation isolation) {
+  if (!outcome.read.is_ok()) return not_fetched(partition, outcome.read.error);
   PartitionData data;
   data.partition_index = partition;
   data.preferred_read_replica = outcome.read.preferred_reader.value();
@@ -115,7 +117,7 @@ class Fetch {
     FetchContext session = co_await sessions.begin(context_.reactor, std::move(request_),
                                                    context_.api_version, context_.principal);
     session.is_follower = context_.is_of_follower;  // Saying so is not enough to push out others' sessions.
-    const std::size_t cost = session.targets.size() * kPartitionCostBytes;
+    const std::size_t cost = session.targets.size() * kFetchedPartitionCostBytes;
     const base::MemoryCharge charge(sessions.memory(), cost);
     FetchResponse response;
     if (quota_bytes() == 0 && session.kind != FetchKind::kRefused) {
@@ -171,7 +173,7 @@ class Fetch {
     const ErrorCode error = check(session, target, plan);
     if (error == ErrorCode::kNone) return true;
     count_error(error);
-    results_[i] = refused(index, error);
+    results_[i] = not_fetched(index, error);
     return false;
   }
 
@@ -241,7 +243,7 @@ class Fetch {
   }
 
   void count_error(ErrorCode error) const {
-    errors.add(static_cast<std::size_t>(kafka::to_wire(error)));
+    fetch_errors.add(static_cast<std::size_t>(kafka::to_wire(error)));
     if (context_.trace != nullptr) context_.trace->note_error(error);
   }
 
@@ -258,7 +260,7 @@ class Fetch {
   void fill(const FetchContext& session, std::size_t i, FetchOutcome& outcome) {
     const FetchTarget& target = session.targets[i];
     count(session, target, outcome.read);
-    results_[i] = answer_of(target.partition.partition, outcome, terms_.isolation);
+    results_[i] = fetch_answer_of(target.partition.partition, outcome, terms_.isolation);
     if (context_.api_version < 12 || !tells_leader(outcome.read.error)) return;
     const TopicLookup topic = look_up_topic(*image_, target.topic, target.topic_id, session.has_topic_ids);
     if (topic.topic == nullptr) return;
@@ -297,7 +299,7 @@ class Fetch {
   std::vector<std::int32_t> leaders_;  // Per target, who leads it when we do not; else -1.
 };
 
-aio::Task<Reply> handle(RequestContext& context, base::ByteSpan body) {
+aio::Task<Reply> handle_fetch(RequestContext& context, base::ByteSpan body) {
   base::ByteReader reader(body);
   auto request = kafka::decode<FetchRequest>(reader, context.api_version);
   if (!request) co_return malformed_reply(context, request.error());
@@ -314,6 +316,6 @@ extern const Handler fetch_handler{.key = kafka::ApiKey::kFetch,
                                    .lowest_version = FetchRequest::kLowestVersion,
                                    .highest_version = FetchRequest::kHighestVersion,
                                    .is_pipelined = true,
-                                   .handle = &handle};
+                                   .handle = &handle_fetch};
 
 }  // namespace penstock::handlers

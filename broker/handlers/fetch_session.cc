@@ -12,14 +12,14 @@ namespace penstock::handlers {
 
 using kafka::ErrorCode;
 using kafka::FetchRequest;
-using PartitionData = kafka::FetchResponse::PartitionData;
+using FetchedPartition = kafka::FetchResponse::PartitionData;
 
 namespace {
 
 constexpr std::int32_t kInitialEpoch = 0;
 constexpr std::int32_t kFinalEpoch = -1;
 constexpr std::int32_t kNoSession = 0;
-constexpr std::int16_t kFirstVersionWithTopicIds = 13;
+constexpr std::int16_t kFirstFetchWithTopicIds = 13;
 // A session that was not used for so long gives way to any other.
 constexpr base::Duration kIdleMax = std::chrono::minutes(2);
 constexpr std::size_t kTopicNameMax = 249;
@@ -79,7 +79,7 @@ std::vector<FetchTarget> targets_of(FetchRequest& request) {
   return targets;
 }
 
-bool has_news(const PartitionData& result) {
+bool has_news(const FetchedPartition& result) {
   return (result.records && result.records->size() > 0) || result.preferred_read_replica >= 0 ||
          result.diverging_epoch.epoch >= 0 || result.error_code != 0;
 }
@@ -106,7 +106,7 @@ FetchContext FetchSessionCache::begin(FetchRequest& request, std::int16_t versio
   if (names_what_no_topic_is(request)) return refuse(ErrorCode::kInvalidTopicException);
   FetchContext context;
   context.is_follower = reader_of(request) >= 0;
-  context.has_topic_ids = version >= kFirstVersionWithTopicIds;
+  context.has_topic_ids = version >= kFirstFetchWithTopicIds;
   context.principal = principal;
   const auto found = sessions_.find(request.session_id);
   const bool is_found = found != sessions_.end() && found->second.principal == principal;
@@ -173,7 +173,7 @@ void FetchSessionCache::update(Session& session, FetchRequest& request) {
   partitions_ += session.partitions.size();
 }
 
-bool FetchSessionCache::must_tell(Remembered& known, const PartitionData& result) {
+bool FetchSessionCache::must_tell(Remembered& known, const FetchedPartition& result) {
   bool is_news = has_news(result);
   if (known.high_watermark != result.high_watermark) {
     known.high_watermark = result.high_watermark;
@@ -188,8 +188,8 @@ bool FetchSessionCache::must_tell(Remembered& known, const PartitionData& result
   return is_news;
 }
 
-FetchAnswer FetchSessionCache::finish(const FetchContext& context, const std::vector<PartitionData>& results,
-                                      base::MonoTime now) {
+FetchAnswer FetchSessionCache::finish(const FetchContext& context,
+                                      const std::vector<FetchedPartition>& results, base::MonoTime now) {
   switch (context.kind) {
     case FetchKind::kRefused:
       return {.error = context.error};
@@ -204,7 +204,7 @@ FetchAnswer FetchSessionCache::finish(const FetchContext& context, const std::ve
 }
 
 FetchAnswer FetchSessionCache::finish_full(const FetchContext& context,
-                                           const std::vector<PartitionData>& results, base::MonoTime now) {
+                                           const std::vector<FetchedPartition>& results, base::MonoTime now) {
   FetchAnswer answer{.is_included = std::vector<bool>(results.size(), true)};
   if (results.empty() || !make_room(context.is_follower, results.size(), now)) return answer;
   answer.session_id = new_id();
@@ -225,7 +225,7 @@ FetchAnswer FetchSessionCache::finish_full(const FetchContext& context,
 }
 
 FetchAnswer FetchSessionCache::finish_incremental(const FetchContext& context,
-                                                  const std::vector<PartitionData>& results) {
+                                                  const std::vector<FetchedPartition>& results) {
   FetchAnswer answer{.session_id = context.session_id,
                      .is_included = std::vector<bool>(results.size(), true)};
   const auto found = sessions_.find(context.session_id);
@@ -310,7 +310,7 @@ aio::Task<FetchContext> FetchSessions::begin(aio::Reactor& home, FetchRequest re
 }
 
 aio::Task<FetchAnswer> FetchSessions::finish(aio::Reactor& home, const FetchContext& context,
-                                             const std::vector<PartitionData>& results) {
+                                             const std::vector<FetchedPartition>& results) {
   Part& part = part_of(home, context.session_id);
   auto close = [&] { return part.cache.finish(context, results, part.reactor->now()); };
   co_return co_await aio::run_on(home, *part.reactor, std::move(close));

@@ -92,7 +92,8 @@ aio::Task<std::vector<Coordinator>> find(RequestContext& context, std::int8_t ke
   co_return found;
 }
 
-aio::Task<FindCoordinatorResponse> handle(RequestContext& context, FindCoordinatorRequest request) {
+aio::Task<FindCoordinatorResponse> handle_find_coordinator(RequestContext& context,
+                                                           FindCoordinatorRequest request) {
   FindCoordinatorResponse response;
   if (context.api_version >= kFirstVersionWithKeys) {
     keep_once(request.coordinator_keys);
@@ -114,6 +115,6 @@ aio::Task<FindCoordinatorResponse> handle(RequestContext& context, FindCoordinat
 }  // namespace
 
 extern const Handler find_coordinator_handler =
-    make_handler<FindCoordinatorRequest, FindCoordinatorResponse, handle>();
+    make_handler<FindCoordinatorRequest, FindCoordinatorResponse, handle_find_coordinator>();
 
 }  // namespace penstock::handlers

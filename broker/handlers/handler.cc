@@ -1,13 +1,12 @@
 #include "broker/handlers/handler.h"
 
-#include "base/log.h"
+#include "broker/handlers/logger.h"
 #include "broker/handlers/services.h"
 
 namespace penstock::handlers {
 
 namespace {
 
-constexpr base::Logger log("handlers");
 constexpr auto kLogEvery = base::seconds(1);
 // About how many times its bytes a message takes once decoded.
 constexpr std::size_t kDecodedSize = 2;

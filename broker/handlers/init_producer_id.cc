@@ -16,9 +16,9 @@ using security::Operation;
 
 // Version 6 is not stable in Kafka 4.4 and not advertised.
 constexpr std::int16_t kHighestVersion = 5;
-constexpr std::int16_t kFirstVersionWithFencing = 4;
+constexpr std::int16_t kFirstInitWithFencing = 4;
 
-InitProducerIdResponse refused(ErrorCode error) {
+InitProducerIdResponse no_producer_id(ErrorCode error) {
   InitProducerIdResponse response;
   response.error_code = kafka::to_wire(error);
   response.producer_epoch = -1;
@@ -34,7 +34,7 @@ bool may_write_somewhere(const RequestContext& context) {
                                                  .is_any_name = true});
 }
 
-ErrorCode check(const RequestContext& context, const InitProducerIdRequest& request) {
+ErrorCode check_producer(const RequestContext& context, const InitProducerIdRequest& request) {
   if (request.transactional_id) {
     const ErrorCode error = check_transactional_id(context, Operation::kWrite, *request.transactional_id);
     if (error != ErrorCode::kNone) return error;
@@ -46,10 +46,12 @@ ErrorCode check(const RequestContext& context, const InitProducerIdRequest& requ
                                                                        : ErrorCode::kInvalidRequest;
 }
 
-aio::Task<InitProducerIdResponse> handle(RequestContext& context, InitProducerIdRequest request) {
-  if (const ErrorCode error = check(context, request); error != ErrorCode::kNone) co_return refused(error);
+aio::Task<InitProducerIdResponse> handle_init_producer_id(RequestContext& context,
+                                                          InitProducerIdRequest request) {
+  if (const ErrorCode error = check_producer(context, request); error != ErrorCode::kNone)
+    co_return no_producer_id(error);
   const ProducerIds::Answer fresh = co_await context.services.producer_ids->next(context.reactor);
-  if (fresh.error != ErrorCode::kNone) co_return refused(fresh.error);
+  if (fresh.error != ErrorCode::kNone) co_return no_producer_id(fresh.error);
   if (!request.transactional_id) {
     InitProducerIdResponse response;
     response.producer_id = fresh.producer_id;
@@ -59,14 +61,14 @@ aio::Task<InitProducerIdResponse> handle(RequestContext& context, InitProducerId
   auto response = co_await context.services.transactions->ask(
       context.reactor, group_caller(context),
       coordinator::InitProducer{std::move(request), kafka::ProducerId(fresh.producer_id)});
-  response.error_code = known_to_client(context, kFirstVersionWithFencing, response.error_code);
+  response.error_code = known_to_client(context, kFirstInitWithFencing, response.error_code);
   co_return response;
 }
 
 }  // namespace
 
 extern const Handler init_producer_id_handler =
-    make_handler<InitProducerIdRequest, InitProducerIdResponse, handle>(InitProducerIdRequest::kLowestVersion,
-                                                                        kHighestVersion);
+    make_handler<InitProducerIdRequest, InitProducerIdResponse, handle_init_producer_id>(
+        InitProducerIdRequest::kLowestVersion, kHighestVersion);
 
 }  // namespace penstock::handlers

@@ -12,7 +12,7 @@ using kafka::JoinGroupResponse;
 
 constexpr std::int16_t kFirstVersionWithNullProtocol = 7;
 
-aio::Task<JoinGroupResponse> handle(RequestContext& context, JoinGroupRequest request) {
+aio::Task<JoinGroupResponse> handle_join_group(RequestContext& context, JoinGroupRequest request) {
   if (auto refused = refuse_unless_member<JoinGroupResponse>(context, request.group_id))
     co_return std::move(*refused);
   auto response =
@@ -24,6 +24,7 @@ aio::Task<JoinGroupResponse> handle(RequestContext& context, JoinGroupRequest re
 
 }  // namespace
 
-extern const Handler join_group_handler = make_handler<JoinGroupRequest, JoinGroupResponse, handle>();
+extern const Handler join_group_handler =
+    make_handler<JoinGroupRequest, JoinGroupResponse, handle_join_group>();
 
 }  // namespace penstock::handlers

@@ -12,7 +12,7 @@ using kafka::LeaveGroupResponse;
 
 constexpr std::int16_t kFirstVersionWithMembers = 3;
 
-aio::Task<LeaveGroupResponse> handle(RequestContext& context, LeaveGroupRequest request) {
+aio::Task<LeaveGroupResponse> handle_leave_group(RequestContext& context, LeaveGroupRequest request) {
   if (auto refused = refuse_unless_member<LeaveGroupResponse>(context, request.group_id))
     co_return std::move(*refused);
   const bool is_single = context.api_version < kFirstVersionWithMembers;
@@ -34,6 +34,7 @@ aio::Task<LeaveGroupResponse> handle(RequestContext& context, LeaveGroupRequest 
 
 }  // namespace
 
-extern const Handler leave_group_handler = make_handler<LeaveGroupRequest, LeaveGroupResponse, handle>();
+extern const Handler leave_group_handler =
+    make_handler<LeaveGroupRequest, LeaveGroupResponse, handle_leave_group>();
 
 }  // namespace penstock::handlers

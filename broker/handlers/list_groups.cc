@@ -10,7 +10,7 @@ namespace {
 using kafka::ListGroupsRequest;
 using kafka::ListGroupsResponse;
 
-aio::Task<ListGroupsResponse> handle(RequestContext& context, ListGroupsRequest request) {
+aio::Task<ListGroupsResponse> handle_list_groups(RequestContext& context, ListGroupsRequest request) {
   auto response = co_await context.services.groups->list_groups(context.reactor, group_caller(context),
                                                                 std::move(request));
   if (has_cluster_right(context, security::Operation::kDescribe)) co_return response;
@@ -23,6 +23,7 @@ aio::Task<ListGroupsResponse> handle(RequestContext& context, ListGroupsRequest 
 
 }  // namespace
 
-extern const Handler list_groups_handler = make_handler<ListGroupsRequest, ListGroupsResponse, handle>();
+extern const Handler list_groups_handler =
+    make_handler<ListGroupsRequest, ListGroupsResponse, handle_list_groups>();
 
 }  // namespace penstock::handlers

@@ -23,7 +23,7 @@ using kafka::ListOffsetsResponse;
 using replication::Isolation;
 using replication::OffsetAnswer;
 using security::Operation;
-using Row = ListOffsetsResponse::ListOffsetsPartitionResponse;
+using OffsetRow = ListOffsetsResponse::ListOffsetsPartitionResponse;
 
 // Followers, and the debugging consumer (-2), may look past the high watermark.
 constexpr std::int32_t kConsumer = -1;
@@ -31,7 +31,7 @@ constexpr std::int32_t kConsumer = -1;
 constexpr std::size_t kTimesMax = 1'000;
 constexpr std::int32_t kTimesMsMax = 1'000;
 
-struct Wanted {
+struct WantedOffset {
   std::size_t topic;
   std::size_t partition;
   std::int64_t timestamp;
@@ -114,7 +114,7 @@ class ListOffsets {
     auto& response = response_.topics.emplace_back();
     response.name = data.name;
     for (const auto& partition : data.partitions) {
-      Row& row = response.partitions.emplace_back();
+      OffsetRow& row = response.partitions.emplace_back();
       row.partition_index = partition.partition_index;
       ErrorCode error = is_allowed ? topic.error : ErrorCode::kTopicAuthorizationFailed;
       if (error != ErrorCode::kTopicAuthorizationFailed && !asked_offset(partition.timestamp)) {
@@ -143,8 +143,8 @@ class ListOffsets {
     }
   }
 
-  void fill(const Wanted& wanted, const OffsetAnswer& answer) {
-    Row& row = response_.topics[wanted.topic].partitions[wanted.partition];
+  void fill(const WantedOffset& wanted, const OffsetAnswer& answer) {
+    OffsetRow& row = response_.topics[wanted.topic].partitions[wanted.partition];
     ErrorCode error = answer.error;
     // Older clients do not know the error.
     if (error == ErrorCode::kOffsetNotAvailable && context_.api_version < 5) {
@@ -166,17 +166,18 @@ class ListOffsets {
   std::size_t times_asked_ = 0;
   ListOffsetsResponse response_;
   std::vector<replication::PartitionKey> keys_;
-  std::vector<Wanted> wanted_;  // One per key.
+  std::vector<WantedOffset> wanted_;  // One per key.
   std::vector<OffsetAnswer> answers_;
 };
 
-aio::Task<ListOffsetsResponse> handle(RequestContext& context, ListOffsetsRequest request) {
+aio::Task<ListOffsetsResponse> handle_list_offsets(RequestContext& context, ListOffsetsRequest request) {
   ListOffsets list(context, std::move(request));
   co_return co_await list.run();
 }
 
 }  // namespace
 
-extern const Handler list_offsets_handler = make_handler<ListOffsetsRequest, ListOffsetsResponse, handle>();
+extern const Handler list_offsets_handler =
+    make_handler<ListOffsetsRequest, ListOffsetsResponse, handle_list_offsets>();
 
 }  // namespace penstock::handlers

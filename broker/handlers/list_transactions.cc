@@ -10,7 +10,8 @@ namespace {
 using kafka::ListTransactionsRequest;
 using kafka::ListTransactionsResponse;
 
-aio::Task<ListTransactionsResponse> handle(RequestContext& context, ListTransactionsRequest request) {
+aio::Task<ListTransactionsResponse> handle_list_transactions(RequestContext& context,
+                                                             ListTransactionsRequest request) {
   const auto filter = coordinator::TransactionFilter::make(request);
   coordinator::ListTransactions asked;
   if (!filter) co_return coordinator::error_response(asked, kafka::ErrorCode::kInvalidRegularExpression);
@@ -29,6 +30,6 @@ aio::Task<ListTransactionsResponse> handle(RequestContext& context, ListTransact
 }  // namespace
 
 extern const Handler list_transactions_handler =
-    make_handler<ListTransactionsRequest, ListTransactionsResponse, handle>();
+    make_handler<ListTransactionsRequest, ListTransactionsResponse, handle_list_transactions>();
 
 }  // namespace penstock::handlers

@@ -37,7 +37,7 @@ std::optional<base::LogLevel> level_of(std::string_view name) {
 
 std::string_view name_of(base::LogLevel level) { return kLevelNames[static_cast<std::size_t>(level)]; }
 
-metadata::Refused check(const LoggerChange& change) {
+metadata::Refused check_logger_change(const LoggerChange& change) {
   if (change.operation != LoggerChange::kSet && change.operation != LoggerChange::kDelete)
     return {ErrorCode::kInvalidRequest, "Only SET and DELETE are allowed for the BROKER_LOGGER resource"};
   if (change.logger != kRoot && change.logger != kRequests &&
@@ -65,7 +65,7 @@ metadata::Refused check_loggers_node(std::int32_t node, const std::string& resou
 
 metadata::Refused check_logger_changes(const std::vector<LoggerChange>& changes) {
   for (auto change = changes.begin(); change != changes.end(); ++change) {
-    if (auto refused = check(*change)) return refused;
+    if (auto refused = check_logger_change(*change)) return refused;
     if (std::ranges::find(changes.begin(), change, change->logger, &LoggerChange::logger) != change)
       return {ErrorCode::kInvalidRequest, "Error due to duplicate config keys"};
   }

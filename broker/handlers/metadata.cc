@@ -21,11 +21,11 @@ using kafka::MetadataRequest;
 using kafka::MetadataResponse;
 using security::Operation;
 using security::ResourceKind;
-using ResponseTopic = MetadataResponse::MetadataResponseTopic;
+using MetadataTopic = MetadataResponse::MetadataResponseTopic;
 
-ResponseTopic describe(const RequestContext& context, const metadata::MetadataImage& image,
-                       const metadata::Topic& topic) {
-  ResponseTopic out;
+MetadataTopic describe_topic(const RequestContext& context, const metadata::MetadataImage& image,
+                             const metadata::Topic& topic) {
+  MetadataTopic out;
   out.name = topic.name;
   out.topic_id = topic.id;
   out.is_internal = coordinator::is_internal_topic(topic.name);
@@ -47,8 +47,8 @@ ResponseTopic describe(const RequestContext& context, const metadata::MetadataIm
   return out;
 }
 
-ResponseTopic refused(std::optional<std::string> name, base::Uuid id, ErrorCode error) {
-  ResponseTopic out;
+MetadataTopic no_metadata(std::optional<std::string> name, base::Uuid id, ErrorCode error) {
+  MetadataTopic out;
   out.error_code = static_cast<std::int16_t>(error);
   out.name = std::move(name);
   out.topic_id = id;
@@ -58,18 +58,18 @@ ResponseTopic refused(std::optional<std::string> name, base::Uuid id, ErrorCode 
 void add_all_topics(const RequestContext& context, const metadata::MetadataImage& image,
                     MetadataResponse& response) {
   for (const auto& topic : image.topics()) {
-    if (sees_topic(context, topic->name)) response.topics.push_back(describe(context, image, *topic));
+    if (sees_topic(context, topic->name)) response.topics.push_back(describe_topic(context, image, *topic));
   }
 }
 
-ResponseTopic answer_by_id(const RequestContext& context, const metadata::MetadataImage& image,
+MetadataTopic answer_by_id(const RequestContext& context, const metadata::MetadataImage& image,
                            const base::Uuid& id) {
   const auto topic = image.topic(id);
-  if (topic == nullptr) return refused(std::nullopt, id, ErrorCode::kUnknownTopicId);
+  if (topic == nullptr) return no_metadata(std::nullopt, id, ErrorCode::kUnknownTopicId);
   if (!may_on_topic(context, Operation::kDescribe, topic->name)) {
-    return refused(std::nullopt, id, ErrorCode::kTopicAuthorizationFailed);
+    return no_metadata(std::nullopt, id, ErrorCode::kTopicAuthorizationFailed);
   }
-  return describe(context, image, *topic);
+  return describe_topic(context, image, *topic);
 }
 
 void add_brokers(const RequestContext& context, const metadata::MetadataImage& image,
@@ -92,7 +92,7 @@ void add_brokers(const RequestContext& context, const metadata::MetadataImage& i
 void add_operations(const RequestContext& context, const MetadataRequest& request,
                     MetadataResponse& response) {
   if (request.include_topic_authorized_operations) {
-    for (ResponseTopic& topic : response.topics) {
+    for (MetadataTopic& topic : response.topics) {
       if (topic.name && topic.error_code != kafka::to_wire(ErrorCode::kTopicAuthorizationFailed)) {
         topic.topic_authorized_operations = authorized_operations(context, ResourceKind::kTopic, *topic.name);
       }
@@ -123,12 +123,12 @@ void keep_what_counts(std::vector<MetadataRequest::MetadataRequestTopic>& topics
   keep_once(topics, [](const auto& wanted) { return std::pair(wanted.name, wanted.topic_id); });
 }
 
-aio::Task<MetadataResponse> handle(RequestContext& context, MetadataRequest request) {
+aio::Task<MetadataResponse> handle_metadata(RequestContext& context, MetadataRequest request) {
   const metadata::ImagePtr image = context.services.images->current();
   MetadataResponse response;
   if (context.api_version < kFirstVersionWithIds && asks_by_id(request)) {
     for (const auto& wanted : *request.topics)
-      response.topics.push_back(refused(wanted.name.value_or(""), {}, ErrorCode::kInvalidRequest));
+      response.topics.push_back(no_metadata(wanted.name.value_or(""), {}, ErrorCode::kInvalidRequest));
     co_return response;
   }
   // In version 0 an empty list asks for everything; later a null one does.
@@ -145,9 +145,9 @@ aio::Task<MetadataResponse> handle(RequestContext& context, MetadataRequest requ
       }
       const auto topic = image->topic(*wanted.name);
       if (!may_on_topic(context, Operation::kDescribe, *wanted.name)) {
-        response.topics.push_back(refused(wanted.name, {}, ErrorCode::kTopicAuthorizationFailed));
+        response.topics.push_back(no_metadata(wanted.name, {}, ErrorCode::kTopicAuthorizationFailed));
       } else if (topic != nullptr) {
-        response.topics.push_back(describe(context, *image, *topic));
+        response.topics.push_back(describe_topic(context, *image, *topic));
       } else {
         missing.push_back(*wanted.name);
       }
@@ -156,7 +156,7 @@ aio::Task<MetadataResponse> handle(RequestContext& context, MetadataRequest requ
   const bool may_create =
       request.allow_auto_topic_creation && context.services.handler_config->auto_create_topics();
   for (auto& [name, error] : co_await answer_missing_topics(context, std::move(missing), may_create)) {
-    response.topics.push_back(refused(name, {}, error));
+    response.topics.push_back(no_metadata(name, {}, error));
   }
   add_brokers(context, *image, response);
   add_operations(context, request, response);
@@ -165,6 +165,6 @@ aio::Task<MetadataResponse> handle(RequestContext& context, MetadataRequest requ
 
 }  // namespace
 
-extern const Handler metadata_handler = make_handler<MetadataRequest, MetadataResponse, handle>();
+extern const Handler metadata_handler = make_handler<MetadataRequest, MetadataResponse, handle_metadata>();
 
 }  // namespace penstock::handlers

@@ -12,11 +12,11 @@ namespace {
 using kafka::OffsetCommitRequest;
 using kafka::OffsetCommitResponse;
 
-constexpr std::int16_t kFirstVersionWithTopicIds = 10;
+constexpr std::int16_t kFirstCommitWithTopicIds = 10;
 
-aio::Task<OffsetCommitResponse> handle(RequestContext& context, OffsetCommitRequest request) {
+aio::Task<OffsetCommitResponse> handle_offset_commit(RequestContext& context, OffsetCommitRequest request) {
   const auto group_error = check_group(context, security::Operation::kRead, request.group_id);
-  CommittedTopics topics(context, context.api_version >= kFirstVersionWithTopicIds, group_error, request);
+  CommittedTopics topics(context, context.api_version >= kFirstCommitWithTopicIds, group_error, request);
   if (request.topics.empty()) co_return std::move(topics).join({});
   co_return std::move(topics).join(
       co_await context.services.groups->ask(context.reactor, group_caller(context), std::move(request)));
@@ -25,6 +25,6 @@ aio::Task<OffsetCommitResponse> handle(RequestContext& context, OffsetCommitRequ
 }  // namespace
 
 extern const Handler offset_commit_handler =
-    make_handler<OffsetCommitRequest, OffsetCommitResponse, handle>();
+    make_handler<OffsetCommitRequest, OffsetCommitResponse, handle_offset_commit>();
 
 }  // namespace penstock::handlers

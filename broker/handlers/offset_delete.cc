@@ -13,13 +13,13 @@ using kafka::ErrorCode;
 using kafka::OffsetDeleteRequest;
 using kafka::OffsetDeleteResponse;
 
-ErrorCode check_topic(const RequestContext& context, const metadata::MetadataImage& image,
-                      const std::string& name) {
+ErrorCode check_topic_of_offsets(const RequestContext& context, const metadata::MetadataImage& image,
+                                 const std::string& name) {
   if (!may_on_topic(context, security::Operation::kRead, name)) return ErrorCode::kTopicAuthorizationFailed;
   return image.topic(name) == nullptr ? ErrorCode::kUnknownTopicOrPartition : ErrorCode::kNone;
 }
 
-aio::Task<OffsetDeleteResponse> handle(RequestContext& context, OffsetDeleteRequest request) {
+aio::Task<OffsetDeleteResponse> handle_offset_delete(RequestContext& context, OffsetDeleteRequest request) {
   OffsetDeleteResponse refusals;
   if (const ErrorCode error = check_group(context, security::Operation::kDelete, request.group_id);
       error != ErrorCode::kNone) {
@@ -28,7 +28,7 @@ aio::Task<OffsetDeleteResponse> handle(RequestContext& context, OffsetDeleteRequ
   }
   const metadata::ImagePtr image = context.services.images->current();
   std::erase_if(request.topics, [&](const OffsetDeleteRequest::OffsetDeleteRequestTopic& topic) {
-    const ErrorCode error = check_topic(context, *image, topic.name);
+    const ErrorCode error = check_topic_of_offsets(context, *image, topic.name);
     if (error == ErrorCode::kNone) return false;
     auto& answered = refusals.topics.emplace_back();
     answered.name = topic.name;
@@ -49,6 +49,6 @@ aio::Task<OffsetDeleteResponse> handle(RequestContext& context, OffsetDeleteRequ
 }  // namespace
 
 extern const Handler offset_delete_handler =
-    make_handler<OffsetDeleteRequest, OffsetDeleteResponse, handle>();
+    make_handler<OffsetDeleteRequest, OffsetDeleteResponse, handle_offset_delete>();
 
 }  // namespace penstock::handlers

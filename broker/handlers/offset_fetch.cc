@@ -22,7 +22,7 @@ using Topic = OffsetFetchRequest::OffsetFetchRequestTopics;
 
 constexpr std::int16_t kFirstVersionWithGroupError = 2;
 constexpr std::int16_t kFirstVersionWithGroups = 8;
-constexpr std::int16_t kFirstVersionWithTopicIds = 10;
+constexpr std::int16_t kFirstOffsetFetchWithTopicIds = 10;
 
 // More in one request than any cluster has.
 constexpr std::size_t kPartitionsMax = 1'000'000;
@@ -83,7 +83,7 @@ std::size_t partition_count(const std::vector<Group>& groups) {
   return count;
 }
 
-void refuse(const Topic& topic, ErrorCode error, GroupAnswer& answer) {
+void refuse_offsets(const Topic& topic, ErrorCode error, GroupAnswer& answer) {
   auto& answered = answer.topics.emplace_back();
   answered.name = topic.name;
   answered.topic_id = topic.topic_id;
@@ -101,7 +101,7 @@ GroupAnswer resolve_topics(const RequestContext& context, const metadata::Metada
                            Group& group) {
   GroupAnswer refusals;
   if (!group.topics) return refusals;
-  const bool has_ids = context.api_version >= kFirstVersionWithTopicIds;
+  const bool has_ids = context.api_version >= kFirstOffsetFetchWithTopicIds;
   std::erase_if(*group.topics, [&](Topic& topic) {
     ErrorCode error = ErrorCode::kNone;
     if (has_ids) {
@@ -112,7 +112,7 @@ GroupAnswer resolve_topics(const RequestContext& context, const metadata::Metada
     if (error == ErrorCode::kNone && !may_on_topic(context, security::Operation::kDescribe, topic.name))
       error = ErrorCode::kTopicAuthorizationFailed;
     if (error == ErrorCode::kNone) return false;
-    refuse(topic, error, refusals);
+    refuse_offsets(topic, error, refusals);
     return true;
   });
   return refusals;
@@ -120,7 +120,7 @@ GroupAnswer resolve_topics(const RequestContext& context, const metadata::Metada
 
 // When all offsets were asked for: leaves out topics that may not be seen or, by id, do not exist.
 void filter_topics(const RequestContext& context, const metadata::MetadataImage& image, GroupAnswer& answer) {
-  const bool has_ids = context.api_version >= kFirstVersionWithTopicIds;
+  const bool has_ids = context.api_version >= kFirstOffsetFetchWithTopicIds;
   std::erase_if(answer.topics, [&](auto& topic) {
     if (!sees_topic(context, topic.name)) return true;
     if (!has_ids) return false;
@@ -198,7 +198,7 @@ OffsetFetchResponse too_much(const OffsetFetchRequest& request, bool is_old) {
   return response;
 }
 
-aio::Task<OffsetFetchResponse> handle(RequestContext& context, OffsetFetchRequest request) {
+aio::Task<OffsetFetchResponse> handle_offset_fetch(RequestContext& context, OffsetFetchRequest request) {
   const bool is_old = context.api_version < kFirstVersionWithGroups;
   if (is_old) request.groups.push_back(group_of_old_request(request));
   name_once(request.groups);
@@ -210,7 +210,8 @@ aio::Task<OffsetFetchResponse> handle(RequestContext& context, OffsetFetchReques
     // Version 1 has no place for an error but the partitions.
     if (answer.error_code != 0 && context.api_version < kFirstVersionWithGroupError) {
       answer.topics.clear();
-      for (const Topic& topic : asked) refuse(topic, static_cast<ErrorCode>(answer.error_code), answer);
+      for (const Topic& topic : asked)
+        refuse_offsets(topic, static_cast<ErrorCode>(answer.error_code), answer);
     }
     co_return old_response(std::move(answer));
   }
@@ -224,6 +225,7 @@ aio::Task<OffsetFetchResponse> handle(RequestContext& context, OffsetFetchReques
 
 }  // namespace
 
-extern const Handler offset_fetch_handler = make_handler<OffsetFetchRequest, OffsetFetchResponse, handle>();
+extern const Handler offset_fetch_handler =
+    make_handler<OffsetFetchRequest, OffsetFetchResponse, handle_offset_fetch>();
 
 }  // namespace penstock::handlers

@@ -15,9 +15,9 @@ using kafka::ErrorCode;
 using kafka::OffsetForLeaderEpochRequest;
 using kafka::OffsetForLeaderEpochResponse;
 using security::Operation;
-using Row = OffsetForLeaderEpochResponse::EpochEndOffset;
+using EpochRow = OffsetForLeaderEpochResponse::EpochEndOffset;
 
-struct Wanted {
+struct WantedEpoch {
   std::size_t topic;
   std::size_t partition;
   kafka::LeaderEpoch epoch;
@@ -29,17 +29,18 @@ struct Answer {
   storage::EpochEndOffset end;
 };
 
-Answer look_up(const replication::Partition& partition, const Wanted& wanted) {
+Answer look_up(const replication::Partition& partition, const WantedEpoch& wanted) {
   Answer answer{.error = partition.check_leader(wanted.current_leader_epoch)};
   if (answer.error == ErrorCode::kNone) answer.end = partition.end_of_epoch(wanted.epoch);
   return answer;
 }
 
-aio::Task<OffsetForLeaderEpochResponse> handle(RequestContext& context, OffsetForLeaderEpochRequest request) {
+aio::Task<OffsetForLeaderEpochResponse> handle_offset_for_leader_epoch(RequestContext& context,
+                                                                       OffsetForLeaderEpochRequest request) {
   const metadata::ImagePtr image = context.services.images->current();
   OffsetForLeaderEpochResponse response;
   std::vector<replication::PartitionKey> keys;
-  std::vector<Wanted> wanted;
+  std::vector<WantedEpoch> wanted;
   for (const auto& data : request.topics) {
     const TopicLookup topic = look_up_topic(*image, data.topic, {}, false);
     // Another broker's follower asks too.
@@ -48,7 +49,7 @@ aio::Task<OffsetForLeaderEpochResponse> handle(RequestContext& context, OffsetFo
     auto& result = response.topics.emplace_back();
     result.topic = data.topic;
     for (const auto& partition : data.partitions) {
-      Row& row = result.partitions.emplace_back();
+      EpochRow& row = result.partitions.emplace_back();
       row.partition = partition.partition;
       ErrorCode error = is_allowed ? topic.error : ErrorCode::kTopicAuthorizationFailed;
       PartitionLookup found;
@@ -71,7 +72,7 @@ aio::Task<OffsetForLeaderEpochResponse> handle(RequestContext& context, OffsetFo
   };
   co_await replication::visit_partitions(*context.services.replicas, context.reactor, keys, visit);
   for (std::size_t i = 0; i < answers.size(); ++i) {
-    Row& row = response.topics[wanted[i].topic].partitions[wanted[i].partition];
+    EpochRow& row = response.topics[wanted[i].topic].partitions[wanted[i].partition];
     row.error_code = kafka::to_wire(answers[i].error);
     row.leader_epoch = answers[i].end.epoch.value();
     row.end_offset = answers[i].end.end_offset.value();
@@ -82,6 +83,6 @@ aio::Task<OffsetForLeaderEpochResponse> handle(RequestContext& context, OffsetFo
 }  // namespace
 
 extern const Handler offset_for_leader_epoch_handler =
-    make_handler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse, handle>();
+    make_handler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse, handle_offset_for_leader_epoch>();
 
 }  // namespace penstock::handlers

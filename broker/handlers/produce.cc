@@ -5,10 +5,10 @@
 // it.
 #include <algorithm>
 
-#include "base/log.h"
 #include "base/metrics.h"
 #include "broker/coordinator/runtime/internal_topics.h"
 #include "broker/handlers/access.h"
+#include "broker/handlers/logger.h"
 #include "broker/handlers/partition_lookup.h"
 #include "broker/handlers/topic_tally.h"
 #include "broker/handlers/topic_view.h"
@@ -29,15 +29,16 @@ using replication::AppendOutcome;
 using security::Operation;
 using PartitionResponse = ProduceResponse::PartitionProduceResponse;
 
-constexpr base::Logger log("handlers");
-base::CounterArray errors("penstock_produce_errors_total",
-                          "Partitions of Produce requests that got an error.", "error",
-                          [](std::size_t code) { return kafka::error_name(static_cast<ErrorCode>(code)); });
-constexpr std::int16_t kFirstVersionWithTopicIds = 13;
+base::CounterArray produce_errors("penstock_produce_errors_total",
+                                  "Partitions of Produce requests that got an error.", "error",
+                                  [](std::size_t code) {
+                                    return kafka::error_name(static_cast<ErrorCode>(code));
+                                  });
+constexpr std::int16_t kFirstProduceWithTopicIds = 13;
 // The one client that may write to internal topics, as in Kafka.
 constexpr std::string_view kAdminClient = "__admin_client";
 // About what a partition takes while its records are replicated.
-constexpr std::size_t kPartitionCostBytes = 800;
+constexpr std::size_t kProducedPartitionCostBytes = 800;
 
 bool has_transactional_records(const ProduceRequest& request) {
   return std::ranges::any_of(request.topic_data, [](const auto& topic) {
@@ -61,7 +62,7 @@ class Produce {
       response_ = {};
       refuse_all(ErrorCode::kInvalidProducerIdMapping);
     } else {
-      const base::MemoryCharge charge(context_.services.memory, rows_.size() * kPartitionCostBytes);
+      const base::MemoryCharge charge(context_.services.memory, rows_.size() * kProducedPartitionCostBytes);
       const std::vector<AppendOutcome> outcomes =
           co_await context_.services.replicas->produce(context_.reactor, std::move(batch_));
       for (std::size_t i = 0; i < outcomes.size(); ++i) fill(rows_[i], outcomes[i]);
@@ -104,7 +105,7 @@ class Produce {
   }
 
   void prepare_topic(const ProduceRequest::TopicProduceData& data) {
-    const bool is_by_id = context_.api_version >= kFirstVersionWithTopicIds;
+    const bool is_by_id = context_.api_version >= kFirstProduceWithTopicIds;
     const TopicLookup topic = look_up_topic(*image_, data.name, data.topic_id, is_by_id);
     const std::string_view name = topic.topic ? std::string_view(topic.topic->name) : data.name;
     ErrorCode error = topic.error;
@@ -194,7 +195,7 @@ class Produce {
     for (const auto& topic : response_.responses) {
       for (const PartitionResponse& row : topic.partition_responses) {
         if (row.error_code == 0) continue;
-        errors.add(static_cast<std::size_t>(row.error_code));
+        produce_errors.add(static_cast<std::size_t>(row.error_code));
         if (context_.trace != nullptr) context_.trace->note_error(static_cast<ErrorCode>(row.error_code));
       }
     }
@@ -244,7 +245,7 @@ class Produce {
   bool has_several_producers_ = false;
 };
 
-aio::Task<Reply> handle(RequestContext& context, base::ByteSpan body) {
+aio::Task<Reply> handle_produce(RequestContext& context, base::ByteSpan body) {
   base::ByteReader reader(body);
   auto request = kafka::decode<ProduceRequest>(reader, context.api_version);
   if (!request) co_return malformed_reply(context, request.error());
@@ -258,6 +259,6 @@ extern const Handler produce_handler{.key = kafka::ApiKey::kProduce,
                                      .lowest_version = ProduceRequest::kLowestVersion,
                                      .highest_version = ProduceRequest::kHighestVersion,
                                      .is_pipelined = true,
-                                     .handle = &handle};
+                                     .handle = &handle_produce};
 
 }  // namespace penstock::handlers

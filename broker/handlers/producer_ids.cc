@@ -1,14 +1,12 @@
 #include "broker/handlers/producer_ids.h"
 
 #include "base/aio/cross_reactor.h"
-#include "base/log.h"
+#include "broker/handlers/logger.h"
 #include "broker/metadata/controller_api.h"
 
 namespace penstock::handlers {
 
-namespace {
-constexpr base::Logger log("handlers");
-}
+namespace {}
 
 using kafka::ErrorCode;
 

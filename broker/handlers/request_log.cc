@@ -20,7 +20,7 @@ std::string field(std::string_view key, std::string_view name) {
   return fmt::format(" {}={}", key, base::quoted_name(name.substr(0, kNameBytesMax)));
 }
 
-std::string_view key_of(security::ResourceKind kind) {
+std::string_view field_of_kind(security::ResourceKind kind) {
   if (kind == security::ResourceKind::kTopic) return "topic";
   if (kind == security::ResourceKind::kGroup) return "group";
   return kind == security::ResourceKind::kTransactionalId ? "transactional_id" : "";
@@ -31,8 +31,8 @@ std::string_view key_of(security::ResourceKind kind) {
 void RequestTrace::note(security::ResourceKind kind, std::string_view name) {
   const bool is_awaited = kind == security::ResourceKind::kTopic && awaited_topic_ == name;
   if (is_awaited) awaited_topic_.reset();
-  if (key_of(kind).empty() || (has_more_names_ && !is_awaited)) return;
-  std::string text = field(key_of(kind), name);
+  if (field_of_kind(kind).empty() || (has_more_names_ && !is_awaited)) return;
+  std::string text = field(field_of_kind(kind), name);
   if (std::ranges::find(names_, text) != names_.end()) return;
   if (names_.size() < kNamesMax || is_awaited) {
     names_.push_back(std::move(text));

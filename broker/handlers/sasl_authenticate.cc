@@ -8,7 +8,8 @@ namespace penstock::handlers {
 
 namespace {
 
-aio::Task<kafka::SaslAuthenticateResponse> handle(RequestContext&, kafka::SaslAuthenticateRequest) {
+aio::Task<kafka::SaslAuthenticateResponse> handle_sasl_authenticate(RequestContext&,
+                                                                    kafka::SaslAuthenticateRequest) {
   co_return kafka::SaslAuthenticateResponse{
       .error_code = kafka::to_wire(kafka::ErrorCode::kIllegalSaslState),
       .error_message = "SaslAuthenticate request received after successful authentication"};
@@ -16,7 +17,8 @@ aio::Task<kafka::SaslAuthenticateResponse> handle(RequestContext&, kafka::SaslAu
 
 }  // namespace
 
-extern const Handler sasl_authenticate_handler = on_both_listeners(
-    make_handler<kafka::SaslAuthenticateRequest, kafka::SaslAuthenticateResponse, handle>());
+extern const Handler sasl_authenticate_handler =
+    on_both_listeners(make_handler<kafka::SaslAuthenticateRequest, kafka::SaslAuthenticateResponse,
+                                   handle_sasl_authenticate>());
 
 }  // namespace penstock::handlers

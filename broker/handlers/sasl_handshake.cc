@@ -8,13 +8,13 @@ namespace penstock::handlers {
 
 namespace {
 
-aio::Task<kafka::SaslHandshakeResponse> handle(RequestContext&, kafka::SaslHandshakeRequest) {
+aio::Task<kafka::SaslHandshakeResponse> handle_sasl_handshake(RequestContext&, kafka::SaslHandshakeRequest) {
   co_return kafka::SaslHandshakeResponse{.error_code = kafka::to_wire(kafka::ErrorCode::kIllegalSaslState)};
 }
 
 }  // namespace
 
-extern const Handler sasl_handshake_handler =
-    on_both_listeners(make_handler<kafka::SaslHandshakeRequest, kafka::SaslHandshakeResponse, handle>());
+extern const Handler sasl_handshake_handler = on_both_listeners(
+    make_handler<kafka::SaslHandshakeRequest, kafka::SaslHandshakeResponse, handle_sasl_handshake>());
 
 }  // namespace penstock::handlers

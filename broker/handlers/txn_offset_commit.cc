@@ -21,7 +21,7 @@ using kafka::ErrorCode;
 using kafka::TxnOffsetCommitRequest;
 using kafka::TxnOffsetCommitResponse;
 
-constexpr std::int16_t kFirstVersionWithTopicIds = 6;
+constexpr std::int16_t kFirstTxnCommitWithTopicIds = 6;
 // Clients of transactions version 2 do not add the group to the transaction themselves.
 constexpr std::int16_t kFirstVersionThatAdds = 5;
 constexpr std::int16_t kFirstVersionWithAbortable = 4;
@@ -36,7 +36,7 @@ ErrorCode check_access(const RequestContext& context, const TxnOffsetCommitReque
 
 // What the transaction's coordinator has answered, as the client is to hear it from the group's: it asks here
 // again, where an error about the one would have it look for the other.
-ErrorCode answer_of(ErrorCode error, std::int16_t version) {
+ErrorCode commit_error_for(ErrorCode error, std::int16_t version) {
   switch (error) {
     case ErrorCode::kNetworkException:
     case ErrorCode::kCoordinatorNotAvailable:
@@ -57,7 +57,8 @@ ErrorCode answer_of(ErrorCode error, std::int16_t version) {
 }
 
 // The partition that holds the group's offsets; nullopt while there is no such topic.
-std::optional<replication::PartitionKey> key_of(const RequestContext& context, const std::string& group_id) {
+std::optional<replication::PartitionKey> offsets_partition_of(const RequestContext& context,
+                                                              const std::string& group_id) {
   const auto topic = context.services.images->current()->topic(coordinator::kOffsetsTopic);
   if (topic == nullptr || topic->partition_count() == 0) return std::nullopt;
   return replication::PartitionKey{
@@ -66,7 +67,7 @@ std::optional<replication::PartitionKey> key_of(const RequestContext& context, c
 
 aio::Task<TxnOffsetCommitResponse> commit(RequestContext& context, TxnOffsetCommitRequest request) {
   CommitInTransaction asked{.request = std::move(request), .producer = {}};
-  const auto key = key_of(context, asked.request.group_id);
+  const auto key = offsets_partition_of(context, asked.request.group_id);
   if (!key) co_return coordinator::error_response(asked, ErrorCode::kNotCoordinator);
   replication::Verification what{.transactional_id = asked.request.transactional_id,
                                  .producer_id = kafka::ProducerId(asked.request.producer_id),
@@ -75,7 +76,7 @@ aio::Task<TxnOffsetCommitResponse> commit(RequestContext& context, TxnOffsetComm
                                  .partitions = {}};
   const auto verified = co_await context.services.replicas->verify_transaction(context.reactor, *key, what);
   if (!verified)
-    co_return coordinator::error_response(asked, answer_of(verified.error(), context.api_version));
+    co_return coordinator::error_response(asked, commit_error_for(verified.error(), context.api_version));
   asked.producer = {.id = what.producer_id,
                     .epoch = what.producer_epoch,
                     .transaction_version = verified->version,
@@ -84,8 +85,9 @@ aio::Task<TxnOffsetCommitResponse> commit(RequestContext& context, TxnOffsetComm
   co_return co_await context.services.groups->ask(context.reactor, group_caller(context), std::move(asked));
 }
 
-aio::Task<TxnOffsetCommitResponse> handle(RequestContext& context, TxnOffsetCommitRequest request) {
-  CommittedTopics topics(context, context.api_version >= kFirstVersionWithTopicIds,
+aio::Task<TxnOffsetCommitResponse> handle_txn_offset_commit(RequestContext& context,
+                                                            TxnOffsetCommitRequest request) {
+  CommittedTopics topics(context, context.api_version >= kFirstTxnCommitWithTopicIds,
                          check_access(context, request), request);
   if (request.topics.empty()) co_return std::move(topics).join({});
   TxnOffsetCommitResponse response = std::move(topics).join(co_await commit(context, std::move(request)));
@@ -102,6 +104,6 @@ aio::Task<TxnOffsetCommitResponse> handle(RequestContext& context, TxnOffsetComm
 }  // namespace
 
 extern const Handler txn_offset_commit_handler =
-    make_handler<TxnOffsetCommitRequest, TxnOffsetCommitResponse, handle>();
+    make_handler<TxnOffsetCommitRequest, TxnOffsetCommitResponse, handle_txn_offset_commit>();
 
 }  // namespace penstock::handlers

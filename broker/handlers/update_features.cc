@@ -12,7 +12,8 @@ using kafka::UpdateFeaturesResponse;
 
 constexpr std::int8_t kSafeDowngrade = 2;
 
-aio::Task<UpdateFeaturesResponse> handle(RequestContext& context, UpdateFeaturesRequest request) {
+aio::Task<UpdateFeaturesResponse> handle_update_features(RequestContext& context,
+                                                         UpdateFeaturesRequest request) {
   if (!may_on_cluster(context, security::Operation::kAlter)) {
     co_return refuse_on_cluster(request);
   }
@@ -29,6 +30,6 @@ aio::Task<UpdateFeaturesResponse> handle(RequestContext& context, UpdateFeatures
 }  // namespace
 
 extern const Handler update_features_handler =
-    on_both_listeners(make_handler<UpdateFeaturesRequest, UpdateFeaturesResponse, handle>());
+    on_both_listeners(make_handler<UpdateFeaturesRequest, UpdateFeaturesResponse, handle_update_features>());
 
 }  // namespace penstock::handlers

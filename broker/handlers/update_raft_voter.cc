@@ -11,7 +11,8 @@ namespace {
 using kafka::UpdateRaftVoterRequest;
 using kafka::UpdateRaftVoterResponse;
 
-aio::Task<UpdateRaftVoterResponse> handle(RequestContext& context, UpdateRaftVoterRequest request) {
+aio::Task<UpdateRaftVoterResponse> handle_update_raft_voter(RequestContext& context,
+                                                            UpdateRaftVoterRequest request) {
   if (auto refused = refuse_unless_cluster_action<UpdateRaftVoterResponse>(context)) {
     co_return std::move(*refused);
   }
@@ -20,7 +21,7 @@ aio::Task<UpdateRaftVoterResponse> handle(RequestContext& context, UpdateRaftVot
 
 }  // namespace
 
-extern const Handler update_raft_voter_handler =
-    on_controller_listener(make_handler<UpdateRaftVoterRequest, UpdateRaftVoterResponse, handle>());
+extern const Handler update_raft_voter_handler = on_controller_listener(
+    make_handler<UpdateRaftVoterRequest, UpdateRaftVoterResponse, handle_update_raft_voter>());
 
 }  // namespace penstock::handlers

@@ -13,7 +13,7 @@ using kafka::ErrorCode;
 using kafka::WriteTxnMarkersRequest;
 using kafka::WriteTxnMarkersResponse;
 
-WriteTxnMarkersResponse refused(const WriteTxnMarkersRequest& request, ErrorCode error) {
+WriteTxnMarkersResponse no_markers(const WriteTxnMarkersRequest& request, ErrorCode error) {
   WriteTxnMarkersResponse response;
   for (const auto& marker : request.markers) {
     auto& answered = response.markers.emplace_back();
@@ -28,13 +28,14 @@ WriteTxnMarkersResponse refused(const WriteTxnMarkersRequest& request, ErrorCode
   return response;
 }
 
-aio::Task<WriteTxnMarkersResponse> handle(RequestContext& context, WriteTxnMarkersRequest request) {
+aio::Task<WriteTxnMarkersResponse> handle_write_txn_markers(RequestContext& context,
+                                                            WriteTxnMarkersRequest request) {
   // An administrator aborts what hangs. Only a coordinator commits, which is stricter than Kafka.
   const bool commits =
       std::ranges::any_of(request.markers, [](const auto& one) { return one.transaction_result; });
   if ((commits || !has_cluster_right(context, security::Operation::kAlter)) &&
       !may_on_cluster(context, security::Operation::kClusterAction))
-    co_return refused(request, ErrorCode::kClusterAuthorizationFailed);
+    co_return no_markers(request, ErrorCode::kClusterAuthorizationFailed);
   co_return co_await write_markers(context.services, context.reactor, std::move(request));
 }
 
@@ -42,6 +43,6 @@ aio::Task<WriteTxnMarkersResponse> handle(RequestContext& context, WriteTxnMarke
 
 // Each waits for followers, and a coordinator sends several at a time.
 extern const Handler write_txn_markers_handler =
-    pipelined(make_handler<WriteTxnMarkersRequest, WriteTxnMarkersResponse, handle>());
+    pipelined(make_handler<WriteTxnMarkersRequest, WriteTxnMarkersResponse, handle_write_txn_markers>());
 
 }  // namespace penstock::handlers

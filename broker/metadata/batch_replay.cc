@@ -11,7 +11,7 @@ namespace penstock::metadata {
 namespace {
 
 // Of the records in one batch.
-constexpr std::size_t kBatchBytesMax = 64 << 20;
+constexpr std::size_t kReplayedBatchBytesMax = 64 << 20;
 
 }  // namespace
 
@@ -22,7 +22,7 @@ base::Result<> visit_records(const kafka::RecordBatchView& batch,
     return base::fail(error.context(fmt::format("metadata {} at offset {}", what, offset)));
   };
   kafka::Decompressor decompressor;
-  const auto bytes = batch.records(decompressor, kBatchBytesMax);
+  const auto bytes = batch.records(decompressor, kReplayedBatchBytesMax);
   if (!bytes) return refuse("batch", batch.base_offset(), bytes.error());
   kafka::RecordCursor cursor(batch, *bytes);
   kafka::Record record;

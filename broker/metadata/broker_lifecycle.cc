@@ -15,7 +15,7 @@ using kafka::ErrorCode;
 
 namespace {
 
-constexpr base::Logger log("lifecycle");
+constexpr base::Logger lifecycle_log("lifecycle");
 // While it waits for the controller, a broker asks more often than its heartbeat interval.
 constexpr base::Duration kEagerInterval = base::milliseconds(50);
 // Between two tries of one that has served and is not taken back.
@@ -57,7 +57,7 @@ aio::Task<> BrokerLifecycle::run() {
       if (!done) {
         // Nobody waits to hear of it any more, and what is in the way may go: a feature, a copy, no
         // controller.
-        log.error("out of service, and tries again: {}", done.error().what());
+        lifecycle_log.error("out of service, and tries again: {}", done.error().what());
         refused_for = kRefusedInterval;
       }
     } else {
@@ -102,7 +102,7 @@ aio::Task<base::Result<>> BrokerLifecycle::register_once() {
     const kafka::BrokerEpoch last = std::exchange(epoch_, kafka::BrokerEpoch(response.broker_epoch));
     if (last != epoch_) is_fenced_ = true;
     registered_rack_ = rack;
-    log.info("registered as broker {} with epoch {}", options_.node.value(), epoch_);
+    lifecycle_log.info("registered as broker {} with epoch {}", options_.node.value(), epoch_);
     registered_.set(epoch_);
     co_return base::Result<>();
   }
@@ -120,7 +120,7 @@ aio::Task<base::Result<>> BrokerLifecycle::register_once() {
   if (error != ErrorCode::kDuplicateBrokerRegistration && options_.why_no_controller)
     why += ": " + options_.why_no_controller();
   if (is_over) co_return base::fail(base::Errc::kTimedOut, "no registration in time: " + why);
-  log.warn("not registered yet: {}", why);
+  lifecycle_log.warn("not registered yet: {}", why);
   is_wait_told_ = true;
   co_return base::Result<>();
 }
@@ -146,15 +146,16 @@ aio::Task<> BrokerLifecycle::beat() {
   if (error != ErrorCode::kNotController && error != ErrorCode::kRequestTimedOut)
     answered_at_ = reactor_.now();
   if (error == ErrorCode::kStaleBrokerEpoch || error == ErrorCode::kBrokerIdNotRegistered) {
-    log.warn("the controller does not know epoch {}: {}; registering again", epoch_,
-             kafka::error_name(error));
+    lifecycle_log.warn("the controller does not know epoch {}: {}; registering again", epoch_,
+                       kafka::error_name(error));
     epoch_ = kafka::kNoBrokerEpoch;
     is_fenced_ = true;
     started_at_ = reactor_.now();
     co_return;
   }
   if (error != ErrorCode::kNone) co_return;
-  if (is_fenced_ != response.is_fenced) log.info("broker {}", response.is_fenced ? "fenced" : "in service");
+  if (is_fenced_ != response.is_fenced)
+    lifecycle_log.info("broker {}", response.is_fenced ? "fenced" : "in service");
   is_fenced_ = response.is_fenced;
   should_shut_down_ = response.should_shut_down;
   if (!is_fenced_) unfenced_.set({});
@@ -171,7 +172,7 @@ aio::Task<bool> BrokerLifecycle::controlled_shutdown(base::Duration timeout) {
     if (reactor_.now() >= deadline || stopping_.is_cancelled()) co_return false;
     if (reactor_.now() >= answered_at_ + kSilenceMax) co_return false;
     if (options_.is_quorum_gone && options_.is_quorum_gone()) {
-      log.info("the controllers are gone: nobody is left who could take over");
+      lifecycle_log.info("the controllers are gone: nobody is left who could take over");
       co_return false;
     }
     (void)co_await aio::sleep_for(reactor_, kEagerInterval, stopping_.token());

@@ -14,7 +14,7 @@ namespace {
 
 constexpr base::Duration kDialTime = base::seconds(1);
 constexpr base::Duration kSuspectPause = base::milliseconds(30);
-constexpr base::Duration kPause = base::seconds(1);
+constexpr base::Duration kWatchPause = base::seconds(1);
 constexpr base::Duration kShortPause = base::milliseconds(10);
 
 std::optional<kafka::Endpoint> endpoint_of(const BrokerRegistration& broker, const std::string& listener) {
@@ -69,18 +69,18 @@ void BrokerWatch::on_image(const MetadataImage& image) {
 
 base::Duration BrokerWatch::note_loss(Watched& watched, base::MonoTime since) {
   tell(watched, Sign::kLost);
-  if (options_.reactor->now() >= since + kPause) {
+  if (options_.reactor->now() >= since + kWatchPause) {
     watched.short_lives = 0;
     return {};
   }
   // It takes connections and ends them: no reason to ask without end.
-  return std::min(kShortPause * (1U << std::min(watched.short_lives++, 7U)), kPause);
+  return std::min(kShortPause * (1U << std::min(watched.short_lives++, 7U)), kWatchPause);
 }
 
 base::Duration BrokerWatch::note_failure(Watched& watched, const base::Error& error) {
   if (!aio::is_refusal(error)) {
     watched.evidence.failed();
-    return kPause;
+    return kWatchPause;
   }
   const base::MonoTime now = options_.reactor->now();
   const bool is_proof = watched.evidence.refused(now);
@@ -89,7 +89,7 @@ base::Duration BrokerWatch::note_failure(Watched& watched, const base::Error& er
       !std::exchange(watched.is_told_absent, true)) {
     tell(watched, Sign::kAbsent);
   }
-  return watched.is_told_dead || watched.is_told_absent ? kPause : kSuspectPause;
+  return watched.is_told_dead || watched.is_told_absent ? kWatchPause : kSuspectPause;
 }
 
 aio::Task<> BrokerWatch::run(std::shared_ptr<Watched> watched) {

@@ -10,8 +10,8 @@ namespace penstock::metadata {
 
 namespace {
 
-constexpr base::Logger log("controller-registrar");
-constexpr base::Duration kPause = base::milliseconds(100);
+constexpr base::Logger registrar_log("controller-registrar");
+constexpr base::Duration kRegisterPause = base::milliseconds(100);
 
 }  // namespace
 
@@ -31,9 +31,10 @@ aio::Task<> ControllerRegistrar::run() {
     const auto error = static_cast<kafka::ErrorCode>(response.error_code);
     if (error != kafka::ErrorCode::kNone && error != kafka::ErrorCode::kNotController &&
         error != kafka::ErrorCode::kRequestTimedOut) {
-      log.warn("the active controller refuses this controller's registration: {}", kafka::error_name(error));
+      registrar_log.warn("the active controller refuses this controller's registration: {}",
+                         kafka::error_name(error));
     }
-    (void)co_await aio::sleep_for(reactor_, kPause, stopping_.token());
+    (void)co_await aio::sleep_for(reactor_, kRegisterPause, stopping_.token());
   }
   is_running_ = false;
 }

@@ -15,7 +15,7 @@ using kafka::ErrorCode;
 
 namespace {
 
-constexpr base::Logger log("controller-router");
+constexpr base::Logger router_log("controller-router");
 constexpr base::Duration kRetryPause = base::milliseconds(25);
 constexpr base::Duration kAdminPatience = base::seconds(30);
 constexpr base::Duration kPartitionsPatience = base::seconds(5);
@@ -93,12 +93,12 @@ aio::Task<std::optional<typename Request::Response>> ControllerRouter::ask_leade
   const auto link = kept;
   const auto connection = co_await link->connection(deadline);
   if (!connection) {
-    log.debug("controller {}: {}", leader, connection.error().what());
+    router_log.debug("controller {}: {}", leader, connection.error().what());
     co_return std::nullopt;
   }
   auto response = co_await (*connection)->call(request, deadline);
   if (response) co_return std::move(*response);
-  log.debug("controller {}: {}", leader, response.error().what());
+  router_log.debug("controller {}: {}", leader, response.error().what());
   if (response.error().code() == base::Errc::kUnsupported) {
     co_return refuse_all(request, ErrorCode::kUnsupportedVersion);
   }

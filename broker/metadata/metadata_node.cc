@@ -6,16 +6,15 @@
 
 #include "base/aio/cross_reactor.h"
 #include "base/aio/sleep.h"
-#include "base/log.h"
 #include "broker/metadata/batch_replay.h"
 #include "broker/metadata/features.h"
+#include "broker/metadata/logger.h"
 #include "broker/metadata/refusals.h"
 #include "broker/raft/snapshot.h"
 
 namespace penstock::metadata {
 namespace {
 
-constexpr base::Logger log("metadata");
 // Replayed before others on this reactor run: raft's own messages are among them.
 constexpr std::size_t kReadBytes = 256 << 10;
 // Of __cluster_metadata, as format writes it.

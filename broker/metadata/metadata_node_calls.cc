@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "base/aio/cross_reactor.h"
-#include "base/log.h"
 #include "base/metrics.h"
 #include "broker/metadata/features.h"
+#include "broker/metadata/logger.h"
 #include "broker/metadata/metadata_node.h"
 #include "broker/metadata/refusals.h"
 
@@ -13,7 +13,6 @@ namespace penstock::metadata {
 
 namespace {
 
-constexpr base::Logger log("metadata");
 constexpr std::size_t kPendingMax = 10'000;
 base::Counter unclean_elections(
     "kafka_controller_controllerstats_uncleanleaderelections_total",

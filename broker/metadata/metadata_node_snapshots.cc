@@ -2,18 +2,17 @@
 #include <utility>
 
 #include "base/aio/sleep.h"
-#include "base/log.h"
 #include "broker/metadata/batch_replay.h"
+#include "broker/metadata/logger.h"
 #include "broker/metadata/metadata_node.h"
 #include "broker/raft/snapshot.h"
 
 namespace penstock::metadata {
 namespace {
 
-constexpr base::Logger log("metadata");
 // Of one batch of a snapshot.
 constexpr std::size_t kBatchRecordsMax = 1024;
-constexpr std::size_t kBatchBytesMax = 1 << 20;
+constexpr std::size_t kSnapshotBatchBytesMax = 1 << 20;
 
 base::Result<> write_image(const MetadataImage& image, raft::SnapshotWriter& writer) {
   std::vector<base::Bytes> batch;
@@ -22,7 +21,7 @@ base::Result<> write_image(const MetadataImage& image, raft::SnapshotWriter& wri
     TRY_ASSIGN(auto encoded, encode_record(record));
     bytes += encoded.size();
     batch.push_back(std::move(encoded));
-    if (batch.size() < kBatchRecordsMax && bytes < kBatchBytesMax) return {};
+    if (batch.size() < kBatchRecordsMax && bytes < kSnapshotBatchBytesMax) return {};
     bytes = 0;
     return writer.add_batch(std::exchange(batch, {}));
   };

@@ -4,16 +4,10 @@
 
 #include <fmt/format.h>
 
-#include "base/log.h"
+#include "broker/metadata/logger.h"
 #include "broker/metadata/metadata_node.h"
 
 namespace penstock::metadata {
-
-namespace {
-
-constexpr base::Logger log("metadata");
-
-}  // namespace
 
 std::unique_ptr<BrokerWatch> MetadataNode::make_watch() {
   if (options_.transport == nullptr || !options_.config->fast_failover()) return nullptr;

@@ -4,23 +4,13 @@
 #include <set>
 
 #include "base/work.h"
+#include "broker/metadata/broker_ids.h"
 
 namespace penstock::metadata {
 namespace {
 
-using Ids = std::vector<std::int32_t>;
-
-bool contains(const Ids& ids, std::int32_t id) { return std::ranges::find(ids, id) != ids.end(); }
-
 bool contains_all(const Ids& ids, const Ids& wanted) {
   return std::ranges::all_of(wanted, [&](std::int32_t id) { return contains(ids, id); });
-}
-
-Ids without(const Ids& ids, const Ids& removed) {
-  Ids rest;
-  std::ranges::copy_if(ids, std::back_inserter(rest),
-                       [&](std::int32_t id) { return !contains(removed, id); });
-  return rest;
 }
 
 bool is_same_set(Ids a, Ids b) {

@@ -6,12 +6,10 @@
 
 #include <fmt/format.h>
 
+#include "broker/metadata/broker_ids.h"
+
 namespace penstock::metadata {
 namespace {
-
-bool contains(const std::vector<std::int32_t>& ids, std::int32_t id) {
-  return std::ranges::find(ids, id) != ids.end();
-}
 
 // Those of the partition that lack records and can get them.
 template <typename Visit>

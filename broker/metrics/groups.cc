@@ -14,7 +14,7 @@ namespace {
 
 using base::Family;
 
-const Family left_out(
+const Family groups_left_out(
     Family::kGauge, "penstock_metrics_left_out_offsets", "",
     "About how many committed offsets were not looked at, since this broker has more than 200,000.");
 
@@ -130,7 +130,7 @@ class GroupsPart final : public Part {
         co_await ask([&, now = control.now()]() -> auto& { return lag_.ask_times(now); });
     const base::Duration reuse = reuse_of(lag_.offset_count() + kTimeRows * times);
     base::Exposition out;
-    out.add_count(left_out, committed.left_out);
+    out.add_count(groups_left_out, committed.left_out);
     co_await sources_.aside([&, now = control.now(), wall_ms = control.wall_ms()] {
       lag_.finish(out, sources_.limits, now, wall_ms);
     });

@@ -24,7 +24,7 @@ using replication::PartitionKey;
 constexpr std::string_view kLabels = "topic,partition";
 constexpr std::size_t kPartitionsPerTurn = 2'000;
 
-struct Column {
+struct PartitionColumn {
   Family family;
   bool is_summed = true;  // Over the partitions that have no series of their own.
 };
@@ -42,7 +42,7 @@ enum ColumnId : std::uint8_t {
   kAtMinIsr,
   kColumnCount
 };
-const Column kColumns[kColumnCount] = {
+const PartitionColumn kPartitionColumns[kColumnCount] = {
     {{Family::kGauge, "kafka_log_log_size", kLabels, "Bytes of this replica."}},
     {{Family::kGauge, "kafka_topic_partition_current_offset", kLabels, "The high watermark."}, false},
     {{Family::kGauge, "kafka_topic_partition_oldest_offset", kLabels, "Where the log begins."}, false},
@@ -61,7 +61,7 @@ const Column kColumns[kColumnCount] = {
       "1 while it has just its min.insync.replicas."}}};
 const Family partition_count(Family::kGauge, "kafka_topic_partitions", "topic",
                              "How many partitions a topic has; told by who tells of the first.");
-const Family left_out(
+const Family partitions_left_out(
     Family::kGauge, "penstock_metrics_left_out_partitions", "",
     "Partitions of this node without series of their own (penstock.metrics.partitions.max).");
 
@@ -159,18 +159,19 @@ std::string text_of(std::vector<Row> rows, Limits limits) {
   write_topics(out, rows, limits.topics);
   const auto others = rows.begin() + static_cast<std::ptrdiff_t>(std::min(rows.size(), limits.partitions));
   std::partial_sort(rows.begin(), others, rows.end(), is_before);
-  out.add_count(left_out, rows.end() - others);
+  out.add_count(partitions_left_out, rows.end() - others);
   for (std::size_t i = 0; i < kColumnCount; ++i) {
     std::optional<std::int64_t> sum;
     for (auto row = rows.begin(); row != rows.end(); ++row) {
       if (row->values[i] == Row::kNone) continue;
       if (row < others) {
-        out.add_count(kColumns[i].family, row->values[i], {row->topic->name, std::to_string(row->partition)});
-      } else if (kColumns[i].is_summed) {
+        out.add_count(kPartitionColumns[i].family, row->values[i],
+                      {row->topic->name, std::to_string(row->partition)});
+      } else if (kPartitionColumns[i].is_summed) {
         sum = sum.value_or(0) + row->values[i];
       }
     }
-    if (sum) out.add_count(kColumns[i].family, *sum, {kOthers, kOthers});
+    if (sum) out.add_count(kPartitionColumns[i].family, *sum, {kOthers, kOthers});
   }
   return out.take();
 }

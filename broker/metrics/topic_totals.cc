@@ -13,11 +13,11 @@ using base::Family;
 using handlers::TopicTally;
 using handlers::TopicTraffic;
 
-struct Column {
+struct TopicColumn {
   Family family;
   std::int64_t TopicTraffic::* value;
 };
-const Column kColumns[] = {
+const TopicColumn kTopicColumns[] = {
     {{Family::kCounter, "kafka_server_brokertopicmetrics_bytesin_total", "topic",
       "Bytes of batches from producers."},
      &TopicTraffic::bytes_in},
@@ -44,7 +44,7 @@ const Column kColumns[] = {
      &TopicTraffic::failed_fetches}};
 
 void add_to(TopicTraffic& sum, const TopicTraffic& more) {
-  for (const Column& column : kColumns) sum.*column.value += more.*column.value;
+  for (const TopicColumn& column : kTopicColumns) sum.*column.value += more.*column.value;
 }
 
 class TopicsPart final : public Part {
@@ -124,7 +124,7 @@ void TopicTotals::write(base::Exposition& out, const metadata::MetadataImage& im
     return true;
   });
   if (others_) rows.emplace_back(kOthers, &*others_);
-  for (const Column& column : kColumns)
+  for (const TopicColumn& column : kTopicColumns)
     for (const auto& [name, traffic] : rows) out.add_count(column.family, traffic->*column.value, {name});
 }
 

@@ -3,12 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/log.h"
+#include "broker/net/logger.h"
 
 namespace penstock::net {
 
 namespace {
-constexpr base::Logger log("net");
 // How much one connection may read before others of its reactor have their turn.
 constexpr std::size_t kReadsPerTurnMax = 8;
 }  // namespace

@@ -6,13 +6,12 @@
 #include <utility>
 
 #include "base/aio/sleep.h"
-#include "base/log.h"
 #include "base/metrics.h"
+#include "broker/net/logger.h"
 
 namespace penstock::net {
 
 namespace {
-constexpr base::Logger log("net");
 base::Counter evicted("penstock_connections_evicted_total",
                       "Idle connections that were closed because there were too many.");
 constexpr auto kAcceptBackOff = base::milliseconds(100);

@@ -5,15 +5,13 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "broker/raft/log_damage.h"
+#include "broker/raft/logger.h"
 #include "broker/raft/snapshot.h"
 #include "broker/storage/log_files.h"
 
 namespace penstock::raft {
 namespace {
-
-constexpr base::Logger log("raft");
 
 base::Result<std::optional<OffsetAndEpoch>> read_acknowledged(base::Disk& disk, const std::string& path) {
   if (!disk.exists(path)) return std::nullopt;
@@ -50,19 +48,19 @@ base::Result<std::optional<OffsetAndEpoch>> note_loss(base::Disk& disk, const st
            (voter.key.directory.is_zero() || voter.key.directory == self.directory);
   };
   if (std::ranges::none_of(damage.voters, is_self)) {
-    log.warn("{}; what is lost is fetched anew", tell(damage));
+    logger.warn("{}; what is lost is fetched anew", tell(damage));
     return owed;
   }
   if (damage.voters.size() == 1) {
     if (damage.is_followed) return base::fail(why_not(damage, directory));
-    log.error("{}; the last records of the metadata are lost, and no other voter has them", tell(damage));
+    logger.error("{}; the last records of the metadata are lost, and no other voter has them", tell(damage));
     return owed;
   }
   const OffsetAndEpoch end = owed ? std::max(*owed, damage.end, std::less<>()) : damage.end;
   const std::string text = fmt::format(R"({{"offset":{},"epoch":{}}})", end.offset, end.epoch);
   TRY(base::write_file_atomically(disk, acknowledged_path(directory), base::as_bytes(text)));
-  log.error("{}; until what is lost, up to offset {}, was fetched anew this voter does not lead",
-            tell(damage), end.offset);
+  logger.error("{}; until what is lost, up to offset {}, was fetched anew this voter does not lead",
+               tell(damage), end.offset);
   return end;
 }
 
@@ -120,7 +118,7 @@ base::Result<std::optional<OffsetAndEpoch>> settle_damage(base::Disk& disk, cons
   TRY_ASSIGN(auto owed, read_acknowledged(disk, acknowledged_path(directory)));
   TRY_ASSIGN(auto damage, find_damage(disk, directory, newest));
   if (damage && damage->new_start) {
-    log.warn(
+    logger.warn(
         "{}; the newest snapshot has all that was there, and the log begins at its offset {} from now on",
         tell(*damage), damage->new_start->snapshot.offset);
     TRY(begin_anew(disk, directory, *damage->new_start));
@@ -131,7 +129,7 @@ base::Result<std::optional<OffsetAndEpoch>> settle_damage(base::Disk& disk, cons
   if (damage->is_lost) {
     TRY_ASSIGN(owed, note_loss(disk, directory, self, *damage, owed));
   } else {
-    log.warn("{}; the newest snapshot has all that was there", tell(*damage));
+    logger.warn("{}; the newest snapshot has all that was there", tell(*damage));
   }
   TRY(cut(disk, *damage));
   return owed;

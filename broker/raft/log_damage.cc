@@ -18,7 +18,7 @@ using base::Errc;
 using kafka::RecordBatchView;
 using storage::BatchScanner;
 
-constexpr std::string_view kSuffix = ".log";
+constexpr std::string_view kSegmentSuffix = ".log";
 // The least that a disk writes or leaves out.
 constexpr std::size_t kSectorBytes = 512;
 // Of a bad batch, to be looked at.
@@ -121,8 +121,8 @@ class Search {
     for (const auto& entry : entries) {
       if (const auto id = parse_snapshot_file_name(entry.name)) {
         if (!snapshot_ || *snapshot_ < *id) snapshot_ = *id;
-      } else if (entry.name.ends_with(kSuffix)) {
-        const std::string_view stem(entry.name.data(), entry.name.size() - kSuffix.size());
+      } else if (entry.name.ends_with(kSegmentSuffix)) {
+        const std::string_view stem(entry.name.data(), entry.name.size() - kSegmentSuffix.size());
         TRY_ASSIGN(const std::int64_t base, storage::parse_number(stem));
         segments_[Offset(base)] = directory_ + "/" + entry.name;
       }

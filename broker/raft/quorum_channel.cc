@@ -7,15 +7,14 @@
 #include "base/aio/counted_transport.h"
 #include "base/aio/refusal.h"
 #include "base/aio/sleep.h"
-#include "base/log.h"
 #include "base/metrics.h"
+#include "broker/raft/logger.h"
 #include "broker/raft/wire_voters.h"
 
 namespace penstock::raft {
 
 namespace {
 
-constexpr base::Logger log("raft");
 constexpr std::size_t kLearnedMax = 1024;
 constexpr std::size_t kLinksMax = 256;
 constexpr base::Duration kGoodbyeMax = base::milliseconds(500);
@@ -29,7 +28,7 @@ base::Counter requests("kafka_server_raftchannelmetrics_request_total",
 base::Counter responses("kafka_server_raftchannelmetrics_response_total",
                         "Answers from other nodes of the quorum.");
 
-kafka::Endpoint endpoint_of(const NodeEndpoint& at) { return {at.host, at.port}; }
+kafka::Endpoint address_of_node(const NodeEndpoint& at) { return {at.host, at.port}; }
 
 template <typename Ask>
 constexpr bool kIsAboutVoters = std::is_same_v<Ask, AddVoterAsk> || std::is_same_v<Ask, RemoveVoterAsk> ||
@@ -66,13 +65,13 @@ std::optional<NodeEndpoint> QuorumChannel::find(NodeId node) const {
 std::optional<kafka::Endpoint> QuorumChannel::address_of(NodeId node) {
   if (node != kafka::kNoNode) {
     const auto at = find(node);
-    return at ? std::optional(endpoint_of(*at)) : std::nullopt;
+    return at ? std::optional(address_of_node(*at)) : std::nullopt;
   }
   // Anybody: the bootstrap servers and the voters by turns.
   std::vector<kafka::Endpoint> candidates = options_.bootstrap;
   for (const Voter& voter : node_->voters()) {
     if (voter.key.id == node_->self().id) continue;
-    if (const auto at = find(voter.key.id)) candidates.push_back(endpoint_of(*at));
+    if (const auto at = find(voter.key.id)) candidates.push_back(address_of_node(*at));
   }
   for (const Endpoint& own : options_.identity.endpoints) {
     std::erase(candidates, kafka::Endpoint{own.host, own.port});
@@ -107,7 +106,7 @@ void QuorumChannel::note_connection(NodeId node, const kafka::Endpoint& at,
   if (node == kafka::kNoNode) {
     for (const Voter& voter : node_->voters()) {
       const auto listens = find(voter.key.id);
-      if (listens && endpoint_of(*listens) == at) node = voter.key.id;
+      if (listens && address_of_node(*listens) == at) node = voter.key.id;
     }
   }
   if (node == kafka::kNoNode) return;
@@ -158,14 +157,15 @@ aio::Task<> QuorumChannel::exchange(ReplicaKey to, Ask ask) {
       responses.add();
       heard = read_answer(ask, to.id, *response);
     } else {
-      log.debug("node {} at {}: {}", to.id, address->to_string(), response.error().what());
+      logger.debug("node {} at {}: {}", to.id, address->to_string(), response.error().what());
       // After silence the next question takes a new connection.
       link->drop(response.error());
     }
   } else {
-    log.debug("node {} at {}: {}", to.id, address->to_string(), connection.error().what());
+    logger.debug("node {} at {}: {}", to.id, address->to_string(), connection.error().what());
     // It may have moved: what the voter set says counts again.
-    if (const auto at = learned_.find(to.id); at != learned_.end() && endpoint_of(at->second) == *address) {
+    if (const auto at = learned_.find(to.id);
+        at != learned_.end() && address_of_node(at->second) == *address) {
       learned_.erase(at);
     }
   }

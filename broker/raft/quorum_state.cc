@@ -6,7 +6,7 @@
 namespace penstock::raft {
 namespace {
 
-constexpr std::string_view kFileName = "/quorum-state";
+constexpr std::string_view kStateFileName = "/quorum-state";
 
 }  // namespace
 
@@ -48,7 +48,7 @@ base::Result<ElectionState> parse_quorum_state(std::string_view text) {
 }
 
 base::Result<std::optional<ElectionState>> read_quorum_state(base::Disk& disk, const std::string& directory) {
-  const std::string path = directory + std::string(kFileName);
+  const std::string path = directory + std::string(kStateFileName);
   if (!disk.exists(path)) return std::nullopt;
   TRY_ASSIGN(const auto bytes, base::read_file(disk, path, 64 << 10));
   auto state = parse_quorum_state(base::as_text(bytes));
@@ -59,7 +59,7 @@ base::Result<std::optional<ElectionState>> read_quorum_state(base::Disk& disk, c
 base::Result<> write_quorum_state(base::Disk& disk, const std::string& directory,
                                   const ElectionState& state) {
   const std::string text = print_quorum_state(state);
-  return base::write_file_atomically(disk, directory + std::string(kFileName), base::as_bytes(text));
+  return base::write_file_atomically(disk, directory + std::string(kStateFileName), base::as_bytes(text));
 }
 
 }  // namespace penstock::raft

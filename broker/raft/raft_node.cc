@@ -6,15 +6,13 @@
 
 #include "base/aio/sleep.h"
 #include "base/assert.h"
-#include "base/log.h"
 #include "broker/raft/acknowledged.h"
+#include "broker/raft/logger.h"
 #include "broker/raft/quorum_state.h"
 #include "kafka/record_batch_builder.h"
 
 namespace penstock::raft {
 namespace {
-
-constexpr base::Logger log("raft");
 
 bool is_ask(const Message& message) {
   return std::visit(
@@ -55,7 +53,7 @@ base::Result<> RaftNode::load() {
   TRY_ASSIGN(core.is_copy, is_copy(*options_.disk, options_.directory, options_.identify));
   is_in_debt_ = core.acknowledged || core.is_copy;
   if (core.is_copy) {
-    log.warn(
+    logger.warn(
         "{} is a copy: unless it is the only voter, or nobody leads, it does not vote before it has caught "
         "up",
         options_.directory);
@@ -79,7 +77,7 @@ aio::Task<> RaftNode::stop() {
   options_.reactor->cancel(clean_timer_);
   drop_asks();
   co_await gate_.close();
-  if (auto closed = log_->close(); !closed) log.warn("close the metadata log: {}", closed.error().what());
+  if (auto closed = log_->close(); !closed) logger.warn("close the metadata log: {}", closed.error().what());
 }
 
 void RaftNode::resign() {
@@ -157,7 +155,7 @@ aio::Task<> RaftNode::forget_debt() {
   };
   const base::Result<> done = co_await aio::run_blocking(*options_.reactor, std::move(work));
   // The next start finds them again, and asks again.
-  if (!done) log.warn("{}", done.error().what());
+  if (!done) logger.warn("{}", done.error().what());
 }
 
 void RaftNode::pump() {
@@ -274,7 +272,8 @@ base::Result<> RaftNode::start_epoch(const StartEpoch& start) {
 
 base::Result<> RaftNode::write_voters(const WriteVoters& write) {
   if (!core_->is_leader() || core_->epoch() != write.epoch) return {};
-  log.info("voters of the metadata quorum from offset {} on: {}", log_->end_offset(), to_text(write.voters));
+  logger.info("voters of the metadata quorum from offset {} on: {}", log_->end_offset(),
+              to_text(write.voters));
   TRY_ASSIGN(const auto batch, voters_batch({.base_offset = log_->end_offset(),
                                              .epoch = write.epoch,
                                              .now_ms = options_.reactor->wall_ms()},
@@ -329,7 +328,7 @@ aio::Task<> RaftNode::run_reads() {
     auto records = co_await read_beside(wanted.ask.offset, wanted.bytes_max);
     if (is_stopped_) break;
     if (!records)
-      log.warn("read the metadata log for node {}: {}", wanted.ask.from.id, records.error().what());
+      logger.warn("read the metadata log for node {}: {}", wanted.ask.from.id, records.error().what());
     core_->records_read(options_.reactor->now(), wanted.ask, std::move(records).value_or(base::Bytes()));
     pump();
   }

@@ -3,14 +3,13 @@
 
 #include "base/aio/sleep.h"
 #include "base/assert.h"
-#include "base/log.h"
+#include "broker/raft/logger.h"
 #include "broker/raft/raft_node.h"
 #include "broker/raft/snapshot.h"
 
 namespace penstock::raft {
 namespace {
 
-constexpr base::Logger log("raft");
 // As Kafka's cleaner.
 constexpr base::Duration kCleaningInterval = base::seconds(60);
 
@@ -54,7 +53,7 @@ aio::Task<base::Result<bool>> RaftNode::write_snapshot(OffsetAndEpoch id, std::i
     co_return false;
   }
   log_->add_snapshot(id, {.size_bytes = *size, .last_timestamp_ms = last_timestamp_ms});
-  log.info("snapshot {} of {} bytes", snapshot_file_name(id), *size);
+  logger.info("snapshot {} of {} bytes", snapshot_file_name(id), *size);
   co_return true;
 }
 
@@ -75,7 +74,7 @@ aio::Task<> RaftNode::clean() {
     return {};
   };
   const auto done = co_await aio::run_blocking(*options_.reactor, std::move(run));
-  if (!done) log.error("clean the metadata log: {}", done.error().what());
+  if (!done) logger.error("clean the metadata log: {}", done.error().what());
   arm_cleaning();
 }
 
@@ -94,7 +93,7 @@ aio::Task<> RaftNode::send_piece(SendPiece piece) {
     } else {
       // Removed in this moment.
       answer.refusal = Refusal::kNoSnapshot;
-      if (!bytes) log.warn("{}", bytes.error().what());
+      if (!bytes) logger.warn("{}", bytes.error().what());
     }
   }
   if (!is_stopped_) send(piece.to, std::move(answer));
@@ -124,7 +123,7 @@ aio::Task<> RaftNode::run_piece_work() {
       if (download_ == nullptr) continue;
       auto drop = [file = std::move(download_)] { return file->discard(); };
       const auto dropped = co_await aio::run_blocking(*options_.reactor, std::move(drop));
-      if (!dropped) log.warn("{}", dropped.error().what());
+      if (!dropped) logger.warn("{}", dropped.error().what());
     }
   }
   is_piece_work_running_ = false;
@@ -142,7 +141,7 @@ aio::Task<base::Result<>> RaftNode::write_piece(TakePiece piece) {
     auto created = co_await aio::run_blocking(*options_.reactor, std::move(create));
     if (!created) co_return base::fail(created.error());
     download_ = std::make_unique<SnapshotFile>(std::move(*created));
-    log.info("fetching snapshot {} from the leader", snapshot_file_name(piece.snapshot));
+    logger.info("fetching snapshot {} from the leader", snapshot_file_name(piece.snapshot));
   }
   BASE_ASSERT(
       download_ != nullptr && download_->id() == piece.snapshot && download_->size_bytes() == piece.position,
@@ -176,10 +175,10 @@ aio::Task<base::Result<>> RaftNode::finish_download() {
   };
   auto found = co_await aio::run_blocking(*options_.reactor, std::move(finish));
   if (!found) {
-    log.error("what the leader sent as snapshot {}: {}", snapshot_file_name(id), found.error().what());
+    logger.error("what the leader sent as snapshot {}: {}", snapshot_file_name(id), found.error().what());
     co_return base::fail(found.error());
   }
-  log.info("fetched snapshot {} of {} bytes", snapshot_file_name(id), size);
+  logger.info("fetched snapshot {} of {} bytes", snapshot_file_name(id), size);
   if (id.offset < log_->start_offset()) {
     // Meanwhile the log begins behind it.
     auto remove = [disk = options_.disk, path = log_->snapshot_path(id)] { return disk->remove(path); };

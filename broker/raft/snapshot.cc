@@ -15,7 +15,7 @@
 namespace penstock::raft {
 namespace {
 
-constexpr std::string_view kSuffix = ".checkpoint";
+constexpr std::string_view kSnapshotSuffix = ".checkpoint";
 constexpr std::string_view kPart = ".part";
 constexpr std::string_view kDeleted = ".deleted";
 constexpr std::int64_t kBatchBytesMax = 64 << 20;
@@ -56,11 +56,12 @@ kafka::RecordBatchOptions batch_options(Offset base_offset, LeaderEpoch epoch, b
 }  // namespace
 
 std::string snapshot_file_name(const OffsetAndEpoch& id) {
-  return fmt::format("{:020}-{:010}{}", id.offset.value(), id.epoch.value(), kSuffix);
+  return fmt::format("{:020}-{:010}{}", id.offset.value(), id.epoch.value(), kSnapshotSuffix);
 }
 
 std::optional<OffsetAndEpoch> parse_snapshot_file_name(std::string_view name) {
-  if (name.size() != 31 + kSuffix.size() || !name.ends_with(kSuffix) || name[20] != '-') return std::nullopt;
+  if (name.size() != 31 + kSnapshotSuffix.size() || !name.ends_with(kSnapshotSuffix) || name[20] != '-')
+    return std::nullopt;
   std::int64_t offset = -1;
   std::int32_t epoch = -1;
   const auto [offset_end, offset_error] = std::from_chars(name.data(), name.data() + 20, offset);
@@ -73,12 +74,13 @@ std::optional<OffsetAndEpoch> parse_snapshot_file_name(std::string_view name) {
 }
 
 std::string snapshot_part_name(const OffsetAndEpoch& id, std::string_view purpose) {
-  return fmt::format("{:020}-{:010}-{}{}{}", id.offset.value(), id.epoch.value(), purpose, kSuffix, kPart);
+  return fmt::format("{:020}-{:010}-{}{}{}", id.offset.value(), id.epoch.value(), purpose, kSnapshotSuffix,
+                     kPart);
 }
 
 bool is_snapshot_litter(std::string_view name) {
-  return name.ends_with(std::string(kSuffix) + std::string(kPart)) ||
-         name.ends_with(std::string(kSuffix) + std::string(kDeleted));
+  return name.ends_with(std::string(kSnapshotSuffix) + std::string(kPart)) ||
+         name.ends_with(std::string(kSnapshotSuffix) + std::string(kDeleted));
 }
 
 SnapshotBuilder::SnapshotBuilder(Options options) : options_(std::move(options)) {}

@@ -2,13 +2,11 @@
 
 #include <fmt/format.h>
 
-#include "base/log.h"
+#include "broker/raft/logger.h"
 #include "broker/raft/snapshot.h"
 
 namespace penstock::raft {
 namespace {
-
-constexpr base::Logger log("raft");
 
 base::Result<SnapshotInfo> look_at(base::Disk& disk, const std::string& path) {
   SnapshotInfo info;
@@ -17,7 +15,7 @@ base::Result<SnapshotInfo> look_at(base::Disk& disk, const std::string& path) {
   if (const auto timestamp = read_snapshot_timestamp(disk, path)) {
     info.last_timestamp_ms = *timestamp;
   } else {
-    log.warn("{}; it is kept whatever its age", timestamp.error().what());
+    logger.warn("{}; it is kept whatever its age", timestamp.error().what());
   }
   return info;
 }
@@ -43,7 +41,7 @@ base::Result<SnapshotStore> SnapshotStore::recover(base::Disk& disk, const std::
                                   directory, log_start));
   }
   for (const std::string& path : unneeded) {
-    log.info("removing {}", path);
+    logger.info("removing {}", path);
     TRY(disk.remove(path));
   }
   return store;

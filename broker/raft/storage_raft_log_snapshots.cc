@@ -3,16 +3,11 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/log.h"
+#include "broker/raft/logger.h"
 #include "broker/raft/snapshot.h"
 #include "broker/raft/storage_raft_log.h"
 
 namespace penstock::raft {
-namespace {
-
-constexpr base::Logger log("raft");
-
-}  // namespace
 
 std::string StorageRaftLog::snapshot_path(const OffsetAndEpoch& id) const {
   return options_.directory + "/" + snapshot_file_name(id);
@@ -53,8 +48,8 @@ base::Result<std::vector<storage::BackgroundJob>> StorageRaftLog::clean(const Sn
     TRY(log_->increment_log_start_offset(oldest->offset));
     TRY(log_->apply_retention(now_ms));
     for (const auto& old : snapshots_.forget_before(*oldest)) {
-      log.info("snapshot {} is not needed any more; the metadata log begins at offset {}",
-               snapshot_file_name(old), oldest->offset);
+      logger.info("snapshot {} is not needed any more; the metadata log begins at offset {}",
+                  snapshot_file_name(old), oldest->offset);
       unneeded_.push_back(snapshot_path(old));
     }
   }

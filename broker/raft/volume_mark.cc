@@ -3,14 +3,14 @@
 namespace penstock::raft {
 namespace {
 
-constexpr std::string_view kFileName = "/volume";
+constexpr std::string_view kMarkFileName = "/volume";
 constexpr std::int64_t kMarkBytesMax = 4096;
 
 }  // namespace
 
 base::Result<bool> is_copy(base::Disk& disk, const std::string& directory, const Identify& identify) {
   if (!identify) return false;
-  const std::string path = directory + std::string(kFileName);
+  const std::string path = directory + std::string(kMarkFileName);
   if (disk.exists(path)) {
     TRY_ASSIGN(const auto content, base::read_file(disk, path, kMarkBytesMax));
     const std::string own = identify(path);
@@ -22,7 +22,7 @@ base::Result<bool> is_copy(base::Disk& disk, const std::string& directory, const
 }
 
 base::Result<> mark_volume(base::Disk& disk, const std::string& directory, const Identify& identify) {
-  const std::string path = directory + std::string(kFileName);
+  const std::string path = directory + std::string(kMarkFileName);
   // In place: with a rename it would be another file.
   TRY_ASSIGN(const auto file, disk.open(path, base::OpenMode::kTruncate));
   const std::string own = identify(path);

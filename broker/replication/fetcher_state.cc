@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>  // Ids in log lines.
 
-#include "base/log.h"
+#include "broker/replication/logger.h"
 #include "broker/replication/partition_set.h"
 
 namespace penstock::replication {
@@ -15,8 +15,6 @@ using kafka::FetchRequest;
 using kafka::Offset;
 
 namespace {
-
-constexpr base::Logger log("replication");
 
 // The first wait after a failure: a new leader that has not heard of its election yet has soon.
 constexpr base::Duration kBackoffMin = base::milliseconds(20);
@@ -94,7 +92,7 @@ void FetcherState::on_response(const kafka::FetchResponse& response, base::MonoT
                                std::int64_t wall_ms) {
   if (!session_.on_response(response)) {
     const auto error = static_cast<ErrorCode>(response.error_code);
-    log.debug("a fetch session ended: {}", kafka::error_name(error));
+    logger.debug("a fetch session ended: {}", kafka::error_name(error));
     const bool is_session_over = error == ErrorCode::kFetchSessionIdNotFound ||
                                  error == ErrorCode::kInvalidFetchSessionEpoch ||
                                  error == ErrorCode::kFetchSessionTopicIdError;
@@ -146,7 +144,7 @@ void FetcherState::take(const PartitionKey& key, const Answer& answer, base::Mon
       followed.is_out_of_range = true;
       break;
     default:
-      log.debug("{}: the leader answers {}", partition->name(), kafka::error_name(error));
+      logger.debug("{}: the leader answers {}", partition->name(), kafka::error_name(error));
       back_off(followed, now);
   }
 }
@@ -164,7 +162,7 @@ void FetcherState::take_records(Partition& partition, Followed& followed, const 
   const base::Result<> taken = partition.append_from_leader(data, wall_ms);
   if (!taken && taken.error().code() == base::Errc::kLimitExceeded) {
     // Too many files are open here. What the leader sent may be taken later.
-    log.warn("{}: {}", partition.name(), taken.error().what());
+    logger.warn("{}: {}", partition.name(), taken.error().what());
     return back_off(followed, now);
   }
   if (!taken) return refuse(partition, followed, taken.error(), now);
@@ -205,8 +203,8 @@ void FetcherState::refuse(const Partition& partition, Followed& followed, const 
                           base::MonoTime now) {
   back_off(followed, now);
   followed.has_stopped = ++followed.refusals >= kRefusalsMax;
-  log.error("{}: what the leader {} sent is refused: {}{}", partition.name(), partition.leader(),
-            error.what(), followed.has_stopped ? "; this replica stops until the next leader epoch" : "");
+  logger.error("{}: what the leader {} sent is refused: {}{}", partition.name(), partition.leader(),
+               error.what(), followed.has_stopped ? "; this replica stops until the next leader epoch" : "");
 }
 
 bool FetcherState::has_lookups() const {

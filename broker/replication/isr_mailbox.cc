@@ -4,7 +4,7 @@
 
 #include "base/aio/gate.h"
 #include "base/aio/sleep.h"
-#include "base/log.h"
+#include "broker/replication/logger.h"
 #include "broker/replication/partition_set.h"
 
 namespace penstock::replication {
@@ -12,8 +12,6 @@ namespace penstock::replication {
 using kafka::ErrorCode;
 
 namespace {
-
-constexpr base::Logger log("replication");
 
 // Between a try that decided nothing and the next, as in Kafka.
 constexpr base::Duration kRetryWait = base::milliseconds(50);
@@ -91,7 +89,7 @@ kafka::AlterPartitionRequest IsrMailbox::request_of(const Batch& batch) const {
 
 bool IsrMailbox::settle(Batch batch, const kafka::AlterPartitionResponse& response) {
   if (response.error_code != 0) {
-    log.debug("AlterPartition: {}", kafka::error_name(static_cast<ErrorCode>(response.error_code)));
+    logger.debug("AlterPartition: {}", kafka::error_name(static_cast<ErrorCode>(response.error_code)));
     return put_back(std::move(batch));
   }
   for (const auto& topic : response.topics) {

@@ -9,6 +9,7 @@
 #include "base/aio/sleep.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "broker/replication/background_steps.h"
 #include "broker/replication/io_pace.h"
 #include "broker/storage/cleaner/cleaning_run.h"
 
@@ -19,15 +20,7 @@ namespace {
 using base::Errc;
 using storage::CleaningRun;
 
-constexpr base::Logger log("cleaner");
-
-// One step on the blocking pool.
-constexpr std::int64_t kStepBytes = 1 << 20;
-// So many logs are remembered of one look at all of them.
-constexpr std::size_t kDueMax = 1000;
-constexpr base::Duration kFirstPause = base::seconds(60);
-constexpr base::Duration kPauseMax = base::seconds(86'400);
-constexpr base::Duration kPassingPause = base::seconds(1);
+constexpr base::Logger cleaner_log("cleaner");
 
 base::Counter runs("penstock_cleaner_runs_total", "Compacted logs that were cleaned.");
 base::Counter bytes_read("penstock_cleaner_read_bytes_total", "What the log cleaner has read.");
@@ -41,11 +34,6 @@ base::Gauge dirty_percent("penstock_cleaner_dirty_percent_max",
 bool is_candidate(Partition& partition) {
   storage::Log& of = partition.log();
   return of.config().is_compacted && of.segment_count() > 1 && !of.is_poisoned() && !of.is_truncating();
-}
-
-// The log has changed meanwhile, or is about to. Nothing is wrong with it.
-bool is_passing(const base::Error& error) {
-  return error.code() == Errc::kConflict || error.code() == Errc::kUnavailable;
 }
 
 }  // namespace
@@ -153,8 +141,8 @@ void LogCleaner::note_outcome(const PartitionKey& key, const base::Result<>& out
     failure.pause = is_full ? kFirstPause : std::clamp(2 * failure.pause, kFirstPause, kPauseMax);
     failure.retry_at = home_.now() + failure.pause;
     failures_total.add();
-    log.warn("{}; the log stays as it is, and grows; next try in {} s", outcome.error().what(),
-             std::chrono::duration_cast<std::chrono::seconds>(failure.pause).count());
+    cleaner_log.warn("{}; the log stays as it is, and grows; next try in {} s", outcome.error().what(),
+                     std::chrono::duration_cast<std::chrono::seconds>(failure.pause).count());
     if (outcome.error().code() == Errc::kCorrupt) hooks_.on_damage(key);
   }
   uncleanable.set(static_cast<std::int64_t>(failures_.size()));
@@ -260,8 +248,8 @@ aio::Task<base::Result<>> LogCleaner::run_cleaning(const Assignment& assignment,
   if (partition == nullptr) co_return gone();
   partition->log().set_cleaned_until(run.cleaned_until());
   runs.add();
-  log.info("{} is clean up to {}: {} bytes read, {} written", partition->name(), run.cleaned_until(),
-           run.stats().bytes_read, run.stats().bytes_written);
+  cleaner_log.info("{} is clean up to {}: {} bytes read, {} written", partition->name(), run.cleaned_until(),
+                   run.stats().bytes_read, run.stats().bytes_written);
   co_return base::Result<>{};
 }
 

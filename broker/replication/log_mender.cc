@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "broker/replication/background_steps.h"
 #include "broker/replication/io_pace.h"
 #include "broker/replication/shard.h"
 
@@ -13,8 +14,6 @@ namespace {
 
 using base::Errc;
 
-// One step on the blocking pool.
-constexpr std::int64_t kStepBytes = 1 << 20;
 constexpr double kBytesPerSecond = 32 << 20;
 // For others, who end with the broker when they find none.
 constexpr std::int64_t kRoomLeft = 256 << 20;

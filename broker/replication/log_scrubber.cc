@@ -10,6 +10,7 @@
 #include "base/aio/sleep.h"
 #include "base/log.h"
 #include "base/metrics.h"
+#include "broker/replication/background_steps.h"
 #include "broker/replication/io_pace.h"
 
 namespace penstock::replication {
@@ -20,19 +21,13 @@ using base::Errc;
 using storage::Damage;
 using storage::SegmentCheck;
 
-constexpr base::Logger log("scrubber");
+constexpr base::Logger scrubber_log("scrubber");
 
 constexpr std::string_view kCheckpointName = "/scrub-checkpoint";
-// One step on the blocking pool.
-constexpr std::int64_t kStepBytes = 1 << 20;
-// So many segments are remembered of one look at all of them, and that for so long.
-constexpr std::size_t kDueMax = 1000;
+// What one look at all segments has found is good for so long.
 constexpr base::Duration kLookPause = base::seconds(3600);
 // Slower than that a segment takes too long, during which it may change.
 constexpr double kBytesPerSecondMin = 8 << 20;
-constexpr base::Duration kFirstPause = base::seconds(60);
-constexpr base::Duration kPauseMax = base::seconds(86'400);
-constexpr base::Duration kPassingPause = base::seconds(1);
 constexpr std::size_t kStretchesNamedMax = 5;
 // Segments are due after half of the interval, all at once maybe, and read within this part of it.
 constexpr double kBusyPart = 0.4;
@@ -57,18 +52,16 @@ std::string describe(const std::vector<Damage>& damage) {
   return text;
 }
 
-// The log has changed meanwhile, or is about to; or too many files are open. Nothing is wrong with it.
-bool is_passing(const base::Error& error) {
-  return error.code() == Errc::kConflict || error.code() == Errc::kUnavailable ||
-         error.code() == Errc::kLimitExceeded;
-}
-
 std::unexpected<base::Error> gone() { return base::fail(Errc::kConflict, "the log has changed"); }
 
 std::optional<std::size_t> find_sealed(const storage::LogView& view, kafka::Offset base) {
   const std::size_t count = view.sealed_segments.count_until(base);
   if (count == 0 || view.sealed_segments[count - 1]->base() != base) return std::nullopt;
   return count - 1;
+}
+
+bool is_worth_another_try(const base::Error& error) {
+  return is_passing(error) || error.code() == Errc::kLimitExceeded;
 }
 
 }  // namespace
@@ -192,7 +185,7 @@ aio::Task<> LogScrubber::look() {
                                        base::as_bytes(storage::encode_sound(all.sound)));
   };
   const base::Result<> written = co_await aio::run_blocking(home_, write);
-  if (!written) log.warn("{}; a restart reads more again", written.error().what());
+  if (!written) scrubber_log.warn("{}; a restart reads more again", written.error().what());
 }
 
 // False when there is more to do.
@@ -226,7 +219,7 @@ aio::Task<> LogScrubber::forget_gone_failures() {
 
 // ERRORS: kUnavailable: the next one is to wait.
 base::Result<> LogScrubber::note(const SegmentId& id, const base::Result<Finding>& found) {
-  if (!found && is_passing(found.error())) {
+  if (!found && is_worth_another_try(found.error())) {
     if (found.error().code() == Errc::kConflict) return {};
     return base::fail(Errc::kUnavailable, found.error().what());
   }
@@ -250,16 +243,16 @@ base::Result<> LogScrubber::note(const SegmentId& id, const base::Result<Finding
   damaged_segments.set(static_cast<std::int64_t>(damaged_.size()));
   if (!is_damaged) return {};
   if (!found) {
-    log.error("a segment cannot be read again: {}", found.error().what());
+    scrubber_log.error("a segment cannot be read again: {}", found.error().what());
   } else if (found->mended) {
     mended_total.add();
     ++mended_;
-    log.warn("{} was damaged at {}; it is mended with what broker {} has", found->path,
-             describe(found->damage), *found->mended);
+    scrubber_log.warn("{} was damaged at {}; it is mended with what broker {} has", found->path,
+                      describe(found->damage), *found->mended);
   } else {
-    log.error("{} is damaged at {}, and is not mended: {}; next try in {} s", found->path,
-              describe(found->damage), found->mended.error().what(),
-              std::chrono::duration_cast<std::chrono::seconds>(damaged_[id].pause).count());
+    scrubber_log.error("{} is damaged at {}, and is not mended: {}; next try in {} s", found->path,
+                       describe(found->damage), found->mended.error().what(),
+                       std::chrono::duration_cast<std::chrono::seconds>(damaged_[id].pause).count());
   }
   return {};
 }
@@ -294,7 +287,7 @@ aio::Task<LogScrubber::Survey> LogScrubber::survey(PartitionSet& set) const {
 bool LogScrubber::close_active(PartitionSet& set, Partition& partition) {
   if (partition.log().is_truncating()) return false;
   if (const auto closed = partition.log().roll(set.reactor().wall_ms()); !closed) {
-    log.warn("{} cannot be closed to be looked at: {}", partition.name(), closed.error().what());
+    scrubber_log.warn("{} cannot be closed to be looked at: {}", partition.name(), closed.error().what());
     return false;
   }
   set.start_background_work(partition);
@@ -356,7 +349,7 @@ aio::Task<base::Result<LogScrubber::Finding>> LogScrubber::check(PartitionSet& s
   });
   place = find();
   if (!place || place->segment != segment) co_return gone();
-  if (!read && !is_passing(read.error())) {
+  if (!read && !is_worth_another_try(read.error())) {
     verdict.damage = {{.from = segment->base(),
                        .to = place->expected.end,
                        .position = 0,
@@ -371,7 +364,7 @@ aio::Task<base::Result<LogScrubber::Finding>> LogScrubber::check(PartitionSet& s
     verdict.damage.clear();
   if (verdict.are_indexes_damaged || verdict.aborted) {
     indexes_total.add();
-    log.warn("the indexes of {} were damaged, and are written anew", segment->path());
+    scrubber_log.warn("the indexes of {} were damaged, and are written anew", segment->path());
   }
   Finding finding{.path = segment->path(), .partition = place->partition, .damage = verdict.damage};
   if (finding.damage.empty()) {

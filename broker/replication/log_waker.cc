@@ -11,7 +11,7 @@ namespace penstock::replication {
 namespace {
 constexpr std::size_t kWorkersMax = 4;
 // Another may take the place that was made, and logs may be busy for a moment.
-constexpr int kTriesMax = 20;
+constexpr int kWakeTriesMax = 20;
 constexpr base::Duration kPause = base::milliseconds(50);
 // Longer than a follower backs off.
 constexpr base::Duration kKeptFor = base::seconds(2);
@@ -55,7 +55,7 @@ aio::Task<> LogWaker::run() {
 }
 
 aio::Task<> LogWaker::wake_one(PartitionKey key) {
-  for (int i = 0; i < kTriesMax; ++i) {
+  for (int i = 0; i < kWakeTriesMax; ++i) {
     Partition* partition = set_.find(key);
     if (partition == nullptr || partition->log().is_truncating()) co_return;
     storage::BackgroundJob wake = partition->log().wake();

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>  // Ids in log lines.
 
-#include "base/log.h"
+#include "broker/replication/logger.h"
 
 namespace penstock::replication {
 
@@ -14,7 +14,6 @@ using kafka::ErrorCode;
 using kafka::Offset;
 
 namespace {
-constexpr base::Logger log_line("replication");
 // Less than that of an idle log is looked through sooner than files are written for it.
 constexpr std::int64_t kRecoveredBytesMax = 64 << 10;
 }  // namespace
@@ -64,7 +63,7 @@ void Partition::become_leader(const LocalReplica& replica, base::MonoTime now) {
     // An append of the epoch before may be lost with it; whoever waits asks again.
     if (was_leader) fail_commit_waiters(ErrorCode::kNotLeaderOrFollower);
     notify_all();
-    log_line.info("{} is led here from offset {} in epoch {}", name_, epoch_start_offset_, leader_epoch_);
+    logger.info("{} is led here from offset {} in epoch {}", name_, epoch_start_offset_, leader_epoch_);
   } else {
     isr_.update(self_, replica);
     isr_proposal_.reset();
@@ -236,7 +235,7 @@ bool Partition::look_after_idle(bool are_files_scarce) {
 
 void Partition::fail(const base::Error& error) {
   if (has_failed_) return;
-  log_line.error("{} goes offline: {}", name_, error.what());
+  logger.error("{} goes offline: {}", name_, error.what());
   has_failed_ = true;
   log_->fail(error);
   resign(Role::kOffline, leader_, leader_epoch_);

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "base/log.h"
+#include "broker/replication/logger.h"
 #include "broker/replication/partition.h"
 #include "kafka/record_batch.h"
 #include "kafka/record_batch_builder.h"
@@ -13,8 +13,6 @@ namespace penstock::replication {
 using kafka::ErrorCode;
 
 namespace {
-
-constexpr base::Logger log_line("replication");
 
 AppendOutcome refused(ErrorCode error, std::string message = {}) {
   AppendOutcome outcome;
@@ -125,7 +123,7 @@ AppendOutcome Partition::append_validated(std::span<std::uint8_t> batch, const A
       return refused(ErrorCode::kKafkaStorageError);
     }
     // With too many files open the log is as before, and the client tries again. A coordinator would end.
-    log_line.warn("{}: an append is refused: {}", name_, appended.error().what());
+    logger.warn("{}: an append is refused: {}", name_, appended.error().what());
     const bool is_client = request.origin == storage::AppendOrigin::kClient;
     return refused(is_client ? ErrorCode::kKafkaStorageError : ErrorCode::kNotEnoughReplicas);
   }

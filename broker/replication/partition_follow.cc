@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "base/log.h"
+#include "broker/replication/logger.h"
 #include "broker/replication/partition.h"
 #include "kafka/record_batch.h"
 
@@ -16,9 +16,7 @@ using base::Errc;
 using kafka::LeaderEpoch;
 using kafka::Offset;
 
-namespace {
-constexpr base::Logger log_line("replication");
-}
+namespace {}
 
 FollowerPosition Partition::position() const {
   return {.leader_epoch = leader_epoch_,
@@ -131,13 +129,13 @@ base::Result<> Partition::truncate_to_agreement(const storage::EpochEndOffset& l
   }
   target = std::max(target, log_->log_start_offset());
   if (target < log_->high_watermark()) {
-    log_line.warn(
+    logger.warn(
         "{}: the leader {} of epoch {} parts from this log at {}, below the high watermark {}: what "
         "was committed from there to {} is dropped here",
         name_, leader_, leader_epoch_, target, log_->high_watermark(), end);
   } else {
-    log_line.info("{}: dropping [{}, {}), which the leader {} of epoch {} does not have", name_, target, end,
-                  leader_, leader_epoch_);
+    logger.info("{}: dropping [{}, {}), which the leader {} of epoch {} does not have", name_, target, end,
+                leader_, leader_epoch_);
   }
   TRY(truncate_log(target));
   forget_announced();
@@ -155,14 +153,14 @@ base::Result<> Partition::restart_within(Offset leader_start, Offset leader_end)
   BASE_ASSERT(role_ == Role::kFollower, "only a follower truncates");
   const Offset end = log_->log_end_offset();
   if (leader_end < end) {
-    log_line.warn(
+    logger.warn(
         "{}: the leader {} of epoch {} ends at {}, before this log's {} (high watermark {}): the rest "
         "is dropped here",
         name_, leader_, leader_epoch_, leader_end, end, log_->high_watermark());
     TRY(leader_end < log_->log_start_offset() ? begin_log_anew(leader_start) : truncate_log(leader_end));
   } else if (leader_start > end) {
-    log_line.warn("{}: the leader {} begins at {}, behind the end {} of this log, which begins anew there",
-                  name_, leader_, leader_start, end);
+    logger.warn("{}: the leader {} begins at {}, behind the end {} of this log, which begins anew there",
+                name_, leader_, leader_start, end);
     TRY(begin_log_anew(leader_start));
   } else {
     return {};

@@ -5,17 +5,15 @@
 
 #include <fmt/format.h>
 
-#include "base/log.h"
+#include "broker/replication/logger.h"
 
 namespace penstock::replication {
 
 namespace {
 
-constexpr base::Logger log("replication");
-
 // A fetch whose answer has not come by then waits at the leader for records.
 constexpr base::Duration kInterruptAfter = base::milliseconds(20);
-constexpr base::Duration kConnectWait = base::seconds(2);
+constexpr base::Duration kLeaderConnectWait = base::seconds(2);
 
 }  // namespace
 
@@ -106,9 +104,9 @@ aio::Task<std::shared_ptr<kafka::Connection>> ReplicaFetcher::connect() {
   // with it would wait for ever.
   options.response_bytes_max = std::numeric_limits<std::int32_t>::max();
   auto opened = co_await kafka::Connection::open(reactor(), parts_.transport, parts_.gate, *where, options,
-                                                 reactor().now() + kConnectWait);
+                                                 reactor().now() + kLeaderConnectWait);
   if (!opened) {
-    log.debug("no connection to broker {}: {}", parts_.leader, opened.error().what());
+    logger.debug("no connection to broker {}: {}", parts_.leader, opened.error().what());
     co_return nullptr;
   }
   if (is_stopped_) {
@@ -137,7 +135,7 @@ aio::Task<> ReplicaFetcher::fetch(kafka::FetchRequest request) {
     state_.on_response(*response, reactor().now(), reactor().wall_ms());
     co_return;
   }
-  if (!is_interrupted_) log.info("fetching from broker {}: {}", parts_.leader, response.error().what());
+  if (!is_interrupted_) logger.info("fetching from broker {}: {}", parts_.leader, response.error().what());
   disconnect(base::Errc::kUnavailable, "a fetch failed");
   state_.on_no_response(reactor().now(), !is_interrupted_);
 }

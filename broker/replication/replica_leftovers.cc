@@ -5,15 +5,13 @@
 #include <utility>
 
 #include "base/aio/sleep.h"
-#include "base/log.h"
+#include "broker/replication/logger.h"
 #include "broker/replication/replica_manager.h"
 #include "broker/replication/shard.h"
 
 namespace penstock::replication {
 
 namespace {
-
-constexpr base::Logger log("replication");
 
 std::string text_of(const std::optional<base::Uuid>& topic_id) {
   return topic_id ? "topic " + topic_id->to_string() : "a topic that its directory does not name";
@@ -104,25 +102,27 @@ aio::Task<base::Result<>> ReplicaManager::let_go(aio::Reactor& home, storage::To
   };
   const base::Result<std::string> moved = co_await aio::run_blocking(home, std::move(move));
   if (!moved) {
-    log.error("{} is not assigned here, but its directory stays: {}", name.to_string(), moved.error().what());
+    logger.error("{} is not assigned here, but its directory stays: {}", name.to_string(),
+                 moved.error().what());
     co_return base::fail(moved.error());
   }
   on_disk_.erase(name);
   if (removal) {
-    log.info("{} was deleted", name.to_string());
+    logger.info("{} was deleted", name.to_string());
     aio::spawn(gate_, "remove log", remove_files(home, std::move(*removal)));
     co_return base::Result<>{};
   }
-  log.warn("{}/{} has records of {}, which this cluster has not given to this broker{}; they are kept in {}",
-           logs_.path(), name.to_string(), text_of(directory.topic_id),
-           successor ? ": the name is now that of topic " + successor->to_string() : "", *moved);
+  logger.warn(
+      "{}/{} has records of {}, which this cluster has not given to this broker{}; they are kept in {}",
+      logs_.path(), name.to_string(), text_of(directory.topic_id),
+      successor ? ": the name is now that of topic " + successor->to_string() : "", *moved);
   co_return base::Result<>{};
 }
 
 aio::Task<> ReplicaManager::remove_files(aio::Reactor& home, storage::BackgroundJob removal) {
   // Left over when it fails: the next start finds it by its name.
   const base::Result<> removed = co_await aio::run_blocking(home, [&removal] { return removal.run(); });
-  if (!removed) log.warn("{}: {}", removal.what, removed.error().what());
+  if (!removed) logger.warn("{}: {}", removal.what, removed.error().what());
 }
 
 }  // namespace penstock::replication

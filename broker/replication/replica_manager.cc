@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 
 #include "base/aio/sleep.h"
-#include "base/log.h"
 #include "base/open_files.h"
+#include "broker/replication/logger.h"
 #include "broker/replication/scatter.h"
 #include "broker/replication/shard.h"
 #include "broker/storage/active_file.h"
@@ -18,8 +18,6 @@
 namespace penstock::replication {
 
 namespace {
-
-constexpr base::Logger log("replication");
 
 // How many logs are opened at the same time.
 constexpr std::size_t kOpenersMax = 4;
@@ -45,8 +43,8 @@ void assume_role(Partition& partition, const LocalReplica& replica, kafka::NodeI
 
 void report_recovery(const std::string& name, const storage::RecoveryReport& report) {
   if (report.reason.empty()) return;
-  log.warn("{}: {} bytes were dropped at {}:{}: {}{}", name, report.dropped_bytes, report.bad_file,
-           report.bad_position, report.reason, report.is_mid_log ? " (whole batches lie behind it)" : "");
+  logger.warn("{}: {} bytes were dropped at {}:{}: {}{}", name, report.dropped_bytes, report.bad_file,
+              report.bad_position, report.reason, report.is_mid_log ? " (whole batches lie behind it)" : "");
 }
 
 }  // namespace
@@ -85,7 +83,7 @@ void ReplicaManager::fail(const base::Error& error) {
   // Too many open files say nothing of the disk.
   if (error.code() == base::Errc::kLimitExceeded || is_of_this_log(error)) return;
   if (!has_failed_.exchange(true))
-    log.error("the log directory {} has failed: {}", logs_.path(), error.what());
+    logger.error("the log directory {} has failed: {}", logs_.path(), error.what());
 }
 
 void ReplicaManager::on_damage(const Partition::DamageListener& call) {
@@ -147,8 +145,8 @@ aio::Task<> ReplicaManager::apply(aio::Reactor& home, LocalChanges changes) {
 aio::Task<> ReplicaManager::try_again(aio::Reactor& home) {
   for (base::Duration pause = kRoomPauseMin; !without_room_.empty();
        pause = std::min(2 * pause, kRoomPauseMax)) {
-    log.warn("{} replicas are offline for want of room or open files; next try in {} s", without_room_.size(),
-             std::chrono::duration_cast<std::chrono::seconds>(pause).count());
+    logger.warn("{} replicas are offline for want of room or open files; next try in {} s",
+                without_room_.size(), std::chrono::duration_cast<std::chrono::seconds>(pause).count());
     if (!co_await aio::sleep_for(home, pause, stopping_.token())) break;
     co_await apply(home, {});
   }
@@ -208,7 +206,7 @@ aio::Task<> ReplicaManager::host(aio::Reactor& home, LocalChanges::Hosted hosted
     const bool is_known = may_pass && !without_room_.insert_or_assign(key, hosted).second;
     if (!may_pass) without_room_.erase(key);
     if (!opened) {
-      if (!is_known) log.error("{} is offline: {}", name.to_string(), opened.error().what());
+      if (!is_known) logger.error("{} is offline: {}", name.to_string(), opened.error().what());
       fail(opened.error());
       co_return;
     }

@@ -18,7 +18,7 @@ using kafka::ErrorCode;
 constexpr std::int32_t kBytesMax = 1 << 20;
 constexpr std::int32_t kWaitMs = 500;
 constexpr base::Duration kAnswerWait = base::seconds(30);  // A disk may have to be waited for.
-constexpr base::Duration kConnectWait = base::seconds(5);
+constexpr base::Duration kSourceConnectWait = base::seconds(5);
 
 Errc kind_of(ErrorCode error) {
   if (error == ErrorCode::kOffsetOutOfRange) return Errc::kOutOfRange;
@@ -37,7 +37,7 @@ class PeerReplica final : public ReplicaSource {
     options.response_bytes_max = std::numeric_limits<std::int32_t>::max();
     auto opened = co_await kafka::Connection::open(reactor_, transport, gate_,
                                                    {.host = address_.peer.host, .port = address_.peer.port},
-                                                   options, reactor_.now() + kConnectWait);
+                                                   options, reactor_.now() + kSourceConnectWait);
     if (!opened) co_return base::fail(opened.error());
     connection_ = std::move(*opened);
     co_return base::Result<>{};

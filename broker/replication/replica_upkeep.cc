@@ -9,7 +9,7 @@
 
 #include "base/aio/cross_reactor.h"
 #include "base/aio/sleep.h"
-#include "base/log.h"
+#include "broker/replication/logger.h"
 #include "broker/replication/replica_manager.h"
 #include "broker/replication/scatter.h"
 #include "broker/replication/shard.h"
@@ -18,8 +18,6 @@
 namespace penstock::replication {
 
 namespace {
-
-constexpr base::Logger log("replication");
 
 // Kafka's way of saying never.
 constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
@@ -40,15 +38,15 @@ void drop_old_segments(Partition& partition, PartitionSet& set) {
   const auto dropped = partition.apply_retention(set.reactor().wall_ms());
   if (dropped) {
     if (*dropped > 0) {
-      log.info("{}: {} old segments were dropped; the log begins at {}", partition.name(), *dropped,
-               partition.log_start_offset());
+      logger.info("{}: {} old segments were dropped; the log begins at {}", partition.name(), *dropped,
+                  partition.log_start_offset());
     }
     return;
   }
   // Only a failed disk ends a replica. Whatever else keeps old segments is looked at again at the next check.
   const base::Errc code = dropped.error().code();
   if (code == base::Errc::kIo || code == base::Errc::kNoSpace) return partition.fail(dropped.error());
-  log.warn("{}: old segments stay for now: {}", partition.name(), dropped.error().what());
+  logger.warn("{}: old segments stay for now: {}", partition.name(), dropped.error().what());
 }
 
 void expire_producers(Partition& partition, PartitionSet& set) {
@@ -205,7 +203,7 @@ aio::Task<> ReplicaManager::watch_transactions(Shard& shard) {
       const std::int64_t begun = transaction->begun_ms;
       if (oldest == kafka::kNoTimestamp || begun < oldest) oldest = begun;
       if (begun > now_ms - kLateMs || begun <= told_until_ms) continue;
-      log.warn(
+      logger.warn(
           "{}: who reads committed records waits at offset {}: the transaction of producer {} (epoch {}) has "
           "been open for {} minutes",
           partition->name(), transaction->first_offset, transaction->producer_id, transaction->producer_epoch,

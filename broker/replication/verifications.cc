@@ -23,7 +23,7 @@ namespace {
 constexpr std::int16_t kFirstThatAdds = 12;
 constexpr std::int16_t kFirstWithAbortable = 11;
 
-AppendOutcome refused(ErrorCode error, std::string message = {}) {
+AppendOutcome not_verified(ErrorCode error, std::string message = {}) {
   AppendOutcome outcome;
   outcome.error = error;
   outcome.message = std::move(message);
@@ -34,21 +34,22 @@ AppendOutcome refused(ErrorCode error, std::string message = {}) {
 // like an error after which producers try again.
 AppendOutcome refusal_of(ErrorCode error, std::int16_t produce_version) {
   const auto is_tried_again = [&] {
-    return refused(ErrorCode::kNotEnoughReplicas,
-                   fmt::format("The transaction's coordinator could not be asked about the partition: {}.",
-                               kafka::error_name(error)));
+    return not_verified(
+        ErrorCode::kNotEnoughReplicas,
+        fmt::format("The transaction's coordinator could not be asked about the partition: {}.",
+                    kafka::error_name(error)));
   };
   switch (error) {
     case ErrorCode::kProducerFenced:
-      return refused(ErrorCode::kInvalidProducerEpoch);
+      return not_verified(ErrorCode::kInvalidProducerEpoch);
     case ErrorCode::kTransactionAbortable:
-      if (produce_version >= kFirstWithAbortable) return refused(error);
+      if (produce_version >= kFirstWithAbortable) return not_verified(error);
       [[fallthrough]];
     case ErrorCode::kInvalidTxnState:
     case ErrorCode::kClusterAuthorizationFailed:
-      return refused(ErrorCode::kInvalidTxnState, "The partition was not added to the transaction.");
+      return not_verified(ErrorCode::kInvalidTxnState, "The partition was not added to the transaction.");
     case ErrorCode::kConcurrentTransactions:
-      return produce_version >= kFirstThatAdds ? refused(error) : is_tried_again();
+      return produce_version >= kFirstThatAdds ? not_verified(error) : is_tried_again();
     case ErrorCode::kNetworkException:
     case ErrorCode::kCoordinatorLoadInProgress:
     case ErrorCode::kCoordinatorNotAvailable:
@@ -56,7 +57,7 @@ AppendOutcome refusal_of(ErrorCode error, std::int16_t produce_version) {
     case ErrorCode::kOperationNotAttempted:  // It has not heard of another topic yet.
       return is_tried_again();
     default:
-      return refused(error);
+      return not_verified(error);
   }
 }
 
@@ -109,7 +110,7 @@ std::uint64_t Verifications::take_guard(const ProduceBatch& batch, std::size_t i
   const ProduceItem& item = batch.items[i];
   Partition* partition = set_.find(item.key);
   if (partition == nullptr) {
-    outcome = refused(ErrorCode::kNotLeaderOrFollower);
+    outcome = not_verified(ErrorCode::kNotLeaderOrFollower);
     return 0;
   }
   if (auto refusal = partition->refuse_append({.records = item.records, .acks = batch.acks})) {
@@ -119,7 +120,7 @@ std::uint64_t Verifications::take_guard(const ProduceBatch& batch, std::size_t i
   const auto sequence = base::load_be<std::int32_t>(&item.records[kafka::kBatchBaseSequenceAt]);
   const storage::VerificationStart start = partition->log().begin_verification(
       batch.transaction->producer_id, batch.transaction->producer_epoch, sequence, set_.reactor().wall_ms());
-  if (start.error != ErrorCode::kNone) outcome = refused(start.error);
+  if (start.error != ErrorCode::kNone) outcome = not_verified(start.error);
   return start.guard;
 }
 

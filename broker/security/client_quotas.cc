@@ -22,7 +22,7 @@ std::optional<AddressRange> address_of(std::string_view text) {
   return text.contains('/') ? std::nullopt : AddressRange::parse(text);
 }
 
-std::string name_of(const std::optional<QuotaName>& part) {
+std::string quota_name_text(const std::optional<QuotaName>& part) {
   return part ? part->value_or("").substr(0, kNameBytesMax) : "";
 }
 
@@ -72,7 +72,7 @@ ClientQuotas::Bucket* ClientQuotas::find_bucket(Rate quota, Client client, base:
   }
   const auto found = table_ ? find(quota, client) : std::nullopt;
   if (!found || !(found->rate > 0)) return nullptr;
-  Owner owner{quota, name_of(found->account.user), name_of(found->account.client_id)};
+  Owner owner{quota, quota_name_text(found->account.user), quota_name_text(found->account.client_id)};
   if (buckets_.size() >= kBucketsMax && !buckets_.contains(owner))
     owner = {quota, "", fmt::format("<others at {}>", found->rate)};
   Bucket& bucket = buckets_[std::move(owner)];

@@ -12,7 +12,7 @@ base::Counter refusals("penstock_authorization_refusals_total", "Accesses that t
 
 constexpr std::size_t kShownBytesMax = 255;
 
-std::string_view name_of(Operation operation) {
+std::string_view operation_text(Operation operation) {
   constexpr std::array kNames = {"",
                                  "Any",
                                  "All",
@@ -32,7 +32,7 @@ std::string_view name_of(Operation operation) {
   return kNames.at(static_cast<std::size_t>(operation));
 }
 
-std::string_view name_of(ResourceKind kind) {
+std::string_view operation_text(ResourceKind kind) {
   constexpr std::array kNames = {
       "", "any", "topic", "group", "cluster", "transactional-id", "delegation-token", "user-principal"};
   return kNames.at(static_cast<std::size_t>(kind));
@@ -48,7 +48,7 @@ std::string shown(std::string_view name) {
 }
 
 std::string resource(ResourceKind kind, std::string_view name) {
-  return kind == ResourceKind::kCluster ? "cluster" : fmt::format("{} {}", name_of(kind), shown(name));
+  return kind == ResourceKind::kCluster ? "cluster" : fmt::format("{} {}", operation_text(kind), shown(name));
 }
 
 }  // namespace
@@ -64,19 +64,20 @@ bool DecisionLog::admit(const Access& access, base::MonoTime now) {
 }
 
 std::string describe_refusal(const Access& access) {
-  return fmt::format(
-      "{} at {} may not {} {}", shown(access.principal), access.host, name_of(access.operation),
-      access.is_any_name ? fmt::format("any {}", name_of(access.kind)) : resource(access.kind, access.name));
+  return fmt::format("{} at {} may not {} {}", shown(access.principal), access.host,
+                     operation_text(access.operation),
+                     access.is_any_name ? fmt::format("any {}", operation_text(access.kind))
+                                        : resource(access.kind, access.name));
 }
 
 std::string describe_remedy(const Access& access, const Acl* denial) {
   if (denial == nullptr) {
     return fmt::format("--add --allow-principal {} --operation {} --{}", shown(access.principal),
-                       name_of(access.operation),
+                       operation_text(access.operation),
                        resource(access.kind, access.is_any_name ? "NAME" : access.name));
   }
   return fmt::format("--remove --deny-principal {} --deny-host {} --operation {} --{}{}",
-                     shown(denial->principal), shown(denial->host), name_of(denial->operation),
+                     shown(denial->principal), shown(denial->host), operation_text(denial->operation),
                      resource(denial->kind, denial->name),
                      denial->pattern == Pattern::kPrefixed ? " --resource-pattern-type prefixed" : "");
 }

@@ -12,6 +12,7 @@
 #include "broker/metadata/unserved_configs.h"
 #include "broker/server/blocking_call.h"
 #include "broker/server/broker_parts.h"
+#include "broker/server/logger.h"
 #include "broker/server/process_limits.h"
 #include "broker/server/thread_environment.h"
 #include "broker/server/version.h"
@@ -20,9 +21,8 @@ namespace penstock::server {
 
 namespace {
 
-constexpr base::Logger log("server");
 // How often a broker that starts looks whether it is to stop.
-constexpr auto kLookEvery = base::milliseconds(100);
+constexpr auto kBrokerLookEvery = base::milliseconds(100);
 // How long it waits for the process that has its data directory. A pod that was deleted by force is there
 // again while the last one still ends, and if it gave up at once its kubelet would let it wait longer each
 // time.
@@ -120,12 +120,12 @@ namespace {
 
 // Blocks the main thread.
 base::Result<> open_directory(Broker::Parts& parts, const std::function<bool()>& is_stop_wanted) {
-  for (base::Duration waited{}; !is_stop_wanted(); waited += kLookEvery) {
+  for (base::Duration waited{}; !is_stop_wanted(); waited += kBrokerLookEvery) {
     auto opened = parts.open_directory();
     const bool is_locked = !opened && opened.error().code() == base::Errc::kUnavailable;
     if (!is_locked || waited >= kLockedMax) return opened;
     if (waited == base::Duration::zero()) log.warn("{}; waiting for its end", opened.error().what());
-    std::this_thread::sleep_for(kLookEvery);
+    std::this_thread::sleep_for(kBrokerLookEvery);
   }
   return base::fail(base::Errc::kShuttingDown, "asked to stop while another process has the data directory");
 }
@@ -148,7 +148,7 @@ base::Result<> Broker::start(const std::function<bool()>& is_stop_wanted) {
   TRY(parts.open());
   auto starting = begin_call(environment_->control(), [&parts] { return parts.start_parts(); });
   bool is_given_up = false;
-  while (starting.wait_for(kLookEvery) != std::future_status::ready) {
+  while (starting.wait_for(kBrokerLookEvery) != std::future_status::ready) {
     // A node whose disk has failed waits for a leader, or a registration, that never comes.
     if (is_given_up || (!parts.has_failed() && !is_stop_wanted())) continue;
     is_given_up = true;

@@ -2,16 +2,15 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/log.h"
 #include "base/metrics.h"
 #include "base/open_files.h"
 #include "broker/server/broker_parts.h"
+#include "broker/server/logger.h"
 
 namespace penstock::server {
 
 namespace {
 
-constexpr base::Logger log("server");
 base::Counter over_limit("penstock_connections_refused_total",
                          "Connections that were over a limit of their address.");
 // One of so many files may be a connection; the rest is for logs (ReplicaManager) and whatever else.

@@ -22,7 +22,7 @@ const Family broker_info(Family::kGauge, "kafka_broker_info", "id,address",
 const Family ready(Family::kGauge, "penstock_ready", "",
                    "1 while this broker is unfenced and serves requests.");
 const Family topics(Family::kGauge, "penstock_topics", "", "Topics in the cluster.");
-const Family brokers(Family::kGauge, "penstock_brokers", "", "Registered brokers in the cluster.");
+const Family registered_brokers(Family::kGauge, "penstock_brokers", "", "Registered brokers in the cluster.");
 const Family metadata_offset(Family::kGauge, "penstock_metadata_offset", "",
                              "The newest metadata record that this broker knows.");
 const Family active_controller(Family::kGauge, "penstock_active_controller", "",
@@ -60,7 +60,7 @@ void write_node(base::Exposition& out, const Broker::Parts& parts) {
   out.add(ready, parts.is_ready);
   const metadata::ImagePtr image = parts.metadata->images().current();
   out.add(topics, static_cast<double>(image->topic_count()));
-  out.add(brokers, static_cast<double>(image->brokers().size()));
+  out.add(registered_brokers, static_cast<double>(image->brokers().size()));
   out.add_count(metadata_offset, image->last_offset().value());
   out.add(active_controller, parts.metadata->is_active_controller());
   out.add(controller_count, parts.metadata->is_active_controller());

@@ -8,9 +8,9 @@
 
 #include "base/aio/cross_reactor.h"
 #include "base/aio/sleep.h"
-#include "base/log.h"
 #include "broker/metadata/features.h"
 #include "broker/server/broker_parts.h"
+#include "broker/server/logger.h"
 #include "broker/server/metadata_directory.h"
 #include "broker/server/rack.h"
 
@@ -18,7 +18,6 @@ namespace penstock::server {
 
 namespace {
 
-constexpr base::Logger log("server");
 constexpr auto kControlledShutdownMax = base::seconds(30);
 
 aio::Task<bool> stop_listener(net::Listener& listener) {

@@ -11,11 +11,11 @@ namespace penstock::server {
 
 namespace {
 
-constexpr base::Logger log("directories");
+constexpr base::Logger directories_log("directories");
 constexpr std::size_t kReplicasMax = 2000;
 // Until the image has what was said; doubled while the controller does not take it.
 constexpr base::Duration kPause = base::milliseconds(500);
-constexpr base::Duration kPauseMax = base::seconds(16);
+constexpr base::Duration kAssignPauseMax = base::seconds(16);
 
 }  // namespace
 
@@ -51,14 +51,15 @@ kafka::AssignReplicasToDirsRequest DirectoryAssigner::misplaced(const metadata::
 }
 
 aio::Task<> DirectoryAssigner::run() {
-  for (base::Duration pause = kPause; !stopping_.is_cancelled(); pause = std::min(2 * pause, kPauseMax)) {
+  for (base::Duration pause = kPause; !stopping_.is_cancelled();
+       pause = std::min(2 * pause, kAssignPauseMax)) {
     auto request = misplaced(*parts_.images.current(), parts_.self, parts_.directory);
     if (request.directories.empty()) co_return;
     request.broker_epoch = parts_.epoch().value();
     const auto response = co_await parts_.controller.ask(parts_.reactor, std::move(request));
     if (response.error_code != 0) {
-      log.info("the controller does not take where replicas live: {}",
-               kafka::error_name(static_cast<kafka::ErrorCode>(response.error_code)));
+      directories_log.info("the controller does not take where replicas live: {}",
+                           kafka::error_name(static_cast<kafka::ErrorCode>(response.error_code)));
     }
     (void)co_await aio::sleep_for(parts_.reactor, pause, stopping_.token());
   }

@@ -6,14 +6,13 @@
 #include <fmt/format.h>
 
 #include "base/aio/sleep.h"
-#include "base/log.h"
 #include "base/metrics.h"
+#include "broker/server/logger.h"
 
 namespace penstock::server {
 
 namespace {
 
-constexpr base::Logger log("server");
 constexpr std::string_view kFileName = "/.reserve";
 // Small segments use up the files that a disk may have before its blocks.
 constexpr int kFilesHeld = 256;

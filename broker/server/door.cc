@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "base/log.h"
+#include "broker/server/logger.h"
 
 namespace penstock::server {
 
@@ -18,7 +18,6 @@ using Peer = kafka::TlsContext::PeerCertificate;
 
 namespace {
 
-constexpr base::Logger log("security");
 constexpr std::array<std::string_view, 4> kMechanisms = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512",
                                                          "OAUTHBEARER"};
 
@@ -104,8 +103,8 @@ base::Result<std::unique_ptr<Door>> make_door(const std::string& listener, const
   }
   if (!has_sasl(use.protocol)) return door;
   if (door->tls && !door->config.client_auth.is_set() && all.contains("ssl.client.auth")) {
-    log.warn("listener {} asks for no certificate: with SASL only {}ssl.client.auth counts", listener,
-             prefix_of(listener));
+    security_log.warn("listener {} asks for no certificate: with SASL only {}ssl.client.auth counts",
+                      listener, prefix_of(listener));
   }
   if (door->config.or_certificate() && (!door->tls || asked == "none")) {
     return fail(

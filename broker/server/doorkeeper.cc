@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "base/aio/sleep.h"
-#include "base/log.h"
 #include "base/metrics.h"
 #include "broker/security/node_authorizer.h"
 #include "broker/server/json_text.h"
+#include "broker/server/logger.h"
 #include "broker/server/request_router.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/request_header.h"
@@ -24,9 +24,8 @@ using Outcome = security::SaslStep::Outcome;
 
 namespace {
 
-constexpr base::Logger log("security");
 base::Counter accepted("penstock_logins_total{outcome=\"done\"}", "Logins by SASL.");
-base::Counter refused("penstock_logins_total{outcome=\"refused\"}", "Logins by SASL.");
+base::Counter logins_refused("penstock_logins_total{outcome=\"refused\"}", "Logins by SASL.");
 constexpr std::size_t kNameShownMax = 200;
 constexpr std::int64_t kLifetimeMsMax =
     std::int64_t{10} * 365 * 24 * 3600 * 1000;  // Clocks count nanoseconds.
@@ -35,7 +34,8 @@ constexpr std::int64_t kLifetimeMsMax =
 std::string shown(std::string_view name) { return quoted_name(name.substr(0, kNameShownMax)); }
 
 void tell(const net::Session& session, std::string_view why) {
-  log.info("a client is not let in, at {} from {}: {}", session.listener_name, session.peer_host, why);
+  security_log.info("a client is not let in, at {} from {}: {}", session.listener_name, session.peer_host,
+                    why);
 }
 
 net::Response turn_away(const net::Session& session, std::string_view why) {
@@ -122,7 +122,7 @@ aio::Task<net::Response> Doorkeeper::log_in(net::Session& session, aio::Reactor&
     response = authenticate(session, reactor, frame.bytes);
   }
   if (!response.must_close) co_return response;
-  refused.add();
+  logins_refused.add();
   session.expires = base::MonoTime::min();
   session.exchange = nullptr;
   frame = {};
@@ -201,7 +201,8 @@ security::SaslStep Doorkeeper::step(net::Session& session, aio::Reactor& reactor
                               done.user.empty() ? "" : " as " + shown(done.user), done.why));
   if (done.outcome != Outcome::kDone) return done;
   accepted.add();
-  log.debug("{} is let in at {} from {}", shown(principal), session.listener_name, session.peer_host);
+  security_log.debug("{} is let in at {} from {}", shown(principal), session.listener_name,
+                     session.peer_host);
   session.principal = principal;
   session.has_been_served = true;
   session.exchange = nullptr;

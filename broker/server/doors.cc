@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "base/aio/sleep.h"
-#include "base/log.h"
 #include "base/metrics.h"
 #include "broker/server/doorkeeper.h"
+#include "broker/server/logger.h"
 #include "kafka/client/secure_transport.h"
 
 namespace penstock::server {
@@ -17,7 +17,6 @@ using Phase = NodeTls::Phase;
 
 namespace {
 
-constexpr base::Logger log("security");
 const base::Family expiry(base::Family::kGauge, "penstock_certificate_expiry_timestamp_seconds", "listener",
                           "When the certificate of a listener ends, since 1970.");
 base::Gauge unusable("penstock_certificate_files_unusable",
@@ -147,7 +146,7 @@ aio::Task<> Doors::keep_fresh() {
     const auto done = co_await aio::run_blocking(reactor, std::move(read));
     unusable.set(done ? 0 : 1);
     if (!done && told != done.error().what())
-      log.warn("what was read before stays in use: {}", done.error().what());
+      security_log.warn("what was read before stays in use: {}", done.error().what());
     told = done ? "" : done.error().what();
   }
 }

@@ -5,15 +5,13 @@
 
 #include <fmt/format.h>
 
-#include "base/log.h"
 #include "base/work.h"
 #include "broker/metadata/unserved_configs.h"
+#include "broker/server/logger.h"
 
 namespace penstock::server {
 
 namespace {
-
-constexpr base::Logger log("server");
 
 std::vector<kafka::NodeId> nodes_of(const std::vector<std::int32_t>& ids) {
   std::vector<kafka::NodeId> nodes;

@@ -18,10 +18,11 @@ namespace penstock::server {
 
 namespace {
 
-constexpr base::Logger log("internal-topics");
-constexpr base::Duration kLookEvery = base::seconds(1);
-constexpr base::Duration kPauseMax = base::seconds(16);  // Doubled up to it while the controller refuses.
-constexpr std::int32_t kAskMs = 2'000;                   // A broker that stops waits for the answer.
+constexpr base::Logger internal_topics_log("internal-topics");
+constexpr base::Duration kTopicsLookEvery = base::seconds(1);
+constexpr base::Duration kCreatePauseMax =
+    base::seconds(16);                  // Doubled up to it while the controller refuses.
+constexpr std::int32_t kAskMs = 2'000;  // A broker that stops waits for the answer.
 
 std::vector<kafka::NodeId> active_brokers(const metadata::MetadataImage& image) {
   std::vector<kafka::NodeId> active;
@@ -139,7 +140,7 @@ aio::Task<> InternalTopics::run(std::string_view name) {
   std::vector<kafka::NodeId> brokers;
   std::shared_ptr<const metadata::Topic> topic;
   base::MonoTime since = parts_.reactor.now();
-  base::Duration pause = kLookEvery;
+  base::Duration pause = kTopicsLookEvery;
   while (!stopping_.is_cancelled()) {
     const metadata::ImagePtr image = parts_.images.current();
     if (auto now = active_brokers(*image); now != brokers) {
@@ -155,7 +156,7 @@ aio::Task<> InternalTopics::run(std::string_view name) {
       auto request = missing(*image, parts_.self, name, replicas);
       if (!request.topics.empty()) is_taken = co_await ask(name, std::move(request));
     }
-    pause = is_taken ? kLookEvery : std::min(2 * pause, kPauseMax);
+    pause = is_taken ? kTopicsLookEvery : std::min(2 * pause, kCreatePauseMax);
     (void)co_await aio::sleep_for(parts_.reactor, pause, stopping_.token());
   }
 }
@@ -173,9 +174,10 @@ aio::Task<bool> InternalTopics::ask(std::string_view name,
   }
   const bool is_taken = refusal == kafka::ErrorCode::kNone;
   if (is_taken) {
-    log.info("{} partitions of {} get more replicas", count, name);
+    internal_topics_log.info("{} partitions of {} get more replicas", count, name);
   } else if (refusal != told_[name]) {
-    log.info("the controller gives {} no more replicas now: {}", name, kafka::error_name(refusal));
+    internal_topics_log.info("the controller gives {} no more replicas now: {}", name,
+                             kafka::error_name(refusal));
   }
   told_[name] = refusal;
   co_return is_taken;

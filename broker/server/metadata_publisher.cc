@@ -4,15 +4,13 @@
 #include <utility>
 
 #include "base/aio/sleep.h"
-#include "base/log.h"
 #include "broker/metadata/features.h"
+#include "broker/server/logger.h"
 #include "broker/server/partition_coordinator_log.h"
 
 namespace penstock::server {
 
 namespace {
-
-constexpr base::Logger log("server");
 
 using metadata::ImageUpdate;
 using replication::PartitionKey;

@@ -144,14 +144,14 @@ base::Result<replication::Partition*> PartitionCoordinatorLog::find_led(std::str
 base::Result<coordinator::CoordinatorLog::Bounds> PartitionCoordinatorLog::bounds(Reader reader) const {
   const bool is_leader = reader == Reader::kLeader;
   TRY_ASSIGN(replication::Partition * partition, is_leader ? find_led("load") : find("follow"));
-  const storage::Log& log = partition->log();
-  return Bounds{.start = log.log_start_offset(),
-                .end = is_leader ? log.log_end_offset() : log.high_watermark(),
-                .high_watermark = log.high_watermark(),
+  const storage::Log& stored = partition->log();
+  return Bounds{.start = stored.log_start_offset(),
+                .end = is_leader ? stored.log_end_offset() : stored.high_watermark(),
+                .high_watermark = stored.high_watermark(),
                 .epoch = partition->leader_epoch(),
-                .history = log.committed_generation(),
-                .cleaned_until = log.cleaned_until().value_or(log.log_start_offset()),
-                .deletions_kept_ms = log.config().compaction.delete_retention_ms};
+                .history = stored.committed_generation(),
+                .cleaned_until = stored.cleaned_until().value_or(stored.log_start_offset()),
+                .deletions_kept_ms = stored.config().compaction.delete_retention_ms};
 }
 
 aio::Task<base::Result<>> PartitionCoordinatorLog::read(kafka::Offset from, std::size_t bytes_max,

@@ -7,7 +7,7 @@
 namespace penstock::server {
 
 namespace {
-constexpr auto kLookEvery = base::milliseconds(5);
+constexpr auto kPulseEvery = base::milliseconds(5);
 }
 
 ReactorPulse::ReactorPulse(aio::Reactor& control, const std::vector<aio::Reactor*>& lanes)
@@ -25,7 +25,7 @@ aio::Task<std::string> ReactorPulse::ask() {
     });
   }
   const base::MonoTime deadline = control_.now() + kPatience;
-  while (!silent().empty() && control_.now() < deadline) (void)co_await aio::sleep_for(control_, kLookEvery);
+  while (!silent().empty() && control_.now() < deadline) (void)co_await aio::sleep_for(control_, kPulseEvery);
   co_return silent();
 }
 

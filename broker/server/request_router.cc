@@ -4,11 +4,11 @@
 
 #include <fmt/format.h>
 
-#include "base/log.h"
 #include "base/metrics.h"
 #include "broker/handlers/handler_table.h"
 #include "broker/handlers/request_log.h"
 #include "broker/net/request_tally.h"
+#include "broker/server/logger.h"
 #include "broker/server/throttle.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/api_versions_response.h"
@@ -19,8 +19,7 @@ namespace penstock::server {
 
 namespace {
 
-constexpr base::Logger log("server");
-base::Counter refused("penstock_requests_refused_total", "Requests that closed their connection.");
+base::Counter requests_refused("penstock_requests_refused_total", "Requests that closed their connection.");
 constexpr std::size_t kKeyAndVersionBytes = 4;
 // A request of this size names thousands of things, unless it brings records.
 constexpr std::size_t kLongRequestBytes = 128 << 10;
@@ -71,7 +70,7 @@ std::unique_ptr<handlers::RequestTrace> observe(handlers::RequestContext& contex
 }
 
 // Nodes wait in their fetches all the time, which says nothing of what consumers see.
-std::optional<std::uint8_t> kind_of(const handlers::RequestContext& context) {
+std::optional<std::uint8_t> request_kind_of(const handlers::RequestContext& context) {
   if (context.api_key != kafka::ApiKey::kFetch) return std::nullopt;
   if (context.services.listener_kind == handlers::ListenerKind::kController)
     return net::RequestTally::kMetadataFetch;
@@ -142,7 +141,7 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
   const std::int16_t key = key_of(frame.bytes);
   const handlers::Handler* handler = handlers::find_handler(key, services_.listener_kind);
   if (handler == nullptr || frame.bytes.size() < kKeyAndVersionBytes + sizeof(std::int32_t)) {
-    refused.add();
+    requests_refused.add();
     log.debug("connection {} from {}: api key {} is not served", session.id, session.peer_host, key);
     co_return closing();
   }
@@ -151,7 +150,7 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
     if (handler->key == kafka::ApiKey::kApiVersions) {
       co_return answer_unknown_api_versions(base::load_be<std::int32_t>(frame.bytes.data() + 4), *handler);
     }
-    refused.add();
+    requests_refused.add();
     log.debug("connection {} from {}: {} version {} is not served", session.id, session.peer_host,
               kafka::api_name(handler->key), version);
     co_return closing();
@@ -160,7 +159,7 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
   auto header =
       kafka::decode<kafka::RequestHeader>(reader, kafka::request_header_version(handler->key, version));
   if (!header) {
-    refused.add();
+    requests_refused.add();
     co_return closing();
   }
   handlers::RequestContext context{.api_key = handler->key,
@@ -175,7 +174,7 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
                                    .frame = std::move(frame.owner)};
   if (handler->is_on(handlers::ListenerKind::kController) &&
       frame.bytes.size() > kControllerRequestBytesMax) {
-    refused.add();
+    requests_refused.add();
     (void)handlers::malformed_reply(
         context,
         base::Error(base::Errc::kLimitExceeded, fmt::format("{} bytes; a controller is asked for {} at most",
@@ -194,12 +193,12 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
   if (!has_quotas) session.busy.reset();
   const auto wait =
       has_quotas ? throttle(*quotas_, session, context, frame.bytes.size(), reply) : base::Duration{};
-  if (reply.must_close) refused.add();
+  if (reply.must_close) requests_refused.add();
   if (reply.must_close) co_return closing();
   if (reply.is_silent) co_return net::Response{.throttle = wait};
   net::Response response = framed(handler->key, version, header->correlation_id, std::move(reply));
   response.throttle = wait;
-  response.kind = kind_of(context);
+  response.kind = request_kind_of(context);
   co_return response;
 }
 

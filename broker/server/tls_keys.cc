@@ -9,7 +9,7 @@
 
 #include <fmt/format.h>
 
-#include "base/log.h"
+#include "broker/server/logger.h"
 
 namespace penstock::server {
 
@@ -17,7 +17,6 @@ using kafka::TlsContext;
 
 namespace {
 
-constexpr base::Logger log("security");
 constexpr std::array<std::string_view, 4> kPhases = {"plain", "accept", "dial", "require"};
 constexpr std::int64_t kPhaseBytesMax = 64;
 
@@ -58,9 +57,9 @@ base::Result<> TlsKeys::refresh(base::Disk& disk) {
     if (files_ && !has_expired(current().server))
       return base::fail(base::Errc::kInvalidArgument,
                         config_.keystore_location() + ": the certificate has expired");
-    log.warn("{}: the certificate has expired; clients will refuse it", whose_);
+    security_log.warn("{}: the certificate has expired; clients will refuse it", whose_);
   }
-  if (files_) log.info("{}: new certificates are in use", whose_);
+  if (files_) security_log.info("{}: new certificates are in use", whose_);
   files_ = std::move(files);
   const std::lock_guard lock(mutex_);
   std::swap(current_, next);
@@ -93,7 +92,7 @@ base::Result<> NodeTls::refresh(base::Disk& disk) {
   const auto next = static_cast<Phase>(found - kPhases.begin());
   const auto refreshed = keys_->refresh(disk);
   if (!refreshed && next != Phase::kPlain) return refreshed;
-  if (phase_.exchange(next) != next) log.info("TLS between nodes is in phase {}", *found);
+  if (phase_.exchange(next) != next) security_log.info("TLS between nodes is in phase {}", *found);
   return {};
 }
 

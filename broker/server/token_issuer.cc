@@ -4,15 +4,14 @@
 #include <utility>
 
 #include "base/aio/sleep.h"
-#include "base/log.h"
+#include "broker/server/logger.h"
 #include "kafka/client/secure_transport.h"
 
 namespace penstock::server {
 
 namespace {
 
-constexpr base::Logger log("security");
-constexpr base::Duration kLookEvery = base::seconds(1);
+constexpr base::Duration kIssuerLookEvery = base::seconds(1);
 constexpr base::Duration kFetchMax = base::seconds(5);
 // Whatever tokens strangers make up, and however long it is down, the issuer is asked no more often.
 constexpr base::Duration kCalm = base::seconds(10);
@@ -58,7 +57,8 @@ base::Result<> TokenIssuer::open(base::Disk& disk) {
 base::Result<> TokenIssuer::use(std::string_view json) {
   TRY_ASSIGN(Keys keys, security::parse_token_keys(json));
   if (keys.empty())
-    log.warn("the issuer of tokens has no key of RSA or EC for signatures: nobody gets in by a token");
+    security_log.warn(
+        "the issuer of tokens has no key of RSA or EC for signatures: nobody gets in by a token");
   const std::lock_guard lock(mutex_);
   keys_ = std::make_shared<Keys>(std::move(keys));
   return {};
@@ -84,7 +84,7 @@ aio::Task<> TokenIssuer::run(Environment& environment, aio::CancelToken stop) {
   const auto transport = environment.transport(reactor);
   base::MonoTime due = reactor.now();
   base::MonoTime calm_until = due;
-  base::Duration retry_after = kLookEvery;
+  base::Duration retry_after = kIssuerLookEvery;
   do {
     if (reactor.now() >= calm_until && is_key_missed_.exchange(false)) {
       calm_until = reactor.now() + kCalm;
@@ -93,11 +93,11 @@ aio::Task<> TokenIssuer::run(Environment& environment, aio::CancelToken stop) {
     }
     const auto fetched = co_await fetch(environment, *transport);
     if (!fetched)
-      log.warn("the keys of tokens cannot be had from {}: {}", url_ ? url_->authority : path_,
-               fetched.error().what());
+      security_log.warn("the keys of tokens cannot be had from {}: {}", url_ ? url_->authority : path_,
+                        fetched.error().what());
     due = reactor.now() + (fetched ? refresh_every_ : retry_after);
-    retry_after = fetched ? kLookEvery : std::min(2 * retry_after, kCalm);
-  } while (co_await aio::sleep_for(reactor, kLookEvery, stop));
+    retry_after = fetched ? kIssuerLookEvery : std::min(2 * retry_after, kCalm);
+  } while (co_await aio::sleep_for(reactor, kIssuerLookEvery, stop));
 }
 
 base::Result<security::TokenHolder> TokenIssuer::check(std::string_view token, std::int64_t now_ms) {

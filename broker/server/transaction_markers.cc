@@ -18,11 +18,11 @@ using kafka::ErrorCode;
 
 namespace {
 
-constexpr base::Logger log("transactions");
+constexpr base::Logger transactions_log("transactions");
 
 // After a round that some partition had no leader for, or could not write in.
 constexpr base::Duration kPauseMin = base::milliseconds(5);
-constexpr base::Duration kPauseMax = base::seconds(1);
+constexpr base::Duration kMarkerPauseMax = base::seconds(1);
 // An order that takes longer is told of once.
 constexpr base::Duration kSlow = base::seconds(30);
 
@@ -81,15 +81,17 @@ bool TransactionMarkers::is_ours(const MarkerOrder& order) const {
 aio::Task<> TransactionMarkers::carry_out(MarkerOrder order) {
   const base::MonoTime begun = parts_.reactor.now();
   bool is_told = false;
-  for (base::Duration pause = kPauseMin; !order.partitions.empty(); pause = std::min(2 * pause, kPauseMax)) {
+  for (base::Duration pause = kPauseMin; !order.partitions.empty();
+       pause = std::min(2 * pause, kMarkerPauseMax)) {
     if (!co_await write_some(order) || stopping_.is_cancelled()) co_return;
     if (order.partitions.empty()) break;
     if (!is_ours(order)) co_return;
     if (!is_told && parts_.reactor.now() - begun >= kSlow) {
       is_told = true;
-      log.warn("the transaction of {} is over, and {} partitions cannot be told, {}-{} among them",
-               order.transactional_id, count(order.partitions), order.partitions.begin()->first,
-               *order.partitions.begin()->second.begin());
+      transactions_log.warn(
+          "the transaction of {} is over, and {} partitions cannot be told, {}-{} among them",
+          order.transactional_id, count(order.partitions), order.partitions.begin()->first,
+          *order.partitions.begin()->second.begin());
     }
     if (!co_await aio::sleep_for(parts_.reactor, pause, stopping_.token())) co_return;
   }
@@ -97,7 +99,7 @@ aio::Task<> TransactionMarkers::carry_out(MarkerOrder order) {
 }
 
 aio::Task<> TransactionMarkers::tell_coordinator(const MarkerOrder& order) {
-  for (base::Duration pause = kPauseMin; is_ours(order); pause = std::min(2 * pause, kPauseMax)) {
+  for (base::Duration pause = kPauseMin; is_ours(order); pause = std::min(2 * pause, kMarkerPauseMax)) {
     const auto answer = co_await parts_.report({.transactional_id = order.transactional_id,
                                                 .producer_id = order.producer_id,
                                                 .producer_epoch = order.producer_epoch,
@@ -152,7 +154,7 @@ auto TransactionMarkers::write_to(kafka::NodeId node, std::vector<Marker> marker
   const auto response = co_await parts_.write(node, std::move(request));
   if (!response) {
     if (!stopping_.is_cancelled())
-      log.debug("markers for broker {} are tried again: {}", node, response.error().what());
+      transactions_log.debug("markers for broker {} are tried again: {}", node, response.error().what());
     co_return std::nullopt;
   }
   for (const auto& marker : response->markers) {

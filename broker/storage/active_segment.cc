@@ -5,16 +5,14 @@
 #include <algorithm>
 #include <functional>
 
-#include "base/log.h"
 #include "base/random.h"
 #include "broker/storage/active_file.h"
 #include "broker/storage/batch_scanner.h"
+#include "broker/storage/logger.h"
 
 namespace penstock::storage {
 
 namespace {
-
-constexpr base::Logger log("storage");
 
 // Even write-back: the kernel otherwise collects dirty pages and stalls everybody at once.
 constexpr std::int64_t kWriteBackBytes = 1 << 20;
@@ -51,7 +49,7 @@ base::Result<std::optional<AbortedList>> readable_aborted(const Segment& segment
   auto found = segment.aborted();
   if (found) return std::move(*found);
   if (found.error().code() != base::Errc::kCorrupt) return base::fail(found.error());
-  log.warn("{}, and is made anew", found.error().what());
+  logger.warn("{}, and is made anew", found.error().what());
   return std::nullopt;
 }
 
@@ -202,7 +200,7 @@ std::optional<BackgroundJob> ActiveSegment::preallocate(const LogConfig& config)
     // What it had too much was given back.
     if (log_files->is_log_gone || files->is_gone || files->is_sealed) return {};
     if (auto done = file->preallocate(from, until - from); !done)
-      log.debug("no preallocation: {}", done.error().what());
+      logger.debug("no preallocation: {}", done.error().what());
     return {};
   };
   return BackgroundJob{fmt::format("preallocate {}", file_->path()), std::move(reserve)};
@@ -271,7 +269,7 @@ base::Result<ActiveSegment> ActiveSegment::open(const Segment& segment, bool is_
     BatchScanner probe(*active.file_, active.offsets_.last_position(), size, BatchScanner::kLookupBytes);
     const auto batch = probe.next();
     if (!batch || !*batch || (*batch)->last_offset() != active.offsets_.last_offset()) {
-      log.warn("{}: the index does not fit the log; rebuilding it", segment.path());
+      logger.warn("{}: the index does not fit the log; rebuilding it", segment.path());
       active.offsets_ = OffsetIndex(segment.base());
       active.are_indexes_closed_ = false;
     }

@@ -2,12 +2,11 @@
 
 #include <fmt/format.h>
 
-#include "base/log.h"
+#include "broker/storage/logger.h"
 
 namespace penstock::storage {
 
 namespace {
-constexpr base::Logger log("storage");
 constexpr std::string_view kFile = "leader-epoch-checkpoint";
 }  // namespace
 
@@ -18,7 +17,7 @@ base::Result<bool> EpochHistory::load() {
   auto decoded = LeaderEpochCache::decode(base::as_text(content));
   if (!decoded) {
     // It is written atomically, so this is damage; the batches say the same.
-    log.warn("{}: {}; rebuilding it from the log", name, decoded.error().what());
+    logger.warn("{}: {}; rebuilding it from the log", name, decoded.error().what());
     ++version_;
     return false;
   }

@@ -7,9 +7,9 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "base/log.h"
 #include "base/metrics.h"
 #include "broker/storage/checkpoint_file.h"
+#include "broker/storage/logger.h"
 
 namespace penstock::storage {
 
@@ -17,7 +17,6 @@ namespace {
 
 using base::Errc;
 
-constexpr base::Logger log("storage");
 constexpr std::string_view kCleanShutdownFile = ".kafka_cleanshutdown";
 constexpr std::string_view kPartitionMetadataFile = "partition.metadata";
 constexpr std::string_view kDeleteSuffix = "-delete";
@@ -109,15 +108,15 @@ base::Result<> load_offsets(base::Disk& disk, const std::string& path, const Off
   auto entries = parse_checkpoint(base::as_text(content), 3);
   if (!entries) {
     // Without it more is scanned and less is known, but nothing is lost.
-    log.warn("{}: {}; going on without it", name, entries.error().what());
+    logger.warn("{}: {}; going on without it", name, entries.error().what());
     return {};
   }
   for (const auto& entry : *entries) {
     const auto partition = parse_partition_name(entry[0] + "-" + entry[1]);
     const auto offset = parse_number(entry[2]);
     if (!partition || !offset || *offset < 0) {
-      log.warn("{}: '{} {} {}' is no partition's offset; going on without it", name, entry[0], entry[1],
-               entry[2]);
+      logger.warn("{}: '{} {} {}' is no partition's offset; going on without it", name, entry[0], entry[1],
+                  entry[2]);
       continue;
     }
     into[*partition].*file.field = Offset(*offset);
@@ -155,7 +154,7 @@ base::Result<std::vector<PartitionDirectory>> LogDirectory::partitions() {
   std::vector<PartitionDirectory> found;
   const auto strays_now = std::ranges::count_if(entries, is_stray);
   strays.set(strays_now);
-  if (strays_now > 0) log.warn("{} has {} logs that no topic has, *{}", path_, strays_now, kStraySuffix);
+  if (strays_now > 0) logger.warn("{} has {} logs that no topic has, *{}", path_, strays_now, kStraySuffix);
   for (const auto& entry : entries) {
     const std::string_view name = entry.name;
     if (!entry.is_directory || name == kMetadataPartitionDirectory || name == "lost+found" ||
@@ -246,7 +245,7 @@ base::Result<> LogDirectory::create_log(const TopicPartition& partition, const b
     TRY(move(stray, directory));
   }
   strays.add(-1);
-  log.info("{} is {} again", stray, partition.to_string());
+  logger.info("{} is {} again", stray, partition.to_string());
   return {};
 }
 

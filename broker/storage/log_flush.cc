@@ -3,16 +3,10 @@
 
 #include <algorithm>
 
-#include "base/log.h"
 #include "broker/storage/log_state.h"
+#include "broker/storage/logger.h"
 
 namespace penstock::storage {
-
-namespace {
-
-constexpr base::Logger log("storage");
-
-}  // namespace
 
 base::Result<> FlushJob::run() {
   for (const SegmentPtr& segment : sealed_) TRY(segment->save_side_files());
@@ -86,7 +80,7 @@ base::Result<> Log::run_jobs() {
 }
 
 void Log::fail(const base::Error& error) {
-  if (!state_->poison) log.error("{} takes no more appends: {}", state_->options.directory, error.what());
+  if (!state_->poison) logger.error("{} takes no more appends: {}", state_->options.directory, error.what());
   (void)state_->poisoned_by(error);
 }
 

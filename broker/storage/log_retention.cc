@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "base/log.h"
 #include "base/metrics.h"
 #include "broker/storage/log_state.h"
+#include "broker/storage/logger.h"
 
 namespace penstock::storage {
 
@@ -15,7 +15,6 @@ namespace {
 
 using base::Errc;
 
-constexpr base::Logger log("storage");
 // A call is one turn of a reactor; what is left over goes at the next check.
 constexpr std::size_t kSegmentsPerCallMax = 2000;
 
@@ -30,7 +29,7 @@ BackgroundJob look_up_job(const std::string& directory, std::vector<SegmentPtr> 
     for (const SegmentPtr& segment : segments) {
       const auto newest = segment->newest_ms();
       if (!newest && newest.error().code() == Errc::kIo) return base::fail(newest.error());
-      if (!newest) log.warn("{} stays for now: {}", segment->path(), newest.error().what());
+      if (!newest) logger.warn("{} stays for now: {}", segment->path(), newest.error().what());
       if (!newest || *newest >= kept_from) break;
     }
     return {};
@@ -103,7 +102,7 @@ base::Result<std::size_t> Log::apply_retention(std::int64_t now_ms) {
   if (count == 0) return 0;
   if (count > s.sealed.size()) TRY(s.roll_to(s.log_end, now_ms));
   const Offset start = s.end_of(count - 1);
-  log.info("removing {} segments of {} below {}", count, s.options.directory, start);
+  logger.info("removing {} segments of {} below {}", count, s.options.directory, start);
   TRY(increment_log_start_offset(start));
   s.drop_front(count);
   segments_removed.add(count);

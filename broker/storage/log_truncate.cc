@@ -3,15 +3,13 @@
 
 #include <algorithm>
 
-#include "base/log.h"
 #include "broker/storage/log_state.h"
+#include "broker/storage/logger.h"
 #include "broker/storage/truncation.h"
 
 namespace penstock::storage {
 
 namespace {
-
-constexpr base::Logger log("storage");
 
 // What the state says of batches after `offset`.
 void cut_state(LogState& s, Offset offset) {
@@ -50,7 +48,7 @@ base::Result<> Log::begin_truncation(Offset offset) {
   }
   TRY(finish_truncation());
   if (offset < s.first_base()) return begin_anew(offset);
-  log.info("truncating {} from {} to {}", s.options.directory, s.log_end, offset);
+  logger.info("truncating {} from {} to {}", s.options.directory, s.log_end, offset);
   Truncation::Plan plan = plan_for(s, offset);
   plan.last = s.active.snapshot();
   plan.file = s.active.file();
@@ -72,7 +70,7 @@ base::Result<> Log::begin_anew(Offset offset) {
   LogState& s = *state_;
   TRY(finish_truncation());
   TRY(s.check_usable());
-  log.info("dropping {} [{}, {}), continuing at {}", s.options.directory, s.log_start, s.log_end, offset);
+  logger.info("dropping {} [{}, {}), continuing at {}", s.options.directory, s.log_start, s.log_end, offset);
   if (s.sealed.empty() && s.active.size_bytes() == 0 && s.snapshots.offsets().empty() &&
       s.changes->is_empty()) {
     TRY(s.roll_to(offset, 0));  // Nothing but another name for its file.

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "base/log.h"
 #include "broker/storage/batch_scanner.h"
+#include "broker/storage/logger.h"
 
 namespace penstock::storage {
 
@@ -13,7 +13,6 @@ namespace {
 
 using base::Errc;
 
-constexpr base::Logger log("storage");
 // How much of the log below a producer snapshot is read again.
 constexpr std::int64_t kRecallBytes = 1 << 20;
 constexpr int kRecallSegmentsMax = 64;
@@ -108,10 +107,10 @@ base::Result<RebuiltProducers> rebuild_producers(const LogView& view, std::vecto
         }
         // Without it a repeated batch may be refused, but nothing is lost: no reason to keep the log closed.
         if (auto recalled = recall(view, newest, result.state); !recalled)
-          log.warn("{}: batches below it are not known: {}", name, recalled.error().what());
+          logger.warn("{}: batches below it are not known: {}", name, recalled.error().what());
         break;
       }
-      if (content) log.warn("{}: {}; using an older one", name, loaded.error().what());
+      if (content) logger.warn("{}: {}; using an older one", name, loaded.error().what());
     }
     TRY(files.disk.remove(name));
     result.has_removed_snapshots = true;

@@ -10,7 +10,7 @@ namespace {
 
 using base::Errc;
 
-constexpr std::int16_t kVersion = 1;
+constexpr std::int16_t kSnapshotVersion = 1;
 constexpr std::size_t kCrcAt = 2;
 constexpr std::size_t kCheckedFrom = 6;  // The CRC covers what comes after it.
 constexpr std::size_t kEntryBytes = 8 + 2 + 4 + 8 + 4 + 8 + 4 + 8;
@@ -47,7 +47,7 @@ ProducerEntry read_entry(base::ByteReader& in) {
 base::Bytes ProducerState::encode_snapshot() const {
   base::ByteWriter out;
   out.reserve(10 + producers_.size() * kEntryBytes);
-  out.write_int16(kVersion);
+  out.write_int16(kSnapshotVersion);
   out.write_int32(0);
   out.write_int32(static_cast<std::int32_t>(producers_.size()));
   for (const auto& [id, entry] : producers_) write_entry(out, id, entry);
@@ -61,7 +61,7 @@ base::Result<> ProducerState::load_snapshot(base::ByteSpan file, Offset end_offs
   const std::int16_t version = in.read_int16();
   const std::uint32_t crc = in.read_uint32();
   if (in.failed()) return base::fail(Errc::kCorrupt, "producer snapshot is cut off");
-  if (version != kVersion)
+  if (version != kSnapshotVersion)
     return base::fail(Errc::kUnsupported, fmt::format("producer snapshot version {}", version));
   if (base::crc32c(in.rest()) != crc) return base::fail(Errc::kCorrupt, "producer snapshot: bad checksum");
   const std::int32_t count = in.read_int32();

@@ -6,9 +6,9 @@
 #include <map>
 #include <set>
 
-#include "base/log.h"
 #include "broker/storage/batch_scanner.h"
 #include "broker/storage/log_state.h"
+#include "broker/storage/logger.h"
 #include "broker/storage/producer_rebuild.h"
 #include "kafka/record_validation.h"
 
@@ -17,8 +17,6 @@ namespace penstock::storage {
 namespace {
 
 using base::Errc;
-
-constexpr base::Logger log("storage");
 
 bool strip_suffix(std::string_view& name, std::string_view suffix) {
   if (!name.ends_with(suffix)) return false;
@@ -62,8 +60,8 @@ base::Result<> LogState::load() {
   }
   log_start = std::max(log_start, first_base());
   if (log_end < log_start) {
-    log.warn("{} ends at {}, before its log start {}: what it has is deleted", options.directory, log_end,
-             log_start);
+    logger.warn("{} ends at {}, before its log start {}: what it has is deleted", options.directory, log_end,
+                log_start);
     std::vector<SegmentPtr> all = sealed.replace(0, sealed.size());
     all.push_back(active.snapshot());
     flushed.truncate_to(log_end, Offset{0});
@@ -167,8 +165,8 @@ base::Result<> LogState::recover_segments() {
     report.dropped_bytes += segment->size_bytes();
     report.is_mid_log |= segment->size_bytes() > 0;
   }
-  log.error("{}: segments from {} on are dropped: they come after a bad batch", options.directory,
-            dropped.front()->base());
+  logger.error("{}: segments from {} on are dropped: they come after a bad batch", options.directory,
+               dropped.front()->base());
   TRY(remove_now(std::move(dropped)));
   // A second crash must not bring them back behind what is appended from now on.
   return files->disk.sync_directory(options.directory);
@@ -243,11 +241,11 @@ base::Result<> LogState::cut_active(std::int64_t file_bytes, const std::string& 
   TRY_ASSIGN(const auto next, find_valid_batch(*active.file(), position + 1, file_bytes));
   report.is_mid_log |= next.has_value();
   if (report.is_mid_log) {
-    log.error("{} at {}: {}; valid batches lie behind it and are dropped with it ({} bytes)", report.bad_file,
-              position, reason, report.dropped_bytes);
+    logger.error("{} at {}: {}; valid batches lie behind it and are dropped with it ({} bytes)",
+                 report.bad_file, position, reason, report.dropped_bytes);
   } else {
-    log.warn("{} at {}: {}; dropping the torn tail of {} bytes", report.bad_file, position, reason,
-             report.dropped_bytes);
+    logger.warn("{} at {}: {}; dropping the torn tail of {} bytes", report.bad_file, position, reason,
+                report.dropped_bytes);
   }
   TRY(active.drop_rest());
   active.forget_aborted_from(log_end);

@@ -4,16 +4,14 @@
 
 #include <algorithm>
 
-#include "base/log.h"
 #include "broker/storage/batch_scanner.h"
+#include "broker/storage/logger.h"
 
 namespace penstock::storage {
 
 namespace {
 
 using base::Errc;
-
-constexpr base::Logger log("storage");
 
 }  // namespace
 
@@ -109,7 +107,7 @@ base::Result<std::optional<Place>> Segment::find(Offset offset) const {
 }
 
 base::Result<SegmentContents> Segment::rebuild_indexes(std::shared_ptr<base::File> file) const {
-  log.info("rebuilding the indexes of {}", file->path());
+  logger.info("rebuilding the indexes of {}", file->path());
   OffsetIndex offsets(base_);
   SegmentContents contents;
   contents.times = TimeIndex(base_);

@@ -8,16 +8,14 @@
 #include <ranges>
 #include <set>
 
-#include "base/log.h"
 #include "broker/storage/batch_scanner.h"
+#include "broker/storage/logger.h"
 
 namespace penstock::storage {
 
 namespace {
 
 using base::Errc;
-
-constexpr base::Logger log("storage");
 
 base::Result<> rename_if_there(base::Disk& disk, const std::string& from, const std::string& to) {
   auto renamed = disk.rename(from, to);
@@ -209,7 +207,7 @@ base::Result<> complete_swaps(base::Disk& disk, const std::string& directory) {
     TRY_ASSIGN(Offset end, end_of_swap(disk, stem, base));
     // There is one change at a time: what lies between its segments is old.
     if (std::next(swap) != found.swaps.end()) end = std::next(swap)->first;
-    log.info("{}: what was cleaned takes the place of the segments from {} to {}", directory, base, end);
+    logger.info("{}: what was cleaned takes the place of the segments from {} to {}", directory, base, end);
     for (auto old = found.others.lower_bound(base);
          old != found.others.end() && (old->first == base || old->first < end); ++old) {
       for (const std::string& name : old->second) TRY(disk.remove(path(name)));

@@ -17,7 +17,7 @@ using base::Errc;
 constexpr std::size_t kWindowBytes = 256 << 10;
 // What is looked through at once for a whole batch behind damage.
 constexpr std::int64_t kSearchBytes = 4 << 20;
-constexpr std::size_t kBlockBytes = 4096;
+constexpr std::size_t kCheckedBlockBytes = 4096;
 // A device that has lost more in one segment fails as a whole, and each such read may take seconds.
 constexpr int kUnreadableMax = 64;
 // More stretches than that are one, up to the end.
@@ -136,7 +136,7 @@ base::Result<std::size_t> SegmentCheck::read(std::int64_t position, std::span<st
   std::size_t done = 0;
   while (done < bytes.size()) {
     const std::int64_t at = position + static_cast<std::int64_t>(done);
-    const std::size_t left = kBlockBytes - static_cast<std::size_t>(at) % kBlockBytes;
+    const std::size_t left = kCheckedBlockBytes - static_cast<std::size_t>(at) % kCheckedBlockBytes;
     const auto block = bytes.subspan(done, std::min(left, bytes.size() - done));
     got = file_->read_at(at, block);
     if (!got) {

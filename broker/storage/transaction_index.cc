@@ -5,13 +5,13 @@
 namespace penstock::storage {
 
 namespace {
-constexpr std::int16_t kVersion = 0;
+constexpr std::int16_t kAbortedVersion = 0;
 }  // namespace
 
 base::Bytes encode_aborted(const AbortedList& entries) {
   base::ByteWriter out;
   for (const AbortedEntry& entry : entries) {
-    out.write_int16(kVersion);
+    out.write_int16(kAbortedVersion);
     out.write_int64(entry.producer_id.value());
     out.write_int64(entry.first_offset.value());
     out.write_int64(entry.last_offset.value());
@@ -27,7 +27,7 @@ AbortedList decode_aborted(base::ByteSpan file, Offset base, bool* is_intact) {
     const std::int16_t version = in.read_int16();
     const AbortedEntry entry{kafka::ProducerId(in.read_int64()), Offset(in.read_int64()),
                              Offset(in.read_int64()), Offset(in.read_int64())};
-    if (version != kVersion || entry.last_offset < std::max(entry.first_offset, base)) break;
+    if (version != kAbortedVersion || entry.last_offset < std::max(entry.first_offset, base)) break;
     if (!entries.empty() && entry.last_offset <= entries.back().last_offset) break;
     entries.push_back(entry);
   }

@@ -46,7 +46,7 @@ void print_acls(const AclBindings& acls, const std::optional<std::string>& princ
     print_out("Current ACLs for resource `{}`:\n{}\n", resource_text(resource), entry_lines(entries));
 }
 
-Task<Result<>> list(AccessAdmin& admin, const AclRequest& request) {
+Task<Result<>> list_acls(AccessAdmin& admin, const AclRequest& request) {
   AclBindings all;
   for (const auto& [resource, none] : request.resources) {
     CO_TRY_ASSIGN(AclBindings found, co_await admin.describe_acls(resource));
@@ -57,7 +57,7 @@ Task<Result<>> list(AccessAdmin& admin, const AclRequest& request) {
   co_return Result<>();
 }
 
-Task<Result<>> add(AccessAdmin& admin, const AclRequest& request) {
+Task<Result<>> add_acls(AccessAdmin& admin, const AclRequest& request) {
   for (auto [resource, acls] : request.resources) {
     CO_TRY_ASSIGN(const AclBindings there, co_await admin.describe_acls(resource));
     for (const AclBinding& acl : there) {
@@ -99,7 +99,7 @@ Result<int> run_acls(const Options& options) {
   TRY_ASSIGN(AclRequest request, read_acl_request(options));
   TRY_ASSIGN(auto client, admin_options_of(options));
   if (request.action == kRemove && !request.is_forced) TRY(confirm(request.resources));
-  const auto work = request.action == kList ? list : request.action == kAdd ? add : remove;
+  const auto work = request.action == kList ? list_acls : request.action == kAdd ? add_acls : remove;
   return run_with_admin(std::move(client), [&](kafka::AdminClient& admin) -> Task<int> {
     kafka::KafkaAccessAdmin access(admin);
     const auto done = co_await work(access, request);

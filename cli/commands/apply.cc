@@ -27,7 +27,7 @@ using Json = nlohmann::json;
 
 constexpr std::int64_t kDefaultTimeoutS = 300;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kApplyOptions[] = {
     {"filename", "PATH", "A file, a directory of manifests, or '-'; may be given again.", 'f', true},
     {"namespace", "NS", "For objects that name none.", 'n'},
     {"prune", "", "Delete what was applied from the same directory before and is no longer in it."},
@@ -190,7 +190,7 @@ Task<int> apply_main(HttpKubeClient& client, aio::Reactor& reactor, const ApplyR
 }
 
 // What is asked, or nothing when errors were written.
-Result<std::optional<ApplyRequest>> read_request(const Options& options) {
+Result<std::optional<ApplyRequest>> read_apply_request(const Options& options) {
   const auto& paths = options.values("filename");
   if (paths.empty()) return fail(Errc::kInvalidArgument, "say what to apply: -f FILE or -f DIRECTORY");
   ApplyRequest request;
@@ -221,7 +221,7 @@ Result<std::optional<ApplyRequest>> read_request(const Options& options) {
 }
 
 Result<int> run_apply(const Options& options) {
-  TRY_ASSIGN(std::optional<ApplyRequest> request, read_request(options));
+  TRY_ASSIGN(std::optional<ApplyRequest> request, read_apply_request(options));
   if (!request) return 1;
   if (options.has("dry-run")) {
     for (const LoadedObject& object : request->objects) print_out("{} is valid\n", object.title());
@@ -252,7 +252,7 @@ const Command apply_command = {
         "examples:\n"
         "  penstock apply -f manifests/quickstart.yaml --wait\n"
         "  penstock apply -f my-cluster/ --prune",
-    .options = kOptions,
+    .options = kApplyOptions,
     .run = run_apply,
 };
 

@@ -7,7 +7,7 @@ namespace penstock::cli {
 
 namespace {
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kBrokerApiVersionsOptions[] = {
     kBootstrapServerOption,
     kCommandConfigOption,
 };
@@ -26,7 +26,7 @@ const Command broker_api_versions_command = {
     .summary = "Show which versions of Kafka's protocol each broker has.",
     .synopsis = "[options]",
     .details = "",
-    .options = kOptions,
+    .options = kBrokerApiVersionsOptions,
     .run = run_broker_api_versions,
 };
 

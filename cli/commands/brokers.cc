@@ -41,7 +41,7 @@ std::string percent_text(std::optional<std::int64_t> percent) {
   return percent ? fmt::format("{}%", *percent) : "";
 }
 
-Answer overview(const view::Cluster& cluster, const std::vector<const view::Broker*>& brokers) {
+Answer brokers_overview(const view::Cluster& cluster, const std::vector<const view::Broker*>& brokers) {
   Answer answer{.json = {{"clusterId", cluster.id}, {"brokers", json::array()}}, .gaps = cluster.gaps};
   answer.json["quorum"] = cluster.quorum ? view::json_of(*cluster.quorum) : json();
   Columns table(
@@ -62,20 +62,20 @@ Answer overview(const view::Cluster& cluster, const std::vector<const view::Brok
   return answer;
 }
 
-Task<Result<Answer>> list(Asked asked) {
+Task<Result<Answer>> list_brokers(Asked asked) {
   CO_TRY_ASSIGN(const view::Cluster cluster, co_await read_brokers(asked));
   std::vector<const view::Broker*> all;
   for (const view::Broker& broker : cluster.brokers) all.push_back(&broker);
-  co_return overview(cluster, all);
+  co_return brokers_overview(cluster, all);
 }
 
-Task<Result<Answer>> describe(Asked asked) {
+Task<Result<Answer>> describe_brokers(Asked asked) {
   const std::string& id = asked.options.positional().front();
   CO_TRY_ASSIGN(const view::Cluster cluster, co_await read_brokers(asked));
   const auto broker =
       std::ranges::find(cluster.brokers, id, [](const view::Broker& one) { return std::to_string(one.id); });
   if (broker == cluster.brokers.end()) co_return base::fail(co_await no_such(asked.admin, "BROKER", id));
-  Answer answer = overview(cluster, {&*broker});
+  Answer answer = brokers_overview(cluster, {&*broker});
   Columns dirs({"DIRECTORY", "SIZE", "FREE", "OF", "ERROR"});
   for (const view::LogDir& dir : broker->log_dirs)
     dirs.add(
@@ -93,16 +93,17 @@ Task<Result<Answer>> describe(Asked asked) {
   co_return answer;
 }
 
-constexpr OptionSpec kOptions[] = {PENSTOCK_SHOW_OPTIONS};
+constexpr OptionSpec kBrokersOptions[] = {PENSTOCK_SHOW_OPTIONS};
 
-constexpr Verb kVerbs[] = {
+constexpr Verb kBrokersVerbs[] = {
     {"list", "", "Show brokers, who is down, and how full they are.",
      "A broker is down when the controller says so, and unreachable when it does not answer at the address "
      "that\n"
      "it advertises. QUORUM is its part in the metadata quorum; the leader is the active controller.",
-     kOptions, [](const Options& options) { return run_answer(options, "reading brokers", list); }},
-    {"describe", "BROKER", "Show one with its disks and configs.", "", kOptions,
-     [](const Options& options) { return run_answer(options, "reading brokers", describe); }},
+     kBrokersOptions,
+     [](const Options& options) { return run_answer(options, "reading brokers", list_brokers); }},
+    {"describe", "BROKER", "Show one with its disks and configs.", "", kBrokersOptions,
+     [](const Options& options) { return run_answer(options, "reading brokers", describe_brokers); }},
 };
 
 }  // namespace
@@ -111,7 +112,7 @@ extern const Command brokers_command;
 const Command brokers_command = {
     .name = "brokers",
     .summary = "Show brokers, their load and their disks.",
-    .verbs = kVerbs,
+    .verbs = kBrokersVerbs,
 };
 
 }  // namespace penstock::cli

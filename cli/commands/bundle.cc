@@ -28,7 +28,7 @@ using kube::Json;
 
 constexpr std::streamoff kLogBytesMax = 4 << 20;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kBundleOptions[] = {
     {"file", "FILE", "Where it goes; it must not be there yet [CLUSTER-TIME.tar.gz].", 'f'},
     {"log-lines", "N", "The last lines of each log, 4 MiB at most; 0 for no logs [10000]."},
     kNamespaceOption,
@@ -241,7 +241,7 @@ const Command bundle_command = {
         "Its resources, events and logs, and its brokers, topics, configs and groups as Kafka tells them. "
         "Secrets are\n"
         "not read; passwords, tokens and keys in configs, variables and logs are taken out.",
-    .options = kOptions,
+    .options = kBundleOptions,
     .run = run_bundle,
     .arguments = "[CLUSTER]",
 };

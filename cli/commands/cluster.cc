@@ -26,7 +26,7 @@ constexpr OptionSpec with_letter(OptionSpec option, char letter) {
   return option;
 }
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kClusterOptions[] = {
     {"id", "ID", "The node to unregister.", 'i'},
     {"include-fenced-brokers", "", "List those too that are registered and do not serve."},
     with_letter(kBootstrapServerOption, 'b'),
@@ -53,7 +53,7 @@ Result<> cluster_id(const Options& options) {
   return {};
 }
 
-Result<> unregister(const Options& options) {
+Result<> unregister_broker(const Options& options) {
   TRY_ASSIGN(const auto id, options.number("id", INT32_MIN, INT32_MAX));
   TRY_ASSIGN(BlockingAdmin admin, connect(options));
   TRY(admin.answer(admin->unregister_broker({.broker_id = static_cast<std::int32_t>(*id)})));
@@ -102,16 +102,17 @@ Result<> api_versions(const Options& options) {
   return print_node_versions(admin);
 }
 
-constexpr Subcommand kSubcommands[] = {
+constexpr Subcommand kClusterSubcommands[] = {
     {"cluster-id", "", "", cluster_id},
-    {"unregister", "id", "", unregister},
+    {"unregister", "id", "", unregister_broker},
     {"unregister-controller", "id", "", unregister_controller},
     {"list-endpoints", "", "include-fenced-brokers", list_endpoints},
     {"api-versions", "", "", api_versions},
 };
 
 Result<int> run_cluster(const Options& options) {
-  return run_subcommand(options, kSubcommands, "bootstrap-server,bootstrap-controller,command-config,config");
+  return run_subcommand(options, kClusterSubcommands,
+                        "bootstrap-server,bootstrap-controller,command-config,config");
 }
 
 }  // namespace
@@ -123,7 +124,7 @@ const Command cluster_command = {
     .summary = "Show a cluster's id and nodes; forget a node that is gone for good.",
     .synopsis = "cluster-id | list-endpoints | api-versions | unregister | unregister-controller [options]",
     .details = "",
-    .options = kOptions,
+    .options = kClusterOptions,
     .run = run_cluster,
 };
 

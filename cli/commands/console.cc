@@ -19,7 +19,7 @@ using base::Result;
 
 constexpr std::uint16_t kPort = 9640;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kConsoleOptions[] = {
     kBootstrapServerOption,
     kCommandConfigOption,
     {"command-property", "KEY=VALUE", "One more property of the client.", 0, true},
@@ -31,7 +31,7 @@ constexpr OptionSpec kOptions[] = {
 };
 
 // ERRORS: kInvalidArgument, also when others could act under a name that is not theirs.
-Result<> read_client(const Options& options, console::Settings& settings) {
+Result<> read_console_client(const Options& options, console::Settings& settings) {
   TRY_ASSIGN(auto properties, properties_of(options, {"command-config"}, {"command-property"}));
   AdminOptions& client = settings.client;
   TRY_ASSIGN(client.bootstrap, bootstrap_of(options, properties));
@@ -98,7 +98,7 @@ Result<int> run_console(const Options& options) {
   }
   if (settings.listen.empty()) return fail(Errc::kInvalidArgument, "--listen needs an address");
   TRY_ASSIGN(settings.metrics, metrics_of(options));
-  TRY(read_client(options, settings));
+  TRY(read_console_client(options, settings));
   settings.name = options.value_or("name", settings.client.bootstrap.front().to_string());
   const Result<> served = console::serve(settings);
   if (served) return 0;
@@ -118,7 +118,7 @@ const Command console_command = {
         "The console is an ordinary Kafka client. Where the properties name a sasl.mechanism but no\n"
         "sasl.jaas.config, each person logs in at the page and sees what their ACLs allow. It speaks plain\n"
         "HTTP: beyond localhost, put a proxy with TLS in front of it.",
-    .options = kOptions,
+    .options = kConsoleOptions,
     .run = run_console,
 };
 

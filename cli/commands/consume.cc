@@ -22,7 +22,7 @@ using base::Errc;
 using base::fail;
 using base::Result;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kConsumeOptions[] = {
     {"topic", "TOPIC", "The topic to read, if it is not the argument."},
     {"output", "text|json|yaml", "Values alone, or whole records: JSON has one on each line [text].", 'o'},
     {"include", "REGEX", "Read every topic that matches."},
@@ -85,7 +85,7 @@ Result<std::int64_t> read_start(const Options& options) {
   return offset;
 }
 
-Result<ConsumeRequest> read_request(const Options& options) {
+Result<ConsumeRequest> read_consume_request(const Options& options) {
   ConsumeRequest request;
   for (const std::string_view name : {"topic", "include", "whitelist"}) {
     if (!options.has(name)) continue;
@@ -199,7 +199,7 @@ Result<> read_and_print(TopicConsumer& consumer, const ConsumeRequest& request, 
 }
 
 Result<int> run_consume(const Options& options) {
-  TRY_ASSIGN(const ConsumeRequest request, read_request(options));
+  TRY_ASSIGN(const ConsumeRequest request, read_consume_request(options));
   TRY_ASSIGN(const auto formatting,
              properties_of(options, {"formatter-config"}, {"property", "formatter-property"}));
   const RecordPrinter printer(formatting);
@@ -238,7 +238,7 @@ const Command consume_command = {
         "  penstock consume test --from-beginning --max-messages 10 -o json\n"
         "  kafka-console-consumer.sh --topic test --from-beginning --property print.key=true\n"
         "  kafka-console-consumer.sh --topic test --group readers --timeout-ms 5000",
-    .options = kOptions,
+    .options = kConsumeOptions,
     .run = run_consume,
     .arguments = "[TOPIC]",
 };

@@ -16,7 +16,7 @@ namespace {
 
 using base::Result;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kConsumerPerfTestOptions[] = {
     {"topic", "TOPIC", "The topic to read."},
     {"include", "REGEX", "The topics to read."},
     {"num-records", "N", "How many records."},
@@ -78,7 +78,7 @@ void print_row(std::string_view first, std::string_view second, const perf::Rece
   (void)flush_output();
 }
 
-Result<> measure(const perf::ConsumeLoad& load, const std::string& pattern, bool is_detailed) {
+Result<> measure_consumer(const perf::ConsumeLoad& load, const std::string& pattern, bool is_detailed) {
   const std::int64_t start_ms = base::SystemClock().wall_ms();
   const auto date = [&](std::int64_t us) { return perf::format_date(pattern, start_ms + us / 1000).value(); };
   const auto report = [&](const perf::Received& interval, const perf::Received& so_far) {
@@ -112,7 +112,7 @@ Result<int> run_consumer_perf_test(const Options& options) {
   }
   (void)flush_output();
   catch_interrupts();
-  return exit_status(measure(load, pattern, is_detailed));
+  return exit_status(measure_consumer(load, pattern, is_detailed));
 }
 
 }  // namespace
@@ -124,7 +124,7 @@ const Command consumer_perf_test_command = {
     .summary = "Measure how fast records are read.",
     .synopsis = "--topic TOPIC --num-records N [options]",
     .details = "",
-    .options = kOptions,
+    .options = kConsumerPerfTestOptions,
     .run = run_consumer_perf_test,
 };
 

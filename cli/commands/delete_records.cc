@@ -16,7 +16,7 @@ using base::Errc;
 using base::fail;
 using base::Result;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kDeleteRecordsOptions[] = {
     {"offset-json-file", "FILE", "Partitions, and the offset before which their records go."},
     kBootstrapServerOption,
     kCommandConfigOption,
@@ -83,7 +83,7 @@ const Command delete_records_command = {
         "The file: {\"partitions\": [{\"topic\": \"orders\", \"partition\": 0, \"offset\": 100}], "
         "\"version\": 1}\n"
         "An offset of -1 stands for all there is.",
-    .options = kOptions,
+    .options = kDeleteRecordsOptions,
     .run = run_delete_records,
 };
 

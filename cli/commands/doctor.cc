@@ -24,7 +24,7 @@ namespace {
 using base::Errc;
 using base::Result;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kDoctorOptions[] = {
     {"bootstrap-server", "HOST:PORT",
      "Brokers to ask first [those of the KafkaCluster, else localhost:9092]."},
     kCommandConfigOption,
@@ -36,7 +36,7 @@ constexpr OptionSpec kOptions[] = {
      "Where Kubernetes is [$KUBECONFIG, $PENSTOCK_HOME/kubeconfig, .penstock/kubeconfig]."},
 };
 
-struct Request {
+struct DoctorRequest {
   DoctorWish wish;
   kafka::ClientSecurity security;
   Result<kube::Credentials> credentials;
@@ -51,7 +51,8 @@ void tell_waiting(const std::vector<std::string>& undecided) {
              diagnosis::printable(diagnosis::some_of(undecided)));
 }
 
-aio::Task<int> examine(const Request& request, DoctorTargets& targets, examination::Examiner& examiner) {
+aio::Task<int> examine(const DoctorRequest& request, DoctorTargets& targets,
+                       examination::Examiner& examiner) {
   if (const auto chosen = co_await targets.choose(); !chosen) {
     fmt::print(stderr, "penstock doctor: {}\n", chosen.error().what());
     co_return 1;
@@ -64,7 +65,7 @@ aio::Task<int> examine(const Request& request, DoctorTargets& targets, examinati
 }
 
 // `request` is run_doctor()'s.
-aio::Task<int> doctor_main(const Request& request, aio::Reactor& reactor, aio::Transport& sockets,
+aio::Task<int> doctor_main(const DoctorRequest& request, aio::Reactor& reactor, aio::Transport& sockets,
                            base::Random& random) {
   kafka::SecureTransport secure(reactor, sockets, random,
                                 [&request](const std::string&) { return request.security; });
@@ -92,17 +93,17 @@ Result<int> run_doctor(const Options& options) {
   TRY_ASSIGN(const auto patience, options.number("patience", 1, 3600));
   TRY_ASSIGN(const auto timeout, options.number("timeout", 1, 600));
   const char* variable = std::getenv(kBootstrapVariable);
-  Request request{.wish = {.bootstrap = std::move(client.bootstrap),
-                           .is_address_given = options.has("bootstrap-server") ||
-                                               properties.contains("bootstrap.servers") ||
-                                               (variable != nullptr && *variable != '\0'),
-                           .config_file = options.value_or("command-config", ""),
-                           .kubeconfig = kubeconfig_of(options),
-                           .ns = options.value_or("namespace", ""),
-                           .name = options.positional().empty() ? "" : options.positional().front()},
-                  .security = std::move(client.security),
-                  .credentials = credentials_of(options),
-                  .is_json = format == "json"};
+  DoctorRequest request{.wish = {.bootstrap = std::move(client.bootstrap),
+                                 .is_address_given = options.has("bootstrap-server") ||
+                                                     properties.contains("bootstrap.servers") ||
+                                                     (variable != nullptr && *variable != '\0'),
+                                 .config_file = options.value_or("command-config", ""),
+                                 .kubeconfig = kubeconfig_of(options),
+                                 .ns = options.value_or("namespace", ""),
+                                 .name = options.positional().empty() ? "" : options.positional().front()},
+                        .security = std::move(client.security),
+                        .credentials = credentials_of(options),
+                        .is_json = format == "json"};
   if (!request.credentials && options.has("kubeconfig")) return base::fail(request.credentials.error());
   if (patience) request.options.patience = base::seconds(*patience);
   if (timeout) request.options.timeout = base::seconds(*timeout);
@@ -126,7 +127,7 @@ const Command doctor_command = {
         "It ends with 0 when it has notes at most, 2 when something is critical, 3 for warnings, and 1 when "
         "it\n"
         "could look at nothing.",
-    .options = kOptions,
+    .options = kDoctorOptions,
     .run = run_doctor,
 };
 

@@ -17,7 +17,7 @@ using base::Result;
 
 constexpr const char* kStringDecoder = "org.apache.kafka.tools.api.StringDecoder";
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kDumpLogOptions[] = {
     {"files", "FILE", "Comma separated: .log, .index, .timeindex, .txnindex, .snapshot, .checkpoint."},
     {"deep-iteration", "", "A line for each record, not only for each batch."},
     {"print-data-log", "", "With their keys and values; so does each decoder."},
@@ -113,7 +113,7 @@ const Command dump_log_command = {
     .summary = "Show what is in the files of a partition, or of the metadata.",
     .synopsis = "--files FILE,FILE [options]",
     .details = "It only reads, so a broker may run meanwhile.",
-    .options = kOptions,
+    .options = kDumpLogOptions,
     .run = run_dump_log,
 };
 

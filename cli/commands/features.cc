@@ -24,7 +24,7 @@ using base::fail;
 using base::Result;
 using Levels = std::map<std::string, std::int16_t>;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kFeaturesOptions[] = {
     {"feature", "NAME=LEVEL", "A feature; for disable only its name. May be given again.", 0, true},
     {"release-version", "VERSION", "All features at the levels that this release of Kafka has."},
     {"metadata", "VERSION", ""},
@@ -59,7 +59,7 @@ Result<kafka::ApiVersionsResponse> features_of(BlockingAdmin& admin, std::option
               fmt::format("There is no node {}; kafka-cluster.sh list-endpoints lists them.", *id));
 }
 
-Result<> describe(const Options& options) {
+Result<> describe_features(const Options& options) {
   TRY_ASSIGN(const auto id, options.number("node-id", INT32_MIN, INT32_MAX));
   if (id && *id < 0)
     return fail(Errc::kInvalidArgument, fmt::format("Invalid node id {}: must be non-negative.", *id));
@@ -78,7 +78,7 @@ Result<> describe(const Options& options) {
   return {};
 }
 
-Result<> add(Levels& levels, const std::string& name, std::int16_t level) {
+Result<> add_level(Levels& levels, const std::string& name, std::int16_t level) {
   if (levels.emplace(name, level).second) return {};
   return fail(Errc::kInvalidArgument, fmt::format("Feature {} was specified more than once.", name));
 }
@@ -101,7 +101,7 @@ Result<Levels> read_levels(const Options& options, bool is_upgrade) {
   }
   for (const std::string& text : options.values("feature")) {
     TRY_ASSIGN(const auto feature, parse_feature_level(text));
-    TRY(add(levels, feature.first, feature.second));
+    TRY(add_level(levels, feature.first, feature.second));
   }
   return levels;
 }
@@ -161,12 +161,12 @@ Result<> downgrade(const Options& options) {
 
 Result<> disable(const Options& options) {
   Levels levels;
-  for (const std::string& name : options.values("feature")) TRY(add(levels, name, 0));
+  for (const std::string& name : options.values("feature")) TRY(add_level(levels, name, 0));
   return update(options, "disable", levels);
 }
 
-constexpr Subcommand kSubcommands[] = {
-    {"describe", "", "node-id", describe},
+constexpr Subcommand kFeaturesSubcommands[] = {
+    {"describe", "", "node-id", describe_features},
     {"upgrade", "", "feature,release-version,metadata,dry-run", upgrade},
     {"downgrade", "", "feature,release-version,metadata,dry-run,unsafe", downgrade},
     {"disable", "", "feature,dry-run,unsafe", disable},
@@ -175,7 +175,8 @@ constexpr Subcommand kSubcommands[] = {
 };
 
 Result<int> run_features(const Options& options) {
-  return run_subcommand(options, kSubcommands, "bootstrap-server,bootstrap-controller,command-config");
+  return run_subcommand(options, kFeaturesSubcommands,
+                        "bootstrap-server,bootstrap-controller,command-config");
 }
 
 }  // namespace
@@ -190,7 +191,7 @@ const Command features_command = {
         "--release-version means all the features of that release of Apache Kafka. A cluster that lacks one "
         "of\n"
         "them refuses the whole change: name the others with --feature.",
-    .options = kOptions,
+    .options = kFeaturesOptions,
     .run = run_features,
 };
 

@@ -20,7 +20,7 @@ using base::Errc;
 using base::fail;
 using base::Result;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kGetOffsetsOptions[] = {
     {"topic", "TOPIC", "Topics; a regular expression [all]."},
     {"partitions", "N,N", "Only these partitions of them."},
     {"topic-partitions", "T:N,T:N-M",
@@ -101,13 +101,13 @@ Result<std::vector<Rule>> read_rules(const Options& options) {
   return rules;
 }
 
-struct Question {
+struct OffsetsQuestion {
   std::vector<Rule> rules;
   bool has_internal = true;
   std::int64_t time = -1;
 };
 
-Task<Result<std::set<TopicPartition>>> find_partitions(kafka::AdminClient& admin, Question question) {
+Task<Result<std::set<TopicPartition>>> find_partitions(kafka::AdminClient& admin, OffsetsQuestion question) {
   std::set<TopicPartition> partitions;
   for (const Rule& rule : question.rules) {
     TopicRequest request;
@@ -144,7 +144,7 @@ Task<Result<Offsets>> find_offsets(kafka::AdminClient& admin, std::set<TopicPart
   co_return offsets;
 }
 
-Task<Result<>> get_offsets(kafka::AdminClient& admin, Question question) {
+Task<Result<>> get_offsets(kafka::AdminClient& admin, OffsetsQuestion question) {
   auto partitions = co_await find_partitions(admin, question);
   if (!partitions) co_return fail(partitions.error());
   const auto offsets = co_await find_offsets(admin, std::move(*partitions), question.time);
@@ -159,7 +159,7 @@ Task<Result<>> get_offsets(kafka::AdminClient& admin, Question question) {
 }
 
 Result<int> run_get_offsets(const Options& options) {
-  Question question;
+  OffsetsQuestion question;
   TRY_ASSIGN(question.rules, read_rules(options));
   question.has_internal = !options.has("exclude-internal-topics");
   TRY_ASSIGN(question.time, read_time(options.value_or("time", "latest")));
@@ -179,7 +179,7 @@ const Command get_offsets_command = {
         "examples:\n"
         "  kafka-get-offsets.sh --topic orders --time earliest\n"
         "  kafka-get-offsets.sh --topic-partitions 'orders:0,payments.*:2-4'",
-    .options = kOptions,
+    .options = kGetOffsetsOptions,
     .run = run_get_offsets,
 };
 

@@ -21,7 +21,7 @@ using base::Errc;
 using base::fail;
 using base::Result;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kLeaderElectionOptions[] = {
     {"election-type", "TYPE",
      "preferred: back to the first replica; unclean: to any that is alive, where nobody leads."},
     {"topic", "TOPIC", "Only this topic, and"},
@@ -139,7 +139,7 @@ const Command leader_election_command = {
     .details =
         "An unclean election loses what the new leader does not have.\n"
         "The file: {\"partitions\": [{\"topic\": \"orders\", \"partition\": 0}]}",
-    .options = kOptions,
+    .options = kLeaderElectionOptions,
     .run = run_leader_election,
 };
 

@@ -25,7 +25,7 @@ using base::fail;
 using base::Result;
 using nlohmann::json;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kLogDirsOptions[] = {
     {"describe", "", "Show what is in the log directories of brokers."},
     {"broker-list", "ID,ID", "Only of these brokers."},
     {"topic-list", "TOPIC,TOPIC", "Only these topics."},
@@ -33,7 +33,7 @@ constexpr OptionSpec kOptions[] = {
     kCommandConfigOption,
 };
 
-struct Question {
+struct LogDirsQuestion {
   std::set<std::int32_t> brokers;  // Empty: all.
   std::set<std::string> topics;    // Empty: all.
 };
@@ -55,7 +55,7 @@ json to_json(const kafka::DescribeLogDirsResponse::DescribeLogDirsResult& dir,
   return {{"logDir", dir.log_dir}, {"error", std::move(error)}, {"partitions", std::move(partitions)}};
 }
 
-Task<Result<>> describe(kafka::AdminClient& admin, Question question) {
+Task<Result<>> describe_log_dirs(kafka::AdminClient& admin, LogDirsQuestion question) {
   const auto cluster = co_await admin.describe_cluster({});
   if (!cluster) co_return fail(cluster.error());
   std::set<std::int32_t> known;
@@ -89,12 +89,12 @@ Task<Result<>> describe(kafka::AdminClient& admin, Question question) {
 Result<int> run_log_dirs(const Options& options) {
   if (!options.has("describe"))
     return fail(Errc::kInvalidArgument, "Missing required argument \"[describe]\"");
-  Question question;
+  LogDirsQuestion question;
   TRY_ASSIGN(const auto brokers, read_numbers(options, "broker-list"));
   question.brokers.insert(brokers.begin(), brokers.end());
   const auto topics = split_list(options.value_or("topic-list", ""));
   question.topics.insert(topics.begin(), topics.end());
-  return run_admin(options, [&](kafka::AdminClient& admin) { return describe(admin, question); });
+  return run_admin(options, [&](kafka::AdminClient& admin) { return describe_log_dirs(admin, question); });
 }
 
 }  // namespace
@@ -106,7 +106,7 @@ const Command log_dirs_command = {
     .summary = "Show how much of brokers' disks each partition has.",
     .synopsis = "--describe [options]",
     .details = "",
-    .options = kOptions,
+    .options = kLogDirsOptions,
     .run = run_log_dirs,
 };
 

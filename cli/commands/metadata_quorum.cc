@@ -30,7 +30,7 @@ using base::fail;
 using base::Result;
 using Replica = kafka::DescribeQuorumResponse::ReplicaState;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kMetadataQuorumOptions[] = {
     {"status", "", "describe: who leads, who votes, who is behind most."},
     {"replication", "", "describe: how far each node is."},
     {"human-readable", "", "With --replication: how long ago instead of when."},
@@ -136,7 +136,7 @@ void print_replication(const Quorum& quorum, bool is_for_people) {
   }
 }
 
-Result<> describe(const Options& options) {
+Result<> describe_quorum(const Options& options) {
   const bool is_status = options.has("status");
   if (is_status == options.has("replication")) {
     return fail(Errc::kInvalidArgument,
@@ -230,7 +230,7 @@ Result<> add_controller(const Options& options) {
 }
 
 // With a client of its own, for it may be the active controller that was just removed.
-Result<> unregister(const Options& options, const AdminOptions& client, std::int32_t id) {
+Result<> forget_controller(const Options& options, const AdminOptions& client, std::int32_t id) {
   TRY_ASSIGN(BlockingAdmin admin, BlockingAdmin::open(options, client, kafka::NodeId(id)));
   const kafka::UnregisterControllerRequest request{.controller_id = id};
   TRY(admin.answer(admin->ask_broker(kafka::kNoNode, request)));
@@ -265,20 +265,21 @@ Result<> remove_controller(const Options& options) {
                                      : fail(removed.error());
   print_out("Removed {}\n", voter);
   if (!options.has("unregister")) return {};
-  const auto forgotten = unregister(options, client, id);
+  const auto forgotten = forget_controller(options, client, id);
   if (!forgotten) return with_next_step("unregister controller", forgotten.error());
   print_out("Unregistered KRaft controller {}\n", id);
   return {};
 }
 
-constexpr Subcommand kSubcommands[] = {
-    {"describe", "", "status,replication,human-readable", describe},
+constexpr Subcommand kMetadataQuorumSubcommands[] = {
+    {"describe", "", "status,replication,human-readable", describe_quorum},
     {"add-controller", "", "dry-run", add_controller},
     {"remove-controller", "controller-id,controller-directory-id", "dry-run,unregister", remove_controller},
 };
 
 Result<int> run_metadata_quorum(const Options& options) {
-  return run_subcommand(options, kSubcommands, "bootstrap-server,bootstrap-controller,command-config");
+  return run_subcommand(options, kMetadataQuorumSubcommands,
+                        "bootstrap-server,bootstrap-controller,command-config");
 }
 
 }  // namespace
@@ -290,7 +291,7 @@ const Command metadata_quorum_command = {
     .summary = "Show the quorum of controllers; add and remove its voters.",
     .synopsis = "describe --status | describe --replication | add-controller | remove-controller [options]",
     .details = "The operator adds and removes the voters of a KafkaCluster by itself.",
-    .options = kOptions,
+    .options = kMetadataQuorumOptions,
     .run = run_metadata_quorum,
 };
 

@@ -105,7 +105,7 @@ void print_result(Format format, const perf::Throughput& all, std::vector<Figure
   write_output(format == Format::kTable ? table.text() : formatted(object, format));
 }
 
-Result<int> run_produce(const Options& options) {
+Result<int> run_perf_produce(const Options& options) {
   TRY_ASSIGN(const Common common, read_common(options));
   TRY_ASSIGN(const auto size, options.number("size", 1, 1 << 30));
   TRY_ASSIGN(const auto rate, options.number("rate", 1, INT32_MAX));
@@ -133,7 +133,7 @@ Result<int> run_produce(const Options& options) {
   return result->failed == 0 ? 0 : 1;
 }
 
-Result<int> run_consume(const Options& options) {
+Result<int> run_perf_consume(const Options& options) {
   TRY_ASSIGN(const Common common, read_common(options));
   const auto there = records_in(options, common);
   if (!there) return report_failure(there.error());
@@ -161,7 +161,7 @@ Result<int> run_consume(const Options& options) {
 
 constexpr OptionSpec kPropertyOption = {"command-property", "NAME=VALUE",
                                         "Of the client; may be given again.", 'X', true};
-constexpr OptionSpec kProduceOptions[] = {
+constexpr OptionSpec kPerfProduceOptions[] = {
     {"records", "N", "How many [100000]."},
     {"size", "BYTES", "Of each [1024]."},
     {"rate", "N", "Records a second [as many as can be]."},
@@ -170,7 +170,7 @@ constexpr OptionSpec kProduceOptions[] = {
     kBootstrapServerOption,
     kCommandConfigOption,
 };
-constexpr OptionSpec kConsumeOptions[] = {
+constexpr OptionSpec kPerfConsumeOptions[] = {
     {"records", "N", "How many [all that it has]."},
     {"group", "GROUP", "Read and commit as this group [a new one]."},
     kPropertyOption,
@@ -179,13 +179,13 @@ constexpr OptionSpec kConsumeOptions[] = {
     kCommandConfigOption,
 };
 
-constexpr Verb kVerbs[] = {
+constexpr Verb kPerfVerbs[] = {
     {"produce", "TOPIC", "Write random records; show throughput and latency.",
      "The records stay in the topic: take one that nobody needs.\n\n"
      "example:\n  penstock perf produce scratch --records 1000000 --size 100 -X linger.ms=20",
-     kProduceOptions, run_produce},
+     kPerfProduceOptions, run_perf_produce},
     {"consume", "TOPIC", "Read records; show throughput.", "The time to join the group is not counted in.",
-     kConsumeOptions, run_consume},
+     kPerfConsumeOptions, run_perf_consume},
 };
 
 }  // namespace
@@ -194,7 +194,7 @@ extern const Command perf_command;
 const Command perf_command = {
     .name = "perf",
     .summary = "Measure how fast a cluster takes and gives records.",
-    .verbs = kVerbs,
+    .verbs = kPerfVerbs,
 };
 
 }  // namespace penstock::cli

@@ -22,7 +22,7 @@ using base::fail;
 using base::Result;
 using kube::Json;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kPlanOptions[] = {
     {"filename", "PATH", "A file, a directory of manifests, or '-'; may be given again.", 'f', true},
     {"prune", "", "Also what 'apply --prune' would delete."},
     kOutputOption,
@@ -200,7 +200,7 @@ const Command plan_command = {
         "  2  when something would,\n"
         "  3  when brokers would restart, data would move or be deleted, or that cannot be ruled out,\n"
         "  1  when something is wrong or would be refused.",
-    .options = kOptions,
+    .options = kPlanOptions,
     .run = run_plan,
 };
 

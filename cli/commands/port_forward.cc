@@ -26,13 +26,13 @@ constexpr int kTicksOfRestart = 5;   // After a forward has ended: its pod may b
 constexpr int kTicksOfRefresh = 25;  // Brokers come and go.
 constexpr int kNoProgram = 127;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kPortForwardOptions[] = {
     {"namespace", "NS", "The cluster's namespace; by default that of the kubeconfig.", 'n'},
     {"kubeconfig", "FILE",
      "Where Kubernetes is [$KUBECONFIG, $PENSTOCK_HOME/kubeconfig, .penstock/kubeconfig]."},
 };
 
-struct Request {
+struct ForwardRequest {
   std::string kubeconfig;
   std::string ns;
   std::string cluster;
@@ -40,7 +40,7 @@ struct Request {
 
 class Forwarder {
  public:
-  Forwarder(HttpKubeClient& client, aio::Reactor& reactor, Request request)
+  Forwarder(HttpKubeClient& client, aio::Reactor& reactor, ForwardRequest request)
       : client_(client), reactor_(reactor), request_(std::move(request)) {}
 
   Task<Result<>> run() {
@@ -98,12 +98,12 @@ class Forwarder {
 
   HttpKubeClient& client_;
   aio::Reactor& reactor_;
-  const Request request_;
+  const ForwardRequest request_;
   std::map<int, std::string> wanted_;
   std::map<int, Forward> forwards_;
 };
 
-Task<int> forward_main(HttpKubeClient& client, aio::Reactor& reactor, Request request) {
+Task<int> forward_main(HttpKubeClient& client, aio::Reactor& reactor, ForwardRequest request) {
   Forwarder forwarder(client, reactor, std::move(request));
   const auto done = co_await forwarder.run();
   if (done) co_return 0;
@@ -119,9 +119,9 @@ Result<int> run_port_forward(const Options& options) {
     fmt::print(stderr, "penstock port-forward: {}\n", credentials.error().what());
     return 1;
   }
-  Request request{.kubeconfig = options.value_or("kubeconfig", ""),
-                  .ns = options.value_or("namespace", credentials->default_namespace),
-                  .cluster = options.positional().front()};
+  ForwardRequest request{.kubeconfig = options.value_or("kubeconfig", ""),
+                         .ns = options.value_or("namespace", credentials->default_namespace),
+                         .cluster = options.positional().front()};
   catch_interrupts();
   return run_with_kube(std::move(*credentials),
                        [request = std::move(request)](HttpKubeClient& client, aio::Reactor& reactor) {
@@ -142,7 +142,7 @@ const Command port_forward_command = {
         "connections; a forward that ends with its pod is started again. On the local runtime there is no "
         "need\n"
         "of it: brokers have addresses of this machine.",
-    .options = kOptions,
+    .options = kPortForwardOptions,
     .run = run_port_forward,
 };
 

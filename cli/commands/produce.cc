@@ -24,7 +24,7 @@ using base::fail;
 using base::Properties;
 using base::Result;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kProduceOptions[] = {
     {"topic", "TOPIC", "The topic to write to, if it is not the argument."},
     {"key-separator", "TEXT", "What is before it in a line is the key.", 'K'},
     {"bootstrap-server", "HOST:PORT", "Brokers to ask first, comma separated [localhost:9092]."},
@@ -286,7 +286,7 @@ const Command produce_command = {
         "  echo 'id7:hello' | penstock produce test -K :\n"
         "  echo 'id7:hello' | kafka-console-producer.sh --topic test --property parse.key=true \\\n"
         "      --property key.separator=:",
-    .options = kOptions,
+    .options = kProduceOptions,
     .run = run_produce,
     .arguments = "[TOPIC]",
 };

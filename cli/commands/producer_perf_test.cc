@@ -23,7 +23,7 @@ using base::Errc;
 using base::fail;
 using base::Result;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kProducerPerfTestOptions[] = {
     {"topic", "TOPIC", "The topic to write to."},
     {"num-records", "N", "How many records."},
     {"throughput", "N", "Records a second at most; -1 for as many as can be."},
@@ -112,7 +112,7 @@ Result<std::vector<std::string>> read_payloads(const std::string& path, const st
   return payloads;
 }
 
-Result<> read_client(const Options& options, perf::ProduceLoad& load) {
+Result<> read_producer_client(const Options& options, perf::ProduceLoad& load) {
   for (const auto& [old, name] :
        {std::pair("producer-props", "command-property"), std::pair("producer.config", "command-config")}) {
     TRY(allow_one(options, fmt::format("{},{}", name, old)));
@@ -151,7 +151,7 @@ void print_total(const perf::Sent& sent, std::string_view kind) {
       took.max_ms(), whole_ms(0.5), whole_ms(0.95), whole_ms(0.99), whole_ms(0.999));
 }
 
-Result<> measure(const perf::ProduceLoad& load) {
+Result<> measure_producer(const perf::ProduceLoad& load) {
   if (load.warmup_records > 0) {
     print_out("Warmup first {} records. Steady state results will print after the complete test summary.\n",
               load.warmup_records);
@@ -186,9 +186,9 @@ Result<int> run_producer_perf_test(const Options& options) {
   if (const auto path = options.value("payload-file")) {
     TRY_ASSIGN(load.payloads, read_payloads(*path, options.value_or("payload-delimiter", "\\n")));
   }
-  TRY(read_client(options, load));
+  TRY(read_producer_client(options, load));
   catch_interrupts();
-  return exit_status(measure(load));
+  return exit_status(measure_producer(load));
 }
 
 }  // namespace
@@ -200,7 +200,7 @@ const Command producer_perf_test_command = {
     .summary = "Measure how fast records are written, and how long each takes.",
     .synopsis = "--topic TOPIC --num-records N --throughput N --record-size BYTES [options]",
     .details = "Ends with 1 when a record was not sent. Ctrl-C ends it early, with the summary so far.",
-    .options = kOptions,
+    .options = kProducerPerfTestOptions,
     .run = run_producer_perf_test,
 };
 

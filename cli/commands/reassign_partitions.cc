@@ -24,7 +24,7 @@ using reassign::Replicas;
 using reassign::Settings;
 using Ids = std::set<std::int32_t>;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kReassignPartitionsOptions[] = {
     {"generate", "", "Propose where the partitions of topics should be."},
     {"execute", "", "Begin to move partitions."},
     {"verify", "", "Show whether they have arrived; then take throttles away."},
@@ -307,7 +307,7 @@ Result<> cancel(const Options& options, BlockingAdmin& admin) {
   return clear_throttles(admin, wanted.replicas, brokers);
 }
 
-Result<> list(const Options&, BlockingAdmin& admin) {
+Result<> list_reassignments(const Options&, BlockingAdmin& admin) {
   TRY_ASSIGN(const reassign::Moves moves, reassign::read_moves(admin));
   write_output(moves.empty() ? "No partition reassignments found.\n" : "Current partition reassignments:\n");
   const auto part = [](std::string_view name, const reassign::Brokers& brokers) {
@@ -334,7 +334,7 @@ constexpr Action kActions[] = {
      execute},
     {"verify", "reassignment-json-file", "preserve-throttles", verify},
     {"cancel", "reassignment-json-file", "preserve-throttles,timeout,bootstrap-controller", cancel},
-    {"list", "", "bootstrap-controller", list},
+    {"list", "", "bootstrap-controller", list_reassignments},
 };
 
 Result<int> run_reassign_partitions(const Options& options) {
@@ -360,7 +360,7 @@ const Command reassign_partitions_command = {
     .summary = "Move the replicas of partitions between brokers.",
     .synopsis = "--generate | --execute | --verify | --cancel | --list [options]",
     .details = "",
-    .options = kOptions,
+    .options = kReassignPartitionsOptions,
     .run = run_reassign_partitions,
 };
 

@@ -21,7 +21,7 @@ using base::Result;
 using kube::Json;
 using resources::kRestartedAtAnnotation;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kRestartOptions[] = {
     {"no-wait", "", "Only ask for it."},
     {"timeout", "SECONDS", "How long to wait; the restart goes on after that [without end]."},
     kNamespaceOption,
@@ -130,7 +130,7 @@ const Command restart_command = {
     .summary = "Restart the brokers of a cluster, each when the others can spare it.",
     .synopsis = "CLUSTER [options]",
     .details = "The operator does it, as for any other change: Ctrl-C ends only the waiting.",
-    .options = kOptions,
+    .options = kRestartOptions,
     .run = run_restart,
     .arguments = "CLUSTER",
 };

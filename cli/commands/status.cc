@@ -18,7 +18,7 @@ using base::Errc;
 using base::Result;
 using kube::HttpKubeClient;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kStatusOptions[] = {
     {"output", "FORMAT", "text or json [text].", 'o'},
     {"namespace", "NS", "Only this namespace; all if left out.", 'n'},
     {"check", "", "End with 2 when something is not ready, with 3 when a cluster is only degraded."},
@@ -117,7 +117,7 @@ const Command status_command = {
         "(namespace, name, topicName, topicId, cluster, ready, partitions, replicationFactor, reassignment,\n"
         "generation, observedGeneration, conditions[]); and refusedManifests[], where the local runtime has\n"
         "some. What is not known is null.",
-    .options = kOptions,
+    .options = kStatusOptions,
     .run = run_status,
 };
 

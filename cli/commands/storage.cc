@@ -23,7 +23,7 @@ using base::Errc;
 using base::fail;
 using base::Result;
 
-constexpr OptionSpec kOptions[] = {
+constexpr OptionSpec kStorageOptions[] = {
     {"config", "FILE", "The node's server.properties.", 'c'},
     {"cluster-id", "ID", "The same for all nodes; random-uuid makes one.", 't'},
     {"standalone", "", "This node is the only first voter.", 's'},
@@ -41,7 +41,7 @@ Result<> format(const Options& options) {
   std::error_code error;
   const auto self = std::filesystem::read_symlink("/proc/self/exe", error);
   std::vector<std::string> words = {self.parent_path() / "penstock-broker", "format"};
-  for (const OptionSpec& option : kOptions) {
+  for (const OptionSpec& option : kStorageOptions) {
     for (const std::string& value : options.values(option.name))
       words.push_back(fmt::format("--{}{}{}", option.name, option.value.empty() ? "" : "=", value));
   }
@@ -117,7 +117,7 @@ Result<> random_uuid(const Options&) {
   return {};
 }
 
-constexpr Subcommand kSubcommands[] = {
+constexpr Subcommand kStorageSubcommands[] = {
     {"info", "config", "", info},
     {"format", "config,cluster-id",
      "standalone,initial-controllers,no-initial-controllers,add-scram,release-version,feature,ignore-"
@@ -128,7 +128,7 @@ constexpr Subcommand kSubcommands[] = {
     {"random-uuid", "", "", random_uuid},
 };
 
-Result<int> run_storage(const Options& options) { return run_subcommand(options, kSubcommands, ""); }
+Result<int> run_storage(const Options& options) { return run_subcommand(options, kStorageSubcommands, ""); }
 
 }  // namespace
 
@@ -139,7 +139,7 @@ const Command storage_command = {
     .summary = "Format a node's directories, and show what they are.",
     .synopsis = "format | info | random-uuid | version-mapping | feature-dependencies [options]",
     .details = "format runs `penstock-broker format`.",
-    .options = kOptions,
+    .options = kStorageOptions,
     .run = run_storage,
 };
 

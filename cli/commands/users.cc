@@ -19,7 +19,6 @@ using base::fail;
 using base::Result;
 using kafka::acl_name;
 using nlohmann::json;
-using Names = std::vector<std::string>;
 
 constexpr const char* kMechanism = "SCRAM-SHA-512";
 
@@ -45,7 +44,7 @@ json json_of(const view::User& user) {
   return one;
 }
 
-Answer overview(const view::Users& found) {
+Answer users_overview(const view::Users& found) {
   Answer answer{.json = {{"users", json::array()}, {"authorizer", found.has_authorizer}}, .gaps = found.gaps};
   Columns table({"NAME", "PASSWORDS", "ACLS", "QUOTAS"});
   for (const view::User& user : found.users) {
@@ -61,10 +60,10 @@ Answer overview(const view::Users& found) {
   return answer;
 }
 
-Task<Result<Answer>> list(Asked asked) {
+Task<Result<Answer>> list_users(Asked asked) {
   const view::Users found = co_await view::read_users(asked.admin, std::nullopt);
   if (found.users.empty() && !found.gaps.empty()) co_return fail(found.gaps.front().why);
-  co_return overview(found);
+  co_return users_overview(found);
 }
 
 // ERRORS: there is no such user, or it is not known.
@@ -75,9 +74,9 @@ Task<Result<view::Users>> read_named(Asked asked) {
   co_return fail(found.gaps.empty() ? co_await no_such(asked.admin, "USER", name) : found.gaps.front().why);
 }
 
-Task<Result<Answer>> describe(Asked asked) {
+Task<Result<Answer>> describe_users(Asked asked) {
   CO_TRY_ASSIGN(const view::Users found, co_await read_named(asked));
-  Answer answer = overview(found);
+  Answer answer = users_overview(found);
   Columns table({"PERMISSION", "OPERATION", "RESOURCE", "NAME", "PATTERN", "HOST"});
   for (const kafka::AclBinding& acl : found.users[0].acls) {
     table.add({std::string(acl_name(acl.permission)), std::string(acl_name(acl.operation)),
@@ -205,11 +204,12 @@ constexpr OptionSpec kPasswordOptions[] = {
     PENSTOCK_CHANGE_OPTIONS,
 };
 
-constexpr Verb kVerbs[] = {
+constexpr Verb kUsersVerbs[] = {
     {"list", "", "Show who has a password, quotas or ACLs.", "", kShowOptions,
-     [](const Options& options) { return run_answer(options, "reading users", list); }},
+     [](const Options& options) { return run_answer(options, "reading users", list_users); }},
     {"describe", "USER", "Show one with the ACLs that name it.", "Those of the user * count for everybody.",
-     kShowOptions, [](const Options& options) { return run_answer(options, "reading users", describe); }},
+     kShowOptions,
+     [](const Options& options) { return run_answer(options, "reading users", describe_users); }},
     {"create", "NAME", "Give somebody a password, for SCRAM-SHA-512.", "", kPasswordOptions,
      [](const Options& options) { return run_password(options, true); }},
     {"password", "USER", "Give a user another password.", "", kPasswordOptions,
@@ -228,7 +228,7 @@ const Command users_command = {
     .name = "users",
     .summary = "Show, create, limit and delete users.",
     .details = "A user that a KafkaUser asks for is put back by the operator: change that resource instead.",
-    .verbs = kVerbs,
+    .verbs = kUsersVerbs,
 };
 
 }  // namespace penstock::cli

@@ -20,7 +20,7 @@ constexpr const char* kHeaders =
     "Cross-Origin-Resource-Policy: same-origin\r\n"
     "Referrer-Policy: same-origin\r\n"
     "Cache-Control: no-store\r\n";
-constexpr const char* kText = "text/plain; charset=utf-8";
+constexpr const char* kPlainText = "text/plain; charset=utf-8";
 
 bool is_ours(std::string_view host, std::span<const std::string> hosts) {
   const std::string name(host.substr(0, host.find(':', host.starts_with('[') ? host.find(']') : 0)));
@@ -39,7 +39,7 @@ const char* type_of(std::string_view path) {
   if (path.ends_with(".html")) return "text/html; charset=utf-8";
   if (path.ends_with(".js")) return "text/javascript; charset=utf-8";
   if (path.ends_with(".css")) return "text/css; charset=utf-8";
-  return path.ends_with(".svg") ? "image/svg+xml" : kText;
+  return path.ends_with(".svg") ? "image/svg+xml" : kPlainText;
 }
 
 }  // namespace
@@ -51,7 +51,7 @@ net::HttpReply guarded(int status, std::string content_type, std::string body) {
 std::optional<net::HttpReply> answer_at_door(const net::HttpRequest& request,
                                              std::span<const std::string> hosts) {
   if (!is_ours(request.host, hosts)) {
-    return guarded(403, kText,
+    return guarded(403, kPlainText,
                    "The console is not known by this name. Use localhost, or allow the name by "
                    "--allow-host (in a KafkaCluster: spec.console.hosts).\n");
   }
@@ -59,15 +59,15 @@ std::optional<net::HttpReply> answer_at_door(const net::HttpRequest& request,
   const bool is_call = path.starts_with(kCallPrefix);
   // A link from elsewhere, which has no Origin, may lead to the page.
   if ((is_call || request.has_origin) && !is_from_our_page(request))
-    return guarded(403, kText, "Only the console's own page may ask.\n");
+    return guarded(403, kPlainText, "Only the console's own page may ask.\n");
   if (request.method != (is_call ? "POST" : "GET"))
-    return guarded(405, kText, "Calls are POST, and all else is GET.\n");
+    return guarded(405, kPlainText, "Calls are POST, and all else is GET.\n");
   if (is_call) return std::nullopt;
   if (path == "/") path = "/index.html";
   for (const PageFile& file : page_files()) {
     if (file.path == path) return guarded(200, type_of(path), std::string(file.text));
   }
-  return guarded(404, kText, "There is no such file.\n");
+  return guarded(404, kPlainText, "There is no such file.\n");
 }
 
 }  // namespace penstock::console

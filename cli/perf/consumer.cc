@@ -12,7 +12,7 @@ using base::Result;
 
 namespace {
 
-constexpr int kWaitMs = 100;  // Between looks at Ctrl-C and the time.
+constexpr int kPollMs = 100;  // Between looks at Ctrl-C and the time.
 constexpr std::int64_t kStatisticsWaitUs = 3'000'000;
 
 // What librdkafka's callbacks have seen.
@@ -91,7 +91,7 @@ ClientMetrics final_metrics(cli::TopicConsumer& consumer, Seen& seen) {
   seen.statistics.clear();
   while (seen.statistics.empty() && now_us() - start_us < kStatisticsWaitUs) {
     consumer.pause();
-    if (!consumer.poll(kWaitMs)) break;
+    if (!consumer.poll(kPollMs)) break;
   }
   return read_client_metrics(seen.statistics);
 }
@@ -109,7 +109,7 @@ Result<ConsumeResult> consume(const ConsumeLoad& load, const ConsumeReport& repo
   Received& all = result.all;
   Received reported;
   while (all.records < load.records && !result.has_timed_out && !cli::is_interrupted()) {
-    TRY_ASSIGN(const cli::KafkaMessage message, consumer.poll(kWaitMs));
+    TRY_ASSIGN(const cli::KafkaMessage message, consumer.poll(kPollMs));
     const std::int64_t now = now_us();
     all.elapsed_us = now - start_us;
     all.joining_us = seen.joining_until(now);

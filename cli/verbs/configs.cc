@@ -21,7 +21,6 @@ using base::Result;
 using nlohmann::json;
 using view::ConfigOwner;
 using view::ConfigSource;
-using Names = std::vector<std::string>;
 
 struct Owner {
   ConfigOwner kind;
@@ -79,7 +78,7 @@ base::Error no_such_key(const Owner& owner, const view::Configs& configs, const 
                       command_line(fmt::format("configs describe {} --all", shell_word(owner.title()))))};
 }
 
-Task<Result<Answer>> list(Asked asked) {
+Task<Result<Answer>> list_configs(Asked asked) {
   CO_TRY_ASSIGN(const view::Cluster cluster,
                 co_await view::read_cluster(asked.admin, {.patience = asked.patience}));
   view::ConfigQuery of_brokers{.owner = ConfigOwner::kBroker, .names = {""}, .patience = asked.patience};
@@ -108,7 +107,7 @@ Task<Result<Answer>> list(Asked asked) {
   co_return answer;
 }
 
-Task<Result<Answer>> describe(Asked asked, Owner owner) {
+Task<Result<Answer>> describe_configs(Asked asked, Owner owner) {
   CO_TRY_ASSIGN(view::Configs configs, co_await read_one(asked, owner));
   const auto keys = std::span(asked.options.positional()).subspan(1);
   for (const std::string& key : keys) {
@@ -162,7 +161,7 @@ Task<Result<Answer>> change(Asked asked, Owner owner, ConfigRequest request) {
 
 Result<int> run_describe(const Options& options) {
   TRY_ASSIGN(const Owner owner, read_owner(options.positional().front()));
-  return run_answer(options, "reading configs", [&](Asked asked) { return describe(asked, owner); });
+  return run_answer(options, "reading configs", [&](Asked asked) { return describe_configs(asked, owner); });
 }
 
 Result<int> run_change(const Options& options, bool sets) {
@@ -179,13 +178,14 @@ Result<int> run_change(const Options& options, bool sets) {
   return run_answer(options, "changing configs", [&](Asked asked) { return change(asked, owner, request); });
 }
 
-constexpr OptionSpec kListOptions[] = {PENSTOCK_SHOW_OPTIONS};
+constexpr OptionSpec kListConfigsOptions[] = {PENSTOCK_SHOW_OPTIONS};
 constexpr OptionSpec kDescribeOptions[] = {{"all", "", "Also the defaults.", 'a'}, PENSTOCK_SHOW_OPTIONS};
 constexpr OptionSpec kChangeOptions[] = {PENSTOCK_CHANGE_OPTIONS};
 
-constexpr Verb kVerbs[] = {
-    {"list", "", "Show what was set for the cluster, brokers and topics while they ran.", "", kListOptions,
-     [](const Options& options) { return run_answer(options, "reading configs", list); }},
+constexpr Verb kConfigVerbs[] = {
+    {"list", "", "Show what was set for the cluster, brokers and topics while they ran.", "",
+     kListConfigsOptions,
+     [](const Options& options) { return run_answer(options, "reading configs", list_configs); }},
     {"describe", "OWNER [KEY...]", "Show values, and where each comes from.",
      "OWNER is topic/NAME, broker/ID, group/NAME, or cluster for what all brokers have that have no other.\n"
      "SOURCE is one of these, file for server.properties, or default.",
@@ -216,6 +216,6 @@ json configs_json(const view::Configs& configs) {
   return all;
 }
 
-std::span<const Verb> config_verbs() { return kVerbs; }
+std::span<const Verb> config_verbs() { return kConfigVerbs; }
 
 }  // namespace penstock::cli

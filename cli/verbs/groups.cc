@@ -24,7 +24,6 @@ using base::Errc;
 using base::fail;
 using base::Result;
 using nlohmann::json;
-using Names = std::vector<std::string>;
 
 // "a,b,c and 4 more"
 std::string topics_text(Names topics) {
@@ -36,7 +35,7 @@ std::string topics_text(Names topics) {
 }
 
 // ERRORS: about the first that is missing.
-Task<Result<view::Groups>> read_named(Asked asked) {
+Task<Result<view::Groups>> read_named_groups(Asked asked) {
   const Names& ids = asked.options.positional();
   CO_TRY_ASSIGN(view::Groups found,
                 co_await view::read_groups(asked.admin, {.ids = ids, .patience = asked.patience}));
@@ -50,7 +49,7 @@ Task<Result<view::Groups>> read_named(Asked asked) {
   co_return found;
 }
 
-Task<Result<Answer>> list(Asked asked) {
+Task<Result<Answer>> list_groups(Asked asked) {
   CO_TRY_ASSIGN(view::Groups found, co_await view::read_groups(asked.admin, {.patience = asked.patience}));
   Answer answer{.json = {{"groups", json::array()}}, .gaps = std::move(found.gaps)};
   Columns table({"NAME", "STATE", "MEMBERS", "LAG", "TOPICS"});
@@ -96,8 +95,8 @@ std::string group_text(const view::Group& group) {
   return text;
 }
 
-Task<Result<Answer>> describe(Asked asked) {
-  CO_TRY_ASSIGN(view::Groups found, co_await read_named(asked));
+Task<Result<Answer>> describe_groups(Asked asked) {
+  CO_TRY_ASSIGN(view::Groups found, co_await read_named_groups(asked));
   Answer answer{.gaps = std::move(found.gaps)};
   for (const view::Group& group : found.groups) {
     answer.text += (answer.text.empty() ? "" : "\n") + group_text(group);
@@ -158,8 +157,8 @@ Task<Result<Answer>> reset(Asked asked, GroupRequest request) {
   co_return answer;
 }
 
-Task<Result<Answer>> erase(Asked asked) {
-  CO_TRY_ASSIGN(const view::Groups found, co_await read_named(asked));
+Task<Result<Answer>> erase_groups(Asked asked) {
+  CO_TRY_ASSIGN(const view::Groups found, co_await read_named_groups(asked));
   for (const view::Group& group : found.groups) CO_TRY(check_empty(group));
   Answer answer{.json = {{"deleted", json::array()}}};
   for (const view::Group& group : found.groups) {
@@ -205,9 +204,9 @@ Result<int> run_reset(const Options& options) {
   return run_answer(options, "finding offsets", [&](Asked asked) { return reset(asked, request); });
 }
 
-constexpr OptionSpec kListOptions[] = {{"topic", "TOPIC", "Only those that read it.", 't'},
-                                       PENSTOCK_SHOW_OPTIONS};
-constexpr OptionSpec kShowOptions[] = {PENSTOCK_SHOW_OPTIONS};
+constexpr OptionSpec kListGroupsOptions[] = {{"topic", "TOPIC", "Only those that read it.", 't'},
+                                             PENSTOCK_SHOW_OPTIONS};
+constexpr OptionSpec kShowGroupsOptions[] = {PENSTOCK_SHOW_OPTIONS};
 constexpr OptionSpec kResetOptions[] = {
     {"to", "WHERE", "earliest, latest, an offset, +N or -N records, -2h30m, or 2024-02-29T13:00:00Z."},
     {"topic", "TOPIC", "Only this, or TOPIC:0,1; may be given again [all that it has offsets of].", 't',
@@ -215,23 +214,24 @@ constexpr OptionSpec kResetOptions[] = {
     {"execute", "", "Do it; else it is only shown."},
     PENSTOCK_CHANGE_OPTIONS,
 };
-constexpr OptionSpec kDeleteOptions[] = {PENSTOCK_CHANGE_OPTIONS};
+constexpr OptionSpec kDeleteGroupsOptions[] = {PENSTOCK_CHANGE_OPTIONS};
 
-constexpr Verb kVerbs[] = {
+constexpr Verb kGroupVerbs[] = {
     {"list", "[GROUP...]", "Show groups with their state and lag.",
      "A name may have * and ? in it. LAG is in records, over the partitions that have a committed offset.",
-     kListOptions, [](const Options& options) { return run_answer(options, "reading groups", list); }},
-    {"describe", "GROUP...", "Show offsets, lag, and who holds what.", "", kShowOptions,
-     [](const Options& options) { return run_answer(options, "reading groups", describe); }},
+     kListGroupsOptions,
+     [](const Options& options) { return run_answer(options, "reading groups", list_groups); }},
+    {"describe", "GROUP...", "Show offsets, lag, and who holds what.", "", kShowGroupsOptions,
+     [](const Options& options) { return run_answer(options, "reading groups", describe_groups); }},
     {"reset", "GROUP", "Set where a group without members reads on.",
      "example:\n  penstock groups reset billing --to -1h --execute", kResetOptions, run_reset},
     {"delete", "GROUP...", "Delete groups with their offsets.",
-     "If one is not there or has members, nothing is deleted.", kDeleteOptions,
-     [](const Options& options) { return run_answer(options, "deleting", erase); }},
+     "If one is not there or has members, nothing is deleted.", kDeleteGroupsOptions,
+     [](const Options& options) { return run_answer(options, "deleting", erase_groups); }},
 };
 
 }  // namespace
 
-std::span<const Verb> group_verbs() { return kVerbs; }
+std::span<const Verb> group_verbs() { return kGroupVerbs; }
 
 }  // namespace penstock::cli

@@ -16,7 +16,6 @@
 namespace penstock::cli {
 
 using aio::Task;
-using Names = std::vector<std::string>;
 
 namespace {
 

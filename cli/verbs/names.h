@@ -12,6 +12,8 @@
 
 namespace penstock::cli {
 
+using Names = std::vector<std::string>;
+
 // `kind`: TOPIC, GROUP, BROKER, USER or OWNER. None of another kind, or when the cluster does not tell.
 aio::Task<std::vector<std::string>> names_in(kafka::AdminClient& admin, std::string_view kind);
 // The same, and CLUSTER, where the options say.

@@ -23,7 +23,6 @@ using base::Errc;
 using base::fail;
 using base::Result;
 using nlohmann::json;
-using Names = std::vector<std::string>;
 
 view::ClusterQuery whole_query(std::optional<Names> topics, base::Duration patience) {
   return {.topics = std::move(topics),
@@ -35,7 +34,7 @@ view::ClusterQuery whole_query(std::optional<Names> topics, base::Duration patie
 }
 
 // ERRORS: about the first that is missing or forbidden.
-Task<Result<view::Cluster>> read_named(Asked asked, view::ClusterQuery query) {
+Task<Result<view::Cluster>> read_named_topics(Asked asked, view::ClusterQuery query) {
   const Names names = *query.topics;
   CO_TRY_ASSIGN(view::Cluster cluster, co_await view::read_cluster(asked.admin, std::move(query)));
   for (const std::string& name : names) {
@@ -48,7 +47,7 @@ Task<Result<view::Cluster>> read_named(Asked asked, view::ClusterQuery query) {
   co_return cluster;
 }
 
-Task<Result<Answer>> list(Asked asked) {
+Task<Result<Answer>> list_topics(Asked asked) {
   const Names& patterns = asked.options.positional();
   CO_TRY_ASSIGN(view::Cluster cluster,
                 co_await view::read_cluster(asked.admin, whole_query({}, asked.patience)));
@@ -93,9 +92,10 @@ std::string topic_text(const view::Topic& topic, const view::Configs& configs) {
   return fmt::format("{}\n\n{}{}", text, table.text(), config_section(configs));
 }
 
-Task<Result<Answer>> describe(Asked asked) {
+Task<Result<Answer>> describe_topics(Asked asked) {
   const Names& names = asked.options.positional();
-  CO_TRY_ASSIGN(const view::Cluster cluster, co_await read_named(asked, whole_query(names, asked.patience)));
+  CO_TRY_ASSIGN(const view::Cluster cluster,
+                co_await read_named_topics(asked, whole_query(names, asked.patience)));
   const auto configs = co_await view::read_configs(
       asked.admin, {.names = names, .patience = asked.patience, .without_defaults = true});
   Answer answer{.gaps = cluster.gaps};
@@ -158,7 +158,7 @@ Task<Result<Answer>> create(Asked asked, TopicRequest request) {
 Task<Result<Answer>> grow(Asked asked, TopicRequest request) {
   const std::string& name = asked.options.positional().front();
   CO_TRY_ASSIGN(const view::Cluster cluster,
-                co_await read_named(asked, {.topics = Names{name}, .patience = asked.patience}));
+                co_await read_named_topics(asked, {.topics = Names{name}, .patience = asked.patience}));
   const view::Topic& topic = *cluster.topic(name);
   const auto before = static_cast<std::int32_t>(topic.partitions.size());
   const std::int32_t after = *request.partitions;
@@ -179,9 +179,10 @@ Task<Result<Answer>> grow(Asked asked, TopicRequest request) {
 }
 
 // If one name is wrong, others may be too: then nothing is deleted.
-Task<Result<Answer>> erase(Asked asked) {
-  CO_TRY_ASSIGN(const view::Cluster cluster, co_await read_named(asked, {.topics = asked.options.positional(),
-                                                                         .patience = asked.patience}));
+Task<Result<Answer>> erase_topics(Asked asked) {
+  CO_TRY_ASSIGN(
+      const view::Cluster cluster,
+      co_await read_named_topics(asked, {.topics = asked.options.positional(), .patience = asked.patience}));
   for (const view::Topic& topic : cluster.topics) {
     if (topic.is_internal)
       co_return fail(
@@ -222,12 +223,12 @@ Result<int> run_grow(const Options& options) {
   return run_answer(options, "adding partitions", [&](Asked asked) { return grow(asked, request); });
 }
 
-constexpr OptionSpec kListOptions[] = {
+constexpr OptionSpec kListTopicsOptions[] = {
     {"internal", "", "Also Kafka's own."},
     {"unhealthy", "", "Only those that lack a leader or replicas in sync."},
     PENSTOCK_SHOW_OPTIONS,
 };
-constexpr OptionSpec kShowOptions[] = {PENSTOCK_SHOW_OPTIONS};
+constexpr OptionSpec kShowTopicsOptions[] = {PENSTOCK_SHOW_OPTIONS};
 constexpr OptionSpec kCreateOptions[] = {
     {"partitions", "N", "How many [the cluster's default].", 'p'},
     {"replication-factor", "N", "How many brokers have each [the cluster's default].", 'r'},
@@ -237,15 +238,16 @@ constexpr OptionSpec kCreateOptions[] = {
 };
 constexpr OptionSpec kGrowOptions[] = {{"partitions", "N", "How many it is to have.", 'p'},
                                        PENSTOCK_CHANGE_OPTIONS};
-constexpr OptionSpec kDeleteOptions[] = {PENSTOCK_CHANGE_OPTIONS};
+constexpr OptionSpec kDeleteTopicsOptions[] = {PENSTOCK_CHANGE_OPTIONS};
 
-constexpr Verb kVerbs[] = {
+constexpr Verb kTopicVerbs[] = {
     {"list", "[TOPIC...]", "Show topics with their size and health.",
      "A name may have * and ? in it. RECORDS is the end less the start of each log; SIZE is that of one "
      "copy.",
-     kListOptions, [](const Options& options) { return run_answer(options, "reading topics", list); }},
-    {"describe", "TOPIC...", "Show partitions, replicas, offsets and configs.", "", kShowOptions,
-     [](const Options& options) { return run_answer(options, "reading topics", describe); }},
+     kListTopicsOptions,
+     [](const Options& options) { return run_answer(options, "reading topics", list_topics); }},
+    {"describe", "TOPIC...", "Show partitions, replicas, offsets and configs.", "", kShowTopicsOptions,
+     [](const Options& options) { return run_answer(options, "reading topics", describe_topics); }},
     {"create", "NAME...", "Make topics, and wait until they serve.",
      "example:\n  penstock topics create orders -p 6 -c retention.ms=86400000", kCreateOptions, run_create},
     {"grow", "TOPIC", "Add partitions.", "", kGrowOptions, run_grow},
@@ -253,11 +255,12 @@ constexpr Verb kVerbs[] = {
      "Names are taken as they are written; if one is not there, nothing is deleted. A topic that a "
      "KafkaTopic\n"
      "asks for is made again, empty: delete that resource instead.",
-     kDeleteOptions, [](const Options& options) { return run_answer(options, "deleting", erase); }},
+     kDeleteTopicsOptions,
+     [](const Options& options) { return run_answer(options, "deleting", erase_topics); }},
 };
 
 }  // namespace
 
-std::span<const Verb> topic_verbs() { return kVerbs; }
+std::span<const Verb> topic_verbs() { return kTopicVerbs; }
 
 }  // namespace penstock::cli

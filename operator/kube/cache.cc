@@ -26,7 +26,7 @@ bool is_news(const Json& known, const Json& object) {
 
 // Who set which field is of no use here, and often the larger part of an object, so it is not even copied.
 // What kubectl applied is no use either.
-Json trimmed(const Json& object) {
+Json without_bulk(const Json& object) {
   Json kept = Json::object();
   for (const auto& [name, value] : object.items()) {
     if (name != "metadata") kept[name] = value;
@@ -104,7 +104,7 @@ std::vector<const Json*> ObjectCache::with_label(const std::string& ns, const st
 void ObjectCache::put(const Json& object) {
   auto [slot, is_new] = state_->objects.try_emplace(object_key(object));
   if (!is_new && !is_news(slot->second, object)) return;
-  Json next = trim_ ? trimmed(trim_(object)) : trimmed(object);
+  Json next = trim_ ? without_bulk(trim_(object)) : without_bulk(object);
   const bool is_same = trim_ && !is_new && is_same_but_for_version(slot->second, next);
   slot->second = std::move(next);
   if (!is_same) tell(slot->second, false);
@@ -168,7 +168,7 @@ void PackedCache::put(const Json& object) {
     if (packed.uid_hash == uid_hash && packed.version != 0 && version <= packed.version) return;
     by_key_.erase(packed.place);
   }
-  const Json kept = trimmed(object);
+  const Json kept = without_bulk(object);
   packed.bytes = Json::to_cbor(kept);
   packed.bytes.shrink_to_fit();
   packed.version = version;

@@ -9,8 +9,8 @@
 
 #include "base/aio/completion.h"
 #include "base/aio/sleep.h"
-#include "base/log.h"
 #include "operator/kube/api_call.h"
+#include "operator/kube/logger.h"
 #include "operator/kube/watch_lines.h"
 
 namespace penstock::kube {
@@ -20,8 +20,7 @@ using base::Errc;
 using base::fail;
 using base::Result;
 
-constexpr base::Logger log("kube");
-constexpr auto kBackOffMax = base::seconds(5);
+constexpr auto kCallBackOffMax = base::seconds(5);
 constexpr std::size_t kTokenBytesMax = 1 << 20;
 
 std::int64_t whole_seconds(base::Duration duration) {
@@ -100,7 +99,7 @@ aio::Task<HttpReply> HttpKubeClient::send_once(HttpCall call) {
 }
 
 base::Duration HttpKubeClient::retry_delay(const HttpReply& reply, int attempt) {
-  base::Duration delay = std::min<base::Duration>(base::milliseconds(100) * (1 << attempt), kBackOffMax);
+  base::Duration delay = std::min<base::Duration>(base::milliseconds(100) * (1 << attempt), kCallBackOffMax);
   delay = delay / 2 +
           base::Duration(static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(delay.count()))));
   if (reply.retry_after_s <= 0) return delay;

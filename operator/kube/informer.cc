@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/aio/sleep.h"
-#include "base/log.h"
+#include "operator/kube/logger.h"
 
 namespace penstock::kube {
 namespace {
@@ -14,9 +14,8 @@ namespace {
 using base::Errc;
 using base::Result;
 
-constexpr base::Logger log("kube");
 constexpr base::Duration kBackOffMin = base::milliseconds(200);
-constexpr base::Duration kBackOffMax = base::seconds(5);
+constexpr base::Duration kWatchBackOffMax = base::seconds(5);
 constexpr base::Duration kUnservedRetryMax = base::seconds(30);
 constexpr int kRefusedQuicklyMax = 5;
 
@@ -55,9 +54,9 @@ base::Duration Informer::jittered(base::Duration delay) {
 
 base::Duration Informer::on_error(const base::Error& error) {
   // Too old a version is no fault; but a server that says so each time is not asked in a tight loop.
-  if (error.code() == Errc::kOutOfRange) return failures_++ == 0 ? base::Duration::zero() : kBackOffMax;
+  if (error.code() == Errc::kOutOfRange) return failures_++ == 0 ? base::Duration::zero() : kWatchBackOffMax;
   const base::Duration delay =
-      jittered(std::min<base::Duration>(kBackOffMin * (1 << std::min(failures_++, 8)), kBackOffMax));
+      jittered(std::min<base::Duration>(kBackOffMin * (1 << std::min(failures_++, 8)), kWatchBackOffMax));
   if (error.code() != Errc::kNotFound) {
     if (problem_ != error.what()) log.warn("{}; trying again", error.what());
     problem_ = error.what();
@@ -114,7 +113,7 @@ aio::Task<Result<>> Informer::list_and_watch() {
     quick_ends = is_quick ? quick_ends + 1 : 0;
     if (!is_quick) continue;
     const auto delay =
-        std::min<base::Duration>(kBackOffMin * (1 << std::min(quick_ends - 1, 8)), kBackOffMax);
+        std::min<base::Duration>(kBackOffMin * (1 << std::min(quick_ends - 1, 8)), kWatchBackOffMax);
     CO_TRY(co_await aio::sleep_for(reactor_, jittered(delay), stopping_.token()));
   }
   co_return Result<>();

@@ -11,7 +11,7 @@ namespace {
 using base::Errc;
 using base::Result;
 
-constexpr base::Logger log("election");
+constexpr base::Logger election_log("election");
 
 }  // namespace
 
@@ -45,9 +45,9 @@ aio::Task<> LeaderElector::stop() {
   if (!released) co_return;
   const auto done = co_await write(std::move(*released));
   if (done) {
-    log.info("gave the lease {}/{} back", lease_.ns, lease_.name);
+    election_log.info("gave the lease {}/{} back", lease_.ns, lease_.name);
   } else {
-    log.warn("the lease is not given back, and expires: {}", done.error().what());
+    election_log.warn("the lease is not given back, and expires: {}", done.error().what());
   }
 }
 
@@ -86,7 +86,7 @@ aio::Task<> LeaderElector::attempt() {
       step = election_.on_refused();
     } else if (code != Errc::kAlreadyExists && code != Errc::kConflict && problem_ != done.error().what()) {
       problem_ = done.error().what();
-      log.warn("lease {}/{}: {}", lease_.ns, lease_.name, problem_);
+      election_log.warn("lease {}/{}: {}", lease_.ns, lease_.name, problem_);
     }
   }
 }
@@ -100,7 +100,7 @@ aio::Task<Result<Json>> LeaderElector::write(LeaseRecord record) {
 void LeaderElector::tell() {
   if (last_holder_ != election_.holder()) {
     last_holder_ = election_.holder();
-    log.info("the leader is {}", last_holder_.empty() ? "nobody" : last_holder_);
+    election_log.info("the leader is {}", last_holder_.empty() ? "nobody" : last_holder_);
   }
   const base::MonoTime now = reactor_.now();
   reactor_.cancel(std::exchange(alarm_, aio::TimerId::kNone));

@@ -11,7 +11,7 @@ namespace penstock::local {
 
 namespace {
 
-constexpr base::Logger log("garbage");
+constexpr base::Logger garbage_log("garbage");
 
 const Json& owners_of(const Json& object) { return kube::list_at(object, "/metadata/ownerReferences"); }
 
@@ -71,7 +71,7 @@ void GarbageCollector::collect() {
     if (kind == nullptr) {
       objects_.forget(key);  // Its definition is gone as well.
     } else if (const auto done = objects_.remove(*kind, key.ns, key.name, {}); !done) {
-      log.warn("{}: {}", key.to_string(), done.error().what());
+      garbage_log.warn("{}: {}", key.to_string(), done.error().what());
     }
   }
 }

@@ -25,7 +25,7 @@ using boost::system::error_code;
 
 namespace {
 
-constexpr base::Logger log("api");
+constexpr base::Logger api_log("api");
 
 std::string text(boost::beast::string_view view) { return {view.data(), view.size()}; }
 
@@ -110,7 +110,7 @@ aio::Task<> HttpServer::Impl::accept_all() {
     const error_code code = co_await done.wait();
     if (code == asio::error::operation_aborted || is_stopping) co_return;
     if (code) {
-      log.warn("accept: {}", code.message());
+      api_log.warn("accept: {}", code.message());
       (void)co_await aio::sleep_for(reactor, base::milliseconds(100));
       continue;
     }
@@ -185,7 +185,7 @@ ApiReply HttpServer::Impl::answer(const Parser& parser) {
   request.user_agent = text(message[http::field::user_agent]);
   request.body = message.body();
   ApiReply reply = api.handle(request);
-  log.debug("{} {} {}", request.method, text(message.target()), reply.status);
+  api_log.debug("{} {} {}", request.method, text(message.target()), reply.status);
   return reply;
 }
 

@@ -24,7 +24,7 @@ using base::Result;
 
 namespace {
 
-constexpr base::Logger log("manifests");
+constexpr base::Logger manifests_log("manifests");
 constexpr const char* kManager = "penstock-manifests";
 constexpr const char* kSourceAnnotation = "penstock.dev/applied-from";
 
@@ -146,11 +146,11 @@ void ManifestSource::tell_problems() {
   } else if (objects_.store().get({kind.resource(), kDefaultNamespace, resources::kProblemsName})) {
     told = objects_.remove(kind, kDefaultNamespace, resources::kProblemsName, {});
   }
-  if (!told) log.warn("ConfigMap {}: {}", resources::kProblemsName, told.error().what());
+  if (!told) manifests_log.warn("ConfigMap {}: {}", resources::kProblemsName, told.error().what());
 }
 
 void ManifestSource::add_problem(std::string problem) {
-  log.error("{}", problem);
+  manifests_log.error("{}", problem);
   problems_.push_back(std::move(problem));
 }
 
@@ -202,7 +202,7 @@ bool ManifestSource::apply_file(const std::string& file, const std::string& cont
     if (!applied) {
       add_problem(file + ": " + describe(document, {"", applied.error().what()}));
     } else if (*applied != before) {
-      log.info("{}: {} {}", file, key.to_string(), before ? "changed" : "created");
+      manifests_log.info("{}: {} {}", file, key.to_string(), before ? "changed" : "created");
     }
     wanted[key] = true;
   }
@@ -218,7 +218,7 @@ void ManifestSource::prune(const std::map<ObjectKey, bool>& wanted) {
   for (const ObjectKey& key : gone) {
     const Kind* kind = objects_.kinds().find_resource(key.resource);
     if (kind == nullptr) continue;
-    log.info("{} is deleted: its document is gone", key.to_string());
+    manifests_log.info("{} is deleted: its document is gone", key.to_string());
     if (const auto done = objects_.remove(*kind, key.ns, key.name, {}); !done)
       add_problem(done.error().what());
   }

@@ -10,12 +10,12 @@ namespace penstock::local {
 
 namespace {
 
-using Names = std::vector<std::string>;
+using FieldNames = std::vector<std::string>;
 constexpr std::string_view kDeleteFromList = "$deleteFromPrimitiveList/";
 
-void merge_value(Json& live, const Json& patch, Names& names);
+void merge_value(Json& live, const Json& patch, FieldNames& names);
 
-void merge_list(Json& live, const Json& patch, const ListType& type, Names& names) {
+void merge_list(Json& live, const Json& patch, const ListType& type, FieldNames& names) {
   for (const Json& item : patch) {
     const bool is_map = type.kind == ListType::Kind::kMap;
     const std::string directive = text_at(item, "/$patch");
@@ -33,7 +33,7 @@ void merge_list(Json& live, const Json& patch, const ListType& type, Names& name
   }
 }
 
-void merge_object(Json& live, const Json& patch, Names& names) {
+void merge_object(Json& live, const Json& patch, FieldNames& names) {
   if (text_at(patch, "/$patch") == "replace" || !live.is_object()) live = Json::object();
   for (const auto& [name, member] : patch.items()) {
     if (name.starts_with(kDeleteFromList)) {
@@ -54,7 +54,7 @@ void merge_object(Json& live, const Json& patch, Names& names) {
   }
 }
 
-void merge_value(Json& live, const Json& patch, Names& names) {
+void merge_value(Json& live, const Json& patch, FieldNames& names) {
   if (patch.is_object()) return merge_object(live, patch, names);
   const ListType type = list_type(nullptr, names);
   const bool is_replaced = std::any_of(
@@ -85,7 +85,7 @@ base::Result<Json> json_patch(const Json& object, const Json& patch) {
 }
 
 Json strategic_merge_patch(Json object, const Json& patch) {
-  Names names;
+  FieldNames names;
   merge_value(object, patch, names);
   return object;
 }

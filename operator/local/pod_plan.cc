@@ -27,7 +27,7 @@ bool is_plain_file_name(const std::string& name) {
 bool is_loopback_variable(std::string_view name) { return name.starts_with("PENSTOCK_LOOPBACK_"); }
 
 // The entries of a ConfigMap or Secret as file name to content.
-std::map<std::string, std::string> entries_of(const Json& object) {
+std::map<std::string, std::string> data_of(const Json& object) {
   std::map<std::string, std::string> entries;
   const bool is_secret = text_at(object, "/kind") == "Secret";
   for (const char* field : {"data", "stringData", "binaryData"}) {
@@ -105,7 +105,7 @@ class Planner {
       if (flag_at(source, "/optional")) return {};
       return base::fail(object.error());
     }
-    const auto entries = entries_of(**object);
+    const auto entries = data_of(**object);
     const Json& items = value_at(source, "/items");
     if (!items.is_array()) {
       for (const auto& [key, content] : entries) plan_.files[directory + "/" + key] = content;
@@ -182,7 +182,7 @@ class Planner {
         const auto object = referred(is_secret ? "secrets" : "configmaps", text_at(reference, "/name"));
         if (!object && !flag_at(reference, "/optional")) return base::fail(object.error());
         if (!object) continue;
-        for (const auto& [name, value] : entries_of(**object))
+        for (const auto& [name, value] : data_of(**object))
           variables[text_at(source, "/prefix") + name] = value;
       }
     }
@@ -215,7 +215,7 @@ class Planner {
     const auto object = referred(is_secret ? "secrets" : "configmaps", text_at(reference, "/name"));
     const std::string key = text_at(reference, "/key");
     if (object) {
-      const auto entries = entries_of(**object);
+      const auto entries = data_of(**object);
       if (const auto found = entries.find(key); found != entries.end()) return found->second;
     }
     if (flag_at(reference, "/optional")) return std::nullopt;

@@ -4,14 +4,12 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
+#include "operator/local/logger.h"
 #include "operator/local/pod_worker.h"
 
 namespace penstock::local {
 
-namespace {
-constexpr base::Logger log("pods");
-}
+namespace {}
 
 PodRunner::PodRunner(aio::AsioReactor& reactor, aio::Transport& transport, base::Disk& disk, Objects& objects,
                      AddressBook& addresses, HostPaths paths)
@@ -32,7 +30,7 @@ void PodRunner::take_up() {
     if (known.contains(uid)) {
       found_[process.value] = process.id;
     } else {
-      log.warn("process {} belongs to a pod that is gone; it is ended", process.id.pid);
+      pods_log.warn("process {} belongs to a pod that is gone; it is ended", process.id.pid);
       signal_process(process.id, SIGKILL);
     }
   }

@@ -9,14 +9,13 @@
 #include <nlohmann/json.hpp>
 
 #include "base/aio/sleep.h"
-#include "base/log.h"
 #include "operator/kube/object/conditions.h"
+#include "operator/local/logger.h"
 
 namespace penstock::local {
 
 namespace {
 
-constexpr base::Logger log("pods");
 constexpr const char* kPidAnnotation = "penstock.dev/pid";
 
 }  // namespace
@@ -56,7 +55,7 @@ aio::Task<> PodWorker::run() {
     if (prepared) break;
     if (problem_ != prepared.error().what()) {
       problem_ = prepared.error().what();
-      log.warn("{} cannot start: {}", key_.to_string(), problem_);
+      pods_log.warn("{} cannot start: {}", key_.to_string(), problem_);
       report();
     }
     (void)co_await aio::sleep_for(runner_.reactor_, base::milliseconds(200), ending_.token());
@@ -153,7 +152,7 @@ void PodWorker::refresh_files() {
   if (!pod || containers_.empty()) return;
   if (const auto planned = plan(*pod))
     if (const auto written = write_files(*planned); !written)
-      log.warn("{}: {}", key_.to_string(), written.error().what());
+      pods_log.warn("{}: {}", key_.to_string(), written.error().what());
 }
 
 Json PodWorker::status_of_container(const Container& container) const {
@@ -227,7 +226,7 @@ void PodWorker::report() {
   options.tracks_fields = false;
   options.subresource = "status";
   const auto written = objects.update(*kind, key_.ns, key_.name, changed, options);
-  if (!written) return log.warn("status of {}: {}", key_.to_string(), written.error().what());
+  if (!written) return pods_log.warn("status of {}: {}", key_.to_string(), written.error().what());
   const pid_t pid = containers_.empty() ? 0 : containers_.front()->status().process.pid;
   const std::string pid_text = pid == 0 ? "" : std::to_string(pid);
   if (annotation_of(**written, kPidAnnotation) == pid_text) return;
@@ -235,7 +234,7 @@ void PodWorker::report() {
   annotated["metadata"]["annotations"][kPidAnnotation] = pid_text;
   options.subresource.clear();
   if (const auto done = objects.update(*kind, key_.ns, key_.name, std::move(annotated), options); !done)
-    log.warn("annotation of {}: {}", key_.to_string(), done.error().what());
+    pods_log.warn("annotation of {}: {}", key_.to_string(), done.error().what());
 }
 
 void PodWorker::clean_up() {

@@ -31,7 +31,7 @@ namespace penstock::local {
 
 namespace {
 
-constexpr base::Logger log("local");
+constexpr base::Logger local_log("local");
 constexpr const char* kDefinitions = "customresourcedefinitions.apiextensions.k8s.io";
 // What the controllers here look at. Of all else, such as thousands of KafkaTopics, only garbage can come.
 constexpr std::array<std::string_view, 6> kWorkedOn = {
@@ -124,7 +124,8 @@ base::Result<> Runtime::start() {
   r.pods.take_up();
   r.pass();
   r.manifests.start();
-  log.info("serving the Kubernetes API on 127.0.0.1:{}; kubeconfig: {}/kubeconfig", r.port, r.options.home);
+  local_log.info("serving the Kubernetes API on 127.0.0.1:{}; kubeconfig: {}/kubeconfig", r.port,
+                 r.options.home);
   return {};
 }
 

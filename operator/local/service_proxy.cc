@@ -24,7 +24,7 @@ using boost::system::error_code;
 
 namespace {
 
-constexpr base::Logger log("proxy");
+constexpr base::Logger proxy_log("proxy");
 constexpr std::array kAddresses = {"127.0.0.1", "::1"};
 constexpr const char* kHostName = "localhost";  // Both of them.
 
@@ -34,7 +34,7 @@ bool is_localhost(const std::string& address) {
 
 std::uint16_t number_of(const Json& port) { return static_cast<std::uint16_t>(number_at(port, "/port", 0)); }
 
-bool is_ready(const Json& pod) {
+bool takes_connections(const Json& pod) {
   const Json& conditions = value_at(pod, "/status/conditions");
   if (!conditions.is_array() || is_being_deleted(pod)) return false;
   for (const Json& condition : conditions)
@@ -88,7 +88,7 @@ std::vector<std::pair<std::string, std::uint16_t>> ready_backends(const Store& s
   const Selector selector = Selector::of_labels(value_at(service, "/spec/selector"));
   std::vector<std::pair<std::string, std::uint16_t>> backends;
   for (const ObjectPtr& pod : store.list("pods", namespace_of(service)))
-    if (selector.matches(*pod) && is_ready(*pod))
+    if (selector.matches(*pod) && takes_connections(*pod))
       backends.emplace_back(text_at(*pod, "/status/podIP"), target_port(*pod, service_port));
   return backends;
 }
@@ -153,7 +153,7 @@ std::vector<std::string> ServiceProxy::Impl::places_of(const ObjectKey& service,
   if (own) {
     places.push_back(std::move(*own));
   } else if (reported.insert({service.to_string(), 0}).second) {
-    log.warn("{}: {}", service.to_string(), own.error().what());
+    proxy_log.warn("{}: {}", service.to_string(), own.error().what());
   }
   return places;
 }
@@ -208,7 +208,7 @@ void ServiceProxy::Impl::tell_addresses() {
     changed["status"]["loadBalancer"] = Json::object();
     if (!ingress.is_null()) changed["status"]["loadBalancer"]["ingress"] = ingress;
     if (const auto done = objects.update(*kind, key.ns, key.name, std::move(changed), options); !done)
-      log.warn("status of {}: {}", key.to_string(), done.error().what());
+      proxy_log.warn("status of {}: {}", key.to_string(), done.error().what());
   }
 }
 
@@ -224,15 +224,15 @@ bool ServiceProxy::Impl::open(const ListenerKey& key, const std::shared_ptr<List
     error_code ignored;
     acceptor.close(ignored);
     if (reported.insert(key).second)
-      log.warn("{} cannot be served on {}:{}: {}", listener->service.to_string(), key.first, key.second,
-               code.message());
+      proxy_log.warn("{} cannot be served on {}:{}: {}", listener->service.to_string(), key.first, key.second,
+                     code.message());
     // A machine without IPv6 is served on IPv4 alone.
     return code == asio::error::address_family_not_supported ||
            code == boost::system::errc::address_not_available;
   }
   reported.erase(key);
   listener->is_open = true;
-  log.info("{} is served on {}:{}", listener->service.to_string(), key.first, key.second);
+  proxy_log.info("{} is served on {}:{}", listener->service.to_string(), key.first, key.second);
   aio::spawn(gate, "proxy accept", accept_all(listener));
   return true;
 }

@@ -16,16 +16,16 @@ namespace penstock::local {
 
 namespace {
 
-constexpr base::Logger log("statefulsets");
+constexpr base::Logger statefulsets_log("statefulsets");
 constexpr const char* kRevisionLabel = "controller-revision-hash";
 
-WriteOptions quiet() {
+WriteOptions quiet_write() {
   WriteOptions options;
   options.tracks_fields = false;
   return options;
 }
 
-bool is_ready(const Json& pod) {
+bool is_pod_ready(const Json& pod) {
   const Json& conditions = value_at(pod, "/status/conditions");
   if (!conditions.is_array()) return false;
   return std::any_of(conditions.begin(), conditions.end(), [](const Json& condition) {
@@ -63,7 +63,7 @@ class Pass {
         if (found == pods_.end()) make_pod(ordinal);
         // The claim that was there when the pod was made may have been on its way out.
         if (found != pods_.end() && !has_started(*found->second)) make_claims(name_of(*found->second));
-        if (!is_parallel && (found == pods_.end() || !is_ready(*found->second))) break;
+        if (!is_parallel && (found == pods_.end() || !is_pod_ready(*found->second))) break;
       }
       for (const auto& [ordinal, pod] : pods_)
         if ((ordinal < first_ || ordinal >= end_) && !is_being_deleted(*pod)) remove(*pod);
@@ -99,9 +99,10 @@ class Pass {
     for (const Json& claim : kube::list_at(set_, "/spec/volumeClaimTemplates"))
       add_volume(name_of(claim), pod_name, pod["spec"]["volumes"]);
     make_claims(pod_name);
-    const auto made = objects_.create(*objects_.kinds().find_resource("pods"), ns_, std::move(pod), quiet());
+    const auto made =
+        objects_.create(*objects_.kinds().find_resource("pods"), ns_, std::move(pod), quiet_write());
     if (!made && made.error().code() != base::Errc::kAlreadyExists)
-      log.warn("pod {}/{}: {}", ns_, pod_name, made.error().what());
+      statefulsets_log.warn("pod {}/{}: {}", ns_, pod_name, made.error().what());
   }
 
   static std::string claim_of(const std::string& volume, const std::string& pod_name) {
@@ -130,9 +131,9 @@ class Pass {
     if (text_at(set_, "/spec/persistentVolumeClaimRetentionPolicy/whenDeleted") == "Delete")
       claim["metadata"]["ownerReferences"] = Json::array({owner_reference(set_)});
     const auto made = objects_.create(*objects_.kinds().find_resource("persistentvolumeclaims"), ns_,
-                                      std::move(claim), quiet());
+                                      std::move(claim), quiet_write());
     if (!made && made.error().code() != base::Errc::kAlreadyExists)
-      log.warn("claim {}/{}: {}", ns_, claim_name, made.error().what());
+      statefulsets_log.warn("claim {}/{}: {}", ns_, claim_name, made.error().what());
   }
 
   bool is_current(const Json& pod) const { return label_of(pod, kRevisionLabel) == name_ + "-" + revision_; }
@@ -140,14 +141,14 @@ class Pass {
   // The highest ordinal first, one at a time, and only while all others are ready.
   void roll() {
     for (const auto& [ordinal, pod] : pods_)
-      if (is_being_deleted(*pod) || (is_current(*pod) && !is_ready(*pod))) return;
+      if (is_being_deleted(*pod) || (is_current(*pod) && !is_pod_ready(*pod))) return;
     for (auto at = pods_.rbegin(); at != pods_.rend(); ++at)
       if (!is_current(*at->second)) return remove(*at->second);
   }
 
   void remove(const Json& pod) {
     const auto done = objects_.remove(*objects_.kinds().find_resource("pods"), ns_, name_of(pod), {});
-    if (!done) log.warn("delete pod {}/{}: {}", ns_, name_of(pod), done.error().what());
+    if (!done) statefulsets_log.warn("delete pod {}/{}: {}", ns_, name_of(pod), done.error().what());
   }
 
   void report() {
@@ -157,7 +158,7 @@ class Pass {
       return std::count_if(pods_.begin(), pods_.end(),
                            [&](const auto& pod) { return predicate(*pod.second); });
     };
-    const auto ready = count([](const Json& pod) { return is_ready(pod) && !is_being_deleted(pod); });
+    const auto ready = count([](const Json& pod) { return is_pod_ready(pod) && !is_being_deleted(pod); });
     const auto updated = count([this](const Json& pod) { return is_current(pod); });
     Json changed = set_;
     Json& status = changed["status"];
@@ -170,11 +171,11 @@ class Pass {
     status["updateRevision"] = name_ + "-" + revision_;
     if (is_rolled || !status.contains("currentRevision")) status["currentRevision"] = name_ + "-" + revision_;
     status["currentReplicas"] = is_rolled ? updated : static_cast<std::int64_t>(pods_.size()) - updated;
-    WriteOptions options = quiet();
+    WriteOptions options = quiet_write();
     options.subresource = "status";
     const auto done = objects_.update(*objects_.kinds().find_resource("statefulsets.apps"), ns_, name_,
                                       std::move(changed), options);
-    if (!done) log.warn("status of {}/{}: {}", ns_, name_, done.error().what());
+    if (!done) statefulsets_log.warn("status of {}/{}: {}", ns_, name_, done.error().what());
   }
 
   Objects& objects_;

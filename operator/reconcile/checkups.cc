@@ -3,18 +3,16 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/diagnosis/forms.h"
 #include "operator/diagnosis/sources.h"
 #include "operator/examination/examiner.h"
 #include "operator/kube/object/conditions.h"
+#include "operator/reconcile/logger.h"
 #include "operator/reconcile/node_dialer.h"
 #include "operator/resources/security.h"
 
 namespace penstock::reconcile {
 namespace {
-
-constexpr base::Logger log("reconcile");
 
 // Brokers that have no port for each other have no keys either.
 class ByPort final : public aio::Transport {

@@ -4,8 +4,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/kube/object/conditions.h"
+#include "operator/reconcile/logger.h"
 #include "operator/reconcile/ownership.h"
 #include "operator/resources/diff.h"
 #include "operator/resources/plan.h"
@@ -15,8 +15,6 @@ namespace {
 
 using base::Errc;
 using base::Result;
-
-constexpr base::Logger log("reconcile");
 
 std::string title(kube::Kind kind, const Json& object) {
   return std::string(kind.kind) + " " + kube::read_meta(object).key();

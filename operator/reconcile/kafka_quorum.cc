@@ -14,7 +14,7 @@ using base::Result;
 
 namespace {
 
-std::vector<QuorumReplica> replicas_of(
+std::vector<QuorumReplica> quorum_replicas_of(
     const std::vector<kafka::describe_quorum_response_types::ReplicaState>& rows) {
   std::vector<QuorumReplica> replicas;
   for (const auto& row : rows) {
@@ -36,8 +36,9 @@ aio::Task<Result<QuorumState>> KafkaTopicAdmin::describe_quorum() {
     co_return base::fail(no_answer("DescribeQuorum"));
   const auto& partition = response.topics.front().partitions.front();
   CO_TRY(check_answer(partition.error_code, partition.error_message));
-  co_return QuorumState{partition.leader_id, partition.high_watermark, replicas_of(partition.current_voters),
-                        replicas_of(partition.observers)};
+  co_return QuorumState{partition.leader_id, partition.high_watermark,
+                        quorum_replicas_of(partition.current_voters),
+                        quorum_replicas_of(partition.observers)};
 }
 
 aio::Task<Result<>> KafkaTopicAdmin::remove_voter(QuorumReplica voter) {

@@ -2,8 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/reconcile/live_objects.h"
+#include "operator/reconcile/logger.h"
 #include "operator/reconcile/ownership.h"
 #include "operator/resources/diff.h"
 #include "operator/resources/listener_objects.h"
@@ -14,8 +14,6 @@ namespace {
 using base::Errc;
 using base::Result;
 using resources::build_key_secret;
-
-constexpr base::Logger log("reconcile");
 
 aio::Task<Result<Json>> write(ClusterContext& context, const KeySecret& secret, Json wanted) {
   const auto& meta = context.cluster.meta;

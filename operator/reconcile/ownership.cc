@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
+#include "operator/reconcile/logger.h"
 #include "operator/resources/diff.h"
 
 namespace penstock::reconcile {
@@ -12,8 +12,6 @@ namespace {
 
 using base::Errc;
 using base::Result;
-
-constexpr base::Logger log("reconcile");
 
 // What is to change of its labels and its owners; empty for nothing.
 Json lost_marks(const Json& wanted, const Json& live) {

@@ -6,7 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
+#include "operator/reconcile/logger.h"
 #include "operator/resources/changes.h"
 
 namespace penstock::reconcile {
@@ -20,8 +20,6 @@ using resources::kLoweredFor;
 using resources::lowered_min_isr;
 using Ids = std::vector<std::int32_t>;
 
-constexpr base::Logger log("reconcile");
-
 constexpr const char* kLeaderRate = "leader.replication.throttled.rate";
 constexpr const char* kFollowerRate = "follower.replication.throttled.rate";
 
@@ -33,10 +31,10 @@ Ids without(const Ids& ids, const Ids& removed) {
   return rest;
 }
 
-constexpr const char* kMinIsr = "min.insync.replicas";
+using resources::kMinIsr;
 
 // As Kafka's own tool marks them: on the leaders' side whoever may send, on the followers' side who comes.
-struct Marks {
+struct ThrottleMarks {
   std::string leaders;
   std::string followers;
 
@@ -52,9 +50,9 @@ struct Marks {
   }
 };
 
-Marks marks_of(const std::string& topic, const std::vector<PartitionState>& layout,
-               const std::vector<PartitionMove>& moves) {
-  Marks marks;
+ThrottleMarks throttle_marks_of(const std::string& topic, const std::vector<PartitionState>& layout,
+                                const std::vector<PartitionMove>& moves) {
+  ThrottleMarks marks;
   for (std::size_t i = 0; i < layout.size(); ++i) {
     const auto begun = std::find_if(moves.begin(), moves.end(), [&](const PartitionMove& move) {
       return move.topic == topic && static_cast<std::size_t>(move.partition) == i;
@@ -183,12 +181,12 @@ std::vector<PartitionMove> plan_factor(const ClusterLayout& layout, std::vector<
 aio::Task<Result<>> move_throttled(TopicAdmin& admin, const ClusterLayout& layout,
                                    std::set<std::string> topics, std::vector<PartitionMove> moves) {
   for (const PartitionMove& move : moves) topics.insert(move.topic);
-  std::map<std::string, Marks> wanted;
+  std::map<std::string, ThrottleMarks> wanted;
   std::vector<std::string> names;
   for (const std::string& topic : topics) {
     const auto found = layout.topics.find(topic);
     if (found == layout.topics.end()) continue;
-    Marks marks = marks_of(topic, found->second, moves);
+    ThrottleMarks marks = throttle_marks_of(topic, found->second, moves);
     if (marks.followers.empty()) continue;  // Replicas only go: nothing is copied.
     names.push_back(topic);
     wanted[topic] = std::move(marks);

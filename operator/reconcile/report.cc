@@ -6,16 +6,15 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
+#include "operator/reconcile/logger.h"
 
 namespace penstock::reconcile {
 namespace {
 
 using base::Errc;
 
-constexpr base::Logger log("reconcile");
 constexpr std::size_t kEventNoteMax = 1000;
 // With the digest that follows it stays below the 253 characters of a name.
 constexpr std::size_t kEventNameMax = 230;

@@ -11,7 +11,7 @@ namespace {
 
 using kube::Json;
 
-Json row_of(const ServedListener& served) {
+Json listener_row_of(const ServedListener& served) {
   const resources::Listener& listener = served.listener;
   Json row = {{"name", listener.name}, {"bootstrapServers", served.bootstrap}};
   if (!listener.has_tls) return row;
@@ -48,7 +48,7 @@ void add_to_status(const SecurityState& state, Json& status) {
     const auto same = std::find_if(rows.begin(), rows.end(), [&served](const Json& row) {
       return kube::text_at(row, "/name") == served.listener.name;
     });
-    (same == rows.end() ? rows.emplace_back() : *same) = row_of(served);
+    (same == rows.end() ? rows.emplace_back() : *same) = listener_row_of(served);
   }
   const auto inside = std::find_if(rows.begin(), rows.end(), [](const Json& row) {
     return kube::text_at(row, "/type", "Internal") == "Internal";

@@ -2,14 +2,9 @@
 
 #include <algorithm>
 
-#include "base/log.h"
+#include "operator/reconcile/logger.h"
 
 namespace penstock::reconcile {
-namespace {
-
-constexpr base::Logger log("reconcile");
-
-}  // namespace
 
 aio::Task<> WorkQueue::stop() {
   is_stopped_ = true;

@@ -9,8 +9,6 @@
 namespace penstock::resources {
 namespace {
 
-constexpr const char* kMinIsr = "min.insync.replicas";
-
 // A value as Kafka gives it back: blanks around commas and the case of booleans do not count.
 std::string canonical(const std::string& value) {
   std::string text;

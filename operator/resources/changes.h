@@ -14,6 +14,8 @@
 
 namespace penstock::resources {
 
+inline constexpr const char* kMinIsr = "min.insync.replicas";
+
 using Configs = std::map<std::string, std::string>;
 // None to reset one.
 using ConfigChanges = std::map<std::string, std::optional<std::string>>;

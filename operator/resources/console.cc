@@ -3,19 +3,19 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/resources/build_json.h"
+#include "operator/resources/pod_security.h"
 
 namespace penstock::resources {
 namespace {
 
-constexpr const char* kComponent = "console";
+constexpr const char* kConsoleComponent = "console";
 constexpr const char* kConsoleLabel = "penstock.dev/console";
-constexpr int kUserId = 65532;
 
 Json selector_of(const KafkaCluster& cluster) { return {{kConsoleLabel, cluster.meta.name}}; }
 
 Json part_of_service(const KafkaCluster& cluster, const char* api_version, const char* kind,
                      const Json& service) {
-  Json object = object_of(cluster, api_version, kind, console_name(cluster), kComponent);
+  Json object = object_of(cluster, api_version, kind, console_name(cluster), kConsoleComponent);
   const Json owner = {{"apiVersion", "v1"},
                       {"kind", "Service"},
                       {"name", console_name(cluster)},
@@ -26,7 +26,7 @@ Json part_of_service(const KafkaCluster& cluster, const char* api_version, const
   return object;
 }
 
-Json arguments(const KafkaCluster& cluster, const Json& spec, const ConsoleRoute& route) {
+Json console_arguments(const KafkaCluster& cluster, const Json& spec, const ConsoleRoute& route) {
   Json args = Json::array({"console"});
   const auto add = [&args](const char* option, const std::string& value) {
     args.push_back(option);
@@ -52,8 +52,8 @@ Json arguments(const KafkaCluster& cluster, const Json& spec, const ConsoleRoute
   return args;
 }
 
-Json container(const KafkaCluster& cluster, Json args, const BuildOptions& options) {
-  Json json = {{"name", kComponent},
+Json console_container(const KafkaCluster& cluster, Json args, const BuildOptions& options) {
+  Json json = {{"name", kConsoleComponent},
                {"image", cluster.image.empty() ? options.default_image : cluster.image}};
   if (!cluster.image_pull_policy.empty()) json["imagePullPolicy"] = cluster.image_pull_policy;
   json["command"].push_back("penstock");
@@ -81,7 +81,7 @@ bool suits_console(const Listener& listener) {
 std::string console_name(const KafkaCluster& cluster) { return cluster.meta.name + "-console"; }
 
 Json build_console_service(const KafkaCluster& cluster) {
-  Json object = object_of(cluster, "v1", "Service", console_name(cluster), kComponent);
+  Json object = object_of(cluster, "v1", "Service", console_name(cluster), kConsoleComponent);
   object["spec"]["selector"] = selector_of(cluster);
   object["spec"]["ports"].push_back(service_port("http", kConsolePort));
   return sealed(std::move(object));
@@ -103,7 +103,7 @@ Json build_console_set(const KafkaCluster& cluster, const Json& spec, const Cons
   for (const char* field : {"imagePullSecrets", "securityContext"}) {
     if (of_brokers.contains(field)) pod[field].merge_patch(of_brokers[field]);
   }
-  pod["containers"].push_back(container(cluster, arguments(cluster, spec, route), options));
+  pod["containers"].push_back(console_container(cluster, console_arguments(cluster, spec, route), options));
   Json labels = object["metadata"]["labels"];
   labels[kConsoleLabel] = cluster.meta.name;
   labels[kCollectorLabel] = "true";

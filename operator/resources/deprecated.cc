@@ -8,13 +8,13 @@
 namespace penstock::resources {
 namespace {
 
-struct Row {
+struct DeprecatedRow {
   std::string_view path;
   std::string_view name;
   std::string_view successor;
 };
 
-constexpr auto kRows = std::to_array<Row>({
+constexpr auto kRows = std::to_array<DeprecatedRow>({
     {"/spec/podTemplate/resources", "spec.podTemplate.resources", "spec.resources"},
     {"/spec/image/reference", "spec.image.reference", "spec.image as text"},
     {"/spec/image/pullPolicy", "spec.image.pullPolicy",
@@ -25,7 +25,7 @@ constexpr auto kRows = std::to_array<Row>({
 
 std::string describe_deprecated(const Json& cluster) {
   std::string text;
-  for (const Row& row : kRows) {
+  for (const DeprecatedRow& row : kRows) {
     if (kube::value_at(cluster, row.path).is_null()) continue;
     if (!text.empty()) text += "; ";
     text += std::string(row.name) + " goes with the next release: use " + std::string(row.successor);

@@ -10,6 +10,9 @@
 
 namespace penstock::resources {
 
+// The user of our image.
+inline constexpr int kUserId = 65532;
+
 // Of all that is mounted for it.
 inline constexpr const char* kSecurityDirectory = "/etc/penstock-security";
 inline constexpr const char* kSecurityVolumePrefix = "penstock-";

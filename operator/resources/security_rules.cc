@@ -11,7 +11,7 @@
 namespace penstock::resources {
 namespace {
 
-bool has(const Json& object, std::string_view path) { return !kube::value_at(object, path).is_null(); }
+bool has_field(const Json& object, std::string_view path) { return !kube::value_at(object, path).is_null(); }
 
 template <bool (*holds)(const Json&)>
 bool each(const Json& self, const Json&) {
@@ -30,7 +30,7 @@ bool has_free_name(const Json& listener) {
 }
 
 bool has_one_certificate(const Json& listener) {
-  return !has(listener, "/tls/certificateRef") || !has(listener, "/tls/issuerRef");
+  return !has_field(listener, "/tls/certificateRef") || !has_field(listener, "/tls/issuerRef");
 }
 
 bool has_whole_oauth(const Json& listener) {
@@ -42,26 +42,28 @@ bool has_whole_oauth(const Json& listener) {
 
 bool has_whole_route(const Json& listener) {
   if (listener["type"] == "TLSRoute")
-    return has(listener, "/parentRefs") && has(listener, "/hostTemplate") && has(listener, "/bootstrap/host");
-  return !has(listener, "/parentRefs") && !has(listener, "/hostTemplate") &&
-         !has(listener, "/advertisedPort");
+    return has_field(listener, "/parentRefs") && has_field(listener, "/hostTemplate") &&
+           has_field(listener, "/bootstrap/host");
+  return !has_field(listener, "/parentRefs") && !has_field(listener, "/hostTemplate") &&
+         !has_field(listener, "/advertisedPort");
 }
 
 bool has_nothing_for_outside(const Json& listener) {
-  return listener["type"] != "Internal" || (!has(listener, "/bootstrap") && !has(listener, "/annotations"));
+  return listener["type"] != "Internal" ||
+         (!has_field(listener, "/bootstrap") && !has_field(listener, "/annotations"));
 }
 
 bool has_fields_of_its_type(const Json& listener) {
   const bool is_port = listener["type"] == "NodePort";
   const bool is_balancer = listener["type"] == "LoadBalancer";
-  return (is_port || !has(listener, "/bootstrap/nodePort")) &&
-         (is_balancer || !has(listener, "/loadBalancerSourceRanges")) &&
-         (is_port || is_balancer || !has(listener, "/advertisedHostTemplate"));
+  return (is_port || !has_field(listener, "/bootstrap/nodePort")) &&
+         (is_balancer || !has_field(listener, "/loadBalancerSourceRanges")) &&
+         (is_port || is_balancer || !has_field(listener, "/advertisedHostTemplate"));
 }
 
 bool has_names_to_order(const Json& listener) {
-  return listener["type"] != "NodePort" || !has(listener, "/tls/issuerRef") ||
-         has(listener, "/advertisedHostTemplate");
+  return listener["type"] != "NodePort" || !has_field(listener, "/tls/issuerRef") ||
+         has_field(listener, "/advertisedHostTemplate");
 }
 
 bool have_own_ports(const Json& self, const Json&) {
@@ -78,71 +80,72 @@ bool has_time_to_renew(const Json& self, const Json&) {
 }
 
 bool has_policy_for_peers(const Json& self, const Json&) {
-  const auto has_peers = [](const Json& listener) { return has(listener, "/networkPolicyPeers"); };
+  const auto has_peers = [](const Json& listener) { return has_field(listener, "/networkPolicyPeers"); };
   return kube::text_at(self, "/networkPolicy") != "None" ||
          std::ranges::none_of(kube::list_at(self, "/listeners"), has_peers);
 }
 
 bool has_node_tls_where_needed(const Json& self, const Json&) {
   return kube::text_at(self, "/nodeTLS") != "Disabled" ||
-         !(has(self, "/listeners") || has(self, "/authorization") || has(self, "/certificates"));
+         !(has_field(self, "/listeners") || has_field(self, "/authorization") ||
+           has_field(self, "/certificates"));
 }
 
-constexpr std::string_view kCluster = "KafkaCluster";
+constexpr std::string_view kSecuredKind = "KafkaCluster";
 
-constexpr auto kRules = std::to_array<Rule>({
-    {kCluster, "spec.listeners",
+constexpr auto kSecurityRules = std::to_array<Rule>({
+    {kSecuredKind, "spec.listeners",
      "self.all(l, l.port == 9092 ? !has(l.tls) && !has(l.authentication) && l.type == 'Internal' : "
      "has(l.tls) && has(l.authentication))",
      "the listener on port 9092 is the plain one, of type Internal; every other needs tls and authentication",
      false, each<is_plain_or_secure>},
-    {kCluster, "spec.listeners",
+    {kSecuredKind, "spec.listeners",
      "self.all(l, !(l.port in [9091, 9093, 9404, 9644]) && self.exists_one(o, o.port == l.port))",
      "each listener needs a port of its own; 9091, 9093, 9404 and 9644 are those of the nodes", false,
      have_own_ports},
-    {kCluster, "spec.listeners",
+    {kSecuredKind, "spec.listeners",
      "self.all(l, !has(l.tls) || !(l.name in ['plaintext', 'controller', 'replication', 'loopback']))",
      "the names plaintext, controller, replication and loopback are taken", false, each<has_free_name>},
-    {kCluster, "spec.listeners",
+    {kSecuredKind, "spec.listeners",
      "self.all(l, !has(l.tls) || !has(l.tls.certificateRef) || !has(l.tls.issuerRef))",
      "tls takes certificateRef or issuerRef, not both", false, each<has_one_certificate>},
-    {kCluster, "spec.listeners",
+    {kSecuredKind, "spec.listeners",
      "self.all(l, !has(l.authentication) || l.authentication.all(a, [has(a.issuer), has(a.audience), "
      "has(a.jwksUri)].all(h, h == (a.type == 'OAuthBearer'))))",
      "OAuthBearer needs issuer, audience and jwksUri, and no other type takes them", false,
      each<has_whole_oauth>},
-    {kCluster, "spec.listeners",
+    {kSecuredKind, "spec.listeners",
      "self.all(l, l.type == 'TLSRoute' ? has(l.parentRefs) && has(l.hostTemplate) && has(l.bootstrap) && "
      "has(l.bootstrap.host) : !has(l.parentRefs) && !has(l.hostTemplate) && !has(l.advertisedPort))",
      "type TLSRoute needs parentRefs, hostTemplate and bootstrap.host; no other takes parentRefs, "
      "hostTemplate or advertisedPort",
      false, each<has_whole_route>},
-    {kCluster, "spec.listeners",
+    {kSecuredKind, "spec.listeners",
      "self.all(l, l.type != 'Internal' || (!has(l.bootstrap) && !has(l.annotations)))",
      "type Internal takes neither bootstrap nor annotations", false, each<has_nothing_for_outside>},
-    {kCluster, "spec.listeners",
+    {kSecuredKind, "spec.listeners",
      "self.all(l, (l.type == 'NodePort' || !has(l.bootstrap) || !has(l.bootstrap.nodePort)) && (l.type == "
      "'LoadBalancer' || !has(l.loadBalancerSourceRanges)) && (l.type in ['NodePort', 'LoadBalancer'] || "
      "!has(l.advertisedHostTemplate)))",
      "bootstrap.nodePort is for type NodePort, loadBalancerSourceRanges for LoadBalancer, "
      "advertisedHostTemplate for these two",
      false, each<has_fields_of_its_type>},
-    {kCluster, "spec.listeners",
+    {kSecuredKind, "spec.listeners",
      "self.all(l, l.type != 'NodePort' || !has(l.tls) || !has(l.tls.issuerRef) || "
      "has(l.advertisedHostTemplate))",
      "type NodePort with issuerRef needs advertisedHostTemplate, since the certificate is ordered before the "
      "brokers have machines",
      false, each<has_names_to_order>},
-    {kCluster, "spec.certificates",
+    {kSecuredKind, "spec.certificates",
      "duration(self.duration) <= duration('87600h') && duration(self.renewBefore) >= duration('10m') && "
      "duration(self.renewBefore) + duration(self.renewBefore) <= duration(self.duration)",
      "duration is at most 87600h; renewBefore (720h if not given) is at least 10m and at most half of it",
      false, has_time_to_renew},
-    {kCluster, "spec",
+    {kSecuredKind, "spec",
      "!has(self.networkPolicy) || self.networkPolicy != 'None' || !has(self.listeners) || "
      "self.listeners.all(l, !has(l.networkPolicyPeers))",
      "networkPolicyPeers have no effect where networkPolicy is None", false, has_policy_for_peers},
-    {kCluster, "spec",
+    {kSecuredKind, "spec",
      "!has(self.nodeTLS) || self.nodeTLS != 'Disabled' || !(has(self.listeners) || has(self.authorization) "
      "|| has(self.certificates))",
      "nodeTLS cannot be Disabled beside listeners, authorization or certificates, since anybody could act as "
@@ -152,6 +155,6 @@ constexpr auto kRules = std::to_array<Rule>({
 
 }  // namespace
 
-std::span<const Rule> security_rules() { return kRules; }
+std::span<const Rule> security_rules() { return kSecurityRules; }
 
 }  // namespace penstock::resources

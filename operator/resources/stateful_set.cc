@@ -13,7 +13,6 @@
 namespace penstock::resources {
 namespace {
 
-constexpr int kUserId = 65532;
 constexpr int kGraceSeconds = 60;
 // One more listener's worth of text: `kubectl port-forward` comes by the pod's loopback, and its clients must
 // be told an address that works for them, one port of localhost for each broker. In a pod without a loopback

@@ -7,14 +7,14 @@
 namespace penstock::resources {
 namespace {
 
-constexpr const char* kComponent = "user-grant";
+constexpr const char* kGrantComponent = "user-grant";
 
 }  // namespace
 
 Json build_user_grant(const kube::ObjectMeta& cluster, const std::string& name, const UserGrant& grant) {
   KafkaCluster owner;
   owner.meta = cluster;
-  Json object = object_of(owner, "v1", "ConfigMap", name, kComponent);
+  Json object = object_of(owner, "v1", "ConfigMap", name, kGrantComponent);
   object["data"] = {{"userName", grant.identity.name},
                     {"authentication", grant.identity.authentication},
                     {"namespace", grant.resource_ns},
@@ -23,7 +23,7 @@ Json build_user_grant(const kube::ObjectMeta& cluster, const std::string& name, 
 }
 
 std::optional<UserGrant> read_user_grant(const Json& config_map) {
-  if (kube::label_of(config_map, kComponentLabel) != kComponent) return std::nullopt;
+  if (kube::label_of(config_map, kComponentLabel) != kGrantComponent) return std::nullopt;
   const auto text = [&](const std::string& key) { return kube::text_at(config_map, "/data/" + key); };
   return UserGrant{{text("userName"), text("authentication")}, text("namespace"), text("resource")};
 }

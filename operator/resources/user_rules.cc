@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view kUser = "KafkaUser";
 
-constexpr auto kRules = std::to_array<Rule>({
+constexpr auto kUserRules = std::to_array<Rule>({
     {kUser, "",
      "!has(oldSelf.status) || !has(oldSelf.status.principal) || (self.spec.clusterRef == "
      "oldSelf.spec.clusterRef && self.spec.authentication.type == oldSelf.spec.authentication.type && "
@@ -76,6 +76,6 @@ constexpr auto kRules = std::to_array<Rule>({
 
 }  // namespace
 
-std::span<const Rule> user_rules() { return kRules; }
+std::span<const Rule> user_rules() { return kUserRules; }
 
 }  // namespace penstock::resources

@@ -27,7 +27,7 @@ constexpr const char* kMechanismEntry = "sasl.mechanism";
 // The labels that the resource asked for, which go when it does no more.
 constexpr const char* kLabelsAnnotation = "penstock.dev/labels";
 
-std::string escaped(std::string_view text, std::string_view special) {
+std::string escaped_among(std::string_view text, std::string_view special) {
   std::string out;
   for (const char c : text) {
     if (c == '\r') continue;
@@ -47,7 +47,7 @@ Entries settings_of(const KafkaUser& user, const Json& listener, const Credentia
   settings[kMechanismEntry] = kafka::scram_name(credentials.mechanism);
   settings["sasl.jaas.config"] =
       "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"" + user.identity.name +
-      "\" password=\"" + escaped(credentials.password, "\\\"") + "\";";
+      "\" password=\"" + escaped_among(credentials.password, "\\\"") + "\";";
   return settings;
 }
 
@@ -63,7 +63,7 @@ std::string properties_of(Entries settings, const std::string& trusted, const Cr
     settings["ssl.keystore.key"] = credentials.key;
   }
   std::string text;
-  for (const auto& [name, value] : settings) text += name + "=" + escaped(value, "\\\n") + "\n";
+  for (const auto& [name, value] : settings) text += name + "=" + escaped_among(value, "\\\n") + "\n";
   return text;
 }
 

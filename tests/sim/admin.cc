@@ -26,7 +26,7 @@ using kafka::ErrorCode;
 namespace {
 constexpr const char* kChurned = "churned";
 constexpr int kHistoryOfChurned = 1000;  // Its generations have the numbers from here on.
-constexpr std::int32_t kTimeoutMs = 1000;
+constexpr std::int32_t kAdminTimeoutMs = 1000;
 }  // namespace
 
 Admin::Admin(SimNetwork& network, History& history, AdminOptions options)
@@ -93,7 +93,7 @@ std::vector<std::int32_t> Admin::some_replicas() {
 aio::Task<bool> Admin::reassign(std::vector<std::vector<std::int32_t>> replicas, int first_partition) {
   tell("reassigns");
   kafka::AlterPartitionReassignmentsRequest request;
-  request.timeout_ms = kTimeoutMs;
+  request.timeout_ms = kAdminTimeoutMs;
   auto& topic = request.topics.emplace_back();
   topic.name = options_.topic;
   for (std::size_t i = 0; i < replicas.size(); ++i) {
@@ -111,7 +111,7 @@ aio::Task<> Admin::elect_preferred() {
   kafka::ElectLeadersRequest request;
   request.election_type = 0;
   request.topic_partitions.reset();  // All.
-  request.timeout_ms = kTimeoutMs;
+  request.timeout_ms = kAdminTimeoutMs;
   (void)co_await client_.call(client_.any_broker(), std::move(request));
 }
 
@@ -127,7 +127,7 @@ aio::Task<> Admin::delete_records() {
   history_.deleting(partition, before);
   tell("deletes records");
   kafka::DeleteRecordsRequest request;
-  request.timeout_ms = kTimeoutMs;
+  request.timeout_ms = kAdminTimeoutMs;
   auto& topic = request.topics.emplace_back();
   topic.name = options_.topic;
   topic.partitions.push_back({.partition_index = partition, .offset = before});
@@ -139,7 +139,7 @@ aio::Task<> Admin::delete_topic(Client& client, base::Uuid topic) {
     kafka::DeleteTopicsRequest request;
     // By id: asked for late, it must not take the next topic of that name.
     request.topics.push_back({.name = std::nullopt, .topic_id = topic});
-    request.timeout_ms = kTimeoutMs;
+    request.timeout_ms = kAdminTimeoutMs;
     const auto answer = co_await client.call(client.any_broker(), std::move(request));
     if (answer && answer->responses.size() == 1) {
       const auto code = static_cast<ErrorCode>(answer->responses[0].error_code);

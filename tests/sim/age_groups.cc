@@ -15,7 +15,7 @@
 namespace penstock::sim {
 
 namespace {
-constexpr int kBrokers = 3;
+constexpr int kGroupsBrokers = 3;
 constexpr int kCommitsPerDay = 30;
 // One after the other, so that a broker that kept each commit would be seen to grow.
 constexpr int kBusyCommits = 12;
@@ -75,7 +75,7 @@ void AgeGroups::list() {
 
 aio::Task<> AgeGroups::run_list(AgeGroups* self) {
   std::set<std::string> all;
-  for (int broker = 1; broker <= kBrokers;) {
+  for (int broker = 1; broker <= kGroupsBrokers;) {
     const auto answer = co_await self->client_.call(broker, kafka::ListGroupsRequest{});
     if (answer && answer->error_code == 0) {
       for (const auto& group : answer->groups) all.insert(group.group_id);

@@ -17,7 +17,6 @@ namespace {
 
 constexpr const char* kTopic = "orders";
 constexpr const char* kClusterId = "4L6g3nShT-eMCtK--X86sw";
-constexpr auto kPatience = std::chrono::minutes(1);
 
 base::Uuid directory_of(int id) {
   return {.most_significant = 0x51, .least_significant = static_cast<std::uint64_t>(id)};

@@ -31,6 +31,9 @@
 
 namespace penstock::sim {
 
+// How long, in simulated time, a cluster without faults gets to do what it must.
+inline constexpr auto kPatience = std::chrono::minutes(1);
+
 struct ClusterOptions {
   int nodes = 1;
   int voters = 0;  // The first so many; the others are brokers only. 0: all.

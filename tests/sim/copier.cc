@@ -17,8 +17,8 @@ namespace penstock::sim {
 namespace {
 constexpr std::uint64_t kAbortedOneIn = 10;
 constexpr std::uint64_t kDeadOneIn = 20;
-constexpr auto kPauseMax = base::milliseconds(100);
-constexpr auto kLateMax = base::seconds(3);
+constexpr auto kCopyPauseMax = base::milliseconds(100);
+constexpr auto kCopyLateMax = base::seconds(3);
 
 std::int64_t now_ms(Client& client) {
   const auto now = client.reactor().now().time_since_epoch();
@@ -54,10 +54,10 @@ aio::Task<> Copier::run(Copier* self) {
                                                    [self] { return self->input_.topic_id(); });
   while (!self->is_stopping_) {
     if (self->position_ || co_await self->begin()) co_await self->copy();
-    co_await self->client_.pause(kPauseMax);
+    co_await self->client_.pause(kCopyPauseMax);
   }
   // Whoever comes next hears what became of the last transaction.
-  while (!co_await self->begin()) co_await self->client_.pause(kPauseMax);
+  while (!co_await self->begin()) co_await self->client_.pause(kCopyPauseMax);
   self->is_stopped_ = true;
 }
 
@@ -124,7 +124,7 @@ aio::Task<> Copier::end(TransactionHistory::Id transaction, bool is_commit, std:
 }
 
 aio::Task<> Copier::haunt(Copier* self, TransactionHistory::Id transaction, kafka::EndTxnRequest late) {
-  co_await self->client_.pause(kLateMax);
+  co_await self->client_.pause(kCopyLateMax);
   self->history_.asks_to_commit(transaction, now_ms(self->client_));
   co_await self->producer_.deliver(std::move(late));
 }

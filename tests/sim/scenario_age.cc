@@ -18,12 +18,11 @@ namespace penstock::sim {
 namespace {
 
 constexpr int kReplicas = 3;
-constexpr auto kPatience = std::chrono::minutes(1);
 // What a broker may take however old its cluster is: about twice as much as in the first days.
 constexpr std::int64_t kHeapBytesMax = 500'000;
 constexpr std::int64_t kStartBytesMax = 400'000;
 
-AgePlan plan_of(std::uint64_t seed) {
+AgePlan age_plan_of(std::uint64_t seed) {
   constexpr std::array<std::int64_t, 4> kRates = {21'600, 14'400, 28'800, 21'600};
   return {.wall_rate = kRates[seed % kRates.size()]};
 }
@@ -34,7 +33,7 @@ aio::SimScheduler::Options clocks_of(const AgePlan& plan) {
   return options;
 }
 
-ClusterOptions options_of(std::uint64_t seed, const AgePlan& plan) {
+ClusterOptions age_options_of(std::uint64_t seed, const AgePlan& plan) {
   ClusterOptions options{.nodes = kReplicas,
                          .replicas = kReplicas,
                          .min_insync_replicas = 2,
@@ -49,9 +48,9 @@ ClusterOptions options_of(std::uint64_t seed, const AgePlan& plan) {
 class Age {
  public:
   Age(std::uint64_t seed, std::int64_t days)
-      : plan_(plan_of(seed)),
+      : plan_(age_plan_of(seed)),
         days_(days),
-        cluster_(*new Cluster(seed, clocks_of(plan_), options_of(seed, plan_))),
+        cluster_(*new Cluster(seed, clocks_of(plan_), age_options_of(seed, plan_))),
         writers_{
             writer({.topic = "timed"}),
             writer({.topic = "sized",

@@ -10,7 +10,7 @@ namespace penstock::sim {
 namespace {
 
 constexpr base::Duration kSession = base::seconds(12);
-constexpr base::Duration kLateMax = base::seconds(3);
+constexpr base::Duration kDeathLateMax = base::seconds(3);
 constexpr int kDeaths = 12;
 
 class Deaths {
@@ -20,7 +20,7 @@ class Deaths {
         is_quick_(seed % 4 != 0),
         operator_(cluster_.scheduler) {
     choose_network(cluster_);
-    cluster_.network.set_late_max(kLateMax);
+    cluster_.network.set_late_max(kDeathLateMax);
   }
 
   Outcome run() {
@@ -78,7 +78,7 @@ class Deaths {
   void report(int id, std::int64_t epoch) {
     cluster_.fence_checks.is_accused(id, epoch, now());
     for (std::uint64_t i = 0; i <= cluster_.random().below(2); ++i) {
-      operator_.call_after(cluster_.some_time(kLateMax), [this, id, epoch] {
+      operator_.call_after(cluster_.some_time(kDeathLateMax), [this, id, epoch] {
         for (auto& host : cluster_.hosts) {
           if (host->is_running() && host->is_ready())
             host->run()->report_dead(kafka::NodeId(id), kafka::BrokerEpoch(epoch));

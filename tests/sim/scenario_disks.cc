@@ -17,12 +17,11 @@ using testing::SimDisk;
 
 constexpr int kVoters = 3;
 constexpr int kDiskRounds = 5;
-constexpr auto kPatience = std::chrono::minutes(1);
 // A copy of a voter's files waits so long for a leader before it takes all voters for copied: ten election
 // time-outs, less the time that an election takes.
 constexpr base::Duration kLeaderAwayMax = base::seconds(5);
 
-ClusterOptions options_of(std::uint64_t seed) {
+ClusterOptions disks_options_of(std::uint64_t seed) {
   return {.nodes = kVoters + 1,
           .voters = kVoters,
           .replicas = 3,
@@ -35,7 +34,7 @@ ClusterOptions options_of(std::uint64_t seed) {
 
 class Disks {
  public:
-  explicit Disks(std::uint64_t seed) : cluster_(*new Cluster(seed, speed_of(seed), options_of(seed))) {}
+  explicit Disks(std::uint64_t seed) : cluster_(*new Cluster(seed, speed_of(seed), disks_options_of(seed))) {}
 
   Outcome run() {
     for (auto& host : cluster_.hosts) cluster_.start_host(host->id());

@@ -15,14 +15,14 @@ namespace penstock::sim {
 namespace {
 
 constexpr int kFaults = 2;
-constexpr std::size_t kReplicas = 3;
+constexpr std::size_t kGrownReplicas = 3;
 constexpr const char* kGroup = "readers";
 constexpr const char* kRead = "read";
 
-ClusterOptions options_of(std::uint64_t seed) {
+ClusterOptions growth_options_of(std::uint64_t seed) {
   ClusterOptions options{.nodes = 3,
                          .voters = 1,
-                         .replicas = static_cast<int>(kReplicas),
+                         .replicas = static_cast<int>(kGrownReplicas),
                          .is_flushed = true,
                          .properties = {{"penstock.internal.topics.grow.after.ms", "5000"},
                                         {"offsets.topic.num.partitions", "12"}}};
@@ -33,7 +33,7 @@ ClusterOptions options_of(std::uint64_t seed) {
 class Growth {
  public:
   explicit Growth(std::uint64_t seed)
-      : cluster_(*new Cluster(seed, speed_of(seed), options_of(seed))),
+      : cluster_(*new Cluster(seed, speed_of(seed), growth_options_of(seed))),
         client_(cluster_.network, "client", 1) {
     choose_network(cluster_);
   }
@@ -95,13 +95,13 @@ class Growth {
   bool is_grown() {
     if (!cluster_.is_whole()) return false;
     return std::ranges::all_of(offsets()->partitions, [](const auto& partition) {
-      return partition->isr.size() == kReplicas && !partition->is_being_reassigned();
+      return partition->isr.size() == kGrownReplicas && !partition->is_being_reassigned();
     });
   }
   void expect_equal() {
     const auto topic = offsets();
     for (std::int32_t i = 0; i < topic->partition_count(); ++i)
-      cluster_.partition_checks.expect_equal({topic->id, kafka::PartitionId(i)}, kReplicas);
+      cluster_.partition_checks.expect_equal({topic->id, kafka::PartitionId(i)}, kGrownReplicas);
   }
 
   Cluster& cluster_;

@@ -12,7 +12,6 @@ namespace penstock::sim {
 namespace {
 
 constexpr int kIsrRounds = 4;
-constexpr auto kPatience = std::chrono::minutes(1);
 
 // Who has which part; none is another's.
 struct Cast {

@@ -16,7 +16,6 @@ namespace {
 constexpr int kTopics = 300;
 constexpr int kBatch = 50;
 constexpr int kLoadRounds = 4;
-constexpr auto kPatience = std::chrono::minutes(1);
 // What anything that holds a thread leads to, it leads to within that time.
 constexpr base::Duration kAftermath = base::seconds(12);
 

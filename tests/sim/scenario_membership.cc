@@ -14,7 +14,7 @@ constexpr int kAbsences = 3;
 // Logs are cleaned once a minute.
 constexpr base::Duration kAway = base::seconds(62);
 
-ClusterOptions options_of(std::uint64_t seed) {
+ClusterOptions membership_options_of(std::uint64_t seed) {
   ClusterOptions options{.nodes = 3,
                          .replicas = 3,
                          .min_insync_replicas = 2,
@@ -31,7 +31,7 @@ ClusterOptions options_of(std::uint64_t seed) {
 class Membership {
  public:
   explicit Membership(std::uint64_t seed)
-      : cluster_(*new Cluster(seed, speed_of(seed), options_of(seed))),
+      : cluster_(*new Cluster(seed, speed_of(seed), membership_options_of(seed))),
         client_(cluster_.network, "client", cluster_.options.nodes) {
     choose_network(cluster_);
     if (seed % 2 == 0) cluster_.network.set_late_max(base::seconds(3));

@@ -12,11 +12,10 @@ namespace penstock::sim {
 
 namespace {
 
-constexpr int kReplicas = 3;
+constexpr int kRottingReplicas = 3;
 constexpr int kDays = 10;
 constexpr std::size_t kPlainTopics = 7;
 constexpr std::size_t kFlipsMin = 200;
-constexpr auto kPatience = std::chrono::minutes(1);
 constexpr AgePlan kPlan{.wall_rate = 8640};
 
 aio::SimScheduler::Options clocks() {
@@ -26,8 +25,8 @@ aio::SimScheduler::Options clocks() {
 }
 
 ClusterOptions options() {
-  ClusterOptions options{.nodes = kReplicas,
-                         .replicas = kReplicas,
+  ClusterOptions options{.nodes = kRottingReplicas,
+                         .replicas = kRottingReplicas,
                          .min_insync_replicas = 2,
                          .are_others_idle = true,
                          .properties = kPlan.properties()};
@@ -97,7 +96,7 @@ class Rot {
           if (host.id() != 1) continue;
         } else {
           written_[host.id()][segment->path()] = content;
-          const auto some = static_cast<int>(cluster_.random().below(kReplicas));
+          const auto some = static_cast<int>(cluster_.random().below(kRottingReplicas));
           if (places.emplace(segment->path(), 1 + some).first->second != host.id()) continue;
         }
         host.disk().corrupt(segment->path(),

@@ -28,7 +28,6 @@ constexpr const char* kFrom = "orders";
 constexpr const char* kTo = "results";
 constexpr std::int32_t kTimeoutMs = 5'000;
 constexpr base::Duration kLateMax = base::seconds(3);
-constexpr auto kPatience = std::chrono::minutes(1);
 // A client that does nothing else commits so many within three minutes, though the first is too late: where
 // the network is slow and each write is flushed, one takes four seconds.
 constexpr std::uint64_t kGoal = 5;
@@ -36,7 +35,7 @@ constexpr auto kGoalPatience = std::chrono::minutes(3);
 
 bool is_compacted(std::uint64_t seed) { return seed % 3 == 0; }
 
-ClusterOptions options_of(std::uint64_t seed) {
+ClusterOptions transactions_options_of(std::uint64_t seed) {
   ClusterOptions options{
       .nodes = kBrokers,
       .replicas = kBrokers,
@@ -61,7 +60,7 @@ ClusterOptions options_of(std::uint64_t seed) {
 class Transactions {
  public:
   explicit Transactions(std::uint64_t seed)
-      : cluster_(*new Cluster(seed, speed_of(seed), options_of(seed))),
+      : cluster_(*new Cluster(seed, speed_of(seed), transactions_options_of(seed))),
         history_(cluster_.history, kTimeoutMs),
         client_(cluster_.network, "client", kBrokers),
         reader_(client_, history_, kTo, kResults),

@@ -19,7 +19,7 @@ using kafka::ErrorCode;
 
 namespace {
 
-constexpr std::int16_t kFirstVersionWithGroupIdNotFound = 6;
+constexpr std::int16_t kFirstDescribeWithGroupIdNotFound = 6;
 constexpr std::string_view kGroupType = "classic";
 
 std::string lower(std::string_view text) {
@@ -62,7 +62,7 @@ void GroupShard::decide(const Turn& turn, const kafka::DescribeGroupsRequest& re
     const ClassicGroup* found = group(group_id);
     if (found == nullptr) {
       described.group_state = "Dead";
-      if (turn.caller.version >= kFirstVersionWithGroupIdNotFound) {
+      if (turn.caller.version >= kFirstDescribeWithGroupIdNotFound) {
         described.error_code = kafka::to_wire(ErrorCode::kGroupIdNotFound);
         described.error_message = fmt::format("Group {:.200} not found.", group_id);
       }

@@ -12,7 +12,7 @@ using kafka::ErrorCode;
 namespace {
 
 // From this version on the error for a group that does not exist says so.
-constexpr std::int16_t kFirstVersionWithGroupIdNotFound = 9;
+constexpr std::int16_t kFirstCommitWithGroupIdNotFound = 9;
 // Of the texts in one commit's records: each has the group's id, which the request has once for all. Kafka
 // refuses as much, by max.message.bytes of the topic, by default from an eighth of this on.
 constexpr std::size_t kCommitTextsMax = 8 << 20;
@@ -36,8 +36,8 @@ ErrorCode GroupShard::check_offset_commit(const Caller& caller, const kafka::Off
   if (group != nullptr)
     return group->validate_offset_commit(request.member_id, request.group_instance_id, generation);
   if (generation >= 0)
-    return caller.version >= kFirstVersionWithGroupIdNotFound ? ErrorCode::kGroupIdNotFound
-                                                              : ErrorCode::kIllegalGeneration;
+    return caller.version >= kFirstCommitWithGroupIdNotFound ? ErrorCode::kGroupIdNotFound
+                                                             : ErrorCode::kIllegalGeneration;
   return groups_.size() < kGroupsMax ? ErrorCode::kNone : ErrorCode::kCoordinatorNotAvailable;
 }
 

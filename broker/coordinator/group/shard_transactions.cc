@@ -11,7 +11,7 @@ using kafka::ErrorCode;
 
 namespace {
 
-constexpr std::int16_t kFirstVersionWithGroupIdNotFound = 6;
+constexpr std::int16_t kFirstTxnCommitWithGroupIdNotFound = 6;
 
 }  // namespace
 
@@ -23,8 +23,8 @@ ErrorCode GroupShard::check_transactional_commit(const Caller& caller,
   if (found != nullptr)
     return found->validate_transactional_commit(request.member_id, request.group_instance_id, generation);
   if (generation >= 0)
-    return caller.version >= kFirstVersionWithGroupIdNotFound ? ErrorCode::kGroupIdNotFound
-                                                              : ErrorCode::kIllegalGeneration;
+    return caller.version >= kFirstTxnCommitWithGroupIdNotFound ? ErrorCode::kGroupIdNotFound
+                                                                : ErrorCode::kIllegalGeneration;
   return groups_.size() < kGroupsMax ? ErrorCode::kNone : ErrorCode::kCoordinatorNotAvailable;
 }
 

@@ -11,8 +11,8 @@
 #include <fmt/format.h>
 
 #include "base/aio/sleep.h"
-#include "base/log.h"
 #include "base/work.h"
+#include "broker/coordinator/runtime/logger.h"
 #include "broker/coordinator/runtime/shard.h"
 #include "kafka/compression.h"
 #include "kafka/record_batch.h"
@@ -20,8 +20,6 @@
 namespace penstock::coordinator {
 
 namespace {
-
-constexpr base::Logger log_("coordinator");
 
 // A batch is at most message.max.bytes; compressed offsets shrink well, so allow much more.
 constexpr std::size_t kDecompressedBytesMax = 256 << 20;
@@ -108,8 +106,8 @@ class LogReplay {
       const auto done = shard_.replay(entry.at, transaction, entry.key, entry.value, wall_ms_);
       // Its batch is sound, so no coordinator has written it: a client may write to these topics, too.
       if (!done && done.error().code() == base::Errc::kCorrupt) {
-        log_.error("offset {}: passed over a record that no coordinator can read: {}", entry.at,
-                   done.error().what());
+        logger.error("offset {}: passed over a record that no coordinator can read: {}", entry.at,
+                     done.error().what());
       } else if (!done) {
         return base::fail(done.error().context(fmt::format("offset {}", entry.at)));
       }
@@ -164,8 +162,8 @@ bool ShardLoader::is_continued(const CoordinatorLog::Bounds& log, std::int64_t w
 
 aio::Task<> ShardLoader::begin_anew(const CoordinatorLog::Bounds& log, std::int64_t wall_ms) {
   if (shard_) {
-    log_.warn("{}: what was replayed up to offset {} is no longer how the log begins: it is loaded anew",
-              parts_.log.name(), position_);
+    logger.warn("{}: what was replayed up to offset {} is no longer how the log begins: it is loaded anew",
+                parts_.log.name(), position_);
     co_await aio::run_blocking(parts_.reactor, [this] {
       forget();
       return true;
@@ -230,9 +228,9 @@ std::int64_t ShardLoader::lag() const {
 LoadReport::~LoadReport() {
   if (partitions_ == 0) return;
   const auto took = std::chrono::duration_cast<base::milliseconds>(ended_ - begun_);
-  log_.info("coordinates the {} of {} more partitions: {} {}, from {} records in {} ms", entries_,
-            partitions_, entry_count_, entries_, records_, took.count());
-  if (foreign_ > 0) log_.warn("passed over {} records of kinds that this broker does not have", foreign_);
+  logger.info("coordinates the {} of {} more partitions: {} {}, from {} records in {} ms", entries_,
+              partitions_, entry_count_, entries_, records_, took.count());
+  if (foreign_ > 0) logger.warn("passed over {} records of kinds that this broker does not have", foreign_);
 }
 
 void LoadReport::add(const Shard& shard, std::uint64_t records, base::MonoTime now) {

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "base/aio/sleep.h"
-#include "base/log.h"
 #include "base/metrics.h"
 #include "broker/coordinator/runtime/commit_queue.h"
+#include "broker/coordinator/runtime/logger.h"
 
 namespace penstock::coordinator {
 
@@ -14,8 +14,6 @@ using kafka::ErrorCode;
 using Reader = CoordinatorLog::Reader;
 
 namespace {
-
-constexpr base::Logger log_("coordinator");
 
 constexpr std::string_view kElectionsHelp =
     "Coordinators' partitions that this broker has begun to lead. Warm: it had followed them.";
@@ -93,8 +91,8 @@ aio::Task<> ShardHost::load(std::shared_ptr<LoadReport> report) {
   for (base::Duration pause = kLoadPauseMin; !is_stopped_ && !loaded && may_pass(loaded.error());
        pause = std::min(2 * pause, kLoadPauseMax)) {
     if (!std::exchange(has_failed_to_load_, true)) {
-      log_.error("cannot load a partition of {} yet, and tries again: {}", parts_.kind.topic,
-                 loaded.error().what());
+      logger.error("cannot load a partition of {} yet, and tries again: {}", parts_.kind.topic,
+                   loaded.error().what());
       // The others do not wait for this one.
       if (report) report = std::make_shared<LoadReport>(parts_.kind.entries, begun);
     }
@@ -108,7 +106,7 @@ aio::Task<> ShardHost::load(std::shared_ptr<LoadReport> report) {
   }
   if (is_stopped_) co_return;
   if (!loaded) {
-    log_.error("cannot load a partition of {}: {}", parts_.kind.topic, loaded.error().what());
+    logger.error("cannot load a partition of {}: {}", parts_.kind.topic, loaded.error().what());
     end_term();
     co_return;
   }
@@ -170,7 +168,7 @@ aio::Task<> ShardHost::watch_commits() {
     const auto committed = co_await parts_.log->wait_committed(*awaited);
     if (is_stopped_) break;
     if (!committed) {
-      log_.warn("a partition of {} is lost: {}", parts_.kind.topic, committed.error().what());
+      logger.warn("a partition of {} is lost: {}", parts_.kind.topic, committed.error().what());
       end_term();
       break;
     }

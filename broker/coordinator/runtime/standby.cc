@@ -5,15 +5,13 @@
 #include <utility>
 
 #include "base/aio/sleep.h"
-#include "base/log.h"
 #include "base/metrics.h"
+#include "broker/coordinator/runtime/logger.h"
 #include "broker/coordinator/runtime/shard_host.h"
 
 namespace penstock::coordinator {
 
 namespace {
-
-constexpr base::Logger log_("coordinator");
 
 // What is committed meanwhile is replayed together, or when it is elected.
 constexpr base::Duration kPause = base::milliseconds(500);
@@ -48,12 +46,12 @@ aio::Task<> Standby::follow_on() {
     base::Duration pause = kPause;
     if (!has_more) {
       if (retry == kRetryToldOf)
-        log_.warn(
+        logger.warn(
             "{} cannot be followed, and is tried again; elected now, this broker would load it for long: {}",
             name_, has_more.error().what());
       pause = std::exchange(retry, std::min(2 * retry, kRetryMax));
     } else {
-      if (std::exchange(retry, kRetryMin) > kRetryToldOf) log_.info("{} is followed again", name_);
+      if (std::exchange(retry, kRetryMin) > kRetryToldOf) logger.info("{} is followed again", name_);
       if (*has_more) pause = std::min(reactor_.now() - begun, kPause);  // Half of the time is for others.
       is_warm_ |= !*has_more;
       if (!*has_more) co_await loader_.wait_for_more(ended_.token());

@@ -14,7 +14,7 @@ using security::QuotaEntity;
 
 namespace {
 
-using Change = kafka::AlterClientQuotasRequest::OpData;
+using QuotaChange = kafka::AlterClientQuotasRequest::OpData;
 
 struct Key {
   std::string_view name;
@@ -47,7 +47,7 @@ Refused check_entity(const std::optional<QuotaEntity>& entity) {
   return {};
 }
 
-Refused check_value(const QuotaEntity& entity, const Change& change) {
+Refused check_value(const QuotaEntity& entity, const QuotaChange& change) {
   const Key* key = std::ranges::find(kKeys, change.key, &Key::name);
   if (key == std::end(kKeys) || key->is_of_address != entity.ip.has_value())
     return invalid(fmt::format("There is no quota {} for such an entity.", quoted_name(change.key)));
@@ -61,16 +61,16 @@ Refused check_value(const QuotaEntity& entity, const Change& change) {
 
 // All of them or none.
 Refused change_quotas(const security::QuotaTable& table, const QuotaEntity& entity,
-                      const std::vector<Change>& changes, Records& records) {
+                      const std::vector<QuotaChange>& changes, Records& records) {
   std::set<std::string_view> keys;
-  for (const Change& change : changes) {
+  for (const QuotaChange& change : changes) {
     if (!keys.insert(change.key).second)
       return invalid(fmt::format("{} is named twice.", quoted_name(change.key)));
     if (change.remove) continue;
     if (auto refused = check_value(entity, change)) return refused;
   }
   const auto before = table.find(entity);
-  for (const Change& change : changes) {
+  for (const QuotaChange& change : changes) {
     const bool is_set = before != table.end() && before->second.contains(change.key);
     if (change.remove ? !is_set : is_set && before->second.at(change.key) == change.value) continue;
     kafka::ClientQuotaRecord record{

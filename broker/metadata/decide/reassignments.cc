@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "broker/metadata/broker_ids.h"
 #include "broker/metadata/decide/decide.h"
 #include "broker/metadata/refusals.h"
 #include "broker/metadata/request_bounds.h"
@@ -18,17 +19,6 @@ using kafka::ErrorCode;
 using kafka::to_wire;
 
 namespace {
-
-using Ids = std::vector<std::int32_t>;
-
-bool contains(const Ids& ids, std::int32_t id) { return std::ranges::find(ids, id) != ids.end(); }
-
-Ids without(const Ids& ids, const Ids& removed) {
-  Ids rest;
-  std::ranges::copy_if(ids, std::back_inserter(rest),
-                       [&](std::int32_t id) { return !contains(removed, id); });
-  return rest;
-}
 
 Refused unknown_partition(const std::string& topic, std::int32_t index) {
   return {ErrorCode::kUnknownTopicOrPartition, fmt::format("Unable to find partition {}:{}.", topic, index)};

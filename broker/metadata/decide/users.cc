@@ -18,18 +18,20 @@ using Upsertion = kafka::AlterUserScramCredentialsRequest::ScramCredentialUpsert
 constexpr std::size_t kSecretBytesMax = 1024;
 
 // What becomes of one user.
-struct Change {
+struct CredentialChange {
   Refused refused{};
   Record record{};
 };
 
-Change change_of(const ControllerView& view, const Deletion& asked, kafka::ScramMechanism mechanism) {
+CredentialChange change_of(const ControllerView& view, const Deletion& asked,
+                           kafka::ScramMechanism mechanism) {
   if (view.image.find_scram(asked.name, mechanism) == nullptr)
     return {{ErrorCode::kResourceNotFound, "The user has no such credential."}};
   return {.record = kafka::RemoveUserScramCredentialRecord{asked.name, asked.mechanism}};
 }
 
-Change change_of(const ControllerView& /*view*/, const Upsertion& asked, kafka::ScramMechanism mechanism) {
+CredentialChange change_of(const ControllerView& /*view*/, const Upsertion& asked,
+                           kafka::ScramMechanism mechanism) {
   if (asked.iterations < kafka::kScramIterationsMin || asked.iterations > kafka::kScramIterationsMax) {
     return {{ErrorCode::kUnacceptableCredential,
              fmt::format("Iterations must be from {} to {}.", kafka::kScramIterationsMin,
@@ -51,10 +53,10 @@ Decision<kafka::AlterUserScramCredentialsResponse> decide(
     const ControllerView& view, const kafka::AlterUserScramCredentialsRequest& request) {
   if (request.deletions.size() + request.upsertions.size() > kRecordsPerOperationMax)
     return {.response = refuse_too_large(request)};
-  std::map<std::string, Change> changes;
+  std::map<std::string, CredentialChange> changes;
   const auto note = [&](const auto& asked) {
     const auto [place, is_new] = changes.try_emplace(asked.name);
-    Change& change = place->second;
+    CredentialChange& change = place->second;
     if (change.refused) return;
     if (!is_new) {
       change.refused = {ErrorCode::kDuplicateResource, "One request changes one credential of a user."};

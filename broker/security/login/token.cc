@@ -127,25 +127,25 @@ bool is_signed_by(const TokenKey& key, const std::string& algorithm, std::string
   return is_valid;
 }
 
-auto refuse(const std::string& why) { return fail(Errc::kPermissionDenied, "the token " + why); }
+auto refuse_token(const std::string& why) { return fail(Errc::kPermissionDenied, "the token " + why); }
 
 base::Result<TokenHolder> check_claims(const Json& claims, const TokenRules& rules, std::int64_t now_ms) {
   const auto end_ms = time_ms_at(claims, "exp");
-  if (!end_ms) return refuse("has no end");
-  if (now_ms >= *end_ms + rules.clock_skew_ms) return refuse("has expired");
+  if (!end_ms) return refuse_token("has no end");
+  if (now_ms >= *end_ms + rules.clock_skew_ms) return refuse_token("has expired");
   if (claims.contains("nbf") && now_ms + rules.clock_skew_ms < time_ms_at(claims, "nbf").value_or(INT64_MAX))
-    return refuse("is not valid yet");
+    return refuse_token("is not valid yet");
   if (!rules.issuer.empty() && text_at(claims, "iss") != rules.issuer)
-    return refuse("is not from " + rules.issuer);
+    return refuse_token("is not from " + rules.issuer);
   const Json audience = claims.value("aud", Json());
   const auto is_named = [&](const Json& us) {
     return audience.is_array() ? std::find(audience.begin(), audience.end(), us) != audience.end()
                                : audience == us;
   };
   if (!rules.audiences.empty() && std::ranges::none_of(rules.audiences, is_named))
-    return refuse("is for another audience");
+    return refuse_token("is for another audience");
   std::string user = text_at(claims, rules.user_claim);
-  if (user.empty()) return refuse("lacks the claim " + rules.user_claim);
+  if (user.empty()) return refuse_token("lacks the claim " + rules.user_claim);
   return TokenHolder{std::move(user), *end_ms + rules.clock_skew_ms};
 }
 
@@ -165,15 +165,16 @@ base::Result<std::vector<TokenKey>> parse_token_keys(std::string_view json) {
 base::Result<TokenHolder> check_token(std::string_view token, const std::vector<TokenKey>& keys,
                                       const TokenRules& rules, std::int64_t now_ms) {
   const auto parts = kafka::sasl_fields(token, '.');
-  if (token.size() > kTokenBytesMax || parts.size() != 3) return refuse("is no signed JWT of up to 64 KB");
+  if (token.size() > kTokenBytesMax || parts.size() != 3)
+    return refuse_token("is no signed JWT of up to 64 KB");
   const Json header = object_of(decode(parts[0]));
-  if (header.contains("crit")) return refuse("needs an extension");
+  if (header.contains("crit")) return refuse_token("needs an extension");
   const std::string id = text_at(header, "kid");
   // One check of a signature for each login, however many keys there are.
   const auto key = id.empty() && keys.size() == 1 ? keys.begin() : std::ranges::find(keys, id, &TokenKey::id);
   if (key == keys.end()) return fail(Errc::kNotFound, "the token's key is not among those of the issuer");
   if (!is_signed_by(*key, text_at(header, "alg"), token.substr(0, token.rfind('.')), decode(parts[2])))
-    return refuse("has no valid signature");
+    return refuse_token("has no valid signature");
   return check_claims(object_of(decode(parts[1])), rules, now_ms);
 }
 

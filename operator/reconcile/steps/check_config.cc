@@ -5,15 +5,13 @@
 #include <nlohmann/json.hpp>
 
 #include "base/config.h"
-#include "base/log.h"
 #include "operator/reconcile/cluster_context.h"
 #include "operator/reconcile/live_objects.h"
+#include "operator/reconcile/logger.h"
 #include "operator/reconcile/pod_config.h"
 
 namespace penstock::reconcile {
 namespace {
-
-constexpr base::Logger log("reconcile");
 
 base::Result<> check_value(base::ConfigType type, const std::string& name, const std::string& value) {
   const auto check = [&]<typename T>() -> base::Result<> {

@@ -2,15 +2,13 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/reconcile/cluster_context.h"
 #include "operator/reconcile/former_listeners.h"
+#include "operator/reconcile/logger.h"
 #include "operator/resources/pod_template.h"
 
 namespace penstock::reconcile {
 namespace {
-
-constexpr base::Logger log("reconcile");
 
 // What keeps the pool from having more pods: a volume of another KafkaCluster that has the name of one of
 // theirs ("a-b" with the pool "c", "a" with the pool "b-c"). Empty when there is none.

@@ -4,14 +4,13 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/reconcile/cluster_context.h"
+#include "operator/reconcile/logger.h"
 #include "operator/reconcile/nodes.h"
 
 namespace penstock::reconcile {
 namespace {
 
-constexpr base::Logger log("reconcile");
 // The controller forgets it after 5 minutes, and the next one knows nothing of it.
 constexpr auto kAskAgain = base::seconds(60);
 

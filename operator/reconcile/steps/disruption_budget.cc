@@ -6,16 +6,15 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/reconcile/cluster_context.h"
 #include "operator/reconcile/live_objects.h"
+#include "operator/reconcile/logger.h"
 
 namespace penstock::reconcile {
 namespace {
 
-constexpr base::Logger log("reconcile");
-constexpr std::size_t kNamedMax = 5;
+constexpr std::size_t kPinnedNamedMax = 5;
 // From a volume's claim to the first start of its broker, which was nowhere before: images are pulled first.
 constexpr std::int64_t kFirstStartMs = 60'000;
 
@@ -25,11 +24,11 @@ std::string name_lagging(const ClusterLayout& layout) {
   std::size_t count = 0;
   for (const auto& [topic, partitions] : layout.topics) {
     for (std::size_t i = 0; i < partitions.size(); ++i) {
-      if (partitions[i].isr.size() >= partitions[i].replicas.size() || ++count > kNamedMax) continue;
+      if (partitions[i].isr.size() >= partitions[i].replicas.size() || ++count > kPinnedNamedMax) continue;
       text += (text.empty() ? "" : ", ") + topic + "-" + std::to_string(i);
     }
   }
-  return count > kNamedMax ? text + " and " + std::to_string(count - kNamedMax) + " more" : text;
+  return count > kPinnedNamedMax ? text + " and " + std::to_string(count - kPinnedNamedMax) + " more" : text;
 }
 
 // Said once, when it closes. Nothing depends on it.

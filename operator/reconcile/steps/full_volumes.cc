@@ -9,8 +9,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/reconcile/cluster_context.h"
+#include "operator/reconcile/logger.h"
 #include "operator/resources/deleted_topic.h"
 
 namespace penstock::reconcile {
@@ -19,14 +19,13 @@ namespace {
 using base::Errc;
 using resources::DeletedTopic;
 
-constexpr base::Logger log("reconcile");
 constexpr std::int64_t kFullPercent = 80;
 // Of a volume: where all that is marked takes less, its end would change nothing. The volume may be full of
 // other things, such as a laptop's.
 constexpr std::int64_t kWorthPercent = 1;
 // Looked at in one pass: the oldest.
 constexpr std::size_t kMarksMax = 200;
-constexpr std::size_t kNamedMax = 5;
+constexpr std::size_t kFullNamedMax = 5;
 constexpr auto kSoon = base::milliseconds(100);
 
 struct Mark {
@@ -143,10 +142,10 @@ StepResult make_room(ClusterContext& context) {
   std::size_t count = 0;
   for (const std::size_t i : chosen) {
     CO_TRY_ASSIGN(const bool is_done, co_await give_way(context, marks[i]));
-    if (is_done && ++count <= kNamedMax) names += (count == 1 ? "" : ", ") + marks[i].topic.topic_name;
+    if (is_done && ++count <= kFullNamedMax) names += (count == 1 ? "" : ", ") + marks[i].topic.topic_name;
   }
   if (count == 0) co_return StepOutcome::go_on();
-  if (count > kNamedMax) names += " and " + std::to_string(count - kNamedMax) + " more";
+  if (count > kFullNamedMax) names += " and " + std::to_string(count - kFullNamedMax) + " more";
   co_return StepOutcome::go_on().again_in(kSoon).with(
       {Severity::kWarning, "TopicsGiveWay",
        "the volume of broker " + std::to_string(full->front().broker) + " is " + percent_used(full->front()) +

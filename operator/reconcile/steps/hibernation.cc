@@ -4,14 +4,13 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/reconcile/cluster_context.h"
 #include "operator/reconcile/live_objects.h"
+#include "operator/reconcile/logger.h"
 
 namespace penstock::reconcile {
 namespace {
 
-constexpr base::Logger log("reconcile");
 using resources::kAwakeAnnotation;
 
 std::vector<Json> sets_of(const ClusterContext& context) {
@@ -32,7 +31,7 @@ std::string find_doomed(const ClusterContext& context) {
   return {};
 }
 
-std::int32_t replicas_of(const Json& set) { return kube::int_at(set, "/spec/replicas").value_or(0); }
+std::int32_t replicas_of_set(const Json& set) { return kube::int_at(set, "/spec/replicas").value_or(0); }
 
 // `kept`: the annotation, null to take it away.
 aio::Task<base::Result<>> resize(ClusterContext& context, Json set, std::int32_t replicas, Json kept) {
@@ -72,13 +71,13 @@ StepResult wake(ClusterContext& context) {
 StepResult reconcile_hibernation(ClusterContext& context) {
   if (!context.cluster.is_hibernated) co_return co_await wake(context);
   const auto is_controllers = [](const Json& set) {
-    return resources::read_plan(set).controllers >= replicas_of(set);
+    return resources::read_plan(set).controllers >= replicas_of_set(set);
   };
   std::vector<Json> running;
   std::size_t controllers = 0;
   for (Json& set : sets_of(context)) {
-    if (replicas_of(set) == 0) continue;
-    if (is_controllers(set)) controllers += static_cast<std::size_t>(replicas_of(set));
+    if (replicas_of_set(set) == 0) continue;
+    if (is_controllers(set)) controllers += static_cast<std::size_t>(replicas_of_set(set));
     running.push_back(std::move(set));
   }
   if (const std::string pod = find_doomed(context); !running.empty() && !pod.empty()) {
@@ -97,7 +96,7 @@ StepResult reconcile_hibernation(ClusterContext& context) {
     if (is_controllers(set) && left > controllers) continue;
     // Somebody may have scaled it up in its sleep.
     std::string kept = kube::annotation_of(set, kAwakeAnnotation);
-    if (kept.empty()) kept = std::to_string(replicas_of(set));
+    if (kept.empty()) kept = std::to_string(replicas_of_set(set));
     log.info("cluster {}: {} is put to sleep", context.cluster.meta.key(), kube::name_of(set));
     CO_TRY(co_await resize(context, std::move(set), 0, kept));
   }

@@ -2,10 +2,10 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "base/uuid.h"
 #include "operator/reconcile/cluster_context.h"
 #include "operator/reconcile/live_objects.h"
+#include "operator/reconcile/logger.h"
 #include "operator/reconcile/ownership.h"
 #include "operator/resources/first_start.h"
 
@@ -14,8 +14,6 @@ namespace {
 
 using base::Result;
 using resources::ClusterIdentity;
-
-constexpr base::Logger log("reconcile");
 
 // What there is of the cluster, or of a former one with its name.
 struct Remains {

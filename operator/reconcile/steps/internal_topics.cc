@@ -8,7 +8,7 @@
 namespace penstock::reconcile {
 namespace {
 
-constexpr auto kProgressInterval = base::seconds(2);
+constexpr auto kInternalTopicsInterval = base::seconds(2);
 
 bool are_all_ready(const ClusterContext& context) {
   const std::vector<const Json*> pods = context.pods();
@@ -47,7 +47,7 @@ StepResult raise_internal_topics(ClusterContext& context) {
                            std::to_string(factor) + " replicas";
     CO_TRY(co_await move_throttled(*admin, layout, {topic},
                                    plan_factor(layout, std::move(hosts), topic, factor)));
-    co_return StepOutcome::stop().again_in(kProgressInterval).with(progressing(std::move(progress)));
+    co_return StepOutcome::stop().again_in(kInternalTopicsInterval).with(progressing(std::move(progress)));
   }
   co_return StepOutcome::go_on();
 }

@@ -17,7 +17,7 @@ using base::Result;
 
 constexpr kube::Kind kCertificateKind{"cert-manager.io", "v1", "Certificate", "certificates"};
 // Secrets are not watched.
-constexpr auto kLookInterval = base::seconds(3);
+constexpr auto kKeysLookInterval = base::seconds(3);
 // Of the authorities in the status of one listener.
 constexpr std::size_t kTrustedBytesMax = 32 << 10;
 
@@ -174,7 +174,7 @@ StepResult reconcile_listener_keys(ClusterContext& context) {
   // No broker is stopped for a listener that it could not start with.
   if (state.lacks) {
     outcome.is_last = true;
-    co_return std::move(outcome).again_in(kLookInterval).with(*state.lacks);
+    co_return std::move(outcome).again_in(kKeysLookInterval).with(*state.lacks);
   }
   CO_TRY(co_await cancel_orders(context));
   state.is_whole = true;

@@ -9,14 +9,12 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/reconcile/cluster_context.h"
+#include "operator/reconcile/logger.h"
 #include "operator/reconcile/pod_config.h"
 
 namespace penstock::reconcile {
 namespace {
-
-constexpr base::Logger log("reconcile");
 
 // What is new among the properties that are set while brokers run: those that some pod was started without,
 // and those that were set before and have another value now.

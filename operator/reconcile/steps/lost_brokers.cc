@@ -6,17 +6,16 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/reconcile/cluster_context.h"
+#include "operator/reconcile/logger.h"
 #include "operator/reconcile/lost_volume.h"
 #include "operator/resources/first_start.h"
 
 namespace penstock::reconcile {
 namespace {
 
-constexpr base::Logger log("reconcile");
 constexpr auto kLookAgain = base::seconds(10);
 // On a claim: since when its volume is lost. A pod may have waited for its node long before that.
 constexpr const char* kLostSinceAnnotation = "penstock.dev/lost-since";

@@ -17,14 +17,14 @@ namespace penstock::reconcile {
 namespace {
 
 // The voters are among them.
-constexpr std::size_t kAskedMax = 16;
+constexpr std::size_t kNodesAskedMax = 16;
 constexpr const char* kQuorumLost = "QuorumLost";
 
-using Ids = std::set<std::int32_t>;
+using IdSet = std::set<std::int32_t>;
 
 // Who voted when a broker told it last, and who votes as it is planned.
-Ids supposed_voters(const ClusterContext& context) {
-  Ids ids;
+IdSet supposed_voters(const ClusterContext& context) {
+  IdSet ids;
   for (const Json& id : kube::list_at(*context.object, "/status/voters"))
     if (id.is_number_integer()) ids.insert(id.get<std::int32_t>());
   for (const resources::PoolPlan& pool : context.plan.pools) {
@@ -37,12 +37,12 @@ Ids supposed_voters(const ClusterContext& context) {
 
 // What the nodes that answer have of the metadata log.
 struct Known {
-  Ids blank;                                      // Who has nothing of it.
+  IdSet blank;                                    // Who has nothing of it.
   std::vector<std::vector<std::int32_t>> voters;  // As each of the others names them.
 };
 
 // None when there is a quorum: a node hears its controller.
-aio::Task<std::optional<Known>> ask_nodes(ClusterContext& context, Ids voters) {
+aio::Task<std::optional<Known>> ask_nodes(ClusterContext& context, IdSet voters) {
   // Copies: what the store has may change while a call is under way.
   std::vector<std::pair<std::int32_t, AdminPort>> nodes;
   for (const Json* pod : context.all_pods()) {
@@ -51,7 +51,7 @@ aio::Task<std::optional<Known>> ask_nodes(ClusterContext& context, Ids voters) {
   }
   std::ranges::sort(
       nodes, {}, [&voters](const auto& node) { return std::pair(!voters.contains(node.first), node.first); });
-  if (nodes.size() > kAskedMax) nodes.resize(kAskedMax);
+  if (nodes.size() > kNodesAskedMax) nodes.resize(kNodesAskedMax);
   Known known;
   for (const auto& [id, port] : nodes) {
     const auto view = co_await context.deps.brokers.describe_cluster(port);
@@ -67,7 +67,7 @@ aio::Task<std::optional<Known>> ask_nodes(ClusterContext& context, Ids voters) {
 }
 
 // Those that have the log yet are no majority. They may know the voters of different times: then by each.
-bool is_lost(const Known& known, const Ids& supposed) {
+bool is_lost(const Known& known, const IdSet& supposed) {
   const auto is_majority_gone = [&known](const std::vector<std::int32_t>& voters) {
     const auto gone =
         std::ranges::count_if(voters, [&known](std::int32_t id) { return known.blank.contains(id); });
@@ -77,7 +77,7 @@ bool is_lost(const Known& known, const Ids& supposed) {
   return !supposed.empty() && std::ranges::includes(known.blank, supposed);
 }
 
-std::string describe(const ClusterContext& context, const Ids& blank) {
+std::string describe(const ClusterContext& context, const IdSet& blank) {
   std::string nodes;
   for (const std::int32_t id : blank) nodes += (nodes.empty() ? "" : ", ") + std::to_string(id);
   const std::string what = "no majority of the voters has the metadata log, and no broker can start: ";
@@ -118,7 +118,7 @@ StepResult find_lost_quorum(ClusterContext& context) {
   std::string message = told_before(context);
   if (context.view) {
     if (!context.lacks_controller()) co_return StepOutcome::go_on();
-    const Ids supposed = supposed_voters(context);
+    const IdSet supposed = supposed_voters(context);
     const auto known = co_await ask_nodes(context, supposed);
     if (!known) co_return StepOutcome::go_on();
     if (is_lost(*known, supposed)) {

@@ -8,9 +8,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/reconcile/cluster_context.h"
+#include "operator/reconcile/logger.h"
 #include "operator/resources/allowed_namespaces.h"
 #include "operator/resources/deleted_topic.h"
 
@@ -20,10 +20,9 @@ namespace {
 using base::Errc;
 using resources::DeletedTopic;
 
-constexpr base::Logger log("reconcile");
 // In one pass, which others wait for.
 constexpr std::size_t kMarksAtOnce = 20;
-constexpr auto kRetry = base::seconds(1);
+constexpr auto kMarksRetry = base::seconds(1);
 // How long a broker is left in peace that refused.
 constexpr std::int64_t kRefusedMs = 600'000;
 // How long a mark outlives a topic that gave way: until its files are gone too (file.delete.delay.ms), and
@@ -176,7 +175,7 @@ StepResult delete_marked_topics(ClusterContext& context) {
   const auto& meta = context.cluster.meta;
   Marks marks = look_at_marks(context);
   StepOutcome outcome = StepOutcome::go_on().again_in(base::milliseconds(marks.next_ms));
-  if (std::max(marks.due.size(), marks.wanted.size()) > kMarksAtOnce) outcome.look_again = kRetry;
+  if (std::max(marks.due.size(), marks.wanted.size()) > kMarksAtOnce) outcome.look_again = kMarksRetry;
   for (const std::string& ns : marks.out_of_sight) {
     outcome.findings.push_back(
         {Severity::kDegraded, "NamespaceNotWatched",

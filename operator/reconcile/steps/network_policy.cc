@@ -3,21 +3,19 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/reconcile/cluster_context.h"
 #include "operator/reconcile/console.h"
 #include "operator/reconcile/former_listeners.h"
+#include "operator/reconcile/logger.h"
 #include "operator/resources/console.h"
 #include "operator/resources/diff.h"
 
 namespace penstock::reconcile {
 namespace {
 
-constexpr base::Logger log("reconcile");
-
 // A cluster from before there were policies has none unless it is asked for: to open its client port to
 // everybody might open what somebody closed.
-bool is_wanted(const ClusterContext& context, bool is_there) {
+bool is_policy_wanted(const ClusterContext& context, bool is_there) {
   const bool has_peers = std::ranges::any_of(
       context.cluster.security.listeners, [](const auto& listener) { return !listener.peers_json.empty(); });
   return context.cluster.has_network_policy.value_or(context.identity.is_guarded || is_there || has_peers ||
@@ -61,7 +59,7 @@ StepResult reconcile_network_policy(ClusterContext& context) {
   if (!live && live.error().code() != base::Errc::kNotFound) co_return base::fail(live.error());
   Json desired = build_policy(context, live.value_or(Json()));
   const bool is_ours = live && check_owner(kube::kNetworkPolicyKind, desired, *live);
-  if (!is_wanted(context, is_ours)) {
+  if (!is_policy_wanted(context, is_ours)) {
     if (!is_ours) co_return StepOutcome::go_on();
     kube::DeleteOptions only_this;
     only_this.uid = kube::uid_of(*live);

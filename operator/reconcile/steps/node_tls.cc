@@ -50,7 +50,7 @@ std::vector<Member> members_of(const ClusterContext& context) {
   return members;
 }
 
-bool is_wanted(const ClusterContext& context) {
+bool is_node_tls_wanted(const ClusterContext& context) {
   return resources::wants_node_tls(context.cluster, context.identity);
 }
 
@@ -92,7 +92,7 @@ aio::Task<std::string> find_late(ClusterContext& context, const std::vector<Memb
 // Who keeps the cluster from going on from `phase`; empty for nobody.
 aio::Task<std::string> find_behind(ClusterContext& context, const std::vector<Member>& members,
                                    NodeTls phase) {
-  const bool is_up = is_wanted(context);
+  const bool is_up = is_node_tls_wanted(context);
   for (const Member& member : members) {
     const bool is_made = phase > NodeTls::kPlain ? has_keys(member) : !shares_clients_port(member);
     if (is_up ? !is_made || !member.is_ready : phase == NodeTls::kPlain && has_keys(member))
@@ -114,7 +114,7 @@ aio::Task<NodeTls> next_phase(ClusterContext& context, const std::vector<Member>
     outcome.look_again = kAskInterval;
     outcome.findings.push_back(progressing("TLS between the nodes: " + what));
   };
-  const NodeTls goal = is_wanted(context) ? NodeTls::kRequire : NodeTls::kOff;
+  const NodeTls goal = is_node_tls_wanted(context) ? NodeTls::kRequire : NodeTls::kOff;
   if (phase == goal && phase_in_status(context) == goal) co_return phase;
   const std::string behind = co_await find_behind(context, members, phase);
   if (!behind.empty()) {
@@ -137,7 +137,7 @@ StepResult reconcile_node_tls(ClusterContext& context) {
   const std::vector<Member> members = members_of(context);
   const auto is_off = [](const Member& member) { return member.made_for == NodeTls::kOff; };
   StepOutcome outcome = StepOutcome::go_on();
-  if (!is_wanted(context) && std::ranges::all_of(members, is_off)) {
+  if (!is_node_tls_wanted(context) && std::ranges::all_of(members, is_off)) {
     context.security.reached = NodeTls::kOff;
     co_return outcome;
   }

@@ -4,16 +4,15 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/reconcile/cluster_context.h"
+#include "operator/reconcile/logger.h"
 
 namespace penstock::reconcile {
 namespace {
 
-constexpr base::Logger log("reconcile");
 // Each may take as long as a call may, before the pass goes on without a view.
-constexpr std::size_t kAskedMax = 3;
+constexpr std::size_t kBrokersAskedMax = 3;
 // Nothing watched tells of replicas that come back.
 constexpr base::Duration kTroubleInterval = base::seconds(3);
 
@@ -110,7 +109,7 @@ StepResult observe_brokers(ClusterContext& context) {
   std::size_t asked = 0;
   // One that is cut off hears no controller, though the others have one.
   for (auto port = ports.begin();
-       port != ports.end() && asked < kAskedMax && (!context.view || context.view->controller < 0);
+       port != ports.end() && asked < kBrokersAskedMax && (!context.view || context.view->controller < 0);
        ++port, ++asked) {
     auto view = co_await context.deps.brokers.describe_cluster(port->second);
     if (!view) log.debug("cluster {}: {}", context.cluster.meta.key(), view.error().what());

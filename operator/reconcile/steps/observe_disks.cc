@@ -8,8 +8,8 @@
 namespace penstock::reconcile {
 namespace {
 
-constexpr std::size_t kAskedMax = 3;
-constexpr std::size_t kNamedMax = 3;
+constexpr std::size_t kDisksAskedMax = 3;
+constexpr std::size_t kDisksNamedMax = 3;
 
 using Ports = std::vector<std::pair<std::int32_t, AdminPort>>;
 
@@ -44,10 +44,10 @@ void find_full_disks(ClusterContext& context) {
     const auto refused = refused_by(context, node.id);
     if (!refused) continue;
     context.full_disks.partitions += *refused;
-    if (++count <= kNamedMax) names += (count == 1 ? "" : ", ") + node.claim;
+    if (++count <= kDisksNamedMax) names += (count == 1 ? "" : ", ") + node.claim;
   }
   if (count == 0) return;
-  if (count > kNamedMax) names += " and " + std::to_string(count - kNamedMax) + " more";
+  if (count > kDisksNamedMax) names += " and " + std::to_string(count - kDisksNamedMax) + " more";
   const std::string volumes = count == 1 ? "volume " : "volumes ";
   context.full_disks.message = "there is no room for records on " + volumes + names +
                                "; shorten the retention of the largest topic, delete one, or enlarge the "
@@ -70,7 +70,7 @@ StepResult observe_disks(ClusterContext& context) {
     const bool is_well = is_pod_ready(*pod) && !refused_by(context, id);
     (is_well ? ports : troubled).emplace_back(id, std::move(port));
   }
-  if (co_await ask_some(context, std::move(ports), kAskedMax))
+  if (co_await ask_some(context, std::move(ports), kDisksAskedMax))
     (void)co_await ask_some(context, std::move(troubled), 1);
   find_full_disks(context);
   if (context.full_disks.message.empty()) co_return StepOutcome::go_on();

@@ -16,7 +16,7 @@ namespace {
 // A StatefulSet tries again after 17 minutes at the latest.
 constexpr std::int64_t kRefusalMs = 20 * 60'000;
 // Of brokers that are asked for it in a pass.
-constexpr std::size_t kAskedMax = 3;
+constexpr std::size_t kPodsAskedMax = 3;
 
 // Empty for a container that runs or is on its way. In words that stay the same while the kubelet tries
 // again.
@@ -93,7 +93,7 @@ std::vector<Outsider> find_outsiders(const ClusterContext& context) {
 // Nobody lets in a broker whose volume is of another cluster. Pairs of a pod and what is wrong with it.
 aio::Task<std::vector<std::pair<std::string, std::string>>> ask_outsiders(ClusterContext& context) {
   std::vector<Outsider> outsiders = find_outsiders(context);
-  outsiders.resize(std::min(outsiders.size(), kAskedMax));
+  outsiders.resize(std::min(outsiders.size(), kPodsAskedMax));
   const std::string own = cluster_id_of(context);
   std::vector<std::pair<std::string, std::string>> strangers;
   // Brokers of former releases do not tell theirs, and those that serve may be of another one than the claims

@@ -4,16 +4,15 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/reconcile/cluster_context.h"
+#include "operator/reconcile/logger.h"
 #include "operator/reconcile/quorum.h"
 #include "operator/resources/first_start.h"
 
 namespace penstock::reconcile {
 namespace {
 
-constexpr base::Logger log("reconcile");
-constexpr auto kProgressInterval = base::seconds(1);
+constexpr auto kVotersInterval = base::seconds(1);
 
 // The voters as they are to be, and those that are to leave.
 struct Change {
@@ -69,7 +68,7 @@ struct Leavers {
   std::string may_join;  // The name of one.
 };
 
-Leavers look_at(const ClusterContext& context, const std::set<std::int32_t>& leaving) {
+Leavers look_at_leavers(const ClusterContext& context, const std::set<std::int32_t>& leaving) {
   Leavers leavers;
   for (const Json* pod : context.all_pods()) {
     const resources::Node node = context.node_of(*pod);
@@ -111,7 +110,7 @@ aio::Task<base::Result<std::string>> change_voters(ClusterContext& context, cons
   const auto admin = context.deps.admins.of(meta.key(), endpoints);
   const auto quorum = co_await admin->describe_quorum();
   if (!quorum) co_return wait_or_fail(quorum.error());
-  const Leavers leavers = look_at(context, change.leaving);
+  const Leavers leavers = look_at_leavers(context, change.leaving);
   const VoterStep step = next_voter_step(*quorum, change.staying, change.leaving, leavers.running);
   // Who stays and has lost its vote with its disk must be able to get it back.
   const bool may_join = !are_voters(*quorum, change.staying);
@@ -162,7 +161,7 @@ StepResult reconcile_quorum_voters(ClusterContext& context) {
   const bool are_forgotten = change.leaving.empty();
   if (are_forgotten) change.leaving = forgotten_voters(context, change.staying);
   if (change.leaving.empty()) co_return StepOutcome::go_on();
-  StepOutcome later = StepOutcome::go_on().again_in(kProgressInterval);
+  StepOutcome later = StepOutcome::go_on().again_in(kVotersInterval);
   const bool are_emptied = are_forgotten || !are_brokers_going(context);
   bool may_join = true;
   for (const resources::PoolPlan& pool : context.plan.pools)

@@ -2,13 +2,11 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/reconcile/cluster_context.h"
+#include "operator/reconcile/logger.h"
 
 namespace penstock::reconcile {
 namespace {
-
-constexpr base::Logger log("reconcile");
 
 // A process whose pod is gone or whose container has ended or was started again.
 bool has_ended(const ClusterContext& context, const std::string& pod_name,

@@ -4,16 +4,15 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/reconcile/cluster_context.h"
 #include "operator/reconcile/live_objects.h"
+#include "operator/reconcile/logger.h"
 #include "operator/reconcile/pod_config.h"
 #include "operator/reconcile/quorum.h"
 
 namespace penstock::reconcile {
 namespace {
 
-constexpr base::Logger log("reconcile");
 constexpr const char* kHolder = "penstock-operator";
 constexpr auto kRollInterval = base::seconds(2);
 
@@ -98,7 +97,7 @@ bool has_broker(const Json& pod) {
   return kube::label_of(pod, resources::kComponentLabel) != resources::kControllerComponent;
 }
 
-Pods look_at(const ClusterContext& context) {
+Pods look_at_pods(const ClusterContext& context) {
   Pods pods;
   for (const Json* json : context.all_pods()) {
     const resources::Node node = context.node_of(*json);
@@ -257,7 +256,7 @@ std::set<std::string> configs_in_use(const ClusterContext& context) {
 // all others in service, and all replicas in sync. That also is how the last one is waited for.
 StepResult roll_pods(ClusterContext& context) {
   learn_former_revisions(context);
-  Pods pods = look_at(context);
+  Pods pods = look_at_pods(context);
   if (pods.outdated.empty()) {
     co_await release_last(context);
     if (pods.unwanted.empty()) co_return StepOutcome::go_on();

@@ -4,16 +4,15 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/reconcile/cluster_context.h"
+#include "operator/reconcile/logger.h"
 #include "operator/reconcile/reassignment.h"
 
 namespace penstock::reconcile {
 namespace {
 
-constexpr base::Logger log("reconcile");
-constexpr auto kProgressInterval = base::seconds(2);
+constexpr auto kScaleDownInterval = base::seconds(2);
 
 // Brokers of ours that `asked` has no place for: their claims stay when they go. Others may be in the cluster
 // too, such as Kafka's own.
@@ -40,7 +39,7 @@ std::string names(const std::set<std::int32_t>& ids) {
 }
 
 // Why so few brokers cannot be; empty when they can.
-std::string why_not(const ClusterLayout& layout, std::size_t wanted) {
+std::string why_not_fewer(const ClusterLayout& layout, std::size_t wanted) {
   for (const auto& [topic, partitions] : layout.topics) {
     if (is_internal_topic(topic)) continue;  // How many replicas it has is ours to choose.
     for (const PartitionState& partition : partitions) {
@@ -143,7 +142,7 @@ aio::Task<base::Result<std::optional<Finding>>> empty_brokers(ClusterContext& co
     if (!was_found_before(context, reason)) co_return progressing(std::move(reason));
     co_return blocked("PoolNotListed", std::move(reason));
   }
-  if (std::string reason = why_not(layout, wanted); !reason.empty()) {
+  if (std::string reason = why_not_fewer(layout, wanted); !reason.empty()) {
     // Not as progress, whose event would go on to say this.
     if (!was_found_before(context, reason)) co_return waiting("ScaleDownInDoubt", std::move(reason));
     co_return blocked("ScaleDownRefused", std::move(reason));
@@ -177,7 +176,7 @@ StepResult reconcile_scale_down(ClusterContext& context) {
   const resources::Plan asked = context.plan;
   const std::set<std::int32_t> going = surplus(context, asked);
   if (going.empty()) co_return StepOutcome::go_on();
-  StepOutcome later = StepOutcome::go_on().again_in(kProgressInterval);
+  StepOutcome later = StepOutcome::go_on().again_in(kScaleDownInterval);
   for (resources::PoolPlan& pool : context.plan.pools) keep_places(context, going, pool);
   if (!context.view) {
     co_return std::move(later).with(
@@ -203,7 +202,7 @@ StepResult unregister_brokers(ClusterContext& context) {
   StepOutcome outcome = StepOutcome::go_on();
   for (const std::int32_t id : surplus(context, context.plan)) {
     if (going.contains(id)) continue;
-    outcome.look_again = kProgressInterval;
+    outcome.look_again = kScaleDownInterval;
     const auto* broker = context.view->find(id);
     if (broker != nullptr && broker->is_fenced && context.pod_of(id) == nullptr) gone.insert(id);
   }

@@ -2,15 +2,13 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/reconcile/cluster_context.h"
+#include "operator/reconcile/logger.h"
 #include "operator/reconcile/reassignment.h"
 #include "operator/reconcile/topic_context.h"
 
 namespace penstock::reconcile {
 namespace {
-
-constexpr base::Logger log("reconcile");
 
 // Topics whose resource asks for marks of its own.
 std::set<std::string> topics_with_own_marks(const ClusterContext& context) {

@@ -9,17 +9,15 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/reconcile/dependent.h"
+#include "operator/reconcile/logger.h"
 #include "operator/reconcile/topic_context.h"
 #include "operator/resources/changes.h"
 
 namespace penstock::reconcile {
 namespace {
 
-constexpr base::Logger log("reconcile");
-
-constexpr const char* kMinIsr = "min.insync.replicas";
+using resources::kMinIsr;
 
 // While replicas are being added, a min.insync.replicas that they do not reach yet would stop writers.
 bool is_too_early(const TopicContext& context, const std::string& min_isr) {

@@ -3,18 +3,17 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/reconcile/dependent.h"
+#include "operator/reconcile/logger.h"
 #include "operator/reconcile/reassignment.h"
 #include "operator/reconcile/topic_context.h"
+#include "operator/resources/changes.h"
 #include "operator/resources/kafka_cluster.h"
 
 namespace penstock::reconcile {
 namespace {
 
-constexpr base::Logger log("reconcile");
-
-constexpr const char* kMinIsr = "min.insync.replicas";
+using resources::kMinIsr;
 constexpr std::string_view kTooFewBrokers = "INVALID_REPLICATION_FACTOR";
 
 base::Result<resources::KafkaCluster> parse_cluster(const TopicContext& context) {

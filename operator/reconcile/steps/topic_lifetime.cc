@@ -5,9 +5,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/reconcile/dependent.h"
+#include "operator/reconcile/logger.h"
 #include "operator/reconcile/report.h"
 #include "operator/reconcile/topic_context.h"
 #include "operator/resources/allowed_namespaces.h"
@@ -20,13 +20,12 @@ using base::Errc;
 using base::Result;
 using resources::DeletedTopic;
 
-constexpr base::Logger log("reconcile");
 // Until a deletion that has begun is over, and no watch tells of that.
-constexpr auto kRetry = base::seconds(1);
+constexpr auto kTopicRetry = base::seconds(1);
 // How long a deleted resource waits for its topic to be marked.
 constexpr std::int64_t kPatienceMs = 120'000;
 
-aio::Task<Result<>> set_held(TopicContext& context, bool is_needed) {
+aio::Task<Result<>> set_topic_held(TopicContext& context, bool is_needed) {
   return set_finalizer(context.deps, kube::kKafkaTopicKind, context.object, resources::kTopicFinalizer,
                        is_needed);
 }
@@ -152,14 +151,14 @@ StepResult delete_topic(TopicContext& context) {
       if (marked) co_await tell_when_it_ends(context, cluster);
     }
   }
-  CO_TRY(co_await set_held(context, false));
+  CO_TRY(co_await set_topic_held(context, false));
   co_return StepOutcome::stop();
 }
 
 // The finalizer stands before the topic does, so that no topic is forgotten that is to go with its resource.
 // One that stays needs none, and its resource can be deleted without an operator.
 StepResult hold_topic(TopicContext& context) {
-  CO_TRY(co_await set_held(context, !context.topic.is_retained));
+  CO_TRY(co_await set_topic_held(context, !context.topic.is_retained));
   co_return StepOutcome::go_on();
 }
 
@@ -183,9 +182,12 @@ StepResult take_back_topic(TopicContext& context) {
   if (!seen.is_object()) co_return StepOutcome::go_on();
   const auto topic = resources::read_deleted_topic(seen);
   if (!topic || topic->topic_id != context.state->id) co_return StepOutcome::go_on();
-  StepOutcome later = StepOutcome::stop().again_in(kRetry).with(waiting(
-      "TopicBeingDeleted",
-      "topic " + topic->topic_name + " is being deleted, since its KafkaTopic was; then it is made anew"));
+  StepOutcome later =
+      StepOutcome::stop()
+          .again_in(kTopicRetry)
+          .with(waiting("TopicBeingDeleted",
+                        "topic " + topic->topic_name +
+                            " is being deleted, since its KafkaTopic was; then it is made anew"));
   bool is_late = topic->state == DeletedTopic::kDeleting || topic->state == DeletedTopic::kGone;
   if (topic->is_waiting()) {
     const Json patch = {{"data", {{"state", DeletedTopic::kTakenBack}}},

@@ -8,14 +8,14 @@
 namespace penstock::reconcile {
 namespace {
 
-constexpr auto kProgressInterval = base::seconds(2);
+constexpr auto kReplicationInterval = base::seconds(2);
 
 std::string plural(std::int32_t count) {
   return std::to_string(count) + (count == 1 ? " replica" : " replicas");
 }
 
 // Why the number of replicas cannot be what is asked; empty when it can.
-std::string why_not(const TopicContext& context, std::int32_t factor) {
+std::string why_not_factor(const TopicContext& context, std::int32_t factor) {
   const auto is_lowered = [factor](const PartitionState& one) {
     return static_cast<std::int32_t>(one.target().size()) > factor;
   };
@@ -88,14 +88,15 @@ StepResult reconcile_replication(TopicContext& context) {
     co_return fragility ? std::move(later).with(std::move(*fragility)) : later;
   }
   if (!context.is_min_isr_unknown) {
-    if (std::string reason = why_not(context, *factor); !reason.empty())
+    if (std::string reason = why_not_factor(context, *factor); !reason.empty())
       co_return std::move(later).with(blocked("InvalidSpec", std::move(reason)));
   }
   const std::size_t total = partitions.size();
   const std::string progress = std::to_string(total - static_cast<std::size_t>(remaining)) + " of " +
                                std::to_string(total) + " partitions have " + plural(*factor);
   context.reassignment = {total, static_cast<std::size_t>(remaining), progress};
-  StepOutcome soon = StepOutcome::stop().again_in(kProgressInterval).with(waiting("Reassigning", progress));
+  StepOutcome soon =
+      StepOutcome::stop().again_in(kReplicationInterval).with(waiting("Reassigning", progress));
   if (context.is_min_isr_unknown) co_return soon;
   const auto layout = co_await context.admin->describe_layout();
   if (!layout) co_return refused_or_failed(context, layout.error(), "RefusedByBroker", "");

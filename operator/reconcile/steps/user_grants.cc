@@ -1,9 +1,9 @@
 // Users of other namespaces go from Kafka even when their resource got away without its finalizer.
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/pki/x509.h"
 #include "operator/reconcile/cluster_context.h"
+#include "operator/reconcile/logger.h"
 #include "operator/reconcile/user_context.h"
 #include "operator/resources/user_grant.h"
 
@@ -13,7 +13,6 @@ namespace {
 using base::Result;
 using resources::UserGrant;
 
-constexpr base::Logger log("reconcile");
 constexpr std::size_t kOrphansPerPassMax = 20;
 
 std::string grant_name(const UserContext& context) {
@@ -30,7 +29,7 @@ Json stand_in(const kube::ObjectMeta& cluster, const UserGrant& grant) {
   return user;
 }
 
-bool holds(const Json& user, const Json& former) {
+bool holds_grant(const Json& user, const Json& former) {
   return resources::has_principal(user) && cluster_of(user) == cluster_of(former) &&
          resources::identity_of(user) == resources::identity_of(former);
 }
@@ -40,7 +39,7 @@ aio::Task<Result<>> remove_orphan(Deps& deps, Json former) {
   const auto live =
       co_await deps.kube.get(kube::kKafkaUserKind, kube::namespace_of(former), kube::name_of(former));
   if (!live && live.error().code() != base::Errc::kNotFound) co_return base::fail(live.error());
-  if (live && holds(*live, former)) co_return Result<>();
+  if (live && holds_grant(*live, former)) co_return Result<>();
   UserContext context{.deps = deps, .object = std::make_shared<const Json>(std::move(former))};
   if (reach(deps, context.cluster_ref, context.admin).is_last) co_return Result<>();
   co_return co_await revoke(context);
@@ -76,7 +75,7 @@ StepResult remove_orphaned_users(ClusterContext& context) {
     if (!grant || !deps.is_watched(grant->resource_ns)) continue;
     const Json former = stand_in(cluster, *grant);
     if (!deps.store.users.any_with_key(user_key(former),
-                                       [&](const Json& user) { return holds(user, former); }))
+                                       [&](const Json& user) { return holds_grant(user, former); }))
       orphans.push_back(former);
     if (orphans.size() == kOrphansPerPassMax) break;
   }

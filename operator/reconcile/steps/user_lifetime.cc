@@ -12,7 +12,7 @@ using base::Result;
 using resources::has_principal;
 
 // Nothing tells this resource that the other one is gone, or that a pod is new.
-constexpr auto kRetry = base::seconds(5);
+constexpr auto kUserRetry = base::seconds(5);
 
 // Another resource that has the principal; empty for none. Of two that both say so, as after a restore, the
 // first by name.
@@ -33,7 +33,7 @@ bool is_in_kafka(const UserContext& context) {
          !kube::is_being_deleted(context.cluster()) && holder_of(context).empty();
 }
 
-aio::Task<Result<>> set_held(UserContext& context, bool is_needed) {
+aio::Task<Result<>> set_user_held(UserContext& context, bool is_needed) {
   return set_finalizer(context.deps, kube::kKafkaUserKind, context.object, resources::kUserFinalizer,
                        is_needed);
 }
@@ -69,7 +69,7 @@ StepResult delete_user(UserContext& context) {
     if (const auto done = co_await revoke(context); !done) co_return after_asking(context, done);
   }
   context.is_gone = true;
-  CO_TRY(co_await set_held(context, false));
+  CO_TRY(co_await set_user_held(context, false));
   co_return StepOutcome::stop();
 }
 
@@ -111,7 +111,7 @@ StepResult check_user_conflicts(UserContext& context) {
   const std::string holder = holder_of(context);
   if (holder.empty()) co_return StepOutcome::go_on();
   co_return refuse("Conflict", context.identity.principal() + " is managed by KafkaUser " + holder)
-      .again_in(kRetry);
+      .again_in(kUserRetry);
 }
 
 StepResult reach_user_cluster(UserContext& context) {
@@ -124,14 +124,16 @@ StepResult wait_for_authorizer(UserContext& context) {
   if (context.user.meta.ns == cluster.ns || has_principal(*context.object)) co_return StepOutcome::go_on();
   for (const Json* pod : broker_pods(context.deps, cluster.ns, cluster.name)) {
     if (resources::runs_authorizer(*pod)) continue;
-    co_return StepOutcome::stop().again_in(kRetry).with(
-        waiting("ClusterNotReady", "not all brokers of KafkaCluster " + cluster.name + " go by ACLs yet"));
+    co_return StepOutcome::stop()
+        .again_in(kUserRetry)
+        .with(waiting("ClusterNotReady",
+                      "not all brokers of KafkaCluster " + cluster.name + " go by ACLs yet"));
   }
   co_return StepOutcome::go_on();
 }
 
 StepResult hold_user(UserContext& context) {
-  CO_TRY(co_await set_held(context, true));
+  CO_TRY(co_await set_user_held(context, true));
   co_return co_await record(context, true);
 }
 

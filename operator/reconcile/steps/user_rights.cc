@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "base/log.h"
+#include "operator/reconcile/logger.h"
 #include "operator/reconcile/user_context.h"
 
 namespace penstock::reconcile {
@@ -12,12 +12,11 @@ using base::Errc;
 using base::Result;
 using kafka::AclBindings;
 
-constexpr base::Logger log("reconcile");
 constexpr auto kAuthorizerRetry = base::seconds(2);
 
 kafka::AclBinding all_of(const UserContext& context) { return {.principal = context.identity.principal()}; }
 
-AclBindings without(const AclBindings& acls, const AclBindings& others) {
+AclBindings acls_without(const AclBindings& acls, const AclBindings& others) {
   AclBindings rest;
   std::ranges::set_difference(acls, others, std::inserter(rest, rest.end()));
   return rest;
@@ -41,8 +40,8 @@ aio::Task<Result<>> change_acls(UserContext& context, AclBindings live, AclBindi
   if (!context.cluster().is_object()) co_return base::fail(Errc::kConflict, "the KafkaCluster is gone");
   wanted = permitted(context, std::move(wanted), live);
   if (live == wanted) co_return Result<>();
-  const AclBindings added = without(wanted, live);
-  const AclBindings removed = without(live, wanted);
+  const AclBindings added = acls_without(wanted, live);
+  const AclBindings removed = acls_without(live, wanted);
   log.info("{} of KafkaCluster {}: add {} ACLs, remove {}", context.identity.principal(),
            context.cluster_ref.key(), added.size(), removed.size());
   // In this order what is allowed before and after is never refused in between.

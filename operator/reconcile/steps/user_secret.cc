@@ -3,8 +3,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/log.h"
 #include "operator/pki/secrets.h"
+#include "operator/reconcile/logger.h"
 #include "operator/reconcile/ownership.h"
 #include "operator/reconcile/user_context.h"
 
@@ -14,7 +14,6 @@ namespace {
 using base::Errc;
 using base::Result;
 
-constexpr base::Logger log("reconcile");
 constexpr auto kSecretRetry = base::seconds(2);
 
 }  // namespace

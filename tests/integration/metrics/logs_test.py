@@ -61,7 +61,7 @@ class LogsTest(BrokerTest):
         self.assertEqual(self.ask("request-log"), {"seconds": 0})
 
     def test_levels_of_modules_and_what_is_refused(self):
-        modules = {name for folder in ("base", "kafka", "broker") for path in (SOURCE / folder).rglob("*.cc")
+        modules = {name for folder in ("base", "kafka", "broker") for path in (SOURCE / folder).rglob("*.[ch]*")
                    for name in re.findall(r'Logger \w+\("([^"]+)"\)', path.read_text())}
         self.assertEqual(set(self.ask("log-levels")), modules | {"root", "kafka.request.logger"})
         debug = ("server", SET, "DEBUG")

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::base {
+namespace penstock::base::base64_test {
 namespace {
 
 // RFC 4648, section 10.
@@ -22,4 +22,4 @@ TEST(Base64, EncodesAndDecodes) {
 }
 
 }  // namespace
-}  // namespace penstock::base
+}  // namespace penstock::base::base64_test

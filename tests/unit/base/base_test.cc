@@ -9,7 +9,7 @@
 #include "base/random.h"
 #include "base/uuid.h"
 
-namespace penstock::base {
+namespace penstock::base::base_test {
 namespace {
 
 TEST(Crc32c, MatchesThePublishedCheckValue) {
@@ -88,4 +88,4 @@ TEST(Config, LoadsAndNamesTheBadKey) {
 }
 
 }  // namespace
-}  // namespace penstock::base
+}  // namespace penstock::base::base_test

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::base {
+namespace penstock::base::bytes_test {
 namespace {
 
 TEST(Bytes, ReadsBackWhatItWrites) {
@@ -61,4 +61,4 @@ TEST(Bytes, RefusesAVarintOfSixBytesAndALengthPastTheEnd) {
 }
 
 }  // namespace
-}  // namespace penstock::base
+}  // namespace penstock::base::bytes_test

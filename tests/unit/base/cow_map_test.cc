@@ -13,7 +13,7 @@
 
 #include "base/random.h"
 
-namespace penstock::base {
+namespace penstock::base::cow_map_test {
 namespace {
 
 using Map = CowMap<std::string, int>;
@@ -168,4 +168,4 @@ TEST(CowMap, ACopyThatAnotherThreadGaveUpIsSeenAsGone) {
 }
 
 }  // namespace
-}  // namespace penstock::base
+}  // namespace penstock::base::cow_map_test

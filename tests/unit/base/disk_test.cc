@@ -9,7 +9,7 @@
 
 #include <algorithm>
 
-namespace penstock::base {
+namespace penstock::base::disk_test {
 namespace {
 
 constexpr std::size_t kFileBytes = 300'001;
@@ -109,4 +109,4 @@ TEST(ReadFile, APipeIsRefusedAndNotWaitedFor) {
 INSTANTIATE_TEST_SUITE_P(On, ReadUncached, ::testing::Values("/tmp", "/dev/shm"));
 
 }  // namespace
-}  // namespace penstock::base
+}  // namespace penstock::base::disk_test

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::base {
+namespace penstock::base::json_depth_test {
 namespace {
 
 TEST(JsonDepth, CountsWhatIsInsideOfEachOther) {
@@ -24,4 +24,4 @@ TEST(JsonDepth, BracketsInTextDoNotCount) {
 }
 
 }  // namespace
-}  // namespace penstock::base
+}  // namespace penstock::base::json_depth_test

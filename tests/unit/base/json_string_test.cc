@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::base {
+namespace penstock::base::json_string_test {
 namespace {
 
 TEST(JsonString, KeepsUtf8AndEscapesTheRest) {
@@ -14,4 +14,4 @@ TEST(JsonString, KeepsUtf8AndEscapesTheRest) {
 }
 
 }  // namespace
-}  // namespace penstock::base
+}  // namespace penstock::base::json_string_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::base {
+namespace penstock::base::keyed_hash_test {
 namespace {
 
 // The vectors of the reference code: key 00 01 .. 0f, input 00 01 .. of each length.
@@ -23,4 +23,4 @@ TEST(KeyedHash, OtherKeysGiveOtherHashes) {
 }
 
 }  // namespace
-}  // namespace penstock::base
+}  // namespace penstock::base::keyed_hash_test

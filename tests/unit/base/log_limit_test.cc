@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::base {
+namespace penstock::base::log_limit_test {
 namespace {
 
 std::string junk(int i) { return "closing connection " + std::to_string(i) + " from 10.0.0.1"; }
@@ -58,4 +58,4 @@ TEST(LogLimit, LinesThatNeverBeginAlikeAreLimitedTogether) {
 }
 
 }  // namespace
-}  // namespace penstock::base
+}  // namespace penstock::base::log_limit_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::base {
+namespace penstock::base::metrics_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -89,4 +89,4 @@ TEST(MetricsTest, TheTableHasEachFamilyOnce) {
 }
 
 }  // namespace
-}  // namespace penstock::base
+}  // namespace penstock::base::metrics_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::cli {
+namespace penstock::cli::client_error_test {
 namespace {
 
 TEST(ClientError, SaysWhatAPersonCanDo) {
@@ -29,4 +29,4 @@ TEST(ClientError, LeavesOutWhatWasSaidBeforeAndKeepsTheRest) {
 }
 
 }  // namespace
-}  // namespace penstock::cli
+}  // namespace penstock::cli::client_error_test

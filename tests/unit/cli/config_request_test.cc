@@ -4,7 +4,7 @@
 
 #include "cli/admin_command.h"
 
-namespace penstock::cli {
+namespace penstock::cli::config_request_test {
 namespace {
 
 std::string error_of(std::vector<std::string> args) {
@@ -66,4 +66,4 @@ TEST(AdminCommand, Lists) {
 }
 
 }  // namespace
-}  // namespace penstock::cli
+}  // namespace penstock::cli::config_request_test

@@ -7,7 +7,7 @@
 #include "kafka/record_batch.h"
 #include "kafka/record_batch_builder.h"
 
-namespace penstock::console {
+namespace penstock::console::console_test {
 namespace {
 
 // 0 when the call may go on.
@@ -160,4 +160,4 @@ TEST_F(ConsoleScan, ABatchThatCannotBeReadIsNamedAfterThoseBeforeIt) {
 }
 
 }  // namespace
-}  // namespace penstock::console
+}  // namespace penstock::console::console_test

@@ -7,7 +7,7 @@
 
 #include "cli/child_process.h"
 
-namespace penstock::cli {
+namespace penstock::cli::forwards_test {
 namespace {
 
 using Json = nlohmann::json;
@@ -50,4 +50,4 @@ TEST(ChildProcess, TellsHowItEndedAndEndsWithItsObject) {
 }
 
 }  // namespace
-}  // namespace penstock::cli
+}  // namespace penstock::cli::forwards_test

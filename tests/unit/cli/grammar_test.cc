@@ -7,7 +7,7 @@
 #include "cli/plan/plan.h"
 #include "cli/words.h"
 
-namespace penstock::cli {
+namespace penstock::cli::grammar_test {
 namespace {
 
 using Words = std::vector<std::string>;
@@ -154,4 +154,4 @@ TEST(Plan, TellsThatASecretChangesAndNotHow) {
 }
 
 }  // namespace
-}  // namespace penstock::cli
+}  // namespace penstock::cli::grammar_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::cli {
+namespace penstock::cli::group_request_test {
 namespace {
 
 constexpr std::int64_t kNowMs = 1'700'000'000'000;
@@ -101,4 +101,4 @@ TEST(GroupRequest, RefusesWhatKafkasToolRefuses) {
 }
 
 }  // namespace
-}  // namespace penstock::cli
+}  // namespace penstock::cli::group_request_test

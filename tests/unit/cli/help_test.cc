@@ -2,7 +2,7 @@
 
 #include "cli/command.h"
 
-namespace penstock::cli {
+namespace penstock::cli::help_test {
 namespace {
 
 TEST(Help, ListsTheCommands) {
@@ -78,4 +78,4 @@ TEST(Run, UnknownWordsEndWith1) {
 }
 
 }  // namespace
-}  // namespace penstock::cli
+}  // namespace penstock::cli::help_test

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::cli {
+namespace penstock::cli::interrupt_test {
 namespace {
 
 TEST(Interrupt, TheSameSignalToldTwiceIsOne) {
@@ -16,4 +16,4 @@ TEST(Interrupt, TheSameSignalToldTwiceIsOne) {
 }
 
 }  // namespace
-}  // namespace penstock::cli
+}  // namespace penstock::cli::interrupt_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::cli {
+namespace penstock::cli::line_reader_test {
 namespace {
 
 LineReader reader(base::Properties properties) { return LineReader::make(properties).value(); }
@@ -76,4 +76,4 @@ TEST(LineSplitter, KeepsTheBeginningOfALineThatIsTooLong) {
 }
 
 }  // namespace
-}  // namespace penstock::cli
+}  // namespace penstock::cli::line_reader_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::cli {
+namespace penstock::cli::manifests_test {
 namespace {
 
 constexpr const char* kTopic = R"(apiVersion: penstock.dev/v1alpha1
@@ -54,4 +54,4 @@ TEST(Manifests, AStrangeKindIsAnError) {
 }
 
 }  // namespace
-}  // namespace penstock::cli
+}  // namespace penstock::cli::manifests_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::cli {
+namespace penstock::cli::options_test {
 namespace {
 
 constexpr OptionSpec kSpecs[] = {
@@ -60,4 +60,4 @@ TEST(Options, NumbersAreChecked) {
 }
 
 }  // namespace
-}  // namespace penstock::cli
+}  // namespace penstock::cli::options_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::cli {
+namespace penstock::cli::partition_file_test {
 namespace {
 
 std::string error_of(std::string_view text) {
@@ -34,4 +34,4 @@ TEST(PartitionFile, SaysWhatIsWrong) {
 }
 
 }  // namespace
-}  // namespace penstock::cli
+}  // namespace penstock::cli::partition_file_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::cli {
+namespace penstock::cli::record_printer_test {
 namespace {
 
 std::string printed(const base::Properties& properties, const OutputRecord& record) {
@@ -51,4 +51,4 @@ TEST(RecordPrinter, NullsAndSeparators) {
 }
 
 }  // namespace
-}  // namespace penstock::cli
+}  // namespace penstock::cli::record_printer_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::cli {
+namespace penstock::cli::reset_plan_test {
 namespace {
 
 TEST(ResetPlan, OneGroupNeedsNoName) {
@@ -34,4 +34,4 @@ TEST(ResetPlan, ABadLineIsNamed) {
 }
 
 }  // namespace
-}  // namespace penstock::cli
+}  // namespace penstock::cli::reset_plan_test

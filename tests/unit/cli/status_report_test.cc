@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-namespace penstock::cli {
+namespace penstock::cli::status_report_test {
 namespace {
 
 using Json = nlohmann::json;
@@ -300,4 +300,4 @@ test   default    demo     3           1   false  ClusterNotReady: no broker ans
 }
 
 }  // namespace
-}  // namespace penstock::cli
+}  // namespace penstock::cli::status_report_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::cli {
+namespace penstock::cli::time_text_test {
 namespace {
 
 TEST(DateTime, IsUtcUnlessAZoneIsNamed) {
@@ -39,4 +39,4 @@ TEST(Duration, RefusesWhatIsNoneOrDoesNotFit) {
 }
 
 }  // namespace
-}  // namespace penstock::cli
+}  // namespace penstock::cli::time_text_test

@@ -8,7 +8,7 @@
 #include "cli/perf/latencies.h"
 #include "cli/reassign/assignment.h"
 
-namespace penstock {
+namespace penstock::tool_parts_test {
 namespace {
 
 TEST(Latencies, QuantilesAreRightToOneInAHundredAtEveryScale) {
@@ -85,4 +85,4 @@ TEST(Reassign, MovesUnderWayStayThrottled) {
 }
 
 }  // namespace
-}  // namespace penstock
+}  // namespace penstock::tool_parts_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::cli {
+namespace penstock::cli::topic_request_test {
 namespace {
 
 base::Result<TopicRequest> read(std::vector<std::string> args) {
@@ -58,4 +58,4 @@ TEST(TopicRequest, RefusesWhatKafkasToolRefuses) {
 }
 
 }  // namespace
-}  // namespace penstock::cli
+}  // namespace penstock::cli::topic_request_test

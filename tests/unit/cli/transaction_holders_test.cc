@@ -4,7 +4,7 @@
 
 #include "cli/transaction_admin.h"
 
-namespace penstock::cli {
+namespace penstock::cli::transaction_holders_test {
 namespace {
 
 constexpr std::int64_t kNowMs = 1'767'225'600'000;  // 2026-01-01T00:00:00Z
@@ -66,4 +66,4 @@ TEST(TransactionHolders, TablesAreThoseOfKafkasTool) {
 }
 
 }  // namespace
-}  // namespace penstock::cli
+}  // namespace penstock::cli::transaction_holders_test

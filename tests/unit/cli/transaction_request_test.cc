@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::cli {
+namespace penstock::cli::transaction_request_test {
 namespace {
 
 base::Result<TransactionRequest> read(std::vector<std::string> args) {
@@ -82,4 +82,4 @@ TEST(TransactionRequest, RefusesWhatTheActionDoesNotKnow) {
 }
 
 }  // namespace
-}  // namespace penstock::cli
+}  // namespace penstock::cli::transaction_request_test

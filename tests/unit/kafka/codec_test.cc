@@ -1,5 +1,7 @@
 #include "kafka/codec.h"
 
+#include <gtest/gtest.h>
+
 #include "kafka/message_registry.h"
 #include "kafka/messages/api_versions_response.h"
 #include "kafka/messages/create_topics_response.h"
@@ -10,7 +12,7 @@
 #include "kafka/messages/produce_request.h"
 #include "kafka/messages/request_header.h"
 
-namespace penstock::kafka {
+namespace penstock::kafka::codec_test {
 namespace {
 
 using base::ByteReader;
@@ -279,4 +281,4 @@ TEST(MessageRegistry, FindsRequestsAndResponses) {
 }
 
 }  // namespace
-}  // namespace penstock::kafka
+}  // namespace penstock::kafka::codec_test

@@ -7,7 +7,7 @@
 #include "kafka/record_batch.h"
 #include "tests/unit/kafka/golden.h"
 
-namespace penstock::kafka {
+namespace penstock::kafka::compression_test {
 namespace {
 
 using base::Bytes;
@@ -184,4 +184,4 @@ TEST(Compression, ReadsWhatJavaWrote) {
 }
 
 }  // namespace
-}  // namespace penstock::kafka
+}  // namespace penstock::kafka::compression_test

@@ -4,7 +4,7 @@
 
 #include "tests/unit/kafka/golden.h"
 
-namespace penstock::kafka {
+namespace penstock::kafka::hashing_test {
 namespace {
 
 TEST(Hashing, Murmur2IsJavas) {
@@ -45,4 +45,4 @@ TEST(Hashing, MalformedUtf8CountsAsReplacementCharacters) {
 }
 
 }  // namespace
-}  // namespace penstock::kafka
+}  // namespace penstock::kafka::hashing_test

@@ -5,7 +5,7 @@
 #include "kafka/record_batch_builder.h"
 #include "tests/unit/kafka/golden.h"
 
-namespace penstock::kafka {
+namespace penstock::kafka::record_batch_test {
 namespace {
 
 using base::as_bytes;
@@ -242,4 +242,4 @@ TEST(RecordCursor, EveryTruncationAndChangeEndsCleanly) {
 }
 
 }  // namespace
-}  // namespace penstock::kafka
+}  // namespace penstock::kafka::record_batch_test

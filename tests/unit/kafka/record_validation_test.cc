@@ -6,7 +6,7 @@
 #include "kafka/record_batch_builder.h"
 #include "tests/unit/kafka/golden.h"
 
-namespace penstock::kafka {
+namespace penstock::kafka::record_validation_test {
 namespace {
 
 using base::as_bytes;
@@ -272,4 +272,4 @@ TEST_F(RecordValidation, WhatTakesLongIsLeftAloneWhereTimeIsShort) {
 }
 
 }  // namespace
-}  // namespace penstock::kafka
+}  // namespace penstock::kafka::record_validation_test

@@ -1,7 +1,9 @@
+#include <gtest/gtest.h>
+
 #include "kafka/api_keys.h"
 #include "kafka/error_codes.h"
 
-namespace penstock::kafka {
+namespace penstock::kafka::tables_test {
 namespace {
 
 TEST(ApiTable, HasEveryLiveApiAndNoRemovedOne) {
@@ -41,4 +43,4 @@ TEST(ErrorCodes, HaveNamesAndSayWhetherToRetry) {
 }
 
 }  // namespace
-}  // namespace penstock::kafka
+}  // namespace penstock::kafka::tables_test

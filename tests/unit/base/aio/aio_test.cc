@@ -23,7 +23,7 @@
 #include "base/aio/sleep.h"
 #include "base/work.h"
 
-namespace penstock::aio {
+namespace penstock::aio::aio_test {
 namespace {
 
 using base::milliseconds;
@@ -328,4 +328,4 @@ TEST(AsioReactor, FiresTimersInOrderAndNotTheCancelled) {
 }
 
 }  // namespace
-}  // namespace penstock::aio
+}  // namespace penstock::aio::aio_test

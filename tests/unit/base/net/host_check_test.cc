@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::net {
+namespace penstock::net::host_check_test {
 namespace {
 
 TEST(HostCheck, ThisMachineHasFewNames) {
@@ -66,4 +66,4 @@ TEST(HostCheck, NamesThatOnlyLookLikeItAreRefused) {
 }
 
 }  // namespace
-}  // namespace penstock::net
+}  // namespace penstock::net::host_check_test

@@ -15,7 +15,7 @@
 #include "base/aio/gate.h"
 #include "base/clock.h"
 
-namespace penstock::net {
+namespace penstock::net::http_server_test {
 namespace {
 
 using boost::asio::ip::tcp;
@@ -90,4 +90,4 @@ TEST_F(HttpServerTest, SocketsThatAskNothingKeepNobodyOut) {
 }
 
 }  // namespace
-}  // namespace penstock::net
+}  // namespace penstock::net::http_server_test

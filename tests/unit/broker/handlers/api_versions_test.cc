@@ -14,7 +14,7 @@
 #include "kafka/messages/api_versions_response.h"
 #include "tests/support/keep.h"
 
-namespace penstock::handlers {
+namespace penstock::handlers::api_versions_test {
 namespace {
 
 using kafka::ApiVersionsRequest;
@@ -74,4 +74,4 @@ TEST_F(ApiVersionsTest, AControllerOnlyLooksWhetherAllIsSaid) {
 }
 
 }  // namespace
-}  // namespace penstock::handlers
+}  // namespace penstock::handlers::api_versions_test

@@ -15,7 +15,7 @@
 #include "tests/support/keep.h"
 #include "tests/unit/broker/handlers/topic_maker.h"
 
-namespace penstock::handlers {
+namespace penstock::handlers::ask_controller_test {
 namespace {
 
 using kafka::CreateTopicsRequest;
@@ -86,4 +86,4 @@ TEST_F(AskControllerTest, NothingIsAskedWhenAllIsRefused) {
 }
 
 }  // namespace
-}  // namespace penstock::handlers
+}  // namespace penstock::handlers::ask_controller_test

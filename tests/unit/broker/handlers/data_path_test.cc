@@ -1,5 +1,7 @@
 // Produce, Fetch and the offset APIs through their handlers, in every version, against real partitions.
 #include "tests/unit/broker/handlers/data_path.h"
+
+#include <gtest/gtest.h>
 #include "kafka/messages/delete_records_request.h"
 #include "kafka/messages/delete_records_response.h"
 #include "kafka/messages/init_producer_id_request.h"
@@ -10,7 +12,7 @@
 #include "kafka/messages/offset_for_leader_epoch_response.h"
 #include "kafka/record_batch.h"
 
-namespace penstock::handlers {
+namespace penstock::handlers::data_path_test {
 namespace {
 
 using kafka::ListOffsetsRequest;
@@ -146,4 +148,4 @@ TEST_F(DataPathTest, ProducerIdsComeFromBlocksAndNeverTwice) {
 }
 
 }  // namespace
-}  // namespace penstock::handlers
+}  // namespace penstock::handlers::data_path_test

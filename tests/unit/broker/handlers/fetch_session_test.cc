@@ -6,7 +6,7 @@
 #include "base/aio/gate.h"
 #include "base/aio/sim_scheduler.h"
 
-namespace penstock::handlers {
+namespace penstock::handlers::fetch_session_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -263,4 +263,4 @@ TEST(FetchSessions, ServesEveryReactor) {
 }
 
 }  // namespace
-}  // namespace penstock::handlers
+}  // namespace penstock::handlers::fetch_session_test

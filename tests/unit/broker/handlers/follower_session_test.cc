@@ -6,7 +6,7 @@
 #include "base/random.h"
 #include "broker/handlers/fetch_session.h"
 
-namespace penstock::handlers {
+namespace penstock::handlers::follower_session_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -91,4 +91,4 @@ TEST_P(FollowerSessionTest, TheLeaderReadsExactlyWhatIsWanted) {
 INSTANTIATE_TEST_SUITE_P(Seeds, FollowerSessionTest, ::testing::Range(1, 9));
 
 }  // namespace
-}  // namespace penstock::handlers
+}  // namespace penstock::handlers::follower_session_test

@@ -32,7 +32,7 @@
 #include "tests/support/keep.h"
 #include "tests/unit/broker/coordinator/runtime/memory_log.h"
 
-namespace penstock::handlers {
+namespace penstock::handlers::group_names_test {
 namespace {
 
 using kafka::OffsetFetchRequest;
@@ -203,4 +203,4 @@ TEST_F(GroupNamesTest, GroupsAreDescribedFoundAndDeletedOnce) {
 }
 
 }  // namespace
-}  // namespace penstock::handlers
+}  // namespace penstock::handlers::group_names_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::handlers {
+namespace penstock::handlers::mutation_quota_test {
 
 namespace {
 
@@ -19,4 +19,4 @@ TEST(MutationQuotas, TimePaysDebtsAndSavesUpOneBurst) {
 
 }  // namespace
 
-}  // namespace penstock::handlers
+}  // namespace penstock::handlers::mutation_quota_test

@@ -25,7 +25,7 @@
 #include "tests/support/keep.h"
 #include "tests/unit/broker/handlers/topic_maker.h"
 
-namespace penstock::handlers {
+namespace penstock::handlers::once_test {
 namespace {
 
 constexpr int kTimes = 10'000;
@@ -177,4 +177,4 @@ TEST_F(OnceTest, ConfigsOfATopicAreToldOnceWithAllKeysThatWereNamed) {
 }
 
 }  // namespace
-}  // namespace penstock::handlers
+}  // namespace penstock::handlers::once_test

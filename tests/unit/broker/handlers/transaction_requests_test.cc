@@ -25,7 +25,7 @@
 #include "tests/unit/broker/coordinator/runtime/memory_log.h"
 #include "tests/unit/broker/handlers/topic_maker.h"
 
-namespace penstock::handlers {
+namespace penstock::handlers::transaction_requests_test {
 namespace {
 
 using coordinator::TransactionCoordinators;
@@ -159,4 +159,4 @@ TEST_F(TransactionRequestsTest, WhoAddsOffsetsMakesTheirTopic) {
 }
 
 }  // namespace
-}  // namespace penstock::handlers
+}  // namespace penstock::handlers::transaction_requests_test

@@ -1,6 +1,8 @@
 // Transactional batches through the handlers: who may send them, and who reads what of them.
 #include <optional>
 
+#include <gtest/gtest.h>
+
 #include "kafka/messages/describe_producers_request.h"
 #include "kafka/messages/describe_producers_response.h"
 #include "kafka/messages/list_offsets_request.h"
@@ -9,7 +11,7 @@
 #include "kafka/messages/write_txn_markers_response.h"
 #include "tests/unit/broker/handlers/data_path.h"
 
-namespace penstock::handlers {
+namespace penstock::handlers::transactional_data_test {
 namespace {
 
 using kafka::ListOffsetsRequest;
@@ -132,4 +134,4 @@ TEST_F(DataPathTest, MarkersOfOneProducerHaveOneResult) {
 }
 
 }  // namespace
-}  // namespace penstock::handlers
+}  // namespace penstock::handlers::transactional_data_test

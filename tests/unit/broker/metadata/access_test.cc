@@ -4,7 +4,7 @@
 
 #include "tests/unit/broker/metadata/controller_fixture.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::access_test {
 
 namespace {
 
@@ -85,4 +85,4 @@ TEST_F(Access, ComesBackFromASnapshot) {
 
 }  // namespace
 
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::access_test

@@ -6,7 +6,7 @@
 #include "kafka/error_codes.h"
 #include "tests/unit/broker/handlers/topic_maker.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::broker_lifecycle_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -155,4 +155,4 @@ TEST(BrokerLifecycle, ANewOneThatIsRefusedSaysSoAndEnds) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::broker_lifecycle_test

@@ -8,7 +8,7 @@
 #include "base/aio/sim_scheduler.h"
 #include "broker/metadata/image_builder.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::broker_watch_test {
 namespace {
 
 using Sign = BrokerWatch::Sign;
@@ -53,7 +53,7 @@ aio::Task<> stop_watch(BrokerWatch& watch, bool& is_stopped) {
   is_stopped = true;
 }
 
-class BrokerWatchTest : public testing::Test {
+class BrokerWatchTest : public ::testing::Test {
  protected:
   BrokerWatchTest()
       : scheduler_(1),
@@ -175,4 +175,4 @@ TEST_F(BrokerWatchTest, NoMoreOfAnIncarnationThatIsPast) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::broker_watch_test

@@ -18,7 +18,7 @@ namespace penstock::metadata {
 using kafka::ErrorCode;
 using kafka::to_wire;
 
-class ControllerFixture : public testing::Test {
+class ControllerFixture : public ::testing::Test {
  protected:
   explicit ControllerFixture(ControllerOptions options = ControllerFixture::options())
       : random_(1), controller_(std::move(options), random_) {

@@ -11,7 +11,7 @@
 
 #include "tests/unit/broker/metadata/controller_fixture.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::controller_property_test {
 namespace {
 
 using Ids = std::vector<std::int32_t>;
@@ -324,10 +324,10 @@ TEST(ControllerPropertyTest, NoCleanLeaderLacksCommittedRecords) {
     World world(seed, seed % 3 == 0 ? 1 : kElectionsPerRound);
     for (int step = 0; step < kSteps; ++step) {
       world.step();
-      ASSERT_FALSE(testing::Test::HasFailure()) << "seed " << seed << ", step " << step;
+      ASSERT_FALSE(::testing::Test::HasFailure()) << "seed " << seed << ", step " << step;
     }
   }
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::controller_property_test

@@ -8,7 +8,7 @@
 #include "base/aio/sim_scheduler.h"
 #include "kafka/error_codes.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::controller_router_test {
 namespace {
 
 aio::Task<> create_topic(ControllerRouter& router, aio::Reactor& home, std::int32_t timeout_ms,
@@ -42,4 +42,4 @@ TEST(ControllerRouter, GivesUpWhenTheRequestDoes) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::controller_router_test

@@ -4,7 +4,7 @@
 
 #include "tests/unit/broker/metadata/controller_fixture.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::controller_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -272,4 +272,4 @@ TEST_F(ControllerTest, APublishedImageDoesNotChange) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::controller_test

@@ -1,7 +1,7 @@
 // Who leads and who is eligible when brokers come and go (KIP-966), and what administrators ask of it.
 #include "tests/unit/broker/metadata/controller_fixture.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::elections_test {
 namespace {
 
 using Ids = std::vector<std::int32_t>;
@@ -350,4 +350,4 @@ TEST_F(ElectionsTest, FeaturesNeedEverybodysSupport) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::elections_test

@@ -4,7 +4,7 @@
 
 #include "broker/metadata/image_builder.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::features_test {
 namespace {
 
 MetadataImage finalized(const std::map<std::string, std::int16_t>& levels) {
@@ -48,4 +48,4 @@ TEST(Features, AClusterOfAnOlderKafkaIsToBeRaisedFirst) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::features_test

@@ -15,7 +15,7 @@
 #include "kafka/messages/client_quota_record.h"
 #include "kafka/record_batch_builder.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::image_builder_test {
 namespace {
 
 constexpr std::int32_t kLast = std::numeric_limits<std::int32_t>::max();
@@ -38,7 +38,7 @@ kafka::PartitionChangeRecord change_record() {
   return record;
 }
 
-class Image : public testing::Test {
+class Image : public ::testing::Test {
  protected:
   Image() {
     kafka::TopicRecord topic;
@@ -230,4 +230,4 @@ TEST_F(Image, HoursThatAreLongerThanTimeMeanNever) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::image_builder_test

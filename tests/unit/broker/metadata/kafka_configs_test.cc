@@ -10,7 +10,7 @@
 #include "broker/metadata/topic_defaults.h"
 #include "broker/metadata/unserved_configs.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::kafka_configs_test {
 namespace {
 
 TEST(KafkaConfigs, AreAllThere) {
@@ -60,4 +60,4 @@ TEST(KafkaConfigs, OfBrokersAreDescribedWhetherServedOrNot) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::kafka_configs_test

@@ -1,9 +1,11 @@
 // What one request may change at most: as much as fits into one batch of the metadata log, or nothing.
 #include <string>
 
+#include <gtest/gtest.h>
+
 #include "controller_fixture.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::large_requests_test {
 namespace {
 
 constexpr auto kTooLarge = "Unable to perform excessively large batch operation.";
@@ -144,4 +146,4 @@ TEST_F(LargeRequests, ANewTopicShowsItsConfigs) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::large_requests_test

@@ -14,7 +14,7 @@
 #include "tests/support/cold_disk.h"
 #include "tests/support/sim_disk.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::metadata_node_test {
 namespace {
 
 constexpr base::Uuid kDirectory{7, 1};
@@ -397,4 +397,4 @@ TEST(MetadataNode, WritesASnapshotAfterTheIntervalWhenThereIsAnythingNew) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::metadata_node_test

@@ -4,7 +4,7 @@
 #include "broker/metadata/features.h"
 #include "controller_fixture.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::metadata_version_test {
 namespace {
 
 constexpr std::int8_t kSafeDowngrade = 2;
@@ -97,4 +97,4 @@ TEST_F(MetadataVersionTest, AControllerThatIsUnregisteredHoldsNothingBack) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::metadata_version_test

@@ -1,7 +1,7 @@
 // Brokers with more partitions than one turn changes go and come back.
 #include "tests/unit/broker/metadata/controller_fixture.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::moves_test {
 namespace {
 
 using kafka::NodeId;
@@ -150,4 +150,4 @@ TEST_F(MovesTest, ANewControllerElectsWhereTheLastHadNotGotTo) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::moves_test

@@ -3,7 +3,7 @@
 
 #include "tests/unit/broker/metadata/controller_fixture.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::readiness_test {
 namespace {
 
 using kafka::NodeId;
@@ -86,4 +86,4 @@ TEST_F(ReadinessTest, WhereAllLagOneStandsIn) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::readiness_test

@@ -1,6 +1,6 @@
 #include "tests/unit/broker/metadata/controller_fixture.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::reassignment_test {
 namespace {
 
 using Ids = std::vector<std::int32_t>;
@@ -150,4 +150,4 @@ TEST_F(ReassignmentTest, NoNewReplicasOnBrokersThatTakeNoneAndOnThoseThatStopOnl
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::reassignment_test

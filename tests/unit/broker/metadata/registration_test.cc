@@ -1,7 +1,7 @@
 // Who may take the place of a broker that is registered: a process that follows it, and no copy of it.
 #include "tests/unit/broker/metadata/controller_fixture.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::registration_test {
 namespace {
 
 using kafka::BrokerEpoch;
@@ -115,4 +115,4 @@ TEST_F(OwnNodeTest, ACopyOfTheControllersOwnVolumeDoesNotTakeItsPlace) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::registration_test

@@ -2,7 +2,7 @@
 #include "kafka/codec.h"
 #include "tests/unit/broker/metadata/controller_fixture.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::request_bounds_test {
 namespace {
 
 // As long as a string of a request can be.
@@ -130,4 +130,4 @@ TEST_F(RequestBoundsTest, ABrokerSaysWhereAReplicaIsOnceAndOfSoMany) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::request_bounds_test

@@ -3,7 +3,7 @@
 
 #include "tests/unit/broker/metadata/controller_fixture.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::resting_brokers_test {
 namespace {
 
 using kafka::NodeId;
@@ -86,4 +86,4 @@ TEST_F(RestingBrokersTest, ItEndsWhenNobodyAsksAgain) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::resting_brokers_test

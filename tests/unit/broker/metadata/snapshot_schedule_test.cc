@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::metadata {
+namespace penstock::metadata::snapshot_schedule_test {
 namespace {
 
 TEST(SnapshotSchedule, IsDueAfterBytesOrTimeAndNeverWithoutNews) {
@@ -27,4 +27,4 @@ TEST(SnapshotSchedule, AnIntervalOfZeroIsNever) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::snapshot_schedule_test

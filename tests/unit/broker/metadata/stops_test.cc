@@ -3,7 +3,7 @@
 #include "broker/metadata/partition_health.h"
 #include "tests/unit/broker/metadata/controller_fixture.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::stops_test {
 namespace {
 
 using kafka::BrokerEpoch;
@@ -349,4 +349,4 @@ TEST_F(SignsTest, TheNextControllerKnowsWhoDiedWithTheLast) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::stops_test

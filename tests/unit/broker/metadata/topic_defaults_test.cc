@@ -2,11 +2,13 @@
 
 #include <string>
 
+#include <gtest/gtest.h>
+
 #include "broker/metadata/config_view.h"
 #include "broker/metadata/topic_config.h"
 #include "controller_fixture.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::topic_defaults_test {
 namespace {
 
 TEST(TopicDefaults, EachDefaultIsTheTopicsOwn) {
@@ -106,4 +108,4 @@ TEST_F(TopicDefaultsAtRunTime, AreRefusedAsKafkaDoesForOneBrokerAndForAll) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::topic_defaults_test

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::metadata {
+namespace penstock::metadata::unserved_configs_test {
 namespace {
 
 TEST(UnservedConfigs, WhatAsksForProtectionIsRefusedWithWhatIsLost) {
@@ -42,4 +42,4 @@ TEST(UnservedConfigs, WhatAsksForNothingMayBeThere) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::unserved_configs_test

@@ -1,7 +1,7 @@
 // A cluster whose brokers are all told to stop.
 #include "tests/unit/broker/metadata/controller_fixture.h"
 
-namespace penstock::metadata {
+namespace penstock::metadata::whole_stop_test {
 namespace {
 
 using kafka::NodeId;
@@ -80,4 +80,4 @@ TEST_F(WholeStopTest, OnlyWhereAllStopOneGoesWithoutACommit) {
 }
 
 }  // namespace
-}  // namespace penstock::metadata
+}  // namespace penstock::metadata::whole_stop_test

@@ -5,12 +5,12 @@
 #include "base/aio/sim_scheduler.h"
 #include "base/aio/sleep.h"
 
-namespace penstock::metrics {
+namespace penstock::metrics::gathering_test {
 namespace {
 
 using base::seconds;
 
-class GatheringTest : public testing::Test {
+class GatheringTest : public ::testing::Test {
  protected:
   // Its text is how often it was asked.
   struct Slow final : Part {
@@ -63,4 +63,4 @@ TEST_F(GatheringTest, WhatHangsIsNotWaitedForAndGetsTooOld) {
 }
 
 }  // namespace
-}  // namespace penstock::metrics
+}  // namespace penstock::metrics::gathering_test

@@ -5,7 +5,7 @@
 #include "broker/replication/time_of_offset.h"
 #include "tests/unit/broker/metrics/images.h"
 
-namespace penstock::metrics {
+namespace penstock::metrics::lag_test {
 namespace {
 
 using coordinator::TopicOffsets;
@@ -15,7 +15,7 @@ using kafka::Offset;
 constexpr std::int64_t kNowMs = 1'000'000;
 
 // Every partition ends at `end`, and the record at offset n was written n seconds after 1970.
-class LagTest : public testing::Test {
+class LagTest : public ::testing::Test {
  protected:
   Samples round(std::vector<TopicOffsets> committed) {
     for (Question& question : lag.ask_ends({std::move(committed)}, image))
@@ -113,4 +113,4 @@ TEST_F(LagTest, TheLargestAreNamedAndSumsStayRight) {
 }
 
 }  // namespace
-}  // namespace penstock::metrics
+}  // namespace penstock::metrics::lag_test

@@ -4,10 +4,10 @@
 
 #include "tests/unit/broker/metrics/images.h"
 
-namespace penstock::metrics {
+namespace penstock::metrics::topic_totals_test {
 namespace {
 
-class TopicTotalsTest : public testing::Test {
+class TopicTotalsTest : public ::testing::Test {
  protected:
   // Bytes in, by topic, after so many more.
   Samples scrape(const std::map<std::string, std::size_t>& produced) {
@@ -48,4 +48,4 @@ TEST_F(TopicTotalsTest, ATallyThatNobodyTakesIsBounded) {
 }
 
 }  // namespace
-}  // namespace penstock::metrics
+}  // namespace penstock::metrics::topic_totals_test

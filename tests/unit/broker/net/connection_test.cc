@@ -12,7 +12,7 @@
 #include "base/aio/sim_scheduler.h"
 #include "tests/unit/broker/net/fake_channel.h"
 
-namespace penstock::net {
+namespace penstock::net::connection_test {
 namespace {
 
 // Requests are one letter: lower case is pipelined, upper case runs alone. Each waits until answered by the
@@ -244,4 +244,4 @@ TEST_F(Fixture, AnOversizedFrameEndsTheConnection) {
 }
 
 }  // namespace
-}  // namespace penstock::net
+}  // namespace penstock::net::connection_test

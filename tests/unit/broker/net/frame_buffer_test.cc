@@ -7,7 +7,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::net {
+namespace penstock::net::frame_buffer_test {
 namespace {
 
 std::string framed(const std::string& body) {
@@ -126,4 +126,4 @@ TEST(FrameBuffer, TheSizeOfAFrameIsForgotten) {
 }
 
 }  // namespace
-}  // namespace penstock::net
+}  // namespace penstock::net::frame_buffer_test

@@ -11,7 +11,7 @@
 #include "base/aio/gate.h"
 #include "base/aio/sim_scheduler.h"
 
-namespace penstock::net {
+namespace penstock::net::listener_test {
 namespace {
 
 constexpr std::size_t kConnectionsMax = 4;
@@ -135,4 +135,4 @@ TEST_F(ListenerTest, SilentOnesDoNotLetClientsIntoThePlacesOfNodes) {
 }
 
 }  // namespace
-}  // namespace penstock::net
+}  // namespace penstock::net::listener_test

@@ -11,7 +11,7 @@
 #include "base/aio/sim_scheduler.h"
 #include "broker/net/connection.h"
 
-namespace penstock::net {
+namespace penstock::net::memory_test {
 namespace {
 
 constexpr std::size_t kBudget = 64 << 20;
@@ -230,4 +230,4 @@ TEST_F(MemoryTest, AnswersThatNobodyTakesCountToo) {
 }
 
 }  // namespace
-}  // namespace penstock::net
+}  // namespace penstock::net::memory_test

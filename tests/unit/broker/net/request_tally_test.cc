@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::net {
+namespace penstock::net::request_tally_test {
 namespace {
 
 TEST(RequestTally, TimesAllOfFewAndSomeOfMany) {
@@ -40,4 +40,4 @@ TEST(RequestTally, AnAnswerCountsWhenItsLastByteHasLeft) {
 }
 
 }  // namespace
-}  // namespace penstock::net
+}  // namespace penstock::net::request_tally_test

@@ -7,7 +7,7 @@
 #include "tests/support/certificates.h"
 #include "tests/unit/broker/net/fake_channel.h"
 
-namespace penstock::net {
+namespace penstock::net::tls_channel_test {
 namespace {
 
 using kafka::TlsContext;
@@ -109,4 +109,4 @@ TEST_F(TlsChannelTest, ItMayGoWhileItsHandshakeIsBeside) {
 }
 
 }  // namespace
-}  // namespace penstock::net
+}  // namespace penstock::net::tls_channel_test

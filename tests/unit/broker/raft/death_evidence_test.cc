@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::raft {
+namespace penstock::raft::death_evidence_test {
 namespace {
 
 using base::milliseconds;
@@ -38,4 +38,4 @@ TEST(DeathEvidence, OldRefusalsSayNothing) {
 }
 
 }  // namespace
-}  // namespace penstock::raft
+}  // namespace penstock::raft::death_evidence_test

@@ -3,7 +3,7 @@
 
 #include "tests/unit/broker/raft/quorum.h"
 
-namespace penstock::raft {
+namespace penstock::raft::debt_test {
 namespace {
 
 TEST(VoterInDebt, AVoterWithADamagedLogTakesNoCommittedRecordAlong) {
@@ -118,4 +118,4 @@ TEST(VoterInDebt, ALoneVoterLeadsFromACopyAtOnce) {
 }
 
 }  // namespace
-}  // namespace penstock::raft
+}  // namespace penstock::raft::debt_test

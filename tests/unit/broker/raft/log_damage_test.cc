@@ -10,7 +10,7 @@
 #include "tests/support/sim_disk.h"
 #include "tests/support/watched_disk.h"
 
-namespace penstock::raft {
+namespace penstock::raft::log_damage_test {
 namespace {
 
 const std::string kDirectory = "/data/__cluster_metadata-0";
@@ -324,4 +324,4 @@ TEST_F(LogDamageTest, AnElectionSinceThenChangesNothingOfWhatWasAcknowledged) {
 }
 
 }  // namespace
-}  // namespace penstock::raft
+}  // namespace penstock::raft::log_damage_test

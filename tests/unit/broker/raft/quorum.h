@@ -381,7 +381,7 @@ inline void endure(Quorum& quorum, const Trouble& trouble) {
     }
     if (what == 0) quorum.restart(victim);
     quorum.is_cut_.clear();
-    if (testing::Test::HasFatalFailure()) return;
+    if (::testing::Test::HasFatalFailure()) return;
   }
   quorum.loss_percent = 0;
   quorum.run(8000);

@@ -7,7 +7,7 @@
 #include "kafka/record_batch_builder.h"
 #include "tests/support/sim_disk.h"
 
-namespace penstock::raft {
+namespace penstock::raft::quorum_files_test {
 namespace {
 
 const base::Uuid kDirectory = *base::Uuid::parse("PIZFdalNSPuU28zhEPCT3w");
@@ -117,4 +117,4 @@ TEST(Voters, AreParsedAsTheFormatterTakesThem) {
 }
 
 }  // namespace
-}  // namespace penstock::raft
+}  // namespace penstock::raft::quorum_files_test

@@ -3,7 +3,7 @@
 
 #include "tests/unit/broker/raft/quorum.h"
 
-namespace penstock::raft {
+namespace penstock::raft::raft_core_snapshots_test {
 namespace {
 
 // A quorum with a leader, `count` records, and a leader whose log begins in the midst of them.
@@ -207,4 +207,4 @@ TEST(RaftCoreSnapshots, NothingCommittedIsLostWithSnapshotsThroughCrashesCutsAnd
 }
 
 }  // namespace
-}  // namespace penstock::raft
+}  // namespace penstock::raft::raft_core_snapshots_test

@@ -8,7 +8,7 @@
 #include "broker/raft/epoch_limits.h"
 #include "tests/unit/broker/raft/quorum.h"
 
-namespace penstock::raft {
+namespace penstock::raft::raft_core_test {
 namespace {
 
 TEST(RaftCore, LoneVoterLeadsAtOnceAndCommitsAfterTheFlush) {
@@ -300,4 +300,4 @@ TEST(RaftCore, NothingCommittedIsLostThroughCrashesCutsAndLoss) {
 }
 
 }  // namespace
-}  // namespace penstock::raft
+}  // namespace penstock::raft::raft_core_test

@@ -8,7 +8,7 @@
 #include "broker/raft/snapshot.h"
 #include "tests/support/sim_disk.h"
 
-namespace penstock::raft {
+namespace penstock::raft::raft_node_snapshots_test {
 namespace {
 
 const std::string kDirectory = "/data/__cluster_metadata-0";
@@ -204,4 +204,4 @@ TEST(RaftNodeSnapshots, ADiskThatFailsMeanwhileEndsTheNode) {
 }
 
 }  // namespace
-}  // namespace penstock::raft
+}  // namespace penstock::raft::raft_node_snapshots_test

@@ -12,7 +12,7 @@
 #include "tests/support/cold_disk.h"
 #include "tests/support/sim_disk.h"
 
-namespace penstock::raft {
+namespace penstock::raft::raft_node_test {
 namespace {
 
 using penstock::testing::SimDisk;
@@ -238,4 +238,4 @@ TEST_F(ColdRaftNodeTest, AReplicaThatWasAwayIsServedBesideTheReactor) {
 }
 
 }  // namespace
-}  // namespace penstock::raft
+}  // namespace penstock::raft::raft_node_test

@@ -8,7 +8,7 @@
 #include "kafka/record_batch_builder.h"
 #include "tests/support/sim_disk.h"
 
-namespace penstock::raft {
+namespace penstock::raft::snapshot_store_test {
 namespace {
 
 using penstock::testing::SimDisk;
@@ -172,4 +172,4 @@ TEST(StorageRaftLog, AnUnknownEpochEndsWhereTheLogDoes) {
 }
 
 }  // namespace
-}  // namespace penstock::raft
+}  // namespace penstock::raft::snapshot_store_test

@@ -3,7 +3,7 @@
 
 #include "tests/unit/broker/raft/quorum.h"
 
-namespace penstock::raft {
+namespace penstock::raft::succession_test {
 namespace {
 
 // As connections tell it: again and again, to each node a little later than to the others.
@@ -125,4 +125,4 @@ TEST(Succession, NoProofHoweverWrongIsUnsafe) {
 }
 
 }  // namespace
-}  // namespace penstock::raft
+}  // namespace penstock::raft::succession_test

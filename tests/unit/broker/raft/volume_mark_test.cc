@@ -4,7 +4,7 @@
 
 #include "tests/support/sim_disk.h"
 
-namespace penstock::raft {
+namespace penstock::raft::volume_mark_test {
 namespace {
 
 TEST(VolumeMark, KnowsACopyByTheNameOfItsFile) {
@@ -25,4 +25,4 @@ TEST(VolumeMark, KnowsACopyByTheNameOfItsFile) {
 }
 
 }  // namespace
-}  // namespace penstock::raft
+}  // namespace penstock::raft::volume_mark_test

@@ -6,7 +6,7 @@
 #include "broker/raft/raft_core.h"
 #include "tests/unit/broker/raft/quorum.h"
 
-namespace penstock::raft {
+namespace penstock::raft::voters_test {
 namespace {
 
 ReplicaKey replica(int id) { return {NodeId(id), base::Uuid{1, static_cast<std::uint64_t>(id)}}; }
@@ -312,7 +312,7 @@ TEST(RaftVoters, NothingCommittedIsLostWhileVotersComeAndGo) {
       }
       if (what == 0) quorum.restart(victim);
       quorum.is_cut_.clear();
-      if (testing::Test::HasFatalFailure()) return;
+      if (::testing::Test::HasFatalFailure()) return;
     }
     quorum.loss_percent = 0;
     quorum.run(20'000);
@@ -330,4 +330,4 @@ TEST(RaftVoters, NothingCommittedIsLostWhileVotersComeAndGo) {
 }
 
 }  // namespace
-}  // namespace penstock::raft
+}  // namespace penstock::raft::voters_test

@@ -8,7 +8,7 @@
 #include "broker/raft/quorum_history.h"
 #include "kafka/codec.h"
 
-namespace penstock::raft {
+namespace penstock::raft::wire_test {
 namespace {
 
 const WireIdentity kSelf{"cluster", "CONTROLLER", {{"CONTROLLER", "one", 9093}}};
@@ -210,4 +210,4 @@ TEST(QuorumHistory, VotersAreThoseOfTheLogsEndAndGoBackWithIt) {
 }
 
 }  // namespace
-}  // namespace penstock::raft
+}  // namespace penstock::raft::wire_test

@@ -5,7 +5,7 @@
 
 #include "kafka/codec.h"
 
-namespace penstock::raft {
+namespace penstock::raft::wire_voters_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -105,4 +105,4 @@ TEST(RaftWireVoters, ANewVoterTellsItsVersions) {
 }
 
 }  // namespace
-}  // namespace penstock::raft
+}  // namespace penstock::raft::wire_voters_test

@@ -1,6 +1,8 @@
 // With a disk that takes its time and a cold page cache, nobody waits but who asked for what is on it.
 #include <algorithm>
 
+#include <gtest/gtest.h>
+
 #include "broker/replication/read_beside.h"
 #include "broker/replication/replica_manager.h"
 #include "broker/replication/visit.h"
@@ -9,7 +11,7 @@
 #include "kafka/record_batch.h"
 #include "tests/support/cold_disk.h"
 
-namespace penstock::replication {
+namespace penstock::replication::beside_test {
 namespace {
 
 using base::milliseconds;
@@ -270,4 +272,4 @@ TEST_F(BesideTest, RetentionAndDeletionsHoldUpNobody) {
 }
 
 }  // namespace
-}  // namespace penstock::replication
+}  // namespace penstock::replication::beside_test

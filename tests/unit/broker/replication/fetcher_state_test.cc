@@ -1,12 +1,14 @@
 // What a follower asks its leader for, and what it does with the answers.
 #include "broker/replication/fetcher_state.h"
 
+#include <gtest/gtest.h>
+
 #include "broker/replication/partition_set.h"
 #include "fixture.h"
 #include "kafka/record_batch.h"
 #include "tests/support/watched_disk.h"
 
-namespace penstock::replication {
+namespace penstock::replication::fetcher_state_test {
 namespace {
 
 using base::milliseconds;
@@ -311,4 +313,4 @@ TEST_F(FetcherStateTest, OutOfRangeAsksWhereTheLeadersLogIs) {
 }
 
 }  // namespace
-}  // namespace penstock::replication
+}  // namespace penstock::replication::fetcher_state_test

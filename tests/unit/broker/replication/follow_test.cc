@@ -1,10 +1,12 @@
 // A follower's partition: what it takes from its leader, what it refuses, and where it truncates.
+#include <gtest/gtest.h>
+
 #include "broker/replication/partition.h"
 
 #include "fixture.h"
 #include "kafka/record_batch.h"
 
-namespace penstock::replication {
+namespace penstock::replication::follow_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -217,4 +219,4 @@ TEST_F(FollowTest, WhatComesAgainAfterATruncationWakesReaders) {
 }
 
 }  // namespace
-}  // namespace penstock::replication
+}  // namespace penstock::replication::follow_test

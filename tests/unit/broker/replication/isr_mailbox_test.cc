@@ -1,11 +1,13 @@
 // How proposals of an ISR reach the controller: together, one request at a time, until they are decided.
 #include "broker/replication/isr_mailbox.h"
 
+#include <gtest/gtest.h>
+
 #include "base/aio/sleep.h"
 #include "broker/replication/partition_set.h"
 #include "fixture.h"
 
-namespace penstock::replication {
+namespace penstock::replication::isr_mailbox_test {
 namespace {
 
 using base::milliseconds;
@@ -140,4 +142,4 @@ TEST_F(IsrMailboxTest, AStopEndsTheWaitBeforeTheNextTry) {
 }
 
 }  // namespace
-}  // namespace penstock::replication
+}  // namespace penstock::replication::isr_mailbox_test

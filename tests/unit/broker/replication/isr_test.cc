@@ -1,9 +1,11 @@
 // Who joins and leaves the ISR, and what the high watermark does meanwhile.
+#include <gtest/gtest.h>
+
 #include "broker/replication/partition.h"
 
 #include "fixture.h"
 
-namespace penstock::replication {
+namespace penstock::replication::isr_test {
 namespace {
 
 using base::milliseconds;
@@ -247,4 +249,4 @@ TEST_F(IsrTest, TheNearestReplicaThatHasTheOffsetIsPreferred) {
 }
 
 }  // namespace
-}  // namespace penstock::replication
+}  // namespace penstock::replication::isr_test

@@ -2,10 +2,12 @@
 
 #include <deque>
 
+#include <gtest/gtest.h>
+
 #include "broker/replication/partition_set.h"
 #include "fixture.h"
 
-namespace penstock::replication {
+namespace penstock::replication::late_appends_test {
 namespace {
 
 using kafka::Offset;
@@ -160,4 +162,4 @@ TEST_F(LateAppendsTest, ManyBatchesThatGrowAreNotUnpackedInOneTurn) {
 }
 
 }  // namespace
-}  // namespace penstock::replication
+}  // namespace penstock::replication::late_appends_test

@@ -1,7 +1,9 @@
 // What becomes of logs on the disk that are not, or no longer, this broker's.
+#include <gtest/gtest.h>
+
 #include "replica_manager_fixture.h"
 
-namespace penstock::replication {
+namespace penstock::replication::leftovers_test {
 namespace {
 
 using namespace testing;
@@ -132,4 +134,4 @@ TEST_P(LeftoversTest, ALogWhoseDeletionDidNotLastIsDeletedWhenItsNameIsAskedForA
 INSTANTIATE_TEST_SUITE_P(Seeds, LeftoversTest, ::testing::Range(1, 4));
 
 }  // namespace
-}  // namespace penstock::replication
+}  // namespace penstock::replication::leftovers_test

@@ -3,12 +3,14 @@
 #include <atomic>
 #include <set>
 
+#include <gtest/gtest.h>
+
 #include "base/log.h"
 #include "base/metrics.h"
 #include "kafka/record_batch_builder.h"
 #include "replica_manager_fixture.h"
 
-namespace penstock::replication {
+namespace penstock::replication::log_cleaner_test {
 namespace {
 
 using namespace testing;
@@ -181,4 +183,4 @@ TEST_P(LogCleanerTest, APartitionMayBeTruncatedOrTakenAwayMeanwhile) {
 INSTANTIATE_TEST_SUITE_P(Seeds, LogCleanerTest, ::testing::Range(1, 6));
 
 }  // namespace
-}  // namespace penstock::replication
+}  // namespace penstock::replication::log_cleaner_test

@@ -1,11 +1,13 @@
 #include "broker/replication/log_scrubber.h"
 
+#include <gtest/gtest.h>
+
 #include "base/log.h"
 #include "base/metrics.h"
 #include "kafka/record_batch_builder.h"
 #include "replica_manager_fixture.h"
 
-namespace penstock::replication {
+namespace penstock::replication::log_scrubber_test {
 namespace {
 
 using namespace testing;
@@ -294,4 +296,4 @@ TEST_P(LogScrubberTest, DamagedIndexesAreWrittenAnew) {
 INSTANTIATE_TEST_SUITE_P(Seeds, LogScrubberTest, ::testing::Range(1, 4));
 
 }  // namespace
-}  // namespace penstock::replication
+}  // namespace penstock::replication::log_scrubber_test

@@ -1,9 +1,11 @@
 // A broker with more logs than files may be open, and one that has run out of descriptors.
 #include <numeric>
 
+#include <gtest/gtest.h>
+
 #include "replica_manager_fixture.h"
 
-namespace penstock::replication {
+namespace penstock::replication::open_files_test {
 namespace {
 
 using namespace testing;
@@ -118,4 +120,4 @@ TEST_P(OpenFilesTest, ACoordinatorWaitsWhileTooManyFilesAreOpen) {
 INSTANTIATE_TEST_SUITE_P(Seeds, OpenFilesTest, ::testing::Range(1, 4));
 
 }  // namespace
-}  // namespace penstock::replication
+}  // namespace penstock::replication::open_files_test

@@ -1,9 +1,11 @@
 #include "broker/replication/partition.h"
 
+#include <gtest/gtest.h>
+
 #include "fixture.h"
 #include "kafka/record_batch.h"
 
-namespace penstock::replication {
+namespace penstock::replication::partition_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -394,4 +396,4 @@ TEST_F(PartitionTest, AfterADiskErrorItIsOffline) {
 }
 
 }  // namespace
-}  // namespace penstock::replication
+}  // namespace penstock::replication::partition_test

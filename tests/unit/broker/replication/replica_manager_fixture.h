@@ -1,6 +1,8 @@
 // A ReplicaManager on a simulated disk, which can be closed and opened again.
 #pragma once
 
+#include <gtest/gtest.h>
+
 #include "base/aio/sleep.h"
 #include "fixture.h"
 #include "tests/support/sim_disk.h"

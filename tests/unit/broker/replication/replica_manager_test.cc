@@ -1,10 +1,12 @@
 #include "broker/replication/replica_manager.h"
 
+#include <gtest/gtest.h>
+
 #include "broker/replication/visit.h"
 #include "kafka/record_batch.h"
 #include "replica_manager_fixture.h"
 
-namespace penstock::replication {
+namespace penstock::replication::replica_manager_test {
 namespace {
 
 using base::milliseconds;
@@ -319,4 +321,4 @@ TEST_P(ReplicaManagerTest, VisitsEachPartitionWhereItLives) {
 INSTANTIATE_TEST_SUITE_P(Seeds, ReplicaManagerTest, ::testing::Range(1, 4));
 
 }  // namespace
-}  // namespace penstock::replication
+}  // namespace penstock::replication::replica_manager_test

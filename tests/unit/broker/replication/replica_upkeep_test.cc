@@ -1,10 +1,12 @@
 // What a broker does with its replicas now and then, and what that must not do to them.
+#include <gtest/gtest.h>
+
 #include "broker/replication/replica_manager.h"
 #include "fixture.h"
 #include "kafka/record_batch.h"
 #include "tests/support/sim_disk.h"
 
-namespace penstock::replication {
+namespace penstock::replication::replica_upkeep_test {
 namespace {
 
 using base::milliseconds;
@@ -220,4 +222,4 @@ TEST_F(ReplicaUpkeepTest, ATruncationIsInTheCheckpointFilesBeforeAnythingIsAppen
 }
 
 }  // namespace
-}  // namespace penstock::replication
+}  // namespace penstock::replication::replica_upkeep_test

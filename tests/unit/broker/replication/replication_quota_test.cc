@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::replication {
+namespace penstock::replication::replication_quota_test {
 namespace {
 
 using base::milliseconds;
@@ -51,4 +51,4 @@ TEST(ThrottledReplicas, AreAllOrNamed) {
 }
 
 }  // namespace
-}  // namespace penstock::replication
+}  // namespace penstock::replication::replication_quota_test

@@ -2,12 +2,14 @@
 
 #include <deque>
 
+#include <gtest/gtest.h>
+
 #include "base/aio/sleep.h"
 #include "broker/replication/partition_set.h"
 #include "broker/replication/transaction_verifier.h"
 #include "fixture.h"
 
-namespace penstock::replication {
+namespace penstock::replication::verifications_test {
 namespace {
 
 using base::milliseconds;
@@ -259,4 +261,4 @@ TEST_F(VerificationsTest, WhoSaysThatItIsAnotherProducerLeavesNothingBehind) {
 }
 
 }  // namespace
-}  // namespace penstock::replication
+}  // namespace penstock::replication::verifications_test

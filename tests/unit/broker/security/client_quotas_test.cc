@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::security {
+namespace penstock::security::client_quotas_test {
 namespace {
 
 using base::seconds;
@@ -77,4 +77,4 @@ TEST_F(ClientQuotasTest, ConnectionsByNumberAndByRate) {
 }
 
 }  // namespace
-}  // namespace penstock::security
+}  // namespace penstock::security::client_quotas_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::security {
+namespace penstock::security::quota_table_test {
 
 namespace {
 
@@ -25,4 +25,4 @@ TEST(QuotaTable, TheClosestCountsAndOfADefaultEachHasItsOwn) {
 
 }  // namespace
 
-}  // namespace penstock::security
+}  // namespace penstock::security::quota_table_test

@@ -5,7 +5,7 @@
 
 #include "broker/security/decision_log.h"
 
-namespace penstock::security {
+namespace penstock::security::standard_authorizer_test {
 
 namespace {
 
@@ -81,4 +81,4 @@ TEST(DecisionLog, ANameEndsNeitherItsLineNorItsQuotes) {
 
 }  // namespace
 
-}  // namespace penstock::security
+}  // namespace penstock::security::standard_authorizer_test

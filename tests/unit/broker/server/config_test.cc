@@ -6,7 +6,7 @@
 #include "broker/server/broker_parts.h"
 #include "broker/server/options.h"
 
-namespace penstock::server {
+namespace penstock::server::config_test {
 namespace {
 
 TEST(Listeners, AdvertisesWhatIsSaidElseWhatIsBound) {
@@ -124,4 +124,4 @@ TEST(Options, TakesBothFormsAndRefusesUnknownOnes) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::config_test

@@ -7,7 +7,7 @@
 #include "tests/unit/broker/coordinator/group/shard_fixture.h"
 #include "tests/unit/broker/replication/fixture.h"
 
-namespace penstock::server {
+namespace penstock::server::coordinator_load_test {
 namespace {
 
 using namespace replication::testing;
@@ -106,4 +106,4 @@ TEST_F(CoordinatorLoadTest, TakesNoLongTurnAndTheMemoryOfWhatIsKept) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::coordinator_load_test

@@ -18,7 +18,7 @@
 #include "kafka/error_codes.h"
 #include "tests/unit/broker/replication/fixture.h"
 
-namespace penstock::server {
+namespace penstock::server::coordinator_verifier_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -175,4 +175,4 @@ TEST_F(CoordinatorVerifierTest, ACoordinatorThatIsGoneIsNoAnswer) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::coordinator_verifier_test

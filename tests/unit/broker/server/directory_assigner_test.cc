@@ -4,7 +4,7 @@
 
 #include "broker/metadata/image_builder.h"
 
-namespace penstock::server {
+namespace penstock::server::directory_assigner_test {
 namespace {
 
 const base::Uuid kTopic{3, 1};
@@ -47,4 +47,4 @@ TEST(DirectoryAssigner, TellsOfItsReplicasThatTheMetadataHasElsewhere) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::directory_assigner_test

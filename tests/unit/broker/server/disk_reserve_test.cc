@@ -5,7 +5,7 @@
 #include "base/aio/sim_scheduler.h"
 #include "tests/support/sim_disk.h"
 
-namespace penstock::server {
+namespace penstock::server::disk_reserve_test {
 namespace {
 
 constexpr std::int64_t kBytes = 1 << 20;
@@ -112,4 +112,4 @@ TEST_F(DiskReserveTest, StopsWhileTheDiskIsFull) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::disk_reserve_test

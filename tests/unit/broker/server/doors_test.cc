@@ -4,7 +4,7 @@
 
 #include "broker/server/broker.h"
 
-namespace penstock::server {
+namespace penstock::server::doors_test {
 namespace {
 
 // Why a broker with a listener OUT of that protocol would not start.
@@ -61,4 +61,4 @@ TEST(Doors, ALockThatWouldNotHoldIsRefusedByName) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::doors_test

@@ -9,7 +9,7 @@
 #include "base/disk.h"
 #include "broker/server/format.h"
 
-namespace penstock::server {
+namespace penstock::server::first_start_test {
 namespace {
 
 constexpr const char* kDirectories[] = {"AAAAAAAAAAAAAAAAAAAAAQ", "AAAAAAAAAAAAAAAAAAAAAg",
@@ -108,4 +108,4 @@ TEST_F(FirstStart, NothingIsFormattedWithoutTheFile) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::first_start_test

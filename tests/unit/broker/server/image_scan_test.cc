@@ -6,7 +6,7 @@
 
 #include "broker/metadata/image_builder.h"
 
-namespace penstock::server {
+namespace penstock::server::image_scan_test {
 namespace {
 
 using metadata::ResourceType;
@@ -126,4 +126,4 @@ TEST_F(ImageScanTest, ANewRegistrationLooksAtAllThatIsHere) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::image_scan_test

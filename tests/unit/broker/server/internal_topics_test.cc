@@ -12,7 +12,7 @@
 #include "kafka/error_codes.h"
 #include "tests/unit/broker/handlers/topic_maker.h"
 
-namespace penstock::server {
+namespace penstock::server::internal_topics_test {
 namespace {
 
 using Replicas = std::vector<std::int32_t>;
@@ -202,4 +202,4 @@ TEST_F(InternalTopicsRunTest, AsksLessOftenWhileItIsRefused) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::internal_topics_test

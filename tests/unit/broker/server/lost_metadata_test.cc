@@ -1,8 +1,10 @@
 // Whole brokers whose logs outlive the metadata, or are larger than what else is sent.
+#include <gtest/gtest.h>
+
 #include "kafka/client/connection.h"
 #include "replica_cluster.h"
 
-namespace penstock::server {
+namespace penstock::server::lost_metadata_test {
 namespace {
 
 using base::seconds;
@@ -65,4 +67,4 @@ TEST(LargeBatches, ABatchPastTheLimitOfOtherAnswersIsReplicated) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::lost_metadata_test

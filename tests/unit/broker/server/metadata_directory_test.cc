@@ -6,7 +6,7 @@
 #include "broker/server/storage_format.h"
 #include "tests/support/sim_disk.h"
 
-namespace penstock::server {
+namespace penstock::server::metadata_directory_test {
 namespace {
 
 class MetadataDirectory : public ::testing::Test {
@@ -69,4 +69,4 @@ TEST_F(MetadataDirectory, HasTheOnlyMetadataLogOfTheNode) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::metadata_directory_test

@@ -3,9 +3,11 @@
 #include <functional>
 #include <string>
 
+#include <gtest/gtest.h>
+
 #include "replica_cluster.h"
 
-namespace penstock::server {
+namespace penstock::server::metadata_publisher_test {
 namespace {
 
 using namespace testing;
@@ -46,4 +48,4 @@ TEST(MetadataPublisher, OthersRunWhileItLooksAtManyTopics) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::metadata_publisher_test

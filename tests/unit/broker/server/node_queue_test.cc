@@ -7,7 +7,7 @@
 #include "base/aio/sim_scheduler.h"
 #include "base/aio/sleep.h"
 
-namespace penstock::server {
+namespace penstock::server::node_queue_test {
 namespace {
 
 TEST(NodeQueue, WhoWaitsForASilentBrokerDoesNotFindOutInTurns) {
@@ -32,4 +32,4 @@ TEST(NodeQueue, WhoWaitsForASilentBrokerDoesNotFindOutInTurns) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::node_queue_test

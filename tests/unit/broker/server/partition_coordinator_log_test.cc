@@ -2,7 +2,7 @@
 
 #include "tests/unit/broker/replication/fixture.h"
 
-namespace penstock::server {
+namespace penstock::server::partition_coordinator_log_test {
 namespace {
 
 using kafka::Offset;
@@ -248,4 +248,4 @@ TEST_F(StandbyLogTest, LetsLeadersLoadFirst) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::partition_coordinator_log_test

@@ -4,7 +4,7 @@
 
 #include "broker/server/options.h"
 
-namespace penstock::server {
+namespace penstock::server::pod_options_test {
 namespace {
 
 base::Properties shared() {
@@ -88,4 +88,4 @@ TEST(PodOptions, WithoutAPodNothingChanges) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::pod_options_test

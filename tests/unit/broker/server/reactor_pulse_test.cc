@@ -5,7 +5,7 @@
 #include "base/aio/gate.h"
 #include "base/aio/sim_scheduler.h"
 
-namespace penstock::server {
+namespace penstock::server::reactor_pulse_test {
 namespace {
 
 struct World {
@@ -42,4 +42,4 @@ TEST(ReactorPulseTest, NamesWhoDoesNotAnswerUntilItDoes) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::reactor_pulse_test

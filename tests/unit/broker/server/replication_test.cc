@@ -2,10 +2,12 @@
 // simulated network, in the order that a seed decides.
 #include <cstdlib>
 
+#include <gtest/gtest.h>
+
 #include "base/aio/cross_reactor.h"
 #include "replica_cluster.h"
 
-namespace penstock::server {
+namespace penstock::server::replication_test {
 namespace {
 
 using base::milliseconds;
@@ -384,4 +386,4 @@ int fault_seeds() {
 INSTANTIATE_TEST_SUITE_P(Seeds, ReplicationFaultTest, ::testing::Range(1, 1 + fault_seeds()));
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::replication_test

@@ -2,10 +2,12 @@
 // random histories of three replicas against a model of what may go. A failure names its seed.
 #include <cstdlib>
 
+#include <gtest/gtest.h>
+
 #include "base/log.h"
 #include "replica_cluster.h"
 
-namespace penstock::server {
+namespace penstock::server::retention_history_test {
 namespace {
 
 using base::milliseconds;
@@ -277,4 +279,4 @@ TEST(RetentionHistory, NoReplicaInSyncLacksWhatIsPromised) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::retention_history_test

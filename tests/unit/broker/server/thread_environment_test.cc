@@ -4,7 +4,7 @@
 
 #include <latch>
 
-namespace penstock::server {
+namespace penstock::server::thread_environment_test {
 namespace {
 
 TEST(ThreadEnvironment, RaftsFlushesAndVotesWaitForNoReadOfClients) {
@@ -24,4 +24,4 @@ TEST(ThreadEnvironment, RaftsFlushesAndVotesWaitForNoReadOfClients) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::thread_environment_test

@@ -13,7 +13,7 @@
 #include "broker/metadata/image_builder.h"
 #include "kafka/error_codes.h"
 
-namespace penstock::server {
+namespace penstock::server::transaction_markers_test {
 namespace {
 
 using coordinator::MarkerOrder;
@@ -170,4 +170,4 @@ TEST_F(TransactionMarkersTest, ManyGoTogether) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::transaction_markers_test

@@ -7,7 +7,7 @@
 #include "base/aio/gate.h"
 #include "base/aio/sim_scheduler.h"
 
-namespace penstock::server {
+namespace penstock::server::turn_queue_test {
 namespace {
 
 aio::Task<> take_turn(TurnQueue& queue, aio::Reactor& reactor, std::string& order, char name) {
@@ -37,4 +37,4 @@ TEST(TurnQueue, OthersGoBetweenLongRequestsThatCameTogether) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::turn_queue_test

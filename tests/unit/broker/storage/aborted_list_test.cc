@@ -4,7 +4,7 @@
 #include "tests/support/sim_disk.h"
 #include "tests/unit/broker/storage/batches.h"
 
-namespace penstock::storage {
+namespace penstock::storage::aborted_list_test {
 namespace {
 
 class AbortedListTest : public ::testing::Test {
@@ -70,4 +70,4 @@ TEST_F(AbortedListTest, ADamagedListOfAbortedTransactionsIsNotBelieved) {
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::aborted_list_test

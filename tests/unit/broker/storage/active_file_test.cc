@@ -7,7 +7,7 @@
 #include "tests/support/sim_disk.h"
 #include "tests/unit/broker/storage/batches.h"
 
-namespace penstock::storage {
+namespace penstock::storage::active_file_test {
 namespace {
 
 class ActiveFileTest : public ::testing::Test {
@@ -118,4 +118,4 @@ TEST_F(ActiveFileTest, AnOldViewOfALogThatRestedDoesNotReadWhatHasItsNameNow) {
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::active_file_test

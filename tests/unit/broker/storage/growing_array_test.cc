@@ -4,7 +4,7 @@
 
 #include <vector>
 
-namespace penstock::storage {
+namespace penstock::storage::growing_array_test {
 namespace {
 
 std::vector<int> items(const GrowingArray<int>& array) { return {array.begin(), array.end()}; }
@@ -33,4 +33,4 @@ TEST(GrowingArray, CopiesThatGrowDoNotMeet) {
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::growing_array_test

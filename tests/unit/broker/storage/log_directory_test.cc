@@ -10,7 +10,7 @@
 #include "tests/support/watched_disk.h"
 #include "tests/unit/broker/storage/batches.h"
 
-namespace penstock::storage {
+namespace penstock::storage::log_directory_test {
 namespace {
 
 const base::Uuid kTopicId{1, 2};
@@ -338,7 +338,7 @@ TEST(LogDirectory, ALogThatIsNobodysMakesTheStopBeforeItUnclean) {
 }
 
 TEST(LogDirectory, IsLockedAndMustBeFormatted) {
-  testing::TempDir root;
+  ::testing::TempDir root;
   base::PosixDisk disk;
   EXPECT_EQ(LogDirectory::open(disk, root.path()).error().code(), base::Errc::kNotFound);
   ASSERT_TRUE(write_meta_properties(disk, root.path(), kMeta, 0));
@@ -372,4 +372,4 @@ TEST(LogDirectory, ALogThatLostWhatWasFlushedDoesNotTakeWhatFollowsForFlushed) {
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::log_directory_test

@@ -10,7 +10,7 @@
 #include "tests/support/watched_disk.h"
 #include "tests/unit/broker/storage/batches.h"
 
-namespace penstock::storage {
+namespace penstock::storage::log_files_test {
 namespace {
 
 class LogFilesTest : public ::testing::Test {
@@ -133,7 +133,7 @@ TEST_F(LogFilesTest, ALeaderEpochIsWrittenWithItsRecords) {
 }
 
 TEST_F(LogFilesTest, TakesLittleMoreRoomOnTheDiskThanItHoldsAndNoneOnceItIsClosed) {
-  testing::TempDir directory;
+  ::testing::TempDir directory;
   base::PosixDisk posix;
   LogOptions o = options();
   o.disk = &posix;
@@ -206,4 +206,4 @@ TEST_F(LogFilesTest, WithTooManyFilesOpenAnAppendThatNeedsASegmentIsRefusedAndTh
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::log_files_test

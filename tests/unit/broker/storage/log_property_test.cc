@@ -10,7 +10,7 @@
 #include "tests/support/sim_disk.h"
 #include "tests/unit/broker/storage/batches.h"
 
-namespace penstock::storage {
+namespace penstock::storage::log_property_test {
 namespace {
 
 constexpr int kSeeds = 60;
@@ -254,4 +254,4 @@ TEST(LogProperty, KeepsWhatItPromisesThroughCrashes) {
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::log_property_test

@@ -7,7 +7,7 @@
 #include "tests/support/temp_dir.h"
 #include "tests/unit/broker/storage/batches.h"
 
-namespace penstock::storage {
+namespace penstock::storage::log_test {
 namespace {
 
 class LogTest : public ::testing::Test {
@@ -318,7 +318,7 @@ TEST_F(LogTest, StartsAgainElsewhere) {
 }
 
 TEST_F(LogTest, FileRangesComeWithALeaseThatOutlivesTheSegment) {
-  testing::TempDir directory;
+  ::testing::TempDir directory;
   base::PosixDisk posix;
   LogOptions o = options();
   o.disk = &posix;
@@ -343,7 +343,7 @@ TEST_F(LogTest, FileRangesComeWithALeaseThatOutlivesTheSegment) {
 }
 
 TEST_F(LogTest, WhatIsNotInMemoryIsReadThroughAViewAndIsThereForTheNextReader) {
-  testing::TempDir directory;
+  ::testing::TempDir directory;
   base::PosixDisk posix;
   LogOptions o = options();
   o.disk = &posix;
@@ -367,4 +367,4 @@ TEST_F(LogTest, WhatIsNotInMemoryIsReadThroughAViewAndIsThereForTheNextReader) {
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::log_test

@@ -9,7 +9,7 @@
 #include "tests/support/sim_disk.h"
 #include "tests/unit/broker/storage/batches.h"
 
-namespace penstock::storage {
+namespace penstock::storage::log_view_test {
 namespace {
 
 class LogViewTest : public ::testing::Test {
@@ -132,4 +132,4 @@ TEST_F(LogViewTest, AFileThatBecameShorterIsStaleAndNotCorrupt) {
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::log_view_test

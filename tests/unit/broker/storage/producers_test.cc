@@ -5,7 +5,7 @@
 #include "tests/support/watched_disk.h"
 #include "tests/unit/broker/storage/batches.h"
 
-namespace penstock::storage {
+namespace penstock::storage::producers_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -366,4 +366,4 @@ TEST_F(ProducersTest, AFlushThatIsLateTakesNoAbortedTransactionBack) {
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::producers_test

@@ -6,7 +6,7 @@
 #include "tests/support/watched_disk.h"
 #include "tests/unit/broker/storage/batches.h"
 
-namespace penstock::storage {
+namespace penstock::storage::retention_test {
 namespace {
 
 class RetentionTest : public ::testing::Test {
@@ -249,4 +249,4 @@ TEST_F(RetentionTest, ALogThatBeginsAnewBelowItsRemovedSegmentsKeepsWhatItIsGive
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::retention_test

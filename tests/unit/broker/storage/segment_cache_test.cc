@@ -5,7 +5,7 @@
 #include "tests/support/sim_disk.h"
 #include "tests/unit/broker/storage/batches.h"
 
-namespace penstock::storage {
+namespace penstock::storage::segment_cache_test {
 namespace {
 
 // Three logs of many segments each, read from their beginning to their end.
@@ -45,4 +45,4 @@ TEST(SegmentCache, HoldsNoMoreIndexBytesThanItMay) {
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::segment_cache_test

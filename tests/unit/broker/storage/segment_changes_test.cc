@@ -13,7 +13,7 @@
 #include "tests/support/watched_disk.h"
 #include "tests/unit/broker/storage/batches.h"
 
-namespace penstock::storage {
+namespace penstock::storage::segment_changes_test {
 namespace {
 
 using Numbers = std::vector<std::int64_t>;
@@ -220,4 +220,4 @@ TEST(LogReplace, SeveralSegmentsTakeTheirPlaceTogetherWhateverStepACrashComesAt)
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::segment_changes_test

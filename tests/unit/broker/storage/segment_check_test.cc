@@ -9,7 +9,7 @@
 #include "tests/support/watched_disk.h"
 #include "tests/unit/broker/storage/batches.h"
 
-namespace penstock::storage {
+namespace penstock::storage::segment_check_test {
 namespace {
 
 constexpr std::int64_t kStepBytes = 300;  // So that a check takes several.
@@ -304,4 +304,4 @@ TEST_F(SegmentCheckTest, ASegmentThatIsCutMeanwhileIsStaleNotDamaged) {
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::segment_check_test

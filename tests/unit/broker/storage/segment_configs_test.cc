@@ -9,7 +9,7 @@
 #include "tests/support/temp_dir.h"
 #include "tests/unit/broker/storage/batches.h"
 
-namespace penstock::storage {
+namespace penstock::storage::segment_configs_test {
 namespace {
 
 constexpr std::int64_t kSegmentMs = 1000;
@@ -48,7 +48,7 @@ TEST(SegmentConfigs, JitterIsAnotherForEachSegmentAndLog) {
 
 TEST(SegmentConfigs, PreallocateTakesTheWholeSegmentsRoomAtOnce) {
   constexpr std::int64_t kSegmentBytes = 8 << 20;
-  testing::TempDir directory;
+  ::testing::TempDir directory;
   base::PosixDisk disk;
   for (const bool is_preallocated : {false, true}) {
     LogOptions options;
@@ -67,4 +67,4 @@ TEST(SegmentConfigs, PreallocateTakesTheWholeSegmentsRoomAtOnce) {
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::segment_configs_test

@@ -10,7 +10,7 @@
 #include "tests/support/sim_disk.h"
 #include "tests/unit/broker/storage/batches.h"
 
-namespace penstock::storage {
+namespace penstock::storage::segment_mend_test {
 namespace {
 
 constexpr std::int64_t kStepBytes = 300;  // So that it takes several.
@@ -236,4 +236,4 @@ TEST_F(CompactedMendTest, ATombstoneThatIsGoneThereHasNoRecordHere) {
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::segment_mend_test

@@ -19,7 +19,7 @@
 #include "kafka/messages/write_txn_markers_response.h"
 #include "tests/unit/kafka/client/fake_cluster.h"
 
-namespace penstock::kafka {
+namespace penstock::kafka::admin_client_test {
 namespace {
 
 using base::Errc;
@@ -374,4 +374,4 @@ TEST_F(AdminClientTest, StopEndsCallsUnderWay) {
 }
 
 }  // namespace
-}  // namespace penstock::kafka
+}  // namespace penstock::kafka::admin_client_test

@@ -11,7 +11,7 @@
 #include "kafka/messages/end_txn_response.h"
 #include "tests/unit/kafka/client/fake_cluster.h"
 
-namespace penstock::kafka {
+namespace penstock::kafka::connection_test {
 namespace {
 
 class ConnectionTest : public ::testing::Test {
@@ -55,4 +55,4 @@ TEST_F(ConnectionTest, UsesNoLaterVersionThanItIsTold) {
 }
 
 }  // namespace
-}  // namespace penstock::kafka
+}  // namespace penstock::kafka::connection_test

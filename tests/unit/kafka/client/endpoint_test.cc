@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::kafka {
+namespace penstock::kafka::endpoint_test {
 namespace {
 
 TEST(Endpoint, ReadsWhatPeopleWrite) {
@@ -24,4 +24,4 @@ TEST(Endpoint, RefusesNonsense) {
 }
 
 }  // namespace
-}  // namespace penstock::kafka
+}  // namespace penstock::kafka::endpoint_test

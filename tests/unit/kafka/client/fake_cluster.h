@@ -14,6 +14,8 @@
 #include <utility>
 #include <vector>
 
+#include <gtest/gtest.h>
+
 #include "base/aio/completion.h"
 #include "base/aio/gate.h"
 #include "base/aio/sim_scheduler.h"

@@ -4,7 +4,7 @@
 
 #include "kafka/sasl/scram.h"
 
-namespace penstock::kafka {
+namespace penstock::kafka::login_test {
 namespace {
 
 const std::string kNonce = "r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
@@ -47,4 +47,4 @@ TEST(Jaas, AMistakeShowsNoPassword) {
 }
 
 }  // namespace
-}  // namespace penstock::kafka
+}  // namespace penstock::kafka::login_test

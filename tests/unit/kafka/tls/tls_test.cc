@@ -7,7 +7,7 @@
 #include "kafka/tls/engine.h"
 #include "tests/support/certificates.h"
 
-namespace penstock::kafka {
+namespace penstock::kafka::tls_test {
 namespace {
 
 using testing::Identity;
@@ -234,4 +234,4 @@ TEST(DistinguishedName, IsWrittenAsByJava) {
 }
 
 }  // namespace
-}  // namespace penstock::kafka
+}  // namespace penstock::kafka::tls_test

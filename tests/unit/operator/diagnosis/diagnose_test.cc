@@ -4,7 +4,7 @@
 
 #include "operator/diagnosis/forms.h"
 
-namespace penstock::diagnosis {
+namespace penstock::diagnosis::diagnose_test {
 namespace {
 
 using Reasons = std::vector<std::string>;
@@ -248,4 +248,4 @@ TEST_F(Diagnose, SaysTheSameInTheConditionWhileFiguresMove) {
 }
 
 }  // namespace
-}  // namespace penstock::diagnosis
+}  // namespace penstock::diagnosis::diagnose_test

@@ -5,7 +5,7 @@
 
 #include "operator/diagnosis/diagnose.h"
 
-namespace penstock::diagnosis {
+namespace penstock::diagnosis::sources_test {
 namespace {
 
 constexpr std::string_view kMetrics = R"(# HELP penstock_disk_full 1
@@ -55,4 +55,4 @@ TEST(ReadResources, KnowsWhyAPodIsDown) {
 }
 
 }  // namespace
-}  // namespace penstock::diagnosis
+}  // namespace penstock::diagnosis::sources_test

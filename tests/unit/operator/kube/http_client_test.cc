@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "tests/support/scripted_http.h"
 
-namespace penstock::kube {
+namespace penstock::kube::http_client_test {
 namespace {
 
 using testing::ScriptedHttp;
@@ -154,4 +154,4 @@ TEST(HttpKubeClient, WatchesGiveEventsAsTheyComeAndEnd) {
 }
 
 }  // namespace
-}  // namespace penstock::kube
+}  // namespace penstock::kube::http_client_test

@@ -4,7 +4,7 @@
 #include "operator/kube/cache.h"
 #include "operator/kube/watch_lines.h"
 
-namespace penstock::kube {
+namespace penstock::kube::kube_test {
 namespace {
 
 Json object(const char* name, const char* uid, const char* version) {
@@ -183,4 +183,4 @@ TEST(PackedCache, FindsObjectsByAKeyOfTheirsAsItIsNow) {
 }
 
 }  // namespace
-}  // namespace penstock::kube
+}  // namespace penstock::kube::kube_test

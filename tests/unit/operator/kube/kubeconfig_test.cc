@@ -11,7 +11,7 @@
 
 #include "tests/support/temp_dir.h"
 
-namespace penstock::kube {
+namespace penstock::kube::kubeconfig_test {
 namespace {
 
 using base::Errc;
@@ -87,7 +87,7 @@ TEST(Kubeconfig, ReadsTheCurrentContext) {
 }
 
 TEST(Kubeconfig, FindsFilesNextToItself) {
-  const testing::TempDir directory;
+  const ::testing::TempDir directory;
   const Identity me = make_identity();
   write(directory.path() + "/ca.crt", me.certificate);
   write(directory.path() + "/me.crt", me.certificate);
@@ -154,7 +154,7 @@ TEST(Kubeconfig, RefusesByNameWhatItCannotHonour) {
 }
 
 TEST(InClusterCredentials, ComeFromThePodsServiceAccount) {
-  const testing::TempDir directory;
+  const ::testing::TempDir directory;
   ::unsetenv("KUBERNETES_SERVICE_HOST");
   ::unsetenv("KUBERNETES_SERVICE_PORT");
   EXPECT_EQ(in_cluster_credentials(directory.path()).error().code(), Errc::kNotFound);
@@ -181,4 +181,4 @@ TEST(InClusterCredentials, ComeFromThePodsServiceAccount) {
 }
 
 }  // namespace
-}  // namespace penstock::kube
+}  // namespace penstock::kube::kubeconfig_test

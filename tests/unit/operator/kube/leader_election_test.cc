@@ -8,7 +8,7 @@
 
 #include "base/random.h"
 
-namespace penstock::kube {
+namespace penstock::kube::leader_election_test {
 namespace {
 
 using Action = LeaderElection::Action;
@@ -256,4 +256,4 @@ TEST(LeaderElection, NeverHasTwoLeadersAndFindsOneWhenThingsAreWell) {
 }
 
 }  // namespace
-}  // namespace penstock::kube
+}  // namespace penstock::kube::leader_election_test

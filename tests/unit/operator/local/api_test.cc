@@ -4,10 +4,10 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-namespace penstock::local {
+namespace penstock::local::api_test {
 namespace {
 
-class ApiTest : public testing::Test {
+class ApiTest : public ::testing::Test {
  protected:
   void SetUp() override {
     ASSERT_TRUE(objects_.create(kind("namespaces"), "", {{"metadata", {{"name", "default"}}}}, {}));
@@ -67,4 +67,4 @@ TEST_F(ApiTest, ProtobufIsRefusedInWordsThatHelp) {
 }
 
 }  // namespace
-}  // namespace penstock::local
+}  // namespace penstock::local::api_test

@@ -5,7 +5,7 @@
 
 #include "operator/local/patch.h"
 
-namespace penstock::local {
+namespace penstock::local::fields_test {
 namespace {
 
 Json config_map(const Json& data) {
@@ -101,4 +101,4 @@ TEST(Patch, StrategicMergeFindsItemsByTheirKey) {
 }
 
 }  // namespace
-}  // namespace penstock::local
+}  // namespace penstock::local::fields_test

@@ -5,10 +5,10 @@
 
 #include "operator/local/housekeeping.h"
 
-namespace penstock::local {
+namespace penstock::local::garbage_test {
 namespace {
 
-class GarbageTest : public testing::Test {
+class GarbageTest : public ::testing::Test {
  protected:
   void SetUp() override {
     for (const char* ns : {"default", "other"})
@@ -105,4 +105,4 @@ TEST_F(GarbageTest, OldEventsLeaveManyAtATime) {
 }
 
 }  // namespace
-}  // namespace penstock::local
+}  // namespace penstock::local::garbage_test

@@ -10,7 +10,7 @@
 
 #include "operator/local/stateful_set.h"
 
-namespace penstock::local {
+namespace penstock::local::housekeeping_test {
 namespace {
 
 constexpr const char* kSet = R"({"metadata":{"name":"a"},"spec":{"replicas":1,
@@ -21,7 +21,7 @@ constexpr const char* kSet = R"({"metadata":{"name":"a"},"spec":{"replicas":1,
 const ObjectKey kClaim{"persistentvolumeclaims", "default", "data-a-0"};
 const ObjectKey kPod{"pods", "default", "a-0"};
 
-class ClaimsTest : public testing::Test {
+class ClaimsTest : public ::testing::Test {
  protected:
   void SetUp() override {
     std::filesystem::remove_all(paths_.home);
@@ -53,7 +53,7 @@ class ClaimsTest : public testing::Test {
   }
   std::string record() const { return paths_.volume_of("default", "data-a-0") + "/record"; }
 
-  const HostPaths paths_{testing::TempDir() + "/housekeeping-" + std::to_string(getpid()), "/bin"};
+  const HostPaths paths_{::testing::TempDir() + "/housekeeping-" + std::to_string(getpid()), "/bin"};
   base::ManualClock clock_;
   base::SeededRandom random_{1};
   Store store_;
@@ -87,4 +87,4 @@ TEST_F(ClaimsTest, ADeletedOneGoesWithItsPodAndTheNextPodHasANewOne) {
 }
 
 }  // namespace
-}  // namespace penstock::local
+}  // namespace penstock::local::housekeeping_test

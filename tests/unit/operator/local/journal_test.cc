@@ -9,13 +9,13 @@
 
 #include "base/aio/sim_scheduler.h"
 
-namespace penstock::local {
+namespace penstock::local::journal_test {
 namespace {
 
-class JournalTest : public testing::Test {
+class JournalTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    std::string pattern = testing::TempDir() + "/journal-XXXXXX";
+    std::string pattern = ::testing::TempDir() + "/journal-XXXXXX";
     ASSERT_NE(::mkdtemp(pattern.data()), nullptr);
     directory_ = pattern;
   }
@@ -99,4 +99,4 @@ TEST_F(JournalTest, DamageBeforeTheEndIsAnError) {
 }
 
 }  // namespace
-}  // namespace penstock::local
+}  // namespace penstock::local::journal_test

@@ -11,7 +11,7 @@
 #include "operator/resources/manifest.h"
 #include "tests/support/temp_dir.h"
 
-namespace penstock::local {
+namespace penstock::local::manifest_source_test {
 namespace {
 
 constexpr const char* kMap = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n";
@@ -63,7 +63,7 @@ TEST_F(ManifestSourceTest, WhatIsWrongIsInTheApiAsLongAsItIs) {
 }
 
 TEST_F(ManifestSourceTest, AFolderThatCannotBeReadAsAWholeIsAProblem) {
-  const testing::TempDir dir;
+  const ::testing::TempDir dir;
   const std::filesystem::path path = std::filesystem::path(dir.path()) / "manifests";
   const auto look = [&path](const std::string& before) {
     return ManifestSource::look_at(path.string(), before);
@@ -89,4 +89,4 @@ TEST_F(ManifestSourceTest, AFolderThatCannotBeReadAsAWholeIsAProblem) {
 }
 
 }  // namespace
-}  // namespace penstock::local
+}  // namespace penstock::local::manifest_source_test

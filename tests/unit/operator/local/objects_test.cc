@@ -7,10 +7,10 @@
 #include "operator/local/table.h"
 #include "operator/local/watch.h"
 
-namespace penstock::local {
+namespace penstock::local::objects_test {
 namespace {
 
-class ObjectsTest : public testing::Test {
+class ObjectsTest : public ::testing::Test {
  protected:
   void SetUp() override {
     ASSERT_TRUE(objects_.create(kind("namespaces"), "", {{"metadata", {{"name", "default"}}}}, {}));
@@ -123,4 +123,4 @@ TEST(Table, JsonPathsOfPrinterColumns) {
 }
 
 }  // namespace
-}  // namespace penstock::local
+}  // namespace penstock::local::objects_test

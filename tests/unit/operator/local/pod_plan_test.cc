@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-namespace penstock::local {
+namespace penstock::local::pod_plan_test {
 namespace {
 
 Json pod_of(const char* container) {
@@ -35,4 +35,4 @@ TEST(PodPlan, TheListenerOnThePodsLoopbackIsLeftOut) {
 }
 
 }  // namespace
-}  // namespace penstock::local
+}  // namespace penstock::local::pod_plan_test

@@ -8,7 +8,7 @@
 
 #include "base/clock.h"
 
-namespace penstock::local {
+namespace penstock::local::process_test {
 namespace {
 
 // One process after the other, each watched in the place of the last: a reactor may have events of the last
@@ -58,4 +58,4 @@ TEST(ExitWatch, OfAChildTellsItsStatusWhenItHasEndedAndNotBefore) {
 }
 
 }  // namespace
-}  // namespace penstock::local
+}  // namespace penstock::local::process_test

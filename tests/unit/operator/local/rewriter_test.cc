@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::local {
+namespace penstock::local::rewriter_test {
 namespace {
 
 Rewriter make_rewriter() {
@@ -33,4 +33,4 @@ TEST(Expansion, FollowsKubelet) {
 }
 
 }  // namespace
-}  // namespace penstock::local
+}  // namespace penstock::local::rewriter_test

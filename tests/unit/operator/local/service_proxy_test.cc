@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-namespace penstock::local {
+namespace penstock::local::service_proxy_test {
 namespace {
 
 TEST(ServiceProxy, LocalhostIsWhoseItWasFirst) {
@@ -29,4 +29,4 @@ TEST(ServiceProxy, LocalhostIsWhoseItWasFirst) {
 }
 
 }  // namespace
-}  // namespace penstock::local
+}  // namespace penstock::local::service_proxy_test

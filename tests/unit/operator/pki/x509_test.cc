@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::pki {
+namespace penstock::pki::x509_test {
 namespace {
 
 constexpr std::int64_t kNow = 1'767'312'000'000;
@@ -51,4 +51,4 @@ TEST(X509, ABundleIsSplit) {
 }
 
 }  // namespace
-}  // namespace penstock::pki
+}  // namespace penstock::pki::x509_test

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::attention_test {
 namespace {
 
 const diagnosis::Finding kDown{"BrokerDown", diagnosis::Severity::kWarning, "broker 1", "broker 1 is down"};
@@ -34,4 +34,4 @@ TEST(Attention, TheConditionComesWithTheFirstFindingAndThenChangesOnlyWithThem) 
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::attention_test

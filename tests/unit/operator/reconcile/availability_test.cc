@@ -4,7 +4,7 @@
 
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::availability_test {
 namespace {
 
 class AvailabilityTest : public ::testing::Test {
@@ -238,4 +238,4 @@ TEST_F(AvailabilityTest, OthersTakeTheRecordsOfAFullBrokerThatIsAway) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::availability_test

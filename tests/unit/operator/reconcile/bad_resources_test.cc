@@ -10,7 +10,7 @@
 #include "operator/resources/validation.h"
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::bad_resources_test {
 namespace {
 
 constexpr const char* kGood = R"({"replicas":1,"storage":{"size":"1Gi"}})";
@@ -200,4 +200,4 @@ TEST(BadResources, TellsOfTheBrokersWhateverIsWrongWithTheResource) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::bad_resources_test

@@ -6,7 +6,7 @@
 #include "operator/resources/first_start.h"
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::brokers_test {
 namespace {
 
 using resources::NodeIds;
@@ -329,4 +329,4 @@ TEST(Brokers, ATopicIsMadeWhileABrokerIsAway) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::brokers_test

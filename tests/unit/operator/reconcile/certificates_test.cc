@@ -1,7 +1,9 @@
 // TLS between the nodes, and authorities and certificates over the years.
+#include <gtest/gtest.h>
+
 #include "tests/unit/operator/reconcile/secure_world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::certificates_test {
 namespace {
 
 constexpr const char* kSecure =
@@ -216,4 +218,4 @@ TEST(Certificates, OfAnAuthorityAboveTheSignerLogNobodyIn) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::certificates_test

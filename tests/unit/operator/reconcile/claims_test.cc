@@ -6,7 +6,7 @@
 #include "operator/resources/validation.h"
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::claims_test {
 namespace {
 
 constexpr const char* kDelete = R"({"storage":{"size":"1Gi","reclaimPolicy":"Delete"}})";
@@ -260,4 +260,4 @@ TEST(Claims, ThatTheGarbageCollectorHasNotComeToAreNotTakenUp) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::claims_test

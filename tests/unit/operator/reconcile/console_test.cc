@@ -1,7 +1,9 @@
 // What spec.console makes of policies, which penstock-local cannot show.
+#include <gtest/gtest.h>
+
 #include "tests/unit/operator/reconcile/secure_world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::console_test {
 namespace {
 
 Json found(const World& world, kube::Kind kind, const char* name) {
@@ -62,4 +64,4 @@ TEST(Console, WithoutAListenerForItTheClusterSaysSoAndGoesOn) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::console_test

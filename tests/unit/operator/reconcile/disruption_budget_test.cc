@@ -4,7 +4,7 @@
 
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::disruption_budget_test {
 namespace {
 
 void begin(World& world) {
@@ -117,4 +117,4 @@ TEST(DisruptionBudget, IsOpenFromTheStart) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::disruption_budget_test

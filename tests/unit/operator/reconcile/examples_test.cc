@@ -10,7 +10,7 @@
 #include "operator/resources/validation.h"
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::examples_test {
 namespace {
 
 std::vector<resources::ManifestDocument> read(const std::filesystem::path& path) {
@@ -59,4 +59,4 @@ TEST(Examples, AreReadyInWhateverOrderTheyAreApplied) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::examples_test

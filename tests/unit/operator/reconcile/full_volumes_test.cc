@@ -5,7 +5,7 @@
 #include "operator/resources/deleted_topic.h"
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::full_volumes_test {
 namespace {
 
 constexpr std::int64_t kGiB = 1 << 30;
@@ -122,4 +122,4 @@ TEST(FullVolumes, MayBeKilledBetweenAnyTwoWrites) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::full_volumes_test

@@ -4,7 +4,7 @@
 
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::hibernation_test {
 namespace {
 
 constexpr const char* kFive = R"({"replicas":5,"storage":{"size":"1Gi"}})";
@@ -137,4 +137,4 @@ TEST(Hibernation, IsDecidedOnWhatTheClusterAsksNow) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::hibernation_test

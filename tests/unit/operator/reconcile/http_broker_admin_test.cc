@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "tests/support/scripted_http.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::http_broker_admin_test {
 namespace {
 
 using testing::ScriptedHttp;
@@ -168,4 +168,4 @@ TEST(HttpBrokerAdmin, WhatIsNoAnswerIsAnError) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::http_broker_admin_test

@@ -4,7 +4,7 @@
 
 #include "tests/unit/operator/reconcile/pools.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::identity_test {
 namespace {
 
 std::string identity(const World& world, const char* field) {
@@ -126,4 +126,4 @@ TEST(Identity, IsThatOfVolumesThatDoNotSayWhoseTheyAre) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::identity_test

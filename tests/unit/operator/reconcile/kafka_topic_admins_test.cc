@@ -5,7 +5,7 @@
 #include "base/aio/transport.h"
 #include "operator/reconcile/kafka_topic_admin.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::kafka_topic_admins_test {
 namespace {
 
 // Nobody is there.
@@ -59,4 +59,4 @@ TEST(KafkaTopicAdmins, AClientThatIsReplacedServesThoseWhoHoldIt) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::kafka_topic_admins_test

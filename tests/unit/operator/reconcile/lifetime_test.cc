@@ -6,7 +6,7 @@
 #include "operator/reconcile/report.h"
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::lifetime_test {
 namespace {
 
 constexpr const char* kCluster =
@@ -340,4 +340,4 @@ TEST(Reconcile, MayStartFromAnyViewOfThePast) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::lifetime_test

@@ -1,8 +1,10 @@
 // What spec.listeners makes: arguments, Services, routes, names in certificates, and who may connect.
+#include <gtest/gtest.h>
+
 #include "base/base64.h"
 #include "tests/unit/operator/reconcile/secure_world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::listeners_test {
 namespace {
 
 constexpr kube::Kind kRouteKind{"gateway.networking.k8s.io", "v1", "TLSRoute", "tlsroutes"};
@@ -211,4 +213,4 @@ TEST(Listeners, AGivenAuthoritySignsAndItsEndIsTold) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::listeners_test

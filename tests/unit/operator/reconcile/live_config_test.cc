@@ -4,7 +4,7 @@
 
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::live_config_test {
 namespace {
 
 constexpr const char* kMinIsr = "min.insync.replicas";
@@ -216,4 +216,4 @@ TEST(LiveConfig, NothingStaysBehindOfAnOperatorThatDies) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::live_config_test

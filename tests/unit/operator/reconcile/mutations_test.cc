@@ -9,7 +9,7 @@
 #include "operator/resources/validation.h"
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::mutations_test {
 namespace {
 
 constexpr int kOfEachKind = 110;
@@ -218,4 +218,4 @@ TEST(Mutations, OfAKafkaTopicAreToldAndTouchNothingThatRuns) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::mutations_test

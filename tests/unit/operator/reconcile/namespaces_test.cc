@@ -5,7 +5,7 @@
 #include "operator/resources/deleted_topic.h"
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::namespaces_test {
 namespace {
 
 constexpr const char* kCluster =
@@ -161,4 +161,4 @@ TEST(Namespaces, ThatAreNotWatchedAreNamedInsteadOfWaitedFor) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::namespaces_test

@@ -3,7 +3,7 @@
 
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::network_policy_test {
 namespace {
 
 constexpr const char* kCluster = R"({"storage":{"size":"1Gi"}})";
@@ -94,4 +94,4 @@ TEST(NetworkPolicy, AClusterFromBeforeGetsNoneByAnUpgrade) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::network_policy_test

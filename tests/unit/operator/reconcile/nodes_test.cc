@@ -1,7 +1,7 @@
 // Brokers and the machines that they run on: racks, cordons, and volumes that are gone with a node.
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::nodes_test {
 namespace {
 
 constexpr const char* kZone = "topology.kubernetes.io/zone";
@@ -210,4 +210,4 @@ TEST_F(NodesTest, ALostBrokerIsReplacedWhenOthersHaveAllOfIt) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::nodes_test

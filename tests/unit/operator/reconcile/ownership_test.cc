@@ -4,7 +4,7 @@
 
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::ownership_test {
 namespace {
 
 constexpr const char* kPools = R"({"replicas":3,"storage":{"size":"1Gi"},
@@ -163,4 +163,4 @@ TEST(Ownership, OfAVolumeIsAnotherClustersAndNoPodIsMadeOverIt) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::ownership_test

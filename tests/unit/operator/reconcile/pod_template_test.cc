@@ -5,7 +5,7 @@
 #include "operator/reconcile/live_objects.h"
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::pod_template_test {
 namespace {
 
 TEST(PodTemplate, AMistypedFieldIsSaidAndChangesNothing) {
@@ -40,4 +40,4 @@ TEST(PodTemplate, AnotherContainerIsNotTakenForTheBroker) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::pod_template_test

@@ -3,7 +3,7 @@
 
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::pod_trouble_test {
 namespace {
 
 constexpr const char* kThree = R"({"replicas":3,"storage":{"size":"1Gi"}})";
@@ -123,4 +123,4 @@ TEST(PodTrouble, SaysWhyNoPodIsMade) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::pod_trouble_test

@@ -6,7 +6,7 @@
 
 #include "tests/unit/operator/reconcile/pools.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::pool_moves_test {
 namespace {
 
 // A partition would lose replicas to brokers that are only late.
@@ -252,4 +252,4 @@ TEST(Pools, OfControllersThatAreToJoinLookForTheQuorumWhereItIs) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::pool_moves_test

@@ -6,7 +6,7 @@
 #include "operator/resources/pool_ids.h"
 #include "tests/unit/operator/reconcile/pools.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::pools_test {
 namespace {
 
 TEST(Pools, AClusterMayHaveItsControllersApart) {
@@ -220,4 +220,4 @@ TEST(Pools, WithWhatNobodyElseHasAreAskedForWhenTheClusterIsMadeAgain) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::pools_test

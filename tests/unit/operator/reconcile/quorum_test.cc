@@ -7,7 +7,7 @@
 #include "operator/resources/first_start.h"
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::quorum_test {
 namespace {
 
 using Ids = std::vector<std::int32_t>;
@@ -273,4 +273,4 @@ TEST(QuorumVoters, MayBeKilledBetweenAnyTwoWrites) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::quorum_test

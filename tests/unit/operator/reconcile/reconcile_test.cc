@@ -7,7 +7,7 @@
 
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::reconcile_test {
 namespace {
 
 constexpr const char* kCluster =
@@ -394,4 +394,4 @@ TEST(PodReadiness, OfAPodThatHasNoConditionsYet) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::reconcile_test

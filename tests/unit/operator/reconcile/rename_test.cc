@@ -4,7 +4,7 @@
 
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::rename_test {
 namespace {
 
 constexpr const char* kNew = R"({"clusterRef":{"name":"demo"},"topicName":"before"})";
@@ -45,4 +45,4 @@ TEST(Rename, KeepsTheTopicInWhateverOrderItIsDone) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::rename_test

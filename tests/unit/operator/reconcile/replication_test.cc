@@ -5,7 +5,7 @@
 #include "operator/reconcile/reassignment.h"
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::replication_test {
 namespace {
 
 constexpr const char* kCluster =
@@ -230,4 +230,4 @@ TEST(ReplicationFactor, WaitsForBrokersThatAreAwayInWhateverPool) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::replication_test

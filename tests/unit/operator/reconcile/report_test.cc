@@ -6,7 +6,7 @@
 
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::report_test {
 namespace {
 
 // A hundred values that are wrong, each with thousands of characters of two bytes.
@@ -149,4 +149,4 @@ TEST(Report, KstatusReadsItRight) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::report_test

@@ -5,7 +5,7 @@
 #include "operator/resources/restart.h"
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::restart_test {
 namespace {
 
 constexpr const char* kThree = R"({"replicas":3,"storage":{"size":"1Gi"}})";
@@ -99,4 +99,4 @@ TEST(Suspension, WhatIsChangedMeanwhileIsDoneOnceAfterwards) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::restart_test

@@ -6,7 +6,7 @@
 
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::rollout_test {
 namespace {
 
 constexpr const char* kThree = R"({"replicas":3,"storage":{"size":"1Gi"}})";
@@ -352,4 +352,4 @@ TEST(ClusterStatus, TellsWhoIsThrottledButNotOfEachChange) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::rollout_test

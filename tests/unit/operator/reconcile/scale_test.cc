@@ -5,7 +5,7 @@
 #include "operator/reconcile/reassignment.h"
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::scale_test {
 namespace {
 
 constexpr const char* kFour = R"({"replicas":4,"storage":{"size":"1Gi"}})";
@@ -248,4 +248,4 @@ TEST(Deaths, AreToldAgainUntilSomebodyListens) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::scale_test

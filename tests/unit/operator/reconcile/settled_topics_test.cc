@@ -6,7 +6,7 @@
 
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::settled_topics_test {
 namespace {
 
 using Keys = std::vector<std::string>;
@@ -95,4 +95,4 @@ TEST(SettledTopics, ATopicIsMadeWithThreeWrites) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::settled_topics_test

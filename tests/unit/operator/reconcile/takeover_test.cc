@@ -5,7 +5,7 @@
 #include "operator/resources/plan.h"
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::takeover_test {
 namespace {
 
 constexpr const char* kThree = R"({"replicas":3,"storage":{"size":"1Gi"}})";
@@ -234,4 +234,4 @@ TEST(Takeover, WhileVotersLeaveEndsAsWithoutIt) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::takeover_test

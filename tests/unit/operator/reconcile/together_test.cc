@@ -8,7 +8,7 @@
 #include "base/aio/sim_scheduler.h"
 #include "base/aio/sleep.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::together_test {
 namespace {
 
 class TogetherTest : public ::testing::Test {
@@ -58,4 +58,4 @@ TEST_F(TogetherTest, WhatIsAskedMeanwhileMakesTheNextRequest) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::together_test

@@ -4,7 +4,7 @@
 
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::topic_config_test {
 namespace {
 
 constexpr const char* kCluster = R"({"storage":{"size":"1Gi"}})";
@@ -111,4 +111,4 @@ TEST(TopicConfig, NothingIsResetOnAnOldView) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::topic_config_test

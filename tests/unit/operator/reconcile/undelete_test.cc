@@ -5,7 +5,7 @@
 #include "operator/resources/deleted_topic.h"
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::undelete_test {
 namespace {
 
 constexpr std::int64_t kHour = 3'600'000;
@@ -302,4 +302,4 @@ TEST(TopicConfig, ExclusiveResetsWhatIsNotListed) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::undelete_test

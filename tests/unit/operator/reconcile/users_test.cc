@@ -1,9 +1,11 @@
 // KafkaUsers: their Secrets, rotation, what another namespace may have, and their end.
+#include <gtest/gtest.h>
+
 #include "base/base64.h"
 #include "operator/reconcile/user_context.h"
 #include "tests/unit/operator/reconcile/secure_world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::users_test {
 namespace {
 
 using kube::kKafkaUserKind;
@@ -344,4 +346,4 @@ TEST_F(Users, DoNotComeBackByAViewOfThePast) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::users_test

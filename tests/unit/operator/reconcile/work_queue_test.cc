@@ -12,7 +12,7 @@
 #include "base/aio/sleep.h"
 #include "base/log.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::work_queue_test {
 namespace {
 
 struct Bench {
@@ -126,4 +126,4 @@ TEST(WorkQueue, ComesBackWhenAPassAsksForIt) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::work_queue_test

@@ -7,7 +7,7 @@
 
 #include "operator/resources/rules.h"
 
-namespace penstock::resources {
+namespace penstock::resources::crds_test {
 namespace {
 
 // Calls `visit(path, schema)` for the schema and everything in it.
@@ -120,4 +120,4 @@ TEST(Crds, EveryCelRuleHasItsTwin) {
 }
 
 }  // namespace
-}  // namespace penstock::resources
+}  // namespace penstock::resources::crds_test

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-namespace penstock::resources {
+namespace penstock::resources::deprecated_test {
 namespace {
 
 std::string told(const char* spec) {
@@ -24,4 +24,4 @@ TEST(Deprecated, FieldsAreNamedWithWhatTakesTheirPlace) {
 }
 
 }  // namespace
-}  // namespace penstock::resources
+}  // namespace penstock::resources::deprecated_test

@@ -13,7 +13,7 @@
 #include "operator/resources/diff.h"
 #include "operator/resources/first_start.h"
 
-namespace penstock::resources {
+namespace penstock::resources::desired_test {
 namespace {
 
 // Of one broker, if it does not say more.
@@ -382,4 +382,4 @@ TEST(Diff, AMergePatchTurnsOneIntoTheOther) {
 }
 
 }  // namespace
-}  // namespace penstock::resources
+}  // namespace penstock::resources::desired_test

@@ -10,7 +10,7 @@
 #include "operator/resources/crds.h"
 #include "operator/resources/schema.h"
 
-namespace penstock::resources {
+namespace penstock::resources::kubectl_test {
 namespace {
 
 const Json& crd_of(const std::string& kind) {
@@ -99,4 +99,4 @@ TEST(GitOps, DefinitionsHaveNothingThatAnApiServerLeavesOut) {
 }
 
 }  // namespace
-}  // namespace penstock::resources
+}  // namespace penstock::resources::kubectl_test

@@ -7,7 +7,7 @@
 #include "operator/resources/quantity.h"
 #include "operator/resources/validation.h"
 
-namespace penstock::resources {
+namespace penstock::resources::manifest_test {
 namespace {
 
 TEST(Manifest, KnowsTheLineOfEachField) {
@@ -81,4 +81,4 @@ TEST(Quantity, ReadsSuffixesAndExponents) {
 }
 
 }  // namespace
-}  // namespace penstock::resources
+}  // namespace penstock::resources::manifest_test

@@ -7,7 +7,7 @@
 #include "operator/resources/diff.h"
 #include "operator/resources/validation.h"
 
-namespace penstock::resources {
+namespace penstock::resources::pod_template_test {
 namespace {
 
 Json cluster(const char* pod_template) {
@@ -189,4 +189,4 @@ TEST(PodTemplate, RefusalsNameTheFieldOfTheCluster) {
 }
 
 }  // namespace
-}  // namespace penstock::resources
+}  // namespace penstock::resources::pod_template_test

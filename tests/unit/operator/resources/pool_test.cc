@@ -9,7 +9,7 @@
 #include "operator/resources/first_start.h"
 #include "operator/resources/pool_ids.h"
 
-namespace penstock::resources {
+namespace penstock::resources::pool_test {
 namespace {
 
 constexpr const char* kPlain = R"({"storage":{"size":"1Gi"}})";
@@ -108,4 +108,4 @@ TEST(Pool, IdsAreGivenOnceByName) {
 }
 
 }  // namespace
-}  // namespace penstock::resources
+}  // namespace penstock::resources::pool_test

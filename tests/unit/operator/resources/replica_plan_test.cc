@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::resources {
+namespace penstock::resources::replica_plan_test {
 namespace {
 
 using Ids = std::vector<std::int32_t>;
@@ -86,4 +86,4 @@ TEST(ReplicaPlan, BrokersThatGoAreReplacedAndOthersStay) {
 }
 
 }  // namespace
-}  // namespace penstock::resources
+}  // namespace penstock::resources::replica_plan_test

@@ -6,7 +6,7 @@
 #include "operator/resources/kafka_cluster.h"
 #include "operator/resources/kafka_topic.h"
 
-namespace penstock::resources {
+namespace penstock::resources::validation_test {
 namespace {
 
 Json cluster(const char* spec) {
@@ -256,4 +256,4 @@ TEST(KafkaTopic, TakesItsNameFromTheResource) {
 }
 
 }  // namespace
-}  // namespace penstock::resources
+}  // namespace penstock::resources::validation_test

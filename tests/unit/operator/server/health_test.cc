@@ -6,7 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-namespace penstock::server {
+namespace penstock::server::health_test {
 namespace {
 
 std::string exchange(std::uint16_t port, const std::string& request) {
@@ -50,4 +50,4 @@ TEST(HealthServer, NamesAnAddressThatItCannotHave) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::health_test

@@ -8,7 +8,7 @@
 #include "tests/unit/operator/reconcile/world.h"
 #include "tests/unit/operator/server/watched_kube.h"
 
-namespace penstock::server {
+namespace penstock::server::operator_test {
 namespace {
 
 using kube::Json;
@@ -167,4 +167,4 @@ TEST(Informer, NoAnswerThatComesLateBringsBackWhatIsGone) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::operator_test

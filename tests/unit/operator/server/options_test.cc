@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::server {
+namespace penstock::server::options_test {
 namespace {
 
 using Variables = std::map<std::string, std::string>;
@@ -91,4 +91,4 @@ TEST(MetricsText, IsInPrometheusFormat) {
 }
 
 }  // namespace
-}  // namespace penstock::server
+}  // namespace penstock::server::options_test

@@ -5,7 +5,7 @@
 #include "kafka/record_batch_builder.h"
 #include "tests/sim/age_plan.h"
 
-namespace penstock::sim {
+namespace penstock::sim::age_checks_test {
 namespace {
 
 constexpr std::int64_t kHourMs = AgePlan::kHourMs;
@@ -98,4 +98,4 @@ TEST_F(AgeChecksTest, FilesThatNobodyNeedsAreFound) {
 }
 
 }  // namespace
-}  // namespace penstock::sim
+}  // namespace penstock::sim::age_checks_test

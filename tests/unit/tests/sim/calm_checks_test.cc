@@ -4,7 +4,7 @@
 
 #include "broker/metadata/image_builder.h"
 
-namespace penstock::sim {
+namespace penstock::sim::calm_checks_test {
 namespace {
 
 class CalmChecksTest : public ::testing::Test {
@@ -86,4 +86,4 @@ TEST_F(CalmChecksTest, ABrokerThatEndsMayBeFenced) {
 }
 
 }  // namespace
-}  // namespace penstock::sim
+}  // namespace penstock::sim::calm_checks_test

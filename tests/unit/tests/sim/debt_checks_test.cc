@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::sim {
+namespace penstock::sim::debt_checks_test {
 namespace {
 
 // Node 2 had ten records, and its disk has four. Node 3 has nine of them, node 1 all.
@@ -63,4 +63,4 @@ TEST_F(DebtChecksTest, WhatIsFetchedAnewIsPaid) {
 }
 
 }  // namespace
-}  // namespace penstock::sim
+}  // namespace penstock::sim::debt_checks_test

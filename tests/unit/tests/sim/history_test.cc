@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::sim {
+namespace penstock::sim::history_test {
 namespace {
 
 // Three records of one producer, acknowledged and read.
@@ -120,4 +120,4 @@ TEST(History, ClaimsNothingOfWhatWasForgottenButAllBelow) {
 }
 
 }  // namespace
-}  // namespace penstock::sim
+}  // namespace penstock::sim::history_test

@@ -4,7 +4,7 @@
 
 #include "broker/metadata/image_builder.h"
 
-namespace penstock::sim {
+namespace penstock::sim::isr_checks_test {
 namespace {
 
 using replication::IsrState;
@@ -170,4 +170,4 @@ TEST_F(IsrChecksTest, FindsAReplicaThatComesNoFurtherAndStays) {
 }
 
 }  // namespace
-}  // namespace penstock::sim
+}  // namespace penstock::sim::isr_checks_test

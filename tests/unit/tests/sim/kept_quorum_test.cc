@@ -5,7 +5,7 @@
 #include "broker/raft/quorum_state.h"
 #include "kafka/record_batch_builder.h"
 
-namespace penstock::sim {
+namespace penstock::sim::kept_quorum_test {
 namespace {
 
 const std::string kDirectory = "/data/__cluster_metadata-0";
@@ -63,4 +63,4 @@ TEST_F(KeptQuorumTest, AVoteIsKeptOnceItsNameIsSynced) {
 }
 
 }  // namespace
-}  // namespace penstock::sim
+}  // namespace penstock::sim::kept_quorum_test

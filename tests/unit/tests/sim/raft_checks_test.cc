@@ -4,7 +4,7 @@
 
 #include "kafka/record_batch_builder.h"
 
-namespace penstock::sim {
+namespace penstock::sim::raft_checks_test {
 namespace {
 
 base::Bytes batch(std::int64_t offset, std::uint8_t content) {
@@ -169,4 +169,4 @@ TEST_F(RaftChecksTest, ANodeWhoseDiskIsLostBeginsAnew) {
 }
 
 }  // namespace
-}  // namespace penstock::sim
+}  // namespace penstock::sim::raft_checks_test

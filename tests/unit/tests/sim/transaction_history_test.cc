@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::sim {
+namespace penstock::sim::transaction_history_test {
 namespace {
 
 using Id = TransactionHistory::Id;
@@ -248,4 +248,4 @@ TEST_F(TransactionHistoryTest, LetsATransactionOutliveItsTimeOutWhenItBeganAmong
 }
 
 }  // namespace
-}  // namespace penstock::sim
+}  // namespace penstock::sim::transaction_history_test

@@ -5,9 +5,11 @@
 #include <memory>
 #include <vector>
 
+#include <gtest/gtest.h>
+
 #include "host_fixture.h"
 
-namespace penstock::coordinator {
+namespace penstock::coordinator::group_coordinators_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -280,4 +282,4 @@ TEST_F(Coordinator, GroupsAreRoutedToTheirShards) {
 }
 
 }  // namespace
-}  // namespace penstock::coordinator
+}  // namespace penstock::coordinator::group_coordinators_test

@@ -1,10 +1,12 @@
 // Bytes of the records, as Kafka 4.3.1 writes them.
 #include "broker/coordinator/group/group_records.h"
 
+#include <gtest/gtest.h>
+
 #include "base/uuid.h"
 #include "kafka/record_batch.h"
 
-namespace penstock::coordinator {
+namespace penstock::coordinator::group_records_test {
 namespace {
 
 std::string hex(base::ByteSpan bytes) {
@@ -124,4 +126,4 @@ TEST(GroupRecords, BatchIsPlainAndWhole) {
 }
 
 }  // namespace
-}  // namespace penstock::coordinator
+}  // namespace penstock::coordinator::group_records_test

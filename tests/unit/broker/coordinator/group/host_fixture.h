@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include <gtest/gtest.h>
+
 #include "base/aio/completion.h"
 #include "base/aio/gate.h"
 #include "base/aio/sim_scheduler.h"

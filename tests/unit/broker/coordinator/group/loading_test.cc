@@ -8,7 +8,7 @@
 #include "tests/unit/broker/coordinator/group/shard_fixture.h"
 #include "tests/unit/broker/coordinator/runtime/memory_log.h"
 
-namespace penstock::coordinator {
+namespace penstock::coordinator::loading_test {
 namespace {
 
 constexpr std::int64_t kWallMs = 1'700'000'000'000;
@@ -196,4 +196,4 @@ TEST_P(RandomLog, AStandbyThatLeadsHasWhatEachRecordInTurnGives) {
 INSTANTIATE_TEST_SUITE_P(Seeds, RandomLog, ::testing::Range(1, 31));
 
 }  // namespace
-}  // namespace penstock::coordinator
+}  // namespace penstock::coordinator::loading_test

@@ -1,7 +1,7 @@
 // Committed offsets: who may commit, what is read back, and when offsets and groups go.
 #include "tests/unit/broker/coordinator/group/shard_fixture.h"
 
-namespace penstock::coordinator {
+namespace penstock::coordinator::offsets_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -312,4 +312,4 @@ TEST_F(Offsets, ListAndDescribeShowTheGroup) {
 }
 
 }  // namespace
-}  // namespace penstock::coordinator
+}  // namespace penstock::coordinator::offsets_test

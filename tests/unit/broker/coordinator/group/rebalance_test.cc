@@ -1,7 +1,7 @@
 // Rebalances of dynamic members, step by step.
 #include "tests/unit/broker/coordinator/group/shard_fixture.h"
 
-namespace penstock::coordinator {
+namespace penstock::coordinator::rebalance_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -337,4 +337,4 @@ TEST_F(Rebalance, ResigningAnswersEveryoneWhoWaits) {
 }
 
 }  // namespace
-}  // namespace penstock::coordinator
+}  // namespace penstock::coordinator::rebalance_test

@@ -4,7 +4,7 @@
 #include "base/random.h"
 #include "tests/unit/broker/coordinator/group/shard_fixture.h"
 
-namespace penstock::coordinator {
+namespace penstock::coordinator::replay_test {
 namespace {
 
 class Replay : public ShardFixture {
@@ -165,4 +165,4 @@ TEST_P(RandomHistory, LoadedStateEqualsLiveState) {
 INSTANTIATE_TEST_SUITE_P(Seeds, RandomHistory, ::testing::Range(1, 41));
 
 }  // namespace
-}  // namespace penstock::coordinator
+}  // namespace penstock::coordinator::replay_test

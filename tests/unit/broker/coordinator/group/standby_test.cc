@@ -1,7 +1,9 @@
 // A shard that follows its log while another broker leads, and leads when that one is gone.
+#include <gtest/gtest.h>
+
 #include "host_fixture.h"
 
-namespace penstock::coordinator {
+namespace penstock::coordinator::standby_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -243,4 +245,4 @@ TEST_F(Coordinator, AStandbyOfTheTableLeadsWithTheLogThatItHas) {
 }
 
 }  // namespace
-}  // namespace penstock::coordinator
+}  // namespace penstock::coordinator::standby_test

@@ -1,7 +1,7 @@
 // Static members (KIP-345): restarts without rebalances, fencing of twins.
 #include "tests/unit/broker/coordinator/group/shard_fixture.h"
 
-namespace penstock::coordinator {
+namespace penstock::coordinator::static_member_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -125,4 +125,4 @@ TEST_F(StaticMember, RestartThatCannotBeStoredIsUndone) {
 }
 
 }  // namespace
-}  // namespace penstock::coordinator
+}  // namespace penstock::coordinator::static_member_test

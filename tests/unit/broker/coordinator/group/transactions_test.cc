@@ -1,7 +1,7 @@
 // Offsets that are committed in transactions: they count with the marker, and not before.
 #include "tests/unit/broker/coordinator/group/shard_fixture.h"
 
-namespace penstock::coordinator {
+namespace penstock::coordinator::transactions_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -100,4 +100,4 @@ TEST_F(GroupTransactions, OffsetsOfADeletedTopicDoNotCountForTheNextOfItsName) {
 }
 
 }  // namespace
-}  // namespace penstock::coordinator
+}  // namespace penstock::coordinator::transactions_test

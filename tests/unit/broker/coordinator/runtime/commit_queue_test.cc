@@ -5,7 +5,7 @@
 
 #include <string>
 
-namespace penstock::coordinator {
+namespace penstock::coordinator::commit_queue_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -89,4 +89,4 @@ TEST_F(Commits, WhatIsRefusedIsNotAwaited) {
 }
 
 }  // namespace
-}  // namespace penstock::coordinator
+}  // namespace penstock::coordinator::commit_queue_test

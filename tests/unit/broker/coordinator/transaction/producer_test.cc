@@ -2,7 +2,7 @@
 #include "broker/coordinator/transaction/transaction_records.h"
 #include "tests/unit/broker/coordinator/transaction/shard_fixture.h"
 
-namespace penstock::coordinator {
+namespace penstock::coordinator::producer_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -164,4 +164,4 @@ TEST_F(Producers, AnEndWithoutAFreshIdIsToBeTriedAgain) {
 }
 
 }  // namespace
-}  // namespace penstock::coordinator
+}  // namespace penstock::coordinator::producer_test

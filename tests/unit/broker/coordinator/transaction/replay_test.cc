@@ -4,7 +4,7 @@
 #include "kafka/messages/transaction_log_value.h"
 #include "tests/unit/broker/coordinator/transaction/shard_fixture.h"
 
-namespace penstock::coordinator {
+namespace penstock::coordinator::replay_test {
 namespace {
 
 using Records = ShardFixture;
@@ -155,4 +155,4 @@ TEST_P(RandomHistory, IsTheSameAfterLoading) {
 INSTANTIATE_TEST_SUITE_P(Seeds, RandomHistory, ::testing::Range(0, 100));
 
 }  // namespace
-}  // namespace penstock::coordinator
+}  // namespace penstock::coordinator::replay_test

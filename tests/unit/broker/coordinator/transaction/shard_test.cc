@@ -1,7 +1,7 @@
 // Commits, markers, time-outs, expiry, lists, bounds.
 #include "tests/unit/broker/coordinator/transaction/shard_fixture.h"
 
-namespace penstock::coordinator {
+namespace penstock::coordinator::shard_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -275,4 +275,4 @@ TEST_F(Shard, ATransactionThatCouldNotBeEndedIsNotMadeLarger) {
 }
 
 }  // namespace
-}  // namespace penstock::coordinator
+}  // namespace penstock::coordinator::shard_test

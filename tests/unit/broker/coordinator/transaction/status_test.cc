@@ -1,7 +1,7 @@
 // What each request gets in each state, as Kafka 4.4 answers.
 #include "tests/unit/broker/coordinator/transaction/shard_fixture.h"
 
-namespace penstock::coordinator {
+namespace penstock::coordinator::status_test {
 namespace {
 
 using kafka::ErrorCode;
@@ -132,4 +132,4 @@ TEST_F(Status, OddRequestsAreRefused) {
 }
 
 }  // namespace
-}  // namespace penstock::coordinator
+}  // namespace penstock::coordinator::status_test

@@ -5,7 +5,7 @@
 #include "base/base64.h"
 #include "kafka/sasl/login.h"
 
-namespace penstock::security {
+namespace penstock::security::mechanisms_test {
 namespace {
 
 using enum SaslStep::Outcome;
@@ -73,4 +73,4 @@ TEST(Plain, OnlyItsOwnPasswordLetsAUserIn) {
 }
 
 }  // namespace
-}  // namespace penstock::security
+}  // namespace penstock::security::mechanisms_test

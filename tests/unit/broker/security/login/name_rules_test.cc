@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::security {
+namespace penstock::security::name_rules_test {
 namespace {
 
 std::string name(const char* rules, const char* subject) {
@@ -29,4 +29,4 @@ TEST(NameRules, MistakesAreRefused) {
 }
 
 }  // namespace
-}  // namespace penstock::security
+}  // namespace penstock::security::name_rules_test

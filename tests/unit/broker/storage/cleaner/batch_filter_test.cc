@@ -8,13 +8,13 @@
 
 #include "tests/unit/broker/storage/batches.h"
 
-namespace penstock::storage {
+namespace penstock::storage::batch_filter_test {
 namespace {
 
 constexpr std::int64_t kDeleteRetentionMs = 100;
 
 // A log of one segment that is cleaned whole.
-class OneSegment : public testing::Test {
+class OneSegment : public ::testing::Test {
  protected:
   // A batch of keys with the value "v"; "-key" is a tombstone.
   void append(std::vector<std::string_view> keys, kafka::RecordBatchOptions options = {}) {
@@ -183,4 +183,4 @@ TEST_F(OneSegment, DamageIsNotCleanedAway) {
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::batch_filter_test

@@ -3,7 +3,7 @@
 
 #include "tests/unit/broker/storage/cleaner/history.h"
 
-namespace penstock::storage {
+namespace penstock::storage::cleaned_history_test {
 namespace {
 
 constexpr int kSeeds = 50;
@@ -229,14 +229,14 @@ TEST(CleanedHistory, KeepsWhatReadersAndProducersRelyOnThroughAnyHistory) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     CleanedLog history(seed);
-    for (int step = 0; step < kSteps && !testing::Test::HasFatalFailure(); ++step) {
+    for (int step = 0; step < kSteps && !::testing::Test::HasFatalFailure(); ++step) {
       history.step();
-      if (!testing::Test::HasFatalFailure() && step % 4 == 0) history.check();
+      if (!::testing::Test::HasFatalFailure() && step % 4 == 0) history.check();
     }
-    if (!testing::Test::HasFatalFailure()) history.settle();
-    if (testing::Test::HasFatalFailure()) return;
+    if (!::testing::Test::HasFatalFailure()) history.settle();
+    if (::testing::Test::HasFatalFailure()) return;
   }
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::cleaned_history_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace penstock::storage {
+namespace penstock::storage::cleaning_plan_test {
 namespace {
 
 // Three sealed segments of 100 offsets and 1000 bytes each; their times are 100, 200 and 300 ms.
@@ -79,4 +79,4 @@ TEST(CleaningPlan, BeginsAnewWhereTheLastEndDoesNotFitTheLog) {
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::cleaning_plan_test

@@ -8,7 +8,7 @@
 #include "tests/unit/broker/storage/batches.h"
 #include "tests/unit/broker/storage/cleaner/history.h"
 
-namespace penstock::storage {
+namespace penstock::storage::cleaning_run_test {
 namespace {
 
 constexpr int kSeeds = 30;
@@ -252,4 +252,4 @@ TEST(CleaningRun, ReadersAtTheTailMeetNoAbortedRecordAfterwards) {
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::cleaning_run_test

@@ -8,7 +8,7 @@
 
 #include "base/random.h"
 
-namespace penstock::storage {
+namespace penstock::storage::offset_map_test {
 namespace {
 
 using kafka::Offset;
@@ -92,4 +92,4 @@ TEST(OffsetMap, RefusesOffsetsThatItCannotHold) {
 }
 
 }  // namespace
-}  // namespace penstock::storage
+}  // namespace penstock::storage::offset_map_test

@@ -6,7 +6,7 @@
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
 
-namespace penstock::kube {
+namespace penstock::kube::object_test {
 namespace {
 
 TEST(Object, WhatIsMissingOrOfAnotherTypeReadsAsNothing) {
@@ -67,4 +67,4 @@ TEST(Rfc3339, IsWrittenAndReadBack) {
 }
 
 }  // namespace
-}  // namespace penstock::kube
+}  // namespace penstock::kube::object_test

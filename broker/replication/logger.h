@@ -1,0 +1,10 @@
+// The name under which this module's files write to the log. Only for its own .cc files.
+#pragma once
+
+#include "base/log.h"
+
+namespace penstock::replication {
+
+constexpr base::Logger logger("replication");
+
+}  // namespace penstock::replication

@@ -1,0 +1,10 @@
+// The name under which this module's files write to the log. Only for its own .cc files.
+#pragma once
+
+#include "base/log.h"
+
+namespace penstock::local {
+
+constexpr base::Logger pods_log("pods");
+
+}  // namespace penstock::local

@@ -4,6 +4,7 @@ project(penstock VERSION 0.1.0 LANGUAGES CXX)
 
 option(PENSTOCK_FUZZ "Build the libFuzzer targets under tests/fuzz" OFF)
 option(PENSTOCK_TESTS "Build the tests" ON)
+option(PENSTOCK_JOIN "Compile each module as one file: a quick first build, and slow ones after a change" ON)
 set(PENSTOCK_SANITIZE "" CACHE STRING "Sanitizers, comma separated: address,undefined or thread")
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_SOURCE_DIR}/cmake")

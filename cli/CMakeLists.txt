@@ -47,6 +47,7 @@ penstock_module(cli SOURCES ${cli_sources}
                 DEPS ${cli_modules} operator/resources operator/kube operator/kube/object kafka/client kafka/sasl kafka/tls
                      kafka base/aio base operator/diagnosis operator/examination
                 LIBS nlohmann_json::nlohmann_json PkgConfig::RDKAFKA PkgConfig::RE2 fmt::fmt yaml-cpp ${cli_libs})
+penstock_join(penstock_cli BY_FOLDER)
 target_compile_definitions(penstock_cli PRIVATE PENSTOCK_VERSION="${PROJECT_VERSION}")
 penstock_precompile(cli <base/config.h> <cli/options.h> <cli/output.h> <kafka/client/admin_client.h>
                     <cmake/json_templates.h>)

@@ -9,6 +9,7 @@ add_custom_target(checks
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/scripts/checks/include_direction.py
           --edges ${CMAKE_BINARY_DIR}/module-edges.txt --source ${CMAKE_SOURCE_DIR}
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/scripts/checks/file_sizes.py --source ${CMAKE_SOURCE_DIR}
+  COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/scripts/checks/local_names.py --source ${CMAKE_SOURCE_DIR}
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/scripts/checks/manifests.py --source ${CMAKE_SOURCE_DIR}
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/scripts/checks/chart_readme.py --source ${CMAKE_SOURCE_DIR}
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/scripts/checks/named_tests.py --source ${CMAKE_SOURCE_DIR}
@@ -17,7 +18,7 @@ add_custom_target(checks
           --clang-format ${CLANG_FORMAT} --source ${CMAKE_SOURCE_DIR}
   VERBATIM USES_TERMINAL)
 if(PENSTOCK_TESTS)
-  foreach(check include_direction file_sizes manifests chart_readme named_tests planted_bugs format)
+  foreach(check include_direction file_sizes local_names manifests chart_readme named_tests planted_bugs format)
     set(extra "")
     if(check STREQUAL "include_direction")
       set(extra --edges ${CMAKE_BINARY_DIR}/module-edges.txt)

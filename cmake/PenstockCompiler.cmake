@@ -9,17 +9,24 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE OFF)
 
+# The compiler takes a sixth less time with the broker's allocator and large pages.
+set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env)
+find_library(JEMALLOC_FOR_COMPILER libjemalloc.so.2)
+if(JEMALLOC_FOR_COMPILER)
+  list(APPEND CMAKE_CXX_COMPILER_LAUNCHER LD_PRELOAD=${JEMALLOC_FOR_COMPILER}
+       MALLOC_CONF=thp:always,metadata_thp:always)
+endif()
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM)
   # The sloppiness lets ccache serve objects that use a precompiled header.
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
-      CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
-      CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE_PROGRAM})
+  list(APPEND CMAKE_CXX_COMPILER_LAUNCHER
+       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
+       CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE_PROGRAM})
 endif()
 
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual
                     -Wno-unused-parameter -Wno-missing-field-initializers -Werror
-                    -fno-omit-frame-pointer)
+                    -fno-omit-frame-pointer -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
 add_compile_definitions(BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_DISABLE_BOOST_COROUTINE)
 
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")

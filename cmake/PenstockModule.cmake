@@ -4,6 +4,7 @@
 #
 # makes the static library penstock_broker_storage from broker/storage/*.cc, and records the allowed
 # edges in the global property PENSTOCK_MODULE_EDGES, which scripts/checks/include_direction.py reads.
+# NO_EXCEPTIONS is for a module that calls no library whose errors are exceptions: it is a fifth smaller.
 function(penstock_target_name out path)
   string(REPLACE "/" "_" name "${path}")
   set(${out} "penstock_${name}" PARENT_SCOPE)
@@ -13,8 +14,25 @@ endfunction()
 set(PENSTOCK_COMMON_HEADERS <algorithm> <atomic> <chrono> <coroutine> <deque> <expected> <functional> <map> <memory>
     <mutex> <optional> <set> <span> <string> <unordered_map> <variant> <vector> <cmake/common_templates.h>)
 
+# With PENSTOCK_JOIN the files of a target are compiled as one, or with BY_FOLDER those of each folder: headers are read
+# and templates are optimised once, which takes a third of the time. See docs/adr/0019-build-time.md.
+function(penstock_join target)
+  cmake_parse_arguments(arg "BY_FOLDER" "" "" ${ARGN})
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ${PENSTOCK_JOIN} UNITY_BUILD_BATCH_SIZE 0)
+  if(NOT arg_BY_FOLDER)
+    return()
+  endif()
+  set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
+  get_target_property(sources ${target} SOURCES)
+  foreach(source ${sources})
+    cmake_path(GET source PARENT_PATH folder)
+    cmake_path(GET folder FILENAME group)
+    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
+  endforeach()
+endfunction()
+
 function(penstock_module path)
-  cmake_parse_arguments(arg "" "" "DEPS;LIBS;SOURCES" ${ARGN})
+  cmake_parse_arguments(arg "NO_EXCEPTIONS" "" "DEPS;LIBS;SOURCES" ${ARGN})
   penstock_target_name(target ${path})
   file(GLOB sources CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/${path}/*.cc")
   list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
@@ -22,6 +40,10 @@ function(penstock_module path)
   if(sources)
     add_library(${target} STATIC ${sources})
     set(scope PUBLIC)
+    penstock_join(${target})
+    if(arg_NO_EXCEPTIONS)
+      target_compile_options(${target} PRIVATE -fno-exceptions)
+    endif()
     # No symbol of ours is for a shared library to find: cpprest brings a copy of Asio of its own, and ours, with
     # other options, must not be taken for it at load time. Archive by archive, for a sanitizer's must stay visible.
     target_link_options(${target} INTERFACE "LINKER:--exclude-libs,lib${target}.a")
@@ -46,6 +68,9 @@ endfunction()
 # Adds to a module's precompiled header the heavy headers that it uses in most files, ours too. A change to one of them
 # builds the whole module again, as it nearly would anyway.
 function(penstock_precompile path)
+  if(PENSTOCK_JOIN)
+    return()
+  endif()
   penstock_target_name(target ${path})
   target_compile_options(${target} PRIVATE "SHELL:-Xclang -fno-pch-timestamp")
   target_precompile_headers(${target} PRIVATE ${ARGN})
@@ -84,8 +109,11 @@ function(penstock_unit_tests path)
   if(NOT of_module)
     set(of_module "")
   endif()
-  target_precompile_headers(${target} PRIVATE <gtest/gtest.h> <string> <vector> <memory> ${of_module}
-                            ${arg_PRECOMPILE})
+  penstock_join(${target})
+  if(NOT PENSTOCK_JOIN)
+    target_precompile_headers(${target} PRIVATE <gtest/gtest.h> <string> <vector> <memory> ${of_module}
+                              ${arg_PRECOMPILE})
+  endif()
   set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
   add_test(NAME unit.${path} COMMAND ${target})
   set(timeout 300)

@@ -29,7 +29,7 @@ add_custom_command(
   VERBATIM)
 add_custom_target(penstock_kafka_messages DEPENDS ${generated_headers} ${generated_sources})
 
-penstock_module(kafka DEPS base SOURCES ${generated_sources} ${generated_headers}
+penstock_module(kafka NO_EXCEPTIONS DEPS base SOURCES ${generated_sources} ${generated_headers}
                 LIBS fmt::fmt PkgConfig::LZ4 PkgConfig::ZSTD ${SNAPPY_LIBRARY} ZLIB::ZLIB)
 add_dependencies(penstock_kafka penstock_kafka_messages)
 penstock_unit_tests(kafka)

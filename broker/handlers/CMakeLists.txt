@@ -27,7 +27,7 @@ ${pointers}};
 }  // namespace penstock::handlers
 " @ONLY)
 
-penstock_module(broker/handlers
+penstock_module(broker/handlers NO_EXCEPTIONS
   DEPS broker/coordinator/group broker/coordinator/transaction
        broker/coordinator/runtime broker/metadata broker/replication broker/security broker/raft broker/storage kafka base base/aio)
 penstock_precompile(broker/handlers <base/config.h> <broker/handlers/access.h> <broker/metadata/controller_api.h>

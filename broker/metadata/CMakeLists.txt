@@ -8,7 +8,7 @@ string(REGEX REPLACE "([^\n]+)\n" "{\"\\1\"},\n" rows "${rows}")
 file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/generated/broker/metadata/kafka_configs.inc" CONTENT "${rows}" @ONLY)
 
 file(GLOB decisions CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/decide/*.cc")
-penstock_module(broker/metadata SOURCES ${decisions}
+penstock_module(broker/metadata NO_EXCEPTIONS SOURCES ${decisions}
   DEPS broker/raft broker/security broker/storage kafka/client kafka/sasl kafka base base/aio)
 penstock_precompile(broker/metadata <base/config.h> <base/log.h> <broker/metadata/decide/decide.h>
                     <broker/metadata/controller_messages.h>)

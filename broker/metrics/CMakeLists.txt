@@ -1,5 +1,5 @@
 add_compile_options(${PENSTOCK_SMALL_CODE})
-penstock_module(broker/metrics
+penstock_module(broker/metrics NO_EXCEPTIONS
   DEPS broker/handlers broker/net broker/coordinator/group broker/metadata broker/replication broker/raft
        kafka base base/aio)
 penstock_precompile(broker/metrics <broker/metrics/sources.h> <broker/replication/replica_manager.h>)

@@ -1,2 +1,2 @@
-penstock_module(broker/security DEPS base)
+penstock_module(broker/security NO_EXCEPTIONS DEPS base)
 penstock_unit_tests(broker/security)

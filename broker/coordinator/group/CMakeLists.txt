@@ -1,3 +1,3 @@
-penstock_module(broker/coordinator/group DEPS broker/coordinator/runtime base/aio kafka base LIBS fmt::fmt)
+penstock_module(broker/coordinator/group NO_EXCEPTIONS DEPS broker/coordinator/runtime base/aio kafka base LIBS fmt::fmt)
 penstock_precompile(broker/coordinator/group <broker/coordinator/group/group_shard.h>)
 penstock_unit_tests(broker/coordinator/group)

@@ -1,2 +1,2 @@
-penstock_module(broker/storage/cleaner DEPS broker/storage kafka base)
+penstock_module(broker/storage/cleaner NO_EXCEPTIONS DEPS broker/storage kafka base)
 penstock_unit_tests(broker/storage/cleaner DEPS tests/support)

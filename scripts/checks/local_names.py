@@ -1,0 +1,44 @@
+#!/usr/bin/env python3
+"""No two files that are compiled as one (cmake/PenstockModule.cmake) have a file-local name in common.
+
+The compiler finds most of them. It does not find two functions with other parameters, and may call the wrong one.
+"""
+import argparse
+import collections
+import pathlib
+import re
+import sys
+
+FOLDERS = ("base", "kafka", "broker", "operator", "cli", "tests/sim")
+# Folders that belong to the module above them.
+PARTS = ("decide", "steps")
+# At the margin, where clang-format puts what a namespace declares.
+DECLARATION = re.compile(r"(?:struct|class|enum class|enum|concept) (\w+)|using (\w+) =|"
+                         r"(?!template|using)[\w\[][^(={;]*?[ *&](\w+)(?:\[\w*\])?(?:\(|\{| =|;)")
+
+
+def local_names(text):
+    for block in re.findall(r"^namespace \{$(.*?)^\}  // namespace$", text, re.S | re.M):
+        for line in block.splitlines():
+            if found := DECLARATION.match(line):
+                yield found[found.lastindex]
+
+
+def main():
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--source", default=pathlib.Path(__file__).resolve().parents[2], type=pathlib.Path)
+    source = parser.parse_args().source
+    files_of = collections.defaultdict(set)
+    for path in (path for folder in FOLDERS for path in (source / folder).rglob("*.cc") if path.name != "main.cc"):
+        unit = path.parent.parent if path.parent.name in PARTS else path.parent
+        for name in local_names(path.read_text()):
+            files_of[unit, name].add(str(path.relative_to(source)))
+    shared = {name: files for name, files in files_of.items() if len(files) > 1}
+    for (_, name), files in sorted(shared.items()):
+        print(f"{name} is in {' and '.join(sorted(files))}: put it into a header, or give each a name of its own")
+    print(f"local names: {len(files_of)}, {len(shared)} in more than one file")
+    return 1 if shared or not files_of else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -6,11 +6,8 @@
 
 namespace penstock::base {
 
-namespace {
-
-// Of the character of several bytes that `text` begins with; 0 when there is none. Source: RFC 3629,
-// section 4.
-std::size_t sequence_bytes(std::string_view text) {
+// Source: RFC 3629, section 4.
+std::size_t utf8_sequence_bytes(std::string_view text) {
   const auto first = static_cast<std::uint8_t>(text.front());
   if (first < 0xc2 || first > 0xf4) return 0;
   const std::size_t size = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
@@ -24,14 +21,12 @@ std::size_t sequence_bytes(std::string_view text) {
   return size;
 }
 
-}  // namespace
-
 std::string json_string(std::string_view text) {
   std::string out = "\"";
   while (!text.empty()) {
     const char c = text.front();
     const auto byte = static_cast<std::uint8_t>(c);
-    const std::size_t size = byte < 0x80 ? 1 : sequence_bytes(text);
+    const std::size_t size = byte < 0x80 ? 1 : utf8_sequence_bytes(text);
     if (c == '"' || c == '\\') out += '\\';
     if (byte < 0x20 || size == 0) {
       out += fmt::format("\\u{:04x}", size == 0 ? 0xfffd : byte);

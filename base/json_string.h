@@ -8,6 +8,9 @@
 
 namespace penstock::base {
 
+// Of the character of several bytes that `text` begins with; 0 when there is none. REQUIRES: it is not empty.
+std::size_t utf8_sequence_bytes(std::string_view text);
+
 // A byte that is no part of UTF-8 becomes U+FFFD.
 std::string json_string(std::string_view text);
 // The same for what a client calls itself, which may be any bytes: all but plain ASCII is %XX. Fit for logs

@@ -5,8 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "operator/diagnosis/words.h"
-
 namespace penstock::cli {
 
 namespace {
@@ -27,35 +25,12 @@ std::size_t distance(std::string_view from, std::string_view to) {
 }  // namespace
 
 std::string size_text(std::optional<std::int64_t> bytes) {
-  if (!bytes) return {};
-  if (*bytes < 1024) return fmt::format("{} B", *bytes);
-  double size = static_cast<double>(*bytes) / 1024;
-  const char* unit = "KMGTPE";
-  for (; size >= 1023.95; ++unit) size /= 1024;
-  return fmt::format("{:.1f} {}iB", size, *unit);
+  return bytes ? diagnosis::bytes_text(*bytes) : "";
 }
 
 std::string number_text(std::optional<std::int64_t> number) { return number ? std::to_string(*number) : ""; }
 
 std::string ids_text(const std::vector<std::int32_t>& ids) { return fmt::format("{}", fmt::join(ids, ",")); }
-
-std::string counted(std::int64_t count, std::string_view noun) {
-  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
-}
-
-std::string printable(std::string_view text) {
-  std::string shown(text);
-  for (std::size_t i = 0; i < shown.size(); ++i) {
-    const auto byte = static_cast<unsigned char>(shown[i]);
-    if (byte < 0x20 || byte == 0x7f) shown[i] = '?';
-    // U+0080 to U+009F are controls too.
-    if (byte == 0xc2 && i + 1 < shown.size() && static_cast<unsigned char>(shown[i + 1]) < 0xa0)
-      shown.replace(i, 2, "??");
-  }
-  return shown;
-}
-
-std::string shell_word(std::string_view text) { return diagnosis::shell_word(text); }
 
 std::vector<std::string> words_of(std::string_view text) {
   std::vector<std::string> words;

@@ -9,20 +9,20 @@
 #include <string_view>
 #include <vector>
 
+#include "operator/diagnosis/words.h"
+
 namespace penstock::cli {
+
+using diagnosis::counted;
+using diagnosis::printable;
+using diagnosis::shell_word;
 
 // "512 B", "1.5 GiB"; empty for what is not known, as are those of the next two.
 std::string size_text(std::optional<std::int64_t> bytes);
 std::string number_text(std::optional<std::int64_t> number);
 // "1,2,3"
 std::string ids_text(const std::vector<std::int32_t>& ids);
-// "1 broker", "3 brokers"
-std::string counted(std::int64_t count, std::string_view noun);
 
-// With "?" for each control character: names of groups and clients are anybody's, and a terminal obeys those.
-std::string printable(std::string_view text);
-// As a shell needs it.
-std::string shell_word(std::string_view text);
 std::vector<std::string> words_of(std::string_view text);
 
 // " Did you mean 'topics'?"; empty when none of `known` is near.

@@ -21,7 +21,10 @@ constexpr std::size_t kTextMax = 1000;
 
 void make_printable(std::string& text) {
   text = printable(text);
-  if (text.size() > kTextMax) text = text.substr(0, kTextMax) + "...";
+  if (text.size() <= kTextMax) return;
+  std::size_t end = kTextMax;
+  while ((text[end] & 0xc0) == 0x80) --end;  // Not within a character.
+  text = text.substr(0, end) + "...";
 }
 
 void make_printable(Finding& finding) {

@@ -6,10 +6,21 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/json_string.h"
+
 namespace penstock::diagnosis {
 namespace {
 
 bool is_printable(char c) { return c >= ' ' && c <= '~'; }
+
+// Controls, breaks of lines, and what turns the direction of writing.
+bool is_obeyed(std::string_view character) {
+  const auto is_within = [&](std::string_view first, std::string_view last) {
+    return character >= first && character <= last;
+  };
+  return is_within("\xc2\x80", "\xc2\x9f") || is_within("\xe2\x80\xa8", "\xe2\x80\xae") ||
+         is_within("\xe2\x81\xa6", "\xe2\x81\xa9");
+}
 
 bool is_plain(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
@@ -31,7 +42,7 @@ std::string bytes_text(std::int64_t bytes) {
   constexpr std::string_view kUnits = "KMGTPE";
   double value = static_cast<double>(bytes) / 1024;
   std::size_t unit = 0;
-  for (; value >= 1024; value /= 1024) ++unit;
+  for (; value >= 1023.95; value /= 1024) ++unit;
   return fmt::format("{:.1f} {}iB", value, kUnits[unit]);
 }
 
@@ -48,8 +59,14 @@ std::string some_of(const std::vector<std::string>& names) {
 
 std::string printable(std::string_view text) {
   std::string shown;
-  for (const char c : text)
-    shown += is_printable(c) ? std::string(1, c) : fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
+  while (!text.empty()) {
+    const std::string_view character =
+        text.substr(0, is_printable(text.front()) ? 1 : base::utf8_sequence_bytes(text));
+    const bool is_shown = !character.empty() && !is_obeyed(character);
+    shown += is_shown ? std::string(character)
+                      : fmt::format("\\x{:02x}", static_cast<unsigned char>(text.front()));
+    text.remove_prefix(is_shown ? character.size() : 1);
+  }
   return shown;
 }
 

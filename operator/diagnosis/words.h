@@ -1,4 +1,4 @@
-// How findings write names and figures.
+// How findings and the command line write names and figures.
 //
 // Threads: pure functions.
 #pragma once
@@ -18,7 +18,8 @@ std::string bytes_text(std::int64_t bytes);
 std::string counted(std::int64_t count, std::string_view thing);
 // "a, b, c and 7 more".
 std::string some_of(const std::vector<std::string>& names);
-// Other bytes than those of printable ASCII as \xNN.
+// With \xNN for control characters and for what is no UTF-8: names of groups and clients are anybody's, and a
+// terminal obeys those.
 std::string printable(std::string_view text);
 // As one word of a shell's line, printable.
 std::string shell_word(std::string_view text);

@@ -80,8 +80,8 @@ class Look {
   diagnosis::PartitionFacts* partition(const std::string& topic, std::int32_t index);
   // look_groups.cc
   aio::Task<> read_groups(std::int32_t id);
-  aio::Task<> read_classic_members(Link link, std::vector<std::string> ids);
-  aio::Task<> read_consumer_members(Link link, std::vector<std::string> ids);
+  template <typename Request>
+  aio::Task<> read_members(Link link, Request request, std::vector<std::string> ids);
   aio::Task<> read_commits(Link link, std::vector<std::string> ids);
   aio::Task<> read_lag_ages();
   // look_transactions.cc

@@ -45,7 +45,39 @@ void assign_classic(GroupFacts& group, const base::Bytes& bytes) {
   for (const auto& topic : assignment->assigned_partitions) assign(group, topic.topic, topic.partitions);
 }
 
+void take_members(GroupFacts& group, const kafka::DescribeGroupsResponse::DescribedGroup& told) {
+  group.is_rebalancing = told.group_state.ends_with("Rebalance");
+  for (const auto& member : told.members) {
+    group.members.push_back(
+        {member.member_id, member.client_id, member.client_host, member.group_instance_id.value_or("")});
+    assign_classic(group, member.member_assignment);
+  }
+}
+
+void take_members(GroupFacts& group, const kafka::ConsumerGroupDescribeResponse::DescribedGroup& told) {
+  group.is_rebalancing = told.group_state == "Assigning" || told.group_state == "Reconciling";
+  for (const auto& member : told.members) {
+    group.members.push_back(
+        {member.member_id, member.client_id, member.client_host, member.instance_id.value_or("")});
+    for (const auto& topic : member.assignment.topic_partitions)
+      assign(group, topic.topic_name, topic.partitions);
+  }
+}
+
 }  // namespace
+
+template <typename Request>
+aio::Task<> Look::read_members(Link link, Request request, std::vector<std::string> ids) {
+  const auto answer = co_await ask(link, std::move(request), kGroups);
+  std::set<std::string> untold(ids.begin(), ids.end());
+  for (std::size_t i = 0; answer && i < answer->groups.size(); ++i) {
+    const auto& told = answer->groups[i];
+    if (!is_refused(kGroups, told.error_code) && untold.erase(told.group_id) > 0)
+      take_members(facts_.groups[told.group_id], told);
+  }
+  // They would seem to have no members.
+  for (const std::string& id : untold) facts_.groups.erase(id);
+}
 
 aio::Task<> Look::read_groups(std::int32_t id) {
   const Link link = nodes_[id].link;
@@ -68,7 +100,9 @@ aio::Task<> Look::read_groups(std::int32_t id) {
       const std::vector<std::string> batch(from, to);
       from = to;
       co_await read_commits(link, batch);
-      co_await (&some == &ids[0] ? read_classic_members(link, batch) : read_consumer_members(link, batch));
+      co_await (&some == &ids[0]
+                    ? read_members(link, kafka::DescribeGroupsRequest{.groups = batch}, batch)
+                    : read_members(link, kafka::ConsumerGroupDescribeRequest{.group_ids = batch}, batch));
     }
   }
 }
@@ -95,46 +129,6 @@ aio::Task<> Look::read_commits(Link link, std::vector<std::string> ids) {
       }
     }
   }
-}
-
-aio::Task<> Look::read_classic_members(Link link, std::vector<std::string> ids) {
-  kafka::DescribeGroupsRequest request;
-  request.groups = ids;
-  const auto answer = co_await ask(link, std::move(request), kGroups);
-  std::set<std::string> untold(ids.begin(), ids.end());
-  for (std::size_t i = 0; answer && i < answer->groups.size(); ++i) {
-    const auto& told = answer->groups[i];
-    if (is_refused(kGroups, told.error_code) || untold.erase(told.group_id) == 0) continue;
-    GroupFacts& group = facts_.groups[told.group_id];
-    group.is_rebalancing = told.group_state.ends_with("Rebalance");
-    for (const auto& member : told.members) {
-      group.members.push_back(
-          {member.member_id, member.client_id, member.client_host, member.group_instance_id.value_or("")});
-      assign_classic(group, member.member_assignment);
-    }
-  }
-  // They would seem to have no members.
-  for (const std::string& id : untold) facts_.groups.erase(id);
-}
-
-aio::Task<> Look::read_consumer_members(Link link, std::vector<std::string> ids) {
-  kafka::ConsumerGroupDescribeRequest request;
-  request.group_ids = ids;
-  const auto answer = co_await ask(link, std::move(request), kGroups);
-  std::set<std::string> untold(ids.begin(), ids.end());
-  for (std::size_t i = 0; answer && i < answer->groups.size(); ++i) {
-    const auto& told = answer->groups[i];
-    if (is_refused(kGroups, told.error_code) || untold.erase(told.group_id) == 0) continue;
-    GroupFacts& group = facts_.groups[told.group_id];
-    group.is_rebalancing = told.group_state == "Assigning" || told.group_state == "Reconciling";
-    for (const auto& member : told.members) {
-      group.members.push_back(
-          {member.member_id, member.client_id, member.client_host, member.instance_id.value_or("")});
-      for (const auto& topic : member.assignment.topic_partitions)
-        assign(group, topic.topic_name, topic.partitions);
-    }
-  }
-  for (const std::string& id : untold) facts_.groups.erase(id);
 }
 
 // This part of the metrics may be large, so only where a group stands still.

@@ -6,6 +6,7 @@
 
 #include "operator/reconcile/key_secrets.h"
 #include "operator/resources/changes.h"
+#include "operator/resources/pod_security.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -27,10 +28,6 @@ struct Member {
   bool has_authorizer = false;
 };
 
-bool has_authorizer(const Json& pod) {
-  return kube::value_at(pod, "/spec/containers").dump().contains("\"authorizer.class.name=");
-}
-
 std::vector<Member> members_of(const ClusterContext& context) {
   std::vector<Member> members;
   std::map<std::string, std::int32_t> counts;
@@ -38,7 +35,8 @@ std::vector<Member> members_of(const ClusterContext& context) {
     ++counts[context.node_of(*pod).pool];
     members.push_back({"pod " + kube::name_of(*pod), made_for(*pod),
                        kube::label_of(*pod, resources::kComponentLabel) == resources::kBrokerComponent,
-                       is_pod_ready(*pod), kube::text_at(*pod, "/status/podIP"), has_authorizer(*pod)});
+                       is_pod_ready(*pod), kube::text_at(*pod, "/status/podIP"),
+                       resources::runs_authorizer(*pod)});
   }
   for (const resources::PoolPlan& pool : context.plan.pools) {
     const Json& set = context.live_set(pool.pool);

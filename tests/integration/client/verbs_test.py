@@ -128,7 +128,7 @@ class OneBroker(Verbs):
         member = self.start("consume", "bills", "--group", "billing", "--command-property", "client.id=a\x1b[2Jb",
                             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         penstock.wait_until(lambda: self.json("groups", "describe", "billing")["groups"][0]["partitions"][0]["member"], 30, "it is held")
-        self.assertIn("a?[2Jb", self.do("groups", "describe", "billing").stdout)
+        self.assertIn(r"a\x1b[2Jb", self.do("groups", "describe", "billing").stdout)
         self.assertIn("Stop them first", self.refused("groups", "reset", "billing", "--to", "0", "--execute"))
         self.assertIn("Stop them first", self.refused("groups", "delete", "billing"))
         member.terminate()

@@ -56,7 +56,8 @@ TEST(Words, ForPeople) {
   EXPECT_EQ(did_you_mean("orders", {"payments"}), "");
   EXPECT_EQ(shell_word("it's"), R"('it'\''s')");
   EXPECT_EQ(shell_word(R"(a\';id)"), R"('a'\\''\'';id')");
-  EXPECT_EQ(printable("a\x1b\xc2\x9b\xc3\xa4"), "a???\xc3\xa4");
+  EXPECT_EQ(printable("a\x1b\xc2\x9b\xc3\xa4"), "a\\x1b\\xc2\\x9b\xc3\xa4");
+  EXPECT_EQ(printable("\x9b \xe2\x80\xae \xe2\x82"), R"(\x9b \xe2\x80\xae \xe2\x82)");
 }
 
 TEST(Redactor, TakesOutValuesAndLeavesReferences) {

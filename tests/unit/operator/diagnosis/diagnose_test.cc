@@ -235,6 +235,15 @@ TEST_F(Diagnose, LetsNoNameWriteToTheTerminalOrACommandIntoTheCondition) {
   EXPECT_EQ(read[0].remedies[0].command, report.findings[0].remedies[0].command);
 }
 
+TEST_F(Diagnose, CutsALongNameBetweenItsCharacters) {
+  for (std::string name : {"", "a"}) {
+    for (int i = 0; i < 5000; ++i) name += "\xc3\xa4";
+    facts.brokers[1].gauges->throttled = {{"producer_byte_rate", "", name, 1}};
+    look();
+    EXPECT_TRUE(report.findings.at(0).summary.ends_with("\xc3\xa4..."));
+  }
+}
+
 TEST_F(Diagnose, SaysTheSameInTheConditionWhileFiguresMove) {
   facts.brokers[2].disks = {{.total_bytes = 100 << 20, .free_bytes = 8 << 20}};
   write_evenly(100);

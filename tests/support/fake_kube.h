@@ -31,6 +31,9 @@ class FakeKube final : public kube::KubeClient {
   // An apply with this text in it is refused, as Kubernetes refuses fields that it does not know.
   std::string unknown_field;
 
+  // No object of the kind with this plural may be read.
+  std::string forbidden_plural;
+
   // What the server's clock says when it marks an object as deleted.
   std::string now = "2026-01-02T00:00:00Z";
   // Patches of this kind are refused with these words, when there are any.

@@ -89,7 +89,9 @@ class ScriptTest(unittest.TestCase):
         self.addCleanup(shutil.rmtree, home, ignore_errors=True)
         command = ["env", f"PENSTOCK_HOME={home}", f"PENSTOCK_BIN={BIN}", ROOT / "scripts" / "quickstart"]
         self.addCleanup(run, [*command, "--clean"], timeout=120)
+        home.chmod(0o755)  # As a start without --secure leaves it.
         told = run([*command, "--secure", "--detach"], timeout=180).stdout.replace("build/release/bin", str(BIN))
+        self.assertEqual(home.stat().st_mode & 0o777, 0o700, "the pods' keys lie in it")
         # Faster than any person: a broker may be a moment behind with its certificate or the password.
         status = json.loads(run([BIN / "penstock", "status", "--kubeconfig", home / "kubeconfig", "-o", "json"]).stdout)
         for broker in status["clusters"][0]["brokers"]:

@@ -5,6 +5,8 @@ namespace penstock::testing {
 aio::Task<base::Result<FakeKube::Json>> FakeKube::get(kube::Kind kind, std::string ns, std::string name) {
   CO_TRY(check_alive());
   ++reads[std::string(kind.plural)];
+  if (kind.plural == forbidden_plural)
+    co_return base::fail(base::Errc::kPermissionDenied, name + " is forbidden");
   Json found = find(kind, ns, name);
   if (found.is_null()) co_return base::fail(base::Errc::kNotFound, name + " not found");
   co_return found;

@@ -22,12 +22,11 @@ struct TopicTraffic {
   std::int64_t fetches = 0;
   std::int64_t failed_fetches = 0;
 
+  // `records`: how many were appended. They are in the log also when the wait for the replicas has failed.
   void count_produce(kafka::ErrorCode error, std::size_t bytes, std::int64_t records) {
     ++produces;
-    if (error != kafka::ErrorCode::kNone) {
-      failed_produces += is_failure(error) ? 1 : 0;
-      return;
-    }
+    if (error != kafka::ErrorCode::kNone && is_failure(error)) ++failed_produces;
+    if (records <= 0) return;
     bytes_in += static_cast<std::int64_t>(bytes);
     records_in += records;
   }

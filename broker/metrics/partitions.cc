@@ -51,7 +51,8 @@ const Column kColumns[kColumnCount] = {
       "1 while its first replica leads."},
      false},
     {{Family::kGauge, "kafka_topic_partition_replicas", kLabels, "How many replicas it has."}},
-    {{Family::kGauge, "kafka_cluster_partition_replicascount", kLabels, "How many replicas it has."}},
+    {{Family::kGauge, "kafka_cluster_partition_replicascount", kLabels,
+      "How many replicas it has, without those that a move adds."}},
     {{Family::kGauge, "kafka_topic_partition_in_sync_replica", kLabels, "How many replicas are in sync."}},
     {{Family::kGauge, "kafka_topic_partition_under_replicated_partition", kLabels,
       "1 while a replica is not in sync."}},
@@ -103,7 +104,8 @@ void tell(Row& row, const metadata::Partition& partition, Standing standing, con
   }
   row.values[kLeader] = partition.leader;
   row.values[kPreferred] = standing.is_led_by_preferred;
-  row.values[kReplicas] = row.values[kReplicasCount] = std::ssize(partition.replicas);
+  row.values[kReplicas] = std::ssize(partition.replicas);
+  row.values[kReplicasCount] = std::ssize(partition.replicas) - std::ssize(partition.adding_replicas);
   row.values[kInSync] = std::ssize(partition.isr);
   row.values[kUnderReplicated] = standing.is_under_replicated;
   row.values[kUnderMinIsr] = standing.is_under_min_isr;

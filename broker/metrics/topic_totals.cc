@@ -28,7 +28,8 @@ const Column kColumns[] = {
       "Produce requests, once for each partition."},
      &TopicTraffic::produces},
     {{Family::kCounter, "kafka_server_brokertopicmetrics_failedproducerequests_total", "topic",
-      "Appends that failed, but for a leader that has moved."},
+      "Appends that failed, but for a leader that has moved. Unlike in Kafka also those that are too large "
+      "or damaged, or not replicated in time."},
      &TopicTraffic::failed_produces},
     {{Family::kCounter, "kafka_server_brokertopicmetrics_bytesout_total", "topic",
       "Bytes of batches to consumers."},

@@ -50,6 +50,11 @@ class ToolsInTrouble(unittest.TestCase):
             told = self.tool(REASSIGN, "--generate", "--broker-list", "2,3", "--topics-to-move-json-file",
                              self.file("topics.json", {"topics": [{"topic": "slow"}]})).stdout
             self.assertEqual(len(json.loads(told.splitlines()[-1])["partitions"][0]["replicas"]), 1)
+        with self.subTest("and so say the metrics"):
+            def leader_says():
+                return penstock.metrics_text(self.cluster.nodes[2], "partitions")
+            penstock.wait_until(lambda: 'partition_replicas{topic="slow",partition="0"} 2' in leader_says(), 30, "the move is seen")
+            self.assertIn('partition_replicascount{topic="slow",partition="0"} 1', leader_says())
         with self.subTest("at the controllers"):
             self.tool(REASSIGN, *self.controllers, "--cancel", *plan)
             self.until_throttled(False)

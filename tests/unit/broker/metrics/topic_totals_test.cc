@@ -25,6 +25,15 @@ class TopicTotalsTest : public testing::Test {
   base::MonoTime now{};
 };
 
+TEST(TopicTraffic, WhatWasAppendedCountsThoughItsReplicasWereLate) {
+  handlers::TopicTraffic traffic;
+  traffic.count_produce(kafka::ErrorCode::kRequestTimedOut, 100, 3);
+  traffic.count_produce(kafka::ErrorCode::kNotEnoughReplicas, 50, 0);
+  EXPECT_EQ(traffic.bytes_in, 100);
+  EXPECT_EQ(traffic.records_in, 3);
+  EXPECT_EQ(traffic.failed_produces, 2);
+}
+
 TEST_F(TopicTotalsTest, NoCounterGoesBackWhenALargerTopicComes) {
   EXPECT_EQ(scrape({}).size(), 2U);
   EXPECT_EQ(scrape({{"a", 5}, {"b", 1}, {"c", 7}}), (Samples{{"a", 5}, {"c", 7}, {"(others)", 1}}));

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "cli/admin_command.h"
+#include "cli/blocking_admin.h"
 
 namespace penstock::cli {
 
@@ -39,6 +40,7 @@ constexpr OptionSpec kOptions[] = {
     {"principal", "User:NAME", "With --list: only this one's.", 0, true},
     {"force", "", "Remove without asking."},
     kBootstrapServerOption,
+    kBootstrapControllerOption,
     kCommandConfigOption,
 };
 

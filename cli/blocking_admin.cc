@@ -4,10 +4,14 @@
 #include <future>
 #include <thread>
 
+#include <fmt/format.h>
+
 #include "base/aio/asio_reactor.h"
 #include "base/aio/asio_transport.h"
 #include "base/clock.h"
 #include "base/random.h"
+#include "cli/client_config.h"
+#include "cli/output.h"
 #include "cli/rdkafka_handle.h"
 #include "cli/tool_rules.h"
 #include "cli/topic_admin.h"
@@ -61,7 +65,9 @@ void BlockingAdmin::run(aio::Task<> task) {
   ended.wait();
 }
 
-kafka::AdminClient* BlockingAdmin::operator->() { return &parts_->client; }
+kafka::AdminClient& BlockingAdmin::operator*() { return parts_->client; }
+
+const AdminOptions& BlockingAdmin::options() const { return parts_->options; }
 
 bool BlockingAdmin::is_at_controllers() const { return parts_->is_at_controllers; }
 
@@ -73,6 +79,14 @@ BlockingAdmin BlockingAdmin::at(kafka::Endpoint node) const {
   AdminOptions client = parts_->options;
   client.bootstrap = {std::move(node)};
   return {std::move(client), is_at_controllers()};
+}
+
+Result<BlockingAdmin> BlockingAdmin::at(std::int32_t id) {
+  TRY_ASSIGN(const auto cluster, nodes());
+  const auto node = std::ranges::find(cluster.brokers, id, &Node::broker_id);
+  if (node != cluster.brokers.end()) return at({node->host, static_cast<std::uint16_t>(node->port)});
+  return base::fail(base::Errc::kNotFound,
+                    fmt::format("There is no node {}; kafka-cluster.sh list-endpoints lists them.", id));
 }
 
 Result<kafka::DescribeClusterResponse> BlockingAdmin::nodes(bool includes_fenced) {
@@ -107,6 +121,18 @@ Result<BlockingAdmin> BlockingAdmin::open(const Options& options, AdminOptions c
     report_client_error(why);
     std::this_thread::sleep_for(client.backoff_min);
   }
+}
+
+Result<BlockingAdmin> open_with_former_option(const Options& options, std::string_view former) {
+  TRY(allow_one(options, fmt::format("{},command-config", former)));
+  if (!options.has(former)) return BlockingAdmin::open(options);
+  print_out(
+      "Option --{} has been deprecated and will be removed in a future version. Use --command-config "
+      "instead.\n",
+      former);
+  TRY_ASSIGN(auto properties, properties_of(options, {former}, {}));
+  TRY_ASSIGN(AdminOptions client, admin_options_of(options, std::move(properties)));
+  return BlockingAdmin::open(options, std::move(client));
 }
 
 }  // namespace penstock::cli

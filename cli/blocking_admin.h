@@ -37,9 +37,15 @@ class BlockingAdmin {
 
   // Another client, alike, for one node.
   BlockingAdmin at(kafka::Endpoint node) const;
+  // The same by its id. ERRORS: kNotFound; those of nodes().
+  base::Result<BlockingAdmin> at(std::int32_t id);
 
-  // For making the tasks of wait().
-  kafka::AdminClient* operator->();
+  const AdminOptions& options() const;
+
+  // For making the tasks of run() and wait().
+  kafka::AdminClient& operator*();
+  kafka::AdminClient* operator->() { return &**this; }
+  void run(aio::Task<> task);
   template <typename T>
   T wait(aio::Task<T> task) {
     std::optional<T> value;
@@ -66,7 +72,6 @@ class BlockingAdmin {
  private:
   struct Parts;
   BlockingAdmin(AdminOptions client, bool is_at_controllers);
-  void run(aio::Task<> task);
   template <typename T>
   static aio::Task<> keep(aio::Task<T> task, std::optional<T>& value) {
     value.emplace(co_await std::move(task));
@@ -74,5 +79,8 @@ class BlockingAdmin {
 
   std::unique_ptr<Parts> parts_;
 };
+
+// BlockingAdmin::open() for a tool in which --command-config once had the name `former`, and still may.
+base::Result<BlockingAdmin> open_with_former_option(const Options& options, std::string_view former);
 
 }  // namespace penstock::cli

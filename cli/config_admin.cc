@@ -84,7 +84,7 @@ Task<Result<Names>> list_entities(AdminClient& admin, const ConfigRequest& reque
 }
 
 Task<Result<std::vector<Described>>> describe_configs(AdminClient& admin, std::int8_t resource_type,
-                                                      Names names) {
+                                                      Names names, bool is_at_controller) {
   kafka::DescribeConfigsRequest request;
   request.include_synonyms = true;
   for (std::string& name : names) {
@@ -93,7 +93,8 @@ Task<Result<std::vector<Described>>> describe_configs(AdminClient& admin, std::i
     resource.resource_name = std::move(name);
     resource.configuration_keys.reset();
   }
-  auto response = co_await admin.describe_configs(std::move(request));
+  auto response = co_await (is_at_controller ? admin.ask_broker(kafka::kNoNode, std::move(request))
+                                             : admin.describe_configs(std::move(request)));
   if (!response) co_return fail(response.error());
   co_return std::move(response->results);
 }
@@ -129,7 +130,7 @@ Task<Result<>> describe(AdminClient& admin, ConfigRequest request) {
   const ConfigEntity& entity = *request.entity;
   Names names;
   if (request.name) names = {*request.name};
-  if (!request.name || !request.shows_all) {
+  if (!request.is_at_controller && (!request.name || !request.shows_all)) {
     const auto known = co_await list_entities(admin, request);
     if (!known) co_return fail(known.error());
     if (!request.name) {
@@ -142,7 +143,7 @@ Task<Result<>> describe(AdminClient& admin, ConfigRequest request) {
     }
   }
   if (names.empty()) co_return Result<>{};
-  auto described = co_await describe_configs(admin, entity.resource_type, names);
+  auto described = co_await describe_configs(admin, entity.resource_type, names, request.is_at_controller);
   if (!described) co_return fail(described.error());
   for (const std::string& name : names) {
     const auto found = std::ranges::find(*described, name, &Described::resource_name);
@@ -163,7 +164,9 @@ Task<Result<>> alter_configs(AdminClient& admin, std::int8_t resource_type, Conf
     resource.configs.push_back({name, kafka::kConfigDelete, ""});
   for (const auto& [name, value] : request.to_set)
     resource.configs.push_back({name, kafka::kConfigSet, value});
-  const auto response = co_await admin.incremental_alter_configs(std::move(message));
+  const auto response =
+      co_await (request.is_at_controller ? admin.ask_broker(kafka::kNoNode, std::move(message))
+                                         : admin.incremental_alter_configs(std::move(message)));
   if (!response) co_return fail(response.error());
   for (const auto& result : response->responses) {
     if (result.error_code != 0) co_return fail(view::refusal(result.error_code, result.error_message));

@@ -13,7 +13,8 @@ namespace penstock::cli {
 // Writes to stdout. ERRORS: what the broker said, in its words.
 aio::Task<base::Result<>> execute(kafka::AdminClient& admin, ConfigRequest request);
 
-// Of the request only name, to_set and to_delete count. Writes nothing. ERRORS: those of view::refusal().
+// Of the request only name, to_set, to_delete and is_at_controller count. Writes nothing. ERRORS: those of
+// view::refusal().
 aio::Task<base::Result<>> alter_configs(kafka::AdminClient& admin, std::int8_t resource_type,
                                         ConfigRequest request);
 

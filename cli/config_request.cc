@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "cli/admin_command.h"
+#include "cli/blocking_admin.h"
 #include "cli/client_config.h"
 #include "kafka/client/admin_client.h"
 
@@ -42,6 +43,7 @@ constexpr OptionSpec kOptions[] = {
     {"add-config-file", "FILE", "With --alter: the same, as properties."},
     {"delete-config", "K,K", "With --alter: what to put back to its default.", 0, true},
     kBootstrapServerOption,
+    kBootstrapControllerOption,
     kCommandConfigOption,
 };
 

@@ -34,6 +34,7 @@ struct ConfigRequest {
   std::optional<std::string> name;  // Empty: what all have by default. None: each that there is.
   kafka::QuotaOwner owner;          // Of users, clients and addresses; else empty.
   bool shows_all = false;           // Also what was not set for it.
+  bool is_at_controller = false;    // The client knows one node, which is asked whatever the entity is.
   base::Properties to_set;
   std::vector<std::string> to_delete;
 };

@@ -41,6 +41,11 @@ Result<std::string> text_of(const json& object, const std::string& field) {
 
 Result<std::int64_t> number_of(const json& object, const std::string& field) {
   const auto found = object.find(field);
+  // 2^64 - 1 would come out as -1, which to kafka-delete-records is "all".
+  const bool is_too_large =
+      found != object.end() && found->is_number_unsigned() && found->get<std::uint64_t>() > INT64_MAX;
+  if (is_too_large)
+    return fail(Errc::kInvalidArgument, fmt::format("'{}' of {} is too large", field, object.dump()));
   if (found != object.end() && found->is_number_integer()) return found->get<std::int64_t>();
   return fail(Errc::kInvalidArgument, fmt::format("{} has no '{}' that is a number", object.dump(), field));
 }

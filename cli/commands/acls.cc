@@ -4,9 +4,11 @@
 
 #include "cli/acl_request.h"
 #include "cli/admin_command.h"
+#include "cli/blocking_admin.h"
 #include "cli/command.h"
 #include "cli/output.h"
 #include "cli/session.h"
+#include "cli/tool_rules.h"
 #include "kafka/client/access_admin.h"
 
 namespace penstock::cli {
@@ -100,12 +102,13 @@ Result<int> run_acls(const Options& options) {
   TRY_ASSIGN(auto client, admin_options_of(options));
   if (request.action == kRemove && !request.is_forced) TRY(confirm(request.resources));
   const auto work = request.action == kList ? list : request.action == kAdd ? add : remove;
-  return run_with_admin(std::move(client), [&](kafka::AdminClient& admin) -> Task<int> {
-    kafka::KafkaAccessAdmin access(admin);
-    const auto done = co_await work(access, request);
-    if (!done) print_out("Error while executing ACL command: {}\n", done.error().what());
-    co_return done ? 0 : 1;
-  });
+  auto opened = BlockingAdmin::open(options, std::move(client));
+  if (!opened) return exit_status(base::fail(opened.error()));
+  BlockingAdmin& admin = *opened;
+  kafka::KafkaAccessAdmin access(*admin);
+  const auto done = admin.wait(work(access, request));
+  if (!done) print_out("Error while executing ACL command: {}\n", done.error().what());
+  return done ? 0 : 1;
 }
 
 }  // namespace

@@ -4,7 +4,6 @@
 
 #include "cli/admin_command.h"
 #include "cli/blocking_admin.h"
-#include "cli/client_config.h"
 #include "cli/command.h"
 #include "cli/node_versions.h"
 #include "cli/output.h"
@@ -35,16 +34,7 @@ constexpr OptionSpec kOptions[] = {
     {"config", "FILE", ""},
 };
 
-Result<BlockingAdmin> connect(const Options& options) {
-  TRY(allow_one(options, "config,command-config"));
-  if (!options.has("config")) return BlockingAdmin::open(options);
-  print_out(
-      "Option --config has been deprecated and will be removed in a future version. Use --command-config "
-      "instead.\n");
-  TRY_ASSIGN(auto properties, properties_of(options, {"config"}, {}));
-  TRY_ASSIGN(AdminOptions client, admin_options_of(options, std::move(properties)));
-  return BlockingAdmin::open(options, std::move(client));
-}
+Result<BlockingAdmin> connect(const Options& options) { return open_with_former_option(options, "config"); }
 
 Result<> cluster_id(const Options& options) {
   TRY_ASSIGN(BlockingAdmin admin, connect(options));

@@ -1,16 +1,50 @@
-#include "cli/admin_command.h"
+#include <fmt/format.h>
+
+#include "cli/blocking_admin.h"
 #include "cli/command.h"
 #include "cli/config_admin.h"
 #include "cli/config_request.h"
+#include "cli/tool_rules.h"
 #include "cli/verbs/verbs.h"
+#include "kafka/messages/describe_cluster_response.h"
 
 namespace penstock::cli {
 
 namespace {
 
+// A controller tells of its own configs alone, and sets its own loggers. All else is the active one's.
+base::Result<> configs_at_controller(BlockingAdmin& active, const ConfigRequest& request) {
+  const std::string_view type = request.entity->type;
+  const bool is_its_own = type == "broker-loggers" || (type == "brokers" && !request.alters);
+  if (!is_its_own || request.name->empty()) return active.wait(execute(*active, request));
+  TRY_ASSIGN(BlockingAdmin one, active.at(std::stoi(*request.name)));
+  return one.wait(execute(*one, request));
+}
+
+base::Result<> configs_at_controllers(BlockingAdmin& active, ConfigRequest request) {
+  request.is_at_controller = true;
+  if (request.name) return configs_at_controller(active, request);
+  if (request.entity->type != "brokers") {
+    return base::fail(base::Errc::kUnsupported,
+                      fmt::format("Controllers list no {}: use --bootstrap-server.", request.entity->type));
+  }
+  TRY_ASSIGN(const auto cluster, active.nodes());
+  for (const auto& node : cluster.brokers) {
+    request.name = std::to_string(node.broker_id);
+    TRY(configs_at_controller(active, request));
+  }
+  request.name = "";
+  return configs_at_controller(active, request);
+}
+
 base::Result<int> run_configs(const Options& options) {
   TRY_ASSIGN(const ConfigRequest request, read_config_request(options));
-  return run_admin(options, [&](kafka::AdminClient& admin) { return execute(admin, request); });
+  TRY_ASSIGN(AdminOptions client, admin_options_of(options));
+  auto opened = BlockingAdmin::open(options, std::move(client));
+  if (!opened) return exit_status(base::fail(opened.error()));
+  BlockingAdmin& admin = *opened;
+  return exit_status(admin.is_at_controllers() ? configs_at_controllers(admin, request)
+                                               : admin.wait(execute(*admin, request)));
 }
 
 }  // namespace

@@ -1,11 +1,19 @@
+#include <thread>
+
+#include "base/clock.h"
 #include "cli/admin_command.h"
+#include "cli/blocking_admin.h"
 #include "cli/client_config.h"
 #include "cli/command.h"
 #include "cli/output.h"
 #include "cli/partition_file.h"
+#include "cli/view/asking.h"
 #include "cli/view/group_state.h"
+#include "kafka/client/retry_policy.h"
 #include "kafka/messages/delete_records_request.h"
 #include "kafka/messages/delete_records_response.h"
+#include "kafka/messages/metadata_request.h"
+#include "kafka/messages/metadata_response.h"
 
 namespace penstock::cli {
 
@@ -22,8 +30,6 @@ constexpr OptionSpec kOptions[] = {
     kCommandConfigOption,
 };
 
-constexpr std::int32_t kRequestTimeoutMs = 30000;
-
 Result<Offsets> read_offsets(const std::string& path) {
   TRY_ASSIGN(const std::string text, read_file(path));
   TRY_ASSIGN(const auto entries, parse_partitions(text));
@@ -34,41 +40,115 @@ Result<Offsets> read_offsets(const std::string& path) {
   return offsets;
 }
 
-// Returns the first offset that is left.
-Task<Result<std::int64_t>> delete_before(kafka::AdminClient& admin, TopicPartition where,
-                                         std::int64_t offset) {
-  kafka::DeleteRecordsRequest request;
-  request.timeout_ms = kRequestTimeoutMs;
-  request.topics.push_back({where.topic, {{where.partition, offset}}});
-  const auto response = co_await admin.ask_leader(where.topic, where.partition, std::move(request));
-  if (!response) co_return fail(response.error());
-  for (const auto& topic : response->topics) {
-    for (const auto& one : topic.partitions) {
-      if (one.error_code != 0) co_return fail(Errc::kConflict, view::group_error_text(one.error_code));
-      co_return one.low_watermark;
+struct Deletion {
+  std::int64_t before = 0;
+  bool is_open = true;  // It is to be asked for, or again.
+  std::string outcome{};
+
+  void end(std::string_view error, bool may_be_tried_again = false) {
+    outcome = fmt::format("error: {}", error);
+    is_open = may_be_tried_again;
+  }
+};
+using Deletions = std::map<TopicPartition, Deletion>;
+using DeletionsByLeader = std::map<std::int32_t, kafka::DeleteRecordsRequest>;
+
+// Of the open ones. Those without a leader get their outcome here.
+Result<DeletionsByLeader> sort_by_leader(BlockingAdmin& admin, Deletions& deletions) {
+  kafka::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  auto& names = request.topics.emplace();
+  for (const auto& [where, one] : deletions) {
+    if (one.is_open && (names.empty() || names.back().name != where.topic))
+      names.emplace_back().name = where.topic;
+  }
+  TRY_ASSIGN(const auto cluster, admin.wait(admin->metadata(std::move(request))));
+  std::map<std::string, std::int16_t> errors;
+  std::map<TopicPartition, std::int32_t> leaders;
+  for (const auto& topic : cluster.topics) {
+    const std::string name = topic.name.value_or("");
+    errors[name] = topic.error_code;
+    for (const auto& one : topic.partitions) leaders[{name, one.partition_index}] = one.leader_id;
+  }
+  DeletionsByLeader requests;
+  for (auto& [where, one] : deletions) {
+    if (!one.is_open) continue;
+    const auto leader = leaders.find(where);
+    if (const std::int16_t error = errors[where.topic]; error != 0) {
+      one.end(view::group_error_text(error), kafka::is_asked_again(error));
+    } else if (leader == leaders.end()) {
+      one.end("there is no such partition");
+    } else if (leader->second < 0) {
+      one.end("it has no leader", true);
+    } else {
+      auto& topics = requests[leader->second].topics;
+      if (topics.empty() || topics.back().name != where.topic) topics.emplace_back().name = where.topic;
+      topics.back().partitions.push_back({where.partition, one.before});
     }
   }
-  co_return fail(Errc::kCorrupt, "the answer says nothing of it");
+  return requests;
 }
 
-Task<Result<>> delete_records(kafka::AdminClient& admin, Offsets offsets) {
-  print_out("Executing records delete operation\nRecords delete operation completed:\n");
-  for (const auto& [where, offset] : offsets) {
-    const auto left = co_await delete_before(admin, where, offset);
-    if (left) {
-      print_out("partition: {}\tlow_watermark: {}\n", where.to_string(), *left);
-    } else {
-      print_out("partition: {}\terror: {}\n", where.to_string(), left.error().what());
+// It goes to whoever leads the first partition by then; of others that one may say that they are not his.
+Task<> delete_at_leader(kafka::AdminClient& admin, kafka::DeleteRecordsRequest request,
+                        Deletions& deletions) {
+  const auto& first = request.topics.front();
+  const auto response =
+      co_await admin.ask_leader(first.name, first.partitions.front().partition_index, request);
+  for (const auto& topic : request.topics) {
+    for (const auto& one : topic.partitions) {
+      deletions[{topic.name, one.partition_index}].end(response ? "the answer says nothing of it"
+                                                                : response.error().what());
     }
   }
-  co_return Result<>{};
+  if (!response) co_return;
+  for (const auto& topic : response->topics) {
+    for (const auto& one : topic.partitions) {
+      const auto asked = deletions.find({topic.name, one.partition_index});
+      if (asked == deletions.end()) continue;
+      asked->second.end(view::group_error_text(one.error_code), kafka::is_asked_again(one.error_code));
+      if (one.error_code == 0) asked->second.outcome = fmt::format("low_watermark: {}", one.low_watermark);
+    }
+  }
+}
+
+// All leaders at once, each with one request: an answer waits until the followers have heard of it.
+Result<> delete_open_ones(BlockingAdmin& admin, Deletions& deletions, base::Duration patience) {
+  TRY_ASSIGN(DeletionsByLeader requests, sort_by_leader(admin, deletions));
+  std::vector<Task<>> tasks;
+  for (auto& [leader, request] : requests) {
+    // The leader gives up first. Were it sent again, -1 would also delete what has been written since.
+    request.timeout_ms = static_cast<std::int32_t>(patience / base::milliseconds(1) * 4 / 5);
+    tasks.push_back(delete_at_leader(*admin, std::move(request), deletions));
+  }
+  admin.run(view::all_of(std::move(tasks)));
+  return {};
 }
 
 Result<int> run_delete_records(const Options& options) {
   const auto path = options.value("offset-json-file");
   if (!path) return fail(Errc::kInvalidArgument, "Missing required argument \"[offset-json-file]\"");
   TRY_ASSIGN(const Offsets offsets, read_offsets(*path));
-  return run_admin(options, [&](kafka::AdminClient& admin) { return delete_records(admin, offsets); });
+  Deletions deletions;
+  for (const auto& [where, offset] : offsets) deletions[where].before = offset;
+  TRY_ASSIGN(BlockingAdmin admin, BlockingAdmin::open(options));
+  const AdminOptions& client = admin.options();
+  print_out("Executing records delete operation\nRecords delete operation completed:\n");
+  const base::SystemClock clock;
+  const base::MonoTime deadline = clock.now() + client.call_timeout;
+  while (!deletions.empty()) {
+    const auto asked =
+        delete_open_ones(admin, deletions, std::min(client.request_timeout, client.call_timeout));
+    bool is_done = true;
+    for (auto& [where, one] : deletions) {
+      if (one.is_open && !asked) one.end(asked.error().what());
+      is_done &= !one.is_open;
+    }
+    if (is_done || clock.now() >= deadline) break;
+    std::this_thread::sleep_for(client.backoff_min);
+  }
+  for (const auto& [where, one] : deletions) print_out("partition: {}\t{}\n", where.to_string(), one.outcome);
+  return 0;
 }
 
 }  // namespace

@@ -10,7 +10,6 @@
 #include "cli/node_versions.h"
 #include "cli/output.h"
 #include "cli/tool_rules.h"
-#include "kafka/messages/describe_cluster_response.h"
 #include "kafka/messages/update_features_request.h"
 #include "kafka/messages/update_features_response.h"
 #include "kafka/releases.h"
@@ -49,14 +48,8 @@ std::string level_text(std::string_view feature, std::int16_t level) {
 
 Result<kafka::ApiVersionsResponse> features_of(BlockingAdmin& admin, std::optional<std::int64_t> id) {
   if (!id) return ask_versions(admin);
-  TRY_ASSIGN(const auto cluster, admin.nodes());
-  for (const auto& node : cluster.brokers) {
-    if (node.broker_id != *id) continue;
-    BlockingAdmin one = admin.at({node.host, static_cast<std::uint16_t>(node.port)});
-    return ask_versions(one);
-  }
-  return fail(Errc::kNotFound,
-              fmt::format("There is no node {}; kafka-cluster.sh list-endpoints lists them.", *id));
+  TRY_ASSIGN(BlockingAdmin one, admin.at(static_cast<std::int32_t>(*id)));
+  return ask_versions(one);
 }
 
 Result<> describe(const Options& options) {
@@ -117,7 +110,25 @@ std::optional<base::Error> failure_of(const Result<kafka::UpdateFeaturesResponse
   return std::nullopt;
 }
 
-Result<> update(const Options& options, std::string_view verb, const Levels& levels) {
+// A release stands for its levels of those features that the cluster's program has. One that it has not is at
+// 0, and would have the whole change refused.
+Result<> leave_out_unknown_features(BlockingAdmin& admin, Levels& levels) {
+  TRY_ASSIGN(const auto node, ask_versions(admin));
+  std::erase_if(levels, [&](const auto& wanted) {
+    const auto is_it = [&](const auto& feature) {
+      return feature.name == wanted.first && feature.max_version > 0;
+    };
+    if (wanted.first == kafka::kMetadataVersionFeature || std::ranges::any_of(node.supported_features, is_it))
+      return false;
+    if (wanted.second > 0)
+      fmt::print(stderr, "WARN {}={} is left out: the cluster has no such feature\n", wanted.first,
+                 wanted.second);
+    return true;
+  });
+  return {};
+}
+
+Result<> update(const Options& options, std::string_view verb, Levels levels) {
   if (levels.empty())
     return fail(Errc::kInvalidArgument, fmt::format("You must specify at least one feature to {}", verb));
   kafka::UpdateFeaturesRequest request;
@@ -130,9 +141,11 @@ Result<> update(const Options& options, std::string_view verb, const Levels& lev
       return fail(Errc::kInvalidArgument,
                   fmt::format("Cannot {} {} to {}.{}", verb, name, level, level == 0 ? " Use disable." : ""));
     }
-    request.feature_updates.push_back({.feature = name, .max_version_level = level, .upgrade_type = type});
   }
   TRY_ASSIGN(BlockingAdmin admin, BlockingAdmin::open(options));
+  if (options.has("release-version")) TRY(leave_out_unknown_features(admin, levels));
+  for (const auto& [name, level] : levels)
+    request.feature_updates.push_back({.feature = name, .max_version_level = level, .upgrade_type = type});
   const auto response = admin.answer(admin->ask_broker(kafka::kNoNode, std::move(request)));
   int failed = 0;
   for (const auto& [name, level] : levels) {
@@ -187,9 +200,7 @@ const Command features_command = {
     .summary = "Show and change the levels of a cluster's features.",
     .synopsis = "describe | upgrade | downgrade | disable | version-mapping | feature-dependencies [options]",
     .details =
-        "--release-version means all the features of that release of Apache Kafka. A cluster that lacks one "
-        "of\n"
-        "them refuses the whole change: name the others with --feature.",
+        "--release-version leaves out, with a warning, the features that the cluster does not have at all.",
     .options = kOptions,
     .run = run_features,
 };

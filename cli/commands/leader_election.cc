@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include "cli/admin_command.h"
+#include "cli/blocking_admin.h"
 #include "cli/client_config.h"
 #include "cli/command.h"
 #include "cli/output.h"
 #include "cli/partition_file.h"
+#include "cli/tool_rules.h"
 #include "cli/topic_admin.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/elect_leaders_request.h"
@@ -30,6 +32,7 @@ constexpr OptionSpec kOptions[] = {
     {"all-topic-partitions", "", "All partitions."},
     kBootstrapServerOption,
     kCommandConfigOption,
+    {"admin.config", "FILE", ""},
 };
 
 struct Election {
@@ -123,7 +126,8 @@ Task<Result<>> elect(kafka::AdminClient& admin, Election election) {
 
 Result<int> run_leader_election(const Options& options) {
   TRY_ASSIGN(const Election election, read_election(options));
-  return run_admin(options, [&](kafka::AdminClient& admin) { return elect(admin, election); });
+  TRY_ASSIGN(BlockingAdmin admin, open_with_former_option(options, "admin.config"));
+  return exit_status(admin.wait(elect(*admin, election)));
 }
 
 }  // namespace

@@ -18,7 +18,6 @@
 
 namespace penstock::reassign {
 
-using base::Errc;
 using base::fail;
 using base::Result;
 using kafka::ErrorCode;
@@ -31,26 +30,6 @@ template <typename Topic>
 Topic& entry_for(std::vector<Topic>& topics, std::string Topic::* name, const std::string& topic) {
   if (topics.empty() || topics.back().*name != topic) topics.emplace_back().*name = topic;
   return topics.back();
-}
-
-// A broker with one directory moves nothing, and has every replica there: a file for a rollback names it.
-Result<std::set<TopicPartition>> check_directories(BlockingAdmin& admin, std::int32_t broker,
-                                                   const std::map<TopicPartition, std::string>& wanted) {
-  kafka::DescribeLogDirsRequest request;
-  request.topics.emplace().emplace_back().topic = wanted.begin()->first.topic;
-  TRY_ASSIGN(const auto response, admin.answer(admin->describe_log_dirs(kafka::NodeId(broker), request)));
-  std::set<TopicPartition> there;
-  for (const auto& [where, directory] : wanted) {
-    if (response.results.size() != 1 || response.results.front().log_dir != directory) {
-      return fail(
-          Errc::kUnsupported,
-          fmt::format("Failed to alter dir for {}-{}: the broker moves no replicas between directories, "
-                      "and {} is not its one; write \"any\".",
-                      where.to_string(), broker, directory));
-    }
-    there.insert(where);
-  }
-  return there;
 }
 
 }  // namespace
@@ -134,12 +113,9 @@ Result<std::set<TopicPartition>> ask_for_directories(BlockingAdmin& admin, std::
   }
   Request request;
   for (auto& [path, topics] : by_path) request.dirs.push_back({.path = path, .topics = std::move(topics)});
-  const auto response = admin.wait(admin->ask_broker(kafka::NodeId(broker), std::move(request)));
-  if (!response && response.error().code() == Errc::kUnsupported)
-    return check_directories(admin, broker, wanted);
-  if (!response) return fail(response.error());
+  TRY_ASSIGN(const auto response, admin.wait(admin->ask_broker(kafka::NodeId(broker), std::move(request))));
   std::set<TopicPartition> started;
-  for (const auto& topic : response->results) {
+  for (const auto& topic : response.results) {
     for (const auto& one : topic.partitions) {
       const TopicPartition where{topic.topic_name, one.partition_index};
       if (one.error_code == to_wire(ErrorCode::kReplicaNotAvailable)) continue;

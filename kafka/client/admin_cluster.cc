@@ -4,6 +4,8 @@
 #include "kafka/messages/add_raft_voter_response.h"
 #include "kafka/messages/alter_replica_log_dirs_request.h"
 #include "kafka/messages/alter_replica_log_dirs_response.h"
+#include "kafka/messages/describe_configs_request.h"
+#include "kafka/messages/describe_configs_response.h"
 #include "kafka/messages/incremental_alter_configs_request.h"
 #include "kafka/messages/incremental_alter_configs_response.h"
 #include "kafka/messages/unregister_controller_request.h"
@@ -19,6 +21,7 @@ using base::Result;
 template Task<Result<AddRaftVoterResponse>> AdminClient::ask_broker(NodeId, AddRaftVoterRequest);
 template Task<Result<AlterReplicaLogDirsResponse>> AdminClient::ask_broker(NodeId,
                                                                            AlterReplicaLogDirsRequest);
+template Task<Result<DescribeConfigsResponse>> AdminClient::ask_broker(NodeId, DescribeConfigsRequest);
 template Task<Result<IncrementalAlterConfigsResponse>> AdminClient::ask_broker(
     NodeId, IncrementalAlterConfigsRequest);
 template Task<Result<UnregisterControllerResponse>> AdminClient::ask_broker(NodeId,

@@ -26,7 +26,7 @@ PLOTS = {
     "configs": "CreateTopics IncrementalAlterConfigs IncrementalAlterConfigs DescribeConfigs AlterConfigs "
                "IncrementalAlterConfigs DescribeConfigs Metadata",
     "topics": "CreateTopics Metadata CreatePartitions DescribeTopicPartitions AlterPartitionReassignments "
-              "ListPartitionReassignments ElectLeaders DescribeLogDirs DeleteTopics Metadata",
+              "ListPartitionReassignments ElectLeaders DescribeLogDirs AlterReplicaLogDirs DeleteTopics Metadata",
     "records": "CreateTopics Metadata InitProducerId Produce Produce Fetch Fetch ListOffsets OffsetForLeaderEpoch "
                "DeleteRecords Fetch Produce Fetch",
     "transactions": "CreateTopics Metadata FindCoordinator InitProducerId AddPartitionsToTxn Produce AddOffsetsToTxn "

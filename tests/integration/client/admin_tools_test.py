@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Kafka's tools for administrators: ours beside Apache Kafka's, each invocation against the same cluster of ours."""
 import json
+import re
 import sys
 import unittest
 
@@ -77,12 +78,51 @@ class AdminTools(ToolComparison):
         self.same("kafka-delete-records", "--offset-json-file", twice, said="contains duplicate topic partitions: r-0")
         self.same("kafka-delete-records", said='Missing required argument "[offset-json-file]"')
 
+    def test_deleting_records_of_many_partitions(self):
+        self.topic("many", 200, ",".join(10 * ["1:2", "2:3", "3:1"]))
+        server = ["--bootstrap-server", self.cluster.bootstrap]
+
+        def delete(offset, *more, **options):
+            entries = [{"topic": topic, "partition": i, "offset": offset} for topic, i in [*(("many", i) for i in range(30)), *more]]
+            return self.ours("kafka-delete-records", *server, "--offset-json-file",
+                             self.file("many", json.dumps({"partitions": entries})), **options)
+
+        def requests():
+            texts = (penstock.metrics_text(node, "requests") for node in self.cluster.nodes.values())
+            return sum(map(int, re.findall(r'penstock_requests_total{api="DeleteRecords"} (\d+)', "".join(texts))))
+
+        def offsets(time):
+            return self.ours("kafka-get-offsets", *server, "--topic", "many", "--time", time).stdout
+        before = requests()
+        self.assertIn("is too large", delete(2**64 - 1, check=False).stderr)
+        self.assertEqual(offsets("earliest").count(":0\n"), 30)
+        told = delete(-1, ("many", 30), ("nope", 0)).stdout
+        self.assertEqual((told.count("\tlow_watermark: "), re.findall(r"(\S+)\terror: ", told)), (30, ["many-30", "nope-0"]))
+        self.assertEqual(offsets("earliest"), offsets("latest"))
+        penstock.wait_until(lambda: requests() >= before + 3, 60, "the requests are counted")
+        self.assertLess(requests(), before + 10, "one for each leader, not for each partition")
+
+    def test_configs_at_the_controllers(self):
+        configs = ("kafka-configs", "--bootstrap-controller", self.cluster.nodes[1].controller)
+        self.alike(*configs, "--alter", "--broker-logger", 1, "--add-config", "raft=WARN")
+        self.assertIn("raft=WARN", self.alike(*configs, "--describe", "--broker-logger", 1))
+        self.alike(*configs, "--alter", "--broker-logger", 1, "--delete-config", "raft")
+        self.alike(*configs, "--alter", "--broker", 3, "--add-config", "log.retention.ms=7300000")
+        penstock.wait_until(lambda: "=7300000" in self.ours(configs[0], "--bootstrap-server", self.cluster.bootstrap, "--describe",
+                                                            "--broker", "3").stdout, 60, "broker 3 has it")
+        self.assertIn("node.id=1", self.alike(*configs, "--describe", "--broker", 1, "--all"))
+        self.assertIn("Default configs", self.alike(*configs, "--describe", "--entity-type", "brokers"))
+        self.assertIn("no node 2", self.ours(*configs, "--describe", "--broker-logger", "2", check=False).stderr)
+        self.alike(*configs, "--describe", "--entity-type", "topics", said="use --bootstrap-server")
+
     def test_leader_election(self):
         self.topic("e", 0, "1:2,2:1")
         elect = "kafka-leader-election"
         preferred = ["--election-type", "preferred"]
         self.same(elect, *preferred, "--topic", "e", "--partition", "0")
         self.same(elect, *preferred, "--all-topic-partitions")
+        self.same(elect, *preferred, "--all-topic-partitions", "--admin.config", self.file("admin", "client.id=elector"))
+        self.same(elect, *preferred, "--all-topic-partitions", "--admin.config", "/none", said="/none")
         partitions = [{"topic": "e", "partition": 0}, {"topic": "e", "partition": 1}]
         self.same(elect, *preferred, "--path-to-json-file", self.file("elect", json.dumps({"partitions": partitions})))
         self.same(elect, "--election-type", "unclean", "--topic", "e", "--partition", "1")

@@ -102,11 +102,17 @@ class ClusterTools(ToolComparison):
         self.same(FEATURES, "downgrade", "--feature", "transaction.version=1")
         self.until("FinalizedVersionLevel: 1                Epoch: ", FEATURES, "describe")
         self.same(FEATURES, "upgrade", "--feature", "transaction.version=2", "--feature", f"{elr}=1")
-        for arguments in (["upgrade", "--feature", "transaction.version=9"], ["upgrade", "--release-version", "4.4", "--dry-run"],
+        for arguments in (["upgrade", "--feature", "transaction.version=9"],
                           ["downgrade", "--metadata", "4.3", "--dry-run"], ["upgrade"], ["upgrade", "--feature", "a"],
                           ["upgrade", "--feature", "a=b"], ["upgrade", "--release-version", "4.4", "--feature", "a=1"],
                           ["disable", "--feature", "a", "--feature", "a"], ["describe", "--node-id=-1"]):
             self.same(FEATURES, *arguments)
+        self.ours(FEATURES, *self.server, "downgrade", "--feature", "transaction.version=1")
+        told = self.ours(FEATURES, *self.server, "upgrade", "--release-version", "4.4")
+        self.assertIn("transaction.version was upgraded to 2.\n", told.stdout)
+        self.assertEqual(re.findall(r"WARN (\w+)\S+ is left out", told.stderr), ["group", "share", "streams"])
+        self.until("FinalizedVersionLevel: 2 ", FEATURES, "describe")
+        self.assertEqual(self.ours(FEATURES, *self.server, "upgrade", "--release-version", "4.5-IV0", check=False).returncode, 1)
 
     def test_what_releases_have(self):
         for tool in (FEATURES, STORAGE):
@@ -162,6 +168,8 @@ class ClusterTools(ToolComparison):
             self.same(REASSIGN, "--verify", *plan)
         go("there.json", proposed)
         go("back.json", rollback)
+        self.assertIn("moving log directory", self.same(REASSIGN, "--execute", "--reassignment-json-file", self.file("back.json", rollback)))
+        self.refused("Failed to alter dir for m-0-1", "--execute", *self.plan("m", [1, 2], log_dirs=["/else", "any"]))
         self.same(REASSIGN, "--list")
         self.same(REASSIGN, "--execute", *self.plan("m", [1, 2]))
         self.same(REASSIGN, "--verify", *self.plan("m", [3, 1]), "--preserve-throttles")

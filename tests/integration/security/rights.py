@@ -116,6 +116,7 @@ def of_cluster():
     yield Row("DescribeCluster", DESCRIBE, {"IncludeClusterAuthorizedOperations": True}, "to be told one's rights", listener="broker")
     yield Row("DescribeCluster", ALTER, {"EndpointType": 2}, "on a controller's listener", listener="controller")
     yield Row("DescribeLogDirs", DESCRIBE, {})
+    yield Row("AlterReplicaLogDirs", ALTER, {"Dirs": [{"Path": "/none", "Topics": [{"Name": "t", "Partitions": [0]}]}]})
     yield Row("DescribeQuorum", DESCRIBE, {"Topics": [{"TopicName": "__cluster_metadata", "Partitions": [{}]}]})
     yield Row("ElectLeaders", ALTER, {"TopicPartitions": [{"Topic": "t", "Partitions": [0]}]})
     yield Row("AlterPartitionReassignments", ALTER, topics(None))

@@ -126,6 +126,13 @@ class SecureTools(unittest.TestCase):
             self.assertIn("Are you sure", ours("acls", *about, "--remove", input_text=answer + "\n").stdout)
             self.assertEqual("User:a" in ours("acls", *about, "--list").stdout, answer == "n")
 
+    def test_acls_at_the_controller(self):
+        about = ("--bootstrap-controller", f"127.0.0.1:{self.broker.ports['CONTROLLER']}", "--group", "direct")
+        ours("acls", *about, "--add", "--allow-principal", "User:a")
+        penstock.wait_until(lambda: "User:a" in ours("acls", *about, "--list").stdout, 30, "it is listed")
+        ours("acls", *about, "--remove", "--force")
+        penstock.wait_until(lambda: "User:a" not in ours("acls", *about, "--list").stdout, 30, "it is gone")
+
     def test_every_way_in(self):
         carol, store = secure.Identity(self.directory, "carol", self.broker.authority), self.directory / "carol.p12"
         secure.openssl("pkcs12", "-export", "-in", carol.both, "-out", store, "-passout", "pass:of-store")

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "cli/admin_command.h"
+#include "cli/blocking_admin.h"
 #include "cli/refuse.h"
 
 namespace penstock::cli {
@@ -40,6 +41,7 @@ constexpr OptionSpec kAclOptions[] = {
     {"principal", "User:NAME", "With --list: only this one's.", 0, true},
     {"force", "", "Remove without asking."},
     kBootstrapServerOption,
+    kBootstrapControllerOption,
     kCommandConfigOption,
 };
 

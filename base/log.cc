@@ -71,6 +71,25 @@ spdlog::logger& sink() {
   return *instance;
 }
 
+// Much of what is logged has names in it that clients chose. None of them shall begin a line of its own, or
+// steer the terminal of who reads it.
+std::string in_one_line(std::string_view text) {
+  std::string line;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const auto byte = static_cast<std::uint8_t>(text[i]);
+    const auto next = i + 1 < text.size() ? static_cast<std::uint8_t>(text[i + 1]) : 0;
+    if (byte < 0x20 || byte == 0x7f) {
+      line += fmt::format("%{:02X}", byte);
+    } else if (byte == 0xc2 && next >= 0x80 && next < 0xa0) {  // U+0080 to U+009F are controls too.
+      line += fmt::format("%C2%{:02X}", next);
+      ++i;
+    } else {
+      line += text[i];
+    }
+  }
+  return line;
+}
+
 // Whether the line may be written; before it, what was left out is told.
 bool admit(LogLevel level, std::string_view module, std::string_view text) {
   if (level == LogLevel::kDebug || is_unlimited) return true;
@@ -137,7 +156,7 @@ void write_log(LogLevel level, std::string_view module, std::string_view text) {
 }
 
 void write_log_always(LogLevel level, std::string_view module, std::string_view text) {
-  if (!is_json) return sink().log(spdlog_level(level), "{}: {}", module, text);
+  if (!is_json) return sink().log(spdlog_level(level), "{}: {}", module, in_one_line(text));
   sink().log(spdlog_level(level), R"("module":{},"message":{})", json_string(module), json_string(text));
 }
 

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/net/host_check.h"
 #include "broker/server/json_text.h"
 
 namespace penstock::server {
@@ -113,6 +114,9 @@ std::string throttled_text(const std::vector<security::ClientQuotas::Throttled>&
 std::optional<net::HttpReply> AdminAccess::refuse(const net::HttpRequest& request) const {
   if (request.has_origin) return refusal(403, "not for pages in a browser");
   if (token.empty()) {
+    // A website whose name it has made lead to this machine sends no Origin with a GET, but that name.
+    if (is_loopback && !request.host.empty() && !net::is_loopback_host(request.host))
+      return refusal(403, "without a token, ask for localhost or a loopback address");
     if (is_loopback) return std::nullopt;
     return refusal(403, "set penstock.admin.token.file, or listen on a loopback address");
   }

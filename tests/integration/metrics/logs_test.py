@@ -80,6 +80,12 @@ class LogsTest(BrokerTest):
         self.ask("log-levels", {"level": "debug"})
         self.assertTrue(self.is_server_debugged())
 
+    def test_not_for_a_website_whose_name_leads_here(self):
+        url = f"http://127.0.0.1:{self.broker.admin_port}/v1/request-log"
+        urllib.request.urlopen(urllib.request.Request(url, headers={"Host": "localhost:9644"}), timeout=10).close()
+        with self.assertRaisesRegex(urllib.error.HTTPError, "403"):
+            urllib.request.urlopen(urllib.request.Request(url, headers={"Host": "evil.example:9644"}), timeout=10)
+
     def test_requests_of_a_client_or_a_topic_for_a_while(self):
         for topic in ("a", "b"):
             create(self.broker, topic, [1])

@@ -113,6 +113,10 @@ Task<Result<>> collect_configs(AdminClient& admin, Cluster& cluster) {
     const std::string name = result.resource_name;
     cluster.configs[name] = std::move(result);
   }
+  for (const Described& topic : cluster.topics) {
+    if (!cluster.configs.contains(*topic.name))
+      co_return fail(Errc::kCorrupt, "The broker says nothing of the configs of topic " + *topic.name);
+  }
   co_return Result<>{};
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/metrics.h"
+#include "base/standard_error.h"
 #include "broker/server/broker.h"
 #include "broker/server/config_table.h"
 #include "broker/server/format.h"
@@ -95,6 +96,7 @@ int serve(const Options& options) {
 int main(int argc, char** argv) {
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   if (!arguments.empty() && arguments.front() == "format") {
+    penstock::base::ignore_failures_of_stderr();
     return penstock::server::run_format({arguments.begin() + 1, arguments.end()});
   }
   if (arguments == std::vector<std::string>{"configs"}) {

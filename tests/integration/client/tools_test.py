@@ -6,6 +6,7 @@ import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 import penstock  # noqa: E402
+from liar import Liar  # noqa: E402
 
 PRODUCER = "org.apache.kafka.tools.ConsoleProducer"
 CONSUMER = "org.apache.kafka.tools.consumer.ConsoleConsumer"
@@ -149,6 +150,21 @@ class Tools(penstock.BrokerTest):
                 self.assertEqual(done.returncode, 1)
         # The group has not read what was not written.
         self.assertEqual(self.ours(*group).stdout, "x\n")
+
+    def test_errors_that_cannot_be_written_are_no_crash(self):
+        at = ["--bootstrap-server", self.broker.bootstrap]
+        for status, name, *arguments in [[1, "kafka-topics.sh", "--nonsense"], [0, "penstock", "users", "list", *at],
+                                         [1, "kafka-storage.sh", "format", "-c", "missing", "-t", "x"]]:
+            with self.subTest(name), open("/dev/full", "wb") as full:
+                done = subprocess.run([penstock.BIN / name, *arguments], stdout=subprocess.DEVNULL, stderr=full, timeout=60)
+                self.assertEqual(done.returncode, status)
+
+    def test_an_answer_that_leaves_a_topic_out_is_no_crash(self):
+        self.ours("kafka-topics.sh", "--create", "--topic", "t", "--partitions", "1")
+        with Liar(self.broker, {"DescribeConfigs": lambda answer: answer["Results"].clear()}) as liar:
+            done = penstock.run([penstock.BIN / "kafka-topics.sh", "--bootstrap-server", liar.bootstrap, "--describe"], check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("says nothing of the configs of topic t", done.stdout + done.stderr)
 
     def test_every_topic_that_matches(self):
         for topic in ("match-1", "match-2", "other"):

@@ -9,10 +9,15 @@
 namespace penstock::cli {
 
 std::string Columns::text(const std::string& indent) const {
+  // A longer cell sticks out: a client may name a group with 32,000 letters, and every line would be as long.
+  constexpr std::size_t kAlignedBytesMax = 128;
   std::vector<std::size_t> widths;
   for (const auto& row : rows_) {
     widths.resize(std::max(widths.size(), row.size()), 1);
-    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+    for (std::size_t i = 0; i < row.size(); ++i) {
+      const std::size_t width = printable(row[i]).size();
+      if (width <= kAlignedBytesMax) widths[i] = std::max(widths[i], width);
+    }
   }
   std::string text;
   for (const auto& row : rows_) {

@@ -54,9 +54,10 @@ aio::Task<> Look::read_groups(std::int32_t id) {
   std::vector<std::string> ids[2];  // Of the classic protocol, and of the newer one.
   for (const auto& one : listed->groups) {
     if (!one.protocol_type.empty() && one.protocol_type != "consumer") continue;
-    if (facts_.groups.size() >= options_.groups_max) {
+    // Groups are left behind all the time. Those with members have room of their own, so as not to be hidden.
+    if (facts_.groups.size() >= options_.groups_max * (one.group_state == "Empty" ? 1 : 2)) {
       miss(kGroups, fmt::format("there are more than {}", options_.groups_max));
-      break;
+      continue;
     }
     // While a coordinator moves, two brokers may name one.
     if (!facts_.groups.try_emplace(one.group_id, GroupFacts{.coordinator = id}).second) continue;

@@ -76,6 +76,22 @@ class Groups(Ward):
         self.expect_nothing()
 
 
+class ManyGroups(Ward):
+    def test_stuck_group_among_many_that_were_left(self):
+        self.start(1, {"offsets.topic.num.partitions": "1"})
+        self.create("orders", "1")
+        self.write("orders", 0, records(100))
+        member = Member(self.node, "zzz")
+        commit = kafka_schema.encode_request("OffsetCommit", 5, {"GroupId": "left-####", "Topics": [{"Name": "orders", "Partitions": [{}]}]})
+        member.hold("orders").commit(40)
+        with kafka_wire.Connection(self.node.port) as connection:
+            for first in range(0, 10_000, 500):
+                connection.send(b"".join(commit.replace(b"####", b"%04d" % i) for i in range(first, first + 500)))
+                for _ in range(500):
+                    connection.answer()
+        self.expect("GroupStandsStill", "group zzz")
+
+
 class Transactions(Ward):
     def test_hanging_transaction(self):
         self.start(1, {"transaction.partition.verification.enable": "false"})

@@ -18,16 +18,18 @@ constexpr std::size_t kSecretBytesMin = 4;
 // How a name ends whose value is a secret; not "secretName", "token.file" or "topologyKey".
 constexpr const char* kSecretName =
     R"((?:password|passwd|passphrase|pwd|[._-]pass|secret|token|credentials?|jaas[._]config|)"
-    R"((?:api|access|private|secret|keystore|license)[._-]?key(?:[._-]?id)?))";
+    R"(auth[._]user[._]info|(?:api|access|private|secret|master|keystore|license)[._-]?key(?:[._-]?id)?))";
 
 bool is_secret_name(const std::string& name) {
   static const RE2 kPattern(std::string("(?i)") + kSecretName + "$");
   return RE2::PartialMatch(name, kPattern);
 }
 
-// NAME=VALUE or NAME: VALUE, to the end of the line: a value may have anything in it.
+// NAME=VALUE, NAME: VALUE or <NAME>VALUE, to the end of the line: a value may have anything in it. It goes on
+// in the indented lines below a name, as in YAML, and behind a backslash, as in properties.
 const RE2& assignment() {
-  static const RE2 kPattern(std::string("(?i)(") + kSecretName + R"(\\?["']?[ \t]*[=:][ \t]*)([^\n]+))",
+  static const RE2 kPattern(std::string("(?i)(") + kSecretName + R"(\\?["']?[ \t]*[=:>][ \t]*))" +
+                                R"(((?:[|>][-+]?)?(?:\s*\n[ \t]+[^\n]+)+|(?:[^\n]*\\\r?\n)*[^\n]+))",
                             RE2::Latin1);
   return kPattern;
 }
@@ -66,6 +68,15 @@ void Redactor::learn_from(const std::string& text) {
   }
 }
 
+// People choose these keys, so one in camelCase need not name a Secret.
+void Redactor::clean_free_map(json& map) {
+  for (auto& item : map.items()) {
+    if (!is_secret_name(item.key()) || !item.value().is_string()) continue;
+    remember(item.value());
+    item.value() = kMark;
+  }
+}
+
 // Nobody knows what a variable of somebody else's is.
 void Redactor::clean_variable(json& variable) {
   if (!variable.is_object() || !variable.contains("value")) return;
@@ -98,6 +109,7 @@ void Redactor::clean(json& node) {
     if (item.key() == "env" && value.is_array()) {
       for (json& variable : value) clean_variable(variable);
     }
+    if (value.is_object() && (item.key() == "annotations" || item.key() == "data")) clean_free_map(value);
     // Fields in camelCase, as "clientsCASecret", name a Secret.
     const bool is_reference = item.key().ends_with("Secret") && !item.key().contains('.');
     const bool is_secret =
@@ -121,11 +133,16 @@ std::string Redactor::text(std::string text) const {
   }
   static const RE2 kKey(R"((?s)-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:-----END [A-Z ]*PRIVATE KEY-----|$))",
                         RE2::Latin1);
-  static const RE2 kLogin(R"((://)[^/\s@]+@)", RE2::Latin1);
-  static const RE2 kBearer(R"((?i)(bearer )[\w.~+/=-]{8,})", RE2::Latin1);
+  // People leave @ and / in a password as they are. Only digits before a slash are a port.
+  static const RE2 kLogin(R"((://)(?:[^/\s:"']+:\d*[^\d/\s"'][^\s"']*|[^/\s]+)@)", RE2::Latin1);
+  // Of HTTP: in a header, in a signed URL, as curl takes a login.
+  static const RE2 kOfHttp(
+      R"((?i)(bearer |authorization\W{1,6}basic |[?&][\w-]*sig(?:nature)?=)[\w.~+/=%-]{8,}|)"
+      R"((\s(?:-u|--user)[ =]["']?[^\s:]+:)\S+)",
+      RE2::Latin1);
   RE2::GlobalReplace(&text, kKey, kMark);
   RE2::GlobalReplace(&text, kLogin, std::string("\\1") + kMark + "@");
-  RE2::GlobalReplace(&text, kBearer, std::string("\\1") + kMark);
+  RE2::GlobalReplace(&text, kOfHttp, std::string("\\1\\2") + kMark);
   RE2::GlobalReplace(&text, assignment(), std::string("\\1") + kMark);
   RE2::GlobalReplace(&text, option(), std::string("\\1") + kMark);
   return text;

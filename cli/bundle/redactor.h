@@ -26,6 +26,7 @@ class Redactor {
  private:
   void remember(const nlohmann::json& value);
   void learn_from(const std::string& text);
+  void clean_free_map(nlohmann::json& map);
   void clean_variable(nlohmann::json& variable);
 
   std::set<std::string> secrets_;

@@ -85,6 +85,22 @@ TEST(Redactor, TakesOutOptionsWithinALineOfAShell) {
             "ran x -pass \\\n [redacted]\nthe token is old");
 }
 
+TEST(Redactor, TakesOutWhatPeopleWriteIntoAnnotations) {
+  json object = json::parse(R"({"annotations": {
+    "clientSecret": "hidden-1", "basic.auth.user.info": "me:hidden-2", "delegation.token.master.key": "hidden-3",
+    "yaml": "password:\n  hidden-4\nkept: 1", "block": "token: |\n  hidden-5\n\n  hidden-6\nkept: 2",
+    "properties": "sasl.jaas.config=X required \\\n user_bob=hidden-7;\nkept=3", "xml": "<password>hidden-8</password>",
+    "slash": "https://me:a/hidden-9@kept/", "at": "https://me:a@hidden-10@kept/", "curl": "curl -u me:hidden-11 kept",
+    "header": "Authorization: Basic hidden-12 kept", "signed": "https://a/b?X-Amz-Signature=hidden-13&kept",
+    "image": "pullable://kept:5000/a@sha256:1"}})");
+  Redactor redactor;
+  redactor.clean(object);
+  redactor.clean_texts(object);
+  EXPECT_FALSE(object.dump().contains("hidden")) << object;
+  for (const char* key : {"yaml", "block", "properties", "slash", "at", "curl", "header", "signed", "image"})
+    EXPECT_TRUE(object["annotations"][key].dump().contains("kept")) << key;
+}
+
 json demo_cluster() {
   return plan::as_applied(json::parse(R"({"apiVersion": "penstock.dev/v1alpha1", "kind": "KafkaCluster",
     "metadata": {"name": "demo", "namespace": "kafka"}, "spec": {"replicas": 3, "storage": {"size": "1Gi"}}})"),

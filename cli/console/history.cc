@@ -93,7 +93,13 @@ void History::note_brokers(const Look& look) {
     if (was == is_up_.end() && !is_up_.empty()) {
       note(look.at_ms, "busy", fmt::format("Broker {} has joined", id));
     } else if (was == is_up_.end() ? !is_up : was->second != is_up) {
-      note(look.at_ms, is_up ? "good" : "bad", fmt::format("Broker {} is {}", id, is_up ? "up" : "down"));
+      // In a roll it may have started again since the last look, and it was down before that.
+      const auto now = look.readings.find(id);
+      const std::int64_t started_ms =
+          now == look.readings.end() ? 0 : std::llround(now->second.started_s * 1000);
+      const std::int64_t at_ms =
+          !is_up && started_ms > last_.at_ms ? std::min(started_ms, look.at_ms) : look.at_ms;
+      note(at_ms, is_up ? "good" : "bad", fmt::format("Broker {} is {}", id, is_up ? "up" : "down"));
     }
   }
   for (const auto& [id, was_up] : is_up_) {

@@ -121,6 +121,11 @@ Task<Result<base::Bytes>> batch_of(const Call& call) {
     return value.is_string() ? std::optional(base::as_bytes(value.get_ref<const std::string&>()))
                              : std::nullopt;
   };
+  // Anything else would be written as null, which in a compacted topic deletes the key.
+  for (const char* name : {"key", "value"}) {
+    if (!bytes_in(call.values, name) && !value_in(call.values, name).is_null())
+      co_return fail(Errc::kInvalidArgument, fmt::format("{} must be a text or null.", name));
+  }
   for (const Json& header : value_in(call.values, "headers")) {
     const auto key = bytes_in(header, "key");
     if (!key) co_return fail(Errc::kInvalidArgument, "A header needs a key.");

@@ -46,11 +46,10 @@ class Scanner {
     kafka::BatchCursor batches(fetched_.batches);
     while (step_.next < query_.to && step_.bytes < kStepBytesMax && !is_full()) {
       const auto batch = batches.next();
-      if (batch && !*batch) break;
-      const Result<> read = batch ? read_batch(**batch) : base::fail(batch.error());
-      if (read) continue;
-      if (step_.next > query_.from) break;
-      return base::fail(read.error().context(fmt::format("the batch with offset {}", step_.next)));
+      if (!batch && step_.next == query_.from)
+        return base::fail(batch.error().context(fmt::format("the batch with offset {}", step_.next)));
+      if (!batch || !*batch) break;
+      if (const Result<> read = read_batch(**batch); !read) pass_over(**batch, read.error());
     }
     step_.next = std::min(step_.next, query_.to);
     return std::move(step_);
@@ -82,16 +81,33 @@ class Scanner {
     return {};
   }
 
+  // Anybody who may produce can write a batch that is too large here; what lies behind it is still to be
+  // seen.
+  void pass_over(const kafka::RecordBatchView& batch, const base::Error& why) {
+    const std::int64_t first = std::max(step_.next, batch.base_offset().value());
+    const std::int64_t last = batch.last_offset().value();
+    step_.next = std::max(step_.next, std::min(last, query_.to - 1) + 1);
+    step_.bytes += kStepBytesMax;  // It may have cost as much.
+    if (first >= query_.to) return;
+    const std::string which = first >= last ? "" : fmt::format("offsets {} to {}: ", first, last);
+    keep({.offset = first, .timestamp = batch.max_timestamp(), .flaw = which + why.what()});
+  }
+
   void look_at(const kafka::RecordBatchView& batch, const kafka::Record& record) {
     ++step_.looked;
     step_.bytes += record.size_bytes;
     if (!step_.first_timestamp) step_.first_timestamp = record.timestamp;
     step_.last_timestamp = record.timestamp;
     if (!matches(record)) return;
-    Found& found = step_.records.emplace_back(found_of(record));
+    Found found = found_of(record);
     if (batch.is_transactional() && found.offset >= fetched_.last_stable) found.transaction = "pending";
     if (batch.is_transactional() && aborting_.contains(batch.producer_id().value()))
       found.transaction = "aborted";
+    keep(std::move(found));
+  }
+
+  void keep(Found found) {
+    step_.records.push_back(std::move(found));
     if (step_.records.size() <= query_.limit) return;
     step_.records.pop_front();
     ++step_.dropped;
@@ -168,6 +184,7 @@ Json json_of(const Step& step, std::int32_t partition) {
                 {"value", json_of(found.value)}, {"headerCount", found.header_count},
                 {"isCut", found.is_cut}};
     if (found.transaction != nullptr) one["transaction"] = found.transaction;
+    if (!found.flaw.empty()) one["flaw"] = found.flaw;
     Json& headers = one["headers"] = Json::array();
     for (const auto& [key, value] : found.headers)
       headers.push_back({{"key", key}, {"value", json_of(value)}});

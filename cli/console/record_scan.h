@@ -51,6 +51,7 @@ struct Found {
   const char* transaction =
       nullptr;  // "aborted"; "pending" while readers of committed records wait before it.
   bool is_cut = false;
+  std::string flaw{};  // When this stands for a batch that cannot be read, and so may match: why.
 };
 
 struct Step {
@@ -60,8 +61,8 @@ struct Step {
   std::optional<std::int64_t> first_timestamp{}, last_timestamp{};  // Of all that it has looked at.
 };
 
-// ERRORS: kCorrupt, kUnsupported, kLimitExceeded, naming the offset, when the first batch cannot be read. A
-// later one ends the step.
+// ERRORS: kCorrupt, kUnsupported, naming the offset, when not even the header of the first batch can be read.
+// A later one ends the step.
 base::Result<Step> scan_records(Fetched fetched, const RecordQuery& query);
 
 // A field is {size, cut} with `text`, or with `base64` when it is not UTF-8 or has control characters.

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "cli/console/calls.h"
 #include "cli/console/front_door.h"
+#include "cli/console/shared_calls.h"
 #include "cli/interrupt.h"
 #include "cli/output.h"
 
@@ -35,15 +36,16 @@ constexpr struct {
   std::string_view name;
   Answer (*answer)(const Call&);
   bool writes = false;
+  bool is_of_all = false;  // It reads all topics, groups or transactions.
 } kCalls[] = {
-    {"cluster", cluster_call},
+    {.name = "cluster", .answer = cluster_call, .is_of_all = true},
     {"pulse", pulse_call},
     {"findings", findings_call},
     {"configs", configs_call},
-    {"groups", groups_call},
+    {.name = "groups", .answer = groups_call, .is_of_all = true},
     {"group", group_call},
-    {"transactions", transactions_call},
-    {"topics", topics_call},
+    {.name = "transactions", .answer = transactions_call, .is_of_all = true},
+    {.name = "topics", .answer = topics_call, .is_of_all = true},
     {"topic-sizes", topic_sizes_call},
     {"topic", topic_call},
     {"offsets", offsets_call},
@@ -84,6 +86,11 @@ net::HttpReply reply(int status, const Json& json) {
   return guarded(status, "application/json", view::text_of(json));
 }
 net::HttpReply refusal(int status, const std::string& why) { return reply(status, {{"error", why}}); }
+
+Task<net::HttpReply> reply_with(Answer answer) {
+  const Result<Json> json = co_await std::move(answer);
+  co_return json ? reply(200, *json) : refusal(status_of(json.error().code()), json.error().what());
+}
 
 class Server {
  public:
@@ -156,8 +163,9 @@ class Server {
         co_return refusal(403, "This console is read-only; --access read-write changes that.");
       const bool may_describe = co_await session->may_describe(reactor_.now());
       const Call call{reactor_, random_, *session, session->admin, watcher_, values, may_describe};
-      const Result<Json> json = co_await known.answer(call);
-      co_return json ? reply(200, *json) : refusal(status_of(json.error().code()), json.error().what());
+      auto work = reply_with(known.answer(call));
+      if (known.is_of_all) work = shared_.answer({session.get(), name}, request.body, std::move(work));
+      co_return co_await std::move(work);
     }
     co_return refusal(404, "There is no such call.");
   }
@@ -181,6 +189,7 @@ class Server {
   }
 
   aio::AsioReactor& reactor_;
+  SharedCalls shared_{reactor_};
   const Settings& settings_;
   base::SystemRandom random_;
   aio::AsioTransport sockets_;

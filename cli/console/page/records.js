@@ -23,6 +23,7 @@ function details(record) {
 }
 
 function row(record, onopen) {
+  if (record.flaw) return h('p.notice.warn', `Cannot be shown, at ${record.partition} · ${record.offset}: ${record.flaw}`);
   const body = h('.opened');
   const ontoggle = async ({target}) => {
     if (!target.open || body.hasChildNodes()) return;

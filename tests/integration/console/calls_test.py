@@ -92,6 +92,7 @@ class CallsTest(unittest.TestCase):
         self.assertEqual(self.call("login", user="admin", password="x" * 70000)[0], 413)
         self.assertEqual(self.call("produce", token, topic="secret", headers=[{}] * 5000)[0], 413)
         self.assertEqual(self.call("produce", token, topic="secret", value='",' * 50000)[0], 200)
+        self.assertEqual(self.call("produce", token, topic="secret", key="k", value={"a": 1})[0], 400, "it is no tombstone")
         good = {"topic": "secret", "name": "secret", "id": "spies", "names": ["secret"], "timestamp": 0, "text": "a", "headers": [], **FIRST}
         for call in ("topic", "topic-sizes", "configs", "group", "offsets", "records", "produce"):
             for key in good:

@@ -75,6 +75,15 @@ TEST(ConsoleHistory, AFailoverIsToldOnceAndNothingGrows) {
   EXPECT_EQ(history.samples().size(), 451u);
 }
 
+TEST(ConsoleHistory, ABrokerIsDownBeforeItStartsAgain) {
+  History history;
+  history.add({.at_ms = 2000, .is_up = {{1, true}}, .readings = {{1, {.started_s = 1}}}});
+  history.add({.at_ms = 4000, .is_up = {{1, false}}, .readings = {{1, {.started_s = 3}}}});
+  ASSERT_EQ(history.events().size(), 2u);
+  EXPECT_EQ(history.events()[0].text, "Broker 1 is down");
+  EXPECT_EQ(history.events()[1].text, "Broker 1 has started again");
+}
+
 TEST(ConsoleHistory, NewTopicsAreNoMoveOfLeaders) {
   History history;
   history.add({.at_ms = 1, .readings = {{1, {.leaders = 0}}, {2, {.leaders = 0}}}});
@@ -150,13 +159,21 @@ TEST_F(ConsoleScan, CutsBetweenCharactersAndTellsBytesFromText) {
   EXPECT_EQ(records[1]["value"]["base64"].get<std::string>(), "//4=");
 }
 
-TEST_F(ConsoleScan, ABatchThatCannotBeReadIsNamedAfterThoseBeforeIt) {
+TEST_F(ConsoleScan, ABatchThatCannotBeReadIsNamedAndPassed) {
   append({"good"});
   const std::size_t second = log_.size();
-  append({"bad"});
+  append({"bad", "worse"});
+  const std::size_t third = log_.size();
+  append({"behind"});
   log_[second + kafka::kBatchHeaderBytes] ^= 0xff;
-  EXPECT_EQ(shown(*scan_records({log_}, {.to = 2, .limit = 2})), "good -> 1");
-  EXPECT_TRUE(scan_records({log_}, {.from = 1, .to = 2}).error().what().contains("offset 1"));
+  const Step step = *scan_records({log_}, {.to = 4, .text = "o", .limit = 9});
+  ASSERT_EQ(step.records.size(), 2u);
+  EXPECT_TRUE(step.records[1].flaw.starts_with("offsets 1 to 2: ")) << step.records[1].flaw;
+  EXPECT_EQ(step.next, 3);
+  EXPECT_EQ(scan_records({base::ByteSpan(log_).subspan(second)}, {.from = 1, .to = 2})->next, 2);
+  log_[third + kafka::kBatchMagicAt] = 9;
+  const auto unknown = scan_records({base::ByteSpan(log_).subspan(third)}, {.from = 3, .to = 4});
+  EXPECT_TRUE(unknown.error().what().contains("offset 3"));
 }
 
 }  // namespace

@@ -10,6 +10,7 @@ pictures are kept. Needs `apt-get install chromium kcat`, and Node 20 with npm.
 import argparse
 import contextlib
 import filecmp
+import gzip
 import json
 import pathlib
 import random
@@ -68,10 +69,15 @@ def keep_writing(stack, bootstrap):
 def fill(stack, cluster):
     first = cluster.nodes[1]
     create_topics(first, ["orders", "payments", "shipments"], 6, 3)
-    create_topics(first, ["odd", "haystack", "empty", "ledger"], 1, 3)
+    create_topics(first, ["odd", "haystack", "empty", "ledger", "hostile"], 1, 3)
     produce(first, "orders", "".join(map(order, range(2000))), "-K|", "-H", "source=shop")
     produce(first, "haystack", "".join(f"{'a Needle' if number == 7 else 'hay'} {number}\n" for number in range(600000)), "-z", "zstd")
     produce(first, "odd", f"{HTML}|{json.dumps({HTML: HTML, 'id': 9007199254740993})}\nlong|{'x' * 9000}END\nbytes|\x01\x02\n", "-K|", "-H", f"{HTML[:9]}={HTML}")
+    leader = cluster.nodes[tell(first, "Metadata", 4, Topics=[{"Name": "hostile"}])["Topics"][0]["Partitions"][0]["LeaderId"]]
+    with kafka_wire.Connection(leader.port) as connection:
+        for key, value in ((b"before", b'{"__proto__": {"a": 1}}'), (b"large", bytes(40 << 20)), (b"deep", b"[" * 100000 + b"]" * 100000)):
+            records = gzip.compress(kafka_wire.record(key=key, value=value), 6)
+            connection.ask(kafka_wire.produce(kafka_wire.batch(records, attributes=1), "hostile"))
     commit(first, "audit", "orders", dict.fromkeys(range(6), 5))
     commit(first, HTML, "odd", {0: 1})
     for client in ("billing-1", HTML):

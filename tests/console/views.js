@@ -35,6 +35,12 @@ async function oddRecords({page, see, go, check}) {
   await page.locator('.tree .string', {hasText: HTML}).waitFor();
   await page.locator('.tree .digits', {hasText: '9007199254740993'}).waitFor();
   await check('odd');
+  await go('topics/hostile');
+  await see(/^Cannot be shown, at 0 · 1: decompresses/);
+  for (const key of ['before', 'deep']) await page.locator('.record > summary', {hasText: key}).press('Enter');
+  await page.locator('.tree .key', {hasText: '__proto__'}).waitFor();
+  await page.locator('.opened', {hasText: /\]{100}|1 item/}).waitFor();
+  await check('hostile');
   await go('topics/empty');
   await see('No records yet.');
   await page.getByRole('button', {name: 'Produce'}).click();

@@ -27,6 +27,8 @@ endif()
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual
                     -Wno-unused-parameter -Wno-missing-field-initializers -Werror
                     -fno-omit-frame-pointer -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
+# So that the linker can leave out what a program does not call.
+add_compile_options(-ffunction-sections -fdata-sections)
 add_compile_definitions(BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_DISABLE_BOOST_COROUTINE)
 
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")

@@ -1,9 +1,9 @@
 // What an API handler is. One file per API, named after it: broker/handlers/list_offsets.cc defines
 //
-//   extern const Handler list_offsets_handler = make_handler<ListOffsetsRequest, ListOffsetsResponse,
-//   handle>();
+//   extern const Handler list_offsets_handler =
+//       make_handler<ListOffsetsRequest, ListOffsetsResponse, handle_list_offsets>();
 //
-// where `handle` is `aio::Task<ListOffsetsResponse> handle(RequestContext&, ListOffsetsRequest)`. CMake finds
+// with `aio::Task<ListOffsetsResponse> handle_list_offsets(RequestContext&, ListOffsetsRequest)`. CMake finds
 // the file by its name and puts the handler into the table (handler_table.h); ApiVersions is computed from
 // it. An API that differs between the listeners of brokers and of controllers has a second file,
 // controller_NAME.cc.

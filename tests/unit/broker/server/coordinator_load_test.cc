@@ -11,6 +11,7 @@ namespace penstock::server::coordinator_load_test {
 namespace {
 
 using namespace replication::testing;
+using replication::testing::key_of;
 
 constexpr int kBatches = 60;
 constexpr int kCommits = 1'000;  // In each.

@@ -29,14 +29,14 @@ class MetadataDirectory : public ::testing::Test {
   }
 
   base::SeededRandom random_{1};
-  testing::SimDisk disk_;
+  penstock::testing::SimDisk disk_;
 };
 
 TEST_F(MetadataDirectory, MayBeTheOneOfTheLogsOrOneOfItsOwn) {
   EXPECT_EQ(refusal(), "");  // Nothing is formatted: that is said elsewhere.
   format({"/data", "/meta"});
   EXPECT_EQ(refusal(), "");
-  disk_ = testing::SimDisk();
+  disk_ = penstock::testing::SimDisk();
   format({"/data"});
   EXPECT_EQ(refusal("/data"), "");
 }

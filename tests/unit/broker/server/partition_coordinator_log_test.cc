@@ -7,6 +7,7 @@ namespace {
 
 using kafka::Offset;
 using namespace replication::testing;
+using replication::testing::key_of;
 
 // A partition that needs two replicas in sync, of which the second is driven by hand.
 class PartitionCoordinatorLogTest : public ::testing::Test {

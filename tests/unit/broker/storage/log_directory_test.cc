@@ -338,7 +338,7 @@ TEST(LogDirectory, ALogThatIsNobodysMakesTheStopBeforeItUnclean) {
 }
 
 TEST(LogDirectory, IsLockedAndMustBeFormatted) {
-  ::testing::TempDir root;
+  penstock::testing::TempDir root;
   base::PosixDisk disk;
   EXPECT_EQ(LogDirectory::open(disk, root.path()).error().code(), base::Errc::kNotFound);
   ASSERT_TRUE(write_meta_properties(disk, root.path(), kMeta, 0));

@@ -133,7 +133,7 @@ TEST_F(LogFilesTest, ALeaderEpochIsWrittenWithItsRecords) {
 }
 
 TEST_F(LogFilesTest, TakesLittleMoreRoomOnTheDiskThanItHoldsAndNoneOnceItIsClosed) {
-  ::testing::TempDir directory;
+  penstock::testing::TempDir directory;
   base::PosixDisk posix;
   LogOptions o = options();
   o.disk = &posix;

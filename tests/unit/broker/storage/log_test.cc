@@ -318,7 +318,7 @@ TEST_F(LogTest, StartsAgainElsewhere) {
 }
 
 TEST_F(LogTest, FileRangesComeWithALeaseThatOutlivesTheSegment) {
-  ::testing::TempDir directory;
+  penstock::testing::TempDir directory;
   base::PosixDisk posix;
   LogOptions o = options();
   o.disk = &posix;
@@ -343,7 +343,7 @@ TEST_F(LogTest, FileRangesComeWithALeaseThatOutlivesTheSegment) {
 }
 
 TEST_F(LogTest, WhatIsNotInMemoryIsReadThroughAViewAndIsThereForTheNextReader) {
-  ::testing::TempDir directory;
+  penstock::testing::TempDir directory;
   base::PosixDisk posix;
   LogOptions o = options();
   o.disk = &posix;

@@ -48,7 +48,7 @@ TEST(SegmentConfigs, JitterIsAnotherForEachSegmentAndLog) {
 
 TEST(SegmentConfigs, PreallocateTakesTheWholeSegmentsRoomAtOnce) {
   constexpr std::int64_t kSegmentBytes = 8 << 20;
-  ::testing::TempDir directory;
+  penstock::testing::TempDir directory;
   base::PosixDisk disk;
   for (const bool is_preallocated : {false, true}) {
     LogOptions options;

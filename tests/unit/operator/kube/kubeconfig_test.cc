@@ -87,7 +87,7 @@ TEST(Kubeconfig, ReadsTheCurrentContext) {
 }
 
 TEST(Kubeconfig, FindsFilesNextToItself) {
-  const ::testing::TempDir directory;
+  const penstock::testing::TempDir directory;
   const Identity me = make_identity();
   write(directory.path() + "/ca.crt", me.certificate);
   write(directory.path() + "/me.crt", me.certificate);
@@ -154,7 +154,7 @@ TEST(Kubeconfig, RefusesByNameWhatItCannotHonour) {
 }
 
 TEST(InClusterCredentials, ComeFromThePodsServiceAccount) {
-  const ::testing::TempDir directory;
+  const penstock::testing::TempDir directory;
   ::unsetenv("KUBERNETES_SERVICE_HOST");
   ::unsetenv("KUBERNETES_SERVICE_PORT");
   EXPECT_EQ(in_cluster_credentials(directory.path()).error().code(), Errc::kNotFound);

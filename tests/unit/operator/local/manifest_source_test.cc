@@ -63,7 +63,7 @@ TEST_F(ManifestSourceTest, WhatIsWrongIsInTheApiAsLongAsItIs) {
 }
 
 TEST_F(ManifestSourceTest, AFolderThatCannotBeReadAsAWholeIsAProblem) {
-  const ::testing::TempDir dir;
+  const penstock::testing::TempDir dir;
   const std::filesystem::path path = std::filesystem::path(dir.path()) / "manifests";
   const auto look = [&path](const std::string& before) {
     return ManifestSource::look_at(path.string(), before);

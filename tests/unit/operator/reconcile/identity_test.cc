@@ -7,6 +7,7 @@
 namespace penstock::reconcile::identity_test {
 namespace {
 
+using namespace pools;
 std::string identity(const World& world, const char* field) {
   const Json live = world.kube.find(kube::kConfigMapKind, "kafka", "demo-identity");
   return kube::text_at(live, std::string("/data/") + field);

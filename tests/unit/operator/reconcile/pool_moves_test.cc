@@ -9,6 +9,7 @@
 namespace penstock::reconcile::pool_moves_test {
 namespace {
 
+using namespace pools;
 // A partition would lose replicas to brokers that are only late.
 TEST(Pools, NothingIsMovedWithFewerReplicasBecauseNewBrokersDoNotServeYet) {
   World world;

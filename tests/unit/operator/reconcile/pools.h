@@ -11,7 +11,7 @@
 
 #include "tests/unit/operator/reconcile/world.h"
 
-namespace penstock::reconcile {
+namespace penstock::reconcile::pools {
 
 using Ids = std::vector<std::int32_t>;
 
@@ -100,4 +100,4 @@ inline void begin_apart(World& world) {
   run(world);
 }
 
-}  // namespace penstock::reconcile
+}  // namespace penstock::reconcile::pools

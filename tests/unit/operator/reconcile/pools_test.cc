@@ -9,6 +9,7 @@
 namespace penstock::reconcile::pools_test {
 namespace {
 
+using namespace pools;
 TEST(Pools, AClusterMayHaveItsControllersApart) {
   World world;
   begin_apart(world);

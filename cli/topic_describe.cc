@@ -114,7 +114,7 @@ Task<Result<>> collect_configs(AdminClient& admin, Cluster& cluster) {
     const std::string name = result.resource_name;
     cluster.configs[name] = std::move(result);
   }
-  for (const Described& topic : cluster.topics) {
+  for (const DescribedTopic& topic : cluster.topics) {
     if (!cluster.configs.contains(*topic.name))
       co_return fail(Errc::kCorrupt, "The broker says nothing of the configs of topic " + *topic.name);
   }

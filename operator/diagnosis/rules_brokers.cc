@@ -71,10 +71,16 @@ void tell_down(Case& found, std::int32_t id, const BrokerFacts& broker) {
   if (const auto* pod = found.now.pod(id)) {
     finding.remedies = {{"see why it ended", found.kubectl("logs --previous " + shell_word(pod->name))},
                         {"or why it does not start", found.kubectl("describe pod " + shell_word(pod->name))}};
+    // One that has never run, for want of a node or an image, has no log.
+    if (!pod->state.empty() && !pod->state.contains("last ended"))
+      finding.remedies = {{"see why it does not start", finding.remedies.back().command}};
     return;
   }
   finding.remedies = {{"start it on its machine; the end of its log says why it ended",
                        "penstock-broker --config server.properties"}};
+  if (broker.contact.address.contains(".svc:"))
+    finding.remedies = {{"it is a pod: where you have a kubeconfig, see why it does not run",
+                         "kubectl get pods -A -l penstock.dev/cluster"}};
   if (broker.is_fenced && !found.now.topics.empty() && !has_replicas(found.now, id)) {
     finding.remedies.push_back({"if it is gone for good (it has no replicas)",
                                 found.ask(fmt::format("kafka-cluster.sh unregister --id {}", id))});

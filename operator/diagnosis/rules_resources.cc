@@ -33,9 +33,10 @@ void check_resources(Case& found) {
     Finding& finding =
         found.add("ResourceRefused", Severity::kWarning, subject, subject + " cannot be as it asks");
     finding.evidence = {problem.words};
+    // With its group: Strimzi has kinds of the same names, and kubectl would take those.
     finding.remedies = {{"put it right, in its manifest or here",
-                         fmt::format("kubectl{} -n {} edit {} {}", found.kubeconfig(), shell_word(problem.ns),
-                                     problem.kind, shell_word(problem.name))}};
+                         fmt::format("kubectl{} -n {} edit {}s.penstock.dev {}", found.kubeconfig(),
+                                     shell_word(problem.ns), problem.kind, shell_word(problem.name))}};
   }
   if (resource.unseen_generation != 0 && found.before.resource &&
       found.before.resource->unseen_generation == resource.unseen_generation) {

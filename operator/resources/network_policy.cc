@@ -74,9 +74,11 @@ Json build_network_policy(const KafkaCluster& cluster, const BuildOptions& optio
 Json build_listener_policy(const KafkaCluster& cluster, const ClusterIdentity& identity,
                            const BuildOptions& options, bool has_keyless_pods, const Json& kept) {
   const Json nodes = Json::array({Json{{"podSelector", nodes_of(cluster)}}});
+  Json readers = collectors();
+  readers.push_back(nodes[0]);  // People run the doctor in the brokers' pods.
   Json ingress = Json::array({open(kControllerPort, nodes), for_operator(kReplicationPort, nodes, options),
                               for_operator(kAdminPort, nodes, options),
-                              for_operator(kMonitorPort, collectors(), options)});
+                              for_operator(kMonitorPort, std::move(readers), options)});
   if (has_keyless_pods) ingress.push_back(for_operator(kAdminPort, collectors(), options));
   const Json own_namespace = Json::array({Json{{"podSelector", Json::object()}}});
   // Who has not written the plain listener down keeps it as it was when the cluster was made.

@@ -101,6 +101,21 @@ TEST_F(Diagnose, BlamesPodsThatDoNotRunWhenNobodyAnswers) {
   EXPECT_EQ(look(), (Reasons{"VolumeLost", "BrokerDown", "Unreachable"}));
 }
 
+TEST_F(Diagnose, GivesRemediesThatWorkOnKubernetes) {
+  facts.brokers[2] = {.is_fenced = true,
+                      .contact = {"demo-2.demo-brokers.kafka.svc:9092", Contact::kUnreached, "no such name"}};
+  ASSERT_EQ(look_twice().at(0), "BrokerDown");
+  EXPECT_TRUE(report.findings[0].remedies.at(0).command.starts_with("kubectl get pods"));
+  facts.resource = {.ns = "kafka", .problems = {{"kafkatopic", "a", "b", ""}}};
+  facts.resource->pods[2] = {.name = "demo-2", .is_ready = false};
+  facts.resource->pods[2].state = ": 0/1 nodes are available";
+  look_twice();
+  const std::string text = report_text(report);
+  EXPECT_TRUE(text.contains("kubectl -n kafka describe pod demo-2"));
+  EXPECT_FALSE(text.contains("logs --previous"));
+  EXPECT_TRUE(text.contains("kubectl -n a edit kafkatopics.penstock.dev b"));
+}
+
 TEST_F(Diagnose, TakesALargeDiskThatOthersFillForNoTrouble) {
   facts.brokers[2].disks = {{.total_bytes = 1LL << 40, .free_bytes = 1LL << 35, .log_bytes = 1 << 20}};
   EXPECT_EQ(look(), Reasons{});

@@ -46,6 +46,14 @@ TEST(NetworkPolicy, ClosesTwoPortsAndNothingElse) {
   EXPECT_FALSE(rules_for(resources::build_network_policy(*cluster, {}), 9644)[1].contains("from"));
 }
 
+TEST(NetworkPolicy, TheDoctorInABrokersPodReadsTheOthersMetrics) {
+  const auto cluster = resources::KafkaCluster::parse(Json::parse(
+      R"({"kind":"KafkaCluster","metadata":{"name":"demo","namespace":"kafka"},"spec":{"storage":{"size":"1Gi"}}})"));
+  ASSERT_TRUE(cluster);
+  const Json policy = resources::build_listener_policy(*cluster, {}, {"image", {}, "system"}, false, Json());
+  EXPECT_TRUE(rules_for(policy, 9404).at(0)["from"].dump().contains(policy["spec"]["podSelector"].dump()));
+}
+
 TEST(NetworkPolicy, NewClustersHaveOneUntilTheySayNone) {
   World world;
   world.add_cluster(kCluster);

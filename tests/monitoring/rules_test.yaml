@@ -68,6 +68,21 @@ tests:
   promql_expr_test:
   - {eval_time: 5m, expr: &NodeDown 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockNodeDown",alertstate="firing"})'}
   - {eval_time: 6m, expr: *NodeDown, exp_samples: [{labels: '{namespace="n",penstock_cluster="a",pod="a-0"}', value: 1}]}
+- name: PenstockNodeDown for a pod without a node, which is no target; once for one that is; not for one that is scaled away, nor for another Kafka
+  interval: 1m
+  input_series:
+  - {series: 'up{namespace="n",penstock_cluster="a",pod="a-2"}', values: 1 stale}
+  - {series: 'kafka_controller_kafkacontroller_fencedbrokercount{namespace="n",penstock_cluster="a",pod="a-0"}', values: 0 1x9}
+  - {series: 'up{namespace="n",penstock_cluster="b",pod="b-2"}', values: 1 0x9}
+  - {series: 'kafka_controller_kafkacontroller_fencedbrokercount{namespace="n",penstock_cluster="b",pod="b-0"}', values: 0 1x9}
+  - {series: 'up{namespace="n",penstock_cluster="c",pod="c-3"}', values: 1 stale}
+  - {series: 'kafka_controller_kafkacontroller_fencedbrokercount{namespace="n",penstock_cluster="c",pod="c-0"}', values: 0 1 0x9}
+  - {series: 'kafka_controller_kafkacontroller_fencedbrokercount{namespace="n",pod="strimzi-0"}', values: 1x9}
+  promql_expr_test:
+  - {eval_time: 5m, expr: *NodeDown}
+  - eval_time: 6m
+    expr: *NodeDown
+    exp_samples: [{labels: '{namespace="n",penstock_cluster="a"}', value: 1}, {labels: '{namespace="n",penstock_cluster="b",pod="b-2"}', value: 1}]
 - name: PenstockNodeRestarting; not for two rolls
   interval: 1m
   input_series:

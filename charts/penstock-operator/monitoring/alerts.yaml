@@ -56,11 +56,15 @@ groups:
 - name: penstock.nodes
   rules:
   - alert: PenstockNodeDown
-    expr: max by (namespace, penstock_cluster, pod) (up{penstock_cluster!=""}) == 0
+    # A pod that has no node is no target and has no `up`, but the controller misses it.
+    expr: |
+      max by (namespace, penstock_cluster, pod) (up{penstock_cluster!=""}) == 0
+        or on (namespace, penstock_cluster)
+      sum by (namespace, penstock_cluster) (kafka_controller_kafkacontroller_fencedbrokercount{penstock_cluster!=""}) > 0
     for: 5m
     labels: {severity: warning}
     annotations:
-      summary: "{{ $labels.namespace }}/{{ $labels.pod }} does not answer Prometheus."
+      summary: "{{ if $labels.pod }}{{ $labels.namespace }}/{{ $labels.pod }} does not answer Prometheus.{{ else }}A broker of {{ $labels.namespace }}/{{ $labels.penstock_cluster }} is out of service.{{ end }}"
       runbook: docs/runbooks/node-down.md
   - alert: PenstockNodeRestarting
     expr: max by (namespace, penstock_cluster, pod) (changes(process_start_time_seconds{penstock_cluster!=""}[30m])) > 3

@@ -30,6 +30,8 @@ class MonitoringTest(unittest.TestCase):
                 self.assertIn(f"Severity: {severity}.", text)
                 self.assertIn("```sh", text)
                 self.assertIn(f"[{name}]({page.rpartition('/')[2]}) | {severity} |", (ROOT / "docs/runbooks/README.md").read_text())
+                # Beside Strimzi, kubectl takes the bare name for Strimzi's kind.
+                self.assertNotRegex((ROOT / page).read_text(), r"kubectl .*kafka(topic|user)s?[ /]")
                 self.assertIn(f'alertname="{name}"', (HERE / "rules_test.yaml").read_text())
                 self.assertRegex(causes, rf'def {name.removeprefix("Penstock").lower()}\(|wait_firing\("{name.lower()}"')
 

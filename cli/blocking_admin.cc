@@ -5,12 +5,12 @@
 #include <thread>
 
 #include "base/aio/asio_reactor.h"
-#include "base/aio/asio_transport.h"
 #include "base/clock.h"
 #include "base/random.h"
 #include "cli/rdkafka_handle.h"
 #include "cli/tool_rules.h"
 #include "cli/topic_admin.h"
+#include "cli/tunnel/detour.h"
 #include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"
 
@@ -26,7 +26,7 @@ struct BlockingAdmin::Parts {
   base::SystemRandom random{};
   aio::BlockingPool pool{1};
   aio::AsioReactor reactor{clock, pool};
-  aio::AsioTransport sockets{reactor};
+  DetourSockets sockets{reactor};
   kafka::SecureTransport transport{reactor, sockets, random,
                                    [this](const std::string&) { return options.security; }};
   kafka::AdminClient client{reactor, transport, random, options};

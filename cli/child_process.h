@@ -1,11 +1,12 @@
-// A program that runs beside a command and ends with it, even if the command is killed. Its standard output
-// is dropped, its errors are shown.
+// A program that runs beside a command and ends with it, even if the command is killed. Ctrl-C does not
+// reach it, so that the command can still use it to end well. Its standard output is dropped.
 //
 // Threads: the one that started it; start() may be called while others run.
 #pragma once
 
 #include <sys/types.h>
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -15,7 +16,9 @@ namespace penstock::cli {
 
 class ChildProcess {
  public:
-  // `arguments[0]` is looked for on the PATH; a program that is not there ends with status 127.
+  static constexpr int kNotThere = 127;
+
+  // `arguments[0]` is looked for on the PATH; a program that is not there ends with kNotThere.
   // ERRORS: that of fork().
   static base::Result<ChildProcess> start(const std::vector<std::string>& arguments);
 
@@ -23,19 +26,28 @@ class ChildProcess {
   ChildProcess& operator=(ChildProcess&& other) noexcept;
   ChildProcess(const ChildProcess&) = delete;
   ChildProcess& operator=(const ChildProcess&) = delete;
-  // Ends it (SIGTERM) and waits.
+  // Kills it and waits.
   ~ChildProcess();
 
   bool is_running();
   // Once it has ended.
   int exit_status() const { return exit_status_; }
+  // The last line of the first 4 KiB of its errors.
+  std::string last_words() const;
 
  private:
-  explicit ChildProcess(pid_t pid) : pid_(pid) {}
+  ChildProcess(pid_t pid, int errors) : pid_(pid), errors_(errors) {}
   void end();
 
   pid_t pid_ = 0;  // 0: it has ended.
   int exit_status_ = 0;
+  int errors_ = -1;  // A file in memory that cannot grow.
 };
+
+// Runs a program to its end, with more variables, and gives what it has printed; its errors are shown.
+// ERRORS: kNotFound; kLimitExceeded above 4 MiB; kUnavailable when it fails.
+base::Result<std::string> output_of(const std::vector<std::string>& arguments,
+                                    const std::map<std::string, std::string>& variables = {},
+                                    bool has_input = false);
 
 }  // namespace penstock::cli

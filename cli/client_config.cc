@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "cli/tunnel/detour.h"
+
 namespace penstock::cli {
 
 using base::Errc;
@@ -26,6 +28,7 @@ Result<std::string> read_file(const std::string& path) {
 }
 
 Result<std::vector<kafka::Endpoint>> bootstrap_of(const Options& options, const Properties& properties) {
+  if (const auto tunnel = detour_bootstrap()) return kafka::parse_endpoints(*tunnel);
   const char* of_machine = std::getenv(kBootstrapVariable);
   std::string text(of_machine == nullptr ? kDefaultBootstrap : std::string_view(of_machine));
   if (const auto found = properties.find("bootstrap.servers"); found != properties.end())

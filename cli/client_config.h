@@ -1,6 +1,6 @@
 // Where the brokers are, and how to talk to them: --bootstrap-server, --command-config and their older names.
 //
-// Threads: pure functions.
+// Threads: any.
 #pragma once
 
 #include <string>
@@ -18,9 +18,9 @@ inline constexpr std::string_view kDefaultBootstrap = "localhost:9092";
 // In a broker's pod it names the cluster.
 inline constexpr const char* kBootstrapVariable = "PENSTOCK_BOOTSTRAP_SERVERS";
 
-// From --bootstrap-server or --broker-list, else bootstrap.servers of the properties, else
-// PENSTOCK_BOOTSTRAP_SERVERS of the environment, else localhost:9092.
-// ERRORS: kInvalidArgument.
+// That of a tunnel, while there is one. Else from --bootstrap-server or --broker-list, else bootstrap.servers
+// of the properties, else PENSTOCK_BOOTSTRAP_SERVERS of the environment, else localhost:9092. ERRORS:
+// kInvalidArgument.
 base::Result<std::vector<kafka::Endpoint>> bootstrap_of(const Options& options,
                                                         const base::Properties& properties);
 // The same as one string, for librdkafka.

@@ -6,6 +6,7 @@
 
 #include "cli/command.h"
 #include "cli/output.h"
+#include "cli/tunnel/tunnel.h"
 #include "cli/verbs/names.h"
 #include "cli/words.h"
 
@@ -18,6 +19,7 @@ using Words = std::span<const std::string>;
 // Those that say where the names are.
 constexpr OptionSpec kWhereOptions[] = {{"bootstrap-server", "X", ""},
                                         {"command-config", "X", ""},
+                                        {"kafka", "X", ""},
                                         {"kubeconfig", "X", ""},
                                         {"namespace", "X", "", 'n'}};
 
@@ -111,12 +113,13 @@ class Completer {
 };
 
 void offer_of(const Command& command, bool has_verbs, Words args, bool is_option, Completer& completer) {
-  if (!has_verbs) return completer.offer_behind(command.options, command.arguments, args);
+  if (!has_verbs)
+    return completer.offer_behind(with_tunnel_options(command.options), command.arguments, args);
   const std::size_t place = place_of_verb(command, args);
   if (place < args.size()) {
     const auto verb = std::ranges::find(command.verbs, args[place], &Verb::name);
     if (verb != command.verbs.end())
-      completer.offer_behind(verb->options, verb->arguments, args.subspan(place + 1));
+      completer.offer_behind(with_tunnel_options(verb->options), verb->arguments, args.subspan(place + 1));
     return;
   }
   const OptionSpec* last = args.empty() ? nullptr : find_option(command.options, args.back());
@@ -142,7 +145,7 @@ Completions completions_of(std::string_view program, Words words, const NameSour
   };
   Completer completer(before, word, offered);
   if (const Command* tool = find_command(program)) {
-    offer_of(*tool, false, before, false, completer);
+    completer.offer_behind(tool->options, tool->arguments, before);
   } else if (before.empty() || (before.size() == 1 && before[0] == "help")) {
     for (const Command* command : all_commands()) completer.offer(command->name, command->summary);
   } else if (const Command* command = find_command(before[0])) {

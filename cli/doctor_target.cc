@@ -6,6 +6,7 @@
 
 #include "cli/client_config.h"
 #include "cli/status_report.h"
+#include "cli/tunnel/detour.h"
 #include "operator/diagnosis/sources.h"
 #include "operator/diagnosis/words.h"
 #include "operator/resources/desired.h"
@@ -30,7 +31,7 @@ std::vector<const Json*> items_of(const Result<Json>& list) {
 
 }  // namespace
 
-aio::Task<Result<>> DoctorTargets::choose() {
+aio::Task<Result<>> DoctorTargets::choose(const Options& options) {
   Result<Json> clusters = kube_ ? co_await (*kube_)->list(kube::kKafkaClusterKind, {wish_.ns, ""})
                                 : Result<Json>(base::fail(kube_.error()));
   if (!clusters) {
@@ -53,7 +54,17 @@ aio::Task<Result<>> DoctorTargets::choose() {
     co_return base::fail(Errc::kNotFound, "no KafkaCluster is named " + wish_.name + "; " + choice);
   if (known_.size() > 1 && !wish_.is_address_given)
     co_return base::fail(Errc::kInvalidArgument, "name the KafkaCluster; " + choice);
+  if (known_.size() == 1 && !wish_.is_address_given && known_[0].bootstrap.contains(".svc:"))
+    tunnel_ = Tunnel::open(options, known_[0].ns, known_[0].name);
   co_return Result<>();
+}
+
+std::string DoctorTargets::advice() const {
+  if (tunnel_ && (*tunnel_ == nullptr || !(*tunnel_)->is_forwarded())) return {};
+  const std::string file =
+      wish_.kubeconfig.empty() ? "" : " --kubeconfig " + diagnosis::shell_word(wish_.kubeconfig);
+  return "Kafka's tools reach that address from a broker's pod: kubectl" + file + " -n " + known_[0].ns +
+         " exec POD -- COMMAND\n";
 }
 
 aio::Task<examination::Target> DoctorTargets::next(std::string cluster_id) {
@@ -68,6 +79,12 @@ aio::Task<examination::Target> DoctorTargets::next(std::string cluster_id) {
       target.bootstrap.insert(target.bootstrap.begin(), own->begin(), own->end());
       target.address = known->bootstrap;
     }
+  }
+  if (!tunnel_) target.unseen.push_back({"the brokers, by forwarded ports", tunnel_.error().what()});
+  if (tunnel_ && *tunnel_ != nullptr && (*tunnel_)->is_forwarded()) {
+    target.bootstrap = kafka::parse_endpoints(*detour_bootstrap()).value_or(target.bootstrap);
+    // The ports end with this command, so remedies keep the address within Kubernetes.
+    target.is_address_guessed = false;
   }
   if (!wish_.config_file.empty())
     target.connection = " --command-config " + diagnosis::shell_word(wish_.config_file);

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/tunnel/tunnel.h"
 #include "operator/examination/examiner.h"
 #include "operator/kube/client.h"
 
@@ -29,7 +30,10 @@ class DoctorTargets {
       : wish_(std::move(wish)), kube_(std::move(kube)) {}
 
   // ERRORS: the KafkaCluster that is named cannot be read; there are several, and nothing says which.
-  aio::Task<base::Result<>> choose();
+  // For a KafkaCluster without an address it opens a tunnel, and blocks meanwhile.
+  aio::Task<base::Result<>> choose(const Options& options);
+  // What to say of the remedies, whose address is one within Kubernetes; empty when it is one of here.
+  std::string advice() const;
   // With what Kubernetes says now. `cluster_id`: what the last look has found at the address; else empty.
   aio::Task<examination::Target> next(std::string cluster_id);
 
@@ -45,6 +49,7 @@ class DoctorTargets {
   DoctorWish wish_;
   base::Result<kube::KubeClient*> kube_;
   std::vector<Known> known_;
+  base::Result<std::unique_ptr<Tunnel>> tunnel_;
   std::shared_ptr<base::Result<kube::Json>> topics_;
 };
 

@@ -4,6 +4,7 @@
 
 #include "cli/client_config.h"
 #include "cli/session.h"
+#include "cli/tunnel/tunnel.h"
 #include "cli/verbs/answer.h"
 #include "cli/view/asking.h"
 #include "cli/words.h"
@@ -76,23 +77,19 @@ Result<> run_in_kafka(const Options& options, const kube::Json& cluster,
   TRY_ASSIGN(AdminOptions client, admin_options_of(options));
   client.on_retry = {};
   client.call_timeout = base::seconds(15);
-  std::vector<std::vector<kafka::Endpoint>> places = {client.bootstrap};
-  const auto within = kafka::parse_endpoints(kube::text_at(cluster, "/status/bootstrapServers"));
-  // Elsewhere that name may be anybody's, and a login is not for anybody.
-  const bool is_within = std::getenv("KUBERNETES_SERVICE_HOST") != nullptr;
-  if (within && is_within && !options.has("bootstrap-server")) places.push_back(*within);
-  std::string tried;
-  for (const auto& place : places) {
-    client.bootstrap = place;
+  const auto ask = [&]() -> Result<> {
     Result<> done;
     run_with_admin(client, [&](kafka::AdminClient& admin) {
       return keep_outcome(if_it_is(admin, kube::text_at(cluster, "/status/clusterId"), work), done);
     });
     if (done) return {};
-    tried += fmt::format("{}: {}; ", join(place), done.error().what());
-  }
-  return fail(Errc::kUnavailable, fmt::format("{}run {}, or give --bootstrap-server and --command-config",
-                                              tried, command_line("port-forward " + kube::name_of(cluster))));
+    return fail(Errc::kUnavailable, fmt::format("{}: {}", join(client.bootstrap), done.error().what()));
+  };
+  const Result<> at_address = ask();
+  if (at_address || options.has("bootstrap-server")) return at_address;
+  TRY_ASSIGN(const auto tunnel, Tunnel::open(options, kube::namespace_of(cluster), kube::name_of(cluster)));
+  TRY_ASSIGN(client.bootstrap, bootstrap_of(options, {}));
+  return ask();
 }
 
 }  // namespace penstock::cli

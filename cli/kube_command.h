@@ -14,8 +14,7 @@ namespace penstock::cli {
 
 inline constexpr OptionSpec kNamespaceOption = {"namespace", "NS", "By default that of the kubeconfig.", 'n'};
 inline constexpr OptionSpec kKubeconfigOption = {
-    "kubeconfig", "FILE",
-    "Where Kubernetes is [$KUBECONFIG, $PENSTOCK_HOME/kubeconfig, .penstock/kubeconfig]."};
+    "kubeconfig", "FILE", "Where Kubernetes is [$KUBECONFIG, the quickstart's, ~/.kube/config]."};
 
 struct InKube {
   kube::HttpKubeClient& client;
@@ -29,9 +28,9 @@ bool run_in_kube(const Options& options, const std::function<aio::Task<base::Res
 // ERRORS: kNotFound, saying which there are; those of the client.
 aio::Task<base::Result<kube::Json>> find_cluster(InKube kube, std::string name);
 
-// Runs `work` with the Kafka of a KafkaCluster: at --bootstrap-server or its defaults, else at the address
-// that it has within Kubernetes. A Kafka with another cluster id does not count. ERRORS: kUnavailable, saying
-// what was tried and what to do; those of admin_options_of().
+// Runs `work` with the Kafka of a KafkaCluster: at --bootstrap-server; without that at its defaults, else
+// through a tunnel. A Kafka with another cluster id does not count.
+// ERRORS: kUnavailable, saying why; those of admin_options_of().
 base::Result<> run_in_kafka(const Options& options, const kube::Json& cluster,
                             const std::function<aio::Task<>(kafka::AdminClient& admin)>& work);
 

@@ -1,11 +1,14 @@
 #include "cli/rdkafka_handle.h"
 
+#include <netdb.h>
+
 #include <algorithm>
 #include <array>
 
 #include <fmt/format.h>
 
 #include "cli/client_error.h"
+#include "cli/tunnel/detour.h"
 
 namespace penstock::cli {
 
@@ -31,6 +34,17 @@ void on_error(rd_kafka_t*, int, const char* reason, void*) { report_client_error
 // The errors that matter come to on_error(); the log repeats them for every address and retry.
 void on_log(const rd_kafka_t*, int, const char*, const char*) {}
 
+// As getaddrinfo(), and without a node as freeaddrinfo().
+int resolve_by_detour(const char* node, const char* service, const addrinfo* hints, addrinfo** found, void*) {
+  if (node == nullptr) {
+    ::freeaddrinfo(*found);
+    return 0;
+  }
+  const std::optional<int> other = detour_of(node, std::atoi(service));
+  if (!other) return ::getaddrinfo(node, service, hints, found);
+  return *other == 0 ? EAI_AGAIN : ::getaddrinfo("127.0.0.1", std::to_string(*other).c_str(), hints, found);
+}
+
 }  // namespace
 
 void report_client_error(std::string_view text) {
@@ -42,6 +56,7 @@ void report_client_error(std::string_view text) {
 RdKafkaConfig::RdKafkaConfig() : conf_(rd_kafka_conf_new()) {
   rd_kafka_conf_set_error_cb(conf_.get(), on_error);
   rd_kafka_conf_set_log_cb(conf_.get(), on_log);
+  if (detour_bootstrap()) rd_kafka_conf_set_resolve_cb(conf_.get(), resolve_by_detour);
 }
 
 Result<> RdKafkaConfig::set(const std::string& name, const std::string& value) {

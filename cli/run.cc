@@ -7,6 +7,7 @@
 #include "cli/command_list.h"
 #include "cli/completion.h"
 #include "cli/output.h"
+#include "cli/tunnel/tunnel.h"
 #include "cli/words.h"
 
 namespace penstock::cli {
@@ -37,6 +38,12 @@ std::string option_line(const OptionSpec& option) {
   }
   if (left.size() + 2 > kHelpColumn) return fmt::format("{}\n{:{}}{}\n", left, "", kHelpColumn, option.help);
   return fmt::format("{:<{}}{}\n", left, kHelpColumn, option.help);
+}
+
+// Under the name of one of Kafka's tools it has that tool's options and no others.
+std::vector<OptionSpec> options_as(std::string_view called_as, std::span<const OptionSpec> options) {
+  return called_as.starts_with(called) ? with_tunnel_options(options)
+                                       : std::vector(options.begin(), options.end());
 }
 
 std::string options_help(std::span<const OptionSpec> options, std::string_view details) {
@@ -77,9 +84,17 @@ base::Result<> check_arguments(std::string_view wanted, const std::vector<std::s
 int run_checked(const Verb& verb, bool checks_arguments, std::string_view called_as,
                 std::string_view synopsis, std::span<const std::string> args) {
   const auto status = [&]() -> base::Result<int> {
-    TRY_ASSIGN(const Options options, Options::parse(verb.options, args));
+    const std::vector<OptionSpec> specs = options_as(called_as, verb.options);
+    TRY_ASSIGN(const Options options, Options::parse(specs, args));
     if (checks_arguments) TRY(check_arguments(verb.arguments, options.positional()));
-    return verb.run(options);
+    if (specs.size() == verb.options.size()) return verb.run(options);
+    const auto tunnel = tunnel_for(options);
+    if (tunnel) return verb.run(options);
+    if (tunnel.error().code() != base::Errc::kUnavailable) return base::fail(tunnel.error());
+    fmt::print(stderr,
+               "error: {}\n--kafka CLUSTER names a KafkaCluster, --bootstrap-server HOST:PORT any Kafka.\n",
+               tunnel.error().what());
+    return 1;
   }();
   if (status) return *status;
   (void)flush_output();
@@ -107,7 +122,7 @@ int run_verb(const Verb& verb, std::string_view noun, std::span<const std::strin
       fmt::format("{}{}[options]", verb.arguments, verb.arguments.empty() ? "" : " ");
   if (!asks_for_help(args)) return run_checked(verb, true, called_as, synopsis, args);
   print_out("{}\n\nusage: {} {}\n\n{}", verb.summary, called_as, synopsis,
-            options_help(verb.options, verb.details));
+            options_help(options_as(called_as, verb.options), verb.details));
   return 0;
 }
 
@@ -117,8 +132,9 @@ int run_noun(const Command& command, std::string_view called_as, std::span<const
   const std::size_t place = place_of_verb(command, args);
   if (place == args.size()) {
     const auto list = std::ranges::find(verbs, "list", &Verb::name);
-    const bool is_list = list != verbs.end() && !asks_for_help(args) &&
-                         (command.run == nullptr || Options::parse(list->options, args));
+    const bool is_list =
+        list != verbs.end() && !asks_for_help(args) &&
+        (command.run == nullptr || Options::parse(options_as(called_as, list->options), args));
     if (is_list) return run_verb(*list, called_as, args);
     if (command.run != nullptr || asks_for_help(args)) return run_command(command, called_as, args);
     fmt::print(stderr, "{}", help_of(command, called_as));
@@ -138,7 +154,7 @@ int run_noun(const Command& command, std::string_view called_as, std::span<const
 }
 
 bool takes_value(std::span<const OptionSpec> options, const std::string& word) {
-  return std::ranges::any_of(options, [&](const OptionSpec& option) {
+  return std::ranges::any_of(with_tunnel_options(options), [&](const OptionSpec& option) {
     return !option.value.empty() && is_written_as(option, word);
   });
 }
@@ -177,7 +193,7 @@ std::string help_of(const Command& command, std::string_view called_as) {
     text += fmt::format("\nOr as {}.sh:\n\n", command.tool_name);
   }
   return fmt::format("{}usage: {} {}\n\n{}", text, called_as, command.synopsis,
-                     options_help(command.options, command.details));
+                     options_help(options_as(called_as, command.options), command.details));
 }
 
 std::string general_help() {
@@ -203,7 +219,7 @@ namespace {
 int dispatch(std::span<const std::string> args) {
   const std::string_view program = args.empty() ? "penstock" : base_name(args[0]);
   if (!args.empty()) args = args.subspan(1);
-  called = program == "kubectl-penstock" ? "kubectl penstock" : "penstock";
+  called = program.starts_with("kubectl") ? "kubectl penstock" : "penstock";
   if (program == "kubectl_complete-penstock") return complete(program, args);
   // Under the name of one of Kafka's tools it is that tool.
   if (const Command* tool = find_command(program);
@@ -230,8 +246,10 @@ int dispatch(std::span<const std::string> args) {
   if (command == nullptr) {
     std::vector<std::string> names;
     for (const Command* one : kCommands) names.emplace_back(one->name);
-    fmt::print(stderr, "{}: there is no command '{}'.{}\n\n{}", called, name, did_you_mean(name, names),
-               general_help());
+    const std::string near = did_you_mean(name, names);
+    // The list would push it off the screen.
+    fmt::print(stderr, "{}: there is no command '{}'.{}\n{}", called, name, near,
+               near.empty() ? "\n" + general_help() : fmt::format("See '{} --help'.\n", called));
     return 1;
   }
   const std::string called_as = fmt::format("{} {}", called, name);

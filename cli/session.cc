@@ -1,22 +1,18 @@
 #include "cli/session.h"
 
-#include <unistd.h>
-
 #include <charconv>
-#include <cstdlib>
 
 #include <fmt/format.h>
 
 #include "base/aio/asio_reactor.h"
-#include "base/aio/asio_transport.h"
 #include "base/aio/gate.h"
 #include "base/aio/sleep.h"
 #include "base/clock.h"
 #include "base/random.h"
 #include "cli/client_config.h"
-#include "cli/kubeconfig.h"
 #include "cli/rdkafka_handle.h"
 #include "cli/socket_session.h"
+#include "cli/tunnel/detour.h"
 #include "operator/kube/http_client.h"
 
 namespace penstock::cli {
@@ -113,7 +109,7 @@ int run_with_admin(AdminOptions options, const AdminTask& task) {
 
 int run_with_admin(AdminOptions options, const TimedAdminTask& task) {
   Loop loop;
-  aio::AsioTransport sockets(loop.reactor);
+  DetourSockets sockets(loop.reactor);
   kafka::SecureTransport transport(loop.reactor, sockets, loop.random,
                                    [security = options.security](const std::string&) { return security; });
   kafka::AdminClient admin(loop.reactor, transport, loop.random, std::move(options));
@@ -133,39 +129,9 @@ int run_with_kube(kube::Credentials credentials, const KubeTask& task,
 
 int run_with_sockets(const SocketTask& task) {
   Loop loop;
-  aio::AsioTransport sockets(loop.reactor);
+  DetourSockets sockets(loop.reactor);
   loop.run(socket_main(loop, sockets, task));
   return loop.status;
-}
-
-namespace {
-
-bool is_set(const char* variable) {
-  const char* value = std::getenv(variable);
-  return value != nullptr && *value != '\0';
-}
-
-std::string local_kubeconfig() {
-  return std::string(is_set("PENSTOCK_HOME") ? std::getenv("PENSTOCK_HOME") : ".penstock") + "/kubeconfig";
-}
-
-}  // namespace
-
-std::string kubeconfig_of(const Options& options) {
-  if (const auto file = options.value("kubeconfig")) return *file;
-  const std::string local = local_kubeconfig();
-  return !is_set("KUBECONFIG") && ::access(local.c_str(), R_OK) == 0 ? local : "";
-}
-
-base::Result<kube::Credentials> credentials_of(const Options& options) {
-  const std::string file = kubeconfig_of(options);
-  if (!file.empty() || options.has("kubeconfig")) return kube::load_kubeconfig(file);
-  auto found = kube::find_credentials("");
-  if (found || is_set("KUBECONFIG")) return found;
-  return base::fail(base::Errc::kNotFound,
-                    "no Kubernetes: neither --kubeconfig nor $KUBECONFIG is given, and " +
-                        local_kubeconfig() + " is not there (penstock-local writes it); " +
-                        found.error().what());
 }
 
 }  // namespace penstock::cli

@@ -34,8 +34,7 @@ constexpr OptionSpec kOptions[] = {
     {"dry-run", "", "Check the manifests and send nothing."},
     {"wait", "", "Wait until clusters, topics and users are Ready."},
     {"timeout", "SECONDS", "How long --wait waits [300]."},
-    {"kubeconfig", "FILE",
-     "Where Kubernetes is [$KUBECONFIG, $PENSTOCK_HOME/kubeconfig, .penstock/kubeconfig]."},
+    {"kubeconfig", "FILE", "Where Kubernetes is [$KUBECONFIG, the quickstart's, ~/.kube/config]."},
 };
 
 struct ApplyRequest {

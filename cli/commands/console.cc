@@ -8,6 +8,7 @@
 #include "cli/client_config.h"
 #include "cli/command.h"
 #include "cli/console/server.h"
+#include "cli/tunnel/detour.h"
 
 namespace penstock::cli {
 
@@ -99,7 +100,8 @@ Result<int> run_console(const Options& options) {
   if (settings.listen.empty()) return fail(Errc::kInvalidArgument, "--listen needs an address");
   TRY_ASSIGN(settings.metrics, metrics_of(options));
   TRY(read_client(options, settings));
-  settings.name = options.value_or("name", settings.client.bootstrap.front().to_string());
+  settings.name =
+      options.value_or("name", detour_address().value_or(settings.client.bootstrap.front().to_string()));
   const Result<> served = console::serve(settings);
   if (served) return 0;
   fmt::print(stderr, "penstock console: {}; --listen chooses another address\n", served.error().what());

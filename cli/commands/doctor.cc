@@ -32,11 +32,11 @@ constexpr OptionSpec kOptions[] = {
     {"patience", "SECONDS", "For so long a group or a copy must not move before it counts as stuck [35]."},
     {"timeout", "SECONDS", "For so long a broker is waited for [5]."},
     {"namespace", "NS", "Where the KafkaCluster is; anywhere if left out.", 'n'},
-    {"kubeconfig", "FILE",
-     "Where Kubernetes is [$KUBECONFIG, $PENSTOCK_HOME/kubeconfig, .penstock/kubeconfig]."},
+    {"kubeconfig", "FILE", "Where Kubernetes is [$KUBECONFIG, the quickstart's, ~/.kube/config]."},
 };
 
 struct Request {
+  const Options& given;
   DoctorWish wish;
   kafka::ClientSecurity security;
   Result<kube::Credentials> credentials;
@@ -52,14 +52,17 @@ void tell_waiting(const std::vector<std::string>& undecided) {
 }
 
 aio::Task<int> examine(const Request& request, DoctorTargets& targets, examination::Examiner& examiner) {
-  if (const auto chosen = co_await targets.choose(); !chosen) {
+  if (const auto chosen = co_await targets.choose(request.given); !chosen) {
     fmt::print(stderr, "penstock doctor: {}\n", chosen.error().what());
     co_return 1;
   }
   const diagnosis::Report report =
       co_await examiner.watch(std::bind_front(&DoctorTargets::next, &targets), tell_waiting);
-  print_out("{}",
-            request.is_json ? diagnosis::report_json(report).dump(2) + "\n" : diagnosis::report_text(report));
+  const std::string text =
+      request.is_json ? diagnosis::report_json(report).dump(2) + "\n" : diagnosis::report_text(report);
+  const bool names_address =
+      !request.is_json && !report.findings.empty() && text.contains("--bootstrap-server");
+  print_out("{}{}", text, names_address ? targets.advice() : "");
   co_return diagnosis::exit_status(report);
 }
 
@@ -92,7 +95,8 @@ Result<int> run_doctor(const Options& options) {
   TRY_ASSIGN(const auto patience, options.number("patience", 1, 3600));
   TRY_ASSIGN(const auto timeout, options.number("timeout", 1, 600));
   const char* variable = std::getenv(kBootstrapVariable);
-  Request request{.wish = {.bootstrap = std::move(client.bootstrap),
+  Request request{.given = options,
+                  .wish = {.bootstrap = std::move(client.bootstrap),
                            .is_address_given = options.has("bootstrap-server") ||
                                                properties.contains("bootstrap.servers") ||
                                                (variable != nullptr && *variable != '\0'),

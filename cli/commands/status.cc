@@ -21,9 +21,9 @@ using kube::HttpKubeClient;
 constexpr OptionSpec kOptions[] = {
     {"output", "FORMAT", "text or json [text].", 'o'},
     {"namespace", "NS", "Only this namespace; all if left out.", 'n'},
+    {"all-namespaces", "", "All of them, even with -n, as in kubectl.", 'A'},
     {"check", "", "End with 2 when something is not ready, with 3 when a cluster is only degraded."},
-    {"kubeconfig", "FILE",
-     "Where Kubernetes is [$KUBECONFIG, $PENSTOCK_HOME/kubeconfig, .penstock/kubeconfig]."},
+    {"kubeconfig", "FILE", "Where Kubernetes is [$KUBECONFIG, the quickstart's, ~/.kube/config]."},
 };
 
 // A kind that the server does not have yet is an empty list.
@@ -93,9 +93,8 @@ Result<int> run_status(const Options& options) {
   }
   const View view{.is_json = format == "json", .is_check = options.has("check")};
   return run_with_kube(std::move(*credentials),
-                       [ns = options.value_or("namespace", ""), view](HttpKubeClient& client, aio::Reactor&) {
-                         return status_main(client, ns, view);
-                       });
+                       [ns = options.has("all-namespaces") ? "" : options.value_or("namespace", ""), view](
+                           HttpKubeClient& client, aio::Reactor&) { return status_main(client, ns, view); });
 }
 
 }  // namespace

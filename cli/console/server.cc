@@ -4,7 +4,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/aio/asio_transport.h"
 #include "base/aio/sleep.h"
 #include "base/json_depth.h"
 #include "base/log.h"
@@ -12,6 +11,7 @@
 #include "cli/console/front_door.h"
 #include "cli/interrupt.h"
 #include "cli/output.h"
+#include "cli/tunnel/detour.h"
 
 namespace penstock::console {
 
@@ -183,7 +183,7 @@ class Server {
   aio::AsioReactor& reactor_;
   const Settings& settings_;
   base::SystemRandom random_;
-  aio::AsioTransport sockets_;
+  cli::DetourSockets sockets_;
   Sessions sessions_;
   Watcher watcher_;
   std::list<net::HttpServer> ports_;

@@ -4,6 +4,7 @@
 
 #include "base/aio/sleep.h"
 #include "cli/client_config.h"
+#include "cli/tunnel/detour.h"
 #include "cli/view/asking.h"
 #include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"
@@ -31,7 +32,7 @@ Task<diagnosis::Report> Session::examine(aio::Reactor& reactor) {
   if (reactor.now() < examines_at_) co_return report_;
   const base::MonoTime began_at = reactor.now();
   examines_at_ = base::MonoTime::max();
-  report_ = co_await examiner_.examine({bootstrap_, " --bootstrap-server " + cli::join(bootstrap_)});
+  report_ = co_await examiner_.examine({bootstrap_, cli::detour_address().value_or(cli::join(bootstrap_))});
   // A large cluster is left alone for longer.
   const base::Duration took = reactor.now() - began_at;
   examines_at_ = reactor.now() + std::clamp<base::Duration>(10 * took, base::seconds(5), base::seconds(30));

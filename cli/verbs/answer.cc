@@ -10,6 +10,7 @@
 #include "cli/output.h"
 #include "cli/progress.h"
 #include "cli/session.h"
+#include "cli/tunnel/detour.h"
 #include "cli/view/asking.h"
 #include "cli/view/json.h"
 #include "cli/words.h"
@@ -55,12 +56,13 @@ Task<Result<>> knock(kafka::AdminClient& admin, const Run& run) {
   const auto answer =
       co_await view::ask(admin, view::kAnyBroker, kafka::DescribeClusterRequest{}, run.timeout);
   if (answer || !view::is_silence(answer.error())) co_return Result<>{};
-  co_return base::fail(Errc::kUnavailable,
-                       fmt::format("no broker answers at {}: {}\nName one with --bootstrap-server HOST:PORT "
-                                   "or ${}; give TLS and a login with "
-                                   "--command-config FILE.\nOn Kubernetes, {} brings a cluster to localhost.",
-                                   run.bootstrap, answer.error().what(), kBootstrapVariable,
-                                   command_line("port-forward CLUSTER")));
+  co_return base::fail(
+      Errc::kUnavailable,
+      fmt::format(
+          "no broker answers at {}: {}\nName one with --bootstrap-server HOST:PORT "
+          "or ${}; give TLS and a login with "
+          "--command-config FILE.\nOn Kubernetes, -n NAMESPACE and --kafka CLUSTER name a KafkaCluster.",
+          run.bootstrap, answer.error().what(), kBootstrapVariable));
 }
 
 // What is written of one answer.
@@ -166,7 +168,7 @@ Result<int> run_answer(const Options& options, std::string_view doing, const Ans
                 doing,
                 answering,
                 format,
-                join(client.bootstrap),
+                detour_address().value_or(join(client.bootstrap)),
                 client.call_timeout,
                 base::seconds(interval_s.value_or(2))};
   return run_with_admin(std::move(client), [&run](kafka::AdminClient& admin, aio::Reactor& reactor) {

@@ -7,6 +7,7 @@
 
 #include "cli/command.h"
 #include "cli/session.h"
+#include "cli/tunnel/tunnel.h"
 #include "cli/view/cluster.h"
 #include "cli/view/groups.h"
 #include "cli/view/users.h"
@@ -78,8 +79,9 @@ Names live_names(std::string_view kind, const Options& where) {
   Names names;
   if (kind != "TOPIC" && kind != "GROUP" && kind != "BROKER" && kind != "USER" && kind != "OWNER")
     return names;
+  const auto tunnel = tunnel_for(where);
   auto client = admin_options_of(where);
-  if (!client) return names;
+  if (!tunnel || !client) return names;
   client->on_retry = {};
   client->call_timeout = kPatience;
   client->backoff_min = client->backoff_max = 2 * kPatience;  // So there is no second try.

@@ -63,6 +63,9 @@ void HttpKubeClient::authorize(HttpCall& call) {
     }
     while (!token.empty() && std::isspace(static_cast<unsigned char>(token.back()))) token.pop_back();
   }
+  if (credentials_.newest_token) {
+    if (std::string newest = credentials_.newest_token(); !newest.empty()) token = std::move(newest);
+  }
   if (!token.empty()) call.authorization = "Bearer " + token;
 }
 

@@ -159,6 +159,7 @@ Result<Credentials> read_root(const YAML::Node& root, const std::string& directo
   const std::string cluster_name = scalar(context, "cluster");
   TRY_ASSIGN(YAML::Node cluster, entry(root, "clusters", "cluster", cluster_name));
   Credentials credentials;
+  credentials.context = context_name;
   TRY(read_cluster(cluster, cluster_name, directory, credentials));
   if (const std::string ns = scalar(context, "namespace"); !ns.empty()) credentials.default_namespace = ns;
   if (const std::string user_name = scalar(context, "user"); !user_name.empty()) {

@@ -6,6 +6,7 @@
 // exec and auth-provider plugins, user names with passwords, impersonation, proxy-url, tls-server-name.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -23,6 +24,9 @@ struct Credentials {
   std::string client_key;
   bool skip_tls_verify = false;
   std::string default_namespace = "default";
+  std::string context;  // Its name in the kubeconfig; empty in a pod.
+  // Asked before each call; empty leaves the token. It may block, so only commands have one.
+  std::function<std::string()> newest_token;
 };
 
 // `directory` is where relative file names start from.

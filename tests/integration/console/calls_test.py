@@ -69,6 +69,18 @@ class CallsTest(unittest.TestCase):
                              ("configs", {"owner": "broker", "name": "1"}), ("produce", {"topic": "public", "value": "no"})):
             self.assertEqual(self.call(call, reader, **values)[0], 403, call)
 
+    def test_a_remedy_can_be_typed(self):
+        admin = self.console.log_in("admin")
+        at = ["--bootstrap-server", self.broker.bootstrap]
+        run([BIN / "penstock", "topics", "create", "odd", "--config", "min.insync.replicas=2", *at])
+        self.addCleanup(run, [BIN / "penstock", "topics", "delete", "odd", *at])
+
+        def remedies():
+            return [one["remedies"][0]["command"] for one in self.call("findings", admin)[1].get("findings", [])
+                    if one["reason"] == "MinISRAboveReplicas"]
+        wait_until(remedies, 60, "the doctor has looked")
+        self.assertEqual(remedies()[0].split()[-2:], ["--bootstrap-server", self.broker.logins])
+
     def test_a_record_goes_where_java_would_put_it(self):
         create_topics(self.broker, ["keyed"], partitions=7)
         status, at = self.call("produce", self.console.log_in("admin"), topic="keyed", key="k1", value="é",

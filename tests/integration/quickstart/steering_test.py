@@ -5,6 +5,7 @@ import http.server
 import json
 import re
 import sys
+import subprocess
 import tarfile
 import threading
 import unittest
@@ -85,7 +86,7 @@ class Steering(LocalClusterTest):
         (self.home / "next" / "all.yaml").write_text(topic.replace("partitions: 3", "partitions: 6"))
         done = self.do("plan", "-f", self.home / "next", "--bootstrap-server", "127.0.0.1:1", status=2)
         self.assertIn("3 -> 6 partitions", done.stdout)
-        self.assertIn("port-forward demo", done.stderr)
+        self.assertIn("was not asked", done.stderr)
 
         (self.home / "next" / "all.yaml").write_text(adopting.replace("Factor: 3", "Factor: 1").replace("Replicas: 2", "Replicas: 1")
                                                      + "  deletionPolicy: Delete\n")
@@ -106,6 +107,17 @@ class Steering(LocalClusterTest):
         self.assertIn("2 of 3 have restarted", done.stderr)
         self.assertTrue(self.is_ready())
         self.plan(cluster, status=0)
+
+    def test_a_verb_goes_to_the_kafkacluster(self):
+        def topics(*words, **variables):
+            return subprocess.run([BIN / "kubectl-penstock", "topics", *words], capture_output=True, text=True,
+                                  env={"KUBECONFIG": str(self.home / "kubeconfig")} | variables)
+        self.assertIn("test", topics().stdout)
+        self.assertIn("test", topics("--kafka", "demo", PENSTOCK_BOOTSTRAP_SERVERS="127.0.0.1:1").stdout)
+        self.assertIn("127.0.0.1:1", topics(PENSTOCK_BOOTSTRAP_SERVERS="127.0.0.1:1").stderr)
+        self.assertIn("namespace other has none", topics("-n", "other").stderr)
+        # Not to whichever Kafka is at localhost.
+        self.assertEqual(topics(KUBECONFIG="/none").returncode, 1)
 
     def with_logs(self, text):
         """A kubeconfig for the same Kubernetes, whose pods have that log as a real one gives it."""

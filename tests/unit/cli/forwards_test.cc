@@ -1,4 +1,4 @@
-#include "cli/forwards.h"
+#include "cli/tunnel/forwards.h"
 
 #include <sched.h>
 
@@ -6,27 +6,47 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/child_process.h"
+#include "cli/tunnel/detour.h"
 
 namespace penstock::cli {
 namespace {
 
 using Json = nlohmann::json;
 
+Json broker_pod(const char* name, const char* variable, const char* state) {
+  Json pod = Json::parse(R"({"metadata":{"uid":"u"},"spec":{"containers":[{"name":"broker"}]}})");
+  pod["metadata"]["name"] = name;
+  pod["spec"]["containers"][0]["env"][0]["name"] = variable;
+  pod["status"]["containerStatuses"][0] = {{"name", "broker"}, {"state", {{state, {{"startedAt", "t"}}}}}};
+  return pod;
+}
+
 TEST(Forwards, EachBrokerHasThePortThatItTells) {
-  const Json cluster = Json::parse(R"({"metadata":{"name":"demo"},"status":{"brokers":[
-      {"id":100,"pod":"demo-0"},{"id":102,"pod":"demo-2"},{"id":103},{"id":110,"pod":"demo-10"}]}})");
-  const auto forwards = forwards_of(cluster);
-  ASSERT_TRUE(forwards);
-  EXPECT_EQ(*forwards, (std::map<int, std::string>{{9092, "demo-0"}, {9094, "demo-2"}, {9102, "demo-10"}}));
-  EXPECT_EQ(forwards_of(Json::parse(R"({"metadata":{"name":"demo"}})")).error().what(),
-            "KafkaCluster demo has no brokers yet");
+  Json pods;
+  EXPECT_EQ(forwards_of(pods).error().code(), base::Errc::kNotFound);
+  pods["items"].push_back(broker_pod("demo-1", "OTHER", "running"));
+  EXPECT_EQ(forwards_of(pods).error().code(), base::Errc::kUnsupported);
+  pods["items"].push_back(broker_pod("demo-0", "PENSTOCK_LOOPBACK_LISTENER", "running"));
+  pods["items"].push_back(broker_pod("demo-10", "PENSTOCK_LOOPBACK_LISTENER", "terminated"));
+  EXPECT_EQ(forwards_of(pods).value(),
+            (std::map<int, BrokerPod>{{9092, {"demo-0", "u t"}}, {9102, {"demo-10", ""}}}));
 }
 
 TEST(Forwards, KubectlIsToldWhereAndWhich) {
   EXPECT_EQ(
-      kubectl_arguments({"", "kafka", "demo-1", 9093}),
+      kubectl_arguments({"", "", "kafka"}, "demo-1", 9093),
       (std::vector<std::string>{"kubectl", "--namespace=kafka", "port-forward", "pod/demo-1", "9093:9092"}));
-  EXPECT_EQ(kubectl_arguments({"f", "kafka", "demo-1", 9093})[1], "--kubeconfig=f");
+  EXPECT_EQ(kubectl_arguments({"f", "c", "kafka"}, "demo-1", 9093)[1], "--kubeconfig=f");
+  EXPECT_EQ(kubectl_arguments({"f", "c", "kafka"}, "demo-1", 9093)[2], "--context=c");
+}
+
+TEST(Detours, NoPortOfLocalhostLeadsToAnotherKafka) {
+  set_detours(Detours{"demo:9092", "localhost:9092", {{9092, 40000}}});
+  EXPECT_EQ(detour_of("localhost", 9092), 40000);
+  EXPECT_EQ(detour_of("localhost", 9093), 0);
+  EXPECT_EQ(detour_of("10.0.0.1", 9092), std::nullopt);
+  set_detours(std::nullopt);
+  EXPECT_EQ(detour_of("localhost", 9092), std::nullopt);
 }
 
 int wait_for(ChildProcess& child) {
@@ -35,9 +55,10 @@ int wait_for(ChildProcess& child) {
 }
 
 TEST(ChildProcess, TellsHowItEndedAndEndsWithItsObject) {
-  auto seven = ChildProcess::start({"sh", "-c", "exit 7"});
+  auto seven = ChildProcess::start({"sh", "-c", "echo a >&2; echo b >&2; exit 7"});
   ASSERT_TRUE(seven);
   EXPECT_EQ(wait_for(*seven), 7);
+  EXPECT_EQ(seven->last_words(), "b");
   auto missing = ChildProcess::start({"there-is-no-such-program"});
   ASSERT_TRUE(missing);
   EXPECT_EQ(wait_for(*missing), 127);
@@ -47,6 +68,13 @@ TEST(ChildProcess, TellsHowItEndedAndEndsWithItsObject) {
   // Ends the one before.
   *sleeper = std::move(*seven);
   EXPECT_FALSE(sleeper->is_running());
+}
+
+TEST(ChildProcess, GivesWhatAProgramPrintsUpToABound) {
+  EXPECT_EQ(output_of({"sh", "-c", "echo $HOME"}, {{"HOME", "here"}}).value(), "here\n");
+  EXPECT_EQ(output_of({"false"}).error().code(), base::Errc::kUnavailable);
+  EXPECT_EQ(output_of({"there-is-no-such-program"}).error().code(), base::Errc::kNotFound);
+  EXPECT_EQ(output_of({"cat", "/dev/zero"}).error().code(), base::Errc::kLimitExceeded);
 }
 
 }  // namespace

@@ -30,8 +30,9 @@ usage: penstock status [-o json] [-n NAMESPACE] [--check]
 options:
   -o, --output FORMAT             text or json [text].
   -n, --namespace NS              Only this namespace; all if left out.
+  -A, --all-namespaces            All of them, even with -n, as in kubectl.
       --check                     End with 2 when something is not ready, with 3 when a cluster is only degraded.
-      --kubeconfig FILE           Where Kubernetes is [$KUBECONFIG, $PENSTOCK_HOME/kubeconfig, .penstock/kubeconfig].
+      --kubeconfig FILE           Where Kubernetes is [$KUBECONFIG, the quickstart's, ~/.kube/config].
   -h, --help                      This text.
 
 The JSON has clusters[] (namespace, name, clusterId, ready, bootstrapServers, replicas, readyReplicas,

@@ -1,0 +1,133 @@
+#include "cli/kubeconfig.h"
+
+#include <unistd.h>
+
+#include <cstdlib>
+#include <mutex>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "base/clock.h"
+#include "cli/child_process.h"
+#include "cli/command.h"
+#include "cli/session.h"
+#include "operator/kube/object/object.h"
+#include "operator/kube/object/rfc3339.h"
+
+namespace penstock::cli {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+using kube::Json;
+
+namespace {
+
+// Before its end a token is renewed, and no sooner after the last try.
+constexpr std::int64_t kTokenMarginMs = 10'000;
+
+std::string variable_text(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+std::string local_kubeconfig() {
+  const std::string home = variable_text("PENSTOCK_HOME");
+  return (home.empty() ? ".penstock" : home) + "/kubeconfig";
+}
+
+// The `status` of the ExecCredential that it prints. `config` has one user and one cluster.
+Result<Json> run_login_program(const Json& config) {
+  const Json& exec = config["users"][0]["user"]["exec"];
+  const bool is_interactive =
+      kube::text_at(exec, "/interactiveMode") != "Never" && ::isatty(STDIN_FILENO) == 1;
+  Json info;
+  info["apiVersion"] = kube::text_at(exec, "/apiVersion");
+  info["kind"] = "ExecCredential";
+  info["spec"]["interactive"] = is_interactive;
+  if (exec.value("provideClusterInfo", Json()) == true) {
+    const Json& cluster = info["spec"]["cluster"] = config["clusters"][0]["cluster"];
+    for (const Json& extension : Json(kube::list_at(cluster, "/extensions"))) {
+      if (kube::text_at(extension, "/name") == "client.authentication.k8s.io/exec")
+        info["spec"]["cluster"]["config"] = extension.value("extension", Json());
+    }
+  }
+  std::vector<std::string> arguments{kube::text_at(exec, "/command")};
+  for (const Json& one : kube::list_at(exec, "/args")) arguments.push_back(kube::text_at(one, ""));
+  std::map<std::string, std::string> variables{{"KUBERNETES_EXEC_INFO", info.dump()}};
+  for (const Json& one : kube::list_at(exec, "/env"))
+    variables[kube::text_at(one, "/name")] = kube::text_at(one, "/value");
+  const auto text = output_of(arguments, variables, is_interactive);
+  if (!text) return fail(text.error().context("the login of the kubeconfig"));
+  const Json answer = Json::parse(*text, nullptr, false);
+  if (kube::text_at(answer, "/status/token").empty() &&
+      kube::text_at(answer, "/status/clientKeyData").empty())
+    return fail(Errc::kInvalidArgument, arguments.front() + " has printed neither a token nor a certificate");
+  return answer["status"];
+}
+
+Result<Json> login_status(const Json& config) {
+  static std::mutex mutex;
+  static Json status;
+  static std::int64_t due_ms = 0;
+  const std::lock_guard lock(mutex);
+  const std::int64_t now_ms = base::SystemClock().wall_ms();
+  if (!status.is_null() && now_ms < due_ms) return status;
+  due_ms = now_ms + kTokenMarginMs;
+  TRY_ASSIGN(status, run_login_program(config));
+  const auto end_ms = kube::parse_rfc3339(kube::text_at(status, "/expirationTimestamp"));
+  due_ms = std::max(due_ms, end_ms.value_or(INT64_MAX) - kTokenMarginMs);
+  return status;
+}
+
+}  // namespace
+
+bool is_kubectl_plugin() { return program_name().starts_with("kubectl"); }
+
+std::string kubeconfig_of(const Options& options) {
+  if (const auto file = options.value("kubeconfig")) return *file;
+  if (is_kubectl_plugin() || !variable_text("KUBECONFIG").empty()) return "";
+  const std::string local = local_kubeconfig();
+  return ::access(local.c_str(), R_OK) == 0 ? local : "";
+}
+
+Result<kube::Credentials> credentials_by_kubectl(const std::string& file) {
+  std::vector<std::string> view{"kubectl", "config", "view", "--minify", "--flatten", "--output=json"};
+  if (!file.empty()) view.push_back("--kubeconfig=" + file);
+  TRY_ASSIGN(const std::string text, output_of(view));
+  const Json config = Json::parse(text, nullptr, false);
+  if (kube::text_at(config, "/users/0/user/exec/command").empty()) return kube::parse_kubeconfig(text, "");
+  Json rest = config;
+  rest["users"][0]["user"].erase("exec");
+  TRY_ASSIGN(kube::Credentials credentials, kube::parse_kubeconfig(rest.dump(), ""));
+  TRY_ASSIGN(const Json status, login_status(config));
+  credentials.token = kube::text_at(status, "/token");
+  if (status.contains("clientKeyData")) {
+    credentials.client_certificate = kube::text_at(status, "/clientCertificateData");
+    credentials.client_key = kube::text_at(status, "/clientKeyData");
+  }
+  credentials.newest_token = [config] {
+    return kube::text_at(login_status(config).value_or(Json()), "/token");
+  };
+  return credentials;
+}
+
+Result<kube::Credentials> credentials_of(const Options& options) {
+  const std::string file = kubeconfig_of(options), files = variable_text("KUBECONFIG");
+  const bool is_named = !file.empty() || options.has("kubeconfig");
+  auto found = is_named ? kube::load_kubeconfig(file) : kube::find_credentials("");
+  const bool has_plugin = !found && found.error().code() == Errc::kUnsupported;
+  if (has_plugin || (!is_named && files.contains(':'))) {
+    auto theirs = credentials_by_kubectl(file);
+    // Without kubectl the first file has to do.
+    if (theirs || !found) return theirs;
+  }
+  if (found || is_named || !files.empty()) return found;
+  if (is_kubectl_plugin()) return fail(Errc::kNotFound, "no Kubernetes: " + found.error().what());
+  return fail(Errc::kNotFound, "no Kubernetes: neither --kubeconfig nor $KUBECONFIG is given, and " +
+                                   local_kubeconfig() + " is not there (penstock-local writes it); " +
+                                   found.error().what());
+}
+
+}  // namespace penstock::cli

@@ -1,0 +1,36 @@
+// Which port of this machine leads to which broker: broker N tells clients that come by its pod's loopback to
+// come to localhost and port 9092 + N (--port-by-ordinal of penstock-broker).
+//
+// Threads: pure functions.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include <nlohmann/json_fwd.hpp>
+
+#include "base/error.h"
+
+namespace penstock::cli {
+
+struct BrokerPod {
+  std::string name;
+  // Another one after each start of its broker; empty while that does not run.
+  std::string life;
+  friend bool operator==(const BrokerPod&, const BrokerPod&) = default;
+};
+
+// By the port that each tells, from the list of a KafkaCluster's pods.
+// ERRORS: kNotFound when there is no pod; kUnsupported when none has the plain listener.
+base::Result<std::map<int, BrokerPod>> forwards_of(const nlohmann::json& pods);
+
+struct ForwardTarget {
+  std::string kubeconfig;  // Empty: kubectl finds its own.
+  std::string context;     // Named, since the current one may be another when a forward is started again.
+  std::string ns;
+};
+// The command line of the kubectl that carries one of them from `port` of this machine.
+std::vector<std::string> kubectl_arguments(const ForwardTarget& target, const std::string& pod, int port);
+
+}  // namespace penstock::cli

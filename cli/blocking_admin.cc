@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 
 #include "base/aio/asio_reactor.h"
-#include "base/aio/asio_transport.h"
 #include "base/clock.h"
 #include "base/random.h"
 #include "cli/client_config.h"
@@ -15,6 +14,7 @@
 #include "cli/rdkafka_handle.h"
 #include "cli/tool_rules.h"
 #include "cli/topic_admin.h"
+#include "cli/tunnel/detour.h"
 #include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"
 
@@ -30,7 +30,7 @@ struct BlockingAdmin::Parts {
   base::SystemRandom random{};
   aio::BlockingPool pool{1};
   aio::AsioReactor reactor{clock, pool};
-  aio::AsioTransport sockets{reactor};
+  DetourSockets sockets{reactor};
   kafka::SecureTransport transport{reactor, sockets, random,
                                    [this](const std::string&) { return options.security; }};
   kafka::AdminClient client{reactor, transport, random, options};

@@ -24,8 +24,11 @@ imagePullSecrets: []
 # The namespaces that the operator works for, with rights in them alone. Empty: all namespaces.
 watchNamespaces: []
 
-# debug, info, warn or error.
+# debug, info, warn or error. An annotation of the operator's Lease changes it without a restart (docs/logs.md).
 logLevel: info
+
+# text, or json for an object on each line.
+logFormat: text
 
 # More arguments of the operator; penstock-operator --help lists them.
 extraArgs: []

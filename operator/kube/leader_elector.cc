@@ -76,6 +76,7 @@ aio::Task<> LeaderElector::attempt() {
     const Errc code = done ? Errc::kInternal : done.error().code();
     step = {};
     if (done) problem_.clear();
+    if (done && onlooker_) onlooker_(*done);
     if (is_read && (done || code == Errc::kNotFound)) {
       std::optional<LeaseRecord> found;
       if (done) found = read_lease(*done);

@@ -32,6 +32,8 @@ class LeaderElector {
                 ElectionOptions options);
 
   void start(Callback on_leading, Callback on_deposed);
+  // Shows the Lease each time that it was read or written: every few seconds, also to who does not lead.
+  void set_onlooker(std::function<void(const Json& lease)> onlooker) { onlooker_ = std::move(onlooker); }
   aio::Task<> stop();
 
   bool is_leader() const { return election_.is_leader(reactor_.now()); }
@@ -56,6 +58,7 @@ class LeaderElector {
   LeaderElection election_;
   Callback on_leading_;
   Callback on_deposed_;
+  std::function<void(const Json& lease)> onlooker_;
   bool was_leading_told_ = false;
   bool was_deposed_told_ = false;
   std::string last_holder_;

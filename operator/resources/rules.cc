@@ -86,12 +86,24 @@ constexpr auto kRules = std::to_array<Rule>({
        });
      }},
     {kCluster, "spec.config", "",
-     "properties that start with listener, advertised., controller. or penstock. are set by the operator",
+     "properties that start with listener, advertised., controller. or penstock. are set by the operator, "
+     "but for penstock.log.level and penstock.log.format",
      false,
      [](const Json& self, const Json&) {
        return no_key(self, [](std::string_view key) {
-         return starts_with_one_of(key, {"listener", "advertised.", "controller.", "penstock."});
+         return starts_with_one_of(key, {"listener", "advertised.", "controller.", "penstock."}) &&
+                !is_one_of(key, {"penstock.log.level", "penstock.log.format"});
        });
+     }},
+    // A broker does not start with another value.
+    {kCluster, "spec.config", "",
+     "penstock.log.level is debug, info, warn or error, and penstock.log.format is text or json", false,
+     [](const Json& self, const Json&) {
+       const auto text = [&self](const char* key, const char* otherwise) {
+         return self.contains(key) ? kube::member_text(self, key) : otherwise;
+       };
+       return is_one_of(text("penstock.log.level", "info"), {"debug", "info", "warn", "error"}) &&
+              is_one_of(text("penstock.log.format", "text"), {"text", "json"});
      }},
     {kCluster, "spec.config", "",
      "properties that start with sasl., ssl., security. or authorizer. and super.users are not supported "

@@ -20,6 +20,7 @@
 #include "operator/reconcile/kafka_topic_admin.h"
 #include "operator/reconcile/node_dialer.h"
 #include "operator/server/health.h"
+#include "operator/server/log_levels.h"
 #include "operator/server/operator.h"
 #include "operator/server/options.h"
 
@@ -42,9 +43,14 @@ struct Election {
             reactor, random, client,
             {arguments.lease_namespace.empty() ? credentials.default_namespace : arguments.lease_namespace,
              arguments.lease_name},
-            options) {}
+            options),
+        levels(arguments.log_level) {
+    elector.set_onlooker(
+        [this](const kube::Json& lease) { levels.follow(kube::annotation_of(lease, kLogLevelAnnotation)); });
+  }
   kube::HttpKubeClient client;
   kube::LeaderElector elector;
+  LogLevels levels;
 };
 
 // Everything that lives on the reactor, in the order it is stopped in.
@@ -203,11 +209,7 @@ int main(int argc, char** argv) {
   }
   if (arguments->wants_help) return std::fputs(server::kUsage, stdout) < 0;
   if (arguments->wants_version) return std::puts("penstock-operator 0.1.0") < 0;
-  const auto level = base::parse_log_level(arguments->log_level);
-  if (!level) {
-    std::fprintf(stderr, "penstock-operator: %s\n", level.error().what().c_str());
-    return 2;
-  }
-  base::set_log_level(*level);
+  base::set_log_level(arguments->log_level);
+  base::set_log_format(arguments->log_format);
   return server::run(*arguments, signals);
 }

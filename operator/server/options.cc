@@ -59,6 +59,8 @@ struct Texts {
   std::string namespaces_from = "WATCH_NAMESPACE";
   std::string leader_elect = "false";
   std::string guard = "true";
+  std::string log_level = "info";
+  std::string log_format = "text";
 };
 
 // An option that stands alone; false when the word is none.
@@ -105,7 +107,9 @@ const char* const kUsage =
     "  --health ADDRESS       Where /healthz, /readyz and /metrics are served (default: 127.0.0.1:8081; "
     ":8081 for\n"
     "                         every address, \"\" for none).\n"
-    "  --log-level LEVEL      debug, info, warn or error (default: info).\n"
+    "  --log-level LEVEL      debug, info, warn or error (default: info). With --leader-elect the\n"
+    "                         annotation penstock.dev/log-level of the Lease changes it while it runs.\n"
+    "  --log-format FORMAT    text, or json for an object on each line (default: text).\n"
     "  --help, --version\n"
     "\n"
     "It ends with status 0 on SIGTERM and SIGINT, 1 when it cannot go on, 2 when an option is wrong.\n";
@@ -127,7 +131,8 @@ Result<Arguments> parse_arguments(const std::vector<std::string>& words, const E
                                                       {"--lease-name", &arguments.lease_name},
                                                       {"--lease-namespace", &arguments.lease_namespace},
                                                       {"--health", &arguments.health},
-                                                      {"--log-level", &arguments.log_level}};
+                                                      {"--log-level", &texts.log_level},
+                                                      {"--log-format", &texts.log_format}};
   for (std::size_t i = 0; i < words.size(); ++i) {
     if (take_flag(words[i], arguments, texts)) continue;
     const std::size_t equals = words[i].find('=');
@@ -147,6 +152,10 @@ Result<Arguments> parse_arguments(const std::vector<std::string>& words, const E
   arguments.options.build.pull_secrets = split_names(texts.pull_secrets);
   TRY_ASSIGN(arguments.options.build.guards_new_clusters, parse_bool("--guard-new-clusters", texts.guard));
   TRY_ASSIGN(arguments.leader_elect, parse_bool("--leader-elect", texts.leader_elect));
+  TRY_ASSIGN(arguments.log_level, base::parse_log_level(texts.log_level));
+  if (texts.log_format != "text" && texts.log_format != "json")
+    return fail(Errc::kInvalidArgument, "--log-format: must be text or json, and is " + texts.log_format);
+  if (texts.log_format == "json") arguments.log_format = base::LogFormat::kJson;
   if (arguments.lease_name.empty()) return fail(Errc::kInvalidArgument, "--lease-name needs a value");
   if (!arguments.lease_namespace.empty() && !is_label(arguments.lease_namespace)) {
     return fail(Errc::kInvalidArgument,

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/log_control.h"
 #include "operator/server/operator.h"
 
 namespace penstock::server {
@@ -15,7 +16,8 @@ namespace penstock::server {
 struct Arguments {
   std::string kubeconfig;
   std::string health = "127.0.0.1:8081";
-  std::string log_level = "info";
+  base::LogLevel log_level = base::LogLevel::kInfo;
+  base::LogFormat log_format = base::LogFormat::kText;
   bool leader_elect = false;
   std::string lease_name = "penstock-operator";
   std::string lease_namespace;  // Empty: the namespace of the credentials.

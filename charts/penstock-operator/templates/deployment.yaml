@@ -43,6 +43,9 @@ spec:
         - --leader-elect
         - --lease-name={{ include "penstock-operator.fullname" . }}
         - --log-level={{ .Values.logLevel }}
+        {{- if eq (.Values.logFormat | default "text") "json" }}
+        - --log-format=json
+        {{- end }}
         {{- with .Values.watchNamespaces }}
         - --namespace={{ join "," . }}
         {{- end }}

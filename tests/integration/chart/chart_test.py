@@ -19,7 +19,7 @@ EVERY = {
     "nodeSelector": {"a": "b"}, "tolerations": [{"operator": "Exists"}], "priorityClassName": "high",
     "affinity": {"nodeAffinity": {}}, "topologySpreadConstraints": [{"maxSkew": 1}],
     "podLabels": {"a": "b"}, "podAnnotations": {"a": "b"}, "extraEnv": [{"name": "A", "value": "b"}],
-    "serviceAccount": {"annotations": {"a": "b"}}, "fullnameOverride": "other", "logLevel": "debug",
+    "serviceAccount": {"annotations": {"a": "b"}}, "fullnameOverride": "other", "logLevel": "debug", "logFormat": "json",
     "commonLabels": {"team": "data", "app.kubernetes.io/name": "not-this"}, "extraArgs": ["--lease-namespace=x"],
     "monitoring": {
         "podMonitor": {"create": True, "interval": "10s", "strimziLabels": False, "labels": {"release": "stack"}},

@@ -1,4 +1,5 @@
 """The operator as a process: replicas that take turns, what it tells of itself, and what it watches."""
+import json
 import os
 import pathlib
 import re
@@ -199,6 +200,30 @@ class OperatorTest(KubeTest):
         for target in {r.target for r in operator.proxy.find("GET", ".")}:
             if "penstock.dev/v1alpha1" not in target and not target.startswith(NODES):
                 self.assertIn("labelSelector=app.kubernetes.io%2Fmanaged-by%3Dpenstock", target)
+
+    def test_its_log_is_json_and_all_replicas_take_their_levels_from_the_lease(self):
+        first = Operator(self, "first", "--leader-elect", "--log-format=json", "--log-level=warn")
+        wait_until(first.leads, PATIENCE, first.log())
+        second = Operator(self, "second", "--leader-elect", "--log-format=json", "--log-level=warn")
+        wait_until(second.is_ready, PATIENCE, second.log())
+
+        def annotate(value, told):
+            self.server("PATCH", LEASE, {"metadata": {"annotations": {"penstock.dev/log-level": value}}}, "application/merge-patch+json")
+            wait_until(lambda: told in first.log() and told in second.log(), PATIENCE, f"both say {told}")
+
+        def lines_at_its_end(operator):
+            operator.process.send_signal(signal.SIGTERM)
+            self.assertEqual(operator.process.wait(timeout=30), 0, operator.log())
+            return [(one["level"], one["module"], one["message"]) for one in map(json.loads, operator.log().splitlines())]
+        sources = [path for path in (pathlib.Path(__file__).parents[3] / "operator").rglob("*.cc") if path.parent.name != "local"]
+        modules = {name for path in sources for name in re.findall(r'Logger \w+\("(\w+)"', path.read_text())}
+        every = ",".join(f"{name}=debug" for name in sorted(modules))
+        annotate(every, f"of the lease: {every}")
+        annotate(None, "that of the start")
+        annotate("error, operator=info", "error, operator=info")
+        annotate("debug,opertor=debug", "module 'opertor': expected one of")
+        self.assertIn(("info", "operator", "SIGTERM: stopping"), lines_at_its_end(second))
+        self.assertEqual([line for line in lines_at_its_end(first) if line[1] == "election"], [], "it gave the lease back in silence")
 
     def test_help(self):
         done = subprocess.run([BIN / "penstock-operator", "--help"], capture_output=True, text=True, check=True)

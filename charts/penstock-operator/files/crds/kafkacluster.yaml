@@ -231,7 +231,7 @@ spec:
                     description: How many replicas must have a record before it is acknowledged with acks=all. By default 2 with a replicationFactor of 3 or more, else 1.
               config:
                 type: object
-                description: Broker properties by Kafka's names, such as log.retention.hours. Those that the operator sets itself are refused. What Kafka can change while it runs is changed so; for the rest the brokers restart, one at a time.
+                description: Broker properties by Kafka's names, such as log.retention.hours, and penstock.log.level and penstock.log.format. Those that the operator sets itself are refused. What Kafka can change while it runs is changed so; for the rest the brokers restart, one at a time.
                 maxProperties: 200
                 additionalProperties:
                   x-kubernetes-preserve-unknown-fields: true

@@ -71,8 +71,10 @@ TEST(Validation, RefusesBadResourcesNamingTheField) {
        "inter.broker.listener.name are set by the operator"},
       {"listeners", cluster(R"({"storage":{"size":"1Gi"},"config":{"listeners":"PLAINTEXT://:1"}})"),
        "spec.config: properties that start with listener, advertised., controller. or penstock. are set by "
-       "the "
-       "operator"},
+       "the operator, but for penstock.log.level and penstock.log.format"},
+      {"a log level", cluster(R"({"storage":{"size":"1Gi"},"config":{"penstock.log.level":3}})"),
+       "spec.config: penstock.log.level is debug, info, warn or error, and penstock.log.format is text or "
+       "json"},
       {"a line break", cluster(R"({"storage":{"size":"1Gi"},"config":{"a":"b\nnode.id=3"}})"),
        "spec.config.a: must match ^[^\\n\\r]*$, but is \"b\nnode.id=3\""},
       {"a line break in a key", cluster(R"({"storage":{"size":"1Gi"},"config":{"a\nb":"c"}})"),

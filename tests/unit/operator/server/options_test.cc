@@ -58,6 +58,7 @@ TEST(Options, RefuseNamingTheOption) {
       {"--namespace=A", "--namespace: A is no namespace's name"},
       {"--namespace=a/b", "--namespace: a/b is no namespace's name"},
       {"--lease-namespace=-", "--lease-namespace: - is no namespace's name"},
+      {"--log-format=xml", "--log-format: must be text or json, and is xml"},
       {"--lease-name=", "--lease-name needs a value"}};
   for (const auto& [word, why] : refused) {
     const auto read = parse({word});
@@ -75,7 +76,7 @@ TEST(Options, RefuseNamingTheOption) {
 TEST(Options, AreAllInTheHelp) {
   for (const char* option : {"--kubeconfig", "--namespace", "$WATCH_NAMESPACE", "--image", "$PENSTOCK_IMAGE",
                              "--leader-elect", "--lease-name", "--lease-namespace", "$POD_NAMESPACE",
-                             "--health", "--log-level", "--help", "--version"}) {
+                             "--health", "--log-level", "--log-format", "--help", "--version"}) {
     EXPECT_NE(std::string(kUsage).find(option), std::string::npos) << option;
   }
 }

@@ -1,5 +1,5 @@
 // ListOffsets: the offset at a time, or at one of the special times (KIP-79, KIP-734, KIP-405, KIP-1023). For
-// other brokers also the time at an offset (replication/time_of_offset.h).
+// other brokers and our tools also the time at an offset (replication/time_of_offset.h).
 #include <algorithm>
 #include <map>
 #include <set>
@@ -12,6 +12,7 @@
 #include "broker/replication/visit.h"
 #include "kafka/messages/list_offsets_request.h"
 #include "kafka/messages/list_offsets_response.h"
+#include "kafka/offset_question.h"
 
 namespace penstock::handlers {
 
@@ -27,8 +28,7 @@ using Row = ListOffsetsResponse::ListOffsetsPartitionResponse;
 
 // Followers, and the debugging consumer (-2), may look past the high watermark.
 constexpr std::int32_t kConsumer = -1;
-// Of a broker's questions for times, each of which may read from the disk.
-constexpr std::size_t kTimesMax = 1'000;
+// For all questions of one request for times.
 constexpr std::int32_t kTimesMsMax = 1'000;
 
 struct Wanted {
@@ -95,7 +95,7 @@ class ListOffsets {
 
  private:
   std::optional<kafka::Offset> asked_offset(std::int64_t timestamp) const {
-    return is_of_broker_ ? replication::offset_in_question(timestamp) : std::nullopt;
+    return may_ask_times_ ? kafka::offset_in_question(timestamp) : std::nullopt;
   }
 
   // On the reactor of the set.
@@ -124,7 +124,8 @@ class ListOffsets {
           error = ErrorCode::kUnsupportedVersion;
         }
       }
-      if (error == ErrorCode::kNone && asked_offset(partition.timestamp) && ++times_asked_ > kTimesMax)
+      if (error == ErrorCode::kNone && asked_offset(partition.timestamp) &&
+          ++times_asked_ > kafka::kOffsetQuestionsMax)
         error = ErrorCode::kInvalidRequest;
       PartitionLookup found;
       if (error == ErrorCode::kNone) {
@@ -159,8 +160,10 @@ class ListOffsets {
   RequestContext& context_;
   const ListOffsetsRequest request_;
   const metadata::ImagePtr image_;
-  const bool is_of_broker_ =
-      request_.replica_id >= 0 && has_cluster_right(context_, Operation::kClusterAction);
+  // A tool needs only Describe: with that it could find the same by asking for the offsets of times.
+  const bool may_ask_times_ =
+      request_.replica_id == kafka::kAskingTool ||
+      (request_.replica_id >= 0 && has_cluster_right(context_, Operation::kClusterAction));
   const base::MonoTime deadline_ =
       context_.reactor.now() + base::milliseconds(std::min(request_.timeout_ms, kTimesMsMax));
   std::size_t times_asked_ = 0;

@@ -7,6 +7,7 @@
 #include "broker/metrics/parts.h"
 #include "broker/replication/time_of_offset.h"
 #include "broker/replication/visit.h"
+#include "kafka/offset_question.h"
 
 namespace penstock::metrics {
 
@@ -42,7 +43,7 @@ aio::Task<bool> ask_here(const Sources& sources, std::span<Question* const> ques
   const base::MonoTime deadline = lane.now() + kReadsMax;
   const auto look = [&](std::size_t i, replication::PartitionSet& set) -> aio::Task<> {
     Question& question = *questions[i];
-    if (const auto offset = replication::offset_in_question(question.timestamp)) {
+    if (const auto offset = kafka::offset_in_question(question.timestamp)) {
       question.answer = co_await replication::find_time_of(set, keys[i], *offset, deadline);
     } else {
       question.answer = co_await set.find_offset(
@@ -56,7 +57,7 @@ aio::Task<bool> ask_here(const Sources& sources, std::span<Question* const> ques
 kafka::ListOffsetsRequest request_of(kafka::NodeId self, std::span<Question* const> questions) {
   kafka::ListOffsetsRequest request;
   // A consumer is told the high watermark; only a broker may ask for times.
-  request.replica_id = replication::offset_in_question(questions.front()->timestamp) ? self.value() : -1;
+  request.replica_id = kafka::offset_in_question(questions.front()->timestamp) ? self.value() : -1;
   request.timeout_ms = static_cast<std::int32_t>(kReadsMax / base::milliseconds(1));
   for (const Question* question : questions) {
     if (request.topics.empty() || request.topics.back().name != question->topic->name)

@@ -6,7 +6,8 @@
 #include <tuple>
 #include <unordered_map>
 
-#include "broker/replication/time_of_offset.h"
+#include "broker/replication/types.h"
+#include "kafka/offset_question.h"
 
 namespace penstock::metrics {
 
@@ -102,7 +103,7 @@ std::vector<Question>& Lag::ask_times(base::MonoTime now) {
   for (Row& row : rows_) {
     const Position position = position_of(row);
     if (const auto end = ends.find(position.first); end != ends.end()) row.end = end->second;
-    if (row.lag() <= 0 || row.committed >= replication::kAskedOffsetsEnd) continue;
+    if (row.lag() <= 0 || row.committed >= kafka::kAskedOffsetsEnd) continue;
     const auto known = before.find(position);
     const bool is_new = known == before.end();
     const bool has_grown = !is_new && known->second.empty_until >= 0 && known->second.empty_until != row.end;
@@ -113,7 +114,7 @@ std::vector<Question>& Lag::ask_times(base::MonoTime now) {
     if (due.size() > kTimesPerRound) due.erase(std::prev(due.end()));
   }
   for (const auto& [rank, row] : due) {
-    const std::int64_t timestamp = replication::question_of(kafka::Offset(row->committed));
+    const std::int64_t timestamp = kafka::question_of(kafka::Offset(row->committed));
     questions_.push_back(question_to_leader(*pairs_[row->pair].topic, row->partition, timestamp));
   }
   return questions_;
@@ -124,7 +125,7 @@ void Lag::take_times(base::MonoTime now, std::int64_t wall_ms) {
   for (const Question& question : questions_) {
     const replication::OffsetAnswer& answer = question.answer;
     if (answer.error == ErrorCode::kRequestTimedOut) continue;
-    const Position position{key_of(question), replication::offset_in_question(question.timestamp)->value()};
+    const Position position{key_of(question), kafka::offset_in_question(question.timestamp)->value()};
     Time& time = times_[position];
     time.asked_at = now;
     if (answer.error != ErrorCode::kNone) continue;

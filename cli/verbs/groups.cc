@@ -13,6 +13,7 @@
 #include "cli/verbs/verbs.h"
 #include "cli/view/json.h"
 #include "cli/words.h"
+#include "operator/diagnosis/words.h"
 #include "operator/resources/duration.h"
 
 namespace penstock::cli {
@@ -35,6 +36,11 @@ std::string topics_text(Names topics) {
   return fmt::format("{}{}", fmt::join(topics, ","), more);
 }
 
+// "3m5s", ">2h0m"; empty when it is not known.
+std::string behind_text(const std::optional<view::LagTime>& time) {
+  return time ? (time->is_least ? ">" : "") + diagnosis::span_text(time->ms) : "";
+}
+
 // ERRORS: about the first that is missing.
 Task<Result<view::Groups>> read_named(Asked asked) {
   const Names& ids = asked.options.positional();
@@ -53,7 +59,7 @@ Task<Result<view::Groups>> read_named(Asked asked) {
 Task<Result<Answer>> list(Asked asked) {
   CO_TRY_ASSIGN(view::Groups found, co_await view::read_groups(asked.admin, {.patience = asked.patience}));
   Answer answer{.json = {{"groups", json::array()}}, .gaps = std::move(found.gaps)};
-  Columns table({"NAME", "STATE", "MEMBERS", "LAG", "TOPICS"});
+  Columns table({"NAME", "STATE", "MEMBERS", "LAG", "BEHIND", "TOPICS"});
   const Names& patterns = asked.options.positional();
   for (const view::Group& group : found.groups) {
     const auto matches = [&](const std::string& pattern) {
@@ -65,7 +71,7 @@ Task<Result<Answer>> list(Asked asked) {
       continue;
     if (asked.format != Format::kTable) answer.json["groups"].push_back(view::summary_of(group));
     table.add({group.id, group.state, group.is_described ? std::to_string(group.members.size()) : "",
-               number_text(group.lag()), topics_text(topics)});
+               number_text(group.lag()), behind_text(group.lag_time()), topics_text(topics)});
   }
   answer.text = table.text();
   if (found.groups.empty() && answer.gaps.empty())
@@ -78,15 +84,18 @@ std::string group_text(const view::Group& group) {
   std::string text = fmt::format("Group {}: {}, {}, ", printable(group.id), printable(group.state),
                                  counted(std::ssize(group.members), "member"));
   if (const auto lag = group.lag()) text += fmt::format("lag {}, ", *lag);
+  if (const auto time = group.lag_time()) text += behind_text(time) + " behind, ";
   text += fmt::format("coordinator {}\n", group.coordinator);
-  Columns partitions({"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "CLIENT", "HOST"});
+  Columns partitions({"TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "BEHIND", "CLIENT", "HOST"});
   for (const view::GroupPartition& one : group.partitions) {
     const view::GroupMember holder =
         one.member ? view::GroupMember{.client_id = group.members[*one.member].client_id,
                                        .host = group.members[*one.member].host}
                    : view::GroupMember{};
     partitions.add({one.where.topic, std::to_string(one.where.partition), number_text(one.committed),
-                    number_text(one.end_offset), number_text(one.lag()), holder.client_id, holder.host});
+                    number_text(one.end_offset), number_text(one.lag()),
+                    !one.lag_time && one.has_lost_records() ? "deleted" : behind_text(one.lag_time),
+                    holder.client_id, holder.host});
   }
   Columns members({"MEMBER", "INSTANCE", "CLIENT", "HOST", "PARTITIONS"});
   for (const view::GroupMember& one : group.members)
@@ -219,7 +228,8 @@ constexpr OptionSpec kDeleteOptions[] = {PENSTOCK_CHANGE_OPTIONS};
 
 constexpr Verb kVerbs[] = {
     {"list", "[GROUP...]", "Show groups with their state and lag.",
-     "A name may have * and ? in it. LAG is in records, over the partitions that have a committed offset.",
+     "A name may have * and ? in it. LAG is in records, over the partitions that have a committed offset.\n"
+     "BEHIND is the age of the oldest of them; with > it may be more, since some are deleted or not known.",
      kListOptions, [](const Options& options) { return run_answer(options, "reading groups", list); }},
     {"describe", "GROUP...", "Show offsets, lag, and who holds what.", "", kShowOptions,
      [](const Options& options) { return run_answer(options, "reading groups", describe); }},

@@ -7,6 +7,7 @@
 #include "cli/view/asking.h"
 #include "cli/view/cluster.h"
 #include "cli/view/group_answers.h"
+#include "cli/view/lag_times.h"
 #include "kafka/client/by_name.h"
 #include "kafka/messages/consumer_group_describe_request.h"
 #include "kafka/messages/describe_groups_request.h"
@@ -155,6 +156,7 @@ Task<Result<>> add_log_offsets(kafka::AdminClient& admin, Groups& found, base::D
         add_gap(found.gaps, {"offsets", {}, {Errc::kUnavailable, "a partition has no leader"}});
     }
   }
+  co_await add_lag_times(admin, cluster, found, patience);
   co_return Result<>{};
 }
 
@@ -173,6 +175,18 @@ std::optional<std::int64_t> Group::lag() const {
     sum = sum.value_or(0) + *partition.lag();
   }
   return sum;
+}
+
+std::optional<LagTime> Group::lag_time() const {
+  std::optional<std::int64_t> most;
+  bool is_least = false;
+  for (const GroupPartition& partition : partitions) {
+    if (!partition.committed) continue;
+    is_least |= !partition.lag_time || partition.lag_time->is_least;
+    if (partition.lag_time) most = std::max(most.value_or(0), partition.lag_time->ms);
+  }
+  if (!most || (*most == 0 && is_least)) return std::nullopt;
+  return LagTime{*most, is_least};
 }
 
 std::vector<std::string> Group::topics() const {

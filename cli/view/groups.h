@@ -1,6 +1,6 @@
 // Groups with their members, and how far each is behind.
 //
-// Bounds:  a few requests for each broker and 500 groups.
+// Bounds:  a few requests for each broker and 500 groups; lag in time as in lag_times.h.
 // Threads: values; read_groups() on the client's reactor.
 #pragma once
 
@@ -15,14 +15,22 @@
 
 namespace penstock::view {
 
+// The age, by its timestamp and this machine's clock, of the first record that is not committed.
+struct LagTime {
+  std::int64_t ms = 0;
+  bool is_least = false;  // It may be more: older records are deleted, or of some partitions it is not known.
+};
+
 // A partition that a group has committed an offset of, or that one of its members holds.
 struct GroupPartition {
   TopicPartition where;
   std::optional<std::int64_t> committed, start_offset, end_offset;
   std::optional<std::size_t> member;  // Its place in the group's members.
+  std::optional<LagTime> lag_time;
 
   // Never below 0: the two offsets are not read at the same moment.
   std::optional<std::int64_t> lag() const;
+  bool has_lost_records() const { return committed && start_offset && *committed < *start_offset; }
 };
 
 // id, state ("Stable", "Empty", ...), assignor and members are those of DescribedGroup.
@@ -35,6 +43,8 @@ struct Group : DescribedGroup {
 
   // Of the partitions that have a committed offset; unknown when there is none, or the end of one is.
   std::optional<std::int64_t> lag() const;
+  // The largest of those. 0 only when that is known of all.
+  std::optional<LagTime> lag_time() const;
   std::vector<std::string> topics() const;
 };
 

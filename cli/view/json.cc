@@ -42,6 +42,11 @@ Json json_of(const GroupMember& member) {
   return json;
 }
 
+void add_lag_time(const std::optional<LagTime>& time, Json& json) {
+  json["lagSeconds"] = time ? Json(static_cast<double>(time->ms) / 1000) : Json();
+  json["lagSecondsAtLeast"] = time && time->is_least;
+}
+
 Json value_of(const ConfigValue& config) {
   return {{"name", config.name}, {"value", or_null(config.value)}, {"source", source_name(config.source)}};
 }
@@ -115,6 +120,7 @@ Json summary_of(const Group& group) {
   json["memberCount"] = group.is_described ? Json(group.members.size()) : Json();
   json["topics"] = group.topics();
   json["lag"] = or_null(group.lag());
+  add_lag_time(group.lag_time(), json);
   return json;
 }
 
@@ -129,6 +135,7 @@ Json json_of(const Group& group) {
     one["startOffset"] = or_null(partition.start_offset);
     one["endOffset"] = or_null(partition.end_offset);
     one["lag"] = or_null(partition.lag());
+    add_lag_time(partition.lag_time, one);
     one["member"] = partition.member ? Json(group.members[*partition.member].id) : Json();
     partitions.push_back(std::move(one));
   }

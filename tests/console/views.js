@@ -65,7 +65,8 @@ const STAGES = {
     await check('records');
     for (const [path, text] of [['topics', /^600,000$/], ['topics/orders/partitions', /[1-9][\d.]*\/s in/], ['topics/orders/configs', '7 days'],
       ['brokers', 'Metadata quorum'], ['brokers/1', 'Properties file'], ['groups', HTML], [`groups/${encodeURIComponent(HTML)}`, 'nobody'],
-      ['groups/billing', HTML], ['transactions', 'is aborted when it is 15 min old'], ['', /[1-9][\d.]* kB\/s in/]]) {
+      ['groups/billing', HTML], ['groups/billing', /^[\d.]+ (ms|s|min)$/],
+      ['transactions', 'is aborted when it is 15 min old'], ['', /[1-9][\d.]* kB\/s in/]]) {
       await go(path);
       await see(text);
       await check(path.replace(/%.*/, 'odd').replaceAll('/', '-') || 'overview');

@@ -1,10 +1,15 @@
 // Consumer groups: how far each is behind, and which member holds what.
 import {h, patch} from './dom.js';
-import {compact, count, number} from './format.js';
+import {compact, count, duration, number} from './format.js';
 import {Listing, facts, gaps, groupLink, heading, meter, state, topicLink} from './parts.js';
 import {Plot} from './plot.js';
 
 const TOPICS_SHOWN = 3;
+
+// The age of the oldest record that is not committed, of a group or of one of its partitions.
+const behind = ({lagSeconds, lagSecondsAtLeast}) =>
+  lagSeconds === 0 ? '0 s' : (lagSecondsAtLeast ? 'over ' : '') + duration(lagSeconds == null ? null : lagSeconds * 1000);
+const BEHIND = {title: 'Behind', kind: 'num', cell: behind, sort: (row) => row.lagSeconds ?? -1};
 
 // Of all groups, or of those that read one topic.
 export function groupListing(life, topic) {
@@ -18,7 +23,7 @@ export function groupListing(life, topic) {
       {title: 'Topics', kind: 'wide', cell: ({topics}) => [topics.slice(0, TOPICS_SHOWN).map((name, index) => [index > 0 && ', ', topicLink(name)]),
         topics.length > TOPICS_SHOWN && ` and ${topics.length - TOPICS_SHOWN} more`]},
       {title: 'Members', kind: 'num wide', cell: (group) => number(group.memberCount), sort: (group) => group.memberCount},
-      {title: topic ? 'Lag, all topics' : 'Lag', kind: 'num', cell: (group) => number(group.lag), sort: (group) => group.lag ?? -1}]});
+      {title: topic ? 'Lag, all topics' : 'Lag', kind: 'num', cell: (group) => number(group.lag), sort: (group) => group.lag ?? -1}, BEHIND]});
   life.every(async () => {
     const answer = await life.ask('groups');
     listing.set(answer.groups);
@@ -40,7 +45,7 @@ function one(life, id) {
     {title: 'Committed', kind: 'num wide', cell: (row) => number(row.committed)},
     {title: 'End', kind: 'num wide', cell: (row) => number(row.endOffset)},
     {title: 'Lag', kind: 'num', sort: (row) => row.lag ?? -1, cell: (row) => [number(row.lag), meter('Of the largest lag', row.lag ?? 0, worst),
-      row.committed != null && row.committed < row.startOffset && h('small', `${number(row.startOffset - row.committed)} deleted unread`)]}]});
+      row.committed != null && row.committed < row.startOffset && h('small', `${number(row.startOffset - row.committed)} deleted unread`)]}, BEHIND]});
   const memberList = new Listing({what: 'members', none: 'No member is connected.', columns: [
     {title: 'Client', cell: who}, {title: 'Member id', kind: 'wide', cell: (member) => h('code', member.id)},
     {title: 'Holds', kind: 'num', cell: (member) => count(member.partitions.length, 'partition')}]});
@@ -51,7 +56,7 @@ function one(life, id) {
     members = new Map(group.members.map((member) => [member.id, member]));
     worst = group.partitions.reduce((most, row) => Math.max(most, row.lag ?? 0), 0);
     patch(now, state(group.state));
-    patch(top, facts(['Lag', number(group.lag)], ['Members', number(group.memberCount)], ['Assignor', group.assignor || '–'],
+    patch(top, facts(['Lag', number(group.lag)], ['Behind', behind(group)], ['Members', number(group.memberCount)], ['Assignor', group.assignor || '–'],
       ['Coordinator', `Broker ${group.coordinator}`]), gaps(group.gaps));
     plot.add(group.lag);
     partitions.set(group.partitions);

@@ -61,6 +61,7 @@ class CallsTest(unittest.TestCase):
         self.assertIn("samples", self.call("pulse", admin)[1])
         self.assertNotIn("samples", self.call("pulse", reader)[1])
         self.assertEqual([(one["id"], one["lag"]) for one in self.call("groups", reader)[1]["groups"]], [("readers", 1)])
+        self.assertGreater(self.call("group", reader, id="readers")[1]["partitions"][0]["lagSeconds"], 0)
         self.assertEqual(self.call("topic-sizes", reader, names=["secret"])[1]["topics"], [])
         self.assertEqual(self.call("records", reader, topic="public", **FIRST)[1]["records"][0]["value"]["text"], "a public word")
         self.assertFalse(self.call("topic", reader, name="public")[1]["mayWrite"])

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/replication/time_of_offset.h"
+#include "kafka/offset_question.h"
 #include "tests/unit/broker/metrics/images.h"
 
 namespace penstock::metrics {
@@ -23,7 +23,7 @@ class LagTest : public testing::Test {
     std::vector<Question>& times = lag.ask_times(now);
     times_asked = times.size();
     for (Question& question : times) {
-      const Offset offset = *replication::offset_in_question(question.timestamp);
+      const Offset offset = *kafka::offset_in_question(question.timestamp);
       question.answer = {.error = time_error};
       if (time_error == ErrorCode::kNone && offset.value() < records_end)
         question.answer = {.timestamp = offset.value() * 1000, .offset = offset};

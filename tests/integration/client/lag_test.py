@@ -1,0 +1,94 @@
+#!/usr/bin/env python3
+"""Lag in seconds as `penstock groups` shows it, of records whose age is known."""
+import json
+import shutil
+import sys
+import tempfile
+import time
+import unittest
+
+sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+import kafka_wire  # noqa: E402
+from console import PASSWORDS, commit, create_topics, guarded_broker, tell  # noqa: E402
+from penstock import BIN, run, wait_until  # noqa: E402
+from secure import jaas  # noqa: E402
+
+HOUR = 3600
+
+
+class LagTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.directory = tempfile.mkdtemp(prefix="penstock-lag-")
+        cls.addClassCleanup(shutil.rmtree, cls.directory, ignore_errors=True)
+        cls.broker = guarded_broker(cls.directory)
+        cls.addClassCleanup(cls.broker.stop)
+
+    def fill(self, topic, *hours, partitions=1):
+        """In each partition a record of each age, and half a minute."""
+        create_topics(self.broker, [topic], partitions)
+        ends = [{"Name": topic, "Partitions": [{"PartitionIndex": index, "Timestamp": -1} for index in range(partitions)]}]
+        wait_until(lambda: not any(one["ErrorCode"] for one in tell(self.broker, "ListOffsets", 5, Topics=ends)["Topics"][0]["Partitions"]),
+                   60, "all are led")
+        for age in hours:
+            batch = kafka_wire.batch(timestamp=-1 if age is None else int((time.time() - age * HOUR - 30) * 1000))
+            data = [{"Index": index, "Records": batch} for index in range(partitions)]
+            told = tell(self.broker, "Produce", 7, Acks=-1, TimeoutMs=30000, TopicData=[{"Name": topic, "PartitionData": data}])
+            self.assertEqual({one["ErrorCode"] for one in told["Responses"][0]["PartitionResponses"]}, {0})
+
+    def groups(self, *words):
+        return run([BIN / "penstock", "groups", *words, *(() if "--bootstrap-server" in words else ("--bootstrap-server", self.broker.bootstrap))])
+
+    def hours(self, *words):
+        """By group: whole hours, and whether it may be more; then the gaps."""
+        told = json.loads(self.groups(*words, "-o", "json").stdout)
+        return ({one["id"]: (one["lagSeconds"] and one["lagSeconds"] // HOUR, one["lagSecondsAtLeast"]) for one in told["groups"]},
+                [gap["why"] for gap in told["gaps"]])
+
+    def test_it_is_the_age_of_the_first_record_that_is_not_committed(self):
+        self.fill("aged", 9, 5, 2, partitions=2)
+        for group, offsets in {"all": {0: 0, 1: 2}, "some": {0: 3, 1: 1}, "none": {0: 3, 1: 3}, "beyond": {0: 7}}.items():
+            commit(self.broker, group, "aged", offsets)
+        self.assertEqual(self.hours("describe", "all", "some", "none", "beyond"),
+                         ({"all": (9, False), "some": (5, False), "none": (0, False), "beyond": (0, False)}, []))
+        self.assertRegex(self.groups("describe", "all").stdout, r"(?s)lag 4, 9h\d+m behind.*aged +0 +0 +3 +3 +9h.*aged +1 +2 +3 +1 +2h")
+
+    def test_what_is_deleted_or_has_no_time_is_not_guessed(self):
+        self.fill("short", 9, 5, 2, partitions=2)
+        self.fill("timeless", None)
+        for group, topic, partition in (("late", "short", 0), ("too-late", "short", 1), ("blind", "timeless", 0)):
+            commit(self.broker, group, topic, {partition: 0})
+        cuts = [{"PartitionIndex": 0, "Offset": 2}, {"PartitionIndex": 1, "Offset": 3}]
+        tell(self.broker, "DeleteRecords", 1, Topics=[{"Name": "short", "Partitions": cuts}], TimeoutMs=30000)
+        self.assertEqual(self.hours("describe", "late", "too-late", "blind"),
+                         ({"late": (2, True), "too-late": (None, False), "blind": (None, False)}, ["records have no timestamp"]))
+        self.assertRegex(self.groups("describe", "late", "too-late").stdout, r"(?s)short +0 +0 +3 +3 +>2h.*short +1 +0 +3 +3 +deleted")
+
+    def test_of_thousands_each_group_has_its_largest_asked(self):
+        self.fill("wide", 9, 5, partitions=20)
+        names = [f"many-{number}" for number in range(60)]
+        for name in names:
+            commit(self.broker, name, "wide", {**dict.fromkeys(range(19), 1), 19: 0})
+        self.addCleanup(self.groups, "delete", *names)
+        self.assertEqual(self.hours("describe", *names), (dict.fromkeys(names, (9, True)), ["only the 1000 that lag most were asked"]))
+
+    def test_the_right_to_describe_is_needed_and_enough(self):
+        for topic, age in (("listed", 3), ("secret", 8)):
+            self.fill(topic, age)
+            commit(self.broker, "watched", topic, {0: 0})
+        run([BIN / "kafka-acls.sh", "--bootstrap-server", self.broker.bootstrap, "--add", "--allow-principal", "User:reader",
+             "--operation", "Describe", "--topic", "listed", "--group", "watched"])
+        with open(f"{self.directory}/reader.properties", "w") as file:
+            print("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config="
+                  + jaas("SCRAM", username="reader", password=PASSWORDS["reader"]), file=file)
+        self.assertEqual(self.hours("list", "--bootstrap-server", self.broker.logins, "--command-config", file.name), ({"watched": (3, False)}, []))
+        self.assertEqual(self.hours("describe", "watched"), ({"watched": (8, False)}, []))
+
+    def test_a_consumer_is_refused_as_in_kafka(self):
+        self.fill("asked", 1)
+        told = tell(self.broker, "ListOffsets", 5, ReplicaId=-1, Topics=[{"Name": "asked", "Partitions": [{"Timestamp": -2 ** 63}]}])
+        self.assertEqual(told["Topics"][0]["Partitions"][0]["ErrorCode"], 35)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

@@ -13,7 +13,7 @@
 #include "base/aio/task.h"
 #include "broker/net/acceptor.h"
 #include "broker/net/connection.h"
-#include "broker/net/tls_channel.h"
+#include "kafka/tls/serving/channel.h"
 
 namespace penstock::net {
 

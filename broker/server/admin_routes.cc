@@ -1,9 +1,9 @@
 // What the admin port answers: health for probes, metrics for Prometheus, and /v1 (admin_api.h).
 #include <fmt/core.h>
 
-#include "broker/net/tls_channel.h"
 #include "broker/server/broker_parts.h"
 #include "broker/server/rack.h"
+#include "kafka/tls/serving/channel.h"
 
 namespace penstock::server {
 

@@ -96,10 +96,10 @@ base::Result<std::unique_ptr<Door>> make_door(const std::string& listener, const
   TRY(door->config.load(properties));
   const std::string& asked = door->config.client_auth();
   if (has_tls(use.protocol)) {
-    TlsKeys::Uses uses{.is_client = use.own_mechanism != nullptr};
+    kafka::TlsKeys::Uses uses{.is_client = use.own_mechanism != nullptr};
     if (use.is_bound) uses.server = asked == "none" ? Peer::kNone : Peer::kIfItHasOne;
     if (use.is_bound && asked == "required") uses.server = Peer::kRequired;
-    TRY_ASSIGN(door->tls, TlsKeys::make("listener " + listener, properties, uses));
+    TRY_ASSIGN(door->tls, kafka::TlsKeys::make("listener " + listener, properties, uses));
     TRY_ASSIGN(door->names, security::NameRules::parse(door->config.mapping_rules()));
   }
   if (!has_sasl(use.protocol)) return door;

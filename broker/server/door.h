@@ -11,9 +11,9 @@
 
 #include "broker/security/login/name_rules.h"
 #include "broker/server/config.h"
-#include "broker/server/tls_keys.h"
 #include "broker/server/token_issuer.h"
 #include "kafka/sasl/login.h"
+#include "kafka/tls/serving/keys.h"
 
 namespace penstock::server {
 
@@ -25,8 +25,8 @@ struct Door {
   };
 
   security::LoginConfig config;
-  bool is_for_nodes = false;     // Under NodeTls, and under nothing of the rest.
-  std::unique_ptr<TlsKeys> tls;  // Null: plain.
+  bool is_for_nodes = false;            // Under NodeTls, and under nothing of the rest.
+  std::unique_ptr<kafka::TlsKeys> tls;  // Null: plain.
   security::NameRules names;
   std::map<std::string, Mechanism> mechanisms;  // Empty: no SASL.
   std::optional<kafka::SaslLogin> own_login;

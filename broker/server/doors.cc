@@ -189,7 +189,7 @@ std::unique_ptr<aio::Transport> Doors::transport(aio::Reactor& reactor, To to) {
   auto plain = environment_->transport(reactor);
   if (!door.is_for_nodes && !door.tls && !door.own_login) return plain;
   auto choose = [this, &door](const std::string&) -> kafka::ClientSecurity {
-    const TlsKeys* keys =
+    const kafka::TlsKeys* keys =
         door.is_for_nodes && nodes_->phase() >= Phase::kDial ? &nodes_->keys() : door.tls.get();
     if (keys == nullptr) return {.login = door.own_login};
     return {keys->current().client, keys->checks_host(), door.own_login};
@@ -205,7 +205,7 @@ std::string Doors::nodes_json() const {
 
 void Doors::write_metrics(base::Exposition& out) const {
   for (const auto& [name, door] : doors_) {
-    const TlsKeys* keys = door->is_for_nodes ? &nodes_->keys() : door->tls.get();
+    const kafka::TlsKeys* keys = door->is_for_nodes ? &nodes_->keys() : door->tls.get();
     if (const auto context = keys == nullptr ? nullptr : keys->current().server)
       out.add_count(expiry, context->expires_ms() / 1000, {name});
   }

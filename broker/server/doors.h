@@ -14,6 +14,7 @@
 #include "base/metrics.h"
 #include "broker/net/listener.h"
 #include "broker/server/door.h"
+#include "broker/server/node_tls.h"
 
 namespace penstock::server {
 

@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include "base/clock.h"
+#include "base/log_control.h"
 #include "broker/metadata/config.h"
 #include "broker/metadata/features.h"
 #include "broker/raft/voters.h"
@@ -223,7 +224,8 @@ base::Result<> check_owners(base::Disk& disk, const FormatPlan& plan) {
   return {};
 }
 
-base::Result<> format(const Arguments& arguments, const base::Properties& properties) {
+base::Result<> format(const Arguments& arguments, const base::Properties& properties,
+                      bool is_logged = false) {
   TRY_ASSIGN(const auto plan, make_plan(arguments, properties));
   base::PosixDisk disk;
   if (plan.is_ignoring_formatted) TRY(check_owners(disk, plan));
@@ -232,8 +234,9 @@ base::Result<> format(const Arguments& arguments, const base::Properties& proper
   const auto asked = plan.features.find(std::string(metadata::kMetadataVersion));
   const std::int16_t level = asked == plan.features.end() ? metadata::kMetadataVersionNew : asked->second;
   for (const auto& directory : formatted) {
-    fmt::print("Formatting {} {} with metadata.version {}.\n", kind_of(plan, directory), directory,
-               metadata::level_name(level));
+    const std::string line = fmt::format("Formatting {} {} with metadata.version {}.",
+                                         kind_of(plan, directory), directory, metadata::level_name(level));
+    is_logged ? base::write_log(base::LogLevel::kInfo, "server", line) : fmt::print("{}\n", line);
   }
   if (formatted.empty()) fmt::print("All of the log directories are already formatted.\n");
   return {};
@@ -310,8 +313,10 @@ base::Result<> format_if_empty(const base::Properties& properties, const std::ve
   base::PosixDisk disk;
   // A formatted directory has its identity: the arguments of its first start do not matter any more.
   if (disk.exists(directory + "/meta.properties")) return {};
+  // A broker is starting: what is said here is the beginning of its log.
+  base::set_log_format(server.log_format() == "json" ? base::LogFormat::kJson : base::LogFormat::kText);
   if (!arguments.first_start.empty()) TRY(decide_first_start(properties, arguments));
-  return format(arguments, properties);
+  return format(arguments, properties, true);
 }
 
 }  // namespace penstock::server

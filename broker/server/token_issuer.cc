@@ -44,7 +44,7 @@ base::Result<std::unique_ptr<TokenIssuer>> TokenIssuer::make(const security::Log
   if (!parsed) return base::fail(parsed.error().context(fmt::format("config {}", config.jwks_url.name())));
   issuer->url_ = std::move(*parsed);
   if (issuer->url_->is_tls) {
-    TRY_ASSIGN(issuer->tls_, TlsKeys::make(url, options, {.is_client = true}));
+    TRY_ASSIGN(issuer->tls_, kafka::TlsKeys::make(url, options, {.is_client = true}));
   }
   return issuer;
 }

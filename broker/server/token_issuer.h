@@ -16,7 +16,7 @@
 #include "broker/security/login/config.h"
 #include "broker/security/login/token.h"
 #include "broker/server/environment.h"
-#include "broker/server/tls_keys.h"
+#include "kafka/tls/serving/keys.h"
 
 namespace penstock::server {
 
@@ -42,9 +42,9 @@ class TokenIssuer {
 
   security::TokenRules rules_;
   base::Duration refresh_every_{};
-  std::string path_;                 // Of a file, or else
-  std::optional<net::HttpUrl> url_;  // this.
-  std::unique_ptr<TlsKeys> tls_;     // With https.
+  std::string path_;                     // Of a file, or else
+  std::optional<net::HttpUrl> url_;      // this.
+  std::unique_ptr<kafka::TlsKeys> tls_;  // With https.
   std::atomic<bool> is_key_missed_ = false;
   std::mutex mutex_;
   std::shared_ptr<const Keys> keys_ = std::make_shared<Keys>();

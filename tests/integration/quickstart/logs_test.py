@@ -16,7 +16,7 @@ class LogsTest(LocalClusterTest):
     def test_every_line_is_json_at_the_level_that_is_asked(self):
         lines = [line for path in self.home.glob("logs/*.log") for line in path.read_text().split("\n")[:-1]]
         self.assertEqual([line for line in lines if not line.startswith("{")], [])
-        self.assertIn("server", {json.loads(line)["module"] for line in lines})
+        self.assertRegex([json.loads(line)["message"] for line in lines][0], "^Formatting ")
         self.assertIn("root=DEBUG", run([BIN / "kafka-configs", "--bootstrap-server", self.bootstrap, "--entity-type", "broker-loggers",
                                          "--entity-name", "0", "--describe"]).stdout)
 

@@ -1,9 +1,8 @@
-#include "broker/server/tls_keys.h"
+#include "kafka/tls/serving/keys.h"
 
 #include <openssl/sha.h>
 #include <openssl/ssl.h>
 
-#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -11,15 +10,11 @@
 
 #include "base/log.h"
 
-namespace penstock::server {
-
-using kafka::TlsContext;
+namespace penstock::kafka {
 
 namespace {
 
 constexpr base::Logger log("security");
-constexpr std::array<std::string_view, 4> kPhases = {"plain", "accept", "dial", "require"};
-constexpr std::int64_t kPhaseBytesMax = 64;
 
 std::string digest_of(const TlsContext::Files& files) {
   base::Bytes both = files.keystore;
@@ -72,31 +67,4 @@ TlsKeys::Current TlsKeys::current() const {
   return current_;
 }
 
-NodeTls::NodeTls(std::string directory) : directory_(std::move(directory)) {
-  const base::Properties properties = {{"ssl.keystore.type", "PEM"},
-                                       {"ssl.keystore.location", directory_ + "/tls.crt"},
-                                       {"penstock.ssl.key.location", directory_ + "/tls.key"},
-                                       {"ssl.truststore.type", "PEM"},
-                                       {"ssl.truststore.location", directory_ + "/ca.crt"}};
-  keys_ = TlsKeys::make("between nodes", properties, {TlsContext::PeerCertificate::kRequired, true}).value();
-}
-
-base::Result<> NodeTls::refresh(base::Disk& disk) {
-  const std::string path = directory_ + "/phase";
-  TRY_ASSIGN(const base::Bytes bytes, base::read_file(disk, path, kPhaseBytesMax));
-  const std::string_view text = base::as_text(bytes);
-  const auto found = std::ranges::find(kPhases, text.substr(0, text.find_last_not_of(" \t\r\n") + 1));
-  if (found == kPhases.end()) {
-    return base::fail(base::Errc::kInvalidArgument,
-                      fmt::format("{}: expected one of {}", path, fmt::join(kPhases, ", ")));
-  }
-  const auto next = static_cast<Phase>(found - kPhases.begin());
-  const auto refreshed = keys_->refresh(disk);
-  if (!refreshed && next != Phase::kPlain) return refreshed;
-  if (phase_.exchange(next) != next) log.info("TLS between nodes is in phase {}", *found);
-  return {};
-}
-
-std::string_view NodeTls::phase_name() const { return kPhases[static_cast<std::size_t>(phase())]; }
-
-}  // namespace penstock::server
+}  // namespace penstock::kafka

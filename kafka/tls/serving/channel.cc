@@ -1,4 +1,4 @@
-#include "broker/net/tls_channel.h"
+#include "kafka/tls/serving/channel.h"
 
 #include <unistd.h>
 

@@ -91,6 +91,9 @@ monitoring:
     create: false
     # Names of alerts that are left out.
     without: []
+    # Whether the kubelet's figures of the brokers' memory and CPU are also recorded as those of a container named kafka, which Strimzi's
+    # dashboards ask for. A query of yours that sums all containers, without choosing a job or an image, then counts the brokers twice.
+    strimziPanels: false
     # More labels of each alert, for routing: {team: data}.
     alertLabels: {}
     # Where you serve the site of docs/. With it each alert has a runbook_url.

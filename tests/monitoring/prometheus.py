@@ -89,7 +89,8 @@ class Prometheus:
         self.url = f"http://127.0.0.1:{free_port()}"
         (directory / "alerts.yaml").write_text(shortened(ALERTS.read_text()))
         (directory / "prometheus.yaml").write_text(json.dumps({
-            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": ["alerts.yaml"], "scrape_configs": scrapes}))
+            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "scrape_configs": scrapes,
+            "rule_files": ["alerts.yaml", str(CHART / "monitoring/strimzi.yaml")]}))
         self.log = directory / "prometheus.log"
         with open(self.log, "wb") as log:
             self.process = subprocess.Popen(

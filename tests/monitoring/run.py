@@ -93,6 +93,7 @@ class WithOperator(LocalClusterTest):
                 print("  {}: {} queries have data; not asked: {} of a JVM, {} of the kubelet".format(
                     path.name, *dashboards.check(self.prometheus, path)[1]), flush=True)
         self.prometheus.wait(lambda: not self.strimzi_lacks(), lambda: f"data for {self.strimzi_lacks()}", self.work)
+        self.assertEqual(self.prometheus.query('{__name__=~"container_.+"}'), [], "without a kubelet no rule makes up its figures")
         run([BIN / "kafka-console-consumer", "--topic", "test", "--group", "readers", "--timeout-ms", "2000"], check=False)
         self.prometheus.wait_quiet()
         self.assertEqual([rule["name"] for group in self.prometheus.ask("rules")["groups"] for rule in group["rules"] if rule["health"] != "ok"], [])

@@ -19,6 +19,9 @@
 {{- $groups = append $groups (dict "name" .name "rules" $rules) }}
 {{- end }}
 {{- end }}
+{{- if $values.strimziPanels }}
+{{- $groups = concat $groups (.Files.Get "monitoring/strimzi.yaml" | fromYaml).groups }}
+{{- end }}
 {{- if $unknown }}
 {{- fail (printf "monitoring.rules.without: there is no alert %s" (join ", " $unknown)) }}
 {{- end }}

@@ -24,7 +24,7 @@ EVERY = {
     "monitoring": {
         "podMonitor": {"create": True, "interval": "10s", "strimziLabels": False, "labels": {"release": "stack"}},
         "rules": {"create": True, "without": ["PenstockDiskSlow"], "alertLabels": {"pager": "kafka"}, "labels": {"release": "stack"},
-                  "docsUrl": "https://docs.example.com/"},
+                  "docsUrl": "https://docs.example.com/", "strimziPanels": True},
         "dashboards": {"create": True, "namespace": "grafana", "annotations": {"folder": "Kafka"}}},
     "global": {"imageRegistry": "r.example.com:5000", "imagePullSecrets": ["other", {"name": "registry"}], "theirs": 1}}
 
@@ -73,6 +73,7 @@ class ChartTest(unittest.TestCase):
         deployment = objects["Deployment/other"]
         image = "r.example.com:5000/penstock@sha256:" + "0" * 64
         self.assertEqual(deployment.count(image), 2)
+        self.assertIn("- --log-format=json\n", deployment)
         for part in ("- --namespace=a,b\n", "- --image-pull-secrets=registry,other\n", "- --lease-namespace=x\n",
                      "      - name: registry\n      - name: other\n".replace("      -", "        -"),
                      "replicas: 2\n", "priorityClassName: high\n"):
@@ -95,7 +96,7 @@ class ChartTest(unittest.TestCase):
                 ("PodMonitor/other-brokers", ['matchNames: ["a","b"]', "interval: 10s", "release: stack", "port: monitor"], "strimzi"),
                 ("PodMonitor/other", ["port: health", "release: stack"], "namespaceSelector"),
                 ("PrometheusRule/other", ["runbook_url: https://docs.example.com/runbooks/disk-full.html", "pager: kafka",
-                                          "release: stack", "{{ $labels.pod }}"], "PenstockDiskSlow"),
+                                          "release: stack", "{{ $labels.pod }}", "record: container_memory_usage_bytes"], "PenstockDiskSlow"),
                 ("ConfigMap/other-dashboards", ["namespace: grafana", 'grafana_dashboard: "1"', "folder: Kafka",
                                                 "penstock-cluster.json: |"], "namespace: system")):
             for part in there:

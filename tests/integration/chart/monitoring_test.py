@@ -19,6 +19,9 @@ class MonitoringTest(unittest.TestCase):
     def test_alerts_fire_after_their_time_and_no_sooner(self):
         run([program("promtool"), "test", "rules", HERE / "rules_test.yaml"], timeout=240)
 
+    def test_strimzis_panels_get_the_kubelets_figures_of_brokers_alone(self):
+        run([program("promtool"), "test", "rules", HERE / "strimzi_test.yaml"], timeout=240)
+
     def test_each_alert_has_a_page_a_case_and_a_cause(self):
         self.assertEqual(len(RULES), ALERTS.read_text().count("- alert:"))
         self.assertEqual({ROOT / page for _, _, page in RULES}, set((ROOT / "docs/runbooks").glob("[a-z]*.md")))

@@ -126,6 +126,14 @@ base::Result<Json> apply(const Json& live, const Json& wanted, const Json* schem
   // Deepest first, so that the structs above are empty when their turn comes. Items have their keys still.
   for (auto path = dropped.rbegin(); path != dropped.rend(); ++path)
     if (!is_key(*path) && !is_owned_by_any(entries, *path)) remove_field(merged, *path);
+  // Defaults are nobody's, and keep no struct of a spec that nobody asks for any more.
+  for (FieldPath above : dropped) {
+    for (above.pop_back(); above.size() > 1 && above[0] == "f:spec" && !is_owned_by_any(entries, above);
+         above.pop_back())
+      remove_field(merged, above);
+  }
+  // A struct that has gone with its last field may be wanted empty: `tls: {}`.
+  if (is_new_set) merged = merge_apply(merged, wanted, schema);
   if (live.is_object() && !is_new_set && without_managed_fields(merged) == without_managed_fields(live))
     return live;
   own.time = request.now;

@@ -25,6 +25,9 @@ constexpr OptionSpec kOptions[] = {
     {"command-property", "KEY=VALUE", "One more property of the client.", 0, true},
     {"listen", "IP:PORT", "Where it is, comma separated; port 0 takes a free one [127.0.0.1:9640]."},
     {"allow-host", "NAME", "A name by which browsers may ask for it, beside localhost.", 0, true},
+    {"tls-cert", "FILE", "Speak HTTPS with this certificate, in PEM; a renewed one is taken while it runs."},
+    {"tls-key", "FILE", "Its key, in PEM."},
+    {"allow-tokens", "", "Where people log in by password, they may also by an OAuth token."},
     {"access", "read-only|read-write", "Whether records may be produced, as far as ACLs allow [read-only]."},
     {"name", "TEXT", "What the page calls the cluster [its first address]."},
     {"metrics", "ID=HOST:PORT", "Where a broker's metrics are [its host, at 9404 or 9644].", 0, true},
@@ -38,10 +41,19 @@ Result<> read_client(const Options& options, console::Settings& settings) {
   const bool has_login = properties.contains("sasl.jaas.config");
   const bool has_key =
       properties.contains("ssl.keystore.location") || properties.contains("ssl.keystore.key");
+  // There is no sasl.jaas.config with a token, so the rest is checked as that of a login by password.
+  const auto mechanism = properties.find("sasl.mechanism");
+  const bool is_by_token =
+      !has_login && mechanism != properties.end() && (mechanism->second + " ").starts_with("OAUTHBEARER ");
+  if (is_by_token) mechanism->second = "PLAIN";
   // A line in the place of each person's, so that the rest is read and checked as any client's.
   properties.try_emplace("sasl.jaas.config", R"(Login required username="-" password="-";)");
   TRY_ASSIGN(client.security, take_security(properties));
   settings.has_logins = client.security.login && !has_login;
+  settings.takes_passwords = settings.has_logins && !is_by_token;
+  settings.takes_tokens = settings.has_logins && (is_by_token || options.has("allow-tokens"));
+  if (options.has("allow-tokens") && !settings.has_logins)
+    return fail(Errc::kInvalidArgument, "--allow-tokens needs a sasl.mechanism, and no sasl.jaas.config");
   const auto is_loopback = [](const kafka::Endpoint& at) { return net::is_loopback_host(at.to_string()); };
   const bool is_private = settings.hosts.empty() && std::ranges::all_of(settings.listen, is_loopback);
   if ((has_login || has_key) && !settings.has_logins && !is_private) {
@@ -50,6 +62,9 @@ Result<> read_client(const Options& options, console::Settings& settings) {
         "whoever reaches the console would act with your password or key. Listen on localhost only, or "
         "leave out sasl.jaas.config, so that each person logs in");
   }
+  if (settings.has_logins && !is_private && settings.key_file.empty())
+    fmt::print(stderr,
+               "penstock console: logins come to it in plain; --tls-cert and --tls-key change that\n");
   properties.erase("bootstrap.servers");
   const auto id = properties.extract("client.id");
   client.client_id = id ? id.mapped() : "penstock-console";
@@ -97,12 +112,17 @@ Result<int> run_console(const Options& options) {
     settings.listen.push_back(std::move(address));
   }
   if (settings.listen.empty()) return fail(Errc::kInvalidArgument, "--listen needs an address");
+  settings.certificate_file = options.value_or("tls-cert", "");
+  settings.key_file = options.value_or("tls-key", "");
+  if ((options.has("tls-cert") || options.has("tls-key")) &&
+      (settings.certificate_file.empty() || settings.key_file.empty()))
+    return fail(Errc::kInvalidArgument, "--tls-cert and --tls-key each need a file");
   TRY_ASSIGN(settings.metrics, metrics_of(options));
   TRY(read_client(options, settings));
   settings.name = options.value_or("name", settings.client.bootstrap.front().to_string());
   const Result<> served = console::serve(settings);
   if (served) return 0;
-  fmt::print(stderr, "penstock console: {}; --listen chooses another address\n", served.error().what());
+  fmt::print(stderr, "penstock console: {}\n", served.error().what());
   return 1;
 }
 
@@ -116,8 +136,8 @@ const Command console_command = {
     .synopsis = "[--bootstrap-server HOST:PORT] [options]",
     .details =
         "The console is an ordinary Kafka client. Where the properties name a sasl.mechanism but no\n"
-        "sasl.jaas.config, each person logs in at the page and sees what their ACLs allow. It speaks plain\n"
-        "HTTP: beyond localhost, put a proxy with TLS in front of it.",
+        "sasl.jaas.config, each person logs in at the page and sees what their ACLs allow. With\n"
+        "OAUTHBEARER they give a token there. Beyond localhost, give it --tls-cert and --tls-key.",
     .options = kOptions,
     .run = run_console,
 };

@@ -8,8 +8,10 @@
 #include "base/aio/sleep.h"
 #include "base/json_depth.h"
 #include "base/log.h"
+#include "cli/console/bearer.h"
 #include "cli/console/calls.h"
 #include "cli/console/front_door.h"
+#include "cli/console/https.h"
 #include "cli/interrupt.h"
 #include "cli/output.h"
 
@@ -100,7 +102,10 @@ class Server {
     outcome = listen();
     if (outcome) {
       watcher_.start();
-      while (!cli::is_interrupted()) (void)co_await aio::sleep_for(reactor_, kInterruptTick);
+      while (!cli::is_interrupted()) {
+        (void)co_await aio::sleep_for(reactor_, kInterruptTick);
+        if (https_) co_await https_->refresh();
+      }
     }
     for (net::HttpServer& port : ports_) co_await port.stop();
     co_await sessions_.stop();
@@ -110,20 +115,29 @@ class Server {
 
  private:
   Result<> listen() {
+    if (!settings_.key_file.empty()) {
+      const Result<> opened = https_.emplace(reactor_).open(settings_.certificate_file, settings_.key_file);
+      if (!opened) return fail(opened.error().context("--tls-cert and --tls-key"));
+    }
     for (const kafka::Endpoint& at : settings_.listen) {
       ports_.emplace_back(reactor_, std::bind_front(&Server::answer, this),
                           net::HttpServerOptions{"address", kBodyBytesMax});
-      TRY(ports_.back().start(at.host, at.port));
+      if (https_) https_->cover(ports_.back());
+      if (const Result<> started = ports_.back().start(at.host, at.port); !started)
+        return fail(started.error().code(), started.error().what() + "; --listen chooses another address");
     }
     const std::string& host = settings_.listen.front().host;
     const bool is_local = host == "127.0.0.1" || host == "0.0.0.0" || host == "::";
     const kafka::Endpoint shown{is_local ? "localhost" : host, ports_.front().port()};
-    cli::print_out("The console is at http://{}\n", shown.to_string());
+    cli::print_out("The console is at {}://{}\n", https_ ? "https" : "http", shown.to_string());
     return cli::flush_output();
   }
 
   Task<net::HttpReply> answer(net::HttpRequest request) {
     if (auto early = answer_at_door(request, settings_.hosts)) co_return std::move(*early);
+    // Anybody on the way could have made such a page.
+    if (https_ && request.origin.starts_with("http:"))
+      co_return refusal(403, "Only a page from https may ask.");
     const std::string name = request.target.substr(kCallPrefix.size());
     const std::string token =
         request.authorization.starts_with(kBearer) ? request.authorization.substr(kBearer.size()) : "";
@@ -136,10 +150,13 @@ class Server {
                             ? Json()
                             : Json::parse(request.body, nullptr, false);
     if (!values.is_object()) co_return refusal(400, "The body must be a flat JSON object.");
+    if (name == "login" && values.contains("token")) co_return co_await log_in_by_token(values);
     if (name == "login") co_return co_await log_in(values);
     if (name == "session") {
       co_return reply(200, {{"name", settings_.name},
                             {"hasLogins", settings_.has_logins},
+                            {"takesPasswords", settings_.takes_passwords},
+                            {"takesTokens", settings_.takes_tokens},
                             {"needsLogin", !session},
                             {"user", session ? session->user : ""},
                             {"mayWrite", settings_.may_write}});
@@ -170,14 +187,33 @@ class Server {
     if (user.empty() || password.text.empty() || user.size() + password.text.size() > kUserBytesMax ||
         (user + password.text).contains('\0'))
       co_return refusal(400, "A user and a password are needed.");
-    const auto token = co_await sessions_.log_in(user, std::move(password));
+    if (settings_.has_logins && !settings_.takes_passwords)
+      co_return refusal(400, "This console takes only tokens.");
+    co_return welcome(user, co_await sessions_.log_in(user, std::move(password)));
+  }
+
+  Task<net::HttpReply> log_in_by_token(const Json& values) {
+    if (!settings_.takes_tokens) co_return refusal(400, "This console takes no tokens.");
+    base::Secret token{text_in(values, "token").value_or("")};
+    const Result<Bearer> bearer = read_bearer(token.text);
+    if (!bearer) co_return refusal(400, bearer.error().what());
+    // A broker goes on serving a connection whose token has expired.
+    const auto left =
+        std::min(base::milliseconds(bearer->expires_ms.value_or(INT64_MAX) - reactor_.wall_ms()),
+                 std::chrono::ceil<base::milliseconds>(Sessions::kAgeMax));
+    if (left.count() <= 0) co_return refusal(401, "The token has expired.");
+    co_return welcome(bearer->user,
+                      co_await sessions_.log_in(bearer->user, std::move(token), reactor_.now() + left));
+  }
+
+  static net::HttpReply welcome(const std::string& user, const Result<std::string>& token) {
     if (token) {
       log.info("{} has logged in", view::text_of(user));
-      co_return reply(200, {{"token", *token}});
+      return reply(200, {{"token", *token}});
     }
     const Errc code = token.error().code();
-    co_return refusal(code == Errc::kPermissionDenied ? 401 : status_of(code),
-                      "Not logged in: " + token.error().what());
+    return refusal(code == Errc::kPermissionDenied ? 401 : status_of(code),
+                   "Not logged in: " + token.error().what());
   }
 
   aio::AsioReactor& reactor_;
@@ -186,6 +222,7 @@ class Server {
   aio::AsioTransport sockets_;
   Sessions sessions_;
   Watcher watcher_;
+  std::optional<Https> https_;
   std::list<net::HttpServer> ports_;
 };
 

@@ -15,12 +15,15 @@ struct Settings {
   std::vector<std::string> hosts;       // By which it may be asked for, beside loopback's names.
   std::string name;                     // Of the cluster, for people.
   cli::AdminOptions client;
+  std::string certificate_file, key_file;  // Both empty: plain HTTP.
   bool has_logins = false;
+  bool takes_passwords = false, takes_tokens = false;  // With logins, one at least.
   bool may_write = false;
   MetricsAddresses metrics;
 };
 
-// Says on stdout where it listens, and serves until Ctrl-C or SIGTERM. ERRORS: those of listening.
+// Says on stdout where it listens, and serves until Ctrl-C or SIGTERM. ERRORS: those of listening, and of the
+// keys.
 base::Result<> serve(const Settings& settings);
 
 }  // namespace penstock::console

@@ -56,11 +56,12 @@ Sessions::Sessions(aio::Reactor& reactor, aio::Transport& sockets, base::Random&
   if (!has_logins) of_everybody_ = std::make_shared<Session>(reactor_, sockets_, random_, options_);
 }
 
-Task<base::Result<std::string>> Sessions::log_in(std::string user, base::Secret password) {
+Task<base::Result<std::string>> Sessions::log_in(std::string user, base::Secret password,
+                                                 std::optional<base::MonoTime> bearer_ends) {
   if (of_everybody_) co_return fail(Errc::kInvalidArgument, "Nobody logs in to this console.");
   if (logins_ >= kLoginsAtOnceMax)
     co_return fail(Errc::kLimitExceeded, "Too many log in at once; try again.");
-  const std::string& mechanism = options_.security.login->mechanism;
+  const std::string mechanism = bearer_ends ? "OAUTHBEARER" : options_.security.login->mechanism;
   ++logins_;
   auto session = co_await open({mechanism, user, password});
   if (!session && session.error().code() == Errc::kPermissionDenied && mechanism.starts_with("SCRAM")) {
@@ -70,6 +71,7 @@ Task<base::Result<std::string>> Sessions::log_in(std::string user, base::Secret 
   }
   --logins_;
   if (!session) co_return fail(session.error());
+  (*session)->bearer_ends = bearer_ends;
   make_room(user);
   if (by_token_.size() >= kSessionsMax) {
     co_await end(*session);
@@ -128,7 +130,9 @@ void Sessions::end_old() {
   const base::MonoTime now = reactor_.now();
   std::vector<std::string> old;
   for (const auto& [token, session] : by_token_) {
-    if (now - session->used >= kIdleMax || now - session->began >= kAgeMax) old.push_back(token);
+    if (now - session->used >= kIdleMax || now - session->began >= kAgeMax ||
+        now >= session->bearer_ends.value_or(base::MonoTime::max()))
+      old.push_back(token);
   }
   for (const std::string& token : old) log_out(token);
 }

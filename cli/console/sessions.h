@@ -2,7 +2,8 @@
 // see.
 //
 // Bounds:   kSessionsMax in all and kSessionsOfUserMax for one user, whose least used then ends; each ends
-//           after kIdleMax without a call and after kAgeMax. Passwords are kept in memory, to connect again.
+//           after kIdleMax without a call and after kAgeMax, or with its OAuth token. Passwords are kept in
+//           memory, to connect again.
 // Threads:  one reactor.
 // Lifetime: what it is given outlives it; stop() before destruction.
 #pragma once
@@ -34,6 +35,7 @@ struct Session {
   const std::string user;  // Empty where nobody logs in.
   const base::MonoTime began;
   base::MonoTime used;
+  std::optional<base::MonoTime> bearer_ends;
   kafka::SecureTransport transport;
   kafka::AdminClient admin;
 
@@ -61,7 +63,9 @@ class Sessions {
 
   // The token of the new session. Of SCRAM both kinds are tried: a user's password changes from one to the
   // other when it is rotated. ERRORS: kPermissionDenied when a broker refuses; kLimitExceeded; the client's.
-  aio::Task<base::Result<std::string>> log_in(std::string user, base::Secret password);
+  // With `bearer_ends` the password is an OAuth token, and `user` only what the session is called.
+  aio::Task<base::Result<std::string>> log_in(std::string user, base::Secret password,
+                                              std::optional<base::MonoTime> bearer_ends = {});
   void log_out(const std::string& token);
   // Null when there is none. It counts as used. A session that ends while it is held fails its calls.
   std::shared_ptr<Session> find(const std::string& token);

@@ -7,4 +7,4 @@ add_custom_command(OUTPUT "${page_source}"
   DEPENDS ${page_files} ${CMAKE_CURRENT_LIST_DIR}/embed_page.cmake VERBATIM)
 set_source_files_properties("${page_source}" PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings SKIP_PRECOMPILE_HEADERS ON)
 list(APPEND cli_sources "${page_source}")
-list(APPEND cli_modules base/net)
+list(APPEND cli_modules base/net kafka/tls/serving)

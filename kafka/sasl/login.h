@@ -1,6 +1,7 @@
 // A client's side of SASL, without a socket, and the line of Java's that says who it is.
 //
-// Threads: values. Source: RFC 4616 (PLAIN), RFC 5802 (SCRAM), KIP-85 (sasl.jaas.config).
+// Threads: values. Source: RFC 4616 (PLAIN), RFC 5802 (SCRAM), RFC 7628 (OAUTHBEARER), KIP-85
+// (sasl.jaas.config).
 #pragma once
 
 #include <optional>
@@ -18,7 +19,7 @@ namespace penstock::kafka {
 base::Result<base::Properties> parse_jaas(std::string_view text);
 
 struct SaslLogin {
-  std::string mechanism;  // PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512.
+  std::string mechanism;  // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512; OAUTHBEARER, whose token is the password.
   std::string user;
   base::Secret password;
 };

@@ -76,6 +76,28 @@ aio::Task<Result<pki::Authority>> keep_authority(ClusterContext& context, std::s
   co_return pki::read_authority(build_key_secret(context.cluster, name, *entries));
 }
 
+aio::Task<Result<pki::Authority>> find_clients_authority(ClusterContext& context, StepOutcome& outcome) {
+  const auto& meta = context.cluster.meta;
+  const std::string& given = context.cluster.security.ca_secret;
+  if (given.empty()) {
+    context.security.clients_ca = resources::clients_ca_name(meta.name);
+    co_return co_await keep_authority(context, context.security.clients_ca, "clients CA",
+                                      pki::renew_clients_authority, outcome);
+  }
+  constexpr const char* kField = "spec.certificates.caSecretRef";
+  const auto secret = co_await context.deps.kube.get(kube::kSecretKind, meta.ns, given);
+  if (!secret) co_return base::fail(secret.error().context(kField));
+  if (given == resources::nodes_ca_name(kube::label_of(*secret, resources::kClusterLabel))) {
+    co_return base::fail(Errc::kInvalidArgument,
+                         std::string(kField) + ": under " + given + " every client would count as a node");
+  }
+  const auto authority = pki::read_authority(*secret);
+  if (!authority) co_return base::fail(authority.error().context(kField));
+  context.security.clients_ca = given;
+  context.security.ends_ms[given] = pki::ends_ms(authority->signer.certificate);
+  co_return authority;
+}
+
 void note_lack(ClusterContext& context, const Result<>& done) {
   if (!done) context.security.lacks = {Severity::kFailing, reason_of(done.error()), done.error().what()};
 }

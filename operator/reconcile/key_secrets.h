@@ -31,6 +31,9 @@ using Renew = base::Result<pki::Entries> (*)(pki::Entries entries, const pki::Te
 aio::Task<base::Result<pki::Authority>> keep_authority(ClusterContext& context, std::string name,
                                                        std::string role, Renew renew, StepOutcome& outcome);
 
+// That of spec.certificates.caSecretRef, or else our own, kept as above.
+aio::Task<base::Result<pki::Authority>> find_clients_authority(ClusterContext& context, StepOutcome& outcome);
+
 // What fails of one listener holds up changes of the pods, and nothing else.
 void note_lack(ClusterContext& context, const base::Result<>& done);
 

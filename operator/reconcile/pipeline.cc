@@ -224,6 +224,7 @@ aio::Task<Result<PassOutcome>> reconcile_cluster(Deps& deps, std::string ns, std
   const base::Duration look_again = co_await reconcile_disruption_budget(context);
   if (outcome) look_again_in(*outcome, look_again);
   Json status = cluster_status(context);
+  set_console_ready(context, status);
   set_attention(status, attention, context.cluster.meta.generation, wall_ms);
   co_await tell_of_pass(deps, *context.object, context.findings, status, wall_ms);
   CO_TRY(co_await write_status(deps, kube::kKafkaClusterKind, *context.object, status));

@@ -8,7 +8,7 @@ namespace penstock::resources {
 namespace {
 
 constexpr const char* kComponent = "console";
-constexpr const char* kConsoleLabel = "penstock.dev/console";
+constexpr const char* kConsoleKeysDirectory = "/etc/penstock/console-tls";
 constexpr int kUserId = 65532;
 
 Json selector_of(const KafkaCluster& cluster) { return {{kConsoleLabel, cluster.meta.name}}; }
@@ -36,15 +36,19 @@ Json arguments(const KafkaCluster& cluster, const Json& spec, const ConsoleRoute
   add("--name", cluster.meta.name);
   add("--access", kube::text_at(spec, "/access") == "ReadWrite" ? "read-write" : "read-only");
   add("--bootstrap-server", bootstrap_servers(cluster, route.listener.port));
-  const std::string qualified = console_name(cluster) + "." + cluster.meta.ns;
-  for (const std::string& host :
-       {console_name(cluster), qualified, qualified + ".svc", qualified + ".svc.cluster.local"})
-    add("--allow-host", host);
+  for (const std::string& host : console_service_hosts(cluster)) add("--allow-host", host);
   for (const Json& host : kube::list_at(spec, "/hosts")) add("--allow-host", host.get<std::string>());
+  if (spec.contains("tls")) {
+    add("--tls-cert", std::string(kConsoleKeysDirectory) + "/tls.crt");
+    add("--tls-key", std::string(kConsoleKeysDirectory) + "/tls.key");
+  }
   if (!route.listener.has_tls) return args;
   const bool has_logins = !route.listener.authentication.empty();
   add("--command-property", has_logins ? "security.protocol=SASL_SSL" : "security.protocol=SSL");
-  if (has_logins) add("--command-property", "sasl.mechanism=SCRAM-SHA-512");
+  const bool has_passwords = route.listener.takes("ScramSha512");
+  if (has_logins)
+    add("--command-property", has_passwords ? "sasl.mechanism=SCRAM-SHA-512" : "sasl.mechanism=OAUTHBEARER");
+  if (has_passwords && route.listener.takes("OAuthBearer")) args.push_back("--allow-tokens");
   if (route.trusted.empty()) return args;
   // Here and not in a file: it is read once, so another authority must bring another pod.
   add("--command-property", "ssl.truststore.type=PEM");
@@ -75,10 +79,22 @@ Json container(const KafkaCluster& cluster, Json args, const BuildOptions& optio
 }  // namespace
 
 bool suits_console(const Listener& listener) {
-  return !listener.is_external() && (listener.authentication.empty() || listener.takes("ScramSha512"));
+  return !listener.is_external() &&
+         (listener.authentication.empty() || listener.takes("ScramSha512") || listener.takes("OAuthBearer"));
 }
 
 std::string console_name(const KafkaCluster& cluster) { return cluster.meta.name + "-console"; }
+
+std::vector<std::string> console_service_hosts(const KafkaCluster& cluster) {
+  const std::string qualified = console_name(cluster) + "." + cluster.meta.ns;
+  return {console_name(cluster), qualified, qualified + ".svc", qualified + ".svc.cluster.local"};
+}
+
+std::string console_keys_name(const KafkaCluster& cluster, const Json& spec) {
+  return spec.contains("tls")
+             ? kube::text_at(spec, "/tls/certificateRef/name", console_name(cluster) + "-tls")
+             : "";
+}
 
 Json build_console_service(const KafkaCluster& cluster) {
   Json object = object_of(cluster, "v1", "Service", console_name(cluster), kComponent);
@@ -97,6 +113,8 @@ Json build_console_set(const KafkaCluster& cluster, const Json& spec, const Cons
               {"enableServiceLinks", false}};
   pod["securityContext"] = {{"runAsNonRoot", true}, {"runAsUser", kUserId}, {"runAsGroup", kUserId}};
   pod["securityContext"]["seccompProfile"]["type"] = "RuntimeDefault";
+  const std::string keys = console_keys_name(cluster, spec);
+  if (!keys.empty()) pod["securityContext"]["fsGroup"] = kUserId;  // For the key alone.
   // Without these two it might not start where brokers do.
   const Json asked = Json::parse(cluster.pod_template_json.empty() ? "{}" : cluster.pod_template_json);
   const Json& of_brokers = kube::object_at(asked, "/spec");
@@ -104,8 +122,13 @@ Json build_console_set(const KafkaCluster& cluster, const Json& spec, const Cons
     if (of_brokers.contains(field)) pod[field].merge_patch(of_brokers[field]);
   }
   pod["containers"].push_back(container(cluster, arguments(cluster, spec, route), options));
+  if (!keys.empty()) {
+    pod["volumes"][0] = {{"name", "tls"}, {"secret", {{"secretName", keys}, {"defaultMode", 0440}}}};
+    pod["containers"][0]["volumeMounts"][0] = {
+        {"name", "tls"}, {"mountPath", kConsoleKeysDirectory}, {"readOnly", true}};
+  }
+  object["metadata"]["labels"][kConsoleLabel] = cluster.meta.name;
   Json labels = object["metadata"]["labels"];
-  labels[kConsoleLabel] = cluster.meta.name;
   labels[kCollectorLabel] = "true";
   Json& set = object["spec"] = {
       {"replicas", 1}, {"serviceName", console_name(cluster)}, {"podManagementPolicy", "Parallel"}};

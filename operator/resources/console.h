@@ -6,12 +6,15 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "operator/resources/desired.h"
 
 namespace penstock::resources {
 
 inline constexpr int kConsolePort = 9640;
+// On its StatefulSet and its pod, with the name of the cluster.
+inline constexpr const char* kConsoleLabel = "penstock.dev/console";
 
 // How the console gets to the brokers.
 struct ConsoleRoute {
@@ -19,10 +22,15 @@ struct ConsoleRoute {
   std::string trusted;  // In PEM; empty for the system's authorities.
 };
 
-// Whether the console can use it: it is within Kubernetes, and takes passwords or asks for nothing.
+// Whether the console can use it: it is within Kubernetes, and takes passwords or tokens or asks for nothing.
 bool suits_console(const Listener& listener);
 
 std::string console_name(const KafkaCluster& cluster);
+// By which it is asked for within Kubernetes, the longest last.
+std::vector<std::string> console_service_hosts(const KafkaCluster& cluster);
+// The Secret with its certificate: the user's, or ours; empty when it speaks plain HTTP. `spec` is
+// spec.console.
+std::string console_keys_name(const KafkaCluster& cluster, const Json& spec);
 Json build_console_service(const KafkaCluster& cluster);
 // `spec` is spec.console; `service` is as the API server has it.
 Json build_console_set(const KafkaCluster& cluster, const Json& spec, const ConsoleRoute& route,

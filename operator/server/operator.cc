@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/reconcile/pipeline.h"
+#include "operator/resources/console.h"
 
 namespace penstock::server {
 namespace {
@@ -188,6 +189,8 @@ void Operator::on_change(kube::Kind kind, const Json& object) {
     add_cluster(ns, kube::name_of(object));
   } else if (const std::string name = cluster_of(object); !name.empty()) {
     add_cluster(ns, name);
+  } else if (const std::string shown = kube::label_of(object, resources::kConsoleLabel); !shown.empty()) {
+    clusters_.add(ns + "/" + shown);
   }
 }
 

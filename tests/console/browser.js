@@ -9,7 +9,7 @@ const PAGE_BYTES_MAX = 300e3;
 
 export async function withBrowser(url, shots, story) {
   const browser = await chromium.launch({executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--disable-gpu']});
-  const page = await browser.newPage({viewport: {width: 1440, height: 900}, reducedMotion: 'reduce'});
+  const page = await browser.newPage({viewport: {width: 1440, height: 900}, reducedMotion: 'reduce', ignoreHTTPSErrors: true});
   page.setDefaultTimeout(30000);
   const faults = [];
   page.on('pageerror', (error) => faults.push(error.stack));

@@ -3,14 +3,15 @@
 
     tests/console/run.py [--shots DIRECTORY] [STAGE ...]
 
-Stages: vendor (page/vendor is what the lock file says), scan, data, down (a broker is killed), reader (ACLs), many
-(10,000 topics). Every view is checked by axe-core and for overflow; with --shots also at 390 px and in the dark, and
+Stages: vendor (page/vendor is what the lock file says), scan, data, down (a broker is killed), reader (ACLs), token (HTTPS and
+OAuth), many (10,000 topics). Every view is checked by axe-core and for overflow; with --shots also at 390 px and in the dark, and
 pictures are kept. Needs `apt-get install chromium kcat`, and Node 20 with npm.
 """
 import argparse
 import contextlib
 import filecmp
 import json
+import os
 import pathlib
 import random
 import subprocess
@@ -23,8 +24,9 @@ PAGE = HERE.parents[1] / "cli" / "console" / "page"
 sys.path.insert(0, str(HERE.parent / "support"))
 import kafka_wire  # noqa: E402
 from cluster import Cluster  # noqa: E402
-from console import Console, commit, create_topics, fill_guarded, guarded_broker, produce, tell  # noqa: E402
+from console import Console, commit, create_topics, fill_guarded, guarded_broker, produce, tell, token_console  # noqa: E402
 from penstock import BIN, Broker, run, wait_until  # noqa: E402
+from secure import SecureBroker  # noqa: E402
 
 HTML = "<img src=x onerror=alert(1)><script>alert(2)</script>"
 VENDOR = {"uPlot.iife.min.js": "dist/uPlot.iife.min.js", "uPlot.min.css": "dist/uPlot.min.css", "uPlot.LICENSE": "LICENSE"}
@@ -125,6 +127,16 @@ def reader(stack, directory, stages, browse):
     browse("reader", console)
 
 
+def token(stack, directory, stages, browse):
+    broker = SecureBroker(directory).start()
+    stack.callback(broker.stop)
+    create_topics(broker, ["orders"])
+    console = token_console(broker, broker.identity, "SCRAM-SHA-512", "--allow-tokens", "--name", "guarded")
+    stack.callback(console.stop)
+    os.environ["TOKEN"] = broker.signer.token()
+    browse("token", console)
+
+
 def many(stack, directory, stages, browse):
     broker = Broker(directory).start()
     stack.callback(broker.kill)
@@ -141,7 +153,7 @@ def main():
     parser.add_argument("--shots", default="")
     parser.add_argument("stages", nargs="*")
     arguments = parser.parse_args()
-    every = {"vendor", "scan", "data", "down", "reader", "many"}
+    every = {"vendor", "scan", "data", "down", "reader", "token", "many"}
     stages = set(arguments.stages) or every
     if stages - every:
         parser.error(f"there is no stage {', '.join(stages - every)}")
@@ -153,7 +165,7 @@ def main():
     if "scan" in stages:
         subprocess.run(["node", HERE / "scan_test.js"], check=True)
     for names, stage in (({"vendor"}, lambda _, directory, *rest: check_vendor(directory)), ({"data", "down"}, three_brokers),
-                         ({"reader"}, reader), ({"many"}, many)):
+                         ({"reader"}, reader), ({"token"}, token), ({"many"}, many)):
         if names & stages:
             with tempfile.TemporaryDirectory(prefix="penstock-console-") as directory, contextlib.ExitStack() as stack:
                 stage(stack, pathlib.Path(directory), stages, browse)

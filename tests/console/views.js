@@ -106,6 +106,18 @@ const STAGES = {
     await see('Log in to guarded');
   },
 
+  async token({page, see, go, check}) {
+    await go('topics');
+    await page.getByRole('button', {name: 'Use a token'}).click();
+    await page.keyboard.type('wrong\n');
+    await see('The brokers do not accept this token.');
+    await check('token');
+    await page.getByLabel('Token').fill(`Bearer ${process.env.TOKEN} `);
+    await page.keyboard.press('Enter');
+    await see('orders');
+    await see(/^alice/);
+  },
+
   async many({page, see, go, check, measure}) {
     await measure();
     await see('10,000');

@@ -8,14 +8,15 @@ import kafka_schema
 import kafka_wire
 from penstock import BIN, Broker, run, wait_until
 from ports import free_port
-from secure import scram_users
+from secure import scram_users, stores, tls
 
 PASSWORDS = {"admin": "of-admin", "reader": "of-reader"}
 
 
 class Console:
-    def __init__(self, bootstrap, nodes, *options):
-        """`nodes`: brokers by their ids, for their metrics."""
+    def __init__(self, bootstrap, nodes, *options, tls=None):
+        """`nodes`: brokers by their ids, for their metrics. `tls`: an SSLContext, for one that speaks HTTPS."""
+        self.tls = tls
         metrics = [f"--metrics={number}=127.0.0.1:{node.admin_port}" for number, node in nodes.items()]
         self.process = subprocess.Popen([BIN / "penstock", "console", "--listen", "127.0.0.1:0", "--bootstrap-server", bootstrap,
                                          *metrics, *options], stdout=subprocess.PIPE, text=True)
@@ -27,15 +28,15 @@ class Console:
         assert self.process.wait(timeout=60) == 0
 
     def call(self, call, token=None, sent=None, **values):
-        return ask(self.url.removeprefix("http://"), call, values, {"Authorization": f"Bearer {token}", **(sent or {})})
+        return ask(self.url.partition("//")[2], call, values, {"Authorization": f"Bearer {token}", **(sent or {})}, self.tls)
 
     def log_in(self, user):
         return self.call("login", user=user, password=PASSWORDS[user])[1]["token"]
 
 
-def ask(address, call, values=None, headers=None):
+def ask(address, call, values=None, headers=None, tls=None):
     """Status and answer; `values` may be the body itself."""
-    connection = http.client.HTTPConnection(address, timeout=60)
+    connection = http.client.HTTPSConnection(address, timeout=60, context=tls) if tls else http.client.HTTPConnection(address, timeout=60)
     try:
         connection.request("POST", f"/api/{call}", values if isinstance(values, str) else json.dumps(values or {}), headers or {})
         reply = connection.getresponse()
@@ -74,6 +75,13 @@ def guarded_broker(directory):
     broker.port, broker.logins = plain, f"127.0.0.1:{logins}"
     broker.console_options = ("--command-property", "security.protocol=SASL_PLAINTEXT", "--command-property", "sasl.mechanism=SCRAM-SHA-512")
     return broker.start()
+
+
+def token_console(broker, identity, mechanism="OAUTHBEARER", *options):
+    """With HTTPS by `identity`, for the listener SASL of a SecureBroker."""
+    properties = {"security.protocol": "SASL_SSL", "sasl.mechanism": mechanism, **stores(broker.authority)}
+    return Console(f"127.0.0.1:{broker.ports['SASL']}", {1: broker}, "--tls-cert", identity.certificate, "--tls-key", identity.key, *options,
+                   *(f"--command-property={name}={value}" for name, value in properties.items()), tls=tls(broker.authority))
 
 
 def fill_guarded(broker):

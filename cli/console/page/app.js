@@ -9,26 +9,31 @@ const view = document.getElementById('view');
 let session;
 let life;
 
-function loginForm() {
+function showLogin(byToken = !session.takesPasswords) {
   const user = h('input', {autocomplete: 'username', autocapitalize: 'none', required: true});
-  const password = h('input', {type: 'password', autocomplete: 'current-password', required: true});
+  const password = h('input', {type: 'password', autocomplete: byToken ? 'off' : 'current-password', required: true});
   const button = h('button.primary', 'Log in');
   const refusal = h('', {role: 'alert'});
   async function onsubmit(event) {
     event.preventDefault();
     button.disabled = true;
     try {
-      keepToken((await ask('login', {user: user.value, password: password.value})).token);
+      const login = byToken ? {token: password.value.trim().replace(/^Bearer +/i, '')} : {user: user.value, password: password.value};
+      keepToken((await ask('login', login)).token);
       await start();
     } catch (error) {
-      patch(refusal, h('p.notice.bad', /invalid (credentials|username)/i.test(error.message) ? 'The user or the password is wrong.' : error.message));
+      const wrong = byToken ? 'The brokers do not accept this token.' : 'The user or the password is wrong.';
+      patch(refusal, h('p.notice.bad', /invalid(_token| credentials| username)/i.test(error.message) ? wrong : error.message));
       button.disabled = false;
       password.select();
     }
   }
-  return h('form.card.login', {onsubmit}, h('h1', `Log in to ${session.name}`),
-    h('p.quiet', 'With your Kafka user. You will see what its ACLs allow.'),
-    h('label', 'User', user), h('label', 'Password', password), refusal, button);
+  view.replaceChildren(h('form.card.login', {onsubmit}, h('h1', `Log in to ${session.name}`),
+    h('p.quiet', `With ${byToken ? 'an OAuth access token of' : ''} your Kafka user. You will see what its ACLs allow.`),
+    !byToken && h('label', 'User', user), h('label', byToken ? 'Token' : 'Password', password), refusal, button,
+    session.takesPasswords && session.takesTokens &&
+      h('button', {type: 'button', onclick: () => showLogin(!byToken)}, byToken ? 'Use a password' : 'Use a token')));
+  view.querySelector('input').focus();
 }
 
 async function logOut() {
@@ -41,10 +46,7 @@ async function show() {
   life?.end();
   const own = life = new Life();
   nav.hidden = session.needsLogin;
-  if (session.needsLogin) {
-    view.replaceChildren(loginForm());
-    return view.querySelector('input').focus();
-  }
+  if (session.needsLogin) return showLogin();
   try {
     const [first, ...path] = location.hash.slice(2).split('/').map(decodeURIComponent);
     const name = VIEWS.has(first) ? first : 'overview';

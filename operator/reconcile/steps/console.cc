@@ -5,6 +5,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "operator/kube/object/conditions.h"
+#include "operator/kube/object/rfc3339.h"
+#include "operator/reconcile/key_secrets.h"
 #include "operator/reconcile/ownership.h"
 #include "operator/resources/console.h"
 
@@ -15,6 +18,8 @@ using base::Errc;
 using base::Result;
 
 constexpr auto kRetryInterval = base::seconds(10);
+constexpr const char* kNoConsole = "NoConsole";
+constexpr const char* kConsoleReady = "ConsoleReady";
 
 const Json& spec_of(const ClusterContext& context) {
   static const Json kNone;
@@ -57,15 +62,69 @@ aio::Task<Result<>> keep_policy(ClusterContext& context, resources::Listener lis
                                               {.uid = kube::uid_of(*live)});
 }
 
-aio::Task<Result<>> keep_console(ClusterContext& context) {
+aio::Task<Result<>> keep_console_keys(ClusterContext& context, StepOutcome& outcome) {
+  const Json& spec = spec_of(context);
+  const std::string name = resources::console_keys_name(context.cluster, spec);
+  if (name.empty()) co_return Result<>();
+  if (spec["tls"].contains("certificateRef")) {
+    const auto secret = co_await context.deps.kube.get(kube::kSecretKind, context.cluster.meta.ns, name);
+    const auto told = secret ? pki::check_pair(pki::pair_of(*secret)) : base::fail(secret.error());
+    // Not kInvalidArgument: Secrets are not watched, so it is looked at again.
+    if (!told) co_return base::fail(Errc::kUnavailable, "Secret " + name + ": " + told.error().what());
+    context.security.ends_ms[name] = told->ends_ms;
+    if (told->ends_ms > context.wall_ms) co_return Result<>();
+    co_return base::fail(Errc::kUnavailable, "the certificate in Secret " + name + " has expired");
+  }
+  CO_TRY_ASSIGN(const pki::Authority authority, co_await find_clients_authority(context, outcome));
+  std::set<std::string> hosts = {"localhost", "127.0.0.1", "::1"};  // For kubectl port-forward.
+  for (const std::string& host : resources::console_service_hosts(context.cluster)) hosts.insert(host);
+  for (const Json& host : kube::list_at(spec, "/hosts")) hosts.insert(host.get<std::string>());
+  CO_TRY_ASSIGN(const KeySecret secret, co_await read_keys(context, name));
+  CO_TRY_ASSIGN(pki::Entries entries,
+                pki::renew_listener_keys(secret.entries, authority, hosts, terms_of(context, "console")));
+  entries[pki::kTrustedEntry] = authority.trusted;  // For browsers: nobody logs in by it here.
+  co_return co_await write_keys(context, secret, std::move(entries));
+}
+
+// How well people can log in there.
+int console_rank(const resources::Listener& listener) {
+  return listener.takes("ScramSha512") ? 2 : listener.takes("OAuthBearer") ? 1 : 0;
+}
+
+kube::Condition console_condition(const ClusterContext& context) {
+  if (context.cluster.is_hibernated)
+    return {kConsoleReady, "False", "Hibernated", "no console runs, as spec.state asks"};
+  const auto failed = std::ranges::find(context.findings, kNoConsole, &Finding::reason);
+  if (failed != context.findings.end()) return {kConsoleReady, "False", kNoConsole, failed->message};
+  const std::string& ns = context.cluster.meta.ns;
+  const std::string name = resources::console_name(context.cluster);
+  const Json& set = context.deps.store.stateful_sets.find(ns, name);
+  const Json& pod = context.deps.store.pods.find(ns, name + "-0");
+  const bool is_current =
+      kube::number_at(set, "/status/observedGeneration", -1) >=
+          kube::number_at(set, "/metadata/generation", 0) &&
+      kube::label_of(pod, "controller-revision-hash") == kube::text_at(set, "/status/updateRevision");
+  if (is_current && is_pod_ready(pod) && !kube::is_being_deleted(pod)) {
+    // As it runs, which a resource that is suspended does not say.
+    const std::string scheme =
+        kube::list_at(pod, "/spec/containers").dump().contains("--tls-key") ? "https" : "http";
+    return {kConsoleReady, "True", "Serving",
+            "at " + scheme + "://" + name + "." + ns + ".svc:" + std::to_string(resources::kConsolePort)};
+  }
+  const std::string why = kube::text_at(pod, "/status/containerStatuses/0/state/waiting/reason");
+  return {kConsoleReady, "False", "PodNotReady",
+          "pod " + name + "-0 is not ready" + (why.empty() ? "" : ": " + why)};
+}
+
+aio::Task<Result<>> keep_console(ClusterContext& context, StepOutcome& outcome) {
   const resources::Listener* listener = console_listener(context);
   if (listener == nullptr) {
     CO_TRY(co_await remove_console(context));
     if (spec_of(context).is_null()) co_return Result<>();
     if (has_pool_in_the_way(context)) co_return base::fail(Errc::kInvalidArgument, "a pool is named console");
-    co_return base::fail(
-        Errc::kInvalidArgument,
-        "it needs a listener of type Internal that takes ScramSha512, or has no authentication");
+    co_return base::fail(Errc::kInvalidArgument,
+                         "it needs a listener of type Internal that takes ScramSha512 or OAuthBearer, or has "
+                         "no authentication");
   }
   resources::ConsoleRoute route{*listener, {}};
   for (const ServedListener& served : context.security.listeners) {
@@ -78,9 +137,12 @@ aio::Task<Result<>> keep_console(ClusterContext& context) {
       deps.store.services.find(context.cluster.meta.ns, resources::console_name(context.cluster));
   if (!service.is_object()) co_return base::fail(Errc::kUnavailable, "its Service is not in sight yet");
   CO_TRY(co_await keep_policy(context, *listener, service));
-  co_return co_await apply_if_needed(
+  // Without its keys the pod waits for them: one that speaks plain HTTP does not stay in its place.
+  const Result<> has_keys = co_await keep_console_keys(context, outcome);
+  CO_TRY(co_await apply_if_needed(
       deps, kube::kStatefulSetKind,
-      resources::build_console_set(context.cluster, spec_of(context), route, service, deps.options));
+      resources::build_console_set(context.cluster, spec_of(context), route, service, deps.options)));
+  co_return has_keys;
 }
 
 }  // namespace
@@ -92,7 +154,7 @@ const resources::Listener* console_listener(const ClusterContext& context) {
   const resources::Listener* chosen = nullptr;
   for (const resources::Listener& one : context.cluster.security.listeners) {
     if (!resources::suits_console(one)) continue;
-    if (chosen == nullptr || (chosen->authentication.empty() && !one.authentication.empty())) chosen = &one;
+    if (chosen == nullptr || console_rank(one) > console_rank(*chosen)) chosen = &one;
   }
   return chosen;
 }
@@ -104,12 +166,24 @@ StepResult end_console(ClusterContext& context) {
 }
 
 StepResult reconcile_console(ClusterContext& context) {
-  const Result<> kept = co_await keep_console(context);
-  if (kept) co_return StepOutcome::go_on();
+  StepOutcome outcome = StepOutcome::go_on();
+  const Result<> kept = co_await keep_console(context, outcome);
+  if (kept) co_return outcome;
   const bool is_retried = kept.error().code() != Errc::kInvalidArgument;
-  co_return StepOutcome::go_on()
+  co_return std::move(outcome)
       .again_in(is_retried ? kRetryInterval : base::Duration())
-      .with({Severity::kDegraded, "NoConsole", "spec.console: " + kept.error().what()});
+      .with({Severity::kDegraded, kNoConsole, "spec.console: " + kept.error().what()});
+}
+
+void set_console_ready(const ClusterContext& context, Json& status) {
+  if (!context.spec_error.empty()) return;
+  Json& conditions = status["conditions"];
+  if (!spec_of(context).is_null()) {
+    return kube::set_condition(conditions, console_condition(context), context.cluster.meta.generation,
+                               kube::rfc3339(context.wall_ms));
+  }
+  for (std::size_t i = conditions.size(); i-- > 0;)
+    if (kube::text_at(conditions[i], "/type") == kConsoleReady) conditions.erase(i);
 }
 
 }  // namespace penstock::reconcile

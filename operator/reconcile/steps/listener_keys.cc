@@ -21,28 +21,6 @@ constexpr auto kLookInterval = base::seconds(3);
 // Of the authorities in the status of one listener.
 constexpr std::size_t kTrustedBytesMax = 32 << 10;
 
-aio::Task<Result<pki::Authority>> find_clients_authority(ClusterContext& context, StepOutcome& outcome) {
-  const auto& meta = context.cluster.meta;
-  const std::string& given = context.cluster.security.ca_secret;
-  if (given.empty()) {
-    context.security.clients_ca = resources::clients_ca_name(meta.name);
-    co_return co_await keep_authority(context, context.security.clients_ca, "clients CA",
-                                      pki::renew_clients_authority, outcome);
-  }
-  constexpr const char* kField = "spec.certificates.caSecretRef";
-  const auto secret = co_await context.deps.kube.get(kube::kSecretKind, meta.ns, given);
-  if (!secret) co_return base::fail(secret.error().context(kField));
-  if (given == resources::nodes_ca_name(kube::label_of(*secret, resources::kClusterLabel))) {
-    co_return base::fail(Errc::kInvalidArgument,
-                         std::string(kField) + ": under " + given + " every client would count as a node");
-  }
-  const auto authority = pki::read_authority(*secret);
-  if (!authority) co_return base::fail(authority.error().context(kField));
-  context.security.clients_ca = given;
-  context.security.ends_ms[given] = pki::ends_ms(authority->signer.certificate);
-  co_return authority;
-}
-
 // Under penstock-local: the pods, and the proxy that stands for the bootstrap Service.
 std::set<std::string> local_hosts(const ClusterContext& context) {
   std::set<std::string> hosts = loopback_addresses(context);

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """spec.console: the operator runs, changes and removes the console, and no broker restarts for it."""
+import base64
 import contextlib
+import ssl
 import sys
 import unittest
 
@@ -16,9 +18,9 @@ LISTENERS = """
 """
 
 
-def answer(call, values=None, headers=None):
+def answer(call, values=None, headers=None, tls=None):
     with contextlib.suppress(OSError):
-        return ask("localhost:9640", call, values, headers)
+        return ask("localhost:9640", call, values, headers, tls)
     return None, {}
 
 
@@ -28,6 +30,10 @@ class PlainTest(LocalClusterTest):
     def ask_for(self, console):
         self.write(self.cluster_file, self.cluster_text.replace(*self.changes[0]) + console)
 
+    def condition(self):
+        conditions = self.api("/apis/penstock.dev/v1alpha1/namespaces/default/kafkaclusters/demo")["status"]["conditions"]
+        return next((f"{one['status']} {one['message']}" for one in conditions if one["type"] == "ConsoleReady"), "")
+
     def test_it_comes_changes_and_goes(self):
         pid = self.brokers()[0]["pid"]
         record, host = {"topic": "test", "value": "hello"}, {"Host": "kafka.example.com"}
@@ -36,7 +42,15 @@ class PlainTest(LocalClusterTest):
         self.assertEqual((answer("produce", record)[0], answer("session", {}, host)[0]), (403, 403))
         self.ask_for("  console: {access: ReadWrite, hosts: [kafka.example.com]}\n")
         wait_until(lambda: answer("produce", record, host)[0] == 200, 60, "it produces")
+        wait_until(lambda: self.condition() == "True at http://demo-console.default.svc:9640", 60, "the status says so")
+        self.ask_for("  console: {tls: {certificateRef: {name: missing}}}\n")
+        wait_until(lambda: self.condition().startswith("False spec.console: Secret missing"), 60, "the status says what is missing")
+        self.ask_for("  console: {tls: {}}\n")
+        wait_until(lambda: self.condition().startswith("True at https://"), 60, "it has a certificate")
+        authority = base64.b64decode(self.api("/api/v1/namespaces/default/secrets/demo-console-tls")["data"]["ca.crt"]).decode()
+        wait_until(lambda: answer("topics", tls=ssl.create_default_context(cadata=authority))[0] == 200, 60, "it is trusted")
         self.ask_for("")
+        wait_until(lambda: not self.condition(), 60, "the condition has gone")
         wait_until(lambda: len(self.api("/api/v1/namespaces/default/pods")["items"]) == 1, 60, "its pod has gone")
         self.assertEqual(self.brokers()[0]["pid"], pid)
 

@@ -639,7 +639,7 @@ spec:
                 description: Whether the nodes and the operator reach each other by mutual TLS, under a CA of the cluster's own. Left out, it is as when the cluster was made, which is Required on Kubernetes. Naming listeners, authorization or certificates requires it too. A change restarts each broker twice.
               console:
                 type: object
-                description: Runs the console, a page in the browser, behind the Service NAME-console at port 9640. Where a listener takes ScramSha512, people log in as Kafka users and see what their ACLs allow. No broker restarts for it.
+                description: Runs the console, a page in the browser, behind the Service NAME-console at port 9640. Where a listener takes ScramSha512 or OAuthBearer, people log in as Kafka users and see what their ACLs allow. The condition ConsoleReady says whether it runs. No broker restarts for it.
                 properties:
                   access:
                     type: string
@@ -655,6 +655,21 @@ spec:
                       maxLength: 253
                       pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
                       description: A host name, without a port.
+                  tls:
+                    type: object
+                    description: With it the console speaks HTTPS alone. Its certificate is from the clients' CA if this is empty, for localhost, the names of its Service and hosts. A renewed one is taken without a restart.
+                    properties:
+                      certificateRef:
+                        type: object
+                        description: A Secret with tls.crt and tls.key, such as one that cert-manager fills.
+                        required: [name]
+                        properties:
+                          name:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                            description: The name of the Secret, in the namespace of the cluster.
               networkPolicy:
                 type: string
                 enum: [Managed, None]

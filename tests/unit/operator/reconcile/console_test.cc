@@ -52,6 +52,42 @@ TEST(Console, IsNoWayAroundPeersAndSleepsWithItsCluster) {
   EXPECT_TRUE(found(world, kube::kServiceKind, "demo-console").is_null());
 }
 
+TEST(Console, HasACertificateOfTheClientsAuthorityThatFollowsItsHostsAndIsRenewed) {
+  SecureWorld world(R"({})");
+  world.come_to_rest();
+  world.change(R"({"console":{"tls":{}}})");
+  world.change(R"({"console":{"hosts":["kafka.example.com"]}})");
+  const std::string first = world.secret("demo-console-tls")["tls.crt"];
+  EXPECT_TRUE(pki::is_signed_by(first, world.secret("demo-clients-ca")["ca.crt"]));
+  for (const char* host : {"localhost", "demo-console.kafka.svc", "kafka.example.com"})
+    EXPECT_TRUE(pki::describe(first)->hosts.contains(host)) << host;
+  EXPECT_NE(world.status("/certificates/notAfter/demo-console-tls"), "");
+  EXPECT_EQ(world.message("ConsoleReady"), "pod demo-console-0 is not ready");
+  EXPECT_TRUE(world.is_ready()) << "brokers do not wait for it";
+  const Json set = found(world, kube::kStatefulSetKind, "demo-console");
+  world.now_ms += 350 * kDayMs;
+  world.come_to_rest();
+  EXPECT_GT(pki::ends_ms(world.secret("demo-console-tls")["tls.crt"]), pki::ends_ms(first));
+  EXPECT_EQ(found(world, kube::kStatefulSetKind, "demo-console")["spec"], set["spec"]);
+  EXPECT_EQ(world.restarts(), 0);
+}
+
+TEST(Console, TakesTokensWhereItsListenerDoes) {
+  const auto arguments_with = [](const std::string& more) {
+    SecureWorld world(
+        (R"({"console":{},"listeners":[{"name":"plain","port":9092},{"name":"sso","port":9094,"tls":{},
+        "authentication":[{"type":"OAuthBearer","issuer":"https://sso.example.com","audience":"kafka",
+                           "jwksUri":"https://sso.example.com/keys"})" +
+         more + "]}]}")
+            .c_str());
+    world.come_to_rest();
+    EXPECT_TRUE(world.is_ready()) << world.message("Ready");
+    return found(world, kube::kStatefulSetKind, "demo-console")["spec"]["template"]["spec"].dump();
+  };
+  EXPECT_TRUE(arguments_with("").contains("sasl.mechanism=OAUTHBEARER"));
+  EXPECT_TRUE(arguments_with(R"(,{"type":"ScramSha512"})").contains(R"(SCRAM-SHA-512","--allow-tokens)"));
+}
+
 TEST(Console, WithoutAListenerForItTheClusterSaysSoAndGoesOn) {
   SecureWorld world(
       R"({"console":{},"listeners":[{"name":"tls","port":9094,"tls":{},"authentication":[{"type":"MutualTLS"}]}]})");

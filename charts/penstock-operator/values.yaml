@@ -24,8 +24,11 @@ imagePullSecrets: []
 # The namespaces that the operator works for, with rights in them alone. Empty: all namespaces.
 watchNamespaces: []
 
-# debug, info, warn or error.
+# debug, info, warn or error. An annotation of the operator's Lease changes it without a restart (docs/logs.md).
 logLevel: info
+
+# text, or json for an object on each line.
+logFormat: text
 
 # More arguments of the operator; penstock-operator --help lists them.
 extraArgs: []
@@ -88,6 +91,9 @@ monitoring:
     create: false
     # Names of alerts that are left out.
     without: []
+    # Whether the kubelet's figures of the brokers' memory and CPU are also recorded as those of a container named kafka, which Strimzi's
+    # dashboards ask for. A query of yours that sums all containers, without choosing a job or an image, then counts the brokers twice.
+    strimziPanels: false
     # More labels of each alert, for routing: {team: data}.
     alertLabels: {}
     # Where you serve the site of docs/. With it each alert has a runbook_url.

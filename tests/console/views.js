@@ -71,7 +71,8 @@ const STAGES = {
     await check('records');
     for (const [path, text] of [['topics', /^600,000$/], ['topics/orders/partitions', /[1-9][\d.]*\/s in/], ['topics/orders/configs', '7 days'],
       ['brokers', 'Metadata quorum'], ['brokers/1', 'Properties file'], ['groups', HTML], [`groups/${encodeURIComponent(HTML)}`, 'nobody'],
-      ['groups/billing', HTML], ['transactions', 'is aborted when it is 15 min old'], ['', /[1-9][\d.]* kB\/s in/]]) {
+      ['groups/billing', HTML], ['groups/billing', /^[\d.]+ (ms|s|min)$/],
+      ['transactions', 'is aborted when it is 15 min old'], ['', /[1-9][\d.]* kB\/s in/]]) {
       await go(path);
       await see(text);
       await check(path.replace(/%.*/, 'odd').replaceAll('/', '-') || 'overview');
@@ -109,6 +110,18 @@ const STAGES = {
     }
     await page.getByRole('button', {name: 'Log out'}).click();
     await see('Log in to guarded');
+  },
+
+  async token({page, see, go, check}) {
+    await go('topics');
+    await page.getByRole('button', {name: 'Use a token'}).click();
+    await page.keyboard.type('wrong\n');
+    await see('The brokers do not accept this token.');
+    await check('token');
+    await page.getByLabel('Token').fill(`Bearer ${process.env.TOKEN} `);
+    await page.keyboard.press('Enter');
+    await see('orders');
+    await see(/^alice/);
   },
 
   async many({page, see, go, check, measure}) {

@@ -8,6 +8,8 @@
 #include <memory>
 #include <string>
 
+#include <nlohmann/json.hpp>
+
 #include "cli/kube_command.h"
 #include "cli/tunnel/forwards.h"
 

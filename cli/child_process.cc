@@ -84,6 +84,8 @@ void ChildProcess::end() {
   if (pid_ == 0) return;
   // Between fork() and exec it still has this program's handler of SIGTERM.
   ::kill(pid_, SIGKILL);
+  // And what it has started: it may be a script around the program.
+  ::kill(-pid_, SIGKILL);
   wait_for_end(std::exchange(pid_, 0));
 }
 

@@ -26,7 +26,7 @@ class ChildProcess {
   ChildProcess& operator=(ChildProcess&& other) noexcept;
   ChildProcess(const ChildProcess&) = delete;
   ChildProcess& operator=(const ChildProcess&) = delete;
-  // Kills it and waits.
+  // Kills it with its process group, and waits.
   ~ChildProcess();
 
   bool is_running();

@@ -1,9 +1,13 @@
 #include "cli/client_config.h"
 
+#include <sys/stat.h>
+
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
+#include <map>
 #include <memory>
+#include <mutex>
 
 #include <fmt/format.h>
 
@@ -17,27 +21,65 @@ using base::fail;
 using base::Properties;
 using base::Result;
 
+namespace {
+
+constexpr std::size_t kFileBytesMax = INT32_MAX;
+constexpr std::size_t kStreamBytesMax = 64 << 20;
+
+// A pipe, as of "--command-config <(...)", can be read once, and several look at what it says.
+Result<std::string> read_properties_file(const std::string& path) {
+  static std::mutex mutex;
+  static std::map<std::string, std::string> of_pipes;
+  const std::lock_guard lock(mutex);
+  if (const auto found = of_pipes.find(path); found != of_pipes.end()) return found->second;
+  TRY_ASSIGN(std::string text, read_file(path));
+  if (struct stat status{}; ::stat(path.c_str(), &status) == 0 && !S_ISREG(status.st_mode))
+    of_pipes[path] = text;
+  return text;
+}
+
+}  // namespace
+
 Result<std::string> read_file(const std::string& path) {
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rb"), &std::fclose);
-  if (!file) return fail(Error::from_errno(errno, fmt::format("open {}", path)));
+  struct stat status{};
+  if (!file || ::fstat(::fileno(file.get()), &status) != 0)
+    return fail(Error::from_errno(errno, fmt::format("open {}", path)));
+  const std::size_t bytes_max = S_ISREG(status.st_mode) ? kFileBytesMax : kStreamBytesMax;
   std::string text;
   char buffer[16384];
-  while (const std::size_t size = std::fread(buffer, 1, sizeof buffer, file.get())) text.append(buffer, size);
+  while (const std::size_t size = std::fread(buffer, 1, sizeof buffer, file.get())) {
+    if (std::max(text.size() + size, static_cast<std::size_t>(status.st_size)) > bytes_max)
+      return fail(Errc::kLimitExceeded, fmt::format("{} has more than {} bytes", path, bytes_max));
+    text.append(buffer, size);
+  }
   if (std::ferror(file.get()) != 0) return fail(Error::from_errno(errno, fmt::format("read {}", path)));
   return text;
 }
 
-Result<std::vector<kafka::Endpoint>> bootstrap_of(const Options& options, const Properties& properties) {
-  if (const auto tunnel = detour_bootstrap()) return kafka::parse_endpoints(*tunnel);
-  const char* of_machine = std::getenv(kBootstrapVariable);
-  std::string text(of_machine == nullptr ? kDefaultBootstrap : std::string_view(of_machine));
-  if (const auto found = properties.find("bootstrap.servers"); found != properties.end())
-    text = found->second;
+std::optional<std::string> given_bootstrap(const Options& options, const Properties& properties) {
+  if (const auto server = options.value("bootstrap-server")) return server;
   // To some tools --broker-list is a list of ids.
   const std::string list = options.value_or("broker-list", "");
-  if (list.find_first_not_of("0123456789,- ") != std::string::npos) text = list;
-  if (const auto server = options.value("bootstrap-server")) text = *server;
-  return kafka::parse_endpoints(text);
+  if (list.find_first_not_of("0123456789,- ") != std::string::npos) return list;
+  const auto found = properties.find("bootstrap.servers");
+  return found == properties.end() ? std::nullopt : std::optional(found->second);
+}
+
+Result<std::vector<kafka::Endpoint>> bootstrap_of(const Options& options, const Properties& properties) {
+  const auto given = given_bootstrap(options, properties);
+  if (const auto tunnel = detour_bootstrap()) {
+    if (!given) return kafka::parse_endpoints(*tunnel);
+    // Each tool has ways of its own to take properties, and not all are known when the tunnel is opened.
+    return fail(
+        Errc::kInvalidArgument,
+        fmt::format("the properties say {}, and a KafkaCluster is meant too: leave that out, or give it "
+                    "by --bootstrap-server",
+                    *given));
+  }
+  const char* of_machine = std::getenv(kBootstrapVariable);
+  return kafka::parse_endpoints(
+      given.value_or(of_machine == nullptr ? std::string(kDefaultBootstrap) : of_machine));
 }
 
 std::string join(const std::vector<kafka::Endpoint>& endpoints) {
@@ -53,7 +95,7 @@ Result<Properties> properties_of(const Options& options, const std::vector<std::
   Properties properties;
   for (const std::string_view name : file_options) {
     for (const std::string& path : options.values(name)) {
-      TRY_ASSIGN(const std::string text, read_file(path));
+      TRY_ASSIGN(const std::string text, read_properties_file(path));
       auto parsed = base::parse_properties(text);
       if (!parsed) return fail(parsed.error().context(path));
       for (auto& [key, value] : *parsed) properties[key] = std::move(value);

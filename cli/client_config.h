@@ -18,9 +18,10 @@ inline constexpr std::string_view kDefaultBootstrap = "localhost:9092";
 // In a broker's pod it names the cluster.
 inline constexpr const char* kBootstrapVariable = "PENSTOCK_BOOTSTRAP_SERVERS";
 
-// That of a tunnel, while there is one. Else from --bootstrap-server or --broker-list, else bootstrap.servers
-// of the properties, else PENSTOCK_BOOTSTRAP_SERVERS of the environment, else localhost:9092. ERRORS:
-// kInvalidArgument.
+// From --bootstrap-server or --broker-list, else bootstrap.servers of the properties.
+std::optional<std::string> given_bootstrap(const Options& options, const base::Properties& properties);
+// That of a tunnel, while there is one. Else the given one, else PENSTOCK_BOOTSTRAP_SERVERS of the
+// environment, else localhost:9092. ERRORS: kInvalidArgument, also for a given one beside a tunnel.
 base::Result<std::vector<kafka::Endpoint>> bootstrap_of(const Options& options,
                                                         const base::Properties& properties);
 // The same as one string, for librdkafka.
@@ -32,7 +33,8 @@ base::Result<base::Properties> properties_of(const Options& options,
                                              const std::vector<std::string_view>& file_options,
                                              const std::vector<std::string_view>& pair_options);
 
-// The whole content of a file. ERRORS: kNotFound, kIo.
+// The whole content of a file. ERRORS: kNotFound, kIo; kLimitExceeded from 2 GiB on, and above 64 MiB for a
+// pipe or a device, which may have no end.
 base::Result<std::string> read_file(const std::string& path);
 
 }  // namespace penstock::cli

@@ -35,7 +35,7 @@ aio::Task<Result<>> DoctorTargets::choose(const Options& options) {
   Result<Json> clusters = kube_ ? co_await (*kube_)->list(kube::kKafkaClusterKind, {wish_.ns, ""})
                                 : Result<Json>(base::fail(kube_.error()));
   if (!clusters) {
-    if (!wish_.name.empty()) co_return base::fail(clusters.error());
+    if (wish_.needs_resource) co_return base::fail(clusters.error());
     kube_ = base::fail(clusters.error());
     co_return Result<>();
   }
@@ -52,6 +52,9 @@ aio::Task<Result<>> DoctorTargets::choose(const Options& options) {
   const std::string choice = names.empty() ? "there are none" : "there are " + diagnosis::some_of(names);
   if (known_.empty() && !wish_.name.empty())
     co_return base::fail(Errc::kNotFound, "no KafkaCluster is named " + wish_.name + "; " + choice);
+  if (known_.empty() && wish_.needs_resource)
+    co_return base::fail(Errc::kNotFound, "there is no KafkaCluster in " +
+                                              (wish_.ns.empty() ? "any namespace" : "namespace " + wish_.ns));
   if (known_.size() > 1 && !wish_.is_address_given)
     co_return base::fail(Errc::kInvalidArgument, "name the KafkaCluster; " + choice);
   if (known_.size() == 1 && !wish_.is_address_given && known_[0].bootstrap.contains(".svc:"))
@@ -61,9 +64,8 @@ aio::Task<Result<>> DoctorTargets::choose(const Options& options) {
 
 std::string DoctorTargets::advice() const {
   if (tunnel_ && (*tunnel_ == nullptr || !(*tunnel_)->is_forwarded())) return {};
-  const std::string file =
-      wish_.kubeconfig.empty() ? "" : " --kubeconfig " + diagnosis::shell_word(wish_.kubeconfig);
-  return "Kafka's tools reach that address from a broker's pod: kubectl" + file + " -n " + known_[0].ns +
+  return "Kafka's tools reach that address from a broker's pod: kubectl" +
+         diagnosis::kubeconfig_words(wish_.kubeconfig, wish_.context) + " -n " + known_[0].ns +
          " exec POD -- COMMAND\n";
 }
 
@@ -114,6 +116,7 @@ aio::Task<Result<diagnosis::ResourceFacts>> DoctorTargets::read(std::string ns, 
   }
   diagnosis::ResourceFacts facts = diagnosis::read_resources(cluster, items_of(pods), items_of(*topics_));
   facts.kubeconfig = wish_.kubeconfig;
+  facts.context = wish_.context;
   co_return facts;
 }
 

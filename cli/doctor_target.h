@@ -18,8 +18,10 @@ namespace penstock::cli {
 struct DoctorWish {
   std::vector<kafka::Endpoint> bootstrap;
   bool is_address_given = false;  // Else it is the default.
+  bool needs_resource = false;    // So that default does not do without a KafkaCluster.
   std::string config_file;
   std::string kubeconfig;  // As kubeconfig_of() has it.
+  std::string context;     // Of --context.
   std::string ns;
   std::string name;  // Of a KafkaCluster; may be empty.
 };
@@ -29,7 +31,7 @@ class DoctorTargets {
   DoctorTargets(DoctorWish wish, base::Result<kube::KubeClient*> kube)
       : wish_(std::move(wish)), kube_(std::move(kube)) {}
 
-  // ERRORS: the KafkaCluster that is named cannot be read; there are several, and nothing says which.
+  // ERRORS: the KafkaCluster that is needed cannot be read; there are several, and nothing says which.
   // For a KafkaCluster without an address it opens a tunnel, and blocks meanwhile.
   aio::Task<base::Result<>> choose(const Options& options);
   // What to say of the remedies, whose address is one within Kubernetes; empty when it is one of here.

@@ -15,6 +15,7 @@ namespace penstock::cli {
 inline constexpr OptionSpec kNamespaceOption = {"namespace", "NS", "By default that of the kubeconfig.", 'n'};
 inline constexpr OptionSpec kKubeconfigOption = {
     "kubeconfig", "FILE", "Where Kubernetes is [$KUBECONFIG, the quickstart's, ~/.kube/config]."};
+inline constexpr OptionSpec kContextOption = {"context", "NAME", "Of the kubeconfig [its current one]."};
 
 struct InKube {
   kube::HttpKubeClient& client;

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <filesystem>
 #include <mutex>
 
 #include <fmt/format.h>
@@ -12,6 +13,7 @@
 #include "cli/child_process.h"
 #include "cli/command.h"
 #include "cli/session.h"
+#include "operator/diagnosis/words.h"
 #include "operator/kube/object/object.h"
 #include "operator/kube/object/rfc3339.h"
 
@@ -81,26 +83,26 @@ Result<Json> login_status(const Json& config) {
   return status;
 }
 
-}  // namespace
-
-bool is_kubectl_plugin() { return program_name().starts_with("kubectl"); }
-
-std::string kubeconfig_of(const Options& options) {
-  if (const auto file = options.value("kubeconfig")) return *file;
-  if (is_kubectl_plugin() || !variable_text("KUBECONFIG").empty()) return "";
-  const std::string local = local_kubeconfig();
-  return ::access(local.c_str(), R_OK) == 0 ? local : "";
-}
-
-Result<kube::Credentials> credentials_by_kubectl(const std::string& file) {
+// kubectl merges the files. It leaves the names of a user's program and token as they are written, and they
+// start from the file that has the user.
+Result<kube::Credentials> credentials_by_kubectl(const Options& options) {
   std::vector<std::string> view{"kubectl", "config", "view", "--minify", "--flatten", "--output=json"};
-  if (!file.empty()) view.push_back("--kubeconfig=" + file);
+  if (const std::string file = kubeconfig_of(options); !file.empty()) view.push_back("--kubeconfig=" + file);
+  if (const auto context = options.value("context")) view.push_back("--context=" + *context);
   TRY_ASSIGN(const std::string text, output_of(view));
-  const Json config = Json::parse(text, nullptr, false);
-  if (kube::text_at(config, "/users/0/user/exec/command").empty()) return kube::parse_kubeconfig(text, "");
+  Json config = Json::parse(text, nullptr, false);
+  std::filesystem::path directory;
+  for (const std::string& file : kubeconfig_files(options)) {
+    if (!kube::kubeconfig_has_user(file, kube::text_at(config, "/users/0/name"))) continue;
+    directory = std::filesystem::path(file).parent_path();
+    break;
+  }
+  const std::string program = kube::text_at(config, "/users/0/user/exec/command");
+  if (program.empty()) return kube::parse_kubeconfig(text, directory);
+  if (program.contains('/')) config["users"][0]["user"]["exec"]["command"] = (directory / program).string();
   Json rest = config;
   rest["users"][0]["user"].erase("exec");
-  TRY_ASSIGN(kube::Credentials credentials, kube::parse_kubeconfig(rest.dump(), ""));
+  TRY_ASSIGN(kube::Credentials credentials, kube::parse_kubeconfig(rest.dump(), directory));
   TRY_ASSIGN(const Json status, login_status(config));
   credentials.token = kube::text_at(status, "/token");
   if (status.contains("clientKeyData")) {
@@ -113,17 +115,61 @@ Result<kube::Credentials> credentials_by_kubectl(const std::string& file) {
   return credentials;
 }
 
-Result<kube::Credentials> credentials_of(const Options& options) {
-  const std::string file = kubeconfig_of(options), files = variable_text("KUBECONFIG");
-  const bool is_named = !file.empty() || options.has("kubeconfig");
-  auto found = is_named ? kube::load_kubeconfig(file) : kube::find_credentials("");
-  const bool has_plugin = !found && found.error().code() == Errc::kUnsupported;
-  if (has_plugin || (!is_named && files.contains(':'))) {
-    auto theirs = credentials_by_kubectl(file);
-    // Without kubectl the first file has to do.
-    if (theirs || !found) return theirs;
+}  // namespace
+
+bool is_kubectl_plugin() { return program_name().starts_with("kubectl"); }
+
+bool is_kubernetes_meant(const Options& options) {
+  return is_kubectl_plugin() || !where_words(options).empty();
+}
+
+std::string where_words(const Options& options) {
+  std::string words;
+  for (const char* name : kWhereNames) {
+    if (const auto value = options.value(name))
+      words += fmt::format(" --{} {}", name, diagnosis::shell_word(*value));
   }
-  if (found || is_named || !files.empty()) return found;
+  return words;
+}
+
+std::string kubeconfig_of(const Options& options) {
+  if (const auto file = options.value("kubeconfig")) return *file;
+  if (is_kubectl_plugin() || !variable_text("KUBECONFIG").empty()) return "";
+  const std::string local = local_kubeconfig();
+  if (const auto context = options.value("context"))
+    return kube::load_kubeconfig(local, *context) ? local : "";
+  return ::access(local.c_str(), R_OK) == 0 ? local : "";
+}
+
+std::vector<std::string> kubeconfig_files(const Options& options) {
+  if (std::string file = kubeconfig_of(options); !file.empty()) return {std::move(file)};
+  const std::string list = variable_text("KUBECONFIG");
+  if (list.empty()) return {variable_text("HOME") + "/.kube/config"};
+  std::vector<std::string> files;
+  for (std::size_t begin = 0, end = 0; end != std::string::npos; begin = end + 1) {
+    end = list.find(':', begin);
+    files.push_back(list.substr(begin, end - begin));
+  }
+  return files;
+}
+
+Result<kube::Credentials> credentials_of(const Options& options) {
+  // As from a variable of a script that is not set: what is meant is hardly the default.
+  for (const char* name : kWhereNames) {
+    if (options.value(name) == "") return fail(Errc::kInvalidArgument, fmt::format("--{} is empty", name));
+  }
+  const std::vector<std::string> files = kubeconfig_files(options);
+  const bool is_named =
+      options.has("context") || !kubeconfig_of(options).empty() || !variable_text("KUBECONFIG").empty();
+  // A pod with a kubeconfig, as a job of CI, works on another Kubernetes than the one that it runs in.
+  const bool is_by_pod = !is_named && !variable_text("KUBERNETES_SERVICE_HOST").empty() &&
+                         ::access(files.front().c_str(), F_OK) != 0;
+  auto found = is_by_pod ? kube::in_cluster_credentials()
+                         : kube::load_kubeconfig(files.front(), options.value_or("context", ""));
+  // What the first file says counts before all others.
+  if (found) return found;
+  if (files.size() > 1 || found.error().code() == Errc::kUnsupported) return credentials_by_kubectl(options);
+  if (is_named) return found;
   if (is_kubectl_plugin()) return fail(Errc::kNotFound, "no Kubernetes: " + found.error().what());
   return fail(Errc::kNotFound, "no Kubernetes: neither --kubeconfig nor $KUBECONFIG is given, and " +
                                    local_kubeconfig() + " is not there (penstock-local writes it); " +

@@ -1,9 +1,14 @@
-// Which file says where Kubernetes is, and what only kubectl's ways can make of it.
+// Which files say where Kubernetes is. credentials_of() (session.h) makes of them what kubectl does, also a
+// login by the program that the user's `exec` names, as with EKS, GKE and AKS. That may ask at the terminal
+// and is waited for; it is run once in a process, and again when its token ends.
+//
+// Source: https://kubernetes.io/docs/reference/config-api/client-authentication.v1/
 //
 // Threads: any; reads the environment.
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "cli/options.h"
 #include "operator/kube/kubeconfig.h"
@@ -12,15 +17,19 @@ namespace penstock::cli {
 
 bool is_kubectl_plugin();
 
-// That of --kubeconfig, or the one that penstock-local has written. Empty where kubectl's own order counts,
-// which for a plugin of kubectl is always without the option.
-std::string kubeconfig_of(const Options& options);
+// Whether it is a plugin of kubectl, or an option says where in Kubernetes. No address that happens to be a
+// default may then stand in for a KafkaCluster.
+bool is_kubernetes_meant(const Options& options);
+// Those options as they were given, for a command line that is to go to the same place: " --context prod".
+std::string where_words(const Options& options);
 
-// As kubectl would be logged in: by all files of $KUBECONFIG, and by the program that the user's `exec`
-// names, as with EKS, GKE and AKS. That may ask at the terminal and is waited for; it is run once in a
-// process, and again when its token ends. `file`: as kubeconfig_of() has it. Source:
-// https://kubernetes.io/docs/reference/config-api/client-authentication.v1/ ERRORS: those of output_of() and
-// kube::parse_kubeconfig().
-base::Result<kube::Credentials> credentials_by_kubectl(const std::string& file);
+// That of --kubeconfig, or the one that penstock-local has written, unless --context names another's. Empty
+// where kubectl's own order counts, which for a plugin of kubectl is always without the option.
+std::string kubeconfig_of(const Options& options);
+// That one, else those of $KUBECONFIG, else ~/.kube/config. Never none; they need not be there.
+std::vector<std::string> kubeconfig_files(const Options& options);
+
+// The options that lead to a KafkaCluster.
+inline constexpr const char* kWhereNames[] = {"kubeconfig", "context", "namespace", "kafka"};
 
 }  // namespace penstock::cli

@@ -90,6 +90,12 @@ std::string LoadedObject::title() const {
   return fmt::format("{}{}{}/{}", kind.plural, kind.group.empty() ? "" : ".", kind.group, name());
 }
 
+std::set<std::string> namespaces_of(const std::vector<LoadedObject>& objects, const std::string& ns) {
+  std::set<std::string> all{ns};
+  for (const LoadedObject& object : objects) all.insert(object.ns().empty() ? ns : object.ns());
+  return all;
+}
+
 void add_manifest(const std::string& file, const std::string& text, Manifests& manifests) {
   auto documents = resources::parse_manifest(text);
   if (!documents) {

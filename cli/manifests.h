@@ -3,6 +3,7 @@
 // Threads: pure, besides reading files.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,10 @@ struct Manifests {
 // `paths` are files, directories (their *.yaml, *.yml and *.json, by name) or "-".
 // ERRORS: kNotFound, kIo; what is wrong with a manifest goes to `errors`.
 base::Result<Manifests> load_manifests(const std::vector<std::string>& paths);
+
+// Where --prune looks: `ns`, which is for objects that name none, and those that objects name. The same
+// directory may have been applied to other namespaces too, and what it has made there is not left over.
+std::set<std::string> namespaces_of(const std::vector<LoadedObject>& objects, const std::string& ns);
 
 // One file's text. Public for tests.
 void add_manifest(const std::string& file, const std::string& text, Manifests& manifests);

@@ -6,6 +6,7 @@
 #include "cli/command.h"
 #include "cli/command_list.h"
 #include "cli/completion.h"
+#include "cli/kube_command.h"
 #include "cli/output.h"
 #include "cli/tunnel/tunnel.h"
 #include "cli/words.h"
@@ -216,6 +217,18 @@ std::string general_help() {
 
 namespace {
 
+// How many words in front of the command say where, as people write them for kubectl: "--context prod -n a".
+std::size_t where_in_front(std::span<const std::string> args) {
+  const OptionSpec specs[] = {kKubeconfigOption, kContextOption, kNamespaceOption};
+  std::size_t count = 0;
+  while (count < args.size()) {
+    const std::string name = args[count].substr(0, args[count].find('='));
+    if (std::ranges::none_of(specs, [&](const OptionSpec& one) { return is_written_as(one, name); })) break;
+    count += name == args[count] ? 2 : 1;
+  }
+  return count < args.size() ? count : 0;
+}
+
 int dispatch(std::span<const std::string> args) {
   const std::string_view program = args.empty() ? "penstock" : base_name(args[0]);
   if (!args.empty()) args = args.subspan(1);
@@ -230,6 +243,10 @@ int dispatch(std::span<const std::string> args) {
     fmt::print(stderr, "{}", general_help());
     return 1;
   }
+  std::vector<std::string> ordered(args.begin(), args.end());
+  const auto first = ordered.begin() + static_cast<std::ptrdiff_t>(where_in_front(args));
+  std::rotate(ordered.begin(), first, first + 1);
+  args = ordered;
   const std::string& name = args[0];
   if (name == "__complete" && args.size() > 1) return complete(base_name(args[1]), args.subspan(2));
   if (name == "help" || name == "--help" || name == "-h") {

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "cli/admin_command.h"
+#include "cli/kubeconfig.h"
 #include "cli/output.h"
 
 namespace penstock::cli {
@@ -46,7 +47,9 @@ Result<> allow_one(const Options& options, std::string_view names) {
 }
 
 Result<> allow_only(const Options& options, std::string_view names, std::string_view what) {
-  const std::vector<std::string> allowed = given_of(options, names);
+  std::vector<std::string> allowed = given_of(options, names);
+  // They stand for --bootstrap-server.
+  allowed.insert(allowed.end(), std::begin(kWhereNames), std::end(kWhereNames));
   for (const std::string& name : options.order()) {
     if (std::ranges::find(allowed, name) == allowed.end())
       return fail(Errc::kInvalidArgument, fmt::format("Option --{} can't be used with {}", name, what));

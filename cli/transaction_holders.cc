@@ -5,7 +5,9 @@
 #include <fmt/format.h>
 
 #include "cli/columns.h"
+#include "cli/command.h"
 #include "cli/reset_plan.h"
+#include "cli/tunnel/detour.h"
 #include "cli/view/group_state.h"
 #include "operator/diagnosis/words.h"
 #include "operator/kube/object/rfc3339.h"
@@ -28,13 +30,19 @@ std::string_view state_of(const Holder& holder) {
   return holder.transaction ? std::string_view(holder.transaction->state) : kHanging;
 }
 
+// Under its own name it knows no way to a KafkaCluster.
+std::string topics_tool() {
+  return detour_bootstrap() ? fmt::format("{} topics", program_name()) : "kafka-topics.sh";
+}
+
 std::string advice_on(const Holder& holder, const std::string& connection) {
   if (!holder.transaction) {
     return fmt::format(
         "Hanging: no coordinator knows it, so nobody will end it. Abort it, which gives up what it wrote "
         "there:\n"
-        "  penstock transactions abort --topic {} --partition {} --start-offset {}{}\n",
-        diagnosis::shell_word(holder.where.topic), holder.where.partition, holder.start_offset, connection);
+        "  {} transactions abort --topic {} --partition {} --start-offset {}{}\n",
+        program_name(), diagnosis::shell_word(holder.where.topic), holder.where.partition,
+        holder.start_offset, connection);
   }
   const DescribedTransaction& transaction = *holder.transaction;
   if (transaction.state == kOngoing) {
@@ -43,14 +51,14 @@ std::string advice_on(const Holder& holder, const std::string& connection) {
         "over.\n"
         "Sooner, and giving up what it wrote: start its application again with the same transactional.id, "
         "or\n"
-        "  penstock transactions forceTerminateTransaction --transactional-id {}{}\n",
+        "  {} transactions forceTerminateTransaction --transactional-id {}{}\n",
         transaction.transactional_id, kube::rfc3339(transaction.started_ms + transaction.timeout_ms),
-        diagnosis::shell_word(transaction.transactional_id), connection);
+        program_name(), diagnosis::shell_word(transaction.transactional_id), connection);
   }
   return fmt::format(
       "{}: its coordinator is ending it, and waits for the leaders of its partitions. If that lasts, see\n"
-      "  kafka-topics.sh --describe --unavailable-partitions{}\n",
-      transaction.state, connection);
+      "  {} --describe --unavailable-partitions{}\n",
+      transaction.state, topics_tool(), connection);
 }
 
 // Whether a transaction is open still. It was seen before its coordinator was asked, and may have ended
@@ -123,8 +131,8 @@ std::string holders_text(Holders holders, std::int64_t now_ms, const std::string
   if (holders.unanswered > 0) {
     text = fmt::format(
         "Not looked at, for they have no leader: {} partitions. See\n"
-        "  kafka-topics.sh --describe --unavailable-partitions{}\n\n",
-        holders.unanswered, connection);
+        "  {} --describe --unavailable-partitions{}\n\n",
+        holders.unanswered, topics_tool(), connection);
   }
   if (holders.found.empty() && holders.younger > 0)
     return text + fmt::format(

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/kubeconfig.h"
 #include "cli/time_text.h"
 
 namespace penstock::cli {
@@ -141,6 +142,7 @@ Result<TransactionRequest> read_transaction_request(const Options& options) {
   if (request.action == TransactionAction::kForceTerminate && request.transactional_id.empty())
     return fail(Errc::kInvalidArgument, fmt::format("{} needs --transactional-id", action->name));
   request.topic = options.value_or("topic", "");
+  request.connection = where_words(options);
   if (const std::string servers = options.value_or("bootstrap-server", ""); !servers.empty())
     request.connection = " --bootstrap-server " + servers;
   TRY_ASSIGN(request.partition, options.number("partition", 0, INT32_MAX));

@@ -30,7 +30,7 @@ struct TransactionRequest {
   std::optional<std::int32_t> partition;
   std::optional<std::int32_t> broker;
 
-  // For commands that are told: " --bootstrap-server HOST:PORT", or nothing.
+  // For commands that are told: " --bootstrap-server HOST:PORT", " --context NAME", or nothing.
   std::string connection;
   // Only what is open for longer; of list and of kHolding. Negative: all.
   std::int64_t longer_than_ms = -1;

@@ -102,8 +102,9 @@ void Redactor::clean(json& node) {
   // Both repeat the object.
   node.erase("managedFields");
   node.erase("kubectl.kubernetes.io/last-applied-configuration");
-  const bool is_secret_pair =
-      is_secret_name(kube::text_at(node, "/name")) || kube::text_at(node, "/name") == "Authorization";
+  static const RE2 kHeader("(?i)(?:proxy-)?authorization|cookie");
+  const std::string name = kube::text_at(node, "/name");
+  const bool is_secret_pair = is_secret_name(name) || RE2::FullMatch(name, kHeader);
   for (auto& item : node.items()) {
     json& value = item.value();
     if (item.key() == "env" && value.is_array()) {

@@ -7,11 +7,13 @@
 
 #include "base/aio/sleep.h"
 #include "cli/command.h"
+#include "cli/kube_command.h"
 #include "cli/manifests.h"
 #include "cli/output.h"
 #include "cli/session.h"
 #include "operator/kube/http_client.h"
 #include "operator/kube/object/conditions.h"
+#include "operator/kube/object/object.h"
 #include "operator/resources/validation.h"
 
 namespace penstock::cli {
@@ -34,7 +36,8 @@ constexpr OptionSpec kApplyOptions[] = {
     {"dry-run", "", "Check the manifests and send nothing."},
     {"wait", "", "Wait until clusters, topics and users are Ready."},
     {"timeout", "SECONDS", "How long --wait waits [300]."},
-    {"kubeconfig", "FILE", "Where Kubernetes is [$KUBECONFIG, the quickstart's, ~/.kube/config]."},
+    kKubeconfigOption,
+    kContextOption,
 };
 
 struct ApplyRequest {
@@ -90,29 +93,32 @@ std::string place_of(const LoadedObject& object) {
                      object.title());
 }
 
-Task<Result<>> prune(HttpKubeClient& client, const ApplyRequest& request) {
+Task<Result<>> prune(HttpKubeClient& client, const ApplyRequest& request, kube::Kind kind, std::string ns) {
   std::set<std::string> kept;
   for (const LoadedObject& object : request.objects) {
-    kept.insert((object.ns().empty() ? request.default_namespace : object.ns()) + " " + object.title());
+    if ((object.ns().empty() ? request.default_namespace : object.ns()) == ns) kept.insert(object.title());
   }
+  const auto found = co_await client.list(kind, {.ns = ns});
+  // A server from before that kind has none of it.
+  if (!found && found.error().code() == base::Errc::kNotFound) co_return Result<>{};
+  if (!found) co_return fail(found.error());
+  for (const Json& object : kube::list_at(*found, "/items")) {
+    const std::string directory = kube::annotation_of(object, kDirectoryAnnotation);
+    if (std::ranges::find(request.directories, directory) == request.directories.end()) continue;
+    const std::string name = kube::name_of(object);
+    const std::string title = fmt::format("{}.{}/{}", kind.plural, kind.group, name);
+    if (kept.contains(title) || kube::is_being_deleted(object)) continue;
+    CO_TRY(co_await client.remove(kind, ns, name, {}));
+    print_out("{} deleted\n", title);
+  }
+  co_return Result<>{};
+}
+
+Task<Result<>> prune(HttpKubeClient& client, const ApplyRequest& request) {
   // Users and topics before the clusters that they are in.
   for (const kube::Kind& kind : {kube::kKafkaUserKind, kube::kKafkaTopicKind, kube::kKafkaClusterKind}) {
-    const auto found = co_await client.list(kind, {});
-    // A server from before that kind has none of it.
-    if (!found && found.error().code() == base::Errc::kNotFound) continue;
-    if (!found) co_return fail(found.error());
-    for (const Json& object : found->value("items", Json::array())) {
-      const Json& metadata = object.at("metadata");
-      const std::string directory =
-          metadata.value("annotations", Json::object()).value(kDirectoryAnnotation, "");
-      if (std::ranges::find(request.directories, directory) == request.directories.end()) continue;
-      const std::string ns = metadata.value("namespace", "");
-      const std::string name = metadata.value("name", "");
-      const std::string title = fmt::format("{}.{}/{}", kind.plural, kind.group, name);
-      if (kept.contains(ns + " " + title) || metadata.contains("deletionTimestamp")) continue;
-      CO_TRY(co_await client.remove(kind, ns, name, {}));
-      print_out("{} deleted\n", title);
-    }
+    for (const std::string& ns : namespaces_of(request.objects, request.default_namespace))
+      CO_TRY(co_await prune(client, request, kind, ns));
   }
   co_return Result<>{};
 }
@@ -247,7 +253,8 @@ const Command apply_command = {
     .synopsis = "-f PATH [--prune] [--wait] [options]",
     .details =
         "Every document is checked first; if one is wrong, its file, document, line and field are named and\n"
-        "nothing is changed.\n\n"
+        "nothing is changed. --prune looks only in the namespace of -n and in those that the manifests "
+        "name.\n\n"
         "examples:\n"
         "  penstock apply -f manifests/quickstart.yaml --wait\n"
         "  penstock apply -f my-cluster/ --prune",

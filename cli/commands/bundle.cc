@@ -9,6 +9,7 @@
 #include "cli/bundle/archive.h"
 #include "cli/bundle/redactor.h"
 #include "cli/kube_command.h"
+#include "cli/kubeconfig.h"
 #include "cli/output.h"
 #include "cli/progress.h"
 #include "cli/verbs/answer.h"
@@ -33,6 +34,7 @@ constexpr OptionSpec kBundleOptions[] = {
     {"log-lines", "N", "The last lines of each log, 4 MiB at most; 0 for no logs [10000]."},
     kNamespaceOption,
     kKubeconfigOption,
+    kContextOption,
     kBootstrapServerOption,
     kCommandConfigOption,
 };
@@ -184,7 +186,7 @@ class Collector {
       all.emplace_back(view::json_of(owners[i]))["configs"] = configs_json(configs[i]);
   }
 
-  const std::filesystem::path local_home_;  // Where the local runtime has its logs.
+  const std::filesystem::path local_home_;  // Of the kubeconfig: the local runtime has its logs there.
   const int lines_;
   Progress& progress_;
   std::map<std::string, Json> objects_;
@@ -192,20 +194,13 @@ class Collector {
   std::set<std::string> names_;  // Of the objects, for their events.
 };
 
-std::filesystem::path local_home(const Options& options) {
-  if (const auto file = options.value("kubeconfig")) return std::filesystem::path(*file).parent_path();
-  if (const char* file = std::getenv("KUBECONFIG"); file != nullptr && *file != '\0')
-    return std::filesystem::path(file).parent_path();
-  const char* home = std::getenv("PENSTOCK_HOME");
-  return home != nullptr && *home != '\0' ? home : ".penstock";
-}
-
 Result<int> run_bundle(const Options& options) {
   TRY_ASSIGN(const auto lines, options.number("log-lines", 0, 1'000'000));
   if (const auto file = options.value("file"); file && ::access(file->c_str(), F_OK) == 0)
     return base::fail(base::Errc::kAlreadyExists, *file + " is there already");
   std::optional<Progress> progress(std::in_place, "reading Kubernetes");
-  Collector found(local_home(options), static_cast<int>(lines.value_or(10'000)), *progress);
+  Collector found(std::filesystem::path(kubeconfig_files(options).front()).parent_path(),
+                  static_cast<int>(lines.value_or(10'000)), *progress);
   const std::string name = options.positional().empty() ? "" : options.positional().front();
   if (!run_in_kube(options, [&](InKube kube) { return found.read_kubernetes(kube, name); })) return 1;
   progress->set("reading Kafka");

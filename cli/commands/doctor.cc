@@ -9,6 +9,7 @@
 #include "cli/client_config.h"
 #include "cli/command.h"
 #include "cli/doctor_target.h"
+#include "cli/kube_command.h"
 #include "cli/kubeconfig.h"
 #include "cli/output.h"
 #include "cli/session.h"
@@ -32,7 +33,8 @@ constexpr OptionSpec kDoctorOptions[] = {
     {"patience", "SECONDS", "For so long a group or a copy must not move before it counts as stuck [35]."},
     {"timeout", "SECONDS", "For so long a broker is waited for [5]."},
     {"namespace", "NS", "Where the KafkaCluster is; anywhere if left out.", 'n'},
-    {"kubeconfig", "FILE", "Where Kubernetes is [$KUBECONFIG, the quickstart's, ~/.kube/config]."},
+    kKubeconfigOption,
+    kContextOption,
 };
 
 struct DoctorRequest {
@@ -96,19 +98,24 @@ Result<int> run_doctor(const Options& options) {
   TRY_ASSIGN(const auto patience, options.number("patience", 1, 3600));
   TRY_ASSIGN(const auto timeout, options.number("timeout", 1, 600));
   const char* variable = std::getenv(kBootstrapVariable);
-  DoctorRequest request{.given = options,
-                        .wish = {.bootstrap = std::move(client.bootstrap),
-                                 .is_address_given = options.has("bootstrap-server") ||
-                                                     properties.contains("bootstrap.servers") ||
-                                                     (variable != nullptr && *variable != '\0'),
-                                 .config_file = options.value_or("command-config", ""),
-                                 .kubeconfig = kubeconfig_of(options),
-                                 .ns = options.value_or("namespace", ""),
-                                 .name = options.positional().empty() ? "" : options.positional().front()},
-                        .security = std::move(client.security),
-                        .credentials = credentials_of(options),
-                        .is_json = format == "json"};
-  if (!request.credentials && options.has("kubeconfig")) return base::fail(request.credentials.error());
+  const bool is_in_kube = is_kubernetes_meant(options);
+  const bool is_address_given =
+      given_bootstrap(options, properties) || (!is_in_kube && variable != nullptr && *variable != '\0');
+  DoctorRequest request{
+      .given = options,
+      .wish = {.bootstrap = std::move(client.bootstrap),
+               .is_address_given = is_address_given,
+               .needs_resource = !options.positional().empty() || (is_in_kube && !is_address_given),
+               .config_file = options.value_or("command-config", ""),
+               .kubeconfig = kubeconfig_of(options),
+               .context = options.value_or("context", ""),
+               .ns = options.value_or("namespace", ""),
+               .name = options.positional().empty() ? "" : options.positional().front()},
+      .security = std::move(client.security),
+      .credentials = credentials_of(options),
+      .is_json = format == "json"};
+  if (!request.credentials && (options.has("kubeconfig") || options.has("context")))
+    return base::fail(request.credentials.error());
   if (patience) request.options.patience = base::seconds(*patience);
   if (timeout) request.options.timeout = base::seconds(*timeout);
   return run_with_sockets(std::bind_front(doctor_main, std::cref(request)));
@@ -130,7 +137,7 @@ const Command doctor_command = {
         "only while a group or a copy of a replica does not move.\n"
         "It ends with 0 when it has notes at most, 2 when something is critical, 3 for warnings, and 1 when "
         "it\n"
-        "could look at nothing.",
+        "could look at nothing, or has reached no broker and knows of no trouble.",
     .options = kDoctorOptions,
     .run = run_doctor,
 };

@@ -28,6 +28,7 @@ constexpr OptionSpec kPlanOptions[] = {
     kOutputOption,
     {"namespace", "NS", "For objects that name none.", 'n'},
     kKubeconfigOption,
+    kContextOption,
     kBootstrapServerOption,
     kCommandConfigOption,
 };
@@ -49,11 +50,13 @@ class Gatherer {
       resources.push_back({std::move(before), std::move(after)});
     }
     for (const kube::Kind& kind : std::span(kOwnKinds).first(pruned.empty() ? 0 : std::size(kOwnKinds))) {
-      CO_TRY_ASSIGN(const Json all, co_await list(kube, kind, {}));
-      for (const Json& one : all) {
-        const bool is_gone = !named.contains(kube::uid_of(one)) && !kube::is_being_deleted(one);
-        if (is_gone && pruned.contains(kube::annotation_of(one, kDirectoryAnnotation)))
-          resources.push_back({one, Json()});
+      for (const std::string& ns : namespaces_of(manifests.objects, kube.ns)) {
+        CO_TRY_ASSIGN(const Json all, co_await list(kube, kind, {.ns = ns}));
+        for (const Json& one : all) {
+          const bool is_gone = !named.contains(kube::uid_of(one)) && !kube::is_being_deleted(one);
+          if (is_gone && pruned.contains(kube::annotation_of(one, kDirectoryAnnotation)))
+            resources.push_back({one, Json()});
+        }
       }
     }
     for (const plan::Resource& resource : resources) CO_TRY(co_await add_cluster(kube, resource.either()));

@@ -13,7 +13,7 @@ namespace {
 using aio::Task;
 using base::Result;
 
-constexpr OptionSpec kPortForwardOptions[] = {kNamespaceOption, kKubeconfigOption};
+constexpr OptionSpec kPortForwardOptions[] = {kNamespaceOption, kKubeconfigOption, kContextOption};
 
 Task<Result<>> forward_ports(InKube kube, const Options& options) {
   const std::string wanted = options.positional().empty() ? "" : options.positional().front();

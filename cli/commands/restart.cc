@@ -26,6 +26,7 @@ constexpr OptionSpec kRestartOptions[] = {
     {"timeout", "SECONDS", "How long to wait; the restart goes on after that [without end]."},
     kNamespaceOption,
     kKubeconfigOption,
+    kContextOption,
 };
 
 // Of the pools that it lists: the operator restarts no others.

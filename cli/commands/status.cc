@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/command.h"
+#include "cli/kube_command.h"
 #include "cli/output.h"
 #include "cli/session.h"
 #include "cli/status_report.h"
@@ -23,7 +24,8 @@ constexpr OptionSpec kStatusOptions[] = {
     {"namespace", "NS", "Only this namespace; all if left out.", 'n'},
     {"all-namespaces", "", "All of them, even with -n, as in kubectl.", 'A'},
     {"check", "", "End with 2 when something is not ready, with 3 when a cluster is only degraded."},
-    {"kubeconfig", "FILE", "Where Kubernetes is [$KUBECONFIG, the quickstart's, ~/.kube/config]."},
+    kKubeconfigOption,
+    kContextOption,
 };
 
 // A kind that the server does not have yet is an empty list.

@@ -26,6 +26,11 @@ std::optional<std::string> detour_address() {
   return detours_in_force ? std::optional(detours_in_force->address) : std::nullopt;
 }
 
+std::string detour_words() {
+  const std::lock_guard lock(detours_mutex);
+  return detours_in_force ? detours_in_force->words : "";
+}
+
 std::optional<int> detour_of(std::string_view host, int port) {
   const std::lock_guard lock(detours_mutex);
   if (!detours_in_force || detours_in_force->ports.empty() || host != "localhost") return std::nullopt;

@@ -17,12 +17,14 @@ struct Detours {
   std::string address;    // What people are told: the cluster's own, which outlasts the forwards.
   std::string bootstrap;  // Where clients begin, whatever the environment says.
   std::map<int, int>
-      ports{};  // From that of localhost to that of 127.0.0.1. Empty: nothing is led elsewhere.
+      ports{};          // From that of localhost to that of 127.0.0.1. Empty: nothing is led elsewhere.
+  std::string words{};  // The options that have led here, as where_words() has them.
 };
 
 void set_detours(std::optional<Detours> detours);
 std::optional<std::string> detour_bootstrap();
 std::optional<std::string> detour_address();
+std::string detour_words();
 // The port of 127.0.0.1 to take instead; none: the address is as it is. 0: it leads nowhere, since it would
 // not be the cluster's.
 std::optional<int> detour_of(std::string_view host, int port);

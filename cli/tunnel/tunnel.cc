@@ -32,13 +32,13 @@ constexpr OptionSpec kTunnelOptions[] = {
     {"kafka", "CLUSTER", "A KafkaCluster, in the place of an address [the only one of the namespace]."},
     {"namespace", "NS", "Where that is [the kubeconfig's].", 'n'},
     kKubeconfigOption,
+    kContextOption,
 };
 
 // Empty when only a forward leads there.
 Task<std::string> own_address(InKube kube, Json cluster) {
   // Not in any pod: with a kubeconfig it may be of another Kubernetes, where that name is somebody else's.
-  if (kube.client.credentials().token_file.starts_with(kube::kServiceAccountDir))
-    co_return kube::text_at(cluster, "/status/bootstrapServers");
+  if (kube.client.credentials().context.empty()) co_return kube::text_at(cluster, "/status/bootstrapServers");
   const kube::Selection own{kube.ns, fmt::format("{}={}", resources::kClusterLabel, kube::name_of(cluster))};
   const auto services = co_await kube.client.list(kube::kServiceKind, own);
   Json clusters;
@@ -49,8 +49,8 @@ Task<std::string> own_address(InKube kube, Json cluster) {
   co_return is_local&& net::is_loopback_host(address) ? address : "";
 }
 
-Detours detours_by(const Forwarder& forwarder, const Json& cluster) {
-  Detours detours{kube::text_at(cluster, "/status/bootstrapServers"), ""};
+Detours detours_by(const Forwarder& forwarder, const Json& cluster, const std::string& words) {
+  Detours detours{kube::text_at(cluster, "/status/bootstrapServers"), "", {}, words};
   for (const auto& [told, open] : forwarder.ports()) {
     detours.bootstrap += fmt::format("{}localhost:{}", detours.bootstrap.empty() ? "" : ",", told);
     detours.ports[told] = open.port;
@@ -59,15 +59,12 @@ Detours detours_by(const Forwarder& forwarder, const Json& cluster) {
 }
 
 bool names_address(const Options& options) {
-  for (const char* name : {"bootstrap-server", "bootstrap-controller"}) {
-    if (options.has(name)) return true;
-  }
+  if (options.has("bootstrap-controller")) return true;
   // The command itself tells of a file that cannot be read.
   const auto properties =
       properties_of(options, {"command-config", "consumer.config", "producer.config"},
                     {"command-property", "consumer-property", "producer-property", "producer-props"});
-  return !properties || properties->contains("bootstrap.servers") ||
-         options.value_or("broker-list", "").contains(':');
+  return !properties || given_bootstrap(options, *properties);
 }
 
 }  // namespace
@@ -78,7 +75,7 @@ struct Tunnel::State {
     const auto cluster = co_await find_cluster(kube, std::move(name));
     if (!cluster) co_return tell(fail(cluster.error()));
     if (std::string address = co_await own_address(kube, *cluster); !address.empty()) {
-      set_detours(Detours{address, address});
+      set_detours(Detours{address, address, {}, words});
       co_return tell({});
     }
     name = kube::name_of(*cluster);
@@ -87,10 +84,10 @@ struct Tunnel::State {
       co_return tell(
           fail(started.error().context(fmt::format("no way to KafkaCluster {}/{}", kube.ns, name))));
     is_forwarded = true;
-    set_detours(detours_by(forwarder, *cluster));
+    set_detours(detours_by(forwarder, *cluster, words));
     tell({});
     const auto goes_on = [&] {
-      set_detours(detours_by(forwarder, *cluster));
+      set_detours(detours_by(forwarder, *cluster, words));
       return !is_closed;
     };
     // The command says which broker it misses.
@@ -103,6 +100,7 @@ struct Tunnel::State {
     return 0;
   }
 
+  std::string words;
   std::promise<Result<>> opened;
   std::atomic<bool> is_forwarded = false;
   std::atomic<bool> is_closed = false;
@@ -117,6 +115,7 @@ Result<std::unique_ptr<Tunnel>> Tunnel::open(const Options& options, std::string
   if (ns.empty()) ns = credentials->default_namespace;
   std::unique_ptr<Tunnel> tunnel(new Tunnel);
   State& state = *tunnel->state_;
+  state.words = where_words(options);
   auto opened = state.opened.get_future();
   state.thread = std::thread([&state, credentials, kubeconfig = kubeconfig_of(options), ns, name] {
     const auto carry = [&](kube::HttpKubeClient& client, aio::Reactor& reactor) {
@@ -149,9 +148,14 @@ Result<std::unique_ptr<Tunnel>> tunnel_for(const Options& options) {
   const auto* named =
       std::ranges::find_if(kTunnelOptions, [&](const OptionSpec& one) { return options.has(one.name); });
   if (named == std::end(kTunnelOptions)) {
-    const char* variable = std::getenv(kBootstrapVariable);
-    if (!is_kubectl_plugin() || (variable != nullptr && *variable != '\0') || names_address(options))
-      return nullptr;
+    if (!is_kubectl_plugin() || names_address(options)) return nullptr;
+    // Either may have been forgotten.
+    if (const char* variable = std::getenv(kBootstrapVariable); variable != nullptr && *variable != '\0') {
+      return fail(Errc::kInvalidArgument,
+                  fmt::format("${} says {}, and kubectl has its context: say which is meant, by "
+                              "--bootstrap-server or by -n, --context or --kafka",
+                              kBootstrapVariable, variable));
+    }
   } else if (names_address(options)) {
     TRY(properties_of(options, {"command-config"}, {}));
     return fail(

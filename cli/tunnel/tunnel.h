@@ -36,7 +36,8 @@ class Tunnel {
 std::vector<OptionSpec> with_tunnel_options(std::span<const OptionSpec> options);
 // To the KafkaCluster that those options name. As a plugin of kubectl none of them is needed: only an address
 // that is given leads elsewhere. Null when no KafkaCluster is meant.
-// ERRORS: kInvalidArgument when both are given; those of open().
+// ERRORS: kInvalidArgument when both are given, or a plugin has only $PENSTOCK_BOOTSTRAP_SERVERS; those of
+// open().
 base::Result<std::unique_ptr<Tunnel>> tunnel_for(const Options& options);
 
 }  // namespace penstock::cli

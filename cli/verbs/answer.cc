@@ -150,7 +150,9 @@ std::string formatted(const nlohmann::json& json, Format format, bool is_one_of_
   return view::text_of(json, is_one_of_many ? -1 : 2) + "\n";
 }
 
-std::string command_line(std::string_view words) { return fmt::format("'{} {}'", program_name(), words); }
+std::string command_line(std::string_view words) {
+  return fmt::format("'{} {}{}'", program_name(), words, detour_words());
+}
 
 Result<int> run_answer(const Options& options, std::string_view doing, const Answering& answering) {
   TRY_ASSIGN(const Format format, format_of(options));

@@ -8,6 +8,7 @@
 #include "cli/command.h"
 #include "cli/session.h"
 #include "cli/tunnel/tunnel.h"
+#include "cli/verbs/answer.h"
 #include "cli/view/cluster.h"
 #include "cli/view/groups.h"
 #include "cli/view/users.h"
@@ -93,8 +94,9 @@ Task<base::Error> no_such(kafka::AdminClient& admin, std::string_view kind, std:
   std::string noun;
   for (const char c : kind) noun += static_cast<char>(std::tolower(c));
   const std::string near = kind == "BROKER" ? "" : did_you_mean(name, co_await names_in(admin, kind));
-  co_return base::Error(base::Errc::kNotFound, fmt::format("there is no {0} '{1}'.{2}\nSee '{3} {0}s list'.",
-                                                           noun, printable(name), near, program_name()));
+  co_return base::Error(base::Errc::kNotFound,
+                        fmt::format("there is no {0} '{1}'.{2}\nSee {3}.", noun, printable(name), near,
+                                    command_line(noun + "s list")));
 }
 
 }  // namespace penstock::cli

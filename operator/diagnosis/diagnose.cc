@@ -98,8 +98,7 @@ std::string Case::ask(std::string_view command) const {
 }
 
 std::string Case::kubeconfig() const {
-  const std::string& file = now.resource->kubeconfig;
-  return file.empty() ? "" : " --kubeconfig " + shell_word(file);
+  return kubeconfig_words(now.resource->kubeconfig, now.resource->context);
 }
 
 std::string Case::kubectl(std::string_view words) const {
@@ -130,6 +129,7 @@ Report diagnose(const Facts& before, const Facts& now) {
   Report report{
       .cluster_id = printable(now.is_reached || !now.resource ? now.cluster_id : now.resource->cluster_id),
       .is_blind = !now.is_reached && !now.resource,
+      .is_reached = now.is_reached,
       .brokers = now.brokers.size(),
       .topics = now.topics.size(),
       .groups = now.groups.size(),

@@ -192,6 +192,7 @@ struct ResourceFacts {
   std::vector<Problem> problems;
   std::vector<Finding> findings;  // The operator's own, as its condition has them.
   std::string kubeconfig{};       // That this was read by, unless kubectl takes the same by itself.
+  std::string context{};          // Likewise.
 };
 
 struct Facts {

@@ -38,7 +38,8 @@ struct Unseen {
 
 struct Report {
   std::string cluster_id;
-  bool is_blind = false;  // Neither a broker nor the operator has told anything.
+  bool is_blind = false;    // Neither a broker nor the operator has told anything.
+  bool is_reached = false;  // A broker has.
   std::size_t brokers = 0;
   std::size_t topics = 0;
   std::size_t groups = 0;

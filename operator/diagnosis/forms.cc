@@ -52,12 +52,17 @@ int exit_status(const Report& report) {
   };
   if (report.is_blind) return 1;
   if (has(Severity::kCritical)) return 2;
-  return has(Severity::kWarning) ? 3 : 0;
+  if (has(Severity::kWarning)) return 3;
+  // That the operator has found nothing is not to have seen it.
+  return report.is_reached ? 0 : 1;
 }
 
 std::string report_text(const Report& report) {
   std::string text;
-  if (!report.is_blind) {
+  if (!report.is_blind && !report.is_reached) {
+    text = fmt::format("Cluster {}: no broker was reached, so only what Kubernetes says is known.\n\n",
+                       report.cluster_id);
+  } else if (!report.is_blind) {
     const auto size = [](std::size_t count) { return static_cast<std::int64_t>(count); };
     text = fmt::format("Cluster {}: looked at {}, {} and {}. ", report.cluster_id,
                        counted(size(report.brokers), "broker"), counted(size(report.topics), "topic"),

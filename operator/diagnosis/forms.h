@@ -20,7 +20,8 @@ std::string report_text(const Report& report);
 //  causes: [number]}], unseen: [{what, why}]}
 nlohmann::json report_json(const Report& report);
 
-// 0: notes at most; 2: something critical; 3: warnings; 1: it could look at nothing.
+// 0: notes at most; 2: something critical; 3: warnings; 1: it could look at nothing, or has reached no
+// broker and knows of no trouble.
 int exit_status(const Report& report);
 
 // The condition of a KafkaCluster that has the findings.

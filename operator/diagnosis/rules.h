@@ -32,7 +32,7 @@ class Case {
 
   // A command that asks this cluster.
   std::string ask(std::string_view command) const;
-  // " --kubeconfig FILE", where commands need it. REQUIRES: there is a resource.
+  // " --kubeconfig FILE --context NAME", as far as commands need it. REQUIRES: there is a resource.
   std::string kubeconfig() const;
   // A command about the cluster's namespace. REQUIRES: there is a resource.
   std::string kubectl(std::string_view words) const;

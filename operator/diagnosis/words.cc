@@ -70,6 +70,11 @@ std::string printable(std::string_view text) {
   return shown;
 }
 
+std::string kubeconfig_words(std::string_view file, std::string_view context) {
+  return (file.empty() ? "" : " --kubeconfig " + shell_word(file)) +
+         (context.empty() ? "" : " --context " + shell_word(context));
+}
+
 std::string shell_word(std::string_view text) {
   if (!text.empty() && std::ranges::all_of(text, is_plain)) return std::string(text);
   std::string word = "'";

@@ -23,5 +23,7 @@ std::string some_of(const std::vector<std::string>& names);
 std::string printable(std::string_view text);
 // As one word of a shell's line, printable.
 std::string shell_word(std::string_view text);
+// " --kubeconfig FILE --context NAME", without what is empty.
+std::string kubeconfig_words(std::string_view file, std::string_view context);
 
 }  // namespace penstock::diagnosis

@@ -152,8 +152,9 @@ Result<> read_cluster(const YAML::Node& cluster, const std::string& name, const 
   return {};
 }
 
-Result<Credentials> read_root(const YAML::Node& root, const std::string& directory) {
-  const std::string context_name = scalar(root, "current-context");
+Result<Credentials> read_root(const YAML::Node& root, const std::string& directory,
+                              std::string context_name) {
+  if (context_name.empty()) context_name = scalar(root, "current-context");
   if (context_name.empty()) return fail(Errc::kInvalidArgument, "current-context is not set");
   TRY_ASSIGN(YAML::Node context, entry(root, "contexts", "context", context_name));
   const std::string cluster_name = scalar(context, "cluster");
@@ -172,20 +173,29 @@ Result<Credentials> read_root(const YAML::Node& root, const std::string& directo
 
 }  // namespace
 
-Result<Credentials> parse_kubeconfig(std::string_view text, const std::string& directory) {
+Result<Credentials> parse_kubeconfig(std::string_view text, const std::string& directory,
+                                     const std::string& context) {
   try {
-    return read_root(YAML::Load(std::string(text)), directory);
+    return read_root(YAML::Load(std::string(text)), directory, context);
   } catch (const YAML::Exception& exception) {
     return fail(Errc::kInvalidArgument, std::string("not a kubeconfig: ") + exception.what());
   }
 }
 
-Result<Credentials> load_kubeconfig(const std::string& file) {
+Result<Credentials> load_kubeconfig(const std::string& file, const std::string& context) {
   TRY_ASSIGN(const std::string text, read_text(file));
   const std::size_t slash = file.rfind('/');
-  auto credentials = parse_kubeconfig(text, slash == std::string::npos ? "" : file.substr(0, slash));
+  auto credentials = parse_kubeconfig(text, slash == std::string::npos ? "" : file.substr(0, slash), context);
   if (!credentials) return fail(credentials.error().context(file));
   return credentials;
+}
+
+bool kubeconfig_has_user(const std::string& file, const std::string& user) {
+  try {
+    return entry(YAML::Load(read_text(file).value_or("{}")), "users", "user", user).has_value();
+  } catch (const YAML::Exception&) {
+    return false;
+  }
 }
 
 Result<Credentials> in_cluster_credentials(const std::string& directory) {

@@ -29,10 +29,13 @@ struct Credentials {
   std::function<std::string()> newest_token;
 };
 
-// `directory` is where relative file names start from.
+// `directory` is where relative file names start from. Empty `context`: the current one.
 // ERRORS: kInvalidArgument naming the entry; kNotFound naming a file; kUnsupported naming what is refused.
-base::Result<Credentials> parse_kubeconfig(std::string_view text, const std::string& directory);
-base::Result<Credentials> load_kubeconfig(const std::string& file);
+base::Result<Credentials> parse_kubeconfig(std::string_view text, const std::string& directory,
+                                           const std::string& context = "");
+base::Result<Credentials> load_kubeconfig(const std::string& file, const std::string& context = "");
+// No, also for a file that cannot be read.
+bool kubeconfig_has_user(const std::string& file, const std::string& user);
 
 inline constexpr const char* kServiceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount";
 

@@ -129,6 +129,8 @@ class PluginTest(NamespaceTest):
         self.kubectl("create", "role", "forward", "--verb=get,create", "--resource=pods/portforward")
         self.kubectl("create", "rolebinding", "forward", "--role=forward", f"--serviceaccount={self.namespace}:person")
         self.assertIn("test", self.do("topics", KUBECONFIG=files).stdout)
+        (self.directory / "c").write_text(json.dumps({"apiVersion": "v1", "kind": "Config", "current-context": "gone"}))
+        self.assertIn("test", self.do("topics", "--context", config["current-context"], KUBECONFIG=f"{self.directory}/c:{files}").stdout)
         callers = self.directory / "callers"
         callers.write_text("")
         self.start("topics", "--watch", KUBECONFIG=files)

@@ -24,6 +24,7 @@ class AdminTools(ToolComparison):
         self.same(configs, "--alter", "--broker", "2", "--add-config", "log.retention.ms=7100000")
         self.assertIn("7100000", self.same(configs, "--describe", "--entity-type", "brokers"))
         self.same(configs, "--describe", "--broker", "2", "--all")
+        self.assertIn("default config", self.same(configs, "--alter", "--broker", "", "--add-config", "log.retention.ms=7200000"))
         self.same(configs, "--describe", "--broker-defaults")
         self.same(configs, "--describe", "--topic", "nope")
         self.same(configs, "--describe", "--broker", "9")
@@ -70,6 +71,8 @@ class AdminTools(ToolComparison):
             entries = [{"topic": topic, "partition": 0, "offset": offset} for topic in ("r", "r2")]
             self.same("kafka-delete-records", "--offset-json-file",
                       self.file(name, json.dumps({"partitions": entries, "version": 1})))
+        # The last has failed for each partition, and both end with 0.
+        self.assertEqual(self.compared[-1], 0)
         self.assertEqual(self.same("kafka-get-offsets", "--topic", "r", "--time", "earliest"), "r:0:20\n")
         self.same("kafka-delete-records", "--offset-json-file", self.file("broken", "{"))
         self.same("kafka-delete-records", "--offset-json-file", self.file("empty", "{}"))

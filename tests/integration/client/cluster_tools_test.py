@@ -261,6 +261,16 @@ class ClusterTools(ToolComparison):
         self.alike(DUMP, "--files", log, "--value-decoder-class", "my.Own", said="my.Own", varying="Dumping .*\n")
         self.alike(DUMP, "--deep-iteration")
 
+    def test_dumping_a_file_without_an_end(self):
+        endless, sparse = (pathlib.Path(self.directory) / name for name in ("1.snapshot", "2.txnindex"))
+        endless.symlink_to("/dev/zero")
+        with open(sparse, "w") as file:
+            file.truncate(1 << 40)
+        for path in (endless, sparse):
+            done = self.ours(DUMP, "--files", path, check=False)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn("has more than", done.stderr)
+
     def test_dumping_a_large_batch(self):
         self.topic("large", 0, "1")
         self.ours("kafka-configs", *self.server, "--alter", "--topic", "large", "--add-config", "max.message.bytes=20000000")

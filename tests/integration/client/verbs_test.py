@@ -201,8 +201,10 @@ class OneBroker(Verbs):
         self.assertEqual(bash("kafka-topics.sh --describe --topic=compl"), ["completed"])
         self.assertEqual(bash("penstock groups reset od"), [r"odd\ \$\(name\)"])
         self.assertEqual(bash(f"penstock topics describe --bootstrap-server 127.0.0.1:{free_port()} compl"), [""])
-        self.assertEqual(self.do("consume", "compl", program="kubectl_complete-penstock").stdout, "completed\n:4\n")
-        self.assertIn("'kubectl penstock topics list'", self.do("topics", "describe", "zzz", program="kubectl-penstock", status=1).stderr)
+        self.assertEqual(self.do("consume", "--bootstrap-server", self.bootstrap, "compl", program="kubectl_complete-penstock").stdout,
+                         "completed\n:4\n")
+        self.assertIn("'kubectl penstock topics list'", self.do("topics", "describe", "zzz", "--bootstrap-server", self.bootstrap,
+                                                                program="kubectl-penstock", status=1).stderr)
         if shutil.which("fish"):
             script = "penstock completion fish | source; complete -C 'penstock configs describe topic/compl'"
             self.assertEqual(self.do("--no-config", "-c", script, program="fish").stdout.split(), ["topic/completed"])

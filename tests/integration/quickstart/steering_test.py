@@ -114,7 +114,7 @@ class Steering(LocalClusterTest):
                                   env={"KUBECONFIG": str(self.home / "kubeconfig")} | variables)
         self.assertIn("test", topics().stdout)
         self.assertIn("test", topics("--kafka", "demo", PENSTOCK_BOOTSTRAP_SERVERS="127.0.0.1:1").stdout)
-        self.assertIn("127.0.0.1:1", topics(PENSTOCK_BOOTSTRAP_SERVERS="127.0.0.1:1").stderr)
+        self.assertIn("say which is meant", topics(PENSTOCK_BOOTSTRAP_SERVERS="127.0.0.1:1").stderr)
         self.assertIn("namespace other has none", topics("-n", "other").stderr)
         # Not to whichever Kafka is at localhost.
         self.assertEqual(topics(KUBECONFIG="/none").returncode, 1)

@@ -1,6 +1,8 @@
 #include "cli/tunnel/forwards.h"
 
+#include <poll.h>
 #include <sched.h>
+#include <unistd.h>
 
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
@@ -68,6 +70,21 @@ TEST(ChildProcess, TellsHowItEndedAndEndsWithItsObject) {
   // Ends the one before.
   *sleeper = std::move(*seven);
   EXPECT_FALSE(sleeper->is_running());
+}
+
+TEST(ChildProcess, TakesWithItWhatItHasStarted) {
+  int ends[2];
+  ASSERT_EQ(::pipe(ends), 0);
+  {
+    auto script = ChildProcess::start({"sh", "-c", "sleep 60 & echo started >&2; wait"});
+    ::close(ends[1]);
+    ASSERT_TRUE(script);
+    while (script->last_words().empty()) ::sched_yield();
+  }
+  // They have inherited the other end.
+  pollfd closed{ends[0], POLLIN, 0};
+  EXPECT_EQ(::poll(&closed, 1, 30'000), 1);
+  ::close(ends[0]);
 }
 
 TEST(ChildProcess, GivesWhatAProgramPrintsUpToABound) {

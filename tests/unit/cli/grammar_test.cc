@@ -93,7 +93,8 @@ TEST(Redactor, TakesOutWhatPeopleWriteIntoAnnotations) {
     "properties": "sasl.jaas.config=X required \\\n user_bob=hidden-7;\nkept=3", "xml": "<password>hidden-8</password>",
     "slash": "https://me:a/hidden-9@kept/", "at": "https://me:a@hidden-10@kept/", "curl": "curl -u me:hidden-11 kept",
     "header": "Authorization: Basic hidden-12 kept", "signed": "https://a/b?X-Amz-Signature=hidden-13&kept",
-    "image": "pullable://kept:5000/a@sha256:1"}})");
+    "image": "pullable://kept:5000/a@sha256:1"},
+    "httpHeaders": [{"name": "authorization", "value": "Basic hidden-14"}, {"name": "Cookie", "value": "id=hidden-15"}]})");
   Redactor redactor;
   redactor.clean(object);
   redactor.clean_texts(object);

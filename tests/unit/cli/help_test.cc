@@ -33,6 +33,7 @@ options:
   -A, --all-namespaces            All of them, even with -n, as in kubectl.
       --check                     End with 2 when something is not ready, with 3 when a cluster is only degraded.
       --kubeconfig FILE           Where Kubernetes is [$KUBECONFIG, the quickstart's, ~/.kube/config].
+      --context NAME              Of the kubeconfig [its current one].
   -h, --help                      This text.
 
 The JSON has clusters[] (namespace, name, clusterId, ready, bootstrapServers, replicas, readyReplicas,

@@ -2,11 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include "cli/tunnel/tunnel.h"
+
 namespace penstock::cli::transaction_request_test {
 namespace {
 
 base::Result<TransactionRequest> read(std::vector<std::string> args) {
-  const auto options = Options::parse(transaction_options(), args);
+  const auto options = Options::parse(with_tunnel_options(transaction_options()), args);
   if (!options) return base::fail(options.error());
   return read_transaction_request(*options);
 }
@@ -20,6 +22,11 @@ TEST(TransactionRequest, NothingAsksWhoHoldsReadersBack) {
   EXPECT_EQ(read({}).value().action, TransactionAction::kHolding);
   EXPECT_EQ(read({"hanging"}).value().longer_than_ms, 10'000);
   EXPECT_EQ(read({"--duration-filter", "0"}).value().longer_than_ms, 0);
+}
+
+TEST(TransactionRequest, ItsAdviceGoesToTheSameCluster) {
+  EXPECT_EQ(read({"-n", "a", "--context", "my prod"}).value().connection,
+            " --context 'my prod' --namespace a");
 }
 
 TEST(TransactionRequest, WhatKafkasToolTakes) {

@@ -219,11 +219,24 @@ TEST_F(Diagnose, SendsKubectlToTheKubernetesThatWasRead) {
                     .is_asleep = true,
                     .unseen_generation = 2,
                     .problems = {{"kafkatopic", "a", "b", ""}},
-                    .kubeconfig = "/k"};
+                    .kubeconfig = "/k",
+                    .context = "c"};
   facts.resource->findings = {{.reason = "DiskFull", .remedies = {{"edit", "kubectl -n kafka edit"}}}};
   ASSERT_EQ(look_twice().size(), 4u);
   for (const Finding& finding : report.findings)
-    EXPECT_TRUE(finding.remedies.at(0).command.starts_with("kubectl --kubeconfig /k ")) << finding.reason;
+    EXPECT_TRUE(finding.remedies.at(0).command.starts_with("kubectl --kubeconfig /k --context c "))
+        << finding.reason;
+}
+
+TEST_F(Diagnose, CallsNoClusterHealthyWhoseBrokersItHasNotReached) {
+  facts = {};
+  facts.resource = {.ns = "kafka", .name = "demo"};
+  EXPECT_EQ(look_twice(), Reasons{});
+  EXPECT_EQ(exit_status(report), 1);
+  EXPECT_FALSE(report_text(report).contains("Nothing found"));
+  facts.resource->findings = {{.reason = "DiskFull", .severity = Severity::kCritical}};
+  look();
+  EXPECT_EQ(exit_status(report), 2);
 }
 
 TEST_F(Diagnose, TakesOneStickyBatchForNoHotPartition) {

@@ -14,6 +14,7 @@
 
 #include "base/aio/gate.h"
 #include "base/log.h"
+#include "base/standard_error.h"
 #include "operator/local/runtime.h"
 
 namespace {
@@ -90,6 +91,7 @@ aio::Task<> shut_down(local::Runtime& runtime, aio::AsioReactor& reactor, bool l
 }  // namespace
 
 int main(int argc, char** argv) {
+  base::ignore_failures_of_stderr();
   const auto options = parse(argc, argv);
   if (!options) {
     fmt::print(stderr, "penstock-local: {}\n", options.error().what());

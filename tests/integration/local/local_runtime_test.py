@@ -161,6 +161,11 @@ class LocalRuntimeTest(unittest.TestCase):
         path = re.search(r"logs/\S+", answer["message"])
         self.assertTrue(path and (self.home / path[0]).exists(), answer)
 
+    def test_errors_that_cannot_be_written_are_no_crash(self):
+        for status, *arguments in ([2, "--nonsense"], [1, "--home", self.home]):
+            with self.subTest(arguments), open("/dev/full", "wb") as full:
+                self.assertEqual(subprocess.run([BIN / "penstock-local", *arguments], stderr=full, timeout=60).returncode, status)
+
     def test_a_killed_process_comes_back(self):
         self.make_set()
         for _ in range(3):

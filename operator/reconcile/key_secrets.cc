@@ -1,7 +1,10 @@
 #include "operator/reconcile/key_secrets.h"
 
+#include <algorithm>
+
 #include <nlohmann/json.hpp>
 
+#include "operator/kube/object/rfc3339.h"
 #include "operator/reconcile/live_objects.h"
 #include "operator/reconcile/logger.h"
 #include "operator/reconcile/ownership.h"
@@ -94,6 +97,18 @@ aio::Task<Result<pki::Authority>> find_clients_authority(ClusterContext& context
   context.security.clients_ca = given;
   context.security.ends_ms[given] = pki::ends_ms(authority->signer.certificate);
   co_return authority;
+}
+
+// Whoever renews it has had half of the time for it. cert-manager has times of its own.
+void tell_of_end(const ClusterContext& context, const std::string& name, StepOutcome& outcome) {
+  const std::int64_t ends_ms = context.security.ends_ms.at(name);
+  const bool is_issued = std::ranges::any_of(context.cluster.security.listeners, [&](const auto& listener) {
+    return listener.secret == name && !listener.issuer_json.empty();
+  });
+  if (ends_ms - context.wall_ms > (is_issued ? 0 : context.cluster.security.renew_before_ms / 2)) return;
+  outcome.findings.push_back(
+      {Severity::kDegraded, ends_ms <= context.wall_ms ? "CertificateExpired" : "CertificateExpires",
+       "the certificate in Secret " + name + " is not valid after " + kube::rfc3339(ends_ms)});
 }
 
 void note_lack(ClusterContext& context, const Result<>& done) {

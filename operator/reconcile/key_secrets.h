@@ -34,6 +34,9 @@ aio::Task<base::Result<pki::Authority>> keep_authority(ClusterContext& context, 
 // That of spec.certificates.caSecretRef, or else our own, kept as above.
 aio::Task<base::Result<pki::Authority>> find_clients_authority(ClusterContext& context, StepOutcome& outcome);
 
+// A finding when the certificate of that Secret, which has been noted for the status, has ended or soon will.
+void tell_of_end(const ClusterContext& context, const std::string& name, StepOutcome& outcome);
+
 // What fails of one listener holds up changes of the pods, and nothing else.
 void note_lack(ClusterContext& context, const base::Result<>& done);
 

@@ -71,9 +71,12 @@ aio::Task<Result<>> keep_console_keys(ClusterContext& context, StepOutcome& outc
     const auto told = secret ? pki::check_pair(pki::pair_of(*secret)) : base::fail(secret.error());
     // Not kInvalidArgument: Secrets are not watched, so it is looked at again.
     if (!told) co_return base::fail(Errc::kUnavailable, "Secret " + name + ": " + told.error().what());
-    context.security.ends_ms[name] = told->ends_ms;
-    if (told->ends_ms > context.wall_ms) co_return Result<>();
-    co_return base::fail(Errc::kUnavailable, "the certificate in Secret " + name + " has expired");
+    const bool is_new =
+        context.security.ends_ms.emplace(name, told->ends_ms).second;  // Else a listener's too.
+    if (told->ends_ms <= context.wall_ms)
+      co_return base::fail(Errc::kUnavailable, "the certificate in Secret " + name + " has expired");
+    if (is_new) tell_of_end(context, name, outcome);
+    co_return Result<>();
   }
   CO_TRY_ASSIGN(const pki::Authority authority, co_await find_clients_authority(context, outcome));
   std::set<std::string> hosts = {"localhost", "127.0.0.1", "::1"};  // For kubectl port-forward.
@@ -116,6 +119,19 @@ kube::Condition console_condition(const ClusterContext& context) {
           "pod " + name + "-0 is not ready" + (why.empty() ? "" : ": " + why)};
 }
 
+// The authorities of a listener. A pass in which something lacks may not have read them; then they are those
+// that clients were told last, or the console would start again and trust no broker.
+std::string trusted_by_console(const ClusterContext& context, const std::string& listener) {
+  for (const ServedListener& served : context.security.listeners) {
+    if (served.listener.name == listener && !served.trusted.empty()) return served.trusted;
+  }
+  if (!context.security.lacks) return {};
+  for (const Json& row : kube::list_at(*context.object, "/status/listeners")) {
+    if (kube::text_at(row, "/name") == listener) return kube::text_at(row, "/caCertificate");
+  }
+  return {};
+}
+
 aio::Task<Result<>> keep_console(ClusterContext& context, StepOutcome& outcome) {
   const resources::Listener* listener = console_listener(context);
   if (listener == nullptr) {
@@ -126,10 +142,7 @@ aio::Task<Result<>> keep_console(ClusterContext& context, StepOutcome& outcome) 
                          "it needs a listener of type Internal that takes ScramSha512 or OAuthBearer, or has "
                          "no authentication");
   }
-  resources::ConsoleRoute route{*listener, {}};
-  for (const ServedListener& served : context.security.listeners) {
-    if (served.listener.name == listener->name) route.trusted = served.trusted;
-  }
+  const resources::ConsoleRoute route{*listener, trusted_by_console(context, listener->name)};
   Deps& deps = context.deps;
   CO_TRY(
       co_await apply_if_needed(deps, kube::kServiceKind, resources::build_console_service(context.cluster)));

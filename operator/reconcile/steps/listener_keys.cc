@@ -3,7 +3,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "operator/kube/object/rfc3339.h"
 #include "operator/reconcile/former_listeners.h"
 #include "operator/reconcile/key_secrets.h"
 #include "operator/reconcile/ownership.h"
@@ -124,19 +123,6 @@ aio::Task<Result<>> look_at_given(ClusterContext& context, ServedListener& serve
   co_return Result<>();
 }
 
-// Whoever renews them has had half of the time for it. cert-manager has times of its own.
-void tell_of_ends(const ClusterContext& context, StepOutcome& outcome) {
-  for (const auto& [name, ends_ms] : context.security.ends_ms) {
-    const bool is_issued = std::ranges::any_of(context.cluster.security.listeners, [&](const auto& listener) {
-      return listener.secret == name && !listener.issuer_json.empty();
-    });
-    if (ends_ms - context.wall_ms > (is_issued ? 0 : context.cluster.security.renew_before_ms / 2)) continue;
-    outcome.findings.push_back(
-        {Severity::kDegraded, ends_ms <= context.wall_ms ? "CertificateExpired" : "CertificateExpires",
-         "the certificate in Secret " + name + " is not valid after " + kube::rfc3339(ends_ms)});
-  }
-}
-
 }  // namespace
 
 StepResult reconcile_listener_keys(ClusterContext& context) {
@@ -148,7 +134,7 @@ StepResult reconcile_listener_keys(ClusterContext& context) {
     if (has_addresses && !served.listener.secret.empty())
       note_lack(context, co_await look_at_given(context, served, outcome));
   }
-  tell_of_ends(context, outcome);
+  for (const auto& [name, ends_ms] : state.ends_ms) tell_of_end(context, name, outcome);
   // No broker is stopped for a listener that it could not start with.
   if (state.lacks) {
     outcome.is_last = true;

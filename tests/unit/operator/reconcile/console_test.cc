@@ -74,6 +74,29 @@ TEST(Console, HasACertificateOfTheClientsAuthorityThatFollowsItsHostsAndIsRenewe
   EXPECT_EQ(world.restarts(), 0);
 }
 
+TEST(Console, RunsOnAsItIsWhileTheAuthorityCannotBeRead) {
+  SecureWorld world(R"({"console":{},
+      "listeners":[{"name":"tls","port":9094,"tls":{},"authentication":[{"type":"ScramSha512"}]}]})");
+  world.come_to_rest();
+  const Json before = found(world, kube::kStatefulSetKind, "demo-console")["spec"];
+  ASSERT_TRUE(before.dump().contains("BEGIN CERTIFICATE"));
+  world.change(R"({"certificates":{"caSecretRef":{"name":"mistyped"}}})");
+  EXPECT_FALSE(world.is_ready());
+  EXPECT_TRUE(found(world, kube::kStatefulSetKind, "demo-console")["spec"] == before);
+}
+
+TEST(Console, AGivenCertificateIsToldOfBeforeItEnds) {
+  SecureWorld world(R"({"console":{"tls":{}}})");
+  world.come_to_rest();
+  // Nobody renews it from now on.
+  world.change(R"({"console":{"tls":{"certificateRef":{"name":"demo-console-tls"}}}})");
+  EXPECT_FALSE(world.message("Degraded").contains("demo-console-tls"));
+  world.now_ms += 360 * kDayMs;
+  world.come_to_rest();
+  EXPECT_TRUE(world.message("Degraded").contains("demo-console-tls is not valid after"))
+      << world.message("Degraded");
+}
+
 TEST(Console, TakesTokensWhereItsListenerDoes) {
   const auto arguments_with = [](const std::string& more) {
     SecureWorld world(

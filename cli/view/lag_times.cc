@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <span>
+#include <tuple>
 
 #include "cli/view/asking.h"
 #include "kafka/error_codes.h"
@@ -23,9 +24,9 @@ struct Behind {
   GroupPartition* partition;
 };
 
-// By leader, then by their places in their groups. Those that are not behind get their 0.
+// By leader, then by their places in their groups, then by lag. Those that are not behind get their 0.
 std::vector<Behind> find_behind(const Cluster& cluster, Groups& found) {
-  std::multimap<std::pair<std::int32_t, std::size_t>, GroupPartition*> sorted;
+  std::multimap<std::tuple<std::int32_t, std::size_t, std::int64_t>, GroupPartition*> sorted;
   for (Group& group : found.groups) {
     std::multimap<std::int64_t, GroupPartition*> by_lag;
     for (GroupPartition& one : group.partitions) {
@@ -35,11 +36,11 @@ std::vector<Behind> find_behind(const Cluster& cluster, Groups& found) {
     std::size_t turn = 0;
     for (const auto& [rank, one] : by_lag) {
       const Partition* partition = cluster.topic(one->where.topic)->partition(one->where.partition);
-      if (partition->leader) sorted.emplace(std::pair(*partition->leader, turn++), one);
+      if (partition->leader) sorted.emplace(std::tuple(*partition->leader, turn++, rank), one);
     }
   }
   std::vector<Behind> behind;
-  for (const auto& [place, one] : sorted) behind.push_back({place.first, one});
+  for (const auto& [place, one] : sorted) behind.push_back({std::get<0>(place), one});
   return behind;
 }
 

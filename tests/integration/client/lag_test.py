@@ -8,6 +8,7 @@ import time
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+import kafka_schema  # noqa: E402
 import kafka_wire  # noqa: E402
 from console import PASSWORDS, commit, create_topics, guarded_broker, tell  # noqa: E402
 from penstock import BIN, run, wait_until  # noqa: E402
@@ -71,6 +72,17 @@ class LagTest(unittest.TestCase):
             commit(self.broker, name, "wide", {**dict.fromkeys(range(19), 1), 19: 0})
         self.addCleanup(self.groups, "delete", *names)
         self.assertEqual(self.hours("describe", *names), (dict.fromkeys(names, (9, True)), ["only the 1000 that lag most were asked"]))
+
+    def test_of_more_than_a_thousand_groups_those_that_lag_most_are_asked(self):
+        self.fill("crowded", 9, 5)
+        commit(self.broker, "crowd-worst", "crowded", {0: 0})
+        names = [f"crowd-{number}" for number in range(1000)]
+        topics = [{"Name": "crowded", "Partitions": [{"PartitionIndex": 0, "CommittedOffset": 1}]}]
+        with kafka_wire.Connection(self.broker.port) as connection:
+            for name in names:
+                connection.ask(kafka_schema.encode_request("OffsetCommit", 5, {"GroupId": name, "Topics": topics}))
+        hours, gaps = self.hours("describe", "crowd-worst", *names)
+        self.assertEqual((hours["crowd-worst"], gaps), ((9, False), ["only the 1000 that lag most were asked"]))
 
     def test_the_right_to_describe_is_needed_and_enough(self):
         for topic, age in (("listed", 3), ("secret", 8)):

@@ -1,10 +1,12 @@
 #include <algorithm>
 
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "cli/console/calls.h"
 #include "cli/transaction_holders.h"
 #include "operator/diagnosis/forms.h"
+#include "operator/diagnosis/words.h"
 
 namespace penstock::console {
 
@@ -224,6 +226,11 @@ Answer transactions_call(const Call& call) {
     if (holder.transaction) {
       one["transactionalId"] = holder.transaction->transactional_id;
       one["timeoutMs"] = holder.transaction->timeout_ms;
+    } else {
+      one["remedy"] =
+          fmt::format("penstock transactions abort --topic {} --partition {} --start-offset {} {}",
+                      diagnosis::shell_word(holder.where.topic), holder.where.partition, holder.start_offset,
+                      "--bootstrap-server " + diagnosis::shell_word(call.session.address()));
     }
     holders.push_back(std::move(one));
   }

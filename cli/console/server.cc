@@ -38,16 +38,17 @@ constexpr struct {
   std::string_view name;
   Answer (*answer)(const Call&);
   bool writes = false;
-  bool is_of_all = false;  // It reads all topics, groups or transactions.
+  bool is_of_all = false;   // It tells of all topics, groups or transactions.
+  std::size_t at_once = 0;  // Of all sessions, where what it reads grows with the cluster. 0: any number.
 } kCalls[] = {
-    {.name = "cluster", .answer = cluster_call, .is_of_all = true},
+    {.name = "cluster", .answer = cluster_call, .is_of_all = true, .at_once = 4},
     {"pulse", pulse_call},
-    {"findings", findings_call},
+    {.name = "findings", .answer = findings_call, .at_once = 2},
     {"configs", configs_call},
-    {.name = "groups", .answer = groups_call, .is_of_all = true},
-    {"group", group_call},
-    {.name = "transactions", .answer = transactions_call, .is_of_all = true},
-    {.name = "topics", .answer = topics_call, .is_of_all = true},
+    {.name = "groups", .answer = groups_call, .is_of_all = true, .at_once = 2},
+    {.name = "group", .answer = group_call, .at_once = 4},
+    {.name = "transactions", .answer = transactions_call, .is_of_all = true, .at_once = 2},
+    {.name = "topics", .answer = topics_call, .is_of_all = true, .at_once = 4},
     {"topic-sizes", topic_sizes_call},
     {"topic", topic_call},
     {"offsets", offsets_call},
@@ -114,6 +115,7 @@ class Server {
         if (https_) co_await https_->refresh();
       }
     }
+    shared_.close();
     for (net::HttpServer& port : ports_) co_await port.stop();
     co_await sessions_.stop();
     co_await watcher_.stop();
@@ -179,8 +181,10 @@ class Server {
       if (known.writes && !settings_.may_write)
         co_return refusal(403, "This console is read-only; --access read-write changes that.");
       const bool may_describe = co_await session->may_describe(reactor_.now());
+      if (session->is_refused) co_return refusal(401, "The brokers no longer accept your login.");
       const Call call{reactor_, random_, *session, session->admin, watcher_, values, may_describe};
       auto work = reply_with(known.answer(call));
+      if (known.at_once > 0) work = shared_.in_turn(name, known.at_once, std::move(work));
       if (known.is_of_all) work = shared_.answer({session.get(), name}, request.body, std::move(work));
       co_return co_await std::move(work);
     }

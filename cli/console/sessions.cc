@@ -26,17 +26,28 @@ Session::Session(aio::Reactor& reactor, aio::Transport& sockets, base::Random& r
                 [security = options.security](const std::string&) { return security; }),
       admin(reactor, transport, random, options),
       bootstrap_(options.bootstrap),
-      examiner_(reactor, transport, sockets, {.viewpoint = "the console"}) {}
+      sockets_(sockets) {}
+
+std::string Session::address() const { return cli::detour_address().value_or(cli::join(bootstrap_)); }
 
 Task<diagnosis::Report> Session::examine(aio::Reactor& reactor) {
   if (reactor.now() < examines_at_) co_return report_;
   const base::MonoTime began_at = reactor.now();
   examines_at_ = base::MonoTime::max();
-  report_ = co_await examiner_.examine({bootstrap_, cli::detour_address().value_or(cli::join(bootstrap_))});
+  if (!examiner_)
+    examiner_.emplace(reactor, transport, sockets_, examination::Options{.viewpoint = "the console"});
+  report_ = co_await examiner_->examine({bootstrap_, address()});
   // A large cluster is left alone for longer.
   const base::Duration took = reactor.now() - began_at;
   examines_at_ = reactor.now() + std::clamp<base::Duration>(10 * took, base::seconds(5), base::seconds(30));
   co_return report_;
+}
+
+void Session::forget_old_look(base::MonoTime now) {
+  constexpr auto kLookKept = std::chrono::minutes(2);
+  if (!examiner_ || now - kLookKept < examines_at_) return;
+  examiner_.reset();
+  report_ = {};
 }
 
 Task<bool> Session::may_describe(base::MonoTime now) {
@@ -47,6 +58,8 @@ Task<bool> Session::may_describe(base::MonoTime now) {
   request.include_cluster_authorized_operations = true;
   const auto told = co_await view::ask(admin, view::kAnyBroker, request, view::kPatience);
   if (told) may_describe_ = (told->cluster_authorized_operations & kDescribe) != 0;
+  // Else who has lost their password would see the plots for hours, and be refused by brokers each second.
+  if (!told && told.error().code() == Errc::kPermissionDenied && has_own_login) is_refused = true;
   // Where nobody logs in and no broker has ever answered, nothing is known that could be kept from anybody.
   co_return may_describe_.value_or(user.empty());
 }
@@ -72,6 +85,7 @@ Task<base::Result<std::string>> Sessions::log_in(std::string user, base::Secret 
   }
   --logins_;
   if (!session) co_return fail(session.error());
+  (*session)->has_own_login = true;
   (*session)->bearer_ends = bearer_ends;
   make_room(user);
   if (by_token_.size() >= kSessionsMax) {
@@ -131,7 +145,8 @@ void Sessions::end_old() {
   const base::MonoTime now = reactor_.now();
   std::vector<std::string> old;
   for (const auto& [token, session] : by_token_) {
-    if (now - session->used >= kIdleMax || now - session->began >= kAgeMax ||
+    session->forget_old_look(now);
+    if (session->is_refused || now - session->used >= kIdleMax || now - session->began >= kAgeMax ||
         now >= session->bearer_ends.value_or(base::MonoTime::max()))
       old.push_back(token);
   }

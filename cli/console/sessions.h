@@ -2,8 +2,8 @@
 // see.
 //
 // Bounds:   kSessionsMax in all and kSessionsOfUserMax for one user, whose least used then ends; each ends
-//           after kIdleMax without a call and after kAgeMax, or with its OAuth token. Passwords are kept in
-//           memory, to connect again.
+//           after kIdleMax without a call and after kAgeMax, with its OAuth token, or when the brokers refuse
+//           its login. Passwords are kept in memory, to connect again.
 // Threads:  one reactor.
 // Lifetime: what it is given outlives it; stop() before destruction.
 #pragma once
@@ -31,11 +31,17 @@ struct Session {
   // What the doctor finds as this user. It looks again once its last look is some seconds old, and not twice
   // at once.
   aio::Task<diagnosis::Report> examine(aio::Reactor& reactor);
+  // Lets go of the doctor's last look, which may be large, when nobody has asked for a while.
+  void forget_old_look(base::MonoTime now);
+  // The --bootstrap-server of commands that the page shows.
+  std::string address() const;
 
   const std::string user;  // Empty where nobody logs in.
   const base::MonoTime began;
   base::MonoTime used;
   std::optional<base::MonoTime> bearer_ends;
+  bool has_own_login = false;  // Somebody gave it at the page,
+  bool is_refused = false;     // and may_describe() has found that it is not accepted any more.
   kafka::SecureTransport transport;
   kafka::AdminClient admin;
 
@@ -43,7 +49,8 @@ struct Session {
   std::optional<bool> may_describe_;
   base::MonoTime asks_again_at_{};
   const std::vector<kafka::Endpoint> bootstrap_;
-  examination::Examiner examiner_;
+  aio::Transport& sockets_;
+  std::optional<examination::Examiner> examiner_;
   diagnosis::Report report_;
   base::MonoTime examines_at_{};
 };

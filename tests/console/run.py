@@ -4,7 +4,7 @@
     tests/console/run.py [--shots DIRECTORY] [STAGE ...]
 
 Stages: vendor (page/vendor is what the lock file says), scan, data, down (a broker is killed), reader (ACLs), token (HTTPS and
-OAuth), many (10,000 topics). Every view is checked by axe-core and for overflow; with --shots also at 390 px and in the dark, and
+OAuth; a session ends), many (10,000 topics). Every view is checked by axe-core and for overflow; with --shots also at 390 px and in the dark, and
 pictures are kept. Needs `apt-get install chromium kcat`, and Node 20 with npm.
 """
 import argparse
@@ -19,13 +19,14 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 PAGE = HERE.parents[1] / "cli" / "console" / "page"
 sys.path.insert(0, str(HERE.parent / "support"))
 import kafka_wire  # noqa: E402
 from cluster import Cluster  # noqa: E402
-from console import Console, commit, create_topics, fill_guarded, guarded_broker, produce, tell, token_console  # noqa: E402
+from console import HANGS_ALLOWED, Console, commit, create_topics, fill_guarded, guarded_broker, hang, produce, tell, token_console  # noqa: E402
 from penstock import BIN, Broker, run, wait_until  # noqa: E402
 from secure import SecureBroker  # noqa: E402
 
@@ -68,15 +69,18 @@ def keep_writing(stack, bootstrap):
     stack.callback(ended.set)
 
 
+def leader_of(cluster, topic):
+    return cluster.nodes[tell(cluster.nodes[1], "Metadata", 4, Topics=[{"Name": topic}])["Topics"][0]["Partitions"][0]["LeaderId"]]
+
+
 def fill(stack, cluster):
     first = cluster.nodes[1]
     create_topics(first, ["orders", "payments", "shipments"], 6, 3)
-    create_topics(first, ["odd", "haystack", "empty", "ledger", "hostile"], 1, 3)
+    create_topics(first, ["odd", "haystack", "empty", "ledger", "hostile", "stuck"], 1, 3)
     produce(first, "orders", "".join(map(order, range(2000))), "-K|", "-H", "source=shop")
     produce(first, "haystack", "".join(f"{'a Needle' if number == 7 else 'hay'} {number}\n" for number in range(600000)), "-z", "zstd")
     produce(first, "odd", f"{HTML}|{json.dumps({HTML: HTML, 'id': 9007199254740993})}\nlong|{'x' * 9000}END\nbytes|\x01\x02\n", "-K|", "-H", f"{HTML[:9]}={HTML}")
-    leader = cluster.nodes[tell(first, "Metadata", 4, Topics=[{"Name": "hostile"}])["Topics"][0]["Partitions"][0]["LeaderId"]]
-    with kafka_wire.Connection(leader.port) as connection:
+    with kafka_wire.Connection(leader_of(cluster, "hostile").port) as connection:
         for key, value in ((b"before", b'{"__proto__": {"a": 1}}'), (b"large", bytes(40 << 20)), (b"deep", b"[" * 100000 + b"]" * 100000)):
             records = gzip.compress(kafka_wire.record(key=key, value=value), 6)
             connection.ask(kafka_wire.produce(kafka_wire.batch(records, attributes=1), "hostile"))
@@ -85,6 +89,7 @@ def fill(stack, cluster):
     for client in ("billing-1", HTML):
         start(stack, ["kcat", "-b", cluster.bootstrap, "-X", f"client.id={client}", "-X", "auto.commit.interval.ms=1000", "-G", "billing", "orders"])
     leave_open(cluster, "ledger")
+    hang(leader_of(cluster, "stuck"), "stuck")
     keep_writing(stack, cluster.bootstrap)
 
 
@@ -100,13 +105,12 @@ def leave_open(cluster, topic):
     node, producer, epoch = wait_until(begun, 60, "a producer id")
     tell(node, "AddPartitionsToTxn", 1, V3AndBelowTransactionalId="transfer-7", V3AndBelowProducerId=producer,
          V3AndBelowProducerEpoch=epoch, V3AndBelowTopics=[{"Name": topic, "Partitions": [0]}])
-    leader = cluster.nodes[tell(node, "Metadata", 4, Topics=[{"Name": topic}])["Topics"][0]["Partitions"][0]["LeaderId"]]
-    with kafka_wire.Connection(leader.port) as connection:
+    with kafka_wire.Connection(leader_of(cluster, topic).port) as connection:
         connection.ask(kafka_wire.produce(kafka_wire.batch(attributes=0x10, producer=(producer, epoch, 0)), topic, transactional_id="transfer-7"))
 
 
 def three_brokers(stack, directory, stages, browse):
-    cluster = Cluster(directory, dict.fromkeys((1, 2, 3), "broker,controller"), {"transaction.state.log.num.partitions": 3})
+    cluster = Cluster(directory, dict.fromkeys((1, 2, 3), "broker,controller"), {"transaction.state.log.num.partitions": 3, **HANGS_ALLOWED})
     stack.callback(cluster.kill)
     cluster.start()
     console = Console(cluster.bootstrap, cluster.nodes, "--access", "read-write", "--name", "demo")
@@ -141,6 +145,8 @@ def token(stack, directory, stages, browse):
     stack.callback(console.stop)
     os.environ["TOKEN"] = broker.signer.token()
     browse("token", console)
+    os.environ["TOKEN"] = broker.signer.token(exp=int(time.time()) + 15)
+    browse("expiry", console)
 
 
 def many(stack, directory, stages, browse):

@@ -72,11 +72,13 @@ const STAGES = {
     for (const [path, text] of [['topics', /^600,000$/], ['topics/orders/partitions', /[1-9][\d.]*\/s in/], ['topics/orders/configs', '7 days'],
       ['brokers', 'Metadata quorum'], ['brokers/1', 'Properties file'], ['groups', HTML], [`groups/${encodeURIComponent(HTML)}`, 'nobody'],
       ['groups/billing', HTML], ['groups/billing', /^[\d.]+ (ms|s|min)$/],
-      ['transactions', 'is aborted when it is 15 min old'], ['', /[1-9][\d.]* kB\/s in/]]) {
+      ['transactions', 'is aborted when it is 15 min old'], ['', /[1-9][\d.]* KiB\/s in/]]) {
       await go(path);
       await see(text);
       await check(path.replace(/%.*/, 'odd').replaceAll('/', '-') || 'overview');
     }
+    await go('transactions');
+    await page.getByRole('row', {name: /^stuck 0 Hangs .*abort --topic stuck --partition 0 --start-offset 0 --bootstrap-server /}).waitFor();
   },
 
   async down({page, see, go, check}) {
@@ -122,6 +124,17 @@ const STAGES = {
     await page.keyboard.press('Enter');
     await see('orders');
     await see(/^alice/);
+  },
+
+  async expiry({page, see, go, check}) {
+    await go('topics');
+    await page.getByRole('button', {name: 'Use a token'}).click();
+    await page.keyboard.insertText(process.env.TOKEN);
+    await page.keyboard.press('Enter');
+    await see('orders');
+    await see('Your session has ended.');
+    assert.doesNotMatch(await page.locator('body').innerText(), /orders|alice/);
+    await check('ended');
   },
 
   async many({page, see, go, check, measure}) {

@@ -3,6 +3,7 @@ import http.client
 import json
 import pathlib
 import subprocess
+import time
 
 import kafka_schema
 import kafka_wire
@@ -11,6 +12,7 @@ from ports import free_port
 from secure import scram_users, stores, tls
 
 PASSWORDS = {"admin": "of-admin", "reader": "of-reader"}
+HANGS_ALLOWED = {"transaction.partition.verification.enable": "false"}
 
 
 class Console:
@@ -71,6 +73,7 @@ def guarded_broker(directory):
         "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,LOGINS:SASL_PLAINTEXT",
         "sasl.enabled.mechanisms": "SCRAM-SHA-256,SCRAM-SHA-512", "super.users": "User:ANONYMOUS;User:admin",
         "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        **HANGS_ALLOWED,
     }, ("--standalone", *scram_users(**PASSWORDS), "--add-scram", "SCRAM-SHA-256=[name=rotated,password=next]"))
     broker.port, broker.logins = plain, f"127.0.0.1:{logins}"
     broker.console_options = ("--command-property", "security.protocol=SASL_PLAINTEXT", "--command-property", "sasl.mechanism=SCRAM-SHA-512")
@@ -92,6 +95,13 @@ def fill_guarded(broker):
     for topic, group in (("public", "readers"), ("listed", "others"), ("secret", "spies")):
         produce(broker, topic, f"a {topic} word\nanother\n")
         commit(broker, group, topic, {0: 1})
+
+
+def hang(leader, topic):
+    """A record of an hour ago, in a transaction that no coordinator has heard of. The broker needs HANGS_ALLOWED."""
+    records = kafka_wire.batch(attributes=0x10, producer=(777, 3, 0), timestamp=int(time.time() - 3600) * 1000)
+    with kafka_wire.Connection(leader.port) as connection:
+        connection.ask(kafka_wire.produce(records, topic, transactional_id="lost"))
 
 
 def commit(broker, group, topic, offsets):

@@ -5,6 +5,8 @@ import {h, patch} from './dom.js';
 const TOKEN = 'penstock-session';
 const PAUSE_MS = 2000;
 
+export const hasToken = () => localStorage.getItem(TOKEN) !== null;
+
 export function keepToken(token) {
   if (token) localStorage.setItem(TOKEN, token);
   else localStorage.removeItem(TOKEN);

@@ -1,5 +1,5 @@
 // Which view the address names, and who looks at it.
-import {Life, ask, keepToken} from './api.js';
+import {Life, ask, hasToken, keepToken} from './api.js';
 import {h, patch} from './dom.js';
 
 const VIEWS = new Set(['overview', 'brokers', 'topics', 'groups', 'transactions', 'timeline']);
@@ -13,7 +13,7 @@ function showLogin(byToken = !session.takesPasswords) {
   const user = h('input', {autocomplete: 'username', autocapitalize: 'none', required: true});
   const password = h('input', {type: 'password', autocomplete: byToken ? 'off' : 'current-password', required: true});
   const button = h('button.primary', 'Log in');
-  const refusal = h('', {role: 'alert'});
+  const refusal = h('', {role: 'alert'}, hasToken() && h('p.notice', 'Your session has ended. Log in again to go on where you were.'));
   async function onsubmit(event) {
     event.preventDefault();
     button.disabled = true;

@@ -9,9 +9,17 @@ function scaled(value, units) {
   return short(value) + units[index];
 }
 
+// As the command line and the doctor's findings have it (operator/diagnosis/words.h).
+function binary(value) {
+  if (value < 1024) return `${value} B`;
+  let index = 0;
+  for (value /= 1024; value >= 1023.95; value /= 1024) ++index;
+  return `${value.toFixed(1)} ${'KMGTPE'[index]}iB`;
+}
+
 export const number = known((value) => value.toLocaleString('en-US'));
 export const compact = known((value) => scaled(value, ['', 'k', 'M', 'G', 'T']));
-export const bytes = known((value) => scaled(value, [' B', ' kB', ' MB', ' GB', ' TB', ' PB']));
+export const bytes = known(binary);
 export const byteRate = known((value) => bytes(Math.round(value)) + '/s');
 export const rate = known((value) => compact(+value.toFixed(1)) + '/s');
 export const count = (value, one, many = one + 's') => `${number(value)} ${value === 1 ? one : many}`;

@@ -1,10 +1,11 @@
 // Live plots, drawn by uPlot. Beside the title stand the newest values, or those under the pointer, as text.
 import {h, patch} from './dom.js';
-import {time} from './format.js';
+import {byteRate, time} from './format.js';
 
 const HEIGHT = 150;
 const SECONDS_MIN = 60;
 const POINTS_MAX = 450;
+const POWERS_OF_TWO = Array.from({length: 53}, (_, exponent) => 2 ** exponent);
 
 const style = (name) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
 
@@ -74,6 +75,7 @@ export class Plot {
         y: {range: (chart, low, high) => [0, high > 0 ? high * 1.15 : 1]}},
       axes: [{...axis, grid: {show: false}, size: 24, space: 90, values: clock},
         {...axis, grid: {stroke: () => style('--line'), width: 1}, size: 62, space: 36,
+          ...this.format === byteRate && {size: 80, incrs: POWERS_OF_TWO},
           values: (chart, ticks) => ticks.map((tick, index) => index && this.format(tick) === this.format(ticks[index - 1]) ? '' : this.format(tick))}],
       series: [{}, ...this.names.map((name, line) => ({stroke: () => style(`--line${line}`), width: 1.6,
         points: {show: false, filter: alone, size: 5, fill: () => style(`--line${line}`)},

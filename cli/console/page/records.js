@@ -10,7 +10,7 @@ const ROWS_AT_ONCE = 50;
 const ROWS_MAX = 1000;
 // One press of a button looks no further than this.
 const LOOKED_MAX = 500000;
-const BYTES_MAX = 256e6;
+const BYTES_MAX = 256 << 20;
 // And one second of the live tail.
 const TAIL_BYTES_MAX = 8e6;
 

@@ -3,8 +3,6 @@ import {h, patch} from './dom.js';
 import {count, duration, number} from './format.js';
 import {Listing, heading, pill, state, topicLink} from './parts.js';
 
-const abort = (row) => `kafka-transactions.sh abort --topic ${row.topic} --partition ${row.partition} --start-offset ${row.startOffset}`;
-
 export default function transactions(life, session) {
   const notes = h('.stack');
   const holders = new Listing({what: 'transactions', none: 'None hangs, and none has been open for more than 5 seconds.', columns: [
@@ -12,7 +10,7 @@ export default function transactions(life, session) {
     {title: 'Transaction', cell: (row) => row.transactionalId != null
       ? [h('span.name', row.transactionalId), h('small', `is aborted when it is ${duration(row.timeoutMs)} old`)]
       : [pill('bad', session.user ? 'Hangs, or is not yours to see' : 'Hangs'),
-        h('small', `No coordinator has told of producer ${row.producerId}. A transaction that hangs is ended by`), h('code', abort(row))]},
+        h('small', `No coordinator has told of producer ${row.producerId}. A transaction that hangs is ended by`), h('code', row.remedy)]},
     {title: 'Open for', kind: 'num', cell: (row) => duration(row.ageMs), sort: (row) => row.ageMs},
     {title: 'Records held back', kind: 'num wide', cell: (row) => number(row.waiting), sort: (row) => row.waiting}]});
   const ids = new Listing({what: 'transactional ids', none: 'There is no transactional id that you may see.', text: (row) => row.id, columns: [

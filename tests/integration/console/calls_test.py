@@ -7,7 +7,7 @@ import tempfile
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
-from console import Console, ask, create_topics, fill_guarded, guarded_broker, produce, tell  # noqa: E402
+from console import Console, ask, create_topics, fill_guarded, guarded_broker, hang, produce, tell  # noqa: E402
 from penstock import BIN, kcat, metrics, run, wait_until  # noqa: E402
 from secure import jaas  # noqa: E402
 
@@ -81,6 +81,18 @@ class CallsTest(unittest.TestCase):
                     if one["reason"] == "MinISRAboveReplicas"]
         wait_until(remedies, 60, "the doctor has looked")
         self.assertEqual(remedies()[0].split()[-2:], ["--bootstrap-server", self.broker.logins])
+
+    def test_a_transaction_that_hangs_is_ended_by_what_the_page_shows(self):
+        plain = Console(self.broker.bootstrap, {})
+        self.addCleanup(plain.stop)
+        create_topics(self.broker, ["stuck"])
+        produce(self.broker, "stuck", "before it")
+        hang(self.broker, "stuck")
+        [holder] = plain.call("transactions")[1]["holders"]
+        self.assertNotIn("transactionalId", holder)
+        program, *arguments = holder["remedy"].split()
+        run([BIN / program, *arguments])
+        self.assertEqual(plain.call("transactions")[1]["holders"], [])
 
     def test_a_record_goes_where_java_would_put_it(self):
         create_topics(self.broker, ["keyed"], partitions=7)

@@ -20,6 +20,10 @@ class ConsoleSharedCalls : public ::testing::Test {
     const net::HttpReply reply = co_await calls_.answer({session, "groups"}, question, work(question));
     told_ += reply.body + *reply.shared.at(0) + " ";
   }
+  aio::Task<> line_up(std::string name) {
+    const net::HttpReply reply = co_await calls_.in_turn(name, 2, work(name));
+    told_ += (reply.status == 200 ? reply.body : std::to_string(reply.status)) + " ";
+  }
   void finish() {
     while (scheduler_.step()) continue;
   }
@@ -46,6 +50,25 @@ TEST_F(ConsoleSharedCalls, NobodyGetsTheAnswerOfAnotherOrAnOldOne) {
   aio::start_detached(ask(&alice_, "a"));
   finish();
   EXPECT_EQ(told_, "a1 a2 a3 ");
+}
+
+TEST_F(ConsoleSharedCalls, OfAllSessionsAFewOfANameRunAndTheOthersHaveTheirTurn) {
+  for (const char* name : {"a", "a", "a", "a", "b"}) aio::start_detached(line_up(name));
+  EXPECT_EQ(begun_, 3);
+  finish();
+  EXPECT_EQ(told_, "a1 a2 b3 a4 a5 ");
+  for (int i = 0; i < 3; ++i) aio::start_detached(line_up("a"));
+  EXPECT_EQ(begun_, 7) << "no place is lost, and none gained";
+  finish();
+}
+
+TEST_F(ConsoleSharedCalls, TheLineHasAnEndAndDoesNotHoldUpAStop) {
+  for (std::size_t i = 0; i < 2 + SharedCalls::kInLineMax + 1; ++i) aio::start_detached(line_up("a"));
+  EXPECT_EQ(told_, "429 ");
+  calls_.close();
+  finish();
+  EXPECT_EQ(begun_, 2);
+  EXPECT_TRUE(told_.ends_with(" 503 503 a2 ")) << told_;
 }
 
 }  // namespace

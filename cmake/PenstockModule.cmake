@@ -131,8 +131,11 @@ function(penstock_program name path)
   add_executable(${name} "${CMAKE_SOURCE_DIR}/${path}/main.cc")
   penstock_target_name(target ${path})
   target_link_libraries(${name} PRIVATE ${target})
-  # What nobody calls, and what templates have made twice, is 2 MB of the image.
-  target_link_options(${name} PRIVATE LINKER:--gc-sections $<$<BOOL:${MOLD_PROGRAM}>:LINKER:--icf=safe>)
+  # What nobody calls, and what templates have made twice, is 2 MB of the image. Not with a sanitizer: mold 1.10
+  # crashes on that.
+  if(NOT PENSTOCK_SANITIZE)
+    target_link_options(${name} PRIVATE LINKER:--gc-sections $<$<BOOL:${MOLD_PROGRAM}>:LINKER:--icf=safe>)
+  endif()
 endfunction()
 
 # The *_test.py files of tests/integration/<name>, each a ctest entry that runs the built programs.

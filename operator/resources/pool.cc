@@ -13,7 +13,7 @@ constexpr std::string_view kClaimPrefix = "data-";
 std::optional<Node> node_named(const kube::ObjectMeta& cluster, std::int32_t node_id_base,
                                const std::string& pool, std::string_view name) {
   std::int32_t ordinal = -1;
-  std::from_chars(name.data() + name.rfind('-') + 1, name.data() + name.size(), ordinal);
+  std::from_chars(name.data() + (name.rfind('-') + 1), name.data() + name.size(), ordinal);
   if (ordinal < 0) return std::nullopt;
   Node node = node_at(cluster, node_id_base, pool, ordinal);
   return node.pod == name ? std::optional(std::move(node)) : std::nullopt;

@@ -60,6 +60,7 @@ std::optional<std::size_t> find_sealed(const storage::LogView& view, kafka::Offs
   return count - 1;
 }
 
+// Also when too many files are open: nothing is wrong with the log then either.
 bool is_worth_another_try(const base::Error& error) {
   return is_passing(error) || error.code() == Errc::kLimitExceeded;
 }

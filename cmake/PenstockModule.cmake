@@ -15,7 +15,7 @@ set(PENSTOCK_COMMON_HEADERS <algorithm> <atomic> <chrono> <coroutine> <deque> <e
     <mutex> <optional> <set> <span> <string> <unordered_map> <variant> <vector> <cmake/common_templates.h>)
 
 # With PENSTOCK_JOIN the files of a target are compiled as one, or with BY_FOLDER those of each folder: headers are read
-# and templates are optimised once, which takes a third of the time. See docs/adr/0019-build-time.md.
+# and templates are optimised once, which takes two fifths of the time. See docs/adr/0019-build-time.md.
 function(penstock_join target)
   cmake_parse_arguments(arg "BY_FOLDER" "" "" ${ARGN})
   set_target_properties(${target} PROPERTIES UNITY_BUILD ${PENSTOCK_JOIN} UNITY_BUILD_BATCH_SIZE 0)

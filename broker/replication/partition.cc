@@ -25,6 +25,7 @@ Partition::Partition(PartitionKey key, std::string name, kafka::NodeId self,
       self_(self),
       log_(std::move(log)),
       config_(std::move(config)),
+      end_on_trust_(log_->log_end_offset()),
       stable_offset_(log_->last_stable_offset()) {}
 
 Partition::~Partition() { release_log(); }

@@ -184,7 +184,8 @@ class Partition {
   // REQUIRES, all: role() is kFollower. ERRORS: kIo, after which the partition is offline.
   FollowerPosition position() const;
   // The answer to a fetch from position(). What does not fit is refused and changes nothing. ERRORS: kCorrupt
-  // (length, magic, CRC, epoch), kOutOfRange (offsets), kUnsupported (magic).
+  // (length, magic, CRC, epoch), kOutOfRange (offsets), kUnsupported (magic). Here and in restart_within(),
+  // the last batch that was found on the disk is dropped if the leader shows that its epoch is damaged.
   base::Result<> append_from_leader(const LeaderData& data, std::int64_t wall_ms);
   // Drops what the leader does not have, given the end of the leader's largest epoch that is not above our
   // last (KIP-279). Further rounds may be needed: the next fetch tells.
@@ -225,6 +226,7 @@ class Partition {
   bool is_readable(const ReadRequest& request, ReadOutcome& outcome) const;
   void offer_isr(std::vector<IsrMember> isr);
   base::Result<> check_leader_batches(base::ByteSpan records) const;
+  base::Result<bool> drop_last_batch_above(kafka::LeaderEpoch epoch);
   base::Result<> append_behind_start(base::ByteSpan records, kafka::Offset leader_start,
                                      std::int64_t wall_ms);
   base::Result<> keep(base::Result<> done);
@@ -269,6 +271,7 @@ class Partition {
   std::optional<kafka::Offset> flush_gate_;       // The high watermark must not pass it.
   std::int64_t bytes_not_announced_ = 0;          // Appended, not yet readable.
   std::int64_t bytes_not_stable_ = 0;             // Below the high watermark, and maybe not yet stable.
+  kafka::Offset end_on_trust_;                    // As found on the disk, until we catch up or cut it.
   kafka::Offset stable_offset_;                   // As announced.
   WaitList<CommitWaiter> commit_waiters_;         // By required offset, ascending.
   WaitList<CommitWaiter> flush_waiters_;          // The same.

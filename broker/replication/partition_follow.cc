@@ -16,8 +16,6 @@ using base::Errc;
 using kafka::LeaderEpoch;
 using kafka::Offset;
 
-namespace {}
-
 FollowerPosition Partition::position() const {
   return {.leader_epoch = leader_epoch_,
           .fetch_offset = log_->log_end_offset(),
@@ -67,6 +65,25 @@ base::Result<> Partition::check_leader_batches(base::ByteSpan records) const {
   }
 }
 
+// A flipped bit may have raised the epoch of the last batch that the start found, and only a leader can tell:
+// here it says that the epoch is `epoch` at most. With that batch we would never agree with it again. One
+// batch goes, once: a leader whose epochs are the wrong ones cannot make us drop more.
+base::Result<bool> Partition::drop_last_batch_above(LeaderEpoch epoch) {
+  const LeaderEpoch last = log_->latest_epoch().value_or(kafka::kNoLeaderEpoch);
+  if (epoch == kafka::kNoLeaderEpoch || last <= epoch || log_->log_end_offset() != end_on_trust_)
+    return false;
+  const Offset start = log_->end_offset_for_epoch(LeaderEpoch(last.value() - 1)).end_offset;
+  if (start != log_->recovery().last_batch) return false;
+  logger.warn(
+      "{}: the last batch, at {}, says epoch {}, but the leader {} has {} at most; it is fetched again",
+      name_, start, last, leader_, epoch);
+  end_on_trust_ = kafka::kNoOffset;
+  TRY(truncate_log(start));
+  forget_announced();
+  notify_all();
+  return true;
+}
+
 // The leader's log start lies inside a batch (DeleteRecords), so its first batch begins before our empty log
 // does.
 base::Result<> Partition::append_behind_start(base::ByteSpan records, Offset leader_start,
@@ -97,9 +114,15 @@ base::Result<> Partition::append_behind_start(base::ByteSpan records, Offset lea
 base::Result<> Partition::append_from_leader(const LeaderData& data, std::int64_t wall_ms) {
   BASE_ASSERT(role_ == Role::kFollower, "only a follower takes what a leader sends");
   if (!data.records.empty()) {
+    TRY_ASSIGN(const auto first, kafka::BatchCursor(data.records).next());
+    TRY_ASSIGN(const bool is_dropped,
+               drop_last_batch_above(first ? first->leader_epoch() : kafka::kNoLeaderEpoch));
+    if (is_dropped) return {};
     TRY(check_leader_batches(data.records));
     TRY(keep(append_behind_start(data.records, data.log_start_offset, wall_ms)));
   }
+  // From now on others may count on this replica for that batch.
+  if (data.high_watermark <= log_->log_end_offset()) end_on_trust_ = kafka::kNoOffset;
   // What was committed once stays so; a new leader's own high watermark may be behind.
   const Offset committed = std::min(data.high_watermark, log_->log_end_offset());
   if (committed > log_->high_watermark()) {
@@ -163,6 +186,8 @@ base::Result<> Partition::restart_within(Offset leader_start, Offset leader_end)
                 name_, leader_, leader_start, end);
     TRY(begin_log_anew(leader_start));
   } else {
+    // It has our end, so what it does not know is our last epoch.
+    TRY(drop_last_batch_above(leader_epoch_));
     return {};
   }
   forget_announced();

@@ -153,6 +153,8 @@ struct EpochEndOffset {
 struct RecoveryReport {
   bool was_clean = true;
   std::int64_t scanned_bytes = 0;
+  // Where the last batch begins. No checksum covers its epoch, and no batch behind it bears that out.
+  std::optional<Offset> last_batch;
   // Set when bytes were dropped: where the first bad batch was and why.
   std::string bad_file;
   std::int64_t bad_position = -1;

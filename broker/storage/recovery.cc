@@ -225,6 +225,7 @@ base::Result<> LogState::recover_active(const Segment& segment, Offset limit) {
       active.add(batch);
     }
     epochs.assign(batch.leader_epoch(), batch.base_offset());
+    report.last_batch = batch.base_offset();
     log_end = expected = batch.next_offset();
   }
 }

@@ -17,9 +17,12 @@ using namespace testing;
 
 class FollowTest : public ::testing::Test {
  protected:
-  FollowTest() {
+  FollowTest() { start(); }
+
+  void start() {
+    partition_.reset();
     auto log = storage::Log::open(
-        {.disk = &disk_, .directory = kDataDirectory + "/orders-0", .config = {}, .is_clean = true});
+        {.disk = &disk_, .directory = kDataDirectory + "/orders-0", .config = {}, .is_clean = false});
     EXPECT_TRUE(log) << log.error().what();
     partition_ =
         std::make_unique<Partition>(key_of(0), "orders-0", kSelf, std::move(*log), PartitionConfig{});
@@ -132,6 +135,54 @@ TEST_F(FollowTest, RestartsWithinWhatTheLeaderHas) {
   EXPECT_EQ(end(), 20) << "away for too long";
   EXPECT_EQ(partition_->log_start_offset(), Offset(20));
   EXPECT_EQ(partition_->position().last_epoch, kafka::kNoLeaderEpoch);
+}
+
+// No checksum covers the epoch of a batch. These logs are what a flipped bit in the last one leaves.
+TEST_F(FollowTest, ALastBatchOfAnEpochThatIsYetToComeIsFetchedAgain) {
+  follow(64);
+  ASSERT_TRUE(take(batch_at(0, 4, 0), 4));
+  ASSERT_TRUE(take(batch_at(4, 3, 64), 7));
+  start();
+  follow(0);
+  ASSERT_TRUE(partition_->restart_within(Offset(0), Offset(9))) << "the leader said: out of range";
+  EXPECT_EQ(end(), 4);
+  EXPECT_EQ(partition_->position().last_epoch, LeaderEpoch(0));
+  ASSERT_TRUE(take(batch_at(4, 3, 0), 7));
+  EXPECT_EQ(end(), 7);
+}
+
+TEST_F(FollowTest, ALastBatchOfAnEpochThatBeginsLaterIsFetchedAgain) {
+  follow(1);
+  ASSERT_TRUE(take(batch_at(0, 4, 0), 4));
+  ASSERT_TRUE(take(batch_at(4, 3, 1), 7));
+  start();
+  follow(1);
+  ASSERT_TRUE(take(batch_at(7, 2, 0), 9));
+  EXPECT_EQ(end(), 4);
+  ASSERT_TRUE(take(batch_at(4, 3, 1), 7));
+  EXPECT_EQ(take(batch_at(7, 2, 0), 9).error().code(), base::Errc::kCorrupt) << "so the leader's is damaged";
+  EXPECT_EQ(end(), 7);
+}
+
+TEST_F(FollowTest, ALastBatchStaysOnceTheReplicaHasCaughtUp) {
+  follow(1);
+  ASSERT_TRUE(take(batch_at(0, 4, 1), 4));
+  start();
+  follow(1);
+  ASSERT_TRUE(take({}, 4));
+  EXPECT_FALSE(take(batch_at(4, 2, 0), 4));
+  EXPECT_EQ(end(), 4);
+}
+
+TEST_F(FollowTest, AnEpochThatTwoBatchesHaveIsNoDamage) {
+  follow(64);
+  ASSERT_TRUE(take(batch_at(0, 4, 64), 4));
+  ASSERT_TRUE(take(batch_at(4, 3, 64), 7));
+  start();
+  follow(0);
+  ASSERT_TRUE(partition_->restart_within(Offset(0), Offset(9)));
+  EXPECT_FALSE(take(batch_at(7, 2, 0), 9));
+  EXPECT_EQ(end(), 7);
 }
 
 TEST_F(FollowTest, ALogStartInsideABatchIsFollowed) {

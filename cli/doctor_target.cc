@@ -78,6 +78,7 @@ aio::Task<examination::Target> DoctorTargets::next(std::string cluster_id) {
   if (known != known_.end() && !wish_.is_address_given) {
     // The default stays behind them: `penstock port-forward` listens there.
     if (const auto own = kafka::parse_endpoints(known->bootstrap)) {
+      if (wish_.has_login) target.bootstrap.clear();
       target.bootstrap.insert(target.bootstrap.begin(), own->begin(), own->end());
       target.address = known->bootstrap;
     }

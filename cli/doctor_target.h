@@ -19,6 +19,7 @@ struct DoctorWish {
   std::vector<kafka::Endpoint> bootstrap;
   bool is_address_given = false;  // Else it is the default.
   bool needs_resource = false;    // So that default does not do without a KafkaCluster.
+  bool has_login = false;         // That is not for whoever listens at the default.
   std::string config_file;
   std::string kubeconfig;  // As kubeconfig_of() has it.
   std::string context;     // Of --context.

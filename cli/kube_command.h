@@ -30,7 +30,7 @@ bool run_in_kube(const Options& options, const std::function<aio::Task<base::Res
 aio::Task<base::Result<kube::Json>> find_cluster(InKube kube, std::string name);
 
 // Runs `work` with the Kafka of a KafkaCluster: at --bootstrap-server; without that at its defaults, else
-// through a tunnel. A Kafka with another cluster id does not count.
+// through a tunnel. A Kafka with another cluster id does not count, and a login goes to no default.
 // ERRORS: kUnavailable, saying why; those of admin_options_of().
 base::Result<> run_in_kafka(const Options& options, const kube::Json& cluster,
                             const std::function<aio::Task<>(kafka::AdminClient& admin)>& work);

@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/client_config.h"
+#include "operator/kube/object/object.h"
 #include "operator/resources/validation.h"
 
 namespace penstock::cli {
@@ -94,6 +95,12 @@ std::set<std::string> namespaces_of(const std::vector<LoadedObject>& objects, co
   std::set<std::string> all{ns};
   for (const LoadedObject& object : objects) all.insert(object.ns().empty() ? ns : object.ns());
   return all;
+}
+
+bool is_applied_from(const nlohmann::json& live, const std::set<std::string>& directories,
+                     const std::string& ns) {
+  return directories.contains(kube::annotation_of(live, kDirectoryAnnotation)) &&
+         (kube::namespace_of(live) == ns || kube::annotation_of(live, kOwnNamespaceAnnotation) == "true");
 }
 
 void add_manifest(const std::string& file, const std::string& text, Manifests& manifests) {

@@ -15,6 +15,8 @@ namespace penstock::cli {
 
 // The directory that an object was applied from, so that --prune knows what was removed from it.
 inline constexpr const char* kDirectoryAnnotation = "penstock.dev/applied-from";
+// Of an object whose manifest names its namespace. Without it, the namespace was that of one run's -n.
+inline constexpr const char* kOwnNamespaceAnnotation = "penstock.dev/names-its-namespace";
 // Who owns, in managedFields, what `penstock apply` has sent.
 inline constexpr const char* kFieldManager = "penstock";
 
@@ -43,6 +45,11 @@ base::Result<Manifests> load_manifests(const std::vector<std::string>& paths);
 // Where --prune looks: `ns`, which is for objects that name none, and those that objects name. The same
 // directory may have been applied to other namespaces too, and what it has made there is not left over.
 std::set<std::string> namespaces_of(const std::vector<LoadedObject>& objects, const std::string& ns);
+
+// Whether `live` is for a run in `ns` to prune, should its manifest be gone from `directories`. What a run in
+// another namespace has made of a manifest that names none is that run's.
+bool is_applied_from(const nlohmann::json& live, const std::set<std::string>& directories,
+                     const std::string& ns);
 
 // One file's text. Public for tests.
 void add_manifest(const std::string& file, const std::string& text, Manifests& manifests);

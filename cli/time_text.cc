@@ -12,8 +12,6 @@ using base::Errc;
 using base::fail;
 using base::Result;
 
-namespace {}  // namespace
-
 Result<std::int64_t> parse_date_time_ms(std::string_view text) {
   static const RE2 kPattern(
       R"((\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:\.(\d{3}))?(?:Z|([+-])(\d\d)(?::?(\d\d))?)?)");

@@ -6,8 +6,6 @@
 
 namespace penstock::handlers {
 
-namespace {}
-
 using kafka::ErrorCode;
 
 aio::Task<ProducerIdBlock> ControllerProducerIds::allocate(aio::Reactor& home) {

@@ -1,4 +1,3 @@
-#include <algorithm>
 #include <filesystem>
 #include <set>
 
@@ -42,7 +41,7 @@ constexpr OptionSpec kApplyOptions[] = {
 
 struct ApplyRequest {
   std::vector<LoadedObject> objects;
-  std::vector<std::string> directories;  // Those to prune.
+  std::set<std::string> directories;  // Those to prune.
   std::string default_namespace;
   bool waits = false;
   std::int64_t timeout_s = kDefaultTimeoutS;
@@ -74,7 +73,10 @@ Task<Result<>> apply_one(HttpKubeClient& client, const LoadedObject& object, std
   Json wanted = *object.document.object;
   wanted["metadata"]["namespace"] = ns;
   wanted.erase("status");
-  if (!object.directory.empty()) wanted["metadata"]["annotations"][kDirectoryAnnotation] = object.directory;
+  if (!object.directory.empty()) {
+    wanted["metadata"]["annotations"][kDirectoryAnnotation] = object.directory;
+    if (!object.ns().empty()) wanted["metadata"]["annotations"][kOwnNamespaceAnnotation] = "true";
+  }
   const auto before = co_await client.get(object.kind, ns, object.name());
   if (!before && before.error().code() != Errc::kNotFound) co_return fail(before.error());
   kube::ApplyOptions options;
@@ -103,8 +105,7 @@ Task<Result<>> prune(HttpKubeClient& client, const ApplyRequest& request, kube::
   if (!found && found.error().code() == base::Errc::kNotFound) co_return Result<>{};
   if (!found) co_return fail(found.error());
   for (const Json& object : kube::list_at(*found, "/items")) {
-    const std::string directory = kube::annotation_of(object, kDirectoryAnnotation);
-    if (std::ranges::find(request.directories, directory) == request.directories.end()) continue;
+    if (!is_applied_from(object, request.directories, request.default_namespace)) continue;
     const std::string name = kube::name_of(object);
     const std::string title = fmt::format("{}.{}/{}", kind.plural, kind.group, name);
     if (kept.contains(title) || kube::is_being_deleted(object)) continue;
@@ -216,7 +217,7 @@ Result<std::optional<ApplyRequest>> read_apply_request(const Options& options) {
   for (const std::string& path : paths) {
     std::error_code ignored;
     if (options.has("prune") && std::filesystem::is_directory(path, ignored)) {
-      request.directories.push_back(std::filesystem::weakly_canonical(path, ignored));
+      request.directories.insert(std::filesystem::weakly_canonical(path, ignored));
     }
   }
   if (options.has("prune") && request.directories.empty()) {

@@ -106,6 +106,7 @@ Result<int> run_doctor(const Options& options) {
       .wish = {.bootstrap = std::move(client.bootstrap),
                .is_address_given = is_address_given,
                .needs_resource = !options.positional().empty() || (is_in_kube && !is_address_given),
+               .has_login = client.security.login.has_value(),
                .config_file = options.value_or("command-config", ""),
                .kubeconfig = kubeconfig_of(options),
                .context = options.value_or("context", ""),

@@ -54,8 +54,7 @@ class Gatherer {
         CO_TRY_ASSIGN(const Json all, co_await list(kube, kind, {.ns = ns}));
         for (const Json& one : all) {
           const bool is_gone = !named.contains(kube::uid_of(one)) && !kube::is_being_deleted(one);
-          if (is_gone && pruned.contains(kube::annotation_of(one, kDirectoryAnnotation)))
-            resources.push_back({one, Json()});
+          if (is_gone && is_applied_from(one, pruned, kube.ns)) resources.push_back({one, Json()});
         }
       }
     }

@@ -39,7 +39,7 @@ base::Result<std::map<int, BrokerPod>> forwards_of(const nlohmann::json& pods) {
   for (const auto& pod : items) {
     const std::string name = kube::name_of(pod), container = loopback_container(pod);
     int ordinal = -1;
-    std::from_chars(name.data() + name.rfind('-') + 1, name.data() + name.size(), ordinal);
+    std::from_chars(name.data() + (name.rfind('-') + 1), name.data() + name.size(), ordinal);
     if (ordinal < 0 || container.empty()) continue;
     forwards[resources::kClientPort + ordinal % (65536 - resources::kClientPort)] = {name,
                                                                                      life_of(pod, container)};

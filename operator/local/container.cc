@@ -14,8 +14,6 @@
 
 namespace penstock::local {
 
-namespace {}
-
 Container::Container(aio::AsioReactor& reactor, aio::Transport& transport, Options options,
                      std::function<void()> on_change)
     : reactor_(reactor),

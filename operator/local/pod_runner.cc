@@ -9,8 +9,6 @@
 
 namespace penstock::local {
 
-namespace {}
-
 PodRunner::PodRunner(aio::AsioReactor& reactor, aio::Transport& transport, base::Disk& disk, Objects& objects,
                      AddressBook& addresses, HostPaths paths)
     : reactor_(reactor),

@@ -4,7 +4,9 @@ import http.server
 import json
 import os
 import pathlib
+import select
 import shutil
+import socket
 import subprocess
 import sys
 import tarfile
@@ -107,6 +109,29 @@ class Where(unittest.TestCase):
         self.assertEqual(("dropped" in planned, "prod" in planned), (True, False), planned)
         self.do("apply", "-f", "all", "-n", "staging", "--prune")
         self.assertEqual(sorted(key[1:] for key in self.current.objects), [("prod", "dropped"), ("prod", "kept"), ("staging", "kept")])
+
+    def test_prune_in_a_namespace_that_a_manifest_names_takes_only_what_named_it(self):
+        for name in ("kept", "dropped", "own, namespace: prod", "own-dropped, namespace: prod"):
+            self.file(f"all/{name.partition(',')[0]}.yaml", TOPIC % name)
+        for ns in ("prod", "staging"):
+            self.do("apply", "-f", "all", "-n", ns)
+        self.assertNotIn("delete", self.do("plan", "-f", "all", "-n", "staging", "--prune", status=None))
+        for name in ("dropped", "own-dropped"):
+            (self.home / f"all/{name}.yaml").unlink()
+        self.do("apply", "-f", "all", "-n", "staging", "--prune")
+        self.assertEqual(sorted(key[1:] for key in self.current.objects),
+                         [("prod", "dropped"), ("prod", "kept"), ("prod", "own"), ("staging", "kept")])
+
+    def test_a_login_for_a_kafkacluster_goes_to_no_default_address(self):
+        self.kafka(self.current)
+        self.file("topic.yaml", TOPIC % "one")
+        login = self.file("login", "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config="
+                          'org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="b";\n')
+        with socket.create_server(("127.0.0.1", 0)) as stranger:
+            for line in ("bundle -f b.tar.gz", "plan -f topic.yaml", "doctor --patience 1 --timeout 2"):
+                self.do(*line.split(), "--command-config", login, "-n", "default", status=None,
+                        PENSTOCK_BOOTSTRAP_SERVERS=f"127.0.0.1:{stranger.getsockname()[1]}")
+                self.assertEqual(select.select([stranger], [], [], 0)[0], [], line)
 
     def test_every_command_goes_by_the_context(self):
         self.file("topic.yaml", TOPIC % "one")

@@ -30,6 +30,7 @@ TEST(Forwards, EachBrokerHasThePortThatItTells) {
   EXPECT_EQ(forwards_of(pods).error().code(), base::Errc::kUnsupported);
   pods["items"].push_back(broker_pod("demo-0", "PENSTOCK_LOOPBACK_LISTENER", "running"));
   pods["items"].push_back(broker_pod("demo-10", "PENSTOCK_LOOPBACK_LISTENER", "terminated"));
+  pods["items"].push_back(broker_pod("stray", "PENSTOCK_LOOPBACK_LISTENER", "running"));
   EXPECT_EQ(forwards_of(pods).value(),
             (std::map<int, BrokerPod>{{9092, {"demo-0", "u t"}}, {9102, {"demo-10", ""}}}));
 }

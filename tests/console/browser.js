@@ -1,11 +1,22 @@
 // Chromium, and what is asked of every view: no error, nothing serious for axe-core, nothing wider than the screen.
 import assert from 'node:assert/strict';
 import {createRequire} from 'node:module';
+import {cpus} from 'node:os';
 import {chromium} from 'playwright-core';
 
 const axe = createRequire(import.meta.url)('axe-core');
 const LOOKS = [[1440, 'light'], [1440, 'dark'], [390, 'dark'], [390, 'light']];
 const PAGE_BYTES_MAX = 300e3;
+
+// Chromium's start and the filling of the cluster keep two cores busy for seconds, and are not the page's time.
+async function untilAtRest() {
+  const idleMs = () => cpus().reduce((sum, {times}) => sum + times.idle, 0) / cpus().length;
+  for (let tries = 0; tries < 20; ++tries) {
+    const before = idleMs();
+    await new Promise((resume) => setTimeout(resume, 250));
+    if (idleMs() - before > 200) return;
+  }
+}
 
 export async function withBrowser(url, shots, story) {
   const browser = await chromium.launch({executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--disable-gpu']});
@@ -45,9 +56,10 @@ export async function withBrowser(url, shots, story) {
   // From asking for the page to the frame with the verdict; nothing is cached. A busy machine is slower: it is told, not asserted.
   async function measure() {
     const times = [];
-    await go('');
-    for (let round = 0; round < 5; ++round) {
-      await page.reload();
+    for (let round = 0; round < 10; ++round) {
+      await page.goto('about:blank');
+      await untilAtRest();
+      await go('');
       times.push(Math.round(await (await page.waitForFunction(() => globalThis.firstViewMs)).jsonValue()));
     }
     for (const view of ['brokers', 'topics', 'groups', 'transactions', 'timeline']) await page.evaluate((name) => void import(`./${name}.js`), view);

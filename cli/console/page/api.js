@@ -12,13 +12,23 @@ export function keepToken(token) {
   else localStorage.removeItem(TOKEN);
 }
 
-export async function ask(call, values = {}, signal = undefined) {
+function send(call, values, signal) {
   const headers = {'Content-Type': 'application/json'};
   const token = localStorage.getItem(TOKEN);
   if (token) headers.Authorization = `Bearer ${token}`;
-  const reply = await fetch(`api/${call}`, {method: 'POST', headers, body: JSON.stringify(values), signal}).catch(() => {
-    throw new Error('The console does not answer. Does it still run?');
-  });
+  return fetch(`api/${call}`, {method: 'POST', headers, body: JSON.stringify(values), signal}).catch(() => null);
+}
+
+// A call that is on its way before its view is there. The view's first ask() takes it.
+const ahead = new Map();
+export const askAhead = (call) => ahead.set(call, send(call, {}));
+export const forgetAhead = () => ahead.clear();
+
+export async function ask(call, values = {}, signal = undefined) {
+  const sent = ahead.get(call) ?? send(call, values, signal);
+  ahead.delete(call);
+  const reply = await sent;
+  if (!reply) throw new Error('The console does not answer. Does it still run?');
   if (reply.ok) return reply.json();
   if (reply.status === 401 && call !== 'login') dispatchEvent(new Event('loggedout'));
   const text = await reply.text();

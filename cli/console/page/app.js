@@ -1,5 +1,5 @@
 // Which view the address names, and who looks at it.
-import {Life, ask, hasToken, keepToken} from './api.js';
+import {Life, ask, askAhead, forgetAhead, hasToken, keepToken} from './api.js';
 import {h, patch} from './dom.js';
 
 const VIEWS = new Set(['overview', 'brokers', 'topics', 'groups', 'transactions', 'timeline']);
@@ -61,9 +61,11 @@ async function show() {
 }
 
 async function start() {
+  if (!location.hash.slice(2)) askAhead('cluster');
   try {
     session = await ask('session');
   } catch (error) {
+    forgetAhead();
     view.replaceChildren(h('p.notice.bad', error.message));
     return setTimeout(start, 3000);
   }
@@ -71,9 +73,11 @@ async function start() {
     h('span.quiet', [session.user, !session.mayWrite && 'read-only'].filter(Boolean).join(' · ')),
     session.hasLogins && !session.needsLogin && h('button', {onclick: logOut}, 'Log out'));
   await show();
+  forgetAhead();
 }
 
 addEventListener('hashchange', async () => {
+  if (!session) return;  // start() will look at the address.
   await show();
   scrollTo(0, 0);
   if (!session.needsLogin) main.focus({preventScroll: true});

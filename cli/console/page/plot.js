@@ -27,6 +27,7 @@ export class Plot {
     this.element = h('section.card.plot', h('h2', title), this.#values, this.#area);
     const sizes = new ResizeObserver(() => this.#draw());
     sizes.observe(this.#area);
+    document.getElementById('plotter').addEventListener('load', () => this.#draw(), {signal: life.signal});
     matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => this.#chart?.redraw(), {signal: life.signal});
     life.signal.addEventListener('abort', () => {
       sizes.disconnect();
@@ -57,7 +58,7 @@ export class Plot {
 
   #draw() {
     const width = this.#area.clientWidth;
-    if (width && this.#data[0].length) {
+    if (width && this.#data[0].length && globalThis.uPlot) {
       this.#chart ??= new uPlot(this.#options(width), this.#data, this.#area);
       if (this.#chart.width !== width) this.#chart.setSize({width, height: HEIGHT});
       this.#chart.setData(this.#data);

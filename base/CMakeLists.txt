@@ -1,6 +1,6 @@
 penstock_module(base LIBS fmt::fmt spdlog::spdlog)
 penstock_unit_tests(base)
-penstock_module(base/aio DEPS base LIBS Boost::system Threads::Threads absl::symbolize)
+penstock_module(base/aio DEPS base LIBS Boost::system Threads::Threads ${SYMBOLIZE_LIBRARIES})
 penstock_unit_tests(base/aio)
 penstock_module(base/net DEPS base/aio base LIBS Boost::system PkgConfig::RE2)
 penstock_unit_tests(base/net)

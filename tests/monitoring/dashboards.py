@@ -27,7 +27,7 @@ def choices(prometheus, variable, values):
     return sorted({found[1] for text in texts if (found := re.search(filled(variable["regex"], values).strip("/"), text))})
 
 
-def check(prometheus, path):
+def check(prometheus, path, has_kubelet=False):
     """What has no data; and how many queries were asked, are of a JVM, and are of the kubelet."""
     dashboard, values, empty = json.loads(path.read_text()), {"__rate_interval": "20s"}, []
     for variable in dashboard["templating"]["list"]:
@@ -40,7 +40,7 @@ def check(prometheus, path):
     for title, expression in queries(dashboard["panels"]):
         if OF_JVM.search(expression):
             of_jvm += 1
-        elif OF_KUBELET.search(expression):
+        elif OF_KUBELET.search(expression) and not has_kubelet:
             of_kubelet += 1
         else:
             asked += 1

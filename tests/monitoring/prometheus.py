@@ -11,8 +11,11 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
+import yaml
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/support"))
+from pages import NODE_BIN  # noqa: E402
 from ports import free_port  # noqa: E402
 
 CHART = ROOT / "charts/penstock-operator"
@@ -36,6 +39,13 @@ def program(name):
             package.unlink()
             mark.write("yes\n")
     return folder / "usr/bin" / name
+
+
+def rendered(template):
+    """The objects of one of the chart's templates."""
+    command = [shutil.which("helm") or NODE_BIN / "helm", "template", "x", CHART, "--kube-version=1.34.0",
+               "--set", "monitoring.podMonitor.create=true", "--show-only", f"templates/{template}.yaml"]
+    return list(yaml.safe_load_all(subprocess.run(command, check=True, stdout=subprocess.PIPE).stdout))
 
 
 def shortened(rules):

@@ -10,22 +10,17 @@ The rules are the chart's with seconds for their minutes. The chart's PodMonitor
 import argparse
 import os
 import pathlib
-import shutil
 import sys
 import tempfile
 import unittest
 
-import yaml
-
 import dashboards
 from causes import CAUSES, LABELS, World, disk
-from prometheus import CHART, Prometheus, discovered, scrape_configs
+from prometheus import CHART, Prometheus, discovered, rendered, scrape_configs
 
 from local_cluster import LocalClusterTest
-from pages import NODE_BIN
 from penstock import BIN, free_port, kcat, run, wait_until
 
-HELM = shutil.which("helm") or NODE_BIN / "helm"
 OTHER_DASHBOARDS = []
 # Beside the quickstart's plain cluster, one whose metrics are at the port `monitor`.
 WITH_KEYS = """\
@@ -36,12 +31,6 @@ spec: {replicas: 1, storage: {size: 1Gi}, certificates: {}}
 """
 STRIMZI_VALUES = {"namespace": "default", "strimzi_io_cluster": "demo", "strimzi_io_name": "demo-kafka", "container": "kafka",
                   "kubernetes_pod_name": "demo-.+"}
-
-
-def rendered(template):
-    text = run([HELM, "template", "x", CHART, "--kube-version=1.34.0", "--set", "monitoring.podMonitor.create=true",
-                "--show-only", f"templates/{template}.yaml"]).stdout
-    return list(yaml.safe_load_all(text))
 
 
 class WithOperator(LocalClusterTest):

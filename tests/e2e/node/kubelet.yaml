@@ -18,7 +18,7 @@ featureGates: {KubeletInUserNamespace: true}
 oomScoreAdj: 0
 maxOpenFiles: 20000
 enforceNodeAllocatable: []
-localStorageCapacityIsolation: false
+localStorageCapacityIsolation: @MEASURES_DISKS@
 failSwapOn: false
 # Images come from nowhere but `cluster load`, so none may be collected.
 imageGCHighThresholdPercent: 100

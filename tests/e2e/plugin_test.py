@@ -101,8 +101,12 @@ class PluginTest(NamespaceTest):
             before = self.uids()
             self.assertIn("2 of 3 have restarted", self.do("restart", "demo").stderr)
             self.assertEqual([name for name, uid in self.uids().items() if uid == before[name]], [])
-            # The first connection after a restart is as good as any.
-            self.assertIn("test", subprocess.run([BIN / "penstock", "topics"], capture_output=True, text=True, env=ENVIRONMENT).stdout)
+            # The port is closed until its forward is started again. Then the first connection is as good as any.
+            def connected():
+                done = subprocess.run([BIN / "penstock", "topics"], capture_output=True, text=True, env=ENVIRONMENT)
+                return "Connection refused" not in done.stderr and done
+            done = wait_until(connected, 30, "the ports are forwarded again")
+            self.assertIn("test", done.stdout, done.stderr)
         request = urllib.request.Request(f"http://127.0.0.1:{port}/api/topics", b"{}", {"Content-Type": "application/json"})
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=30) as reply:
             self.assertIn(b'"odd"', reply.read())

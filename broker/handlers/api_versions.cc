@@ -47,6 +47,7 @@ aio::Task<ApiVersionsResponse> handle_api_versions(RequestContext& context, ApiV
     response.error_code = kafka::to_wire(kafka::ErrorCode::kInvalidRequest);
     co_return response;
   }
+  context.is_java_client = request.client_software_name == "apache-kafka-java";
   response.error_code = kafka::to_wire(check_addressee(context, request));
   if (response.error_code != 0) co_return response;
   for (const Handler* handler : all_handlers()) {

@@ -282,7 +282,9 @@ class Fetch {
         topic->topic_id = target.topic_id;
       }
       topic->partitions.push_back(std::move(results_[i]));
-      if (leaders_[i] >= 0 && context_.api_version >= 16) {
+      // Our racks change without a restart. Java's consumer takes a broker with another rack than it knows
+      // for a second one, and floods it with fetches. Without the endpoint it uses the one that it has.
+      if (leaders_[i] >= 0 && context_.api_version >= 16 && !context_.is_java_client) {
         add_endpoint(context_, *image_, leaders_[i], response.node_endpoints);
       }
     }

@@ -57,6 +57,7 @@ struct RequestContext {
   std::int32_t fetch_bytes_max = INT32_MAX;  // What its quota leaves a consumer; 0: it is to wait.
   bool is_of_follower = false;               // Set by Fetch: no client's quota counts it.
   bool is_from_envelope = false;
+  bool is_java_client = false;    // Set by ApiVersions, and kept for the connection's later requests.
   TopicTally* tally = nullptr;    // Of this reactor; null: nothing is counted.
   RequestTrace* trace = nullptr;  // Null unless the request log may want it.
 };

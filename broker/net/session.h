@@ -29,6 +29,8 @@ struct Session {
   // While a quota of time applies: how long the reactor has worked for it since the sink last took that away.
   std::optional<base::Duration> busy;
 
+  bool is_java_client = false;  // By what it said in ApiVersions.
+
   std::size_t lane = 0;  // Which of its listener's reactors has it.
 };
 

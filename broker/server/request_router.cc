@@ -171,7 +171,8 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
                                    .reactor = reactor,
                                    .services = services_,
                                    .disconnected = std::move(disconnected),
-                                   .frame = std::move(frame.owner)};
+                                   .frame = std::move(frame.owner),
+                                   .is_java_client = session.is_java_client};
   if (handler->is_on(handlers::ListenerKind::kController) &&
       frame.bytes.size() > kControllerRequestBytesMax) {
     requests_refused.add();
@@ -190,6 +191,7 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
   const auto trace = observe(context, session);
   handlers::Reply reply = co_await handler->handle(context, reader.rest());
   if (trace) services_.request_log->end(context, header->correlation_id, frame.bytes.size(), reply);
+  if (handler->key == kafka::ApiKey::kApiVersions) session.is_java_client = context.is_java_client;
   if (!has_quotas) session.busy.reset();
   const auto wait =
       has_quotas ? throttle(*quotas_, session, context, frame.bytes.size(), reply) : base::Duration{};

@@ -13,7 +13,10 @@ import urllib.error
 import urllib.request
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+import kafka_wire  # noqa: E402
 from cluster import Cluster  # noqa: E402
+from console import tell  # noqa: E402
+from kafka_schema import decode_response, encode_request  # noqa: E402
 from penstock import BrokerTest, kcat, metrics, topics, wait_until  # noqa: E402
 
 
@@ -86,6 +89,19 @@ class ThreeBrokersTest(unittest.TestCase):
         told = topics(node, "--describe", "--topic", "orders").stdout
         return [(int(leader), sorted(map(int, isr.split(","))))
                 for leader, isr in re.findall(r"Leader: (-?\d+)\s.*?Isr: ([\d,]+)", told)]
+
+    def test_javas_consumer_hears_of_a_new_rack_only_by_metadata(self):
+        """From a fetch's answer it would take the broker for a second one, and flood it."""
+        topics(self.cluster.leader(), "--create", "--topic", "orders", "--replica-assignment", "1:2")
+        other = self.cluster.nodes[3]
+        topic = wait_until(lambda: [one for one in tell(other, "Metadata", 12, Topics=None)["Topics"] if one["Name"] == "orders"], 30, "it is known")[0]
+        fetch = {"Topics": [{"TopicId": topic["TopicId"], "Partitions": [{"Partition": 0, "PartitionMaxBytes": 1000}]}]}
+        for software, endpoints in (("apache-kafka-java", []), ("librdkafka", [1])):
+            with kafka_wire.Connection(other.port) as connection:
+                connection.ask(encode_request("ApiVersions", 3, {"ClientSoftwareName": software, "ClientSoftwareVersion": "1"}))
+                told = decode_response("Fetch", 16, connection.ask(encode_request("Fetch", 16, fetch)))[1]
+            self.assertEqual(told["Responses"][0]["Partitions"][0]["CurrentLeader"]["LeaderId"], 1)
+            self.assertEqual([one["NodeId"] for one in told.get("NodeEndpoints") or []], endpoints, software)
 
     def test_a_broker_is_told_its_rack_and_rests_and_is_ready_when_in_sync(self):
         leader = self.cluster.leader()

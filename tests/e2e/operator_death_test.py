@@ -42,6 +42,8 @@ class KillingProxy(FaultyProxy):
     """Counts writes, events and leases aside, that change something. The last that is allowed is done but not answered; then
     nothing is."""
 
+    fatal = set()
+
     def allow(self, writes):
         """`writes`: None for any number."""
         self.writes, self.left, self.last, self.is_over = [], writes, None, threading.Event()
@@ -55,10 +57,14 @@ class KillingProxy(FaultyProxy):
         self.writes.append(f"{request.method} {path}")
         if self.left is None:
             return None
+        # Each operator touches a topic's mark before it deletes the topic. The same patch of the same version changes nothing.
+        if "-deleted-" in path and (path, request.body) in self.fatal and request.method == "PATCH":
+            return None
         self.left -= 1
         if self.left > 0:
             return None
         self.last = request
+        self.fatal.add((path, request.body))
         return LoseAnswer(also_refusals=False)
 
     async def _answer(self, request, reader, writer):

@@ -97,10 +97,17 @@ std::set<std::string> namespaces_of(const std::vector<LoadedObject>& objects, co
   return all;
 }
 
-bool is_applied_from(const nlohmann::json& live, const std::set<std::string>& directories,
-                     const std::string& ns) {
-  return directories.contains(kube::annotation_of(live, kDirectoryAnnotation)) &&
-         (kube::namespace_of(live) == ns || kube::annotation_of(live, kOwnNamespaceAnnotation) == "true");
+bool is_left_over(const kube::Kind& kind, const nlohmann::json& live,
+                  const std::vector<LoadedObject>& objects, const std::set<std::string>& directories,
+                  const std::string& ns) {
+  if (kube::is_being_deleted(live) || !directories.contains(kube::annotation_of(live, kDirectoryAnnotation)))
+    return false;
+  if (kube::namespace_of(live) == ns) return true;
+  const auto is_for_anywhere = [&, name = kube::name_of(live)](const LoadedObject& object) {
+    return object.kind == kind && object.name() == name && object.ns().empty();
+  };
+  return kube::annotation_of(live, kOwnNamespaceAnnotation) == "true" &&
+         std::ranges::none_of(objects, is_for_anywhere);
 }
 
 void add_manifest(const std::string& file, const std::string& text, Manifests& manifests) {
@@ -119,7 +126,7 @@ void add_manifest(const std::string& file, const std::string& text, Manifests& m
   }
 }
 
-Result<Manifests> load_manifests(const std::vector<std::string>& paths) {
+Result<Manifests> load_manifests(const std::vector<std::string>& paths, bool prunes) {
   Manifests manifests;
   for (const std::string& path : paths) {
     if (path == "-") {
@@ -135,7 +142,10 @@ Result<Manifests> load_manifests(const std::vector<std::string>& paths) {
     const std::size_t first = manifests.objects.size();
     for (const std::string& file : files) {
       TRY_ASSIGN(const std::string text, read_file(file));
+      const std::size_t known = manifests.objects.size() + manifests.errors.size();
       add_manifest(file, text, manifests);
+      if (prunes && manifests.objects.size() + manifests.errors.size() == known)
+        manifests.errors.push_back(file + ": has no document; delete the file if what it had is to go");
     }
     if (!is_directory) continue;
     const std::string directory = fs::weakly_canonical(path, ignored);

@@ -39,17 +39,19 @@ struct Manifests {
 };
 
 // `paths` are files, directories (their *.yaml, *.yml and *.json, by name) or "-".
+// With `prunes` a file without a document is wrong: whatever was to write it may have failed.
 // ERRORS: kNotFound, kIo; what is wrong with a manifest goes to `errors`.
-base::Result<Manifests> load_manifests(const std::vector<std::string>& paths);
+base::Result<Manifests> load_manifests(const std::vector<std::string>& paths, bool prunes);
 
 // Where --prune looks: `ns`, which is for objects that name none, and those that objects name. The same
 // directory may have been applied to other namespaces too, and what it has made there is not left over.
 std::set<std::string> namespaces_of(const std::vector<LoadedObject>& objects, const std::string& ns);
 
-// Whether `live` is for a run in `ns` to prune, should its manifest be gone from `directories`. What a run in
-// another namespace has made of a manifest that names none is that run's.
-bool is_applied_from(const nlohmann::json& live, const std::set<std::string>& directories,
-                     const std::string& ns);
+// Whether a run in `ns` prunes `live`, which none of `objects` is. In another namespace it takes only what a
+// manifest has put there by name, and nothing that a run in that namespace would apply again.
+bool is_left_over(const kube::Kind& kind, const nlohmann::json& live,
+                  const std::vector<LoadedObject>& objects, const std::set<std::string>& directories,
+                  const std::string& ns);
 
 // One file's text. Public for tests.
 void add_manifest(const std::string& file, const std::string& text, Manifests& manifests);

@@ -105,10 +105,11 @@ Task<Result<>> prune(HttpKubeClient& client, const ApplyRequest& request, kube::
   if (!found && found.error().code() == base::Errc::kNotFound) co_return Result<>{};
   if (!found) co_return fail(found.error());
   for (const Json& object : kube::list_at(*found, "/items")) {
-    if (!is_applied_from(object, request.directories, request.default_namespace)) continue;
     const std::string name = kube::name_of(object);
     const std::string title = fmt::format("{}.{}/{}", kind.plural, kind.group, name);
-    if (kept.contains(title) || kube::is_being_deleted(object)) continue;
+    if (kept.contains(title) ||
+        !is_left_over(kind, object, request.objects, request.directories, request.default_namespace))
+      continue;
     CO_TRY(co_await client.remove(kind, ns, name, {}));
     print_out("{} deleted\n", title);
   }
@@ -203,7 +204,7 @@ Result<std::optional<ApplyRequest>> read_apply_request(const Options& options) {
   TRY_ASSIGN(const auto timeout, options.number("timeout", 0, INT32_MAX));
   request.timeout_s = timeout.value_or(kDefaultTimeoutS);
   request.waits = options.has("wait");
-  auto loaded = load_manifests(paths);
+  auto loaded = load_manifests(paths, options.has("prune"));
   if (!loaded) {
     fmt::print(stderr, "penstock apply: {}\n", loaded.error().what());
     return std::optional<ApplyRequest>();

@@ -53,8 +53,9 @@ class Gatherer {
       for (const std::string& ns : namespaces_of(manifests.objects, kube.ns)) {
         CO_TRY_ASSIGN(const Json all, co_await list(kube, kind, {.ns = ns}));
         for (const Json& one : all) {
-          const bool is_gone = !named.contains(kube::uid_of(one)) && !kube::is_being_deleted(one);
-          if (is_gone && is_applied_from(one, pruned, kube.ns)) resources.push_back({one, Json()});
+          if (!named.contains(kube::uid_of(one)) &&
+              is_left_over(kind, one, manifests.objects, pruned, kube.ns))
+            resources.push_back({one, Json()});
         }
       }
     }
@@ -159,7 +160,7 @@ Result<int> run_plan(const Options& options) {
   if (paths.empty() || !options.positional().empty())
     return fail(Errc::kInvalidArgument, "say what would be applied: -f FILE or -f DIRECTORY");
   TRY_ASSIGN(const Format format, format_of(options));
-  TRY_ASSIGN(const Manifests manifests, load_manifests(paths));
+  TRY_ASSIGN(const Manifests manifests, load_manifests(paths, options.has("prune")));
   for (const std::string& error : manifests.errors) fmt::print(stderr, "{}\n", error);
   if (!manifests.errors.empty()) return 1;
   std::set<std::string> pruned;

@@ -83,8 +83,10 @@ void add_removals(const std::string& path, const Json& ours, const Json& theirs,
   for (const auto& item : ours.items()) {
     const std::string& key = item.key();
     const Json &was = part_of(before, key), &wanted = part_of(after, key);
-    // That annotation is added to the manifest when it is sent.
-    if (was.empty() || key.substr(2) == cli::kDirectoryAnnotation) continue;
+    // These annotations are added to the manifest when it is sent.
+    if (was.empty() || key.substr(2) == cli::kDirectoryAnnotation ||
+        key.substr(2) == cli::kOwnNamespaceAnnotation)
+      continue;
     const std::string name = path + (path.empty() || key.starts_with("k:") ? "" : ".") + key.substr(2);
     const bool is_whole = item.value().empty() || key.starts_with("k:");
     if (is_whole && wanted.is_null() && !theirs.contains(key)) {

@@ -211,10 +211,12 @@ bool ManifestSource::apply_file(const std::string& file, const std::string& cont
 
 void ManifestSource::prune(const std::map<ObjectKey, bool>& wanted) {
   std::vector<ObjectKey> gone;
-  for (const auto& [key, object] : objects_.store().objects())
-    if (!annotation_of(*object, kSourceAnnotation).empty() && !wanted.contains(key) &&
-        !is_being_deleted(*object))
-      gone.push_back(key);
+  for (const auto& [key, object] : objects_.store().objects()) {
+    // Ours have a file's name there. A path is that of a directory from which `penstock apply` has sent it.
+    const std::string source = annotation_of(*object, kSourceAnnotation);
+    const bool is_ours = !source.empty() && !source.starts_with('/');
+    if (is_ours && !wanted.contains(key) && !is_being_deleted(*object)) gone.push_back(key);
+  }
   for (const ObjectKey& key : gone) {
     const Kind* kind = objects_.kinds().find_resource(key.resource);
     if (kind == nullptr) continue;

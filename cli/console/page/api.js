@@ -19,13 +19,13 @@ function send(call, values, signal) {
   return fetch(`api/${call}`, {method: 'POST', headers, body: JSON.stringify(values), signal}).catch(() => null);
 }
 
-// A call that is on its way before its view is there. The view's first ask() takes it.
+// A call that is on its way before its view is there. The first ask() for it without values takes it.
 const ahead = new Map();
 export const askAhead = (call) => ahead.set(call, send(call, {}));
 export const forgetAhead = () => ahead.clear();
 
 export async function ask(call, values = {}, signal = undefined) {
-  const sent = ahead.get(call) ?? send(call, values, signal);
+  const sent = (!Object.keys(values).length && ahead.get(call)) || send(call, values, signal);
   ahead.delete(call);
   const reply = await sent;
   if (!reply) throw new Error('The console does not answer. Does it still run?');

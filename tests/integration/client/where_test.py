@@ -122,6 +122,17 @@ class Where(unittest.TestCase):
         self.assertEqual(sorted(key[1:] for key in self.current.objects),
                          [("prod", "dropped"), ("prod", "kept"), ("prod", "own"), ("staging", "kept")])
 
+    def test_prune_takes_nothing_for_an_empty_file_or_a_namespace_that_is_no_longer_named(self):
+        for name in ("one", "two"):
+            self.file(f"all/{name}.yaml", TOPIC % f"{name}, namespace: prod")
+        self.do("apply", "-f", "all")
+        self.file("all/two.yaml", "")
+        for command in ("apply", "plan"):
+            self.assertIn("two.yaml: has no document", self.do(command, "-f", "all", "--prune", status=1))
+        self.file("all/two.yaml", TOPIC % "two")
+        self.do("apply", "-f", "all", "-n", "staging", "--prune")
+        self.assertEqual(sorted(key[1:] for key in self.current.objects), [("prod", "one"), ("prod", "two"), ("staging", "two")])
+
     def test_a_login_for_a_kafkacluster_goes_to_no_default_address(self):
         self.kafka(self.current)
         self.file("topic.yaml", TOPIC % "one")

@@ -141,9 +141,11 @@ TEST(Plan, TellsWhatWeAloneAppliedAndApplyNoLonger) {
         "f:metadata": {"f:labels": {"f:ours": {}, "f:shared": {}}}}},
       {"manager": "other", "operation": "Apply",
        "fieldsV1": {"f:metadata": {"f:labels": {"f:shared": {}, "f:theirs": {}}}}}]}})");
-  live["metadata"]["annotations"][kDirectoryAnnotation] = "/a";
-  live["metadata"]["managedFields"][0]["fieldsV1"]["f:metadata"]["f:annotations"]
-      [std::string("f:") + kDirectoryAnnotation] = json::object();
+  for (const std::string name : {kDirectoryAnnotation, kOwnNamespaceAnnotation}) {
+    live["metadata"]["annotations"][name] = "a";
+    live["metadata"]["managedFields"][0]["fieldsV1"]["f:metadata"]["f:annotations"]["f:" + name] =
+        json::object();
+  }
   const auto items = plan::make_plan({{live, plan::as_applied(manifest, live)}}, {});
   Words told;
   for (const plan::Step& step : items.at(0).steps) told.push_back(step.text);

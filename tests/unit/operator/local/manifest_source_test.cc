@@ -47,6 +47,13 @@ TEST_F(ManifestSourceTest, WhatIsEmptyIsNoWish) {
   EXPECT_FALSE(is_there());
 }
 
+TEST_F(ManifestSourceTest, WhatWasAppliedFromAnotherFolderStays) {
+  const Json meta = {{"name", "theirs"}, {"annotations", {{"penstock.dev/applied-from", "/srv/topics"}}}};
+  ASSERT_TRUE(objects_.create(*kinds_.find_resource("configmaps"), "default", {{"metadata", meta}}, {}));
+  source_.apply({{"a.yaml", kMap}});
+  EXPECT_TRUE(store_.get({"configmaps", "default", "theirs"}));
+}
+
 // For `penstock status`.
 TEST_F(ManifestSourceTest, WhatIsWrongIsInTheApiAsLongAsItIs) {
   const auto told = [this] {

@@ -162,6 +162,15 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
     requests_refused.add();
     co_return closing();
   }
+  if (handler->key == kafka::ApiKey::kWriteTxnMarkers && header->client_id &&
+      !marker_senders_.admit(
+          {.principal = session.principal, .host = session.peer_host, .client_id = *header->client_id},
+          session.id)) {
+    requests_refused.add();
+    log.debug("Closing connection {} from {}: the coordinator now sends its markers on a newer connection",
+              session.id, session.peer_host);
+    co_return closing();
+  }
   handlers::RequestContext context{.api_key = handler->key,
                                    .api_version = version,
                                    .client_id = std::move(header->client_id),

@@ -13,6 +13,7 @@
 #include "broker/handlers/services.h"
 #include "broker/net/request_sink.h"
 #include "broker/security/client_quotas.h"
+#include "broker/server/marker_senders.h"
 #include "broker/server/turn_queue.h"
 
 namespace penstock::server {
@@ -47,6 +48,7 @@ class RequestRouter final : public net::RequestSink {
   handlers::Services& services_;
   security::ClientQuotas* const quotas_;
   TurnQueue long_requests_;
+  MarkerSenders marker_senders_;
 };
 
 }  // namespace penstock::server

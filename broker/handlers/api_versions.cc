@@ -2,7 +2,7 @@
 #include "broker/handlers/services.h"
 #include "broker/metadata/features.h"
 #include "broker/metadata/image_source.h"
-#include "broker/raft/voters.h"
+#include "broker/raft/quorum_service.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/api_versions_request.h"
 #include "kafka/messages/api_versions_response.h"
@@ -71,10 +71,13 @@ aio::Task<ApiVersionsResponse> handle_api_versions(RequestContext& context, ApiV
       response.finalized_features.push_back(
           {.name = name, .max_version_level = level, .min_version_level = level});
   }
-  // It is no feature record, but a control record of the metadata log, and no other level is ever opened.
-  response.finalized_features.push_back({.name = std::string(metadata::kKraftVersionFeature),
-                                         .max_version_level = raft::kKraftVersion,
-                                         .min_version_level = raft::kKraftVersion});
+  // This level is in a control record of the metadata log, not in the image.
+  const raft::QuorumService* quorum = context.services.quorum;
+  if (const std::int16_t level = quorum == nullptr ? std::int16_t{0} : quorum->kraft_version(); level > 0) {
+    response.finalized_features.push_back({.name = std::string(metadata::kKraftVersionFeature),
+                                           .max_version_level = level,
+                                           .min_version_level = level});
+  }
   co_return response;
 }
 

@@ -82,8 +82,12 @@ struct MetadataConfig : base::ConfigSection {
                                                          Update::kReadOnly,
                                                          "host:port of controllers to find the quorum by."};
   Key<std::vector<std::string>> quorum_voters{
-      this, "controller.quorum.voters", {},
-      {},   Update::kReadOnly,          "id@host:port of each voter of a static quorum."};
+      this,
+      "controller.quorum.voters",
+      {},
+      {},
+      Update::kReadOnly,
+      "id@host:port of each voter of a static quorum. Ignored at kraft.version 1."};
   Key<bool> quorum_auto_join{this,
                              "controller.quorum.auto.join.enable",
                              false,

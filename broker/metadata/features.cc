@@ -40,19 +40,11 @@ constexpr std::array kLevelsWithNewRecords = {kAddressRangesLevel, kUnregisterCo
 const std::vector<FeatureRange>& supported_features() {
   static const std::vector<FeatureRange> kSupported = {
       {std::string(kElrVersion), 0, 1},
-      {std::string(kKraftVersionFeature), 1, 1},
+      {std::string(kKraftVersionFeature), 0, 1},
       {std::string(kTransactionVersion), 0, 2},
       {std::string(kMetadataVersion), kMetadataVersionMin, kMetadataVersionNew},
   };
   return kSupported;
-}
-
-std::vector<FeatureRange> broker_features() {
-  std::vector<FeatureRange> features = supported_features();
-  for (FeatureRange& feature : features) {
-    if (feature.name == kKraftVersionFeature) feature.min_version = 0;
-  }
-  return features;
 }
 
 const std::map<std::string, std::int16_t>& default_levels() {

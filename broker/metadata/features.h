@@ -27,11 +27,8 @@ inline constexpr std::int16_t kMetadataVersionNew = 33;         // 4.4-IV2, the 
 inline constexpr std::int16_t kAddressRangesLevel = 32;         // 4.4-IV1: as the hosts of ACLs.
 inline constexpr std::int16_t kUnregisterControllerLevel = 33;  // 4.4-IV2: UnregisterControllerRecord.
 
-// For ApiVersions, and for controllers' registrations.
+// For ApiVersions, and for the registrations of brokers and controllers.
 const std::vector<FeatureRange>& supported_features();
-// For a broker's registration. Kafka's controllers do not count kraft.version among the finalized levels and
-// take it for 0, so that a broker says "from 0" although it never serves a quorum of that version.
-std::vector<FeatureRange> broker_features();
 // The levels above 0 that a new cluster has unless it is formatted otherwise, besides metadata.version.
 const std::map<std::string, std::int16_t>& default_levels();
 // Features of Kafka 4.4, also those that we lack: these may be named at level 0.

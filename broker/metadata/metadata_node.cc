@@ -11,6 +11,7 @@
 #include "broker/metadata/features.h"
 #include "broker/metadata/logger.h"
 #include "broker/metadata/refusals.h"
+#include "broker/metadata/static_voters.h"
 #include "broker/raft/snapshot.h"
 
 namespace penstock::metadata {
@@ -37,6 +38,10 @@ raft::RaftNodeOptions raft_options(const MetadataNodeOptions& options) {
   raft.core.fetch_timeout = timer_interval(options.config->quorum_fetch_timeout_ms());
   raft.core.change_timeout = timer_interval(options.config->quorum_request_timeout_ms());
   raft.core.is_joining = options.is_controller && options.config->quorum_auto_join();
+  // A broker exits when its registration times out, which would restart a longer wait indefinitely.
+  raft.core.lost_disk_timeout = std::min<base::Duration>(
+      raft.core.lost_disk_timeout, base::milliseconds(options.config->registration_timeout_ms() / 2));
+  raft.has_partition_logs = options.has_partition_logs;
   raft.identify = options.identify;
   raft.segment_bytes = options.config->log_segment_bytes();
   raft.segment_ms = options.config->log_segment_ms();
@@ -105,12 +110,6 @@ base::Result<> MetadataNode::load() {
 }
 
 base::Result<> MetadataNode::open_raft() {
-  if (!options_.config->quorum_voters().empty()) {
-    return base::fail(
-        base::Errc::kUnsupported,
-        "config controller.quorum.voters: a static quorum (kraft.version=0) is not supported; use "
-        "controller.quorum.bootstrap.servers");
-  }
   raft::QuorumChannelOptions channel;
   channel.reactor = options_.reactor;
   channel.transport = options_.transport;
@@ -125,6 +124,7 @@ base::Result<> MetadataNode::open_raft() {
   }
   raft::RaftNodeOptions raft = raft_options(options_);
   raft.core.endpoints = channel.identity.endpoints;
+  TRY_ASSIGN(raft.static_voters, static_voters(*options_.config));
   channel_ = std::make_unique<raft::QuorumChannel>(std::move(channel));
   if (options_.transport != nullptr) raft.peers = channel_.get();
   TRY_ASSIGN(raft_, raft::RaftNode::open(std::move(raft)));
@@ -134,7 +134,8 @@ base::Result<> MetadataNode::open_raft() {
     return base::fail(
         base::Errc::kUnsupported,
         fmt::format("{}: the quorum has no voters that this node knows; format with --standalone or "
-                    "--initial-controllers, or set controller.quorum.bootstrap.servers",
+                    "--initial-controllers, or set controller.quorum.bootstrap.servers (for a static quorum, "
+                    "controller.quorum.voters)",
                     options_.log_directory));
   }
   ControllerRouterOptions router;

@@ -56,6 +56,7 @@ struct MetadataNodeOptions {
   std::vector<kafka::Endpoint> bootstrap{};  // controller.quorum.bootstrap.servers
   bool is_topic_deletion_enabled = true;     // delete.topic.enable
   raft::Identify identify{};                 // Tells a copy of log_directory from its original.
+  bool has_partition_logs = false;           // See raft::RaftNodeOptions.
   // The metadata log cannot go on (disk, corruption, a feature that we lack): the program should end.
   std::function<void(const base::Error&)> on_fatal;
 };
@@ -69,7 +70,7 @@ struct LastFailover {
 
 class MetadataNode final : public ControllerApi, private raft::RaftListener {
  public:
-  // ERRORS: kUnsupported (features, a static quorum), kCorrupt, kIo; kInvalidArgument (not formatted).
+  // ERRORS: kUnsupported (features, no known voters), kCorrupt, kIo; kInvalidArgument (configs).
   static base::Result<std::unique_ptr<MetadataNode>> open(MetadataNodeOptions options);
   ~MetadataNode() override;
 

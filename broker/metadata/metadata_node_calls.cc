@@ -90,6 +90,10 @@ aio::Task<typename Request::Response> MetadataNode::run(Request request) {
   if (pending_.size() >= kPendingMax) co_return refuse_all(request, ErrorCode::kRequestTimedOut);
   if (!gate_.enter()) co_return refuse_all(request, ErrorCode::kNotController);
   auto decision = controller_.decide(request, at());
+  if (decision.upgrades_kraft_version && !raft_->upgrade_kraft_version()) {
+    gate_.leave();
+    co_return refuse_all(request, ErrorCode::kNotController);
+  }
   const auto done = begin_commit(std::move(decision.records));
   if (!done) {
     gate_.leave();

@@ -58,6 +58,11 @@ QuorumStanding MetadataNode::quorum_standing() const {
     const bool is_caught_up = replica.last_caught_up && *replica.last_caught_up >= recent;
     standing.voters.push_back({replica.key.id, is_caught_up});
   }
+  standing.kraft_version = raft_->kraft_version();
+  if (standing.kraft_version == 0) {
+    if (const auto voters = raft_->voters_for_upgrade(); !voters)
+      standing.upgrade_blocker = voters.error().what();
+  }
   return standing;
 }
 
@@ -71,6 +76,10 @@ bool MetadataNode::is_quorum_gone() const {
 
 std::string MetadataNode::why_no_controller() const {
   const raft::VoterSet& voters = raft_->voters();
+  if (voters.empty() && raft_->end_offset() > kafka::Offset(0))
+    return "its metadata log belongs to a static quorum (kraft.version 0), and no bootstrap server reports a "
+           "leader. "
+           "Set controller.quorum.voters on every controller until kraft.version is upgraded to 1";
   if (voters.empty())
     return "its metadata log is empty, and no bootstrap server knows the quorum. Check "
            "controller.quorum.bootstrap.servers. If every voter has lost its __cluster_metadata-0 directory, "

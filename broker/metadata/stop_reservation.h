@@ -26,6 +26,8 @@ struct QuorumStanding {
     bool is_caught_up = false;
   };
   std::vector<Voter> voters{};
+  std::int16_t kraft_version = 1;
+  std::string upgrade_blocker{};  // Why kraft.version 0 cannot be upgraded now; empty if it can.
 };
 
 // Why the cluster cannot spare the broker now, for people; nullopt when it can. A broker that is out of

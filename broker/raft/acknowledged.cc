@@ -130,7 +130,8 @@ std::string acknowledged_path(const std::string& directory) { return directory +
 
 base::Result<std::optional<OffsetAndEpoch>> settle_damage(base::Disk& disk, const std::string& directory,
                                                           const ReplicaKey& self,
-                                                          std::optional<LeaderEpoch> newest) {
+                                                          std::optional<LeaderEpoch> newest,
+                                                          const VoterSet& static_voters) {
   TRY_ASSIGN(auto owed, read_acknowledged(disk, acknowledged_path(directory)));
   TRY_ASSIGN(auto damage, find_damage(disk, directory, newest));
   if (damage && damage->new_start) {
@@ -142,6 +143,7 @@ base::Result<std::optional<OffsetAndEpoch>> settle_damage(base::Disk& disk, cons
     TRY_ASSIGN(damage, find_damage(disk, directory, newest));
   }
   if (!damage) return owed;
+  if (damage->voters.empty()) damage->voters = static_voters;
   if (damage->is_lost) {
     TRY_ASSIGN(owed, note_loss(disk, directory, self, *damage, owed));
   } else {

@@ -21,11 +21,12 @@ std::string acknowledged_path(const std::string& directory);
 
 // Looks for damage, before the log is opened and so cut there. Returns what is owed, from now or before.
 // Where the newest snapshot has all that was damaged, the log begins at it from now on, and nothing is owed.
-// `newest` is the epoch of quorum-state.
+// `newest` is the epoch of quorum-state. `static_voters` apply if no readable record has voters.
 // ERRORS: kCorrupt when no other voter has what lies behind the damage: the error says where it is and what
 // to do, and nothing there was changed; kIo, kNoSpace, kUnsupported.
 base::Result<std::optional<OffsetAndEpoch>> settle_damage(base::Disk& disk, const std::string& directory,
                                                           const ReplicaKey& self,
-                                                          std::optional<LeaderEpoch> newest);
+                                                          std::optional<LeaderEpoch> newest,
+                                                          const VoterSet& static_voters);
 
 }  // namespace penstock::raft

@@ -2,11 +2,6 @@
 
 namespace penstock::raft {
 
-const VoterSet& QuorumHistory::base_voters() const {
-  static const VoterSet kNone;
-  return base_.voters ? *base_.voters : kNone;
-}
-
 base::Result<> QuorumHistory::absorb(base::ByteSpan batches) {
   kafka::BatchCursor cursor(batches);
   while (true) {

@@ -17,7 +17,9 @@ class QuorumHistory {
  public:
   // What the snapshot says that the log continues. `is_in_log` is false for the bootstrap snapshot, whose
   // voters the first leader writes into the log.
-  QuorumHistory(QuorumRecords base, bool is_in_log) : base_(std::move(base)), is_base_in_log_(is_in_log) {}
+  // `static_voters` apply while no record has voters.
+  QuorumHistory(QuorumRecords base, bool is_in_log, VoterSet static_voters = {})
+      : base_(std::move(base)), is_base_in_log_(is_in_log), static_voters_(std::move(static_voters)) {}
 
   // Whole batches, in the order of the log. ERRORS: kCorrupt, kUnsupported (a kraft.version above ours).
   base::Result<> absorb(base::ByteSpan batches);
@@ -28,8 +30,12 @@ class QuorumHistory {
 
   const VoterSet& voters() const { return steps_.empty() ? base_voters() : steps_.back().voters; }
   std::int16_t kraft_version() const {
+    if (is_static()) return 0;
     return steps_.empty() ? base_.kraft_version : steps_.back().kraft_version;
   }
+  // Returns whether voters() are those of controller.quorum.voters. They are never written to a log or
+  // snapshot.
+  bool is_static() const { return steps_.empty() && !base_.voters && !static_voters_.empty(); }
   // As of the records below `end`.
   QuorumRecords at(Offset end) const;
   // Whether a record of the log, or of a snapshot of it, has the voters.
@@ -43,10 +49,11 @@ class QuorumHistory {
     std::int16_t kraft_version = 0;
     VoterSet voters{};
   };
-  const VoterSet& base_voters() const;
+  const VoterSet& base_voters() const { return base_.voters ? *base_.voters : static_voters_; }
 
   QuorumRecords base_;
   bool is_base_in_log_;
+  VoterSet static_voters_;
   std::vector<Step> steps_;  // A handful: voters change by hand.
 };
 

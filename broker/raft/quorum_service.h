@@ -40,6 +40,8 @@ class QuorumService {
                                                          kafka::UpdateRaftVoterRequest request);
   // kNoNode while none is known.
   aio::Task<NodeId> leader(aio::Reactor& home);
+  // Threads: any.
+  std::int16_t kraft_version() const { return node_.kraft_version(); }
 
  private:
   aio::Task<kafka::VoteResponse> vote_here(const kafka::VoteRequest& request);

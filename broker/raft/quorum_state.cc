@@ -10,8 +10,16 @@ constexpr std::string_view kStateFileName = "/quorum-state";
 
 }  // namespace
 
-std::string print_quorum_state(const ElectionState& state) {
+std::string print_quorum_state(const ElectionState& state, const VoterSet& static_voters) {
   const ReplicaKey voted = state.voted.value_or(ReplicaKey{});
+  if (!static_voters.empty()) {
+    std::string ids;
+    for (const Voter& voter : static_voters)
+      ids += fmt::format(R"({}{{"voterId":{}}})", ids.empty() ? "" : ",", voter.key.id.value());
+    return fmt::format(R"({{"clusterId":"","leaderId":{},"leaderEpoch":{},"votedId":{},"appliedOffset":0,)"
+                       R"("currentVoters":[{}],"data_version":0}})",
+                       state.leader.value(), state.epoch.value(), voted.id.value(), ids);
+  }
   return fmt::format(
       R"({{"leaderId":{},"leaderEpoch":{},"votedId":{},"votedDirectoryId":"{}","data_version":1}})",
       state.leader.value(), state.epoch.value(), voted.id.value(), voted.directory.to_string());
@@ -56,9 +64,9 @@ base::Result<std::optional<ElectionState>> read_quorum_state(base::Disk& disk, c
   return *state;
 }
 
-base::Result<> write_quorum_state(base::Disk& disk, const std::string& directory,
-                                  const ElectionState& state) {
-  const std::string text = print_quorum_state(state);
+base::Result<> write_quorum_state(base::Disk& disk, const std::string& directory, const ElectionState& state,
+                                  const VoterSet& static_voters) {
+  const std::string text = print_quorum_state(state, static_voters);
   return base::write_file_atomically(disk, directory + std::string(kStateFileName), base::as_bytes(text));
 }
 

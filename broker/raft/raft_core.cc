@@ -282,13 +282,18 @@ void RaftCore::become_follower(base::MonoTime now, NodeId leader, LeaderEpoch ep
   is_leader_dead_ = false;
   lost_elections_ = 0;
   deadline_ = now + options_.fetch_timeout;
-  if (!options_.endpoints.empty()) mend_at_ = now + options_.fetch_timeout;
+  has_reported_ = false;
+  // A static voter reports itself early, because an upgrade of kraft.version fails until it has.
+  const bool is_static = log_.kraft_version() == 0 && is_self_voter();
+  if (!options_.endpoints.empty())
+    mend_at_ = now + (is_static ? options_.retry_backoff : options_.fetch_timeout);
   effects_.emplace_back(LeaderChanged{leader, epoch});
   fetch();
 }
 
 void RaftCore::become_leader(base::MonoTime now) {
   lost_elections_ = 0;
+  lost_disk_.caught_up();
   election_.leader = options_.self.id;
   election_.voted.reset();
   persist();
@@ -334,10 +339,11 @@ void RaftCore::flushed(base::MonoTime now, Offset end) {
 // What was committed with this voter's word is in the leader's log, and below its high watermark if it is of
 // the leader's own epoch: nobody became leader by a vote of this one meanwhile.
 void RaftCore::settle_debt() {
-  if (!owed_ || flushed_ < log_.end_offset()) return;
+  if (flushed_ < log_.end_offset()) return;
   const bool has_all = role_ == Role::kFollower && has_fetched_ && log_.last_epoch() == election_.epoch &&
                        flushed_ >= leader_high_watermark_;
-  if (has_all || !(last() < *owed_)) owed_.reset();
+  if (has_all) lost_disk_.caught_up();
+  if (owed_ && (has_all || !(last() < *owed_))) owed_.reset();
 }
 
 void RaftCore::set_high_watermark(Offset to) {

@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/random.h"
+#include "broker/raft/lost_disk_guard.h"
 #include "broker/raft/raft_log.h"
 #include "broker/raft/types.h"
 
@@ -42,6 +43,9 @@ struct CoreOptions {
   std::optional<OffsetAndEpoch> acknowledged{};
   // The directory is a copy, so nobody knows what its original has told others since.
   bool is_copy = false;
+  // These configure the LostDiskGuard of a static voter.
+  DiskLoss disk_loss = DiskLoss::kNone;
+  base::Duration lost_disk_timeout = base::seconds(30);
 };
 
 enum class Role : std::uint8_t { kUnattached, kProspective, kCandidate, kFollower, kLeader, kResigned };
@@ -177,6 +181,10 @@ class RaftCore {
   bool is_self_voter() const { return is_voter(options_.self); }
   // Whether this voter has told others of records that it does not have: it does not lead.
   bool is_in_debt() const { return owed_.has_value(); }
+  LostDiskGuard::State lost_disk_state() const { return lost_disk_.state(); }
+  // Returns the voters, with their directory IDs, that an upgrade to kraft.version 1 would write now.
+  // ERRORS: kConflict (not the active leader at level 0), kUnavailable and kUnsupported (naming the voter).
+  base::Result<VoterSet> voters_for_upgrade() const;
   // The id of the newest fetch.
   std::uint64_t fetches() const { return fetch_id_; }
   // Voters and observers, this node among them. Empty unless this node leads.
@@ -190,6 +198,9 @@ class RaftCore {
     std::optional<base::MonoTime> last_fetch{};
     std::optional<base::MonoTime> last_caught_up{};
     bool has_begun = false;  // As a voter it was told of this epoch.
+    // The directory ID in its last fetch, and its last UpdateRaftVoter request at kraft.version 0.
+    std::optional<base::Uuid> directory{};
+    std::optional<Voter> reported{};
   };
   // A change of the voters that the leader is about; there is one at a time.
   struct VoterChange {
@@ -299,6 +310,11 @@ class RaftCore {
   void follow_up_commit(base::MonoTime now);
   // As a follower: sees to it that this node stands among the voters as it is.
   void mend_own_vote(base::MonoTime now);
+  // These prepare and follow the upgrade to kraft.version 1.
+  Voter as_voter() const { return {.key = options_.self, .endpoints = options_.endpoints}; }
+  void report_to_leader(base::MonoTime now);
+  void take_report(const UpdateVoterAsk& ask);
+  void identify_static_peers();
   void check_quorum(base::MonoTime now);
   void persist();
   void set_high_watermark(Offset to);
@@ -329,6 +345,8 @@ class RaftCore {
   Offset voters_known_ = kafka::kNoOffset;  // A leader's: which voters it has acted on.
   std::uint64_t change_id_ = 0;  // Of the newest question about a change, a leader's or a follower's.
   base::MonoTime mend_at_ = base::MonoTime::max();
+  bool has_reported_ = false;  // The current leader has responded to report_to_leader().
+  LostDiskGuard lost_disk_{options_.disk_loss, options_.lost_disk_timeout};
   std::uint64_t fetch_id_ = 0;
   bool is_fetching_ = false;
   bool has_fetched_ = false;                         // From the leader that is followed.

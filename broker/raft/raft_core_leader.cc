@@ -90,6 +90,7 @@ void RaftCore::note_fetch(base::MonoTime now, const FetchAsk& ask) {
     if (peers_.size() >= voters().size() + kObserversMax) return;
   }
   Peer& peer = peers_[key];
+  peer.directory = ask.from.directory;
   const Offset leader_end = log_.end_offset();
   const Offset leader_end_before = std::exchange(peer.leader_end, leader_end);
   const auto fetched_before = std::exchange(peer.last_fetch, now);
@@ -147,7 +148,9 @@ void RaftCore::forget_observers(base::MonoTime now) {
 std::vector<ReplicaProgress> RaftCore::progress(base::MonoTime now) const {
   std::vector<ReplicaProgress> all;
   if (role_ != Role::kLeader) return all;
-  all.push_back({options_.self, is_self_voter(), log_.end_offset(), now, now});
+  // A static voter is reported without a directory ID, as in Kafka.
+  const ReplicaKey self = is_self_voter() ? find_voter(options_.self.id)->key : options_.self;
+  all.push_back({self, is_self_voter(), log_.end_offset(), now, now});
   for (const auto& [key, peer] : peers_) {
     const bool is_voting = is_voter(key);
     if (!is_voting && peer.counted_from + kObserverSession < now) continue;

@@ -30,7 +30,7 @@ void RaftCore::ask_for_votes() {
 void RaftCore::count_votes(base::MonoTime now) {
   if (granted_.size() >= majority()) {
     if (role_ == Role::kProspective) {
-      become_candidate(now);
+      if (lost_disk_.allows(now, last())) become_candidate(now);
     } else if (role_ == Role::kCandidate) {
       become_leader(now);
     }
@@ -75,7 +75,8 @@ void RaftCore::on(base::MonoTime now, const VoteAsk& ask) {
   } else {
     // One that does not know yet that it is a voter votes too: those who ask know.
     if (ask.epoch > election_.epoch) become_unattached(now, ask.epoch, kafka::kNoNode);
-    answer.is_granted = can_grant(ask);
+    lost_disk_.saw_candidate(now, ask.last);
+    answer.is_granted = can_grant(ask) && lost_disk_.allows(now, ask.last);
     if (answer.is_granted && !ask.is_pre_vote && !election_.voted) {
       election_.voted = ask.from;
       role_ = Role::kUnattached;
@@ -120,7 +121,8 @@ void RaftCore::on(base::MonoTime now, const EndEpochAsk& ask) {
   if (!observe(now, ask.epoch, ask.leader)) {
     answer.refusal = Refusal::kFencedEpoch;
   } else if (ask.epoch == election_.epoch && is_self_voter() && role_ == Role::kFollower) {
-    const auto place = std::ranges::find(ask.preferred, options_.self);
+    const auto place =
+        std::ranges::find_if(ask.preferred, [this](const ReplicaKey& key) { return is_meant_for_us(key); });
     // The first in line stands at once, the others a little later each, so that they do not split the vote.
     const auto rank = place - ask.preferred.begin();
     deadline_ = now + base::milliseconds(50) * rank;
@@ -174,6 +176,7 @@ void RaftCore::on(base::MonoTime now, const FetchAnswer& answer) {
   has_fetched_ = true;
   is_leader_dead_ = false;
   successions_ = 0;
+  lost_disk_.saw_leader();
   take_records(now, answer);
 }
 

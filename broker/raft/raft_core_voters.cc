@@ -42,8 +42,10 @@ std::optional<RaftCore::Refused> RaftCore::refuse_change() const {
   // A change of an earlier leader may still be taken back: only a record of this epoch settles it.
   if (!is_active_) return Refused{Refusal::kTimedOut, "the leader has committed nothing in its epoch yet"};
   if (log_.kraft_version() < kKraftVersion) {
-    return Refused{Refusal::kUnsupported,
-                   fmt::format("the voters cannot change while kraft.version is {}", log_.kraft_version())};
+    return Refused{
+        Refusal::kUnsupported,
+        "Cluster doesn't support adding or removing voters because the kraft.version feature is 0. "
+        "Upgrade it first: kafka-features.sh upgrade --feature kraft.version=1"};
   }
   if (log_.voters_offset() >= high_watermark_) {
     return Refused{Refusal::kTimedOut, "the last change of the voters is not committed yet"};
@@ -116,6 +118,7 @@ void RaftCore::on(base::MonoTime now, const UpdateVoterAsk& ask) {
   const auto refuse = [&](Refusal refusal) { answer_change(ask.id, ask.from, {refusal}); };
   if (ask.epoch < election_.epoch) return refuse(Refusal::kFencedEpoch);
   if (ask.epoch > election_.epoch) return refuse(Refusal::kUnknownEpoch);
+  if (role_ == Role::kLeader && log_.kraft_version() == 0) return take_report(ask);
   if (auto refused = refuse_change()) return answer_change(ask.id, ask.from, std::move(*refused));
   if (!has_kraft_version(ask.voter, log_.kraft_version())) return refuse(Refusal::kInvalid);
   VoterSet next = voters();
@@ -139,6 +142,7 @@ void RaftCore::write_voters(VoterSet voters) {
 void RaftCore::take_new_voters(base::MonoTime now) {
   if (log_.voters_offset() == voters_known_) return;
   voters_known_ = log_.voters_offset();
+  identify_static_peers();
   for (auto& [key, peer] : peers_) peer.has_begun = peer.has_begun && is_voter(key);
   for (const Voter& voter : voters()) {
     if (voter.key.id == options_.self.id) continue;
@@ -176,7 +180,7 @@ void RaftCore::expire_change(base::MonoTime now) {
 void RaftCore::mend_own_vote(base::MonoTime now) {
   if (role_ != Role::kFollower || now < mend_at_) return;
   mend_at_ = now + options_.fetch_timeout;
-  if (log_.kraft_version() < kKraftVersion) return;
+  if (log_.kraft_version() == 0) return report_to_leader(now);
   ReplicaKey to{election_.leader, {}};
   if (const Voter* leading = find_voter(to.id)) to = leading->key;
   const Voter* known = find_voter(options_.self.id);
@@ -207,6 +211,10 @@ void RaftCore::mend_own_vote(base::MonoTime now) {
 
 void RaftCore::on(base::MonoTime now, const ChangeAnswer& answer) {
   if (role_ != Role::kFollower || answer.id != change_id_) return;
+  // Kafka 4.0 responds to a report with UNSUPPORTED_VERSION.
+  if (answer.epoch == election_.epoch &&
+      (answer.refusal == Refusal::kNone || answer.refusal == Refusal::kUnsupported))
+    has_reported_ = true;
   // What was done is soon in the log, and the next step can be taken.
   if (answer.refusal == Refusal::kNone) mend_at_ = std::min(mend_at_, now + options_.fetch_wait);
   observe(now, answer.epoch, answer.leader);

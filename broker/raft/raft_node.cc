@@ -1,5 +1,6 @@
 #include "broker/raft/raft_node.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
@@ -40,15 +41,24 @@ base::Result<std::unique_ptr<RaftNode>> RaftNode::open(RaftNodeOptions options) 
 base::Result<> RaftNode::load() {
   TRY(options_.disk->create_directories(options_.directory));
   TRY_ASSIGN(const auto election, read_quorum_state(*options_.disk, options_.directory));
-  TRY_ASSIGN(
-      log_, StorageRaftLog::open({.disk = options_.disk,
-                                  .directory = options_.directory,
-                                  .segment_bytes = options_.segment_bytes,
-                                  .segment_ms = options_.segment_ms,
-                                  .self = options_.core.self,
-                                  .newest_epoch = election ? std::optional(election->epoch) : std::nullopt}));
+  TRY_ASSIGN(log_,
+             StorageRaftLog::open({.disk = options_.disk,
+                                   .directory = options_.directory,
+                                   .segment_bytes = options_.segment_bytes,
+                                   .segment_ms = options_.segment_ms,
+                                   .self = options_.core.self,
+                                   .newest_epoch = election ? std::optional(election->epoch) : std::nullopt,
+                                   .static_voters = options_.static_voters}));
   if (election && election->voted) vote_ = election->voted->id;
+  kraft_version_ = log_->kraft_version();
+  if (!options_.static_voters.empty() && !log_->history().is_static()) {
+    logger.info(
+        "Ignoring controller.quorum.voters: at kraft.version 1 the metadata log has the voters. Replace it "
+        "with controller.quorum.bootstrap.servers");
+  }
+  TRY_ASSIGN(disk_loss_, load_disk_loss(election.has_value()));
   CoreOptions core = options_.core;
+  core.disk_loss = disk_loss_;
   core.acknowledged = log_->acknowledged();
   TRY_ASSIGN(core.is_copy, is_copy(*options_.disk, options_.directory, options_.identify));
   is_in_debt_ = core.acknowledged || core.is_copy;
@@ -60,7 +70,55 @@ base::Result<> RaftNode::load() {
   }
   core_ = std::make_unique<RaftCore>(std::move(core), *log_, *options_.random,
                                      election.value_or(ElectionState{}));
+  lost_disk_state_ = core_->lost_disk_state();
   return {};
+}
+
+base::Result<DiskLoss> RaftNode::load_disk_loss(bool has_quorum_state) {
+  const VoterSet& voters = log_->voters();
+  const bool is_listed =
+      std::ranges::any_of(voters, [this](const Voter& voter) { return voter.key.id == self().id; });
+  // Of two voters, each has every committed record.
+  if (!is_listed || voters.size() <= 2) return DiskLoss::kNone;
+  TRY_ASSIGN(DiskLoss loss, read_catch_up_marker(*options_.disk, options_.directory));
+  if (has_quorum_state || log_->end_offset() > Offset(0) || !log_->history().is_static()) return loss;
+  if (loss == DiskLoss::kNone) {
+    loss = options_.has_partition_logs ? DiskLoss::kCertain : DiskLoss::kPossible;
+    TRY(write_catch_up_marker(*options_.disk, options_.directory, loss));
+  }
+  // With this file the directory no longer counts as empty, so a marker that is deleted stays deleted.
+  TRY(write_quorum_state(*options_.disk, options_.directory, {}, voters));
+  return loss;
+}
+
+void RaftNode::follow_lost_disk_guard() {
+  using State = LostDiskGuard::State;
+  const State state = core_->lost_disk_state();
+  if (std::exchange(lost_disk_state_, state) == state) return;
+  if (state == State::kOff) {
+    aio::spawn(gate_, "remove the catch-up marker", remove_catch_up_marker());
+  } else if (state == State::kWithholding && disk_loss_ == DiskLoss::kCertain) {
+    logger.error(
+        "Withholding votes until the other voters elect a leader: this node has partition logs but lost its "
+        "metadata log. Start the other controllers. To vote anyway, which can lose committed "
+        "metadata, stop this node and delete {}",
+        catch_up_marker_path(options_.directory));
+  } else if (state == State::kWithholding) {
+    logger.warn(
+        "Withholding votes for up to {} ms: this voter started with an empty metadata log in an existing "
+        "cluster. If it lost its disk, start all other controllers now",
+        std::chrono::duration_cast<base::milliseconds>(options_.core.lost_disk_timeout).count());
+  } else if (state == State::kTimedOut) {
+    logger.warn(
+        "Voting without having caught up, because the other voters elected no leader. If this voter lost "
+        "its disk, metadata that only unavailable voters have is lost");
+  }
+}
+
+aio::Task<> RaftNode::remove_catch_up_marker() {
+  auto work = [this] { return write_catch_up_marker(*options_.disk, options_.directory, DiskLoss::kNone); };
+  const base::Result<> done = co_await aio::run_blocking(*options_.reactor, std::move(work));
+  if (!done) logger.warn("Failed to remove the catch-up marker: {}", done.error().what());
 }
 
 void RaftNode::start(RaftListener& listener) {
@@ -148,6 +206,19 @@ base::Result<Offset> RaftNode::append(LeaderEpoch epoch, const std::vector<base:
   return log_->end_offset() - 1;
 }
 
+base::Result<> RaftNode::upgrade_kraft_version() {
+  if (is_stopped_) return base::fail(base::Errc::kShuttingDown, "the metadata log is closed");
+  TRY_ASSIGN(const VoterSet voters, core_->voters_for_upgrade());
+  const BatchPlace place{
+      .base_offset = log_->end_offset(), .epoch = core_->epoch(), .now_ms = options_.reactor->wall_ms()};
+  TRY_ASSIGN(const auto batch, upgrade_batch(place, voters));
+  logger.info("Upgrading kraft.version to {} at offset {} with voters {}", kKraftVersion, place.base_offset,
+              to_text(voters));
+  auto appended = append_control(batch);
+  if (!appended) fail(appended.error().context("append to the metadata log"));
+  return appended;
+}
+
 aio::Task<> RaftNode::forget_debt() {
   auto work = [this]() -> base::Result<> {
     if (options_.identify) TRY(mark_volume(*options_.disk, options_.directory, options_.identify));
@@ -164,6 +235,8 @@ void RaftNode::pump() {
       vote_ = election->state.voted ? election->state.voted->id : kafka::kNoNode;
     effects_.push_back(std::move(effect));
   }
+  kraft_version_ = log_->kraft_version();
+  follow_lost_disk_guard();
   if (is_in_debt_ && !core_->is_in_debt()) {
     is_in_debt_ = false;
     aio::spawn(gate_, "forget debt", forget_debt());
@@ -248,7 +321,10 @@ void RaftNode::send(const ReplicaKey& to, Message message) {
 aio::Task<base::Result<>> RaftNode::persist(ElectionState state) {
   base::Disk* disk = options_.disk;
   const std::string directory = options_.directory;
-  auto write = [disk, directory, state] { return write_quorum_state(*disk, directory, state); };
+  const VoterSet listed = log_->history().is_static() ? log_->voters() : VoterSet();
+  auto write = [disk, directory, state, listed] {
+    return write_quorum_state(*disk, directory, state, listed);
+  };
   co_return co_await aio::run_blocking(*options_.reactor, std::move(write));
 }
 
@@ -259,13 +335,14 @@ base::Result<> RaftNode::start_epoch(const StartEpoch& start) {
   for (Voter& voter : voters) {
     if (voter.key == self() && !options_.core.endpoints.empty()) voter.endpoints = options_.core.endpoints;
   }
+  const QuorumHistory& history = log_->history();
   const StartOfEpoch content{
       .base_offset = log_->end_offset(),
       .epoch = start.epoch,
       .leader = options_.core.self.id,
       .granting = start.granting,
       .now_ms = options_.reactor->wall_ms(),
-      .with_voters = !log_->history().has_voters_in_log() || voters != core_->voters()};
+      .with_voters = !history.is_static() && (!history.has_voters_in_log() || voters != core_->voters())};
   TRY_ASSIGN(const auto batch, start_of_epoch_batch(content, voters));
   return append_control(batch);
 }

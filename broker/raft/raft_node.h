@@ -7,6 +7,7 @@
 // Threads: the control reactor; open() may run before it does. fsyncs run on the blocking pool.
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <functional>
 #include <map>
@@ -63,7 +64,9 @@ struct RaftNodeOptions {
   std::int32_t segment_bytes = 1 << 30;
   std::int64_t segment_ms = 604'800'000;
   SnapshotRetention retention{};
-  Identify identify{};  // Without it no directory counts as a copy.
+  Identify identify{};              // Without it no directory counts as a copy.
+  VoterSet static_voters{};         // controller.quorum.voters
+  bool has_partition_logs = false;  // If so, an empty metadata log is not a first start.
 };
 
 // What a state machine writes its snapshot with, where blocking is allowed.
@@ -108,6 +111,11 @@ class RaftNode {
   // Appends the records as one batch, so that all or none is committed. Returns the offset of the last.
   // REQUIRES: records is not empty. ERRORS: kConflict (not the leader of that epoch), kIo, kNoSpace.
   base::Result<Offset> append(LeaderEpoch epoch, const std::vector<base::Bytes>& records);
+  // See RaftCore::voters_for_upgrade().
+  base::Result<VoterSet> voters_for_upgrade() const { return core_->voters_for_upgrade(); }
+  // Appends the records of kraft.version 1. They are committed together with the next append().
+  // ERRORS: those of voters_for_upgrade(), kShuttingDown, kIo, kNoSpace.
+  base::Result<> upgrade_kraft_version();
   // Whole batches from the log, if they are in memory. ERRORS: kUnavailable: they are not.
   base::Result<base::Bytes> read(Offset from, std::size_t bytes_max) const {
     return log_->read(from, bytes_max);
@@ -136,7 +144,8 @@ class RaftNode {
   const VoterSet& voters() const { return core_->voters(); }
   // Of the record that has them; kNoOffset when it is not in the log.
   Offset voters_offset() const { return log_->voters_offset(); }
-  std::int16_t kraft_version() const { return log_->history().kraft_version(); }
+  // Returns the level at the end of the log. Threads: any.
+  std::int16_t kraft_version() const { return kraft_version_; }
   std::vector<ReplicaProgress> progress() const { return core_->progress(options_.reactor->now()); }
 
  private:
@@ -146,6 +155,9 @@ class RaftNode {
 
   explicit RaftNode(RaftNodeOptions options);
   base::Result<> load();
+  base::Result<DiskLoss> load_disk_loss(bool has_quorum_state);
+  void follow_lost_disk_guard();
+  aio::Task<> remove_catch_up_marker();
 
   void pump();
   // What this voter had promised before it was damaged or copied, it has.
@@ -194,6 +206,9 @@ class RaftNode {
   std::optional<TakePiece> piece_;          // To be taken next.
   bool is_drop_wanted_ = false;
   bool is_piece_work_running_ = false;
+  DiskLoss disk_loss_ = DiskLoss::kNone;
+  LostDiskGuard::State lost_disk_state_ = LostDiskGuard::State::kOff;  // As last logged.
+  std::atomic<std::int16_t> kraft_version_ = 0;
   NodeId vote_ = kafka::kNoNode;
   RaftTally tally_;
   // The end of each batch, and when it was appended. Who appends bounds how many are not committed.

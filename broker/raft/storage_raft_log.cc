@@ -68,8 +68,8 @@ StorageRaftLog::StorageRaftLog(StorageRaftLogOptions options, std::unique_ptr<st
       history_(std::move(history)) {}
 
 base::Result<std::unique_ptr<StorageRaftLog>> StorageRaftLog::open(StorageRaftLogOptions options) {
-  TRY_ASSIGN(const auto owed,
-             settle_damage(*options.disk, options.directory, options.self, options.newest_epoch));
+  TRY_ASSIGN(const auto owed, settle_damage(*options.disk, options.directory, options.self,
+                                            options.newest_epoch, options.static_voters));
   TRY_ASSIGN(auto log, storage::Log::open(log_options(options)));
   TRY_ASSIGN(auto snapshots,
              SnapshotStore::recover(*options.disk, options.directory, log->log_start_offset()));
@@ -82,7 +82,7 @@ base::Result<std::unique_ptr<StorageRaftLog>> StorageRaftLog::open(StorageRaftLo
   }
   // The bootstrap snapshot stands outside of the log: its voters are written into the first epoch.
   const bool is_in_log = quorum.voters.has_value() && snapshots.latest()->offset > Offset(0);
-  QuorumHistory history(std::move(quorum), is_in_log);
+  QuorumHistory history(std::move(quorum), is_in_log, options.static_voters);
   std::unique_ptr<StorageRaftLog> opened(
       new StorageRaftLog(std::move(options), std::move(log), std::move(snapshots), std::move(history)));
   TRY(opened->scan());

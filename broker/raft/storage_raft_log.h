@@ -26,6 +26,7 @@ struct StorageRaftLogOptions {
   std::int64_t segment_ms = 604'800'000;
   ReplicaKey self{};
   std::optional<LeaderEpoch> newest_epoch{};  // Of quorum-state.
+  VoterSet static_voters{};                   // controller.quorum.voters
 };
 
 class StorageRaftLog final : public RaftLog {

@@ -33,7 +33,7 @@ base::Result<> StorageRaftLog::start_at(const OffsetAndEpoch& id) {
   BASE_ASSERT(fetched_ && fetched_->id == id, "the log begins at the snapshot that was fetched last");
   TRY(log_->truncate_fully_and_start_at(id.offset, storage::DeletionReason::kSnapshot));
   const bool has_voters = fetched_->quorum.voters.has_value();
-  history_ = QuorumHistory(std::move(fetched_->quorum), has_voters);
+  history_ = QuorumHistory(std::move(fetched_->quorum), has_voters, options_.static_voters);
   fetched_.reset();
   for (const auto& old : snapshots_.forget_before(id)) unneeded_.push_back(snapshot_path(old));
   return {};

@@ -50,6 +50,14 @@ base::Result<Voter> parse_voter(std::string_view text, std::string_view listener
   return voter;
 }
 
+kafka::RecordBatchOptions control_batch_at(const BatchPlace& place) {
+  kafka::RecordBatchOptions options;
+  options.base_offset = place.base_offset;
+  options.leader_epoch = place.epoch;
+  options.is_control = true;
+  return options;
+}
+
 }  // namespace
 
 base::Result<base::Bytes> encode_voters(const VoterSet& voters) {
@@ -150,13 +158,15 @@ base::Result<base::Bytes> start_of_epoch_batch(const StartOfEpoch& start, const 
 }
 
 base::Result<base::Bytes> voters_batch(const BatchPlace& place, const VoterSet& voters) {
-  kafka::RecordBatchOptions options;
-  options.base_offset = place.base_offset;
-  options.leader_epoch = place.epoch;
-  options.is_control = true;
-  kafka::RecordBatchBuilder builder(options);
+  kafka::RecordBatchBuilder builder(control_batch_at(place));
   TRY_ASSIGN(const auto record, encode_voters(voters));
   builder.append_control(place.now_ms, kafka::ControlType::kKraftVoters, record);
+  return builder.build();
+}
+
+base::Result<base::Bytes> upgrade_batch(const BatchPlace& place, const VoterSet& voters) {
+  kafka::RecordBatchBuilder builder(control_batch_at(place));
+  TRY(add_voters(builder, place.now_ms, voters));
   return builder.build();
 }
 
@@ -164,7 +174,8 @@ std::string to_text(const VoterSet& voters) {
   std::string text;
   for (const Voter& voter : voters) {
     if (!text.empty()) text += ", ";
-    text += fmt::format("{} ({})", voter.key.id, voter.key.directory.to_string());
+    text += fmt::format("{}", voter.key.id);
+    if (!voter.key.directory.is_zero()) text += fmt::format(" ({})", voter.key.directory.to_string());
   }
   return text;
 }

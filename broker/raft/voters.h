@@ -48,7 +48,9 @@ struct BatchPlace {
   std::int64_t now_ms = 0;
 };
 base::Result<base::Bytes> voters_batch(const BatchPlace& place, const VoterSet& voters);
-// "1 (PIZFdalNSPuU28zhEPCT3w), ..." for people.
+// Returns the control batch that upgrades a static quorum: kraft.version 1 and the first voters.
+base::Result<base::Bytes> upgrade_batch(const BatchPlace& place, const VoterSet& voters);
+// "1 (PIZFdalNSPuU28zhEPCT3w), ..." for people. A static voter has no directory ID.
 std::string to_text(const VoterSet& voters);
 
 // What the control batches of a log or snapshot say of the quorum.

@@ -182,7 +182,7 @@ net::HttpReply AdminApi::describe_cluster() {
   bool has_lost_vote = false;
   for (const raft::Voter& voter : raft.voters()) {
     voters += fmt::format("{}{}", voters.empty() ? "" : ",", voter.key.id);
-    has_lost_vote |= voter.key.id == raft.self().id && voter.key.directory != raft.self().directory;
+    has_lost_vote |= voter.key.id == raft.self().id && !raft.is_self_voter();
   }
   return json(
       200,

@@ -38,7 +38,7 @@ base::Result<> Broker::Parts::load() {
   base::set_log_level(level);
   base::set_log_format(server.log_format() == "json" ? base::LogFormat::kJson : base::LogFormat::kText);
   TRY_ASSIGN(directory, data_directory(server));
-  TRY_ASSIGN(listeners, resolve_listeners(server, metadata_config.controller_listener_names(), host_name()));
+  TRY_ASSIGN(listeners, resolve_node_listeners(server, metadata_config, host_name()));
   for (const std::string& key : base::unknown_keys(properties, sections())) {
     if (!is_key_of_listener(key)) TRY(metadata::check_unserved(key, properties.at(key)));
   }

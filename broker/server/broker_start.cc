@@ -49,8 +49,8 @@ base::Result<> Broker::Parts::open_directory() {
     }
     return base::fail(base::Errc::kNotFound,
                       fmt::format("log.dirs {} is not formatted; run: penstock-broker format --config FILE "
-                                  "--cluster-id $(penstock-broker format --random-uuid) --standalone",
-                                  directory));
+                                  "--cluster-id $(penstock-broker format --random-uuid){}",
+                                  directory, metadata_config.quorum_voters().empty() ? " --standalone" : ""));
   }
   if (!opened) return base::fail(opened.error());
   logs = std::move(*opened);
@@ -130,6 +130,9 @@ base::Result<> Broker::Parts::open_metadata() {
   options.cluster_id = logs->meta().cluster_id;
   options.log_directory = metadata_directory();
   options.identify = [this](const std::string& path) { return environment->file_identity(path); };
+  if (!metadata_config.quorum_voters().empty()) {
+    TRY_ASSIGN(options.has_partition_logs, has_partition_logs(environment->disk(), directory));
+  }
   options.is_controller = is_controller;
   options.controller_listeners = endpoints(true);
   options.watch_transport = watch_transport.get();
@@ -264,7 +267,7 @@ metadata::LifecycleOptions Broker::Parts::lifecycle_options(std::string rack) {
   options.cluster_id = logs->meta().cluster_id;
   options.incarnation_id = incarnation_id;
   options.listeners = endpoints(false);
-  options.features = metadata::broker_features();
+  options.features = metadata::supported_features();
   if (!rack.empty()) options.rack = std::move(rack);
   options.directories = {logs->meta().directory_id};
   options.previous_epoch = [this] { return logs->previous_broker_epoch(); };

@@ -8,6 +8,8 @@
 
 #include <fmt/ranges.h>
 
+#include "broker/metadata/static_voters.h"
+
 namespace penstock::server {
 
 using base::Errc;
@@ -21,6 +23,8 @@ std::string upper(std::string_view text) {
                          [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
   return out;
 }
+
+bool is_wildcard_host(std::string_view host) { return host == "0.0.0.0" || host == "::"; }
 
 base::Result<std::map<std::string, SecurityProtocol>> protocols(
     const ServerConfig& config, const std::vector<ListenerAddress>& bound,
@@ -146,8 +150,12 @@ base::Result<Listeners> resolve_listeners(const ServerConfig& config,
   for (const ListenerAddress& listener : result.bound) {
     const auto found = std::ranges::find(advertised, listener.name, &ListenerAddress::name);
     ListenerAddress told = found == advertised.end() ? listener : *found;
-    if (told.host.empty()) told.host = host_name;
-    if (told.host == "0.0.0.0" || told.host == "::") {
+    // Kafka accepts a wildcard address for a controller listener, and for one that it does not advertise.
+    const bool may_be_wildcard = found == advertised.end() &&
+                                 (std::ranges::count(controller_names, listener.name) > 0 ||
+                                  (!advertised.empty() && listener.name != inter_broker_listener(config)));
+    if (told.host.empty() || (may_be_wildcard && is_wildcard_host(told.host))) told.host = host_name;
+    if (is_wildcard_host(told.host)) {
       return fail(Errc::kInvalidArgument,
                   fmt::format("config advertised.listeners: {}: clients cannot connect to {}; name a host",
                               told.name, told.host));
@@ -155,12 +163,33 @@ base::Result<Listeners> resolve_listeners(const ServerConfig& config,
     result.advertised.push_back(std::move(told));
   }
   for (const ListenerAddress& listener : advertised) {
+    // A broker-only node may share advertised.listeners with controllers.
+    if (std::ranges::count(controller_names, listener.name) > 0) continue;
     if (std::ranges::find(result.bound, listener.name, &ListenerAddress::name) == result.bound.end()) {
       return fail(Errc::kInvalidArgument,
                   fmt::format("config advertised.listeners: {} is not in listeners", listener.name));
     }
   }
   TRY(check_inter_broker_listener(config, result.bound, controller_names));
+  return result;
+}
+
+base::Result<Listeners> resolve_node_listeners(const ServerConfig& config,
+                                               const metadata::MetadataConfig& quorum,
+                                               const std::string& host_name) {
+  TRY_ASSIGN(Listeners result, resolve_listeners(config, quorum.controller_listener_names(), host_name));
+  TRY_ASSIGN(const raft::VoterSet voters, metadata::static_voters(quorum));
+  const auto self = std::ranges::find(voters, quorum.node_id(),
+                                      [](const raft::Voter& voter) { return voter.key.id.value(); });
+  if (self == voters.end()) return result;
+  const raft::Endpoint& own = self->endpoints.front();
+  TRY_ASSIGN(const auto advertised, parse_all("advertised.listeners", config.advertised_listeners()));
+  if (std::ranges::count(advertised, own.name, &ListenerAddress::name) > 0) return result;
+  for (std::size_t i = 0; i < result.bound.size(); ++i) {
+    const ListenerAddress& bound = result.bound[i];
+    if (bound.name == own.name && (bound.host.empty() || is_wildcard_host(bound.host)))
+      result.advertised[i] = {.name = own.name, .host = own.host, .port = own.port};
+  }
   return result;
 }
 

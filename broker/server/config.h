@@ -12,6 +12,10 @@
 #include "base/config.h"
 #include "base/error.h"
 
+namespace penstock::metadata {
+struct MetadataConfig;
+}  // namespace penstock::metadata
+
 namespace penstock::server {
 
 struct ServerConfig final : base::ConfigSection {
@@ -196,6 +200,12 @@ struct Listeners {
 base::Result<Listeners> resolve_listeners(const ServerConfig& config,
                                           const std::vector<std::string>& controller_names,
                                           const std::string& host_name);
+// Does the same for a whole node. If the first controller listener has no host and is not in
+// advertised.listeners, a static voter advertises its address in controller.quorum.voters, as in Kafka.
+// ERRORS: those of resolve_listeners() and metadata::static_voters().
+base::Result<Listeners> resolve_node_listeners(const ServerConfig& config,
+                                               const metadata::MetadataConfig& quorum,
+                                               const std::string& host_name);
 
 // The listener that brokers reach each other on, upper case: PLAINTEXT when none is named. A broker without
 // it has only one.

@@ -10,6 +10,7 @@
 #include "base/log_control.h"
 #include "broker/metadata/config.h"
 #include "broker/metadata/features.h"
+#include "broker/metadata/static_voters.h"
 #include "broker/raft/voters.h"
 #include "broker/server/config.h"
 #include "broker/server/scram_argument.h"
@@ -30,7 +31,8 @@ constexpr const char* kUsage =
     "    [--standalone | --initial-controllers ID@HOST:PORT:DIRECTORY,... | --no-initial-controllers]\n"
     "    [--directory-id ID] [--feature NAME=LEVEL]... [--release-version VERSION] [--ignore-formatted]\n"
     "    [--add-scram 'SCRAM-SHA-512=[name=NAME,password=PASSWORD]']... [--override KEY=VALUE]...\n"
-    "penstock-broker format --random-uuid\n";
+    "penstock-broker format --random-uuid\n"
+    "With controller.quorum.voters (a static quorum), omit --standalone and --initial-controllers.\n";
 
 struct Arguments {
   std::string config;
@@ -117,6 +119,24 @@ base::Result<std::map<std::string, std::int16_t>> parse_features(const Arguments
   return features;
 }
 
+// Checks that the arguments agree with controller.quorum.voters on whether the quorum is static.
+base::Result<> check_quorum_kind(const Arguments& arguments, const FormatPlan& plan, bool is_static) {
+  if (is_static &&
+      (arguments.is_standalone || !arguments.initial_controllers.empty() || !arguments.first_start.empty())) {
+    return fail(Errc::kInvalidArgument,
+                "You cannot specify controller.quorum.voters and format the node with --initial-controllers, "
+                "--standalone or --first-start. Omit the option for a static quorum, or replace the key with "
+                "controller.quorum.bootstrap.servers for a dynamic one.");
+  }
+  const auto level = plan.features.find(std::string(metadata::kKraftVersionFeature));
+  if (level == plan.features.end() || (level->second == 0) == is_static) return {};
+  return fail(
+      Errc::kInvalidArgument,
+      fmt::format("Cannot set kraft.version to {} {} controller.quorum.voters. Level 0 is a static quorum, "
+                  "which needs that key; level 1 is a dynamic quorum, which is formatted without it.",
+                  level->second, is_static ? "with" : "without"));
+}
+
 base::Result<> plan_quorum(const Arguments& arguments, const ServerConfig& server,
                            const metadata::MetadataConfig& config, FormatPlan& plan) {
   const auto roles = config.process_roles();
@@ -127,11 +147,10 @@ base::Result<> plan_quorum(const Arguments& arguments, const ServerConfig& serve
     return fail(Errc::kInvalidArgument,
                 "give one of --standalone, --initial-controllers and --no-initial-controllers");
   }
-  if (!config.quorum_voters().empty()) {
-    return fail(Errc::kUnsupported,
-                "config controller.quorum.voters: a static quorum (kraft.version=0) is not supported; use "
-                "controller.quorum.bootstrap.servers");
-  }
+  TRY_ASSIGN(const raft::VoterSet static_voters, metadata::static_voters(config));
+  TRY(check_quorum_kind(arguments, plan, !static_voters.empty()));
+  // The directory of a static quorum records neither voters nor a kraft.version.
+  if (!static_voters.empty()) return {};
   if (!is_controller) {
     if (ways == 1 && !arguments.is_without_controllers) {
       return fail(Errc::kInvalidArgument, "this node has no controller role: it cannot begin a quorum");
@@ -140,7 +159,8 @@ base::Result<> plan_quorum(const Arguments& arguments, const ServerConfig& serve
   }
   if (ways == 0) {
     return fail(Errc::kInvalidArgument,
-                "a controller needs one of --standalone, --initial-controllers and --no-initial-controllers");
+                "a controller needs one of --standalone, --initial-controllers and --no-initial-controllers, "
+                "unless controller.quorum.voters is set");
   }
   if (config.controller_listener_names().empty()) {
     return fail(Errc::kInvalidArgument, "config controller.listener.names: must name a listener");

@@ -1,5 +1,7 @@
 #include "broker/server/metadata_directory.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "broker/storage/log_directory.h"
@@ -39,6 +41,14 @@ base::Result<> check_metadata_directory(base::Disk& disk, const std::string& dat
       fmt::format("config metadata.log.dir: the metadata log would be in {}, and there is one in "
                   "{} too. Leave the key out to go on with that one; or move it away",
                   metadata, other));
+}
+
+base::Result<bool> has_partition_logs(base::Disk& disk, const std::string& data) {
+  TRY_ASSIGN(const auto entries, disk.list(data));
+  return std::ranges::any_of(entries, [&](const base::DirectoryEntry& entry) {
+    return entry.is_directory && entry.name != storage::kMetadataPartitionDirectory &&
+           disk.exists(fmt::format("{}/{}/partition.metadata", data, entry.name));
+  });
 }
 
 }  // namespace penstock::server

@@ -20,4 +20,7 @@ namespace penstock::server {
 base::Result<> check_metadata_directory(base::Disk& disk, const std::string& data,
                                         const std::string& metadata);
 
+// Returns whether a data directory holds the log of any topic partition. ERRORS: kIo.
+base::Result<bool> has_partition_logs(base::Disk& disk, const std::string& data);
+
 }  // namespace penstock::server

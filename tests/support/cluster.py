@@ -85,9 +85,10 @@ class Node(Broker):
 class Cluster:
     """`roles` by node id: {1: "broker,controller", 4: "broker"}; the controllers are the first voters. Nodes in
     `of_kafka` are run by Apache Kafka, those in `of_old_kafka` by the release before, and then the cluster begins with
-    that one's features. `hosts` by node id: addresses other than 127.0.0.1."""
+    that one's features. `hosts` by node id: addresses other than 127.0.0.1. With `is_static`, the nodes have
+    controller.quorum.voters and begin at kraft.version 0."""
 
-    def __init__(self, directory, roles, overrides=None, of_kafka=(), hosts=None, of_old_kafka=()):
+    def __init__(self, directory, roles, overrides=None, of_kafka=(), hosts=None, of_old_kafka=(), is_static=False):
         self.directory = directory
         self.release = ["--release-version", OLD_RELEASE] if of_old_kafka else []
         hosts = {**dict.fromkeys(roles, "127.0.0.1"), **(hosts or {})}
@@ -99,11 +100,18 @@ class Cluster:
             self.nodes[node] = kind(pathlib.Path(directory) / str(node), node, role, bootstrap, overrides,
                                     ports.get(node), hosts[node])
         self.voters = ",".join(node.voter for node in self.controllers())
+        self.is_static = is_static
         for node in self.nodes.values():
+            if is_static:
+                del node.properties["controller.quorum.bootstrap.servers"]
+                node.properties["controller.quorum.voters"] = ",".join(
+                    f"{voter.node_id}@{voter.controller}" for voter in self.controllers())
+                node.write_config()
             self.format(node)
 
     def format(self, node):
-        node.format(*self.release, *(["--initial-controllers", self.voters] if "controller" in node.roles else []))
+        has_voters = "controller" in node.roles and not self.is_static
+        node.format(*self.release, *(["--initial-controllers", self.voters] if has_voters else []))
 
     @property
     def bootstrap(self):

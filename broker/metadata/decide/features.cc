@@ -16,8 +16,6 @@ namespace {
 
 enum class UpgradeType : std::int8_t { kUpgrade = 1, kSafeDowngrade = 2, kUnsafeDowngrade = 3 };
 
-constexpr std::int16_t kKraftVersionLevel = 1;
-
 // Why `who`, with these ranges, does not have the level; empty when it does.
 std::string fault_of(const std::string& who, const std::vector<FeatureRange>& ranges, std::string_view name,
                      std::int16_t level) {
@@ -62,7 +60,9 @@ void make_safe_for_elr(const ControllerView& view, Records& records) {
 }
 
 Refused update_feature(const ControllerView& view,
-                       const kafka::UpdateFeaturesRequest::FeatureUpdateKey& update, Records& records) {
+                       const kafka::UpdateFeaturesRequest::FeatureUpdateKey& update,
+                       Decision<kafka::UpdateFeaturesResponse>& decision) {
+  Records& records = decision.records;
   const std::int16_t level = update.max_version_level;
   const auto refuse = [&](std::string_view why) {
     return Refused{ErrorCode::kInvalidUpdateVersion,
@@ -75,12 +75,11 @@ Refused update_feature(const ControllerView& view,
   if (!is_known_feature(update.feature)) return refuse("The controller does not support the given feature.");
   if (level < 0) return refuse("A feature version cannot be less than 0.");
   const bool is_kraft = update.feature == kKraftVersionFeature;
-  // Only the local range says something about kraft.version: its level is the quorum's.
-  const std::string fault = is_kraft ? fault_of(fmt::format("Local controller {}", view.options.self),
-                                                supported_features(), update.feature, level)
-                                     : fault_of_any(view.image, view.options.self, update.feature, level);
+  const std::string fault = fault_of_any(view.image, view.options.self, update.feature, level);
   if (!fault.empty()) return refuse(fault);
-  const std::int16_t before = is_kraft ? kKraftVersionLevel : view.image.feature_level(update.feature);
+  // The level of kraft.version is in the quorum's control records, not in the image.
+  const QuorumStanding quorum = is_kraft && view.options.quorum ? view.options.quorum() : QuorumStanding{};
+  const std::int16_t before = is_kraft ? quorum.kraft_version : view.image.feature_level(update.feature);
   if (level < before && type == UpgradeType::kUpgrade) {
     return refuse(
         "Can't downgrade the version of this feature without setting the upgrade type to either safe or "
@@ -88,6 +87,14 @@ Refused update_feature(const ControllerView& view,
   }
   if (level > before && type != UpgradeType::kUpgrade) return refuse("Can't downgrade to a newer version.");
   if (level == before) return {};
+  if (is_kraft) {
+    if (level < before) return refuse("Can't downgrade the version of this feature.");
+    if (!quorum.upgrade_blocker.empty()) return refuse(quorum.upgrade_blocker);
+    decision.upgrades_kraft_version = true;
+    // The response waits for this record, which commits the control records before it.
+    records.emplace_back(kafka::NoOpRecord{});
+    return {};
+  }
   if (update.feature == kMetadataVersion && may_lose_records(before, level)) {
     return {ErrorCode::kInvalidUpdateVersion,
             fmt::format("Unsupported metadata.version downgrade from {} to {}. {}", level_name(before),
@@ -112,7 +119,7 @@ Decision<kafka::UpdateFeaturesResponse> decide(const ControllerView& view,
   Decision<kafka::UpdateFeaturesResponse> decision;
   Refused first;
   for (const auto& update : request.feature_updates) {
-    const Refused refused = update_feature(view, update, decision.records);
+    const Refused refused = update_feature(view, update, decision);
     kafka::UpdateFeaturesResponse::UpdatableFeatureResult result;
     result.feature = update.feature;
     result.error_code = to_wire(refused.code);
@@ -129,6 +136,7 @@ Decision<kafka::UpdateFeaturesResponse> decide(const ControllerView& view,
         "The update failed for all features since the following feature had an error: " + first.message;
   }
   if (request.validate_only) decision.records.clear();
+  if (decision.records.empty()) decision.upgrades_kraft_version = false;
   return decision;
 }
 

@@ -45,7 +45,7 @@ struct ControllerOptions {
   base::Duration unclean_election_interval = base::seconds(300);
   // How long a broker that is told to stop waits for others to be back.
   base::Duration stop_wait_max{};
-  // Asked when a stop is to be granted; without it no voters are known.
+  // Called to grant a stop or change kraft.version; without it no voters are known.
   std::function<QuorumStanding()> quorum{};
   std::size_t moves_per_turn = kElectionsPerRound;
   // What is in effect for a topic; outlives the controller. Without one Kafka's defaults count.
@@ -62,6 +62,8 @@ struct Decision {
     Response response{};
   };
   std::optional<Late> late{};
+  // The quorum's control records for kraft.version 1 must be appended before `records`.
+  bool upgrades_kraft_version = false;
 };
 
 // Brokers whose standing changes with the decision that is being made.

@@ -5,6 +5,11 @@
 
 #if defined(__x86_64__)
 #include <nmmintrin.h>
+#define PENSTOCK_CRC_TARGET __attribute__((target("sse4.2")))
+#elif defined(__aarch64__)
+#include <arm_acle.h>
+#include <sys/auxv.h>
+#define PENSTOCK_CRC_TARGET __attribute__((target("crc")))
 #endif
 
 namespace penstock::base {
@@ -30,6 +35,33 @@ constexpr std::array<std::array<std::uint32_t, 256>, 8> make_tables() {
 constexpr auto kTables = make_tables();
 
 #if defined(__x86_64__)
+
+bool has_crc_instructions() { return __builtin_cpu_supports("sse4.2"); }
+PENSTOCK_CRC_TARGET std::uint64_t crc_word(std::uint64_t crc, std::uint64_t word) {
+  return _mm_crc32_u64(crc, word);
+}
+PENSTOCK_CRC_TARGET std::uint32_t crc_byte(std::uint32_t crc, std::uint8_t byte) {
+  return _mm_crc32_u8(crc, byte);
+}
+
+#elif defined(__aarch64__)
+
+// The instructions are optional in ARMv8.0.
+bool has_crc_instructions() { return (::getauxval(AT_HWCAP) & HWCAP_CRC32) != 0; }
+PENSTOCK_CRC_TARGET std::uint64_t crc_word(std::uint64_t crc, std::uint64_t word) {
+  return __crc32cd(static_cast<std::uint32_t>(crc), word);
+}
+PENSTOCK_CRC_TARGET std::uint32_t crc_byte(std::uint32_t crc, std::uint8_t byte) {
+  return __crc32cb(crc, byte);
+}
+
+#else
+
+bool has_crc_instructions() { return false; }
+
+#endif
+
+#if defined(PENSTOCK_CRC_TARGET)
 
 // Three streams hide the three-cycle latency of the instruction; their checksums are joined by shifting
 // over kLane zero bytes, which is linear, so a table per byte of the checksum does it.
@@ -67,7 +99,7 @@ std::uint64_t load_le64(const std::uint8_t* from) {
   return value;
 }
 
-__attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(ByteSpan bytes, std::uint32_t seed) {
+PENSTOCK_CRC_TARGET std::uint32_t crc32c_hardware(ByteSpan bytes, std::uint32_t seed) {
   static const ShiftTable shift = make_shift_table();
   const std::uint8_t* at = bytes.data();
   std::size_t left = bytes.size();
@@ -76,18 +108,18 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(ByteSpan bytes, std
     std::uint64_t second = 0;
     std::uint64_t third = 0;
     for (std::size_t i = 0; i < kLane; i += 8) {
-      crc = _mm_crc32_u64(crc, load_le64(at + i));
-      second = _mm_crc32_u64(second, load_le64(at + kLane + i));
-      third = _mm_crc32_u64(third, load_le64(at + 2 * kLane + i));
+      crc = crc_word(crc, load_le64(at + i));
+      second = crc_word(second, load_le64(at + kLane + i));
+      third = crc_word(third, load_le64(at + 2 * kLane + i));
     }
     crc = shift_lane(shift, static_cast<std::uint32_t>(crc)) ^ second;
     crc = shift_lane(shift, static_cast<std::uint32_t>(crc)) ^ third;
     at += 3 * kLane;
     left -= 3 * kLane;
   }
-  for (; left >= 8; at += 8, left -= 8) crc = _mm_crc32_u64(crc, load_le64(at));
+  for (; left >= 8; at += 8, left -= 8) crc = crc_word(crc, load_le64(at));
   auto tail = static_cast<std::uint32_t>(crc);
-  for (; left > 0; ++at, --left) tail = _mm_crc32_u8(tail, *at);
+  for (; left > 0; ++at, --left) tail = crc_byte(tail, *at);
   return ~tail;
 }
 
@@ -113,10 +145,14 @@ std::uint32_t crc32c_portable(ByteSpan bytes, std::uint32_t seed) {
   return ~crc;
 }
 
+bool crc32c_uses_hardware() {
+  static const bool is_supported = has_crc_instructions();
+  return is_supported;
+}
+
 std::uint32_t crc32c(ByteSpan bytes, std::uint32_t seed) {
-#if defined(__x86_64__)
-  static const bool has_sse42 = __builtin_cpu_supports("sse4.2");
-  if (has_sse42) return crc32c_sse42(bytes, seed);
+#if defined(PENSTOCK_CRC_TARGET)
+  if (crc32c_uses_hardware()) return crc32c_hardware(bytes, seed);
 #endif
   return crc32c_portable(bytes, seed);
 }

@@ -1,3 +1,5 @@
+#include <sys/auxv.h>
+
 #include <filesystem>
 #include <string>
 #include <vector>
@@ -27,6 +29,29 @@ TEST(Crc32c, HardwareAndTableAgreeAtEveryLengthAndWhenSplit) {
     const std::uint32_t whole = crc32c_portable(part);
     ASSERT_EQ(crc32c(part), whole) << size;
     ASSERT_EQ(crc32c(part.subspan(size / 3), crc32c(part.first(size / 3))), whole) << size;
+  }
+}
+
+TEST(Crc32c, UsesTheInstructionsThatTheCpuReports) {
+#if defined(__x86_64__)
+  EXPECT_EQ(crc32c_uses_hardware(), __builtin_cpu_supports("sse4.2") != 0);
+#elif defined(__aarch64__)
+  EXPECT_EQ(crc32c_uses_hardware(), (::getauxval(AT_HWCAP) & HWCAP_CRC32) != 0);
+#else
+  EXPECT_FALSE(crc32c_uses_hardware());
+#endif
+}
+
+TEST(Crc32c, HardwareAndTableAgreeAtEveryAlignment) {
+  SeededRandom random(8);
+  Bytes bytes(7'000);
+  for (auto& byte : bytes) byte = static_cast<std::uint8_t>(random.next());
+  for (std::size_t start = 0; start < 16; ++start) {
+    // The hardware path works on blocks of 3072 bytes.
+    for (const std::size_t size : {1, 7, 8, 9, 3071, 3072, 3073, 6144, 6151}) {
+      const ByteSpan part(bytes.data() + start, size);
+      ASSERT_EQ(crc32c(part, 0xfedcba98), crc32c_portable(part, 0xfedcba98)) << start << " " << size;
+    }
   }
 }
 

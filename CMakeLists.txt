@@ -1,6 +1,7 @@
 # Penstock: options and the module list. Each module's own CMakeLists.txt says what it may use.
 cmake_minimum_required(VERSION 3.25)
-project(penstock VERSION 0.1.0 LANGUAGES CXX)
+# This is the only source of the version. After you change it, run `scripts/checks/version.py --update`.
+project(penstock VERSION 0.2.0 LANGUAGES CXX)
 
 option(PENSTOCK_FUZZ "Build the libFuzzer targets under tests/fuzz" OFF)
 option(PENSTOCK_TESTS "Build the tests" ON)
@@ -14,6 +15,8 @@ include(PenstockModule)
 include(PenstockSubmodules)
 include(PenstockTests)
 include(PenstockDependencies)
+
+configure_file(cmake/version.h.in generated/base/version.h @ONLY)
 
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
 if(PENSTOCK_TESTS)

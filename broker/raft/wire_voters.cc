@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/version.h"
+
 namespace penstock::raft {
 
 using kafka::ErrorCode;
@@ -108,7 +110,7 @@ kafka::UpdateRaftVoterRequest to_request(const WireIdentity& self, const UpdateV
 kafka::ApiVersionsRequest to_request(const WireIdentity& /*self*/, const VersionsAsk& /*ask*/) {
   kafka::ApiVersionsRequest request;
   request.client_software_name = "penstock";
-  request.client_software_version = "0.1.0";
+  request.client_software_version = PENSTOCK_PROJECT_VERSION;
   return request;
 }
 

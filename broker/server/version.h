@@ -1,11 +1,12 @@
 // What this build calls itself.
 #pragma once
 
+#include "base/version.h"
+
 namespace penstock::server {
 
-#define PENSTOCK_BROKER_VERSION "0.1.0"
-inline constexpr const char* kVersion = PENSTOCK_BROKER_VERSION;
+inline constexpr const char* kVersion = PENSTOCK_PROJECT_VERSION;
 inline constexpr const char* kVersionText =
-    "penstock-broker " PENSTOCK_BROKER_VERSION " (serves the protocol of Apache Kafka 4.4)";
+    "penstock-broker " PENSTOCK_PROJECT_VERSION " (serves the protocol of Apache Kafka 4.4)";
 
 }  // namespace penstock::server

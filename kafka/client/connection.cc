@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/version.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/api_versions_request.h"
 #include "kafka/messages/api_versions_response.h"
@@ -181,7 +182,7 @@ Task<Result<>> Connection::negotiate(base::MonoTime deadline) {
   constexpr ApiKey kKey = ApiKey::kApiVersions;
   ApiVersionsRequest request;
   request.client_software_name = "penstock";
-  request.client_software_version = "0.1.0";
+  request.client_software_version = PENSTOCK_PROJECT_VERSION;
   std::optional<std::int16_t> version = ApiVersionsRequest::kHighestVersion;
   while (version) {
     base::ByteWriter frame;

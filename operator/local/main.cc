@@ -15,6 +15,7 @@
 #include "base/aio/gate.h"
 #include "base/log.h"
 #include "base/standard_error.h"
+#include "base/version.h"
 #include "operator/local/runtime.h"
 
 namespace {
@@ -33,6 +34,7 @@ constexpr const char* kHelp =
     "  --manifests PATH   a file or directory of manifests to keep applied\n"
     "  --leave-pods       on SIGTERM and SIGINT the pods run on, for the next penstock-local to take up\n"
     "  --log-level LEVEL  debug, info, warn or error\n"
+    "  --version          print the version and exit\n"
     "\n"
     "Talk to it with: kubectl --kubeconfig HOME/kubeconfig get kafkaclusters,kafkatopics\n";
 
@@ -40,6 +42,7 @@ struct Options {
   local::RuntimeOptions runtime;
   bool leaves_pods = false;
   bool shows_help = false;
+  bool shows_version = false;
 };
 
 base::Result<Options> parse(int argc, char** argv) {
@@ -51,7 +54,8 @@ base::Result<Options> parse(int argc, char** argv) {
     std::string value;
     if (name == "--help" || name == "-h") options.shows_help = true;
     if (name == "--leave-pods") options.leaves_pods = true;
-    if (options.shows_help || name == "--leave-pods") continue;
+    if (name == "--version") options.shows_version = true;
+    if (options.shows_help || options.shows_version || name == "--leave-pods") continue;
     if (const std::size_t equals = name.find('='); equals != std::string_view::npos) {
       value = name.substr(equals + 1);
       name = name.substr(0, equals);
@@ -99,6 +103,10 @@ int main(int argc, char** argv) {
   }
   if (options->shows_help) {
     fmt::print("{}", kHelp);
+    return 0;
+  }
+  if (options->shows_version) {
+    fmt::print("penstock-local {}\n", PENSTOCK_PROJECT_VERSION);
     return 0;
   }
   ::signal(SIGPIPE, SIG_IGN);

@@ -14,6 +14,7 @@
 #include "base/aio/sleep.h"
 #include "base/log.h"
 #include "base/uuid.h"
+#include "base/version.h"
 #include "operator/kube/http_client.h"
 #include "operator/kube/leader_elector.h"
 #include "operator/reconcile/http_broker_admin.h"
@@ -208,7 +209,7 @@ int main(int argc, char** argv) {
     return 2;
   }
   if (arguments->wants_help) return std::fputs(server::kUsage, stdout) < 0;
-  if (arguments->wants_version) return std::puts("penstock-operator 0.1.0") < 0;
+  if (arguments->wants_version) return std::puts("penstock-operator " PENSTOCK_PROJECT_VERSION) < 0;
   base::set_log_level(arguments->log_level);
   base::set_log_format(arguments->log_format);
   return server::run(*arguments, signals);

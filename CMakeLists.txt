@@ -30,3 +30,4 @@ foreach(module base kafka broker operator cli tests)
 endforeach()
 
 include(PenstockChecks)
+include(PenstockInstall)

@@ -1,12 +1,22 @@
-# One image with the broker, the operator, the local runtime and the command line, on nothing but the libraries they need.
+# Builds one image with the broker, the operator, the local runtime and the command-line tools, for the architecture of the host.
 #
-# scripts/image assembles the context and calls this with buildah, podman or docker. In it, `root` is the file system
-# and `data` holds an empty `penstock`, from which a new volume gets its owner.
+#   docker build -t localhost/penstock:dev .
+#
+# The build runs one compiler per core and per 2 GiB of memory. To change that, pass --build-arg JOBS=N.
+FROM docker.io/library/debian:bookworm-slim AS build
+WORKDIR /src
+COPY scripts/install-deps scripts/
+RUN scripts/install-deps --image
+COPY . .
+ARG JOBS
+RUN CCACHE_DISABLE=1 packaging/build-programs && packaging/image/assemble build/release/bin /image && rm -rf build
+
+# scripts/image builds this stage alone, from a directory that it assembled on the host.
 FROM scratch
-COPY --chown=0:0 root /
-COPY --chown=65532:65532 data /var/lib/
+COPY --from=build --chown=0:0 /image/ /
 ENV PATH=/usr/bin:/bin:/opt/kafka/bin HOME=/tmp LANG=C.UTF-8 SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt
 USER 65532:65532
+# Declare no other volume: the broker prefers a data directory that is a mount to this one.
 VOLUME /var/lib/penstock
 EXPOSE 9092 9094
 CMD ["penstock-broker", "--config", "/etc/penstock/server.properties", \

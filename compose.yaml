@@ -1,11 +1,11 @@
 # A Kafka of three brokers: kafka-0:9092 (or -1, -2) for the other services, localhost:9092 for the host, which reaches
 # the brokers by ports 9092, 9093 and 9094.
 #
-#   scripts/image penstock.tar && podman load -i penstock.tar      (or docker load)
-#   podman-compose up -d        (or docker compose up -d)
-#   podman-compose down -v      also deletes the data: all three volumes, or none
+#   docker compose up -d        (or podman-compose) builds the image if it is missing; --build rebuilds it
+#   docker compose down -v      also deletes the data: all three volumes, or none
 x-broker: &broker
   image: localhost/penstock:dev
+  pull_policy: never
   restart: always
   read_only: true
   cap_drop: [ALL]
@@ -31,6 +31,8 @@ x-broker: &broker
 services:
   kafka-0:
     <<: *broker
+    # All three services use the image that this one builds.
+    build: .
     hostname: kafka-0
     ports: ["127.0.0.1:9092:9094"]
     volumes: ["data-0:/var/lib/penstock"]

@@ -12,7 +12,7 @@ set(CMAKE_POSITION_INDEPENDENT_CODE OFF)
 # The compiler takes a sixth less time with the broker's allocator and large pages.
 set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env)
 find_library(JEMALLOC_FOR_COMPILER libjemalloc.so.2)
-if(JEMALLOC_FOR_COMPILER)
+if(JEMALLOC_FOR_COMPILER AND NOT CMAKE_CROSSCOMPILING)
   list(APPEND CMAKE_CXX_COMPILER_LAUNCHER LD_PRELOAD=${JEMALLOC_FOR_COMPILER}
        MALLOC_CONF=thp:always,metadata_thp:always)
 endif()
@@ -30,6 +30,11 @@ add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverl
 # So that the linker can leave out what a program does not call.
 add_compile_options(-ffunction-sections -fdata-sections)
 add_compile_definitions(BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_DISABLE_BOOST_COROUTINE)
+
+# Plain char is unsigned on arm64 by default. Parsers must behave the same on every architecture.
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  add_compile_options(-fsigned-char)
+endif()
 
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")

@@ -1,0 +1,121 @@
+#!/usr/bin/env python3
+"""Checks the artifacts of scripts/release without a container runtime. tests/packages/run.py installs and runs them."""
+import hashlib
+import json
+import os
+import pathlib
+import re
+import shutil
+import sys
+import tarfile
+import unittest
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
+from packages import IMAGE_BYTES_MAX, PROGRAMS, RECORDS, ROOT, VERSION, private_image_store, produce_and_consume
+from penstock import BIN, run
+
+REGISTRY = "registry.example.com:5000/team"
+IMAGE = f"{REGISTRY}/penstock:{VERSION}"
+
+
+@unittest.skipUnless(shutil.which("buildah"), "buildah is not installed")
+class ReleaseTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.work = cls.enterClassContext(private_image_store("vfs"))
+        cls.out = cls.work / "the release"
+        run(["env", f"PENSTOCK_BIN={BIN}", ROOT / "scripts/release", REGISTRY + "/", cls.out], timeout=280)
+        cls.image_root = cls.work / "image"
+        cls.image_root.mkdir()
+        with tarfile.open(cls.artifact("*-image-*.tar")) as archive:
+            cls.image_manifest = json.load(archive.extractfile("manifest.json"))[0]
+            for layer in cls.image_manifest["Layers"]:
+                archive.extract(layer, cls.work)
+                run(["tar", "-xpf", cls.work / layer, "-C", cls.image_root])
+
+    @classmethod
+    def artifact(cls, pattern):
+        (path,) = cls.out.glob(pattern)
+        return path
+
+    def in_image(self, script):
+        namespace = [] if os.geteuid() == 0 else ["--map-root-user"]
+        return run(["unshare", *namespace, "--root", self.image_root, "/usr/bin/env", "PATH=/usr/bin", "sh", "-ec", script]).stdout
+
+    def test_checksums_cover_every_artifact(self):
+        listed = dict(reversed(line.split()) for line in (self.out / "SHA256SUMS").read_text().splitlines())
+        actual = {path.name: hashlib.sha256(path.read_bytes()).hexdigest() for path in self.out.iterdir() if path.name != "SHA256SUMS"}
+        self.assertEqual(listed, actual)
+
+    def test_image_is_under_60_mb(self):
+        self.assertLess(self.artifact("*-image-*.tar").stat().st_size, IMAGE_BYTES_MAX)
+
+    def test_image_has_the_tools_at_the_paths_of_other_kafka_images(self):
+        for tool in ("/opt/kafka/bin/kafka-topics.sh", "/opt/bitnami/kafka/bin/kafka-topics.sh", "/bin/kafka-topics", "kafka-topics.sh"):
+            self.assertIn("--bootstrap-server", self.in_image(f"{tool} --help 2>&1"))
+
+    def test_image_has_what_kubectl_cp_and_health_checks_run(self):
+        self.assertEqual(self.in_image("tar cf - etc/passwd | tar -xmf - -C /tmp; sleep 0; cat /tmp/etc/passwd | grep -c ^penstock"), "1\n")
+        self.assertIn("-z", self.in_image("nc -h 2>&1"))
+        self.assertIn("legacy.so", self.in_image("ls /usr/lib/*/ossl-modules"))
+
+    def test_any_user_can_write_to_the_data_directories_of_the_image(self):
+        for path in ("var/lib/penstock", "var/lib/kafka/data", "tmp/kafka-logs", "tmp/kraft-combined-logs", "bitnami/kafka"):
+            self.assertEqual((self.image_root / path).stat().st_mode & 0o7777, 0o1777, path)
+
+    def test_manifests_name_the_released_image(self):
+        self.assertEqual(self.image_manifest["RepoTags"], [IMAGE])
+        for name in ("install.yaml", "install-namespaced.yaml"):
+            self.assertEqual(set(re.findall(r"(?:image|value): (\S*penstock:\S+)", (self.out / name).read_text())), {IMAGE})
+        self.assertEqual((self.out / "base.yaml").read_text(), (ROOT / "manifests/base.yaml").read_text())
+
+    @unittest.skipUnless(shutil.which("helm"), "helm is not installed")
+    def test_chart_names_the_released_image(self):
+        rendered = run(["helm", "template", "p", self.out / f"penstock-operator-{VERSION}.tgz", "--kube-version", "1.32.0"]).stdout
+        self.assertEqual(set(re.findall(r"(?:image|value): (\S*penstock:\S+)", rendered)), {IMAGE})
+        self.assertIn(f"app.kubernetes.io/version: {VERSION}\n", rendered)
+
+    def test_sbom_lists_the_packages_of_the_image(self):
+        versions = {one["name"]: one["version"] for one in json.loads(self.artifact("*.cdx.json").read_text())["components"]}
+        self.assertEqual(versions["penstock"], VERSION)
+        for package in ("libc6", "libssl3", "librdkafka1", "bash", "netcat-openbsd", "ca-certificates", "nlohmann-json3-dev"):
+            self.assertEqual(versions[package], run(["dpkg-query", "-W", "-f=${Version}", package]).stdout)
+
+    def test_deb_has_its_dependencies_and_keeps_an_edited_config(self):
+        root = self.work / "deb"
+        run(["dpkg-deb", "--raw-extract", self.artifact("*.deb"), root])
+        self.assertRegex((root / "DEBIAN/control").read_text(), rf"(?s)Version: {VERSION}\n.*Depends: [^\n]*libssl3")
+        self.assertEqual((root / "DEBIAN/conffiles").read_text(), "/etc/penstock/server.properties\n")
+        self.assertIn(IMAGE, (root / "usr/share/penstock/manifests/install.yaml").read_text())
+        self.assertFalse((root / "var").exists(), "dpkg must not own the data directory")
+
+    def test_tarball_runs_from_any_directory_with_only_its_own_libraries(self):
+        root = self.work / "moved here"
+        root.mkdir()
+        run(["tar", "-xzf", self.artifact("*-linux-*.tar.gz"), "-C", root, "--strip-components=1"])
+        for program in PROGRAMS:
+            trace = run(["env", "LD_DEBUG=libs", root / "bin" / program, "--version"]).stderr
+            loaded = re.findall(r"calling init: (.*)", trace[trace.index(f"{root}/lib/penstock"):])
+            self.assertIn(f"{root}/lib/penstock/libc.so.6", loaded)
+            self.assertEqual([path for path in loaded if not path.startswith(str(root))], [])
+        (self.work / "kafka-storage.sh").symlink_to(root / "bin/kafka-storage.sh")
+
+        def command(name):
+            return [root / "bin" / name]
+
+        self.assertEqual(produce_and_consume(command, root), RECORDS)
+        # kafka-storage.sh runs the penstock-broker beside it, also when it is called through a link.
+        cluster_id = re.search(r"cluster.id=(.*)", (root / "data/meta.properties").read_text())[1]
+        run([self.work / "kafka-storage.sh", "format", "-c", root / "server.properties", "-t", cluster_id, "--standalone", "-g"])
+
+
+class ArgumentsTest(unittest.TestCase):
+    def test_an_invalid_registry_is_refused(self):
+        for registry in ("https://example.com", "example.com/Team", "example.com/a:1", "a b", "example.com/a|b", "team", ""):
+            done = run([ROOT / "scripts/release", registry], check=False)
+            self.assertEqual(done.returncode, 1, registry)
+            self.assertIn(f"'{registry}'", done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()

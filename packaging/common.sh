@@ -86,7 +86,11 @@ record_packages() {
     # shellcheck disable=SC2016
     dpkg-query --show --showformat='Package: ${Package}\nStatus: ${Status}\nArchitecture: ${Architecture}\nSource: ${source:Package} (${source:Version})\nVersion: ${Version}\n' \
       "$package" >"$status/${package%:*}"
-    gzip -nc <"/usr/share/doc/${package%:*}/copyright" >"$licenses/${package%:*}.gz"
+    if [ -f "/usr/share/doc/${package%:*}/copyright" ]; then
+      gzip -nc <"/usr/share/doc/${package%:*}/copyright" >"$licenses/${package%:*}.gz"
+    else
+      echo "Warning: /usr/share/doc has no license of $package, so it is not included." >&2
+    fi
   done
   # The copyright files refer to these texts.
   tar -C /usr/share --owner=0 --group=0 -czf "$licenses/common-licenses.tar.gz" common-licenses

@@ -64,7 +64,8 @@ const STAGES = {
     await page.getByLabel('Live').uncheck();
     await page.getByLabel('Key', {exact: true}).first().fill('customer-42');
     await page.keyboard.press('Enter');
-    await see('which is all');
+    // The producer keeps writing, so on a slow machine the matches fill a whole page before the search ends.
+    await see(/which is all|^50 shown · looked at/);
     assert.deepEqual([...new Set(await page.locator('summary > .key').allInnerTexts())], ['customer-42']);
     await page.locator('.record > summary').last().click();
     await page.locator('.record > summary').nth(1).click();

@@ -10,7 +10,7 @@ import sys
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
-from kubernetes import ROOT, NamespaceTest  # noqa: E402
+from kubernetes import READY_SECONDS, ROOT, NamespaceTest, wait_until  # noqa: E402
 
 CASES = json.loads((ROOT / "tests/e2e/bad_resources.json").read_text())
 
@@ -38,6 +38,11 @@ class BadResourcesTest(NamespaceTest):
                 if "before" in case:
                     self.kubectl("delete", kind, case["name"], "--timeout=110s")
 
+    def refusal(self, kind, name):
+        """The Ready condition, or None while Kubernetes still collects the objects of the previous cluster of this name."""
+        ready = self.wait_refused(kind, name)
+        return None if ready["message"].endswith("is being removed") else ready
+
     def test_not_ready_naming_the_field_until_it_is_fixed(self):
         self.start_cluster()
         identity = self.get("pod", "demo-0")["metadata"]["uid"]
@@ -53,7 +58,7 @@ class BadResourcesTest(NamespaceTest):
                     self.apply(manifest(case, case["before"]))
                     self.wait_ready("kafkatopic", case["name"])
                 self.apply(manifest(case, case["spec"]))
-                ready = self.wait_refused(kind, case["name"])
+                ready = wait_until(lambda: self.refusal(kind, case["name"]), READY_SECONDS, "the previous case is cleaned up")
                 self.assertEqual(ready["reason"], case["not_ready"]["reason"], ready["message"])
                 self.assertIn(case["not_ready"]["message"], ready["message"])
                 if "fix" in case:

@@ -49,8 +49,9 @@ Result<std::string> as_file(const std::string& text) {
 
 Result<Properties> tls_properties(const kafka::ClientSecurity& security, const Properties& javas) {
   Properties own = {{"ssl.endpoint.identification.algorithm", security.checks_host ? "https" : "none"}};
-  if (javas.contains("ssl.truststore.location") || javas.contains("ssl.truststore.certificates"))
-    own["ssl.ca.pem"] = kafka::trusted_pem(*security.tls);
+  if (javas.contains("ssl.truststore.location") || javas.contains("ssl.truststore.certificates")) {
+    TRY_ASSIGN(own["ssl.ca.location"], as_file(kafka::trusted_pem(*security.tls)));
+  }
   if (const base::Secret keys = kafka::own_pem(*security.tls); !keys.text.empty()) {
     TRY_ASSIGN(const std::string path, as_file(keys.text));
     own["ssl.key.location"] = own["ssl.certificate.location"] = path;

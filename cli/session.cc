@@ -71,6 +71,7 @@ base::Result<base::Duration> read_ms(std::string_view name, std::string_view tex
 base::Result<kafka::ClientSecurity> take_security(base::Properties& properties) {
   base::PosixDisk disk;
   auto security = kafka::client_security(properties, disk);
+  if (security && security->tls) std::ranges::for_each(security->tls->warnings(), report_client_error);
   const kafka::SslConfig ssl;
   std::erase_if(properties, [&ssl](const auto& one) { return ssl.find(one.first) != nullptr; });
   for (const char* name : {"security.protocol", "sasl.mechanism", "sasl.jaas.config"}) properties.erase(name);

@@ -4,9 +4,11 @@
 // Lifetime: immutable; shared by its connections. Threads: any.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/disk.h"
@@ -14,8 +16,11 @@
 #include "kafka/tls/ssl_config.h"
 
 struct ssl_ctx_st;
+struct ssl_st;
 
 namespace penstock::kafka {
+
+struct KeyEntry;
 
 class TlsContext {
  public:
@@ -45,15 +50,24 @@ class TlsContext {
   ssl_ctx_st* get() const { return context_; }
   // Of our own certificate, in ms since 1970; the largest number without one.
   std::int64_t expires_ms() const { return expires_ms_; }
+  // Returns one sentence for each list that has entries which are ignored.
+  const std::vector<std::string>& warnings() const { return warnings_; }
+  // Returns the key that a client presented in its latest handshake, or the preferred key before the first.
+  // Returns null without a key store.
+  const KeyEntry* presented_key() const;
 
  private:
-  explicit TlsContext(ssl_ctx_st* context) : context_(context) {}
+  explicit TlsContext(ssl_ctx_st* context);
+  static int choose_client_key(ssl_st* connection, void* self);
   base::Result<> use_key(const SslConfig& config, const Files& files);
   base::Result<bool> use_trusted(const SslConfig& config, const Files& files, bool is_server);
   base::Result<> limit(const SslConfig& config);
 
   ssl_ctx_st* const context_;
   std::int64_t expires_ms_ = INT64_MAX;
+  std::vector<KeyEntry> keys_;  // These are in order of preference.
+  std::atomic<std::size_t> presented_index_ = 0;
+  std::vector<std::string> warnings_;
 };
 
 }  // namespace penstock::kafka

@@ -2,14 +2,14 @@
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
-#include <openssl/pkcs12.h>
 
 #include <algorithm>
 #include <cctype>
 #include <climits>
-#include <cstring>
 
 #include <fmt/core.h>
+
+#include "kafka/tls/password_encryption.h"
 
 namespace penstock::kafka {
 
@@ -19,54 +19,67 @@ using base::fail;
 namespace {
 
 using Bio = std::unique_ptr<BIO, FreeWith<BIO_free_all>>;
-using Pkcs12 = std::unique_ptr<PKCS12, FreeWith<PKCS12_free>>;
-
-void free_stack(STACK_OF(X509) * stack) { sk_X509_pop_free(stack, X509_free); }
-using Stack = std::unique_ptr<STACK_OF(X509), FreeWith<free_stack>>;
 
 constexpr std::string_view kBegin = "-----BEGIN ";
 constexpr std::string_view kDashes = "-----";
 constexpr std::size_t kLine = 64;
 
-// Without it OpenSSL would ask on the terminal.
-int give_password(char* to, int size, int, void* from) {
-  const auto& password = *static_cast<const std::string*>(from);
-  if (password.size() > static_cast<std::size_t>(size)) return -1;
-  std::memcpy(to, password.data(), password.size());
-  return static_cast<int>(password.size());
+struct PemBlock {
+  std::string_view label;
+  std::string text;  // This is the block in the line format that OpenSSL reads.
+  std::ptrdiff_t line = 1;
+};
+
+std::string with_lines(std::string_view body) {
+  // With headers, which stand in lines.
+  if (body.contains(':'))
+    return std::string(body.substr(std::min(body.find_first_not_of("\r\n"), body.size())));
+  std::string out;
+  std::size_t column = 0;
+  for (const char c : body) {
+    if (std::isspace(static_cast<unsigned char>(c)) != 0) continue;
+    out.push_back(c);
+    if (++column % kLine == 0) out.push_back('\n');
+  }
+  if (column % kLine != 0) out.push_back('\n');
+  return out;
 }
 
-// The blocks of a PEM in the lines that OpenSSL reads.
-base::Result<std::string> with_lines(std::string_view text) {
-  std::string out;
-  for (;;) {
-    const std::size_t begin = text.find(kBegin);
-    if (begin == std::string_view::npos) return out;
-    text.remove_prefix(begin + kBegin.size());
-    const std::size_t label_end = text.find(kDashes);
-    if (label_end == std::string_view::npos) break;
-    const std::string_view label = text.substr(0, label_end);
-    text.remove_prefix(label_end + kDashes.size());
+base::Result<std::vector<PemBlock>> pem_blocks(std::string_view text) {
+  std::vector<PemBlock> blocks;
+  std::ptrdiff_t line = 1;
+  std::size_t counted = 0;
+  for (std::size_t begin = text.find(kBegin); begin != text.npos;) {
+    line += std::ranges::count(text.substr(counted, begin - counted), '\n');
+    counted = begin;
+    const std::size_t label_at = begin + kBegin.size();
+    const std::size_t label_end = text.find(kDashes, label_at);
+    const std::string_view label = text.substr(label_at, label_end - label_at);
     const std::string end = fmt::format("-----END {}-----", label);
-    const std::size_t body_end = text.find(end);
-    if (body_end == std::string_view::npos) break;
-    const std::string_view body = text.substr(0, body_end);
-    text.remove_prefix(body_end + end.size());
-    out += fmt::format("{}{}{}\n", kBegin, label, kDashes);
-    if (body.contains(':')) {  // With headers, which stand in lines.
-      out += body.substr(std::min(body.find_first_not_of("\r\n"), body.size()));
-    } else {
-      std::size_t column = 0;
-      for (const char c : body) {
-        if (std::isspace(static_cast<unsigned char>(c)) != 0) continue;
-        out.push_back(c);
-        if (++column % kLine == 0) out.push_back('\n');
-      }
-      if (column % kLine != 0) out.push_back('\n');
-    }
-    out += end + "\n";
+    const std::size_t body_at = label_end == text.npos ? text.size() : label_end + kDashes.size();
+    const std::size_t body_end = text.find(end, body_at);
+    if (body_end == text.npos)
+      return fail(Errc::kInvalidArgument, fmt::format("line {}: it is cut off: a BEGIN has no END", line));
+    const std::string body = with_lines(text.substr(body_at, body_end - body_at));
+    blocks.push_back({label, fmt::format("{}{}{}\n{}{}\n", kBegin, label, kDashes, body, end), line});
+    begin = text.find(kBegin, body_end + end.size());
   }
-  return fail(Errc::kInvalidArgument, "it is cut off: a BEGIN has no END");
+  return blocks;
+}
+
+// Without it OpenSSL would ask on the terminal.
+int give_no_password(char*, int, int, void*) { return -1; }
+
+base::Result<PrivateKey> read_pem_key(const PemBlock& block, BIO* bio, const std::string& password) {
+  if (block.text.contains("DEK-Info:")) return decrypt_traditional_key(bio, password);
+  if (block.label == "ENCRYPTED PRIVATE KEY") {
+    const std::unique_ptr<X509_SIG, FreeWith<X509_SIG_free>> encrypted(
+        PEM_read_bio_PKCS8(bio, nullptr, &give_no_password, nullptr));
+    if (encrypted) return decrypt_private_key(*encrypted, password);
+  } else if (PrivateKey key{PEM_read_bio_PrivateKey(bio, nullptr, &give_no_password, nullptr)}) {
+    return key;
+  }
+  return fail(Errc::kInvalidArgument, take_openssl_error());
 }
 
 }  // namespace
@@ -78,58 +91,38 @@ std::string take_openssl_error() {
   return reason == nullptr ? "no reason given" : reason;
 }
 
-base::Result<KeyMaterial> parse_pem(std::string_view text, const std::string& password) {
-  TRY_ASSIGN(const std::string lines, with_lines(text));
-  if (lines.size() > INT_MAX) return fail(Errc::kInvalidArgument, "too long");
-  KeyMaterial found;
-  ERR_clear_error();
-  const Bio certificates(BIO_new_mem_buf(lines.data(), static_cast<int>(lines.size())));
-  while (X509* certificate = PEM_read_bio_X509(certificates.get(), nullptr, nullptr, nullptr)) {
-    found.certificates.emplace_back(certificate);
-  }
-  if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) {
-    return fail(Errc::kInvalidArgument, fmt::format("cannot read a certificate: {}", take_openssl_error()));
-  }
-  ERR_clear_error();
-  if (!lines.contains("PRIVATE KEY-----")) return found;
-  const Bio keys(BIO_new_mem_buf(lines.data(), static_cast<int>(lines.size())));
-  found.key.reset(
-      PEM_read_bio_PrivateKey(keys.get(), nullptr, &give_password, const_cast<std::string*>(&password)));
-  if (found.key) return found;
-  const std::string why = take_openssl_error();
-  return fail(Errc::kInvalidArgument,
-              lines.contains("ENCRYPTED")
-                  ? fmt::format("cannot read the private key, which has a password: {}", why)
-                  : fmt::format("cannot read the private key: {}", why));
+Certificate share_certificate(X509* certificate) {
+  X509_up_ref(certificate);
+  return Certificate(certificate);
 }
 
-base::Result<KeyMaterial> parse_pkcs12(base::ByteSpan bytes, const std::string& password) {
-  constexpr std::uint8_t kJks[] = {0xfe, 0xed, 0xfe, 0xed};
-  if (bytes.size() > INT_MAX) return fail(Errc::kInvalidArgument, "too long");
-  if (bytes.size() > sizeof kJks && std::ranges::equal(bytes.first(sizeof kJks), kJks)) {
-    return fail(Errc::kInvalidArgument,
-                "it is of the old JKS format; convert it: keytool -importkeystore -srckeystore OLD "
-                "-destkeystore NEW -deststoretype PKCS12");
-  }
+base::Result<PrivateKey> private_key_of(const PKCS8_PRIV_KEY_INFO* info) {
+  PrivateKey key(info == nullptr ? nullptr : EVP_PKCS82PKEY(info));
   ERR_clear_error();
-  const Bio bio(BIO_new_mem_buf(bytes.data(), static_cast<int>(bytes.size())));
-  const Pkcs12 store(d2i_PKCS12_bio(bio.get(), nullptr));
-  if (!store) {
-    (void)take_openssl_error();
-    return fail(Errc::kInvalidArgument, "it is not PKCS12");
-  }
-  EVP_PKEY* key = nullptr;
-  X509* own = nullptr;
-  STACK_OF(X509)* others = nullptr;
-  if (PKCS12_parse(store.get(), password.c_str(), &key, &own, &others) != 1) {
-    return fail(Errc::kInvalidArgument,
-                fmt::format("cannot open it, as with a wrong password: {}", take_openssl_error()));
-  }
+  if (!key)
+    return fail(Errc::kInvalidArgument, "the private key is corrupt, or its algorithm is not supported");
+  return key;
+}
+
+base::Result<KeyMaterial> parse_pem(std::string_view text, const std::string& password) {
+  if (text.size() > INT_MAX / 2) return fail(Errc::kInvalidArgument, "too long");
+  TRY_ASSIGN(const std::vector<PemBlock> blocks, pem_blocks(text));
   KeyMaterial found;
-  found.key.reset(key);
-  if (own != nullptr) found.certificates.emplace_back(own);
-  const Stack rest(others);
-  while (rest && sk_X509_num(rest.get()) > 0) found.certificates.emplace_back(sk_X509_shift(rest.get()));
+  ERR_clear_error();
+  for (const PemBlock& block : blocks) {
+    const Bio bio(BIO_new_mem_buf(block.text.data(), static_cast<int>(block.text.size())));
+    if (block.label == "CERTIFICATE" || block.label == "X509 CERTIFICATE") {
+      if (found.certificates.emplace_back(PEM_read_bio_X509(bio.get(), nullptr, &give_no_password, nullptr)))
+        continue;
+      return fail(Errc::kInvalidArgument, fmt::format("cannot read the certificate at line {}: {}",
+                                                      block.line, take_openssl_error()));
+    }
+    if (!block.label.ends_with("PRIVATE KEY") || found.key) continue;
+    auto key = read_pem_key(block, bio.get(), password);
+    if (!key)
+      return fail(key.error().context(fmt::format("cannot read the private key at line {}", block.line)));
+    found.key = std::move(*key);
+  }
   return found;
 }
 

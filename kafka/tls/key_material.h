@@ -31,13 +31,25 @@ struct KeyMaterial {
   std::vector<Certificate> certificates;  // That of the key first.
 };
 
+// Returns null if the bytes are not a valid encoding.
+template <typename T, auto decode, auto free_it>
+std::unique_ptr<T, FreeWith<free_it>> from_der(base::ByteSpan bytes) {
+  const unsigned char* at = bytes.data();
+  return std::unique_ptr<T, FreeWith<free_it>>(bytes.empty() ? nullptr
+                                                             : decode(nullptr, &at, std::ssize(bytes)));
+}
+
+// Returns another reference to the same certificate.
+Certificate share_certificate(X509* certificate);
+// ERRORS: kInvalidArgument, also if `info` is null.
+base::Result<PrivateKey> private_key_of(const PKCS8_PRIV_KEY_INFO* info);
+
 // What OpenSSL last complained about, in its words; its queue of errors is empty after.
 std::string take_openssl_error();
 
 // Keys and certificates in any order, with whatever text around them. Line breaks may be missing, as they are
-// when a PEM stands in a properties file. ERRORS: kInvalidArgument.
+// when a PEM stands in a properties file. ERRORS: kInvalidArgument naming the line; kUnsupported if a cipher
+// is not available.
 base::Result<KeyMaterial> parse_pem(std::string_view text, const std::string& password);
-// ERRORS: kInvalidArgument: a wrong password, or something else than PKCS12.
-base::Result<KeyMaterial> parse_pkcs12(base::ByteSpan bytes, const std::string& password);
 
 }  // namespace penstock::kafka

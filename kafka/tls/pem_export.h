@@ -11,6 +11,8 @@ namespace penstock::kafka {
 
 // The private key, not encrypted, and its certificates. Empty when it has none.
 base::Secret own_pem(const TlsContext& context);
+// Returns TRUSTED CERTIFICATE blocks. With that explicit trust, OpenSSL accepts an intermediate CA as a trust
+// anchor, as Java does.
 std::string trusted_pem(const TlsContext& context);
 
 }  // namespace penstock::kafka

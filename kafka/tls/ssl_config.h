@@ -21,10 +21,9 @@ struct SslConfig final : base::ConfigSection {
       this,
       "ssl.keystore.type",
       "JKS",
-      {.one_of = {"PEM", "PKCS12", "JKS"}},
+      {},
       Update::kReadOnly,
-      "What the key store is: PEM or PKCS12. What keytool writes as JKS since Java 9 "
-      "is PKCS12 too; older JKS files are refused."};
+      "The format of the key store: JKS, PKCS12 or PEM, in any case. JKS and PKCS12 each read both formats."};
   Key<std::string> keystore_location{
       this,
       "ssl.keystore.location",
@@ -41,9 +40,14 @@ struct SslConfig final : base::ConfigSection {
       Update::kReadOnly,
       "The file with the private key in PEM, where ssl.keystore.location has only the certificates."};
   Key<Secret> keystore_password{this, "ssl.keystore.password", {},
-                                {},   Update::kReadOnly,       "The password of a PKCS12 key store."};
-  Key<Secret> key_password{this, "ssl.key.password", {},
-                           {},   Update::kReadOnly,  "The password of the private key in PEM."};
+                                {},   Update::kReadOnly,       "The password of a JKS or PKCS12 key store."};
+  Key<Secret> key_password{
+      this,
+      "ssl.key.password",
+      {},
+      {},
+      Update::kReadOnly,
+      "The password of the private key. For JKS and PKCS12, the default is the store password."};
   Key<Secret> keystore_key{this, "ssl.keystore.key", {},
                            {},   Update::kReadOnly,  "The private key itself, in PEM, in place of a file."};
   Key<Secret> keystore_chain{this,
@@ -52,12 +56,9 @@ struct SslConfig final : base::ConfigSection {
                              {},
                              Update::kReadOnly,
                              "The certificates of ssl.keystore.key, in PEM, its own first."};
-  Key<std::string> truststore_type{this,
-                                   "ssl.truststore.type",
-                                   "JKS",
-                                   {.one_of = {"PEM", "PKCS12", "JKS"}},
-                                   Update::kReadOnly,
-                                   "What the trust store is, as ssl.keystore.type."};
+  Key<std::string> truststore_type{
+      this, "ssl.truststore.type", "JKS",
+      {},   Update::kReadOnly,     "What the trust store is, as ssl.keystore.type."};
   Key<std::string> truststore_location{
       this,
       "ssl.truststore.location",
@@ -66,32 +67,39 @@ struct SslConfig final : base::ConfigSection {
       Update::kReadOnly,
       "The file with the certificates that the other side's may come from. It is "
       "read again when it changes."};
-  Key<Secret> truststore_password{this, "ssl.truststore.password", {},
-                                  {},   Update::kReadOnly,         "The password of a PKCS12 trust store."};
+  Key<Secret> truststore_password{
+      this,
+      "ssl.truststore.password",
+      {},
+      {},
+      Update::kReadOnly,
+      "The password of a JKS or PKCS12 trust store. Without it, the integrity of the store is not checked."};
   Key<Secret> truststore_certificates{this,
                                       "ssl.truststore.certificates",
                                       {},
                                       {},
                                       Update::kReadOnly,
                                       "The trusted certificates themselves, in PEM, in place of a file."};
-  Key<std::vector<std::string>> enabled_protocols{this,
-                                                  "ssl.enabled.protocols",
-                                                  {"TLSv1.2", "TLSv1.3"},
-                                                  {.one_of = {"TLSv1.2", "TLSv1.3"}},
-                                                  Update::kReadOnly,
-                                                  "The versions of TLS that are spoken."};
-  Key<std::vector<std::string>> cipher_suites{this,
-                                              "ssl.cipher.suites",
-                                              {},
-                                              {},
-                                              Update::kReadOnly,
-                                              "The cipher suites, by their IANA names; by default those with "
-                                              "forward secrecy and authenticated encryption."};
+  Key<std::vector<std::string>> enabled_protocols{
+      this,
+      "ssl.enabled.protocols",
+      {"TLSv1.2", "TLSv1.3"},
+      {},
+      Update::kReadOnly,
+      "The enabled TLS versions. Versions before TLSv1.2 are ignored with a warning."};
+  Key<std::vector<std::string>> cipher_suites{
+      this,
+      "ssl.cipher.suites",
+      {},
+      {},
+      Update::kReadOnly,
+      "The cipher suites, by their IANA names; by default those with "
+      "forward secrecy and authenticated encryption. Unsupported ones are ignored with a warning."};
   Key<std::string> host_check{
       this,
       "ssl.endpoint.identification.algorithm",
       "https",
-      {.one_of = {"https", "HTTPS", ""}},
+      {},
       Update::kReadOnly,
       "Whether who connects looks if the other side's certificate is for that host; empty "
       "for not."};

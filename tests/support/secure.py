@@ -44,17 +44,18 @@ def scram_users(**passwords):
 
 
 class Identity:
-    """Files `key`, `certificate` and `both`. Without an issuer it is an authority."""
+    """Files `key`, `certificate` and `both`. Without an issuer, or with `is_ca`, it is an authority."""
 
-    def __init__(self, directory, name, issuer=None, days=30, hosts="IP:127.0.0.1"):
+    def __init__(self, directory, name, issuer=None, days=30, hosts="IP:127.0.0.1", is_ca=False):
         self.key, self.certificate, self.both = (pathlib.Path(directory) / f"{name}.{end}" for end in ("key", "crt", "pem"))
         openssl("genpkey", *EC, "-out", self.key)
         request = ("req", "-new", "-key", self.key, "-subj", f"/O=tests/CN={name}")
         if issuer is None:
             openssl(*request, "-x509", "-out", self.certificate)
         else:
+            extension = "basicConstraints=critical,CA:TRUE" if is_ca else f"subjectAltName={hosts}"
             openssl("x509", "-req", "-CA", issuer.certificate, "-CAkey", issuer.key, "-days", days, "-copy_extensions", "copy",
-                    "-out", self.certificate, content=openssl(*request, "-addext", f"subjectAltName={hosts}"))
+                    "-out", self.certificate, content=openssl(*request, "-addext", extension))
         self.both.write_text(self.key.read_text() + self.certificate.read_text())
 
 
@@ -76,13 +77,17 @@ def url64(content):
 
 
 class Signer:
-    """Of tokens, by RS256, PS256 or ES256."""
+    """Of tokens, by RS256, PS256, ES256, Ed25519 or Ed448."""
 
     def __init__(self, directory, name, algorithm="RS256"):
         self.key, self.header = pathlib.Path(directory) / f"{name}.key", {"alg": algorithm, "kid": name}
-        openssl("genpkey", *(EC if algorithm == "ES256" else ("-algorithm", "RSA")), "-out", self.key)
+        is_edwards = algorithm.startswith("Ed")
+        openssl("genpkey", *(EC if algorithm == "ES256" else ("-algorithm", algorithm if is_edwards else "RSA")), "-out", self.key)
         public = openssl("pkey", "-in", self.key, "-pubout", "-outform", "DER")
-        if algorithm == "ES256":
+        if is_edwards:
+            self.header["alg"] = "EdDSA"
+            self.jwk = {"kid": name, "kty": "OKP", "crv": algorithm, "x": url64(public[12:])}
+        elif algorithm == "ES256":
             self.jwk = {"kid": name, "kty": "EC", "crv": "P-256", "x": url64(public[-64:-32]), "y": url64(public[-32:])}
         else:
             self.jwk = {"kid": name, "kty": "RSA", "n": url64(public[-261:-5]), "e": "AQAB"}
@@ -91,6 +96,9 @@ class Signer:
         now = int(time.time())
         claims = {"sub": "alice", "iss": "sso", "aud": ["other", "kafka"], "iat": now, "exp": now + 3600, **claims}
         text = ".".join(url64(json.dumps(part).encode()) for part in ({**self.header, **(header or {})}, claims))
+        if self.header["alg"] == "EdDSA":
+            self.key.with_suffix(".in").write_text(text)
+            return f"{text}.{url64(openssl('pkeyutl', '-sign', '-rawin', '-inkey', self.key, '-in', self.key.with_suffix('.in')))}"
         padding = ("-sigopt", "rsa_padding_mode:pss", "-sigopt", "rsa_pss_saltlen:32") if self.header["alg"] == "PS256" else ()
         signature = openssl("dgst", "-sha256", "-sign", self.key, *padding, content=text.encode())
         if self.header["alg"] == "ES256":

@@ -55,6 +55,9 @@ base::Result<> TlsKeys::refresh(base::Disk& disk) {
                         config_.keystore_location() + ": the certificate has expired");
     log.warn("{}: the certificate has expired; clients will refuse it", whose_);
   }
+  if (const auto& context = next.server ? next.server : next.client) {
+    for (const std::string& warning : context->warnings()) log.warn("{}: {}", whose_, warning);
+  }
   if (files_) log.info("{}: new certificates are in use", whose_);
   files_ = std::move(files);
   const std::lock_guard lock(mutex_);

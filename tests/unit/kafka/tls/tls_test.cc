@@ -201,10 +201,22 @@ TEST(Tls, SaysWhichConfigIsWrong) {
        "config ssl.keystore.key: cannot read the private"},
       {changed("ssl.keystore.location", "/a"), "config ssl.keystore.location: "},
       {changed("ssl.cipher.suites", "TLS_RSA_WITH_NOTHING"),
-       "config ssl.cipher.suites: TLS_RSA_WITH_NOTHING "},
+       "config ssl.cipher.suites: none of TLS_RSA_WITH_NOTHING "},
+      {changed("ssl.enabled.protocols", "TLSv1,TLSv1.1"),
+       "config ssl.enabled.protocols: it lists only obsolete"},
+      {changed("ssl.enabled.protocols", "TLSv1.2,TLS1.3"),
+       "config ssl.enabled.protocols: invalid value 'TLS1.3'"},
+      {changed("ssl.keystore.type", "PKCS11"), "config ssl.keystore.type: invalid value 'PKCS11'"},
+      {changed("ssl.endpoint.identification.algorithm", "none"),
+       "config ssl.endpoint.identification.algorithm: invalid"},
+      {changed("ssl.keystore.certificate.chain",
+               "\n\n-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----"),
+       "config ssl.keystore.certificate.chain: cannot read the certificate at line 3: "},
+      {{{"ssl.keystore.location", "/a"}, {"ssl.keystore.type", "PEM"}},
+       "config ssl.keystore.location: /a: the file is binary"},
       {{{"ssl.keystore.location", "/a"}}, "config ssl.keystore.password: is missing"},
       {{{"ssl.keystore.location", "/a"}, {"ssl.keystore.password", "wrong"}},
-       "config ssl.keystore.location: /a: cannot open it, as with a wrong password"}};
+       "config ssl.keystore.location: /a: the store password is wrong"}};
   for (const auto& [properties, expected] : cases) {
     const auto context = server_context(properties, Peer::kNone, pkcs12);
     ASSERT_FALSE(context) << expected;
@@ -222,6 +234,21 @@ TEST(Tls, SpeaksOnlyTheCiphersThatAreNamed) {
   EXPECT_EQ(Pair(*server_context(properties), client_context(other)).of_client_said, "");
   other["ssl.cipher.suites"] = "TLS_AES_128_GCM_SHA256";
   EXPECT_NE(Pair(*server_context(properties), client_context(other)).of_client_said, "");
+}
+
+TEST(Tls, IgnoresUnsupportedProtocolsAndCiphersWithAWarning) {
+  base::Properties properties = pem_of(server());
+  properties["ssl.enabled.protocols"] = "TLSv1.2,TLSv1.1,TLSv1";
+  properties["ssl.cipher.suites"] =
+      "SSL_RSA_WITH_RC4_128_SHA,TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,TLS_EMPTY_RENEGOTIATION_INFO_SCSV";
+  const Context context = server_context(properties).value();
+  EXPECT_EQ(context->warnings(),
+            (std::vector<std::string>{
+                "Ignoring obsolete entries of ssl.enabled.protocols: TLSv1.1, TLSv1",
+                "Ignoring unsupported entries of ssl.cipher.suites: SSL_RSA_WITH_RC4_128_SHA"}));
+  EXPECT_EQ(Pair(context, client_context(with_trust({}))).of_client_said, "");
+  EXPECT_NE(Pair(context, client_context(with_trust({{"ssl.enabled.protocols", "TLSv1.3"}}))).of_client_said,
+            "");
 }
 
 TEST(DistinguishedName, IsWrittenAsByJava) {

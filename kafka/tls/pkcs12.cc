@@ -1,0 +1,165 @@
+// PKCS12_parse() is not enough for Java's stores: it reads only one key, takes only one password, and cannot
+// use a library context with legacy ciphers.
+#include <openssl/err.h>
+#include <openssl/pkcs12.h>
+#include <openssl/x509v3.h>
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "kafka/tls/key_store.h"
+#include "kafka/tls/password_encryption.h"
+
+namespace penstock::kafka {
+
+using base::Errc;
+using base::fail;
+
+namespace {
+
+void free_safes(STACK_OF(PKCS7) * safes) { sk_PKCS7_pop_free(safes, PKCS7_free); }
+void free_bags(STACK_OF(PKCS12_SAFEBAG) * bags) { sk_PKCS12_SAFEBAG_pop_free(bags, PKCS12_SAFEBAG_free); }
+using SafeBags = std::unique_ptr<STACK_OF(PKCS12_SAFEBAG), FreeWith<free_bags>>;
+
+std::string local_key_id(const PKCS12_SAFEBAG* bag) {
+  const ASN1_TYPE* id = PKCS12_SAFEBAG_get0_attr(bag, NID_localKeyID);
+  if (id == nullptr || id->type != V_ASN1_OCTET_STRING) return {};
+  const ASN1_OCTET_STRING* bytes = id->value.octet_string;
+  return std::string(base::as_text({bytes->data, static_cast<std::size_t>(bytes->length)}));
+}
+
+std::string friendly_name(PKCS12_SAFEBAG* bag) {
+  char* name = PKCS12_get_friendlyname(bag);
+  std::string copy = name == nullptr ? "" : name;
+  OPENSSL_free(name);
+  return copy;
+}
+
+base::Result<> verify_pkcs12_mac(PKCS12* file, const std::string& password) {
+  if (PKCS12_mac_present(file) == 0) return {};
+  const ASN1_INTEGER* iterations = nullptr;
+  PKCS12_get0_mac(nullptr, nullptr, nullptr, &iterations, file);
+  TRY(check_iterations(iterations));
+  if (PKCS12_verify_mac(file, password.c_str(), -1) == 1) return {};
+  if (password.empty() && PKCS12_verify_mac(file, nullptr, 0) == 1) return {};
+  return fail(Errc::kInvalidArgument, "the store password is wrong, or the file was modified");
+}
+
+class Pkcs12Reader {
+ public:
+  explicit Pkcs12Reader(const StorePasswords& passwords) : passwords_(passwords) {}
+
+  base::Result<> add_safe(PKCS7* safe) {
+    SafeBags bags;
+    if (safe->d.ptr == nullptr) return fail(Errc::kInvalidArgument, "the PKCS12 file is corrupt");
+    if (PKCS7_type_is_encrypted(safe)) {
+      const PKCS7_ENC_CONTENT& content = *safe->d.encrypted->enc_data;
+      const auto plain = decrypt_with_password(content.algorithm, content.enc_data,
+                                               passwords_.store.value_or(""), "the store password is wrong");
+      const unsigned char* at = plain ? plain->data() : nullptr;
+      if (plain) {
+        bags.reset(reinterpret_cast<STACK_OF(PKCS12_SAFEBAG)*>(
+            ASN1_item_d2i(nullptr, &at, std::ssize(*plain), ASN1_ITEM_rptr(PKCS12_SAFEBAGS))));
+      }
+      // Without a password, Java skips what is encrypted.
+      if (!bags && !passwords_.store) {
+        has_skipped_ = true;
+        return {};
+      }
+      if (!plain) return fail(plain.error());
+    } else {
+      bags.reset(PKCS12_unpack_p7data(safe));
+    }
+    if (!bags)
+      return fail(Errc::kInvalidArgument, "the PKCS12 file is corrupt, or the store password is wrong");
+    return add_bags(bags.get());
+  }
+
+  base::Result<KeyStore> finish() {
+    if (has_skipped_ && store_.trusted.empty())
+      return fail(Errc::kInvalidArgument, "the certificates are encrypted; set the store password");
+    for (std::size_t i = 0; i < store_.keys.size(); ++i) link_chain(store_.keys[i], key_ids_[i]);
+    return std::move(store_);
+  }
+
+ private:
+  // OpenSSL's ASN.1 decoder bounds the nesting.
+  base::Result<> add_bags(const STACK_OF(PKCS12_SAFEBAG) * bags) {
+    for (int i = 0; i < sk_PKCS12_SAFEBAG_num(bags); ++i) {
+      PKCS12_SAFEBAG* bag = sk_PKCS12_SAFEBAG_value(bags, i);
+      const int type = PKCS12_SAFEBAG_get_nid(bag);
+      if (type == NID_safeContentsBag) TRY(add_bags(PKCS12_SAFEBAG_get0_safes(bag)));
+      if ((type == NID_keyBag || type == NID_pkcs8ShroudedKeyBag) && passwords_.key) TRY(add_key(bag));
+      if (type != NID_certBag || PKCS12_SAFEBAG_get_bag_nid(bag) != NID_x509Certificate) continue;
+      if (!store_.trusted.emplace_back(PKCS12_SAFEBAG_get1_cert(bag)))
+        return fail(Errc::kInvalidArgument, "a certificate is corrupt");
+      certificate_ids_.push_back(local_key_id(bag));
+    }
+    return {};
+  }
+
+  base::Result<> add_key(PKCS12_SAFEBAG* bag) {
+    if (store_.keys.size() == kStoreKeysMax)
+      return fail(Errc::kInvalidArgument,
+                  fmt::format("the store has more than {} private keys", kStoreKeysMax));
+    std::string alias = friendly_name(bag);
+    if (alias.empty()) alias = std::to_string(store_.keys.size() + 1);
+    const X509_SIG* encrypted = PKCS12_SAFEBAG_get0_pkcs8(bag);
+    auto key = encrypted == nullptr ? private_key_of(PKCS12_SAFEBAG_get0_p8inf(bag))
+                                    : decrypt_private_key(*encrypted, *passwords_.key);
+    if (!key) return fail(key.error().context(fmt::format("alias \"{}\"", alias)));
+    store_.keys.push_back({std::move(alias), std::move(*key), {}});
+    key_ids_.push_back(local_key_id(bag));
+    return {};
+  }
+
+  // The file does not record chains, so they are rebuilt from the issuers of all its certificates.
+  void link_chain(KeyEntry& entry, const std::string& key_id) const {
+    X509* next = nullptr;
+    for (std::size_t i = 0; i < store_.trusted.size(); ++i) {
+      X509* candidate = store_.trusted[i].get();
+      const bool is_better = next == nullptr || (!key_id.empty() && certificate_ids_[i] == key_id);
+      if (is_better && X509_check_private_key(candidate, entry.key.get()) == 1) next = candidate;
+    }
+    while (next != nullptr && entry.chain.size() < kChainCertificatesMax) {
+      entry.chain.push_back(share_certificate(next));
+      if (X509_self_signed(next, 0) == 1) break;
+      const auto issuer = std::ranges::find_if(store_.trusted, [&](const Certificate& candidate) {
+        return X509_check_issued(candidate.get(), next) == X509_V_OK &&
+               std::ranges::none_of(entry.chain, [&](const Certificate& used) {
+                 return X509_cmp(used.get(), candidate.get()) == 0;
+               });
+      });
+      next = issuer == store_.trusted.end() ? nullptr : issuer->get();
+    }
+  }
+
+  const StorePasswords& passwords_;
+  KeyStore store_;
+  std::vector<std::string> key_ids_;          // These are parallel to store_.keys.
+  std::vector<std::string> certificate_ids_;  // These are parallel to store_.trusted.
+  bool has_skipped_ = false;
+};
+
+base::Result<KeyStore> read_pkcs12(base::ByteSpan bytes, const StorePasswords& passwords) {
+  const auto file = from_der<PKCS12, d2i_PKCS12, PKCS12_free>(bytes);
+  const std::unique_ptr<STACK_OF(PKCS7), FreeWith<free_safes>> safes(
+      file ? PKCS12_unpack_authsafes(file.get()) : nullptr);
+  if (!safes) return fail(Errc::kInvalidArgument, "the file is neither JKS nor PKCS12, or it is truncated");
+  if (passwords.store) TRY(verify_pkcs12_mac(file.get(), *passwords.store));
+  Pkcs12Reader reader(passwords);
+  for (int i = 0; i < sk_PKCS7_num(safes.get()); ++i) TRY(reader.add_safe(sk_PKCS7_value(safes.get(), i)));
+  return reader.finish();
+}
+
+}  // namespace
+
+base::Result<KeyStore> parse_pkcs12(base::ByteSpan bytes, const StorePasswords& passwords) {
+  auto store = read_pkcs12(bytes, passwords);
+  ERR_clear_error();
+  return store;
+}
+
+}  // namespace penstock::kafka

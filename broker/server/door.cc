@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <cstring>
 #include <utility>
 
 #include <fmt/format.h>
@@ -37,6 +38,36 @@ Properties with_prefix(const Properties& properties, const std::string& prefix) 
   return seen;
 }
 
+// The config of this listener and mechanism takes precedence over the JAAS file. A sasl.jaas.config without
+// the mechanism's prefix, which Kafka ignores, applies last. Without `is_needed`, the file is not read.
+base::Result<kafka::JaasOptions> server_jaas_options(const std::string& listener,
+                                                     const std::string& mechanism,
+                                                     const Properties& properties, bool is_needed) {
+  const std::string own_key = prefix_of(listener, mechanism) + "sasl.jaas.config";
+  auto config = properties.find(own_key);
+  std::optional<kafka::JaasOptions> section;
+  if (config == properties.end() || config->second.empty()) {
+    config = properties.find("sasl.jaas.config");
+    const std::string own_section = prefix_of(listener).substr(std::strlen("listener.name.")) + "KafkaServer";
+    if (is_needed) {
+      TRY_ASSIGN(section, kafka::load_jaas_section({own_section, "KafkaServer"}, mechanism));
+    }
+  }
+  if (section && !section->options.empty()) return std::move(*section);
+  if (config == properties.end() || config->second.empty())
+    return section.value_or(kafka::JaasOptions{fmt::format("config {}: is missing", own_key), {}});
+  auto options = kafka::parse_jaas(config->second);
+  if (!options) return fail(options.error().context("mechanism " + mechanism));
+  return kafka::JaasOptions{"config " + own_key, std::move(*options)};
+}
+
+base::Result<kafka::SaslLogin> own_credentials(const std::string& listener, const std::string& mechanism,
+                                               const Properties& properties) {
+  TRY(kafka::check_client_mechanism(mechanism));
+  TRY_ASSIGN(kafka::JaasOptions jaas, server_jaas_options(listener, mechanism, properties, true));
+  return kafka::sasl_login(mechanism, std::move(jaas));
+}
+
 base::Result<Door::Mechanism> make_mechanism(const std::string& listener, const std::string& name,
                                              const Properties& properties) {
   if (std::ranges::count(kMechanisms, name) == 0) {
@@ -47,14 +78,13 @@ base::Result<Door::Mechanism> make_mechanism(const std::string& listener, const 
   security::LoginConfig config;
   TRY(config.load(with_prefix(properties, prefix_of(listener, name))));
   Door::Mechanism mechanism{.reauth_ms = config.reauth_ms()};
-  if (!config.jaas().text.empty()) {
-    TRY_ASSIGN(mechanism.options, kafka::parse_jaas(config.jaas().text));
-  }
+  TRY_ASSIGN(kafka::JaasOptions jaas,
+             server_jaas_options(listener, name, properties, !name.starts_with("SCRAM")));
+  mechanism.options = std::move(jaas.options);
   const auto is_user = [](const auto& option) { return option.first.starts_with("user_"); };
   if (name == "PLAIN" && std::ranges::none_of(mechanism.options, is_user)) {
     return fail(Errc::kInvalidArgument,
-                fmt::format("config {}sasl.jaas.config: PLAIN needs users, as user_NAME=\"password\"",
-                            prefix_of(listener, name)));
+                fmt::format("{}: PLAIN needs users, as user_NAME=\"password\"", jaas.source));
   }
   if (name == "OAUTHBEARER") {
     TRY_ASSIGN(mechanism.issuer, TokenIssuer::make(config, mechanism.options));
@@ -77,8 +107,7 @@ base::Result<> add_sasl(Door& door, const std::string& listener, const DoorUse& 
   if (use.is_bound && !door.mechanisms.contains(name)) {
     return fail(Errc::kInvalidArgument, fmt::format("{}: {} is not in sasl.enabled.mechanisms", what, name));
   }
-  auto login =
-      kafka::sasl_login(name, with_prefix(properties, prefix_of(listener, name))["sasl.jaas.config"]);
+  auto login = own_credentials(listener, name, properties);
   if (!login) return fail(login.error().context(what));
   door.own_login = std::move(*login);
   return {};

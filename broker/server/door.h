@@ -19,7 +19,7 @@ namespace penstock::server {
 
 struct Door {
   struct Mechanism {
-    base::Properties options;  // Of sasl.jaas.config.
+    base::Properties options;  // Of sasl.jaas.config or the JAAS file.
     std::int64_t reauth_ms = 0;
     std::unique_ptr<TokenIssuer> issuer;  // Of OAUTHBEARER.
   };
@@ -40,7 +40,7 @@ struct DoorUse {
   const base::Key<std::string>* own_mechanism = nullptr;
 };
 
-// Reads no file. ERRORS: kInvalidArgument and kUnsupported naming the config.
+// Reads no file except the JAAS file. ERRORS: kInvalidArgument and kUnsupported naming the config.
 base::Result<std::unique_ptr<Door>> make_door(const std::string& listener, const DoorUse& use,
                                               const base::Properties& properties);
 

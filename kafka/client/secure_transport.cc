@@ -162,10 +162,11 @@ Result<ClientSecurity> client_security(const base::Properties& properties, base:
     security.checks_host = !config.host_check().empty();
   }
   if (protocol.starts_with("SASL")) {
-    auto login = sasl_login(value("sasl.mechanism", "GSSAPI"), value("sasl.jaas.config", ""));
-    if (!login && login.error().code() == Errc::kUnsupported)
-      return fail(login.error().context("config sasl.mechanism"));
-    TRY_ASSIGN(security.login, std::move(login));
+    const std::string mechanism = value("sasl.mechanism", "GSSAPI");
+    if (const auto supported = check_client_mechanism(mechanism); !supported)
+      return fail(supported.error().context("config sasl.mechanism"));
+    TRY_ASSIGN(JaasOptions jaas, client_jaas_options(mechanism, value("sasl.jaas.config", "")));
+    TRY_ASSIGN(security.login, sasl_login(mechanism, std::move(jaas)));
   }
   return security;
 }

@@ -20,67 +20,29 @@ namespace {
 constexpr std::string_view kNoBinding = "n,,";
 constexpr std::string_view kOAuthBearer = "OAUTHBEARER";
 
-auto bad_jaas(std::string_view why) {
-  return fail(Errc::kInvalidArgument, fmt::format("config sasl.jaas.config: {}", why));
-}
-
-// Skips blanks, and takes `sign` if it comes next.
-bool take(std::string_view& text, std::string_view sign) {
-  text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
-  if (!text.starts_with(sign)) return false;
-  text.remove_prefix(sign.size());
-  return true;
-}
-
-// A word, or what stands in quotes.
-std::optional<std::string> take_word(std::string_view& text) {
-  const char quote = take(text, "\"") ? '"' : '\'';
-  if (quote != '"' && !take(text, "'")) {
-    const std::string word(text.substr(0, text.find_first_of(" \t\r\n=;\"'")));
-    text.remove_prefix(word.size());
-    return word.empty() ? std::nullopt : std::optional(word);
-  }
-  std::string word;
-  for (; !text.empty() && text[0] != quote; text.remove_prefix(1)) {
-    const bool is_escaped = text[0] == '\\' && text.size() > 1;
-    if (is_escaped) text.remove_prefix(1);
-    const std::size_t control = is_escaped ? std::string_view("abfnrtv").find(text[0]) : text.npos;
-    word += control == text.npos ? text[0] : "\a\b\f\n\r\t\v"[control];
-  }
-  if (text.empty()) return std::nullopt;
-  text.remove_prefix(1);
-  return word;
-}
-
 }  // namespace
 
-base::Result<base::Properties> parse_jaas(std::string_view text) {
-  if (!take_word(text) || !take_word(text) || take(text, "="))
-    return bad_jaas("expected a login module and `required`");
-  base::Properties options;
-  while (!take(text, ";")) {
-    if (text.empty()) return bad_jaas("it must end in a semicolon");
-    const auto name = take_word(text);
-    const auto value = name && take(text, "=") ? take_word(text) : std::nullopt;
-    if (!value) return bad_jaas(fmt::format("option {} is not name=\"value\"", options.size() + 1));
-    options[*name] = *value;
+base::Result<JaasOptions> client_jaas_options(std::string_view mechanism, std::string_view jaas) {
+  if (!jaas.empty()) {
+    TRY_ASSIGN(base::Properties options, parse_jaas(jaas));
+    return JaasOptions{"config sasl.jaas.config", std::move(options)};
   }
-  take(text, "");
-  if (!text.empty()) return bad_jaas("nothing may follow the semicolon");
-  return options;
+  TRY_ASSIGN(auto section, load_jaas_section({"KafkaClient"}, mechanism));
+  return section.value_or(JaasOptions{std::string(kNoJaasConfig), {}});
 }
 
-base::Result<SaslLogin> sasl_login(std::string_view mechanism, std::string_view jaas) {
-  if (mechanism != "PLAIN" && !scram_mechanism(mechanism)) {
-    return fail(
-        Errc::kUnsupported,
-        fmt::format("cannot log in by {}, only by PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512", mechanism));
+base::Result<> check_client_mechanism(std::string_view mechanism) {
+  if (mechanism == "PLAIN" || scram_mechanism(mechanism)) return {};
+  return fail(Errc::kUnsupported,
+              fmt::format("cannot log in by {}, only by PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512", mechanism));
+}
+
+base::Result<SaslLogin> sasl_login(std::string_view mechanism, JaasOptions jaas) {
+  if (jaas.options["username"].empty() || jaas.options["password"].empty()) {
+    return fail(Errc::kInvalidArgument,
+                fmt::format("{}: {} needs a username and a password", jaas.source, mechanism));
   }
-  if (jaas.empty()) return bad_jaas("is missing; it has the username and the password to log in with");
-  TRY_ASSIGN(base::Properties options, parse_jaas(jaas));
-  if (options["username"].empty() || options["password"].empty())
-    return bad_jaas("needs a username and a password to log in with");
-  return SaslLogin{std::string(mechanism), options["username"], {options["password"]}};
+  return SaslLogin{std::string(mechanism), jaas.options["username"], {jaas.options["password"]}};
 }
 
 SaslClient::SaslClient(SaslLogin login, std::string nonce)

@@ -11,12 +11,9 @@
 #include "base/config.h"
 #include "base/error.h"
 #include "base/secret.h"
+#include "kafka/sasl/jaas.h"
 
 namespace penstock::kafka {
-
-// The options of `some.LoginModule required name="value" ...;`.
-// ERRORS: kInvalidArgument, with nothing of the text: it has passwords.
-base::Result<base::Properties> parse_jaas(std::string_view text);
 
 struct SaslLogin {
   std::string mechanism;  // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512; OAUTHBEARER, whose token is the password.
@@ -24,8 +21,13 @@ struct SaslLogin {
   base::Secret password;
 };
 
-// ERRORS: kUnsupported for another mechanism, kInvalidArgument naming sasl.jaas.config.
-base::Result<SaslLogin> sasl_login(std::string_view mechanism, std::string_view jaas);
+// ERRORS: kUnsupported unless the mechanism authenticates with a username and a password.
+base::Result<> check_client_mechanism(std::string_view mechanism);
+// Parses `jaas`, the value of sasl.jaas.config. If that is empty, reads KafkaClient from the JAAS file.
+// Blocks.
+base::Result<JaasOptions> client_jaas_options(std::string_view mechanism, std::string_view jaas);
+// ERRORS: kInvalidArgument, naming the source of the options, if the username or the password is missing.
+base::Result<SaslLogin> sasl_login(std::string_view mechanism, JaasOptions jaas);
 
 class SaslClient {
  public:

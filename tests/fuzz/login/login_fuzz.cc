@@ -33,7 +33,7 @@ void try_token(const Parts& parts) {
 }  // namespace
 
 void run_input(base::ByteReader& reader) {
-  const int kind = reader.read_uint8() % 6;
+  const int kind = reader.read_uint8() % 7;
   Parts parts = kafka::sasl_fields(base::as_text(reader.rest()), '\n');
   parts.resize(3, "");
   const security::ScramUsers users{[](const std::string&, kafka::ScramMechanism mechanism) {
@@ -49,7 +49,8 @@ void run_input(base::ByteReader& reader) {
   if (kind == 4) {
     if (const auto rules = security::NameRules::parse(parts[0])) rules->name_of(std::string(parts[1]));
   }
-  if (kind == 5) (void)kafka::parse_jaas(parts[0]);
+  if (kind == 5) (void)kafka::parse_jaas(base::as_text(reader.rest()));
+  if (kind == 6) (void)kafka::parse_jaas_file(base::as_text(reader.rest()), {{"name", "value"}});
 }
 
 }  // namespace penstock::testing

@@ -1,6 +1,7 @@
 #include "base/net/http_get.h"
 
 #include <charconv>
+#include <filesystem>
 
 #include <fmt/core.h>
 #include <re2/re2.h>
@@ -18,7 +19,18 @@ namespace http = boost::beast::http;
 
 constexpr std::uint32_t kReadBytes = 64 << 10;
 
-aio::Task<base::Result<std::string>> ask(aio::Stream& stream, const HttpUrl& url, std::size_t bytes_max) {
+struct GetResponse {
+  unsigned status = 0;
+  std::string location;
+  std::string body;
+};
+
+base::Result<std::string> body_of(GetResponse response) {
+  if (response.status != 200) return fail(Errc::kUnavailable, fmt::format("HTTP status {}", response.status));
+  return std::move(response.body);
+}
+
+aio::Task<base::Result<GetResponse>> ask(aio::Stream& stream, const HttpUrl& url, std::size_t bytes_max) {
   const std::string request = fmt::format(
       "GET {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: penstock\r\nAccept: */*\r\nConnection: close\r\n\r\n",
       url.target, url.authority);
@@ -38,15 +50,27 @@ aio::Task<base::Result<std::string>> ask(aio::Stream& stream, const HttpUrl& url
     if (unread.size() > bytes_max) code = http::error::body_limit;
     if (code) co_return fail(Errc::kCorrupt, "HTTP: " + code.message());
   }
-  const unsigned status = parser.get().result_int();
-  if (status != 200) co_return fail(Errc::kUnavailable, fmt::format("HTTP status {}", status));
-  co_return std::move(parser.get().body());
+  auto& response = parser.get();
+  co_return GetResponse{response.result_int(), std::string(response[http::field::location]),
+                        std::move(response.body())};
+}
+
+aio::Task<base::Result<GetResponse>> get_response(aio::Reactor& reactor, aio::Transport& transport,
+                                                  const HttpUrl& url, base::MonoTime deadline,
+                                                  std::size_t bytes_max) {
+  CO_TRY_ASSIGN(const auto stream, co_await transport.connect(url.host, url.port, deadline));
+  const aio::TimerId timer = reactor.call_at(deadline, [&stream] { stream->close(); });
+  auto response = co_await ask(*stream, url, bytes_max);
+  reactor.cancel(timer);
+  stream->close();
+  if (!response && reactor.now() >= deadline) co_return fail(Errc::kTimedOut, "no answer in time");
+  co_return response;
 }
 
 }  // namespace
 
 base::Result<HttpUrl> parse_http_url(const std::string& text) {
-  static const RE2 kUrl(R"(http(s?)://(([\w.-]+|\[[[:xdigit:]:]+\])(?::(\d+))?)(/[!-~]*)?)");
+  static const RE2 kUrl(R"((?i)http(s?)://(([\w.-]+|\[[[:xdigit:]:]+\])(?::(\d+))?)(/[!-~]*)?)");
   HttpUrl url;
   std::string secure;
   std::string port;
@@ -63,13 +87,40 @@ base::Result<HttpUrl> parse_http_url(const std::string& text) {
 
 aio::Task<base::Result<std::string>> http_get(aio::Reactor& reactor, aio::Transport& transport, HttpUrl url,
                                               base::MonoTime deadline, std::size_t bytes_max) {
-  CO_TRY_ASSIGN(const auto stream, co_await transport.connect(url.host, url.port, deadline));
-  const aio::TimerId timer = reactor.call_at(deadline, [&stream] { stream->close(); });
-  auto body = co_await ask(*stream, url, bytes_max);
-  reactor.cancel(timer);
-  stream->close();
-  if (!body && reactor.now() >= deadline) co_return fail(Errc::kTimedOut, "no answer in time");
-  co_return body;
+  CO_TRY_ASSIGN(GetResponse response, co_await get_response(reactor, transport, url, deadline, bytes_max));
+  co_return body_of(std::move(response));
+}
+
+base::Result<HttpUrl> resolve_redirect(const HttpUrl& from, std::string_view location) {
+  static const RE2 kScheme(R"(^[[:alpha:]][[:alnum:]+.-]*:)");
+  std::string text(location.substr(0, location.find('#')));
+  const std::string scheme = from.is_tls ? "https:" : "http:";
+  if (text.starts_with("//")) {
+    text = scheme + text;
+  } else if (!RE2::PartialMatch(text, kScheme)) {
+    const std::size_t query = std::min(text.find('?'), text.size());
+    std::filesystem::path path = from.target.substr(0, from.target.find('?'));
+    if (query > 0) path = (path.parent_path() / text.substr(0, query)).lexically_normal();
+    text = fmt::format("{}//{}{}{}", scheme, from.authority, path.string(), text.substr(query));
+  }
+  auto to = parse_http_url(text);
+  if (!to) return fail(to.error().context("invalid Location header in a redirect"));
+  if (from.is_tls && !to->is_tls)
+    return fail(Errc::kPermissionDenied,
+                fmt::format("refusing a redirect from https to http://{}", to->authority));
+  return to;
+}
+
+aio::Task<base::Result<std::variant<std::string, HttpUrl>>> http_get_or_redirect(aio::Reactor& reactor,
+                                                                                 aio::Transport& transport,
+                                                                                 HttpUrl url,
+                                                                                 base::MonoTime deadline,
+                                                                                 std::size_t bytes_max) {
+  CO_TRY_ASSIGN(GetResponse response, co_await get_response(reactor, transport, url, deadline, bytes_max));
+  const unsigned status = response.status;
+  const bool is_redirect = (status >= 300 && status <= 303) || status == 307 || status == 308;
+  if (is_redirect && !response.location.empty()) co_return resolve_redirect(url, response.location);
+  co_return body_of(std::move(response));
 }
 
 }  // namespace penstock::net

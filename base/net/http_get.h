@@ -1,4 +1,4 @@
-// Fetches one document over HTTP/1.1. No redirect is followed.
+// Fetches one document over HTTP/1.1. A caller that follows redirects uses http_get_or_redirect().
 //
 // Threads: the reactor of the transport.
 #pragma once
@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <variant>
 
 #include "base/aio/reactor.h"
 #include "base/aio/transport.h"
@@ -27,5 +28,15 @@ base::Result<HttpUrl> parse_http_url(const std::string& text);
 // ERRORS: those of the transport; kUnavailable for any status but 200; kCorrupt.
 aio::Task<base::Result<std::string>> http_get(aio::Reactor& reactor, aio::Transport& transport, HttpUrl url,
                                               base::MonoTime deadline, std::size_t bytes_max = 1 << 20);
+
+// Resolves a Location header against the URL that was requested.
+// ERRORS: kPermissionDenied for a redirect from https to http; kInvalidArgument.
+base::Result<HttpUrl> resolve_redirect(const HttpUrl& from, std::string_view location);
+
+// Like http_get(), but returns the next URL if the response is a redirect. ERRORS: also those of
+// resolve_redirect().
+aio::Task<base::Result<std::variant<std::string, HttpUrl>>> http_get_or_redirect(
+    aio::Reactor& reactor, aio::Transport& transport, HttpUrl url, base::MonoTime deadline,
+    std::size_t bytes_max = 1 << 20);
 
 }  // namespace penstock::net

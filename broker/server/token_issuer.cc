@@ -17,6 +17,7 @@ constexpr base::Duration kFetchMax = base::seconds(5);
 // Whatever tokens strangers make up, and however long it is down, the issuer is asked no more often.
 constexpr base::Duration kCalm = base::seconds(10);
 constexpr std::int64_t kFileBytesMax = 1 << 20;
+constexpr int kJwksRedirectsMax = 20;  // Java has the same limit.
 
 auto missing(const base::ConfigKey& key, std::string_view why) {
   return base::fail(base::Errc::kInvalidArgument, fmt::format("config {}: is missing: {}", key.name(), why));
@@ -43,14 +44,13 @@ base::Result<std::unique_ptr<TokenIssuer>> TokenIssuer::make(const security::Log
   auto parsed = net::parse_http_url(url);
   if (!parsed) return base::fail(parsed.error().context(fmt::format("config {}", config.jwks_url.name())));
   issuer->url_ = std::move(*parsed);
-  if (issuer->url_->is_tls) {
-    TRY_ASSIGN(issuer->tls_, kafka::TlsKeys::make(url, options, {.is_client = true}));
-  }
+  TRY_ASSIGN(issuer->tls_,
+             kafka::TlsKeys::make("JWKS at " + issuer->url_->authority, options, {.is_client = true}));
   return issuer;
 }
 
 base::Result<> TokenIssuer::open(base::Disk& disk) {
-  if (url_) return tls_ ? tls_->refresh(disk) : base::Result<>();
+  if (url_) return url_->is_tls ? tls_->refresh(disk) : base::Result<>();
   TRY_ASSIGN(const base::Bytes bytes, base::read_file(disk, path_, kFileBytesMax));
   return use(base::as_text(bytes));
 }
@@ -58,11 +58,34 @@ base::Result<> TokenIssuer::open(base::Disk& disk) {
 base::Result<> TokenIssuer::use(std::string_view json) {
   TRY_ASSIGN(Keys keys, security::parse_token_keys(json));
   if (keys.empty())
-    security_log.warn(
-        "the issuer of tokens has no key of RSA or EC for signatures: nobody gets in by a token");
+    security_log.warn("The JWKS has no usable RSA, EC or EdDSA signing key, so all tokens are rejected");
   const std::lock_guard lock(mutex_);
   keys_ = std::make_shared<Keys>(std::move(keys));
   return {};
+}
+
+aio::Task<base::Result<std::string>> TokenIssuer::download(Environment& environment,
+                                                           aio::Transport& transport) {
+  aio::Reactor& reactor = environment.control();
+  const base::MonoTime deadline = reactor.now() + kFetchMax;
+  net::HttpUrl url = *url_;
+  kafka::SecureTransport secure(reactor, transport, environment.random(), [&](const std::string&) {
+    return url.is_tls ? kafka::ClientSecurity{tls_->current().client, tls_->checks_host()}
+                      : kafka::ClientSecurity{};
+  });
+  for (int redirects = 0; redirects <= kJwksRedirectsMax; ++redirects) {
+    auto response = co_await net::http_get_or_redirect(reactor, secure, url, deadline);
+    if (!response)
+      co_return base::fail(redirects == 0 ? response.error()
+                                          : response.error().context("redirected to " + url.authority));
+    if (auto* body = std::get_if<std::string>(&*response)) co_return std::move(*body);
+    const bool was_tls = url.is_tls;
+    url = std::get<net::HttpUrl>(std::move(*response));
+    if (was_tls || !url.is_tls) continue;
+    auto read_trust_store = [&] { return tls_->refresh(environment.disk()); };
+    CO_TRY(co_await aio::run_blocking(reactor, std::move(read_trust_store)));
+  }
+  co_return base::fail(base::Errc::kLimitExceeded, fmt::format("more than {} redirects", kJwksRedirectsMax));
 }
 
 aio::Task<base::Result<>> TokenIssuer::fetch(Environment& environment, aio::Transport& transport) {
@@ -70,12 +93,7 @@ aio::Task<base::Result<>> TokenIssuer::fetch(Environment& environment, aio::Tran
   auto read = [&] { return open(environment.disk()); };
   const auto opened = co_await aio::run_blocking(reactor, std::move(read));
   if (!opened || !url_) co_return opened;
-  kafka::SecureTransport secure(reactor, transport, environment.random(), [this](const std::string&) {
-    return tls_ ? kafka::ClientSecurity{tls_->current().client, tls_->checks_host()}
-                : kafka::ClientSecurity{};
-  });
-  CO_TRY_ASSIGN(const std::string json,
-                co_await net::http_get(reactor, secure, *url_, reactor.now() + kFetchMax));
+  CO_TRY_ASSIGN(const std::string json, co_await download(environment, transport));
   auto parse = [&] { return use(json); };
   co_return co_await aio::run_blocking(reactor, std::move(parse));
 }
@@ -94,7 +112,7 @@ aio::Task<> TokenIssuer::run(Environment& environment, aio::CancelToken stop) {
     }
     const auto fetched = co_await fetch(environment, *transport);
     if (!fetched)
-      security_log.warn("the keys of tokens cannot be had from {}: {}", url_ ? url_->authority : path_,
+      security_log.warn("Failed to fetch JWKS from {}: {}", url_ ? url_->authority : path_,
                         fetched.error().what());
     due = reactor.now() + (fetched ? refresh_every_ : retry_after);
     retry_after = fetched ? kIssuerLookEvery : std::min(2 * retry_after, kCalm);

@@ -38,13 +38,15 @@ class TokenIssuer {
   using Keys = std::vector<security::TokenKey>;
 
   aio::Task<base::Result<>> fetch(Environment& environment, aio::Transport& transport);
+  // Follows redirects. One timeout covers all of them.
+  aio::Task<base::Result<std::string>> download(Environment& environment, aio::Transport& transport);
   base::Result<> use(std::string_view json);
 
   security::TokenRules rules_;
   base::Duration refresh_every_{};
   std::string path_;                     // Of a file, or else
   std::optional<net::HttpUrl> url_;      // this.
-  std::unique_ptr<kafka::TlsKeys> tls_;  // With https.
+  std::unique_ptr<kafka::TlsKeys> tls_;  // With a URL, because http may redirect to https.
   std::atomic<bool> is_key_missed_ = false;
   std::mutex mutex_;
   std::shared_ptr<const Keys> keys_ = std::make_shared<Keys>();

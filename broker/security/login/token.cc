@@ -63,13 +63,32 @@ Owned<BIGNUM, BN_free> number_of(std::string_view bytes) {
       BN_bin2bn(base::as_bytes(bytes).data(), static_cast<int>(bytes.size()), nullptr));
 }
 
+// Issuers write the numbers of a key with or without padding, and in either base64 alphabet.
+std::string key_bytes_at(const Json& jwk, const std::string& name) {
+  std::string text = text_at(jwk, name);
+  std::ranges::replace(text, '+', '-');
+  std::ranges::replace(text, '/', '_');
+  return decode(text);
+}
+
+// Some issuers drop a coordinate's leading zeros, and others add one as a sign byte.
+std::string coordinate_at(const Json& jwk, const std::string& name, const std::string& curve) {
+  const std::size_t size = curve == "P-256" ? 32 : curve == "P-384" ? 48 : 66;
+  std::string bytes = key_bytes_at(jwk, name);
+  bytes.erase(0, bytes.find_first_not_of('\0'));
+  return bytes.size() > size ? "" : std::string(size - bytes.size(), '\0') + bytes;
+}
+
 // Null when it is none that we take.
 kafka::PrivateKey key_of(const Json& jwk) {
   const std::string type = text_at(jwk, "kty");
   const std::string curve = text_at(jwk, "crv");
-  const std::string point = '\4' + decode(text_at(jwk, "x")) + decode(text_at(jwk, "y"));
-  const auto modulus = number_of(decode(text_at(jwk, "n")));
-  const auto exponent = number_of(decode(text_at(jwk, "e")));
+  const bool is_edwards = type == "OKP" && (curve == "Ed25519" || curve == "Ed448");
+  const std::string point = is_edwards
+                                ? key_bytes_at(jwk, "x")
+                                : '\4' + coordinate_at(jwk, "x", curve) + coordinate_at(jwk, "y", curve);
+  const auto modulus = number_of(key_bytes_at(jwk, "n"));
+  const auto exponent = number_of(key_bytes_at(jwk, "e"));
   const Owned<OSSL_PARAM_BLD, OSSL_PARAM_BLD_free> build(OSSL_PARAM_BLD_new());
   if (type == "RSA" && BN_num_bits(modulus.get()) >= kRsaBitsMin && BN_num_bits(exponent.get()) > 1) {
     OSSL_PARAM_BLD_push_BN(build.get(), OSSL_PKEY_PARAM_RSA_N, modulus.get());
@@ -77,12 +96,14 @@ kafka::PrivateKey key_of(const Json& jwk) {
   } else if (type == "EC" && (curve == "P-256" || curve == "P-384" || curve == "P-521")) {
     OSSL_PARAM_BLD_push_utf8_string(build.get(), OSSL_PKEY_PARAM_GROUP_NAME, curve.c_str(), 0);
     OSSL_PARAM_BLD_push_octet_string(build.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(), point.size());
+  } else if (is_edwards && !point.empty()) {
+    OSSL_PARAM_BLD_push_octet_string(build.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(), point.size());
   } else {
     return nullptr;
   }
   const Owned<OSSL_PARAM, OSSL_PARAM_free> parts(OSSL_PARAM_BLD_to_param(build.get()));
   const Owned<EVP_PKEY_CTX, EVP_PKEY_CTX_free> maker(
-      EVP_PKEY_CTX_new_from_name(nullptr, type.c_str(), nullptr));
+      EVP_PKEY_CTX_new_from_name(nullptr, (is_edwards ? curve : type).c_str(), nullptr));
   EVP_PKEY* key = nullptr;
   if (EVP_PKEY_fromdata_init(maker.get()) == 1)
     EVP_PKEY_fromdata(maker.get(), &key, EVP_PKEY_PUBLIC_KEY, parts.get());
@@ -102,24 +123,53 @@ std::string der_of(std::string_view signature) {
   return der;
 }
 
+bool can_verify(const TokenKey& key, const std::string& algorithm) {
+  const int type = EVP_PKEY_get_base_id(key.key.get());
+  if (type == EVP_PKEY_ED25519 || type == EVP_PKEY_ED448) return algorithm == "EdDSA";
+  if (type == EVP_PKEY_EC)
+    return algorithm == "ES" + std::to_string(std::min(EVP_PKEY_get_bits(key.key.get()), 512));
+  const std::string bits =
+      algorithm.starts_with("RS") || algorithm.starts_with("PS") ? algorithm.substr(2) : "";
+  return bits == "256" || bits == "384" || bits == "512";
+}
+
+// Selects one key as Kafka does, so that an authentication costs one signature check however many keys there
+// are. A key's own algorithm only decides between several candidates.
+const TokenKey* select_key(const std::vector<TokenKey>& keys, const Json& header) {
+  const std::string id = text_at(header, "kid");
+  const std::string thumbprint = text_at(header, "x5t");
+  const std::string algorithm = text_at(header, "alg");
+  std::vector<const TokenKey*> candidates;
+  for (const TokenKey& key : keys) {
+    const bool is_named = id.empty()
+                              ? thumbprint.empty() || key.thumbprint.empty() || key.thumbprint == thumbprint
+                              : key.id == id;
+    if (is_named && can_verify(key, algorithm)) candidates.push_back(&key);
+  }
+  if (candidates.size() > 1) {
+    std::erase_if(candidates, [&](const TokenKey* key) {
+      return !key->algorithm.empty() && key->algorithm != algorithm;
+    });
+  }
+  // Earlier releases preferred the key without an id for a token without one.
+  const auto same_id = std::ranges::find(candidates, id, &TokenKey::id);
+  return same_id != candidates.end() ? *same_id : candidates.empty() ? nullptr : candidates.front();
+}
+
+// REQUIRES: can_verify(key, algorithm).
 bool is_signed_by(const TokenKey& key, const std::string& algorithm, std::string_view text,
                   std::string signature) {
-  if (algorithm.size() != 5 || (!key.algorithm.empty() && key.algorithm != algorithm)) return false;
   const std::string kind = algorithm.substr(0, 2);
-  const std::string bits = algorithm.substr(2);
-  if (bits != "256" && bits != "384" && bits != "512") return false;
-  if (EVP_PKEY_is_a(key.key.get(), "EC") == 1) {
+  const std::string digest = "SHA" + algorithm.substr(2);
+  if (kind == "ES") {
     const auto key_bits = static_cast<std::size_t>(EVP_PKEY_get_bits(key.key.get()));
-    const bool is_its_hash = bits == std::to_string(std::min<std::size_t>(key_bits, 512));
-    if (kind != "ES" || !is_its_hash || signature.size() != (key_bits + 7) / 8 * 2) return false;
+    if (signature.size() != (key_bits + 7) / 8 * 2) return false;
     signature = der_of(signature);
-  } else if (kind != "RS" && kind != "PS") {
-    return false;
   }
   const Owned<EVP_MD_CTX, EVP_MD_CTX_free> check(EVP_MD_CTX_new());
   EVP_PKEY_CTX* how = nullptr;
-  const bool is_valid = EVP_DigestVerifyInit_ex(check.get(), &how, ("SHA" + bits).c_str(), nullptr, nullptr,
-                                                key.key.get(), nullptr) == 1 &&
+  const bool is_valid = EVP_DigestVerifyInit_ex(check.get(), &how, kind == "Ed" ? nullptr : digest.c_str(),
+                                                nullptr, nullptr, key.key.get(), nullptr) == 1 &&
                         (kind != "PS" || EVP_PKEY_CTX_set_rsa_padding(how, RSA_PKCS1_PSS_PADDING) == 1) &&
                         EVP_DigestVerify(check.get(), base::as_bytes(signature).data(), signature.size(),
                                          base::as_bytes(text).data(), text.size()) == 1;
@@ -157,7 +207,8 @@ base::Result<std::vector<TokenKey>> parse_token_keys(std::string_view json) {
   std::vector<TokenKey> keys;
   for (const Json& jwk : all) {
     if (keys.size() == kKeysMax || (jwk.contains("use") && text_at(jwk, "use") != "sig")) continue;
-    if (auto key = key_of(jwk)) keys.push_back({text_at(jwk, "kid"), text_at(jwk, "alg"), std::move(key)});
+    if (auto key = key_of(jwk))
+      keys.push_back({text_at(jwk, "kid"), text_at(jwk, "alg"), std::move(key), text_at(jwk, "x5t")});
   }
   return keys;
 }
@@ -169,12 +220,14 @@ base::Result<TokenHolder> check_token(std::string_view token, const std::vector<
     return refuse_token("is no signed JWT of up to 64 KB");
   const Json header = object_of(decode(parts[0]));
   if (header.contains("crit")) return refuse_token("needs an extension");
-  const std::string id = text_at(header, "kid");
-  // One check of a signature for each login, however many keys there are.
-  const auto key = id.empty() && keys.size() == 1 ? keys.begin() : std::ranges::find(keys, id, &TokenKey::id);
-  if (key == keys.end()) return fail(Errc::kNotFound, "the token's key is not among those of the issuer");
-  if (!is_signed_by(*key, text_at(header, "alg"), token.substr(0, token.rfind('.')), decode(parts[2])))
-    return refuse_token("has no valid signature");
+  const TokenKey* key = select_key(keys, header);
+  if (key == nullptr)
+    return fail(Errc::kNotFound, "the JWKS has no key for the token's key id and algorithm");
+  if (!is_signed_by(*key, text_at(header, "alg"), token.substr(0, token.rfind('.')), decode(parts[2]))) {
+    // Without a key id, the cause may be a rotated key.
+    return fail(header.contains("kid") ? Errc::kPermissionDenied : Errc::kNotFound,
+                "the token has no valid signature");
+  }
   return check_claims(object_of(decode(parts[1])), rules, now_ms);
 }
 

@@ -1,8 +1,8 @@
 // The tokens of OAUTHBEARER: signed JSON that says who somebody is, and until when.
 //
-// Only signatures by a public key count: RS, PS and ES with SHA-256, -384 and -512. Keys come from the set
-// alone, never from a token. Threads: immutable values. Source: RFC 7515 (JWS), 7517 (JWK), 7518 (JWA), 7519
-// (JWT), 8725; KIP-768.
+// Only signatures by a public key count: RS, PS and ES with SHA-256, -384 and -512, and EdDSA. Keys come from
+// the set alone, never from a token. Threads: immutable values. Source: RFC 7515 (JWS), 7517 (JWK), 7518
+// (JWA), 7519 (JWT), 8037 (EdDSA), 8725; KIP-768.
 #pragma once
 
 #include <cstdint>
@@ -19,8 +19,9 @@ namespace penstock::security {
 
 struct TokenKey {
   std::string id;
-  std::string algorithm;  // Empty: any that suits the key.
+  std::string algorithm;  // It selects among keys with the same id. Empty: any that suits the key.
   std::shared_ptr<evp_pkey_st> key;
+  std::string thumbprint;  // This is x5t, which selects the key for a token without a key id.
 };
 
 // The keys for signatures of a JWKS, 100 at most; others, and RSA of less than 2,048 bits, are left out.

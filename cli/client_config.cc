@@ -11,7 +11,9 @@
 
 #include <fmt/format.h>
 
+#include "cli/rdkafka_handle.h"
 #include "cli/tunnel/detour.h"
+#include "kafka/config/providers.h"
 
 namespace penstock::cli {
 
@@ -110,6 +112,11 @@ Result<Properties> properties_of(const Options& options, const std::vector<std::
       properties[pair.substr(0, equals)] = pair.substr(equals + 1);
     }
   }
+  // Configs that are sent to a broker keep their variables.
+  if (file_options.empty() || file_options.front() == "add-config-file") return properties;
+  TRY_ASSIGN(const kafka::ResolvedConfigs resolved, kafka::resolve_config_providers(properties));
+  for (const std::string& warning : resolved.warnings) report_client_error(warning);
+  properties.erase("config.providers");
   return properties;
 }
 

@@ -15,7 +15,6 @@ constexpr std::string_view kOwnLogin = "nodes log in with a password, and fetch 
 constexpr std::string_view kLimit = "quotas are those of the cluster's metadata";
 constexpr std::string_view kPolicy = "no policy is asked: every change that is valid is made";
 constexpr std::string_view kTiers = "there is no tiered storage: everything stays on this broker's disk";
-constexpr std::string_view kProviders = "values such as ${file:...} would be taken as they stand";
 constexpr std::string_view kCordon = "new replicas would be placed there as before";
 constexpr UnservedConfig kOfOneListener = {
     "listener.name.",
@@ -63,7 +62,6 @@ constexpr UnservedConfig kBrokerRows[] = {
     {"client.quota.callback.class", kLimit, true},
     {"create.topic.policy.class.name", kPolicy, true},
     {"alter.config.policy.class.name", kPolicy, true},
-    {"config.providers", kProviders, true},
     {"cordoned.log.dirs", kCordon, true},
     {"remote.log.storage.system.enable", kTiers, true, "false"},
 

@@ -49,6 +49,13 @@ struct ServerConfig final : base::ConfigSection {
                                          {.one_of = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}},
                                          Update::kReadOnly,
                                          "The same, for a listener that is named after its protocol."};
+  Key<std::vector<std::string>> config_providers{this,
+                                                 "config.providers",
+                                                 {},
+                                                 {},
+                                                 Update::kReadOnly,
+                                                 "The names of the config providers that resolve variables "
+                                                 "in this file. Dynamic configs are not resolved."};
   Key<std::string> inter_broker_mechanism{
       this,
       "sasl.mechanism.inter.broker.protocol",

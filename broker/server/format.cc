@@ -13,6 +13,7 @@
 #include "broker/metadata/static_voters.h"
 #include "broker/raft/voters.h"
 #include "broker/server/config.h"
+#include "broker/server/config_providers.h"
 #include "broker/server/scram_argument.h"
 #include "broker/server/storage_format.h"
 #include "broker/storage/log_directory.h"
@@ -220,6 +221,7 @@ base::Result<base::Properties> load_properties(const Arguments& arguments) {
     }
     (*properties)[text.substr(0, equals)] = text.substr(equals + 1);
   }
+  TRY(apply_config_providers(*properties));
   TRY(settle_node_id(*properties));
   return properties;
 }

@@ -7,6 +7,7 @@
 
 #include "base/disk.h"
 #include "broker/server/config.h"
+#include "broker/server/config_providers.h"
 
 namespace penstock::server {
 
@@ -145,6 +146,7 @@ Before the first start, a data directory is formatted: `penstock-broker format -
 base::Result<base::Properties> load_properties(const Options& options) {
   TRY_ASSIGN(base::Properties properties, read_properties("--config", options.config_path));
   for (const auto& [key, text] : options.overrides) properties[key] = text;
+  TRY(apply_config_providers(properties));
   if (const std::string& path = options.pod.addresses_path; !path.empty()) {
     TRY_ASSIGN(const base::Properties addresses, read_properties("--addresses", path));
     TRY(fill_addresses(addresses, properties));

@@ -66,7 +66,7 @@ class ChangesTest(BrokerTest):
                     "--entity-name", "1", "--alter", "--add-config", change, check=False)
 
     def test_what_would_not_be_applied_is_refused_and_not_stored(self):
-        for change, why in (("producer.id.expiration.ms=9", "Cannot update"), ("config.providers=file", "not supported"),
+        for change, why in (("producer.id.expiration.ms=9", "Cannot update"), ("config.providers=file", "Cannot update"),
                             ("log.retention.ms=9h", "Not a number")):
             done = self.alter(change)
             self.assertNotEqual(done.returncode, 0, change)

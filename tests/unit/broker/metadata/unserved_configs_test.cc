@@ -15,8 +15,7 @@ TEST(UnservedConfigs, WhatAsksForProtectionIsRefusedWithWhatIsLost) {
       {"sasl.oauthbearer.jwt.validator.class", "com.example.Validator"},
       {"delegation.token.secret.key", "..."},
       {"listener.name.external.max.connections", "100"},
-      {"create.topic.policy.class.name", "com.example.Policy"},
-      {"config.providers", "file"}};
+      {"create.topic.policy.class.name", "com.example.Policy"}};
   for (const auto& [name, value] : configs) {
     const auto checked = check_unserved(name, value);
     ASSERT_FALSE(checked) << name;
@@ -30,7 +29,7 @@ TEST(UnservedConfigs, WhatAsksForProtectionIsRefusedWithWhatIsLost) {
 
 TEST(UnservedConfigs, WhatAsksForNothingMayBeThere) {
   const std::vector<std::pair<std::string, std::string>> configs = {
-      {"config.providers", ""},
+      {"create.topic.policy.class.name", ""},
       {"ssl.protocol", "TLSv1.3"},
       {"num.io.threads", "8"},
       {"listener.name.external.num.network.threads", "2"},

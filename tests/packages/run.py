@@ -136,23 +136,19 @@ class DebTest(ContainerTest):
         self.assertRegex(self.http_get(container, 9640, "/"), r"(?s)^HTTP/1.1 200.*<html")
         self.shell(container, "penstock down --clean")
 
-    def test_service_follows_its_limits_and_its_data_outlives_the_package(self):
-        container = self.start("--systemd=always", "--cap-add=SYS_ADMIN", debian_with_package("systemd"), "/lib/systemd/systemd")
+    def test_service_runs_and_its_data_outlives_the_package(self):
+        container = self.start("--systemd=always", debian_with_package("systemd"), "/lib/systemd/systemd")
         self.wait_for(container, "systemctl is-active multi-user.target")
         self.assertEqual(self.shell(container, "systemd-analyze verify penstock-broker.service 2>&1").stdout, "")
         self.assertEqual(self.shell(container, "systemctl is-active penstock-broker", check=False).stdout, "inactive\n")
         self.shell(container, """
             runuser -u penstock -- kafka-storage.sh format --standalone --config /etc/penstock/server.properties \
               --cluster-id "$(kafka-storage.sh random-uuid)"
-            systemctl set-property penstock-broker MemoryMax=512M CPUQuota=100%
             systemctl enable --now penstock-broker""")
         self.produce(container)
         main_pid = "systemctl show --value -p MainPID penstock-broker"
         pid = self.shell(container, main_pid).stdout.strip()
         self.assertEqual(self.shell(container, f"stat -c %U /proc/{pid}").stdout, "penstock\n")
-        self.assertEqual(self.shell(container, f"cat /proc/{pid}/task/*/comm | grep ^reactor-").stdout, "reactor-0\n")
-        limit = re.search(r"^penstock_memory_limit_bytes (\S+)", self.http_get(container, 9644, "/metrics"), re.M)
-        self.assertEqual(float(limit[1]), 512 << 20)
 
         # An upgrade keeps the config and does not restart the broker.
         self.shell(container, "echo '# edited' >>/etc/penstock/server.properties; dpkg -i /penstock.deb")
@@ -182,7 +178,7 @@ class TarballTest(ContainerTest):
         self.shell(container, "penstock down --clean; ! pidof penstock-broker")
 
     def test_its_unit_runs_a_broker(self):
-        container = self.start("--systemd=always", "--cap-add=SYS_ADMIN", debian_with_package("systemd"), "/lib/systemd/systemd")
+        container = self.start("--systemd=always", debian_with_package("systemd"), "/lib/systemd/systemd")
         self.wait_for(container, "systemctl is-active multi-user.target")
         self.shell(container, "dpkg --purge penstock; userdel penstock; rmdir /var/lib/penstock; mkdir /opt/penstock")
         podman("cp", next(release().glob("*-linux-*.tar.gz")), f"{container}:/penstock.tgz")
@@ -212,6 +208,15 @@ class ImageTest(ContainerTest):
         for user in ("65532:65532", "1000:1000", "1001:0"):
             volumes = [f"--volume=new-{user.partition(':')[0]}-{number}:{path}" for number, path in enumerate(paths)]
             podman("run", "--rm", "--network=none", "--read-only", f"--user={user}", *volumes, IMAGE, "mkdir", *(f"{p}/x" for p in paths))
+
+    def test_broker_follows_the_limits_of_a_cgroup_below_the_root(self):
+        # With the host's view of the cgroups, the broker is placed like a systemd service. With cgroup v1, systemd itself cannot
+        # set limits inside a container.
+        container = self.start("--cgroupns=host", "--volume=/sys/fs/cgroup:/sys/fs/cgroup:ro", "--memory=512m", "--cpus=1", IMAGE)
+        self.wait_for(container, "wget -q -O /dev/null http://127.0.0.1:9644/readyz")
+        limit = re.search(r"^penstock_memory_limit_bytes (\S+)", self.http_get(container, 9644, "/metrics"), re.M)
+        self.assertEqual(float(limit[1]), 512 << 20)
+        self.assertEqual(self.shell(container, "cat /proc/1/task/*/comm | grep ^reactor-").stdout, "reactor-0\n")
 
     def test_compose_file_runs_three_brokers(self):
         self.check_compose_file(IMAGE)

@@ -316,12 +316,13 @@ TEST(AsioReactor, FiresTimersInOrderAndNotTheCancelled) {
   AsioReactor reactor(clock, pool);
   std::vector<int> fired;
   reactor.post([&] {
-    reactor.call_after(milliseconds(3), [&] {
+    const base::MonoTime start = reactor.now();
+    reactor.call_at(start + milliseconds(3), [&] {
       fired.push_back(3);
       reactor.stop();
     });
-    reactor.call_after(milliseconds(1), [&] { fired.push_back(1); });
-    reactor.cancel(reactor.call_after(milliseconds(2), [&] { fired.push_back(2); }));
+    reactor.call_at(start + milliseconds(1), [&] { fired.push_back(1); });
+    reactor.cancel(reactor.call_at(start + milliseconds(2), [&] { fired.push_back(2); }));
   });
   reactor.run();
   EXPECT_EQ(fired, (std::vector<int>{1, 3}));

@@ -189,6 +189,10 @@ rules:
   resources: [leases]
   resourceNames: [penstock-operator]
   verbs: [get, update, patch]
+# The operator reads its own pod to learn its image, which is the default image of new clusters.
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -233,6 +237,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: operator
+        # New clusters use this image too. A cluster that has started keeps its own.
         image: localhost/penstock:dev
         imagePullPolicy: IfNotPresent
         command: [penstock-operator]
@@ -248,9 +253,6 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
-        # The brokers' image in new clusters that name none. Those that run keep theirs.
-        - name: PENSTOCK_IMAGE
-          value: localhost/penstock:dev
         ports:
         - name: health
           containerPort: 8081

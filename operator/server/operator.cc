@@ -10,6 +10,7 @@
 #include "operator/kube/object/rfc3339.h"
 #include "operator/reconcile/pipeline.h"
 #include "operator/resources/console.h"
+#include "operator/server/own_image.h"
 
 namespace penstock::server {
 namespace {
@@ -28,6 +29,7 @@ constexpr std::string_view kDriftPrefix = "drift:";
 constexpr reconcile::QueueLimits kTopicLimits{.passes = 512, .passes_of_group = 32};
 // A group is the resources that ask for one principal: one after the other, the first gets it.
 constexpr reconcile::QueueLimits kUserLimits{.passes = 64, .passes_of_group = 1};
+constexpr auto kOwnImageRetryInterval = base::seconds(1);
 constexpr auto kUserListPoll = base::seconds(1);
 // Each may be 50 KB, with the names of all images that it has.
 constexpr int kNodesPerPage = 50;
@@ -104,7 +106,34 @@ void Operator::start() {
   nodes_ =
       std::make_unique<kube::Informer>(reactor_, random_, client_, kube::kNodeKind, all_nodes, store_.nodes);
   nodes_->start();
+  if (!options_.own_pod.empty()) aio::spawn(gate_, "own image", learn_own_image());
   aio::spawn(gate_, "operator", run());
+}
+
+aio::Task<> Operator::learn_own_image() {
+  const std::string& ns = options_.build.operator_namespace;
+  own_image_problem_ = "not read yet";
+  for (bool is_refused = false;;) {
+    const auto image = co_await read_own_image(client_, ns, options_.own_pod);
+    if (image) {
+      log.info("New clusters use image {}, which is the operator's own", *image);
+      deps_.options.default_image = *image;
+      own_image_problem_.clear();
+      co_return;
+    }
+    // An installation with the RBAC of an earlier release must keep working, so a refusal does not block.
+    const base::Errc code = image.error().code();
+    if (!is_refused && (code == base::Errc::kPermissionDenied || code == base::Errc::kNotFound)) {
+      is_refused = true;
+      log.warn(
+          "Failed to read the operator's image from pod {}/{}: {}. New clusters use {}. Allow the operator "
+          "to get pods in its namespace, or set --image.",
+          ns, options_.own_pod, image.error().what(), options_.build.default_image);
+    }
+    own_image_problem_ = is_refused ? "" : image.error().what();
+    const base::Duration pause = is_refused ? kResyncInterval : kOwnImageRetryInterval;
+    if (!co_await aio::sleep_for(reactor_, pause, stopping_.token())) co_return;
+  }
 }
 
 void Operator::add_informers(Informers& informers, kube::Kind kind, const std::string& label_selector) {
@@ -136,7 +165,7 @@ aio::Task<> Operator::stop() {
 
 aio::Task<> Operator::run() {
   const auto has_synced = [](const auto& informer) { return informer->has_synced(); };
-  while (!std::all_of(informers_.begin(), informers_.end(), has_synced)) {
+  while (!own_image_problem_.empty() || !std::all_of(informers_.begin(), informers_.end(), has_synced)) {
     if (!co_await aio::sleep_for(reactor_, kSyncPoll, stopping_.token())) co_return;
   }
   is_synced_ = true;
@@ -169,6 +198,7 @@ aio::Task<> Operator::resync() {
 
 std::string Operator::why_not_ready() const {
   std::string why;
+  if (!own_image_problem_.empty()) why = fmt::format("pod {}: {}\n", options_.own_pod, own_image_problem_);
   for (const auto& informer : informers_) {
     if (informer->has_synced() && informer->problem().empty()) continue;
     why += fmt::format("{}: {}\n", informer->kind().path(informer->selection().ns),

@@ -27,6 +27,8 @@ namespace penstock::server {
 struct OperatorOptions {
   std::vector<std::string> namespaces;  // Empty: all.
   resources::BuildOptions build;
+  // The operator's pod in build.operator_namespace. If set, its image replaces build.default_image.
+  std::string own_pod{};
 };
 
 class Operator {
@@ -75,6 +77,8 @@ class Operator {
   std::string group_of_topic(const std::string& key) const;
   // Against what there was to see of the cluster when this was asked last.
   News news_for_topics(const std::string& ns, const std::string& name);
+  // Makes the image of the operator's pod the default image. Retries until it succeeds or the operator stops.
+  aio::Task<> learn_own_image();
   // Waits for the first lists.
   aio::Task<> run();
   void work_if_ready();
@@ -117,6 +121,8 @@ class Operator {
   PassCounts cluster_passes_{"kafkacluster"};
   PassCounts topic_passes_{"kafkatopic"};
   PassCounts user_passes_{"kafkauser"};
+  // Why the operator is waiting for its own image; empty if it is not.
+  std::string own_image_problem_;
   bool is_synced_ = false;
   bool is_leading_ = false;
   bool is_working_ = false;

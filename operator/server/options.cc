@@ -77,6 +77,15 @@ bool take_flag(const std::string& word, Arguments& arguments, Texts& texts) {
   return true;
 }
 
+void choose_default_image(Arguments& arguments, const Environment& environment) {
+  OperatorOptions& options = arguments.options;
+  if (!options.build.default_image.empty()) return;
+  options.build.default_image = "localhost/penstock:dev";
+  // With a kubeconfig, the operator's pod may be in another Kubernetes cluster than the one it manages.
+  const bool is_in_cluster = arguments.kubeconfig.empty() && environment("KUBECONFIG").empty();
+  if (is_in_cluster && !options.build.operator_namespace.empty()) options.own_pod = environment("POD_NAME");
+}
+
 }  // namespace
 
 const char* const kUsage =
@@ -86,8 +95,9 @@ const char* const kUsage =
     "                         ~/.kube/config).\n"
     "  --namespace NS[,NS]    Only these namespaces, for which a Role in each is enough (default:\n"
     "                         $WATCH_NAMESPACE; empty for all, which needs a ClusterRole).\n"
-    "  --image IMAGE          The brokers' image in new clusters that name none; the others keep theirs\n"
-    "                         (default: $PENSTOCK_IMAGE, localhost/penstock:dev).\n"
+    "  --image IMAGE          The brokers' image in new clusters that name none. A cluster that has\n"
+    "                         started keeps its image. Default: $PENSTOCK_IMAGE, else the image of the\n"
+    "                         operator's pod ($POD_NAME in $POD_NAMESPACE), else localhost/penstock:dev.\n"
     "  --image-pull-secrets NAME[,NAME]  Secrets in the namespaces of the clusters with which nodes pull "
     "that "
     "image.\n"
@@ -120,8 +130,7 @@ Result<Arguments> parse_arguments(const std::vector<std::string>& words, const E
   texts.namespaces = environment("WATCH_NAMESPACE");
   arguments.lease_namespace = environment("POD_NAMESPACE");
   arguments.options.build.operator_namespace = arguments.lease_namespace;
-  const std::string image = environment("PENSTOCK_IMAGE");
-  arguments.options.build.default_image = image.empty() ? "localhost/penstock:dev" : image;
+  arguments.options.build.default_image = environment("PENSTOCK_IMAGE");
   const std::map<std::string, std::string*> values = {{"--kubeconfig", &arguments.kubeconfig},
                                                       {"--namespace", &texts.namespaces},
                                                       {"--image", &arguments.options.build.default_image},
@@ -149,6 +158,7 @@ Result<Arguments> parse_arguments(const std::vector<std::string>& words, const E
     }
   }
   TRY_ASSIGN(arguments.options.namespaces, parse_namespaces(texts.namespaces_from, texts.namespaces));
+  choose_default_image(arguments, environment);
   arguments.options.build.pull_secrets = split_names(texts.pull_secrets);
   TRY_ASSIGN(arguments.options.build.guards_new_clusters, parse_bool("--guard-new-clusters", texts.guard));
   TRY_ASSIGN(arguments.leader_elect, parse_bool("--leader-elect", texts.leader_elect));

@@ -64,8 +64,11 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.namespace
+        {{- if not .Values.rbac.create }}
+        {{- /* RBAC that the chart does not manage may not let the operator read its image from its pod. */}}
         - name: PENSTOCK_IMAGE
           value: {{ include "penstock-operator.image" . }}
+        {{- end }}
         {{- with .Values.extraEnv }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -50,6 +50,10 @@ rules:
   resources: [leases]
   resourceNames: [{{ include "penstock-operator.fullname" . }}]
   verbs: [get, update, patch]
+# The operator reads its own pod to learn its image, which is the default image of new clusters.
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

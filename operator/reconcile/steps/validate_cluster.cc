@@ -5,6 +5,7 @@
 
 #include "operator/reconcile/cluster_context.h"
 #include "operator/reconcile/live_objects.h"
+#include "operator/reconcile/never_started.h"
 #include "operator/resources/first_start.h"
 #include "operator/resources/quantity.h"
 
@@ -116,8 +117,11 @@ std::string image_of_version(const Deps& deps, const std::string& version,
 // The brokers' image. Where none is asked for they keep theirs: a new operator must not restart them. That is
 // the StatefulSet's, unless only others serve: an upgrade that failed ends when it is asked for no more.
 // `version`: of the resource, or empty.
-std::string image_of(const Deps& deps, const std::string& version, const resources::KafkaCluster& cluster) {
+std::string image_of(const Deps& deps, const std::string& version, const resources::KafkaCluster& cluster,
+                     const Json& object) {
   const std::string& own = deps.options.default_image;
+  if (has_never_started(deps, cluster, object))
+    return version.empty() ? own : resources::with_tag(own, version);
   if (!version.empty()) return image_of_version(deps, version, cluster);
   const std::string& ns = cluster.meta.ns;
   const std::string& name = cluster.meta.name;
@@ -151,7 +155,7 @@ ClusterContext begin_cluster_pass(Deps& deps, const Json& object, std::int64_t w
   if (parsed) cluster = std::move(*parsed);
   // Of a resource that is wrong nothing is taken up, or the labels of what runs would follow it.
   const std::string version = parsed ? kube::text_at(object, "/spec/version") : std::string();
-  if (cluster.image.empty()) cluster.image = image_of(deps, version, cluster);
+  if (cluster.image.empty()) cluster.image = image_of(deps, version, cluster, object);
   const resources::Plan plan = resources::Plan::of(cluster);
   return {.deps = deps,
           .object = std::make_shared<const Json>(object),

@@ -69,6 +69,13 @@ class ChartTest(unittest.TestCase):
         self.assertEqual([name for name in render({}, "1.29.0") if "Validating" in name], [])
         self.assertIn("  namespace: system\n", objects["KafkaCluster/penstock-test"])
 
+    def test_the_operator_reads_its_image_from_its_pod_if_the_chart_manages_rbac(self):
+        objects = render({"watchNamespaces": ["a"]})
+        self.assertEqual(objects["Deployment/x-penstock-operator"].count("localhost/penstock"), 1)
+        self.assertIn("  resources: [pods]\n  verbs: [get]\n", objects["Role/x-penstock-operator-leader"])
+        deployment = render({"rbac": {"create": False}, "image": {"repository": "r/p", "tag": "1"}})["Deployment/x-penstock-operator"]
+        self.assertIn("        - name: PENSTOCK_IMAGE\n          value: r/p:1\n", deployment)
+
     def test_uninstalling_keeps_the_crds_and_the_deletion_protection(self):
         kept = [name.partition("/")[0] for name, text in render({}).items() if "helm.sh/resource-policy: keep" in text]
         self.assertEqual(sorted(kept), ["CustomResourceDefinition"] * 3 + ["ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"])
@@ -77,7 +84,7 @@ class ChartTest(unittest.TestCase):
         objects = render(EVERY)
         deployment = objects["Deployment/other"]
         image = "r.example.com:5000/penstock@sha256:" + "0" * 64
-        self.assertEqual(deployment.count(image), 2)
+        self.assertEqual(deployment.count(image), 1)
         self.assertIn("- --log-format=json\n", deployment)
         for part in ("- --namespace=a,b\n", "- --image-pull-secrets=registry,other\n", "- --lease-namespace=x\n",
                      "      - name: registry\n      - name: other\n".replace("      -", "        -"),

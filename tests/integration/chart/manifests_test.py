@@ -19,6 +19,11 @@ class ManifestsTest(unittest.TestCase):
             self.assertIn("Deployment", kinds(name))
             self.assertEqual(set(kinds(name)) - HARMLESS_KINDS, set(), name)
 
+    def test_the_image_is_named_only_where_kustomize_replaces_it(self):
+        for name in ("install.yaml", "install-namespaced.yaml"):
+            lines = [line for line in (MANIFESTS / name).read_text().splitlines() if "localhost/penstock" in line]
+            self.assertEqual([line.split()[0] for line in lines], ["image:"], name)
+
     def test_the_base_holds_the_rest_and_is_protected(self):
         self.assertEqual(kinds("base.yaml"), ["Namespace"] + ["CustomResourceDefinition"] * 3)
         text = (MANIFESTS / "base.yaml").read_text()

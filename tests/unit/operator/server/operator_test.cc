@@ -17,9 +17,10 @@ using reconcile::World;
 struct Running {
   explicit Running(OperatorOptions options = {.namespaces = {},
                                               .build = {.default_image = "localhost/penstock:0.1.0"}},
-                   std::optional<base::Errc> users_error = {})
+                   std::optional<base::Errc> users_error = {}, std::optional<base::Errc> pod_error = {})
       : app(reactor, random, client, world.admin, world.brokers, std::move(options)) {
     client.users_error = users_error;
+    client.pod_error = pod_error;
     app.start();
     app.lead();
   }
@@ -93,6 +94,47 @@ TEST(Operator, ServesClustersAndTopicsWithoutTheKindOfUsers) {
     EXPECT_TRUE(
         kube::is_condition_true(running.world.kube.find(kube::kKafkaUserKind, "kafka", "u"), "Ready"));
   }
+}
+
+OperatorOptions in_pod() {
+  return {.build = {.default_image = "fallback:1", .operator_namespace = "system"}, .own_pod = "operator-1"};
+}
+
+void add_operator_pod(Running& running) {
+  running.world.kube.put(kube::kPodKind, Json::parse(R"({
+      "metadata": {"name": "operator-1", "namespace": "system"},
+      "spec": {"containers": [{"name": "proxy", "image": "mesh:1"},
+                              {"name": "main", "command": ["penstock-operator"], "image": "own:1"}]}})"));
+}
+
+std::string template_image(const Running& running) {
+  return kube::text_at(running.world.kube.find(kube::kStatefulSetKind, "kafka", "demo"),
+                       "/spec/template/spec/containers/0/image");
+}
+
+TEST(Operator, CreatesNoClusterUntilItHasReadItsOwnImage) {
+  Running running(in_pod(), {}, base::Errc::kUnavailable);
+  add_operator_pod(running);
+  running.add(kube::kKafkaClusterKind, "demo", R"({"replicas":1,"storage":{"size":"1Gi"}})");
+  running.scheduler.run_for(base::seconds(10));
+  EXPECT_EQ(running.app.why_not_ready(), "pod operator-1: no pod\n");
+  EXPECT_EQ(template_image(running), "");
+  running.client.pod_error.reset();
+  running.scheduler.run_for(base::seconds(10));
+  EXPECT_TRUE(running.app.is_ready());
+  EXPECT_EQ(template_image(running), "own:1");
+}
+
+TEST(Operator, UsesTheFallbackImageUntilItMayReadItsPod) {
+  Running running(in_pod(), {}, base::Errc::kPermissionDenied);
+  add_operator_pod(running);
+  running.add(kube::kKafkaClusterKind, "demo", R"({"replicas":1,"storage":{"size":"1Gi"}})");
+  running.scheduler.run_for(base::seconds(10));
+  EXPECT_TRUE(running.app.is_ready());
+  EXPECT_EQ(template_image(running), "fallback:1");
+  running.client.pod_error.reset();
+  running.scheduler.run_for(base::seconds(70));
+  EXPECT_EQ(template_image(running), "own:1");
 }
 
 // Others take over by it.

@@ -50,6 +50,15 @@ TEST(Options, AreTakenFromTheEnvironmentAndTheCommandLineWins) {
   EXPECT_EQ(read->options.build.pull_secrets, (std::vector<std::string>{"a", "b"}));
 }
 
+TEST(Options, TheImageComesFromTheOwnPodUnlessOneIsSet) {
+  Variables variables = {{"POD_NAME", "operator-1"}, {"POD_NAMESPACE", "system"}};
+  EXPECT_EQ(parse({}, variables)->options.own_pod, "operator-1");
+  EXPECT_EQ(parse({"--image=i:1"}, variables)->options.own_pod, "");
+  EXPECT_EQ(parse({"--kubeconfig=other"}, variables)->options.own_pod, "");
+  variables["PENSTOCK_IMAGE"] = "localhost/penstock:dev";
+  EXPECT_EQ(parse({}, variables)->options.own_pod, "");
+}
+
 TEST(Options, RefuseNamingTheOption) {
   const std::map<std::string, std::string> refused = {
       {"--nope", "unknown option --nope"},

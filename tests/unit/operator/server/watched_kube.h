@@ -20,7 +20,8 @@ class WatchedKube final : public kube::KubeClient {
   WatchedKube(aio::Reactor& reactor, FakeKube& kube) : reactor_(reactor), kube_(kube) {}
 
   aio::Task<base::Result<kube::Json>> get(kube::Kind kind, std::string ns, std::string name) override {
-    return kube_.get(kind, std::move(ns), std::move(name));
+    if (kind == kube::kPodKind && pod_error) co_return base::fail(*pod_error, "no pod");
+    co_return co_await kube_.get(kind, std::move(ns), std::move(name));
   }
   aio::Task<base::Result<kube::Json>> list(kube::Kind kind, kube::Selection selection) override {
     return kube_.list(kind, std::move(selection));
@@ -66,6 +67,7 @@ class WatchedKube final : public kube::KubeClient {
   }
 
   std::optional<base::Errc> users_error;  // What a list of KafkaUsers gets.
+  std::optional<base::Errc> pod_error;    // The result of getting a pod.
 
  private:
   std::map<std::string, kube::Json> objects(kube::Kind kind) const {

@@ -1,4 +1,7 @@
 # Only optimized programs are packaged, and only they fit the size limit of the image.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT PENSTOCK_SANITIZE)
   penstock_python_tests(packaging)
+  # Both write the install manifest of the build directory.
+  set_tests_properties(integration.packaging.install_test integration.packaging.release_test
+                       PROPERTIES RESOURCE_LOCK install-manifest)
 endif()

@@ -13,6 +13,7 @@ import unittest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 from packages import IMAGE_BYTES_MAX, PROGRAMS, RECORDS, ROOT, VERSION, private_image_store, produce_and_consume
 from penstock import BIN, run
+from ports import free_port
 
 REGISTRY = "registry.example.com:5000/team"
 IMAGE = f"{REGISTRY}/penstock:{VERSION}"
@@ -25,6 +26,9 @@ class ReleaseTest(unittest.TestCase):
         cls.work = cls.enterClassContext(private_image_store("vfs"))
         cls.out = cls.work / "the release"
         run(["env", f"PENSTOCK_BIN={BIN}", ROOT / "scripts/release", REGISTRY + "/", cls.out], timeout=280)
+        cls.tarball_root = cls.work / "moved here"
+        cls.tarball_root.mkdir()
+        run(["tar", "-xzf", cls.artifact("*-linux-*.tar.gz"), "-C", cls.tarball_root, "--strip-components=1"])
         cls.image_root = cls.work / "image"
         cls.image_root.mkdir()
         with tarfile.open(cls.artifact("*-image-*.tar")) as archive:
@@ -57,7 +61,6 @@ class ReleaseTest(unittest.TestCase):
     def test_image_has_what_kubectl_cp_and_health_checks_run(self):
         self.assertEqual(self.in_image("tar cf - etc/passwd | tar -xmf - -C /tmp; sleep 0; cat /tmp/etc/passwd | grep -c ^penstock"), "1\n")
         self.assertIn("-z", self.in_image("nc -h 2>&1"))
-        self.assertIn("legacy.so", self.in_image("ls /usr/lib/*/ossl-modules"))
 
     def test_any_user_can_write_to_the_data_directories_of_the_image(self):
         for path in ("var/lib/penstock", "var/lib/kafka/data", "tmp/kafka-logs", "tmp/kraft-combined-logs", "bitnami/kafka"):
@@ -90,9 +93,7 @@ class ReleaseTest(unittest.TestCase):
         self.assertFalse((root / "var").exists(), "dpkg must not own the data directory")
 
     def test_tarball_runs_from_any_directory_with_only_its_own_libraries(self):
-        root = self.work / "moved here"
-        root.mkdir()
-        run(["tar", "-xzf", self.artifact("*-linux-*.tar.gz"), "-C", root, "--strip-components=1"])
+        root = self.tarball_root
         for program in PROGRAMS:
             trace = run(["env", "LD_DEBUG=libs", root / "bin" / program, "--version"]).stderr
             loaded = re.findall(r"calling init: (.*)", trace[trace.index(f"{root}/lib/penstock"):])
@@ -107,6 +108,21 @@ class ReleaseTest(unittest.TestCase):
         # kafka-storage.sh runs the penstock-broker beside it, also when it is called through a link.
         cluster_id = re.search(r"cluster.id=(.*)", (root / "data/meta.properties").read_text())[1]
         run([self.work / "kafka-storage.sh", "format", "-c", root / "server.properties", "-t", cluster_id, "--standalone", "-g"])
+
+    def test_image_and_tarball_read_a_key_store_with_legacy_encryption(self):
+        folder = self.image_root / "tmp"
+        run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=a", "-keyout", folder / "key",
+             "-out", folder / "cert"])
+        run(["openssl", "pkcs12", "-export", "-legacy", "-in", folder / "cert", "-inkey", folder / "key", "-passout", "pass:secret",
+             "-out", folder / "store"])
+        (folder / "config").write_text("security.protocol=SSL\nssl.keystore.type=PKCS12\nssl.keystore.location=store\n"
+                                       "ssl.keystore.password=secret\nrequest.timeout.ms=100\ndefault.api.timeout.ms=100\n")
+        # The tool connects only after it has read the key store.
+        arguments = f"--bootstrap-server 127.0.0.1:{free_port()} --command-config config --list"
+        self.assertIn("Connection refused", self.in_image(f"cd /tmp; ! kafka-topics.sh {arguments} 2>&1"))
+        done = run(["env", "-C", folder, "LD_DEBUG=libs", self.tarball_root / "bin/kafka-topics.sh", *arguments.split()], check=False)
+        self.assertIn("Connection refused", done.stderr)
+        self.assertIn(f"calling init: {self.tarball_root}/lib/penstock/ossl-modules/legacy.so", done.stderr)
 
 
 class ArgumentsTest(unittest.TestCase):

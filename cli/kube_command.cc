@@ -48,9 +48,8 @@ bool run_in_kube(const Options& options, const std::function<Task<Result<>>(InKu
   if (credentials && done) return true;
   fmt::print(stderr, "error: {}\n", (credentials ? done.error() : credentials.error()).what());
   if (!credentials || done.error().code() == Errc::kUnavailable)
-    fmt::print(
-        stderr,
-        "--kubeconfig FILE says where Kubernetes is; scripts/quickstart starts one on this machine.\n");
+    fmt::print(stderr,
+               "--kubeconfig FILE says where Kubernetes is; `penstock up` starts one on this machine.\n");
   return false;
 }
 

@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "cli/child_process.h"
 #include "cli/command.h"
+#include "cli/local/cluster.h"
 #include "cli/session.h"
 #include "operator/diagnosis/words.h"
 #include "operator/kube/object/object.h"
@@ -32,11 +33,6 @@ constexpr std::int64_t kTokenMarginMs = 10'000;
 std::string variable_text(const char* name) {
   const char* value = std::getenv(name);
   return value == nullptr ? "" : value;
-}
-
-std::string local_kubeconfig() {
-  const std::string home = variable_text("PENSTOCK_HOME");
-  return (home.empty() ? ".penstock" : home) + "/kubeconfig";
 }
 
 // The `status` of the ExecCredential that it prints. `config` has one user and one cluster.
@@ -135,7 +131,7 @@ std::string where_words(const Options& options) {
 std::string kubeconfig_of(const Options& options) {
   if (const auto file = options.value("kubeconfig")) return *file;
   if (is_kubectl_plugin() || !variable_text("KUBECONFIG").empty()) return "";
-  const std::string local = local_kubeconfig();
+  const std::string local = local_cluster_kubeconfig();
   if (const auto context = options.value("context"))
     return kube::load_kubeconfig(local, *context) ? local : "";
   return ::access(local.c_str(), R_OK) == 0 ? local : "";
@@ -172,7 +168,8 @@ Result<kube::Credentials> credentials_of(const Options& options) {
   if (is_named) return found;
   if (is_kubectl_plugin()) return fail(Errc::kNotFound, "no Kubernetes: " + found.error().what());
   return fail(Errc::kNotFound, "no Kubernetes: neither --kubeconfig nor $KUBECONFIG is given, and " +
-                                   local_kubeconfig() + " is not there (penstock-local writes it); " +
+                                   local_cluster_kubeconfig() +
+                                   " is not there (`penstock up` starts a local cluster); " +
                                    found.error().what());
 }
 

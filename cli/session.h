@@ -46,7 +46,7 @@ using KubeTask = std::function<aio::Task<int>(kube::HttpKubeClient& client, aio:
 int run_with_kube(kube::Credentials credentials, const KubeTask& task,
                   std::optional<base::Duration> patience = {});
 
-// --kubeconfig, $KUBECONFIG, $PENSTOCK_HOME/kubeconfig, ./.penstock/kubeconfig, then as kubectl does:
+// --kubeconfig, $KUBECONFIG, local_cluster_kubeconfig(), then as kubectl does:
 // ~/.kube/config, a pod's service account. Of these --context, else the current one.
 // ERRORS: kNotFound naming what was looked for; those of reading the file.
 base::Result<kube::Credentials> credentials_of(const Options& options);

@@ -1,4 +1,4 @@
-# What scripts/quickstart --secure applies: the cluster and the topic of quickstart.yaml behind TLS, and one user with a password.
+# The default manifest with --secure: three brokers behind TLS, a topic, and one user with a password.
 apiVersion: penstock.dev/v1alpha1
 kind: KafkaCluster
 metadata:

@@ -1,5 +1,5 @@
-# What scripts/quickstart applies: a Kafka of three brokers, and a topic in it that no single death stops.
-# Change it while the quickstart runs: partitions and config take effect within a second.
+# The default manifest of `penstock up` and scripts/quickstart: three brokers, and a topic that survives the failure of one.
+# Edit it while the cluster runs. Changes to partitions and config take effect within a second.
 apiVersion: penstock.dev/v1alpha1
 kind: KafkaCluster
 metadata:

@@ -69,7 +69,7 @@ aio::Task<int> status_main(HttpKubeClient& client, std::string ns, View view) {
     fmt::print(stderr, "penstock status: {}: {}\n", client.credentials().server, report.error().what());
     if (report.error().code() == Errc::kUnavailable) {
       fmt::print(stderr,
-                 "Is it running? scripts/quickstart starts a cluster on this machine; --kubeconfig "
+                 "Is it running? `penstock up` starts a cluster on this machine; --kubeconfig "
                  "FILE names another.\n");
     }
     co_return 1;

@@ -109,9 +109,15 @@ ManifestSource::Look ManifestSource::look_at(const std::string& path, const std:
 
 aio::Task<> ManifestSource::run() {
   std::string fingerprint = "never looked";
-  while (!stopping_.is_cancelled()) {
+  for (bool is_first = true; !stopping_.is_cancelled(); is_first = false) {
     auto look = [this, fingerprint] { return look_at(path_, fingerprint); };
-    Look seen = co_await aio::run_blocking(reactor_, std::move(look));
+    // The first read precedes the first API request, so no client sees the previous run's spec or problems.
+    Look seen;
+    if (is_first) {
+      seen = look();
+    } else {
+      seen = co_await aio::run_blocking(reactor_, std::move(look));
+    }
     if (seen.files) apply(*seen.files);
     if (!seen.problem.empty() && seen.fingerprint != fingerprint) {
       problems_.clear();

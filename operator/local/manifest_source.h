@@ -6,7 +6,7 @@
 // deletionPolicy says. Nothing is deleted while some file cannot be read or is empty, nor when there is no
 // file at all: a path that is away for a moment is no wish.
 //
-// Threads: one reactor; files are read on the blocking pool.
+// Threads: one reactor; after start() has read the files once, they are read on the blocking pool.
 // Lifetime: stop() before destruction.
 #pragma once
 

@@ -1,0 +1,131 @@
+#include "cli/local/instructions.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <sstream>
+
+#include <fmt/format.h>
+
+#include "base/base64.h"
+#include "operator/diagnosis/words.h"
+#include "operator/kube/object/object.h"
+#include "operator/resources/desired.h"
+
+namespace penstock::cli {
+
+namespace fs = std::filesystem;
+using diagnosis::shell_word;
+
+namespace {
+
+std::string admin_entry(const LocalSnapshot& snapshot, const std::string& key) {
+  return base::decode_base64(kube::member_text(kube::value_at(snapshot.admin_secret, "/data"), key));
+}
+
+// The Secret names the bootstrap Service, which resolves only inside Kubernetes.
+std::string admin_properties(const LocalSnapshot& snapshot, int port, bool has_password) {
+  std::string text = fmt::format("bootstrap.servers=localhost:{}\n", port);
+  std::istringstream lines(admin_entry(snapshot, "client.properties"));
+  for (std::string line; std::getline(lines, line);) {
+    if (!line.starts_with("bootstrap.servers") && (has_password || !line.starts_with("sasl.jaas.config")))
+      text += line + "\n";
+  }
+  return text;
+}
+
+bool is_set(const char* variable) {
+  const char* value = std::getenv(variable);
+  return value != nullptr && *value != '\0';
+}
+
+// Returns whether the shell would run `program` when given `name`. Apache Kafka's tools may come first.
+bool is_first_on_path(const std::string& name, const fs::path& program) {
+  std::istringstream directories(is_set("PATH") ? std::getenv("PATH") : "");
+  for (std::string directory; std::getline(directories, directory, ':');) {
+    const fs::path candidate = fs::path(directory) / name;
+    std::error_code ignored;
+    if (::access(candidate.c_str(), X_OK) == 0) return fs::equivalent(candidate, program, ignored);
+  }
+  return false;
+}
+
+// Returns the shortest command that runs `penstock` or one of its Kafka tools from the current directory.
+std::string invocation(const std::string& name, const fs::path& directory) {
+  if (is_first_on_path(name, directory / "penstock")) return name;
+  std::error_code error;
+  if (name != "penstock" && !fs::exists(directory / name, error))
+    return invocation("penstock", directory) + " " + name;
+  const fs::path current = fs::current_path(error);
+  const std::string relative = (directory / name).lexically_relative(current);
+  const bool is_below = !error && current != "/" && relative.contains('/') && !relative.starts_with("..");
+  return shell_word(is_below ? relative : (directory / name).string());
+}
+
+std::string example_topic(const LocalSnapshot& snapshot) {
+  std::vector<std::string> names;
+  for (const kube::Json& topic : kube::list_at(snapshot.topics, "/items"))
+    if (std::string name = kube::text_at(topic, "/status/topicName"); !name.empty()) names.push_back(name);
+  return names.empty() || std::ranges::find(names, "test") != names.end() ? "test" : names.front();
+}
+
+}  // namespace
+
+base::Result<> write_client_files(const LocalHome& home, const LocalSnapshot& snapshot, int port) {
+  const std::string password = admin_entry(snapshot, "password");
+  TRY(home.write("client/ca.crt", admin_entry(snapshot, "ca.crt")));
+  TRY(home.write("client/password", password + "\n"));
+  TRY(home.write("client/client.properties", admin_properties(snapshot, port, true)));
+  return home.write(
+      "client/kcat.conf",
+      fmt::format("bootstrap.servers=localhost:{}\nsecurity.protocol=SASL_SSL\nssl.ca.location={}\n"
+                  "sasl.mechanism={}\nsasl.username={}\nsasl.password={}\n",
+                  port, home.file("client/ca.crt"), admin_entry(snapshot, "sasl.mechanism"),
+                  admin_entry(snapshot, "username"), password));
+}
+
+std::string console_properties(const StartPlan& plan, const LocalSnapshot& snapshot, int port) {
+  if (plan.is_secure) return admin_properties(snapshot, port, false);
+  return fmt::format("bootstrap.servers=localhost:{}\n", port);
+}
+
+std::string usage_instructions(const LocalHome& home, const StartPlan& plan, const LocalSnapshot& snapshot,
+                               int port, const std::string& program_directory) {
+  const auto command = [&](const char* name) { return invocation(name, program_directory); };
+  const std::string topic = shell_word(example_topic(snapshot));
+  const std::string server = fmt::format(" --bootstrap-server localhost:{}", port);
+  std::string text;
+  if (plan.is_secure) {
+    text = fmt::format(
+        "Kafka is at localhost:{0}, with TLS and SCRAM. The password of the user admin and the CA are in\n"
+        "{1}. A Java client needs only client.properties from there.\n"
+        "Warning: the local Kubernetes API has no authentication, so every user of this machine can read "
+        "the\n"
+        "password. Use this cluster only for development.\n\n"
+        "  echo hello | kcat -F {2} -P -t {3}\n"
+        "  kcat -F {2} -C -t {3} -e\n"
+        "  {4}{5} --command-config {6} --list\n",
+        port, home.file("client"), shell_word(home.file("client/kcat.conf")), topic,
+        command("kafka-topics.sh"), server, shell_word(home.file("client/client.properties")));
+  } else {
+    text = fmt::format(
+        "Kafka is at localhost:{0}. Try:\n\n"
+        "  echo hello | {1}{4} --topic {5}\n"
+        "  {2}{4} --topic {5} --from-beginning\n"
+        "  {3}{4} --create --topic orders --partitions 3\n",
+        port, command("kafka-console-producer.sh"), command("kafka-console-consumer.sh"),
+        command("kafka-topics.sh"), port == resources::kClientPort ? "" : server, topic);
+  }
+  const std::string kubeconfig = " --kubeconfig " + shell_word(home.kubeconfig());
+  return text + fmt::format(
+                    "  {} status{}\n"
+                    "  kubectl{} get kafkaclusters,kafkatopics\n\n"
+                    "Changes to {} are applied when you save them.\n"
+                    "Logs: {}\n",
+                    command("penstock"), is_set("PENSTOCK_HOME") || is_set("KUBECONFIG") ? kubeconfig : "",
+                    kubeconfig, plan.manifests, home.file("logs"));
+}
+
+}  // namespace penstock::cli

@@ -1,0 +1,162 @@
+#include "cli/local/start_plan.h"
+
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "base/disk.h"
+#include "cli/manifests.h"
+#include "operator/kube/object/object.h"
+#include "operator/resources/desired.h"
+
+namespace penstock::cli {
+
+namespace fs = std::filesystem;
+using base::Errc;
+using base::fail;
+using base::Result;
+
+namespace {
+
+// The file holds one of the two prefixes, followed by the path of the manifests.
+constexpr const char* kLastStartFile = "state/last-start";
+constexpr std::string_view kSecurePrefix = "secure\n";
+constexpr std::string_view kPlainPrefix = "plain\n";
+
+const char* default_manifest_name(bool is_secure) {
+  return is_secure ? "default-manifests/quickstart-secure.yaml" : "default-manifests/quickstart.yaml";
+}
+
+Result<std::string> read_whole_file(const std::string& path) {
+  base::PosixDisk disk;
+  TRY_ASSIGN(const base::Bytes bytes, base::read_file(disk, path));
+  return std::string(base::as_text(bytes));
+}
+
+Result<std::optional<StartPlan>> read_last_start(const LocalHome& home) {
+  const Result<std::string> text = read_whole_file(home.file(kLastStartFile));
+  if (!text && text.error().code() == Errc::kNotFound) return std::nullopt;
+  if (!text) return fail(text.error());
+  for (const std::string_view prefix : {kSecurePrefix, kPlainPrefix}) {
+    if (text->starts_with(prefix))
+      return StartPlan{text->substr(prefix.size()), prefix == kSecurePrefix, true};
+  }
+  return fail(Errc::kCorrupt,
+              home.file(kLastStartFile) + " is corrupt. Name the manifests with --manifests.");
+}
+
+bool is_unmodified_default(const LocalHome& home, const StartPlan& plan) {
+  for (const bool is_secure : {false, true}) {
+    if (plan.manifests != home.file(default_manifest_name(is_secure))) continue;
+    // Deleting the file is how a user restores the default.
+    const Result<std::string> text = read_whole_file(plan.manifests);
+    return text ? *text == default_manifest_text(is_secure) : text.error().code() == Errc::kNotFound;
+  }
+  return false;
+}
+
+// The last component stays unresolved, so that the runtime follows a link that is later replaced.
+Result<std::string> resolve_manifests(const std::string& given) {
+  std::error_code error;
+  const fs::file_status status = fs::status(given, error);
+  if (fs::is_regular_file(status) || fs::is_directory(status)) {
+    const fs::path path = fs::absolute(given, error);
+    const fs::path resolved = (fs::canonical(path.parent_path(), error) / path.filename()).lexically_normal();
+    if (!error) return (resolved.has_filename() ? resolved : resolved.parent_path()).string();
+  }
+  return fail(Errc::kNotFound, fmt::format("Failed to read the manifests '{}': {}.", given,
+                                           error ? error.message() : "not a file or directory"));
+}
+
+template <typename Address>
+bool is_address_in_use(int family, const Address& address) {
+  const int fd = ::socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (fd < 0) return false;
+  const int enabled = 1;
+  ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &enabled, sizeof enabled);
+  const bool is_in_use =
+      ::bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 && errno == EADDRINUSE;
+  ::close(fd);
+  return is_in_use;
+}
+
+}  // namespace
+
+Result<StartPlan> choose_start_plan(const LocalHome& home, const std::optional<std::string>& manifests,
+                                    bool is_secure) {
+  if (manifests) {
+    TRY_ASSIGN(std::string path, resolve_manifests(*manifests));
+    return StartPlan{std::move(path), is_secure};
+  }
+  TRY_ASSIGN(const std::optional<StartPlan> last, read_last_start(home));
+  if (!last || is_unmodified_default(home, *last))
+    return StartPlan{home.file(default_manifest_name(is_secure)), is_secure};
+  if (is_secure && !last->is_secure) {
+    return fail(Errc::kConflict,
+                fmt::format("The cluster was last started with {}, and the secure default would delete the "
+                            "objects defined there. Name the manifests with --manifests.",
+                            last->manifests));
+  }
+  if (const auto found = resolve_manifests(last->manifests); !found) {
+    return fail(Errc::kNotFound, found.error().what() +
+                                     " The cluster was last started with them. Name others with --manifests, "
+                                     "or delete the cluster with `penstock down --clean`.");
+  }
+  return *last;
+}
+
+Result<> write_default_manifest(const LocalHome& home, const StartPlan& plan) {
+  const char* name = default_manifest_name(plan.is_secure);
+  std::error_code ignored;
+  if (plan.manifests != home.file(name) || fs::exists(plan.manifests, ignored)) return {};
+  return home.write(name, default_manifest_text(plan.is_secure));
+}
+
+Result<> record_start(const LocalHome& home, const StartPlan& plan) {
+  return home.write(kLastStartFile,
+                    std::string(plan.is_secure ? kSecurePrefix : kPlainPrefix) + plan.manifests);
+}
+
+ListenerPorts read_listener_ports(const StartPlan& plan) {
+  ListenerPorts ports;
+  int first = 0;
+  const auto add = [&](int port, bool is_suitable) {
+    ports.all.insert(port);
+    if (first == 0) first = port;
+    if (ports.bootstrap == 0 && is_suitable) ports.bootstrap = port;
+  };
+  const Manifests loaded = load_manifests({plan.manifests}, false).value_or(Manifests());
+  for (const LoadedObject& object : loaded.objects) {
+    if (object.kind != kube::kKafkaClusterKind) continue;
+    const kube::Json& listeners = kube::list_at(*object.document.object, "/spec/listeners");
+    if (listeners.empty()) add(resources::kClientPort, !plan.is_secure);
+    for (const kube::Json& listener : listeners) {
+      const bool has_tls = kube::value_at(listener, "/tls").is_object();
+      const bool has_authentication = !kube::list_at(listener, "/authentication").empty();
+      add(kube::int_at(listener, "/port").value_or(resources::kClientPort),
+          has_tls == plan.is_secure && has_authentication == plan.is_secure);
+    }
+  }
+  if (ports.bootstrap == 0) ports.bootstrap = first == 0 ? resources::kClientPort : first;
+  return ports;
+}
+
+bool is_port_in_use(int port) {
+  sockaddr_in ipv4{};
+  ipv4.sin_family = AF_INET;
+  ipv4.sin_port = htons(static_cast<std::uint16_t>(port));
+  ipv4.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  sockaddr_in6 ipv6{};
+  ipv6.sin6_family = AF_INET6;
+  ipv6.sin6_port = ipv4.sin_port;
+  ipv6.sin6_addr = in6addr_loopback;
+  return is_address_in_use(AF_INET, ipv4) || is_address_in_use(AF_INET6, ipv6);
+}
+
+}  // namespace penstock::cli

@@ -1,0 +1,189 @@
+#!/usr/bin/env python3
+"""`penstock up` and `penstock down`, as an installed package runs them: through a link on the PATH, without a checkout."""
+import contextlib
+import json
+import os
+import pathlib
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+
+sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+from penstock import BIN, wait_until  # noqa: E402
+
+PROGRAMS = ("penstock", "penstock-local", "penstock-operator", "penstock-broker")
+ONE_BROKER = """\
+apiVersion: penstock.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: mine}
+spec:
+  replicas: 1
+  storage: {size: 1Gi}
+"""
+
+
+class UpTest(unittest.TestCase):
+    def setUp(self):
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="penstock up ")).resolve()
+        self.addCleanup(shutil.rmtree, self.directory, ignore_errors=True)
+        self.home = self.directory / ".local/state/penstock"
+        self.link = self.directory / "bin/penstock"
+        self.link.parent.mkdir()
+        self.link.symlink_to(BIN.resolve() / "penstock")
+        self.environment = {"HOME": str(self.directory), "PATH": f"{self.link.parent}:/usr/bin:/bin",
+                            **{name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}}
+        self.addCleanup(self.penstock, "down")
+
+    def penstock(self, *arguments, status=0, cwd=None, stdin=""):
+        done = subprocess.run([self.link, *arguments], env=self.environment, cwd=cwd or self.directory, input=stdin, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=180)
+        self.assertEqual(done.returncode, status, done.stdout)
+        return done.stdout
+
+    def manifest(self, text):
+        (self.directory / "mine.yaml").write_text(text)
+        return "mine.yaml"
+
+    def pid(self, program):
+        return int((self.home / f"run/{program}.pid").read_text())
+
+    def processes(self):
+        """Returns the runtime, the operator, the console and the brokers of this home."""
+        found = []
+        for path in pathlib.Path("/proc").glob("[0-9]*/environ"):
+            with contextlib.suppress(OSError):
+                if f"={self.home}|".encode() in path.read_bytes():
+                    found.append(int(path.parent.name))
+        return sorted(found)
+
+    def start_in_foreground(self, *arguments):
+        process = subprocess.Popen([self.link, "up", *arguments], env=self.environment, cwd=self.directory, text=True,
+                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.kill)
+        self.read_until(process, "Ctrl-C stops everything")
+        return process
+
+    def read_until(self, process, text):
+        self.assertTrue(any(text in line for line in process.stdout), text)
+
+    def install_with(self, program, script):
+        """Installs a copy of the programs in which `program` is a shell script."""
+        self.link.unlink()
+        shutil.copy(BIN / "penstock", self.link)
+        for name in set(PROGRAMS) - {"penstock", program}:
+            (self.link.parent / name).symlink_to(BIN.resolve() / name)
+        (self.link.parent / program).write_text(f"#!/bin/sh\n{script}\n")
+        (self.link.parent / program).chmod(0o755)
+
+    def test_the_default_cluster_is_found_from_any_directory(self):
+        started = self.penstock("up", "--detach")
+        self.assertIn("Kafka is at localhost:9092", started)
+        self.assertIn("The console is at http://localhost:9640", started)
+        status = json.loads(self.penstock("status", "-o", "json", cwd="/"))
+        self.assertEqual([broker["ready"] for broker in status["clusters"][0]["brokers"]], [True] * 3)
+        produce = next(line for line in started.splitlines() if "echo hello" in line)
+        subprocess.run(["bash", "-c", produce], env=self.environment, cwd=self.directory, check=True, timeout=60)
+        consumed = self.penstock("kafka-console-consumer", "--topic", "test", "--from-beginning", "--max-messages", "1", cwd="/")
+        self.assertIn("hello\n", consumed)
+
+        running = self.processes()
+        self.assertEqual(len(running), 6)
+        self.assertIn("is already running", self.penstock("up", status=1))
+        self.assertIn("is already running", self.penstock("up", "--detach"))
+        self.assertIn("quickstart-secure.yaml", self.penstock("up", "--secure", "--detach", status=1))
+        self.assertEqual(self.processes(), running)
+
+        self.assertIn("the data is deleted", self.penstock("down", "--clean", cwd="/"))
+        self.assertEqual(self.processes(), [])
+        self.assertFalse(self.home.exists())
+
+    def test_it_recovers_from_crashes_and_another_terminal_stops_it(self):
+        first = self.start_in_foreground("--manifests", self.manifest(ONE_BROKER))
+        log = self.home / "logs/mine-0.log"
+        os.truncate(log, 17 << 20)
+        os.kill(self.pid("penstock-operator"), signal.SIGKILL)
+        self.read_until(first, "penstock-operator was terminated by signal 9")
+        wait_until(lambda: len(self.processes()) == 4, 30, "the operator is restarted")
+        wait_until(lambda: log.stat().st_size < 1 << 20, 30, "the broker's log is rotated")
+
+        running = self.processes()
+        first.kill()
+        first.wait()
+        second = self.start_in_foreground()
+        self.assertEqual(self.processes(), running, "the next run adopts the processes and their manifests")
+
+        self.assertIn("Stopped. The data stays", self.penstock("down"))
+        self.assertEqual(self.processes(), [])
+        self.assertEqual(second.wait(30), 0)
+        self.assertTrue((self.home / "volumes/default/data-mine-0").is_dir())
+        self.assertIn("no Kubernetes", self.penstock("status", status=1), "a stopped cluster does not hide ~/.kube/config")
+
+    def test_down_stops_orphaned_brokers_and_no_process_that_reuses_a_pid(self):
+        self.penstock("up", "--detach", "--manifests", self.manifest(ONE_BROKER))
+        for program in ("supervisor", "penstock-local"):
+            os.kill(self.pid(program), signal.SIGKILL)
+        with subprocess.Popen(["cat"], stdin=subprocess.PIPE, env={"PENSTOCK_HOME": str(self.home)}, start_new_session=True) as other:
+            for file in (self.home / "run").glob("*.pid"):
+                file.write_text(f"{other.pid}\n")
+            self.penstock("down")
+        self.assertEqual(other.returncode, 0)
+        self.assertEqual(self.processes(), [])
+
+    def test_a_mistake_in_the_manifests_is_reported_and_nothing_stays_running(self):
+        for text, cause in ((ONE_BROKER.replace("replicas", "replikas"), r"mine\.yaml: document 1, line 5, spec\.replikas"),
+                            (ONE_BROKER + "  config: {no.such.property: 1}\n", r"InvalidConfig: .*no\.such\.property")):
+            self.assertRegex(self.penstock("up", "--detach", "--manifests", self.manifest(text), status=1), cause)
+            self.assertEqual(self.processes(), [])
+        self.assertIn("'nowhere.yaml': No such file", self.penstock("up", "--manifests", "nowhere.yaml", status=1))
+
+    def test_a_port_in_use_is_reported(self):
+        with socket.create_server(("127.0.0.1", 9092)):
+            self.assertIn("Port 9092 is in use", self.penstock("up", "--detach", status=1))
+        self.assertEqual(self.processes(), [])
+
+    def test_a_program_that_exits_or_is_missing_is_reported(self):
+        self.install_with("penstock-operator", "echo out of luck; exit 3")
+        self.assertRegex(self.penstock("up", "--detach", status=1), r"penstock-operator exited with status 3\..*\n +out of luck")
+        self.assertEqual(self.processes(), [])
+        (self.link.parent / "penstock-broker").unlink()
+        self.assertIn("bin/penstock-broker is missing", self.penstock("up", status=1))
+
+    def test_a_broker_that_crashes_is_reported_with_its_log(self):
+        with socket.create_server(("127.0.0.2", 9093)):
+            output = self.penstock("up", "--manifests", self.manifest(ONE_BROKER), status=1)
+        self.assertRegex(output, r"(?s)Pod mine-0 crashes at startup.*9093.*1 of 1 nodes crash")
+        self.assertEqual(self.processes(), [])
+
+    def test_clean_deletes_only_what_is_proven_to_be_its_own(self):
+        (self.home / "logs").mkdir(parents=True)
+        (self.home / "logs/diary").write_text("mine")
+        self.assertIn("already contains 'logs'", self.penstock("down", "--clean", status=1))
+        self.assertIn("already contains 'logs'", self.penstock("up", status=1))
+        (self.home / "logs").rename(self.home / "notes")
+        self.penstock("up", "--manifests", self.manifest("kind: ["), status=1)
+        self.assertTrue((self.home / "state").is_dir())
+        (self.home / "client").symlink_to("notes")
+        (self.home / ".penstock-deleting").touch()
+        self.assertIn("is partly deleted", self.penstock("up", status=1))
+        self.penstock("down", "--clean")
+        self.assertEqual([str(path.relative_to(self.home)) for path in sorted(self.home.rglob("*"))], ["notes", "notes/diary"])
+
+    def test_clean_refuses_while_a_runtime_that_was_started_by_hand_is_running(self):
+        with subprocess.Popen([BIN / "penstock-local", "--home", self.home], stderr=subprocess.DEVNULL) as runtime:
+            try:
+                wait_until((self.home / "kubeconfig").exists, 30, "the runtime serves")
+                self.assertIn("did not start is running", self.penstock("down", "--clean", status=1))
+                self.assertIsNone(runtime.poll())
+            finally:
+                runtime.terminate()
+        self.assertIn("the data is deleted", self.penstock("down", "--clean"))
+        self.assertFalse(self.home.exists())
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

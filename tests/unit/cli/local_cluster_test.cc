@@ -1,0 +1,150 @@
+#include <stdlib.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include <gtest/gtest.h>
+
+#include "cli/local/logs.h"
+#include "cli/local/readiness.h"
+#include "cli/local/start_plan.h"
+
+namespace penstock::cli::local_cluster_test {
+namespace {
+
+namespace fs = std::filesystem;
+using nlohmann::json;
+
+class LocalHomeTest : public ::testing::Test {
+ protected:
+  ~LocalHomeTest() override { fs::remove_all(home_.path()); }
+
+  static LocalHome temporary_home() {
+    std::string path = ::testing::TempDir() + "penstock-home-XXXXXX";
+    EXPECT_NE(::mkdtemp(path.data()), nullptr);
+    return *LocalHome::at(path);
+  }
+  void append(const char* name, const std::string& text) const {
+    fs::create_directories(fs::path(home_.file(name)).parent_path());
+    std::ofstream(home_.file(name), std::ios::app) << text;
+  }
+  StartPlan start(const std::optional<std::string>& manifests, bool is_secure) const {
+    const StartPlan plan = choose_start_plan(home_, manifests, is_secure).value();
+    EXPECT_TRUE(write_default_manifest(home_, plan));
+    EXPECT_TRUE(record_start(home_, plan));
+    return plan;
+  }
+
+  const LocalHome home_ = temporary_home();
+};
+
+TEST_F(LocalHomeTest, RotationKeepsTheEndOfLargeLogs) {
+  append("logs/large.log", "dropped\nkept\n");
+  append("logs/small.log", "kept\n");
+  LogFollower follower(home_.log("large"));
+  rotate_logs(home_.file("logs"), 5);
+  EXPECT_EQ(fs::file_size(home_.log("large")), 0u);
+  EXPECT_EQ(fs::file_size(home_.log("small")), 5u);
+  EXPECT_EQ(LogFollower::from_start(home_.log("large") + ".1").read_lines(),
+            std::vector<std::string>{"kept"});
+  append("logs/large.log", "a\x1b\nb");
+  EXPECT_EQ(follower.read_lines(), std::vector<std::string>{"a\\x1b"});
+  append("logs/large.log", "c\n");
+  EXPECT_EQ(follower.read_lines(), std::vector<std::string>{"bc"});
+}
+
+TEST_F(LocalHomeTest, UnmodifiedDefaultsReplaceEachOther) {
+  EXPECT_EQ(read_listener_ports(start({}, true)).all, std::set<int>{9094});
+  EXPECT_EQ(read_listener_ports(start({}, false)).all, std::set<int>{9092});
+  EXPECT_EQ(read_listener_ports(start({}, true)).bootstrap, 9094);
+}
+
+TEST_F(LocalHomeTest, ADefaultNeverReplacesTheUsersManifests) {
+  append("mine/a.yaml", "");
+  EXPECT_EQ(start(home_.file("mine/"), false).manifests, home_.file("mine"));
+  EXPECT_EQ(start({}, false).manifests, home_.file("mine"));
+  EXPECT_EQ(choose_start_plan(home_, {}, true).error().code(), base::Errc::kConflict);
+  fs::remove_all(home_.file("mine"));
+  EXPECT_EQ(choose_start_plan(home_, {}, false).error().code(), base::Errc::kNotFound);
+  ASSERT_TRUE(home_.write("state/last-start", "?"));
+  EXPECT_EQ(choose_start_plan(home_, {}, false).error().code(), base::Errc::kCorrupt);
+}
+
+TEST_F(LocalHomeTest, AnEditedDefaultCountsAsTheUsers) {
+  const StartPlan secure = start({}, true);
+  append("default-manifests/quickstart-secure.yaml", "# edited\n");
+  const StartPlan next = start({}, false);
+  EXPECT_EQ(next.manifests, secure.manifests);
+  EXPECT_TRUE(next.is_secure);
+  EXPECT_GT(fs::file_size(next.manifests), default_manifest_text(true).size());
+}
+
+json condition(const char* type, bool is_true, const char* reason) {
+  return {{"type", type}, {"status", is_true ? "True" : "False"}, {"reason", reason}, {"message", "why"}};
+}
+
+json resource(const char* kind, const char* name, bool is_ready, const char* reason,
+              bool is_stalled = false) {
+  json object = json::parse(R"({
+      "metadata": {"namespace": "default", "generation": 1, "annotations": {"penstock.dev/applied-from": "a.yaml"}},
+      "spec": {"clusterRef": {"name": "demo"}}, "status": {"observedGeneration": 1}})");
+  object["kind"] = kind;
+  object["metadata"]["name"] = name;
+  object["status"]["conditions"] = {condition("Ready", is_ready, reason),
+                                    condition("Stalled", is_stalled, reason)};
+  return object;
+}
+
+LocalSnapshot ready_snapshot() {
+  LocalSnapshot snapshot;
+  snapshot.clusters["items"].push_back(resource("KafkaCluster", "demo", true, "AllBrokersReady"));
+  for (const char* name : {"demo-0", "demo-1", "demo-2"}) {
+    json pod = resource("Pod", name, true, "");
+    pod["metadata"]["labels"]["penstock.dev/cluster"] = "demo";
+    snapshot.pods["items"].push_back(pod);
+  }
+  return snapshot;
+}
+
+TEST(Startup, AStatusFromBeforeTheLastStopOrEditDoesNotCount) {
+  LocalSnapshot snapshot = ready_snapshot();
+  EXPECT_TRUE(assess_startup(snapshot, false).is_ready);
+  snapshot.pods["items"][1]["status"]["conditions"][0]["status"] = "False";
+  EXPECT_EQ(assess_startup(snapshot, false).summary, "demo starting");
+  EXPECT_FALSE(assess_startup(snapshot, false).is_ready);
+  snapshot = ready_snapshot();
+  snapshot.clusters["items"][0]["metadata"]["generation"] = 2;
+  EXPECT_FALSE(assess_startup(snapshot, false).is_ready);
+}
+
+TEST(Startup, FailsOnlyWhenMostNodesCrash) {
+  LocalSnapshot snapshot = ready_snapshot();
+  const json crashing =
+      json::parse(R"({"containerStatuses":[{"state":{"waiting":{"reason":"CrashLoopBackOff"}}}]})");
+  snapshot.pods["items"][0]["status"] = crashing;
+  EXPECT_EQ(assess_startup(snapshot, false).crashing.size(), 1u);
+  EXPECT_TRUE(assess_startup(snapshot, false).errors.empty());
+  snapshot.pods["items"][2]["status"] = crashing;
+  EXPECT_EQ(assess_startup(snapshot, false).errors.size(), 1u);
+}
+
+TEST(Startup, AStalledClusterIsFatalOnlyIfItIsInTheManifestsAndHasNoPods) {
+  const std::vector<std::string> message = {"KafkaCluster default/demo: InvalidConfig: why"};
+  LocalSnapshot snapshot = ready_snapshot();
+  snapshot.clusters["items"][0] = resource("KafkaCluster", "demo", false, "InvalidConfig", true);
+  snapshot.topics["items"].push_back(resource("KafkaTopic", "test", false, "ClusterNotReady"));
+  EXPECT_EQ(assess_startup(snapshot, false).warnings, message);
+  EXPECT_TRUE(assess_startup(snapshot, false).is_ready);
+  snapshot.pods = json();
+  EXPECT_EQ(assess_startup(snapshot, false).errors, message);
+  snapshot.clusters["items"][0]["metadata"].erase("annotations");
+  EXPECT_EQ(assess_startup(snapshot, false).warnings, message);
+}
+
+TEST(Startup, DoesNotWaitForWhatIsMissing) {
+  EXPECT_EQ(assess_startup({}, false).errors.size(), 1u);
+  EXPECT_EQ(assess_startup(ready_snapshot(), true).errors.size(), 1u);
+}
+
+}  // namespace
+}  // namespace penstock::cli::local_cluster_test

@@ -10,7 +10,6 @@
 #include <charconv>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 
 #include <boost/asio/posix/stream_descriptor.hpp>
 
@@ -29,7 +28,9 @@ struct Stat {
 // From /proc/PID/stat; a zero start time when there is no such process.
 Stat read_stat(pid_t pid) {
   std::ifstream file("/proc/" + std::to_string(pid) + "/stat");
-  const std::string line((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
+  // The read fails if the process has just been reaped. Unlike a stream iterator, getline() does not throw.
+  std::string line;
+  std::getline(file, line, '\0');
   // The name in parentheses may hold anything, so fields are counted from its end.
   std::size_t at = line.rfind(')');
   Stat stat;

@@ -1,7 +1,10 @@
 #include "operator/local/process.h"
 
+#include <sys/wait.h>
+
 #include <functional>
 #include <memory>
+#include <thread>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -55,6 +58,16 @@ TEST(ExitWatch, OfAChildTellsItsStatusWhenItHasEndedAndNotBefore) {
   for (const auto& chain : chains) reactor.post([&chain] { chain->next(); });
   reactor.run();
   EXPECT_EQ(codes, std::vector<int>(320, 3));
+}
+
+// Reading /proc/PID/stat fails with ESRCH if the process is reaped after the file was opened.
+TEST(Process, MayBeReapedWhileItIsInspected) {
+  for (int i = 0; i < 200; ++i) {
+    const auto started = start_process({{"/bin/true"}, {}, "", "/dev/null"});
+    ASSERT_TRUE(started) << started.error().what();
+    const std::jthread reaper([pid = started->pid] { ::waitpid(pid, nullptr, 0); });
+    ASSERT_NO_THROW(while (is_alive(*started)){});
+  }
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "broker/raft/quorum_service.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/aio/cross_reactor.h"
@@ -104,6 +105,8 @@ kafka::DescribeQuorumResponse QuorumService::describe_here(
     state.last_fetch_timestamp = wall_ms(replica.last_fetch);
     state.last_caught_up_timestamp = wall_ms(replica.last_caught_up);
   }
+  // Kafka lists the voters by node ID, whichever of them leads.
+  std::ranges::sort(partition.current_voters, {}, [](const auto& state) { return state.replica_id; });
   for (const Voter& voter : node_.voters()) {
     auto& entry = response.nodes.emplace_back();
     entry.node_id = voter.key.id.value();

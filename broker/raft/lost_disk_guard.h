@@ -41,6 +41,8 @@ class LostDiskGuard {
 
   // Records the log end of a voter that requests a vote.
   void saw_candidate(base::MonoTime now, const OffsetAndEpoch& log_end);
+  // Records that another voter rejected this one's pre-vote, which it does only if the cluster has records.
+  void saw_rejection() { has_seen_records_ = true; }
   // Records a fetch response from a leader. The timeout starts again at the next refused election.
   void saw_leader();
   void caught_up() { state_ = State::kOff; }

@@ -241,6 +241,8 @@ class RaftCore {
   OffsetAndEpoch promised() const { return owed_.value_or(last()); }
   void settle_debt();
   bool can_grant(const VoteAsk& ask) const;
+  // Returns whether a voter that won its pre-vote may become a candidate.
+  bool may_stand(base::MonoTime now);
   // A zero directory is one that the sender does not know.
   bool is_meant_for_us(const ReplicaKey& to) const {
     return to.id == options_.self.id && (to.directory.is_zero() || options_.self.directory.is_zero() ||

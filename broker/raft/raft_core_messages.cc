@@ -27,10 +27,17 @@ void RaftCore::ask_for_votes() {
   }
 }
 
+bool RaftCore::may_stand(base::MonoTime now) {
+  if (lost_disk_.state() == LostDiskGuard::State::kOff) return true;
+  // Empty voters can be a majority, so the first round also waits for a voter that might have records.
+  if (lost_elections_ == 0 && granted_.size() + refused_.size() < voters().size()) return false;
+  return lost_disk_.allows(now, last());
+}
+
 void RaftCore::count_votes(base::MonoTime now) {
   if (granted_.size() >= majority()) {
     if (role_ == Role::kProspective) {
-      if (lost_disk_.allows(now, last())) become_candidate(now);
+      if (may_stand(now)) become_candidate(now);
     } else if (role_ == Role::kCandidate) {
       become_leader(now);
     }
@@ -97,6 +104,8 @@ void RaftCore::on(base::MonoTime now, const VoteAnswer& answer) {
   const Role asked_as = answer.is_pre_vote ? Role::kProspective : Role::kCandidate;
   if (role_ != asked_as || answer.epoch != election_.epoch) return;
   (answer.is_granted ? granted_ : refused_).insert(answer.from);
+  if (answer.is_pre_vote && !answer.is_granted && answer.refusal == Refusal::kNone)
+    lost_disk_.saw_rejection();
   if (!answer.is_granted && answer.leader != kafka::kNoNode && answer.leader != options_.self.id) {
     become_follower(now, answer.leader, answer.epoch);
     return;

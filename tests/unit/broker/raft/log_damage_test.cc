@@ -26,9 +26,13 @@ class LogDamageTest : public ::testing::Test {
     write_snapshot({}, voters);
   }
   base::Result<std::unique_ptr<StorageRaftLog>> open(LeaderEpoch newest = kEpoch) {
-    return StorageRaftLog::open(
-        {.disk = &disk_, .directory = kDirectory, .self = key_of(1), .newest_epoch = newest});
+    return StorageRaftLog::open({.disk = &disk_,
+                                 .directory = kDirectory,
+                                 .self = key_of(1),
+                                 .newest_epoch = newest,
+                                 .static_voters = static_voters_});
   }
+  VoterSet static_voters_;
   // A batch of records whose bytes are nowhere zero.
   static void append(StorageRaftLog& log, int records, std::size_t bytes, std::int64_t at_ms = 1'000) {
     kafka::RecordBatchBuilder batch({.base_offset = log.end_offset(), .leader_epoch = kEpoch});
@@ -182,6 +186,18 @@ TEST_F(LogDamageTest, OneOfSeveralVotersRemembersWhatItHadAcknowledged) {
   const auto log = open();  // Nothing is damaged any more, but it is not forgotten.
   ASSERT_TRUE(log) << log.error().what();
   EXPECT_EQ((*log)->acknowledged(), end);
+}
+
+TEST_F(LogDamageTest, StaticVotersAreProtectedLikeThoseInTheLog) {
+  ASSERT_TRUE(disk_.create_directories(kDirectory));
+  static_voters_ = {{.key = {NodeId(1), {}}}};
+  const auto positions = write_three();
+  disk_.corrupt(kLog, positions[1] + 100, 1);
+  EXPECT_FALSE(open()) << "the only voter would drop committed records";
+  static_voters_.push_back({.key = {NodeId(2), {}}});
+  const auto log = open();
+  ASSERT_TRUE(log) << log.error().what();
+  EXPECT_EQ((*log)->acknowledged(), (OffsetAndEpoch{Offset(6), kEpoch}));
 }
 
 TEST_F(LogDamageTest, ZerosAreDamageWhenWhatLiesBehindThemTookMinutesToWrite) {

@@ -55,7 +55,9 @@ class MemoryLog final : public RaftLog {
     }
     return kafka::kNoOffset;
   }
-  std::int16_t kraft_version() const override { return 1; }
+  std::int16_t kraft_version() const override {
+    return !voters().empty() && voters().front().key.directory.is_zero() ? 0 : 1;
+  }
   OffsetAndEpoch end_of(LeaderEpoch epoch) const override {
     std::int64_t end = std::ssize(entries);
     while (end > start && at(end - 1).epoch > epoch) --end;

@@ -25,6 +25,7 @@ struct Node {
   ElectionState durable;
   std::size_t synced = 0;                        // Entries that survive a crash.
   std::optional<OffsetAndEpoch> acknowledged{};  // Before its log was damaged.
+  DiskLoss disk_loss = DiskLoss::kNone;          // As its catch-up marker records it.
   std::unique_ptr<RaftCore> core;
   Offset committed{0};
   int life = 0;
@@ -33,16 +34,22 @@ struct Node {
 
 class Quorum {
  public:
+  enum class Kind : std::uint8_t { kDynamic, kStatic };
+
   // Voters have the ids 1 to `size`; observers follow them.
-  Quorum(int size, std::uint64_t seed, int observers = 0) : random_(seed) {
+  Quorum(int size, std::uint64_t seed, int observers = 0, Kind kind = Kind::kDynamic)
+      : random_(seed), kind_(kind) {
     for (int i = 1; i <= size; ++i) {
       Voter voter;
       voter.key = {NodeId(i), base::Uuid{1, static_cast<std::uint64_t>(i)}};
       voter.endpoints = endpoints_of(voter.key.id);
+      if (kind == Kind::kStatic) {
+        voter.key.directory = {};
+        nodes_[voter.key.id].disk_loss = DiskLoss::kPossible;
+      }
       voters_.push_back(voter);
     }
-    for (const auto& voter : voters_) start(voter.key);
-    for (int i = size + 1; i <= size + observers; ++i) {
+    for (int i = 1; i <= size + observers; ++i) {
       start({NodeId(i), base::Uuid{1, static_cast<std::uint64_t>(i)}});
     }
   }
@@ -63,10 +70,11 @@ class Quorum {
     options.is_joining = joining.contains(key.id);
     options.acknowledged = node.acknowledged;
     options.is_copy = copies.contains(key.id);
+    options.disk_loss = node.disk_loss;
     node.key = key;
     node.log.ballots = &ballots_;
     // One that was formatted anew knows of no voter.
-    if (!wiped_.contains(key)) node.log.voter_set = voters_;
+    if (kind_ == Kind::kStatic || !wiped_.contains(key)) node.log.voter_set = voters_;
     node.core = std::make_unique<RaftCore>(options, node.log, random_, node.durable);
     node.core->start(now_);
     drain(key.id);
@@ -107,10 +115,11 @@ class Quorum {
   }
   void restart(NodeId id) { start(ReplicaKey(nodes_[id].key)); }
   // Its disk is lost: it comes back as another replica, with nothing.
-  void wipe(NodeId id) {
+  void wipe(NodeId id, DiskLoss loss = DiskLoss::kPossible) {
     const ReplicaKey key{id, base::Uuid{2, ++wipes_}};
     crash(id);
     nodes_[id] = Node{};
+    if (kind_ == Kind::kStatic) nodes_[id].disk_loss = loss;
     wiped_.insert(key);
     start(key);
   }
@@ -125,6 +134,14 @@ class Quorum {
     change(AddVoterAsk{.voter = {.key = key, .endpoints = endpoints_of(key.id)}});
   }
   void remove(const ReplicaKey& key) { change(RemoveVoterAsk{.voter = key}); }
+  // Appends the records of kraft.version 1 at the leader.
+  base::Result<> upgrade() {
+    Node* node = leader();
+    if (node == nullptr) return base::fail(base::Errc::kUnavailable, "no leader");
+    TRY_ASSIGN(VoterSet voters, node->core->voters_for_upgrade());
+    propose(ballots_.add(std::move(voters)));
+    return {};
+  }
   // As the newest leader's log has them.
   bool is_voter(NodeId id) {
     Node* node = leader();
@@ -255,6 +272,7 @@ class Quorum {
     for (auto effects = node.core->take_effects(); !effects.empty(); effects = node.core->take_effects()) {
       for (auto& effect : effects) handle(id, node, effect);
     }
+    if (node.core->lost_disk_state() == LostDiskGuard::State::kOff) node.disk_loss = DiskLoss::kNone;
   }
   void handle(NodeId id, Node& node, Effect& effect) {
     if (auto* persist = std::get_if<PersistElection>(&effect)) {
@@ -286,7 +304,7 @@ class Quorum {
       EXPECT_TRUE(is_new || known->second == id) << "two leaders in epoch " << begin->epoch.value();
       if (!node.core->is_leader() || node.core->epoch() != begin->epoch) return;
       // The first of them writes down who the voters are.
-      const bool has_voters = node.log.voters_offset() >= Offset(0);
+      const bool has_voters = node.log.voters_offset() >= Offset(0) || node.log.kraft_version() == 0;
       node.log.entries.push_back({begin->epoch, has_voters ? 0 : ballots_.add(node.log.voters())});
       node.core->appended(now_);
     } else if (auto* write = std::get_if<WriteVoters>(&effect)) {
@@ -347,6 +365,7 @@ class Quorum {
   }
 
   base::SeededRandom random_;
+  Kind kind_;
   base::MonoTime now_{};
   VoterSet voters_;
   Ballots ballots_;

@@ -18,6 +18,13 @@ TEST(QuorumState, IsWrittenAsKafkaDoes) {
       R"({"leaderId":1,"leaderEpoch":1,"votedId":-1,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA","data_version":1})");
 }
 
+TEST(QuorumState, HasVersionZeroInAStaticQuorum) {
+  const ElectionState voted{.epoch = LeaderEpoch(7), .voted = ReplicaKey{NodeId(2), kDirectory}};
+  EXPECT_EQ(print_quorum_state(voted, {{.key = {NodeId(1), {}}}, {.key = {NodeId(2), {}}}}),
+            R"({"clusterId":"","leaderId":-1,"leaderEpoch":7,"votedId":2,"appliedOffset":0,)"
+            R"("currentVoters":[{"voterId":1},{"voterId":2}],"data_version":0})");
+}
+
 TEST(QuorumState, ReadsBackWhatItWroteAndVersionZero) {
   const ElectionState voted{.epoch = LeaderEpoch(7), .voted = ReplicaKey{NodeId(2), kDirectory}};
   EXPECT_EQ(parse_quorum_state(print_quorum_state(voted)).value(), voted);

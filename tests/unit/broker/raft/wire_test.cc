@@ -186,6 +186,20 @@ TEST(RaftWire, HalfABatchAtTheEndIsLeftOut) {
   EXPECT_EQ(heard->answer.records, *batch);
 }
 
+TEST(QuorumHistory, StaticVotersApplyUntilTheUpgradeAndAfterItIsTruncated) {
+  const VoterSet configured = {{.key = {NodeId(1), {}}}};
+  const VoterSet upgraded = {{.key = {NodeId(1), base::Uuid{1, 1}}}};
+  QuorumHistory history({}, false, configured);
+  ASSERT_TRUE(history.absorb(upgrade_batch({.base_offset = Offset(10)}, upgraded).value()).has_value());
+  EXPECT_EQ(history.voters(), upgraded);
+  EXPECT_EQ(history.kraft_version(), 1);
+  EXPECT_FALSE(history.at(Offset(10)).voters) << "a snapshot at level 0 has no voters";
+  EXPECT_EQ(history.at(Offset(12)).voters, upgraded);
+  history.truncate_to(Offset(10));
+  EXPECT_EQ(history.voters(), configured);
+  EXPECT_EQ(history.kraft_version(), 0);
+}
+
 TEST(QuorumHistory, VotersAreThoseOfTheLogsEndAndGoBackWithIt) {
   const auto batch_of = [](Offset offset, std::int32_t voter) {
     VoterSet voters;

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/config_text.h"
+#include "broker/metadata/config.h"
 #include "broker/metadata/config_validation.h"
 #include "broker/server/broker.h"
 #include "broker/server/broker_parts.h"
@@ -53,6 +54,32 @@ TEST(Listeners, RefusesWhatCannotWorkAndNamesTheKey) {
     ASSERT_FALSE(listeners.has_value()) << bad.names;
     EXPECT_NE(listeners.error().what().find(bad.names), std::string::npos) << listeners.error().what();
   }
+}
+
+TEST(Listeners, AControllerOnAWildcardAddressAdvertisesItsVoterAddressOrTheHostName) {
+  const auto advertised = [](const std::string& host, base::Properties properties) {
+    properties.insert({{"node.id", "1"},
+                       {"controller.listener.names", "CONTROLLER"},
+                       {"listeners", "PLAINTEXT://0.0.0.0:9092,CONTROLLER://" + host + ":9093"},
+                       {"advertised.listeners", "PLAINTEXT://localhost:9092"}});
+    ServerConfig config;
+    metadata::MetadataConfig quorum;
+    EXPECT_TRUE(config.load(properties));
+    EXPECT_TRUE(quorum.load(properties));
+    const auto listeners = resolve_node_listeners(config, quorum, "here");
+    if (!listeners) return listeners.error().what();
+    return listeners->advertised[1].host + ":" + std::to_string(listeners->advertised[1].port);
+  };
+  const base::Properties::value_type voters{"controller.quorum.voters", "1@one:19093,2@two:29093"};
+  EXPECT_EQ(advertised("0.0.0.0", {}), "here:9093");
+  EXPECT_EQ(advertised("0.0.0.0", {voters}), "one:19093");
+  EXPECT_EQ(advertised("", {voters}), "one:19093");
+  EXPECT_EQ(advertised("bound", {voters}), "bound:9093");
+  EXPECT_EQ(advertised("", {voters, {"advertised.listeners", "PLAINTEXT://a:1,CONTROLLER://b:2"}}), "b:2");
+  EXPECT_TRUE(advertised("", {{"advertised.listeners", "PLAINTEXT://a:1,CONTROLLER://0.0.0.0:2"}})
+                  .starts_with("config advertised.listeners: CONTROLLER"));
+  EXPECT_TRUE(advertised("", {{"advertised.listeners", "CONTROLLER://b:2"}})
+                  .starts_with("config advertised.listeners: PLAINTEXT"));
 }
 
 TEST(Listeners, BrokersTalkOnPlaintextWhereNoneIsNamed) {

@@ -15,7 +15,7 @@ set(PENSTOCK_TESTS_ON_9092 "^integration\\.quickstart\\." "^integration\\.docs\\
 # These mostly wait for timers, and assert nothing about throughput or latency.
 set(PENSTOCK_TESTS_THAT_WAIT
     "^integration\\.(console|kube|metrics|releases)\\."
-    "^integration\\.quorum\\.(admin_port|snapshots)_test$" "^integration\\.broker\\.(lost_metadata|stop)_test$"
+    "^integration\\.quorum\\.(admin_port|snapshots|static)_test$" "^integration\\.broker\\.(lost_metadata|stop)_test$"
     "^integration\\.client\\.(lag|verbs|where)_test$" "^integration\\.replication\\.min_isr_test$" "^troubles\\.")
 set(PENSTOCK_TESTS_THAT_ARE_LONG
     "^integration\\.(apps|format|mixed|quorum|transactions)\\." "^integration\\.client\\..*tools_test$" "^checks\\.lint$"

@@ -112,6 +112,8 @@ class ThreeVotersTest(StaticTest):
             node.start(wait=False)
         broker.start()
         self.assertEqual(kraft_version(broker), 0)
+        cluster.add(5, "broker").start().stop()  # It has only bootstrap servers.
+        del cluster.nodes[5]
         self.assertEqual(json.loads(describe(broker)["CurrentVoters"]),
                          [{"id": node.node_id, "endpoints": [f"CONTROLLER://{node.controller}"]} for node in cluster.controllers()])
         self.assertIn("kraft.version feature is 0",

@@ -26,9 +26,9 @@ base::Result<KeyStore> parse_key_store(base::ByteSpan bytes, const StorePassword
 // Java tries EC keys first and RSA keys last. Within a type, it iterates over a HashMap of the aliases. With
 // another order, the same store would authenticate as a different principal here.
 void sort_as_java(std::vector<KeyEntry>& keys) {
-  std::uint32_t buckets = 16;
+  std::size_t buckets = 16;
   while (keys.size() > buckets / 4 * 3) buckets *= 2;
-  std::multimap<std::pair<int, std::uint32_t>, KeyEntry> sorted;
+  std::multimap<std::pair<int, std::size_t>, KeyEntry> sorted;
   for (KeyEntry& entry : keys) {
     std::uint32_t hash = 0;
     for (const char c : entry.alias)

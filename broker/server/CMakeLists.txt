@@ -2,7 +2,7 @@ penstock_module(broker/server
   DEPS broker/metrics broker/handlers broker/net broker/coordinator/group broker/coordinator/transaction
        broker/coordinator/runtime broker/metadata broker/replication broker/security
        broker/raft broker/storage broker/security/login kafka/client kafka/sasl kafka/tls kafka base base/aio base/net
-       kafka/tls/serving kafka/config)
+       kafka/tls/serving kafka/config broker/server/env)
 penstock_precompile(broker/server <base/config.h> <base/disk.h> <base/log.h> <base/aio/sleep.h>
                     <broker/handlers/handler.h> <broker/metadata/metadata_node.h>
                     <broker/replication/replica_manager.h>)

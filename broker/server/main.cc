@@ -66,6 +66,22 @@ int wait_for_end(const sigset_t& signals, const penstock::server::Broker& broker
   }
 }
 
+int run(penstock::server::Broker& broker, const sigset_t& signals) {
+  int signal = 0;
+  const auto is_stop_wanted = [&] { return (signal = take_signal(signals, 0)) != 0; };
+  if (auto started = broker.start(is_stop_wanted); !started) {
+    if (signal == 0 || started.error().code() != penstock::base::Errc::kShuttingDown)
+      return refuse(started.error(), nullptr);
+    log.info("stopped on a signal before it was ready");
+    return 0;
+  }
+  if (signal == 0) signal = wait_for_end(signals, broker);
+  log.info("{}", signal == 0 ? "stopping after a failure" : "stopping on a signal");
+  const auto stopped = broker.stop();
+  if (!stopped) return refuse(stopped.error(), nullptr);
+  return signal == 0 ? 1 : 0;
+}
+
 int serve(const Options& options) {
   auto properties = penstock::server::load_properties(options);
   if (!properties) return refuse(properties.error(), nullptr);
@@ -83,19 +99,29 @@ int serve(const Options& options) {
   const sigset_t signals = block_signals();
   auto broker = penstock::server::Broker::create(std::move(*properties), std::move(*redirects));
   if (!broker) return refuse(broker.error(), nullptr);
-  int signal = 0;
-  const auto is_stop_wanted = [&] { return (signal = take_signal(signals, 0)) != 0; };
-  if (auto started = (*broker)->start(is_stop_wanted); !started) {
-    if (signal == 0 || started.error().code() != penstock::base::Errc::kShuttingDown)
-      return refuse(started.error(), nullptr);
-    log.info("stopped on a signal before it was ready");
-    return 0;
+  return run(**broker, signals);
+}
+
+int serve_from_environment(const Options& options) {
+  namespace server = penstock::server;
+  const auto translation = server::load_environment(options, server::env::this_host());
+  if (!translation) return refuse(translation.error(), nullptr);
+  ::setenv("KAFKA_OPTS", translation->kafka_opts.c_str(), 1);
+  const sigset_t signals = block_signals();
+  // This checks the config first, because formatting stores parts of it for good. It also sets up the log.
+  auto broker = server::Broker::create(translation->properties);
+  for (const std::string& warning : translation->warnings) log.warn("{}", warning);
+  if (!broker) return refuse(broker.error(), nullptr);
+  log.info("{}", translation->summary);
+  for (const std::string& directory : translation->directories) {
+    if (auto writable = server::env::check_writable(directory); !writable)
+      return refuse(writable.error(), nullptr);
   }
-  if (signal == 0) signal = wait_for_end(signals, **broker);
-  log.info("{}", signal == 0 ? "stopping after a failure" : "stopping on a signal");
-  const auto stopped = (*broker)->stop();
-  if (!stopped) return refuse(stopped.error(), nullptr);
-  return signal == 0 ? 1 : 0;
+  if (!translation->format_arguments.empty()) {
+    const auto formatted = server::format_if_empty(translation->properties, translation->format_arguments);
+    if (!formatted) return refuse(formatted.error(), nullptr);
+  }
+  return run(**broker, signals);
 }
 
 }  // namespace
@@ -124,5 +150,5 @@ int main(int argc, char** argv) {
     std::puts(penstock::server::kVersionText);
     return 0;
   }
-  return serve(*options);
+  return options->from_environment ? serve_from_environment(*options) : serve(*options);
 }

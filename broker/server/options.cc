@@ -52,6 +52,24 @@ base::Result<base::Properties> read_properties(std::string_view option, const st
   return properties;
 }
 
+base::Result<> check_combination(const Options& options) {
+  if (options.from_environment) {
+    if (options.config_path.empty() && !options.format_if_empty && options.format_arguments.empty())
+      return {};
+    return fail(
+        Errc::kInvalidArgument,
+        "option --from-environment cannot be combined with --config, --format-if-empty or format options");
+  }
+  if (options.config_path.empty() && !options.wants_help && !options.wants_version) {
+    return fail(Errc::kInvalidArgument, "option --config is missing");
+  }
+  if (!options.format_arguments.empty() && !options.format_if_empty) {
+    return fail(Errc::kInvalidArgument,
+                fmt::format("option {} goes with --format-if-empty", options.format_arguments.front()));
+  }
+  return {};
+}
+
 }  // namespace
 
 base::Result<Options> parse_options(const std::vector<std::string>& arguments) {
@@ -73,6 +91,8 @@ base::Result<Options> parse_options(const std::vector<std::string>& arguments) {
       options.wants_help = true;
     } else if (name == "--version") {
       options.wants_version = true;
+    } else if (name == "--from-environment") {
+      options.from_environment = true;
     } else if (name == "--format-if-empty") {
       options.format_if_empty = true;
     } else if (is_format_switch(name)) {
@@ -105,13 +125,7 @@ base::Result<Options> parse_options(const std::vector<std::string>& arguments) {
       return fail(Errc::kInvalidArgument, fmt::format("unknown option {}", name));
     }
   }
-  if (options.config_path.empty() && !options.wants_help && !options.wants_version) {
-    return fail(Errc::kInvalidArgument, "option --config is missing");
-  }
-  if (!options.format_arguments.empty() && !options.format_if_empty) {
-    return fail(Errc::kInvalidArgument,
-                fmt::format("option {} goes with --format-if-empty", options.format_arguments.front()));
-  }
+  TRY(check_combination(options));
   return options;
 }
 
@@ -120,12 +134,15 @@ std::string usage() {
 
 Usage:
   penstock-broker --config server.properties [--override key=value]...
+  penstock-broker --from-environment [--override key=value]...
   penstock-broker format --config server.properties --cluster-id ID --standalone
   penstock-broker configs        every config there is, in Markdown
   penstock-broker metrics        every metric there is, in Markdown
 
 Options:
   --config FILE                  Kafka's server.properties
+  --from-environment             read KAFKA_* and KAFKA_CFG_* variables, as the images apache/kafka,
+                                 confluentinc/cp-kafka and bitnami/kafka do, and format an empty data directory
   --override KEY=VALUE           goes over what the file says; may be repeated
   --node-id-from-pod-name NAME   node.id is the ordinal at the end of NAME plus --node-id-base
   --node-id-base N               default 0
@@ -143,8 +160,7 @@ Before the first start, a data directory is formatted: `penstock-broker format -
 )";
 }
 
-base::Result<base::Properties> load_properties(const Options& options) {
-  TRY_ASSIGN(base::Properties properties, read_properties("--config", options.config_path));
+static base::Result<> apply_options(const Options& options, base::Properties& properties) {
   for (const auto& [key, text] : options.overrides) properties[key] = text;
   TRY(apply_config_providers(properties));
   if (const std::string& path = options.pod.addresses_path; !path.empty()) {
@@ -152,8 +168,21 @@ base::Result<base::Properties> load_properties(const Options& options) {
     TRY(fill_addresses(addresses, properties));
   }
   TRY(apply_ordinal(options.pod, properties));
-  TRY(settle_node_id(properties));
+  return settle_node_id(properties);
+}
+
+base::Result<base::Properties> load_properties(const Options& options) {
+  TRY_ASSIGN(base::Properties properties, read_properties("--config", options.config_path));
+  TRY(apply_options(options, properties));
   return properties;
+}
+
+base::Result<env::Translation> load_environment(const Options& options, const env::Host& host) {
+  TRY_ASSIGN(env::Translation translation, env::translate(host, [&](base::Properties& properties) {
+               return apply_options(options, properties);
+             }));
+  TRY(settle_node_id(translation.properties));  // The translation may have added a default node.id.
+  return translation;
 }
 
 }  // namespace penstock::server

@@ -6,12 +6,15 @@
 
 #include "base/config.h"
 #include "base/error.h"
+#include "broker/server/env/translate.h"
 #include "broker/server/pod_options.h"
 
 namespace penstock::server {
 
 struct Options {
   std::string config_path;
+  // The config comes from variables and mounted files instead of `config_path`.
+  bool from_environment = false;
   base::Properties overrides;
   PodOptions pod;
   // Format an empty data directory before the start; the arguments are those of the format command.
@@ -30,5 +33,8 @@ std::string usage();
 // The file's properties with the overrides over them, and what the pod's ordinal makes of them.
 // ERRORS: kNotFound, kInvalidArgument naming file and line, or the option.
 base::Result<base::Properties> load_properties(const Options& options);
+
+// Does the same for --from-environment. ERRORS: those of env::translate().
+base::Result<env::Translation> load_environment(const Options& options, const env::Host& host);
 
 }  // namespace penstock::server

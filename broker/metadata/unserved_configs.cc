@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/config_text.h"
+
 namespace penstock::metadata {
 namespace {
 
@@ -33,8 +35,6 @@ constexpr std::string_view kInner = "it is for Kafka's own tests and inner worki
 constexpr UnservedConfig kBrokerRows[] = {
     {"principal.builder.class", kAccess, true,
      "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder"},
-    {"delegation.token.secret.key", kLogin, true},
-    {"delegation.token.master.key", kLogin, true},
     {"delegation.token.", kLogin},
     {"security.providers", kTls, true},
     {"ssl.allow.dn.changes", kTls},
@@ -159,7 +159,9 @@ const UnservedConfig* find_unserved_of_topic(std::string_view name) { return fin
 base::Result<Unserved> check_unserved(std::string_view name, std::string_view value) {
   const UnservedConfig* row = find_unserved(name);
   if (row == nullptr) return Unserved::kUnknown;
-  if (row->is_refused && !value.empty() && value != row->harmless) {
+  value = base::trim_config_value(value);
+  const bool is_off = row->harmless == "false" && base::parse_config_boolean(value) == false;
+  if (row->is_refused && !value.empty() && value != row->harmless && !is_off) {
     return base::fail(base::Errc::kUnsupported,
                       fmt::format("config {}: is not supported, and without it {}", name, row->why));
   }

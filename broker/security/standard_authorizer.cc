@@ -59,35 +59,33 @@ class StandardAuthorizer final : public Authorizer {
 };
 
 // Semicolons part them, since the names in certificates have commas.
-base::Result<Principals> parse_super_users(std::string_view text) {
+Principals parse_super_users(std::string_view text) {
   Principals principals;
   while (true) {
     text.remove_prefix(std::min(text.find_first_not_of("; \t"), text.size()));
     if (text.empty()) return principals;
     std::string_view one = text.substr(0, text.find(';'));
     one = one.substr(0, one.find_last_not_of(" \t") + 1);
-    if (!one.contains(':')) {
-      return base::fail(base::Errc::kInvalidArgument,
-                        fmt::format("config super.users: '{0}' has no type, as User:{0} has", one));
-    }
+    if (!one.contains(':'))
+      log.warn("The entry '{0}' of super.users matches no principal; write User:{0}", one);
     principals.emplace(one);
     text.remove_prefix(one.size());
   }
 }
 
-base::Result<> check_nothing_is_asked(const AuthorizerConfig& config) {
+// Kafka starts with these configs and no authorizer, so this only warns.
+void warn_without_authorizer(const AuthorizerConfig& config) {
   const bool is_closed = config.is_open_without_acls.is_set() && !config.is_open_without_acls();
-  if (config.super_users().empty() && !is_closed) return {};
-  return base::fail(base::Errc::kInvalidArgument,
-                    fmt::format("config {}: without authorizer.class.name every client may do everything",
-                                is_closed ? config.is_open_without_acls.name() : config.super_users.name()));
+  if (config.super_users().empty() && !is_closed) return;
+  log.warn("Config {} has no effect: without authorizer.class.name, every client may do everything",
+           is_closed ? config.is_open_without_acls.name() : config.super_users.name());
 }
 
 }  // namespace
 
 base::Result<std::unique_ptr<Authorizer>> make_authorizer(const AuthorizerConfig& config, AclSource acls) {
   if (!config.has_acls()) {
-    TRY(check_nothing_is_asked(config));
+    warn_without_authorizer(config);
     return std::make_unique<AllowAll>();
   }
   if (config.class_name() != kStandardAuthorizer) {
@@ -95,7 +93,7 @@ base::Result<std::unique_ptr<Authorizer>> make_authorizer(const AuthorizerConfig
                       fmt::format("config authorizer.class.name: {} is not supported; there is only {}",
                                   config.class_name(), kStandardAuthorizer));
   }
-  TRY_ASSIGN(Principals super_users, parse_super_users(config.super_users()));
+  Principals super_users = parse_super_users(config.super_users());
   return std::make_unique<StandardAuthorizer>(std::move(super_users), config.is_open_without_acls(),
                                               std::move(acls));
 }

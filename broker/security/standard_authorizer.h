@@ -40,7 +40,7 @@ struct AuthorizerConfig final : base::ConfigSection {
 // The ACLs as of now. Null until they are loaded: then only super users are served.
 using AclSource = std::function<std::shared_ptr<const AclTable>()>;
 
-// AllowAll unless the config has ACLs. ERRORS: kUnsupported, kInvalidArgument naming the config.
+// AllowAll unless the config has ACLs. ERRORS: kUnsupported naming the config.
 base::Result<std::unique_ptr<Authorizer>> make_authorizer(const AuthorizerConfig& config, AclSource acls);
 
 }  // namespace penstock::security

@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include "broker/server/broker_parts.h"
+#include "broker/server/logger.h"
 #include "broker/server/rack.h"
 #include "kafka/tls/serving/channel.h"
 
@@ -63,7 +64,14 @@ base::Result<> Broker::Parts::start_admin() {
   }
   if (!has_admin) return {};
   auto route = [this](net::HttpRequest request) { return answer_admin(std::move(request)); };
-  TRY_ASSIGN(admin, environment->serve_http(address.host, address.port, std::move(route)));
+  auto served = environment->serve_http(address.host, address.port, std::move(route));
+  // Kafka has no such port, so the configs of several nodes on one host do not set it.
+  if (!served && !server.admin_listener.is_set()) {
+    log.warn("Running without an admin port; set penstock.admin.listener to a free address: {}",
+             served.error().what());
+    return {};
+  }
+  TRY_ASSIGN(admin, std::move(served));
   if (auto tls = doors.nodes_port()) {
     admin->wrap_channels([&reactor = environment->control(), tls](std::unique_ptr<net::Channel> channel) {
       return net::make_tls_channel(std::move(channel), reactor, tls);

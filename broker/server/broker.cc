@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/log_control.h"
 #include "base/open_files.h"
+#include "broker/metadata/kafka_configs.h"
 #include "broker/metadata/unserved_configs.h"
 #include "broker/server/blocking_call.h"
 #include "broker/server/broker_parts.h"
@@ -29,18 +30,31 @@ constexpr auto kBrokerLookEvery = base::milliseconds(100);
 constexpr auto kLockedMax = base::seconds(10);
 constexpr std::size_t kSpareFiles = 32;
 
+// Kafka ignores a name that it does not know. It also starts with a config that we serve, but not for this
+// listener. warn_unserved() reports both.
+bool is_only_reported(const std::string& key, const std::vector<const base::ConfigSection*>& sections) {
+  std::string_view name = metadata::without_listener_prefix(key);
+  // Any config of a listener may have the prefix of a SASL mechanism too.
+  if (name != key && metadata::find_kafka_broker_config(name) == nullptr)
+    name.remove_prefix(name.find('.') + 1);
+  return metadata::find_kafka_broker_config(name) == nullptr ||
+         std::ranges::any_of(sections, [&](const auto* section) { return section->find(name) != nullptr; });
+}
+
 }  // namespace
 
 base::Result<> Broker::Parts::load() {
+  TRY(check_kraft_mode(properties));
   for (base::ConfigSection* section : loaded) TRY(section->load(properties));
-  TRY(open_access());
   TRY_ASSIGN(const base::LogLevel level, base::parse_log_level(server.log_level()));
   base::set_log_level(level);
   base::set_log_format(server.log_format() == "json" ? base::LogFormat::kJson : base::LogFormat::kText);
+  TRY(open_access());
   TRY_ASSIGN(directory, data_directory(server));
   TRY_ASSIGN(listeners, resolve_node_listeners(server, metadata_config, host_name()));
   for (const std::string& key : base::unknown_keys(properties, sections())) {
-    if (!is_key_of_listener(key)) TRY(metadata::check_unserved(key, properties.at(key)));
+    if (is_key_of_listener(key) || is_only_reported(key, sections())) continue;
+    TRY(metadata::check_unserved(key, properties.at(key)));
   }
   const auto has_role = [this](std::string_view role) {
     const auto& roles = metadata_config.process_roles();
@@ -79,17 +93,23 @@ base::Result<> Broker::Parts::load() {
 void Broker::Parts::warn_unserved() const {
   std::vector<std::string> unknown;
   std::vector<std::string> without_effect;
+  std::vector<std::string> of_zookeeper;
   const std::vector<const base::ConfigSection*> read = sections();
   for (const auto& [name, value] : properties) {
     if (is_key_of_listener(name)) continue;
     const bool is_read = std::ranges::any_of(
         read, [&](const base::ConfigSection* section) { return section->find(name) != nullptr; });
-    if (metadata::find_unserved(name, is_read) != nullptr) {
+    if (name.starts_with("zookeeper.")) {
+      of_zookeeper.push_back(name);
+    } else if (metadata::find_unserved(name, is_read) != nullptr) {
       without_effect.push_back(name);
     } else if (!is_read) {
       unknown.push_back(name);
     }
   }
+  if (!of_zookeeper.empty())
+    log.warn("Ignoring ZooKeeper configs, because this node runs in KRaft mode: {}",
+             fmt::join(of_zookeeper, ", "));
   if (!unknown.empty()) log.warn("unknown configs are ignored: {}", fmt::join(unknown, ", "));
   if (!without_effect.empty()) log.warn("configs without effect here: {}", fmt::join(without_effect, ", "));
 }

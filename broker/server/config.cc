@@ -8,6 +8,7 @@
 
 #include <fmt/ranges.h>
 
+#include "base/config_text.h"
 #include "broker/metadata/static_voters.h"
 
 namespace penstock::server {
@@ -33,14 +34,15 @@ base::Result<std::map<std::string, SecurityProtocol>> protocols(
   std::map<std::string, SecurityProtocol> map;
   for (const std::string& entry : config.security_protocol_map()) {
     const std::size_t colon = entry.find(':');
-    const auto found = std::ranges::find(kNames, upper(entry.substr(colon + 1)));
+    const auto found = std::ranges::find(kNames, upper(base::trim_config_value(entry.substr(colon + 1))));
     if (colon == std::string::npos || found == kNames.end()) {
       return fail(
           Errc::kInvalidArgument,
           fmt::format("config listener.security.protocol.map: '{}': expected NAME:PROTOCOL with one of {}",
                       entry, fmt::join(kNames, ", ")));
     }
-    map[upper(entry.substr(0, colon))] = static_cast<SecurityProtocol>(found - kNames.begin());
+    map[upper(base::trim_config_value(entry.substr(0, colon)))] =
+        static_cast<SecurityProtocol>(found - kNames.begin());
   }
   std::vector<std::string> needed = controller_names;
   const auto is_plain = [](const auto& entry) { return entry.second == SecurityProtocol::kPlaintext; };
@@ -65,6 +67,7 @@ base::Result<std::vector<ListenerAddress>> parse_all(std::string_view key,
   std::vector<ListenerAddress> parsed;
   for (const std::string& entry : entries) {
     TRY_ASSIGN(ListenerAddress address, parse_listener(key, entry));
+    if (std::ranges::count(parsed, address) > 0) continue;  // Kafka drops exact repetitions.
     if (std::ranges::any_of(parsed, [&](const auto& other) { return other.name == address.name; })) {
       return fail(Errc::kInvalidArgument,
                   fmt::format("config {}: the name {} is there twice", key, address.name));
@@ -103,12 +106,36 @@ base::Result<> settle_node_id(base::Properties& properties) {
   const auto old = properties.find("broker.id");
   const auto node = properties.find("node.id");
   const auto end = properties.end();
-  if (old != end && node != end && old->second != node->second) {
+  const auto id = [](const auto& entry) {
+    return base::parse_config_integer(base::ConfigType::kInt, entry->second);
+  };
+  if (old != end && node != end && id(old) != id(node)) {
     return fail(Errc::kInvalidArgument, fmt::format("config broker.id: {} is another node than node.id, {}",
                                                     old->second, node->second));
   }
   if (old != end) properties.emplace("node.id", old->second);
   if (node != end) properties.emplace("broker.id", node->second);
+  return {};
+}
+
+base::Result<> check_kraft_mode(const base::Properties& properties) {
+  const auto value = [&](std::string_view key) {
+    const auto found = properties.find(key);
+    return found == properties.end() ? std::string_view() : base::trim_config_value(found->second);
+  };
+  if (!value("zookeeper.connect").empty() && value("process.roles").empty()) {
+    return fail(
+        Errc::kUnsupported,
+        "config zookeeper.connect: Penstock runs only in KRaft mode, like Kafka 4. For a new cluster, set "
+        "process.roles. Existing data must first be migrated to KRaft with Kafka 3.9.");
+  }
+  // The node would start as an empty cluster beside the one that it is meant to take over.
+  if (base::parse_config_boolean(value("zookeeper.metadata.migration.enable")) == true) {
+    return fail(
+        Errc::kUnsupported,
+        "config zookeeper.metadata.migration.enable: Penstock cannot migrate from ZooKeeper. Finish the "
+        "migration with Kafka 3.9, then remove this config.");
+  }
   return {};
 }
 
@@ -151,9 +178,10 @@ base::Result<Listeners> resolve_listeners(const ServerConfig& config,
     const auto found = std::ranges::find(advertised, listener.name, &ListenerAddress::name);
     ListenerAddress told = found == advertised.end() ? listener : *found;
     // Kafka accepts a wildcard address for a controller listener, and for one that it does not advertise.
-    const bool may_be_wildcard = found == advertised.end() &&
-                                 (std::ranges::count(controller_names, listener.name) > 0 ||
-                                  (!advertised.empty() && listener.name != inter_broker_listener(config)));
+    const bool may_be_wildcard =
+        found == advertised.end() &&
+        (std::ranges::count(controller_names, listener.name) > 0 || listener.host == "::" ||
+         (!advertised.empty() && listener.name != inter_broker_listener(config)));
     if (told.host.empty() || (may_be_wildcard && is_wildcard_host(told.host))) told.host = host_name;
     if (is_wildcard_host(told.host)) {
       return fail(Errc::kInvalidArgument,
@@ -162,9 +190,13 @@ base::Result<Listeners> resolve_listeners(const ServerConfig& config,
     }
     result.advertised.push_back(std::move(told));
   }
+  const auto is_controller_listener = [&](const ListenerAddress& at) {
+    return std::ranges::count(controller_names, at.name) > 0;
+  };
+  const bool is_only_controller = std::ranges::all_of(result.bound, is_controller_listener);
   for (const ListenerAddress& listener : advertised) {
-    // A broker-only node may share advertised.listeners with controllers.
-    if (std::ranges::count(controller_names, listener.name) > 0) continue;
+    // Broker-only and controller-only nodes may share advertised.listeners.
+    if (is_only_controller || is_controller_listener(listener)) continue;
     if (std::ranges::find(result.bound, listener.name, &ListenerAddress::name) == result.bound.end()) {
       return fail(Errc::kInvalidArgument,
                   fmt::format("config advertised.listeners: {} is not in listeners", listener.name));
@@ -200,7 +232,7 @@ std::string inter_broker_listener(const ServerConfig& config) {
 
 base::Result<std::string> data_directory(const ServerConfig& config) {
   const std::vector<std::string>& dirs = config.log_dirs().empty() ? config.log_dir() : config.log_dirs();
-  if (dirs.size() != 1) {
+  if (dirs.empty() || std::ranges::count(dirs, dirs.front()) != std::ssize(dirs)) {
     return fail(Errc::kUnsupported,
                 fmt::format("config log.dirs: {} directories; this version serves one", dirs.size()));
   }

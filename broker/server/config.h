@@ -176,6 +176,9 @@ struct ServerConfig final : base::ConfigSection {
 // ERRORS: kInvalidArgument when both are there and differ.
 base::Result<> settle_node_id(base::Properties& properties);
 
+// ERRORS: kUnsupported for the config of a ZooKeeper-mode broker, or of a migration from ZooKeeper.
+base::Result<> check_kraft_mode(const base::Properties& properties);
+
 struct ListenerAddress {
   std::string name;  // "PLAINTEXT", upper case as Kafka normalises it.
   std::string host;  // Empty: every address.

@@ -24,6 +24,9 @@ constexpr std::string_view kIntroduction =
 Every config that Apache Kafka 4.4 has for brokers and topics, and those of Penstock's own, which begin with `penstock.`. A config is
 either served, or refused by name where its owner would rely on it, or without effect and named in a warning when it is set.
 
+At startup, the broker also logs a warning for each unknown name, and for TLS, SASL and authorization configs that apply to no listener or authorizer.
+**Check these warnings after you change security configs:** as in Kafka, a mistyped name leaves a listener unprotected.
+
 ## Changing a config at run time
 Values are validated, and DescribeConfigs normalizes them, as in Kafka: `compact, delete` is described as `compact,delete`, and `0.50` as `0.5`.
 An invalid value fails with `INVALID_CONFIG` for a topic and with `INVALID_REQUEST` for a broker.

@@ -92,10 +92,28 @@ base::Result<Door::Mechanism> make_mechanism(const std::string& listener, const 
   return mechanism;
 }
 
+std::string_view why_not_offered(const std::string& listener, const std::string& mechanism,
+                                 const Properties& properties) {
+  if (mechanism == "GSSAPI") return "Kerberos is not supported";
+  if (mechanism == "OAUTHBEARER" &&
+      with_prefix(properties, prefix_of(listener, mechanism))["sasl.oauthbearer.jwks.endpoint.url"].empty())
+    return "unsigned tokens are not supported, and sasl.oauthbearer.jwks.endpoint.url is not set";
+  return "";
+}
+
 base::Result<> add_sasl(Door& door, const std::string& listener, const DoorUse& use,
                         const Properties& properties) {
   if (use.is_bound) {
+    const auto uses_password = [](const std::string& name) {
+      return name == "PLAIN" || name.starts_with("SCRAM");
+    };
     for (const std::string& name : door.config.mechanisms()) {
+      // Leaving a mechanism out lets nobody in, so the listener can still serve the others.
+      const std::string_view why = why_not_offered(listener, name, properties);
+      if (!why.empty() && std::ranges::any_of(door.config.mechanisms(), uses_password)) {
+        security_log.warn("Listener {} does not offer {}: {}", listener, name, why);
+        continue;
+      }
       TRY_ASSIGN(door.mechanisms[name], make_mechanism(listener, name, properties));
     }
     if (door.mechanisms.empty())

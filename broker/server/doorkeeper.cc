@@ -139,6 +139,8 @@ net::Response Doorkeeper::shake_hands(net::Session& session, aio::Reactor& react
                      fmt::format("it asks for {} without a login", kafka::api_name(ApiKey{key_of(frame)})));
   const std::string& name = asked->second.mechanism;
   kafka::SaslHandshakeResponse response{.mechanisms = door_.config.mechanisms()};
+  std::erase_if(response.mechanisms,
+                [this](const std::string& one) { return !door_.mechanisms.contains(one); });
   const auto mechanism = door_.mechanisms.find(name);
   if (mechanism == door_.mechanisms.end()) {
     tell(session, fmt::format("the mechanism {} is not enabled", shown(name)));

@@ -72,13 +72,13 @@ base::Result<> Doors::load(const base::Properties& properties, const ServerConfi
                                                     "do everything, so clients need a listener of their own",
                                                     of_brokers));
   }
-  return check_nothing_idle(properties, listeners);
+  warn_about_unused(properties, listeners);
+  return {};
 }
 
 // Whoever gives keys or mechanisms, and forgets the listener's protocol, believes in a lock that is not
-// there.
-base::Result<> Doors::check_nothing_idle(const base::Properties& properties,
-                                         const Listeners& listeners) const {
+// there. Kafka starts with such a config, so this only warns.
+void Doors::warn_about_unused(const base::Properties& properties, const Listeners& listeners) const {
   for (const auto& [key, value] : properties) {
     const bool is_of_tls = key.ends_with("ssl.keystore.location") || key.ends_with("ssl.keystore.key") ||
                            (key.ends_with("ssl.client.auth") && value != "none");
@@ -94,12 +94,10 @@ base::Result<> Doors::check_nothing_idle(const base::Properties& properties,
              (is_of_tls ? has_tls(protocol) : has_sasl(protocol));
     });
     if (is_used) continue;
-    return fail(Errc::kInvalidArgument,
-                fmt::format("config {}: would protect nothing: it is for no listener with {} in "
-                            "listener.security.protocol.map",
-                            key, is_of_tls ? "SSL or SASL_SSL" : "SASL_SSL or SASL_PLAINTEXT"));
+    security_log.warn(
+        "Config {} protects nothing: it applies to no listener with {} in listener.security.protocol.map",
+        key, is_of_tls ? "SSL or SASL_SSL" : "SASL_SSL or SASL_PLAINTEXT");
   }
-  return {};
 }
 
 base::Result<> Doors::open(Environment& environment, security::ScramUsers users) {

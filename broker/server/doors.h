@@ -44,7 +44,7 @@ class Doors {
   void write_metrics(base::Exposition& out) const;
 
  private:
-  base::Result<> check_nothing_idle(const base::Properties& properties, const Listeners& listeners) const;
+  void warn_about_unused(const base::Properties& properties, const Listeners& listeners) const;
   base::Result<> refresh();
   aio::Task<> keep_fresh();
 

@@ -13,7 +13,6 @@ TEST(UnservedConfigs, WhatAsksForProtectionIsRefusedWithWhatIsLost) {
   const std::vector<std::pair<std::string, std::string>> configs = {
       {"ssl.engine.factory.class", "com.example.Engine"},
       {"sasl.oauthbearer.jwt.validator.class", "com.example.Validator"},
-      {"delegation.token.secret.key", "..."},
       {"listener.name.external.max.connections", "100"},
       {"create.topic.policy.class.name", "com.example.Policy"}};
   for (const auto& [name, value] : configs) {
@@ -32,6 +31,8 @@ TEST(UnservedConfigs, WhatAsksForNothingMayBeThere) {
       {"create.topic.policy.class.name", ""},
       {"ssl.protocol", "TLSv1.3"},
       {"num.io.threads", "8"},
+      {"delegation.token.secret.key", "..."},
+      {"remote.log.storage.system.enable", "FALSE "},
       {"listener.name.external.num.network.threads", "2"},
       {"transaction.two.phase.commit.enable", "false"}};
   for (const auto& [name, value] : configs) {

@@ -35,10 +35,10 @@ TEST(StandardAuthorizer, ServesOnlySuperUsersUntilTheAclsAreLoaded) {
   EXPECT_TRUE(authorizer->authorize(read("g")));
 }
 
-TEST(StandardAuthorizer, RefusesConfigsThatWouldNotProtect) {
+TEST(StandardAuthorizer, RefusesOnlyAnAuthorizerThatItDoesNotHave) {
   EXPECT_FALSE(make({{"authorizer.class.name", "com.example.Authorizer"}}));
-  EXPECT_FALSE(make({{"super.users", "admin"}}));
-  EXPECT_FALSE(make({{"authorizer.class.name", ""}, {"allow.everyone.if.no.acl.found", "false"}}));
+  EXPECT_TRUE(make({{"super.users", "admin"}}));
+  EXPECT_TRUE(make({{"authorizer.class.name", ""}, {"allow.everyone.if.no.acl.found", "false"}}));
   EXPECT_TRUE(make({{"authorizer.class.name", ""}, {"allow.everyone.if.no.acl.found", "true"}}));
 }
 

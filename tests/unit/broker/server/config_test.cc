@@ -188,14 +188,18 @@ TEST(Start, HearsWhatIsSaidOfTheLogCleaner) {
             "config log.cleaner.threads: invalid value 'two': not a number of type INT");
 }
 
-TEST(Start, IsRefusedWhenProtectionIsAskedForThatIsNotThere) {
-  const auto broker = Broker::create({{"process.roles", "broker,controller"},
-                                      {"controller.listener.names", "CONTROLLER"},
-                                      {"listeners", "PLAINTEXT://:0,CONTROLLER://:0"},
-                                      {"super.users", "User:admin"}});
-  ASSERT_FALSE(broker.has_value());
-  EXPECT_EQ(broker.error().what(),
-            "config super.users: without authorizer.class.name every client may do everything");
+TEST(Start, ExplainsThatZooKeeperIsNotSupported) {
+  for (const auto& [key, value] :
+       base::Properties{{"zookeeper.connect", "zk:2181"}, {"zookeeper.metadata.migration.enable", "true"}}) {
+    const auto broker = Broker::create({{key, value}});
+    ASSERT_FALSE(broker.has_value());
+    EXPECT_TRUE(broker.error().what().starts_with("config " + key + ": Penstock")) << broker.error().what();
+  }
+}
+
+TEST(Start, ComparesNodeIdsAsNumbers) {
+  base::Properties properties = {{"node.id", "1"}, {"broker.id", "01 "}};
+  EXPECT_TRUE(settle_node_id(properties));
 }
 
 TEST(Options, TakesBothFormsAndRefusesUnknownOnes) {
@@ -210,6 +214,8 @@ TEST(Options, TakesBothFormsAndRefusesUnknownOnes) {
                           {"--config"},
                           {},
                           {"--config", "x", "--override", "y"},
+                          {"--from-environment", "--config", "x"},
+                          {"--from-environment", "--format-if-empty", "--standalone"},
                           {"--config", "x", "--cluster-id", "C"}}) {
     EXPECT_FALSE(parse_options(bad).has_value());
   }

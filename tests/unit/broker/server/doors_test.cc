@@ -25,23 +25,16 @@ TEST(Doors, ALockThatWouldNotHoldIsRefusedByName) {
       "listener.name.out.oauthbearer.sasl.oauthbearer.jwks.endpoint.url", "https://sso/keys"};
   EXPECT_EQ(refusal("SASL_SSL", {scram}), "");
   const std::vector<std::tuple<std::string, base::Properties, std::string>> cases = {
-      {"PLAINTEXT", {{"ssl.keystore.location", "/k"}}, "ssl.keystore.location: would protect nothing"},
-      {"SSL", {scram}, "sasl.enabled.mechanisms: would protect nothing"},
-      {"SSL", {{"listener.name.plaintext.ssl.client.auth", "required"}}, "would protect nothing"},
-      {"SSL", {{"listener.name.uot.ssl.client.auth", "required"}}, "listener.name.uot.ssl.client.auth"},
-      {"SSL", {{"listener.name.out.ssl.client.auht", "required"}}, "listener.name.out.ssl.client.auht"},
-      {"SSL", {{"ssl.client.auht", "required"}}, "ssl.client.auht"},
+      {"SSL", {{"listener.name.out.principal.builder.class", "com.example.B"}}, "principal.builder.class"},
+      {"SSL",
+       {{"listener.name.out.oauthbearer.sasl.oauthbearer.jwt.validator.class", "V"}},
+       "validator.class"},
       {"SSL", {{"listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,OUT:SSL"}}, "no protocol for C"},
       {"",
        {{"process.roles", "controller"},
         {"listeners", "C://h:2"},
         {"listener.security.protocol.map", "OUT:SSL"}},
        "no protocol for C"},
-      {"SSL",
-       {{"process.roles", "controller"},
-        {"listeners", "C://h:2"},
-        {"listener.name.c.ssl.client.auth", "required"}},
-       "would protect nothing"},
       {"SSL",
        {{"listeners", "PLAINTEXT://h:1,C://h:2"}, {"penstock.nodes.tls.dir", "/d"}},
        "a listener of their own"},
@@ -58,6 +51,20 @@ TEST(Doors, ALockThatWouldNotHoldIsRefusedByName) {
        "expected.audience: is missing"}};
   for (const auto& [protocol, properties, words] : cases)
     EXPECT_PRED_FORMAT2(::testing::IsSubstring, words, refusal(protocol, properties));
+}
+
+TEST(Doors, WhatKafkaStartsWithIsNotRefused) {
+  const std::vector<std::pair<std::string, base::Properties>> cases = {
+      {"PLAINTEXT", {{"ssl.keystore.location", "/k"}, {"sasl.enabled.mechanisms", "PLAIN"}}},
+      {"PLAINTEXT", {{"super.users", "User:admin"}, {"delegation.token.secret.key", "k"}}},
+      {"PLAINTEXT",
+       {{"ssl.keystore.filename", "k.jks"}, {"listener.name.other.ssl.client.auth", "required"}}},
+      {"PLAINTEXT", {{"listener.name.out.max.connections", "5"}, {"zookeeper.connect", "zk:2181"}}},
+      {" PLAINTEXT", {{"listeners", "PLAINTEXT://[::]:1,C://h:2,C://h:2"}, {"log.dirs", "/a,/a"}}},
+      {"SSL",
+       {{"process.roles", "controller"}, {"listeners", "C://h:2"}, {"advertised.listeners", "OUT://h:3"}}},
+      {"SASL_SSL", {{"sasl.enabled.mechanisms", "GSSAPI,OAUTHBEARER,SCRAM-SHA-512"}}}};
+  for (const auto& [protocol, properties] : cases) EXPECT_EQ(refusal(protocol, properties), "");
 }
 
 }  // namespace

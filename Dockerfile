@@ -16,8 +16,7 @@ FROM scratch
 COPY --from=build --chown=0:0 /image/ /
 ENV PATH=/usr/bin:/bin:/opt/kafka/bin HOME=/tmp LANG=C.UTF-8 SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt
 USER 65532:65532
-# Declare no other volume: the broker prefers a data directory that is a mount to this one.
-VOLUME /var/lib/penstock
+# With the second path declared, Compose keeps the anonymous volume in which confluentinc/cp-kafka left its data.
+VOLUME ["/var/lib/penstock", "/var/lib/kafka/data"]
 EXPOSE 9092 9094
-CMD ["penstock-broker", "--config", "/etc/penstock/server.properties", \
-     "--format-if-empty", "--cluster-id", "rCn_1SRmRfGByF9FXFZoVA", "--standalone"]
+CMD ["penstock-broker", "--from-environment"]

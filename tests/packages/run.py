@@ -20,6 +20,7 @@ import unittest
 from unittest import mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import compose_files
 from packages import IMAGE_BYTES_MAX, RECORDS, ROOT, VERSION, private_image_store
 from penstock import BIN, run, wait_until
 from ports import free_port
@@ -220,6 +221,65 @@ class ImageTest(ContainerTest):
 
     def test_compose_file_runs_three_brokers(self):
         self.check_compose_file(IMAGE)
+
+
+class OtherImagesTest(ContainerTest):
+    """The image in the place of apache/kafka, confluentinc/cp-kafka and bitnami/kafka."""
+
+    @classmethod
+    def setUpClass(cls):
+        run([ROOT / "scripts/image", WORK / "swapped.tar", "localhost/penstock:swapped"], timeout=600)
+        podman("load", "-i", WORK / "swapped.tar")
+
+    def check_swap(self, name):
+        text = (compose_files.DIRECTORY / f"{name}.yaml").read_text()
+        (WORK / f"{name}.yaml").write_text(re.sub(r"image: \S+", "image: localhost/penstock:swapped", text))
+        services = compose_files.read_services(name)
+        compose = ["podman-compose", "-p", name, "-f", WORK / f"{name}.yaml"]
+        client = compose_files.Client("localhost:9092", services)
+        self.addCleanup(podman, "network", "rm", "--force", f"{name}_default")
+        self.addCleanup(run, [*compose, "down", "-v"], timeout=300)
+        run([*compose, "up", "-d"], timeout=300)
+        client.wait_for_brokers()
+        client.produce()
+        for service, spec in services.items():
+            if "healthcheck" in spec:
+                self.assertIn("orders", self.shell(f"{name}_{service}_1", spec["healthcheck"]["test"]).stdout)
+        # New containers find the records only if they are on the volumes of the file.
+        run([*compose, "down"], timeout=300)
+        run([*compose, "up", "-d"], timeout=300)
+        client.wait_for_brokers()
+        self.assertEqual(client.consume(), compose_files.RECORDS)
+
+    def test_compose_files_run_with_only_the_image_name_changed(self):
+        names = sorted(path.stem for path in compose_files.DIRECTORY.glob("*.yaml"))
+        self.assertEqual(len(names), 6)
+        for name in names:
+            with self.subTest(name):
+                try:
+                    self.check_swap(name)
+                finally:
+                    self.doCleanups()
+
+    def test_a_plain_run_serves_the_host_on_either_port(self):
+        for port in (9092, 9094):
+            container = podman("run", "--detach", f"--publish=127.0.0.1:9092:{port}", "localhost/penstock:swapped").stdout.strip()
+            self.addCleanup(podman, "rm", "--force", "--volumes", "--time=0", container)
+            client = compose_files.Client("localhost:9092", {"kafka": {"ports": [], "environment": {}}})
+            client.wait_for_brokers()
+            client.produce()
+            self.assertEqual(client.consume(), compose_files.RECORDS)
+            self.doCleanups()
+
+    def test_a_volume_of_another_user_is_reported_and_then_used(self):
+        options = ["--volume=of-appuser:/var/lib/kafka/data", "localhost/penstock:swapped"]
+        first = self.start("--user=1000:1000", *options)
+        self.produce(first)
+        podman("stop", first)
+        refused = podman("run", "--rm", "--network=none", *options, check=False)
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn('`user: "1000:1000"`', refused.stderr)
+        self.check_records(self.start("--user=1000:1000", *options))
 
 
 class DockerfileTest(ContainerTest):

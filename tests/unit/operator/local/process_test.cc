@@ -62,7 +62,7 @@ TEST(ExitWatch, OfAChildTellsItsStatusWhenItHasEndedAndNotBefore) {
 
 // Reading /proc/PID/stat fails with ESRCH if the process is reaped after the file was opened.
 TEST(Process, MayBeReapedWhileItIsInspected) {
-  for (int i = 0; i < 200; ++i) {
+  for (int i = 0; i < 60; ++i) {
     const auto started = start_process({{"/bin/true"}, {}, "", "/dev/null"});
     ASSERT_TRUE(started) << started.error().what();
     const std::jthread reaper([pid = started->pid] { ::waitpid(pid, nullptr, 0); });

@@ -45,7 +45,7 @@ endforeach()
 
 penstock_module(cli SOURCES ${cli_sources}
                 DEPS ${cli_modules} operator/resources operator/kube operator/kube/object kafka/client kafka/config kafka/sasl kafka/tls
-                     kafka base/aio base operator/diagnosis operator/examination
+                     kafka base/aio base operator/diagnosis operator/examination operator/kube/document
                 LIBS nlohmann_json::nlohmann_json PkgConfig::RDKAFKA PkgConfig::RE2 fmt::fmt yaml-cpp ${cli_libs})
 penstock_join(penstock_cli BY_FOLDER)
 target_compile_definitions(penstock_cli PRIVATE PENSTOCK_VERSION="${PROJECT_VERSION}")

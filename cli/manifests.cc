@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "cli/client_config.h"
+#include "operator/kube/document/reader.h"
 #include "operator/kube/object/object.h"
 #include "operator/resources/validation.h"
 
@@ -76,13 +76,6 @@ Result<std::vector<std::string>> files_in(const std::string& directory) {
   return files;
 }
 
-std::string read_standard_input() {
-  std::string text;
-  char buffer[16384];
-  while (const std::size_t size = std::fread(buffer, 1, sizeof buffer, stdin)) text.append(buffer, size);
-  return text;
-}
-
 }  // namespace
 
 std::string LoadedObject::name() const { return text_at(*document.object, "metadata", "name"); }
@@ -110,8 +103,12 @@ bool is_left_over(const kube::Kind& kind, const nlohmann::json& live,
          std::ranges::none_of(objects, is_for_anywhere);
 }
 
-void add_manifest(const std::string& file, const std::string& text, Manifests& manifests) {
-  auto documents = resources::parse_manifest(text);
+void add_manifest(const std::string& file, const std::string& text, Manifests& manifests,
+                  resources::ManifestMode mode) {
+  std::vector<std::string> warnings;
+  auto documents = resources::parse_manifest(text, mode, &warnings);
+  for (const std::string& warning : warnings)
+    manifests.warnings.push_back(fmt::format("{}: {}", file, warning));
   if (!documents) {
     manifests.errors.push_back(fmt::format("{}: {}", file, documents.error().what()));
     return;
@@ -128,9 +125,11 @@ void add_manifest(const std::string& file, const std::string& text, Manifests& m
 
 Result<Manifests> load_manifests(const std::vector<std::string>& paths, bool prunes) {
   Manifests manifests;
+  const auto mode = prunes ? resources::ManifestMode::kStrict : resources::ManifestMode::kKubectl;
   for (const std::string& path : paths) {
     if (path == "-") {
-      add_manifest("standard input", read_standard_input(), manifests);
+      TRY_ASSIGN(const std::string text, document::read_file(stdin, "standard input"));
+      add_manifest("standard input", text, manifests, mode);
       continue;
     }
     std::error_code ignored;
@@ -141,9 +140,9 @@ Result<Manifests> load_manifests(const std::vector<std::string>& paths, bool pru
     }
     const std::size_t first = manifests.objects.size();
     for (const std::string& file : files) {
-      TRY_ASSIGN(const std::string text, read_file(file));
+      TRY_ASSIGN(const std::string text, document::read_file(file));
       const std::size_t known = manifests.objects.size() + manifests.errors.size();
-      add_manifest(file, text, manifests);
+      add_manifest(file, text, manifests, mode);
       if (prunes && manifests.objects.size() + manifests.errors.size() == known)
         manifests.errors.push_back(file + ": has no document; delete the file if what it had is to go");
     }

@@ -36,11 +36,14 @@ struct Manifests {
   std::vector<LoadedObject> objects;
   // "topics.yaml: document 2, line 14, spec.partitions: must be at least 1, but is 0"
   std::vector<std::string> errors;
+  // "topics.yaml: line 9: duplicate key ...". A warning does not prevent an apply.
+  std::vector<std::string> warnings;
 };
 
 // `paths` are files, directories (their *.yaml, *.yml and *.json, by name) or "-".
 // With `prunes` a file without a document is wrong: whatever was to write it may have failed.
-// ERRORS: kNotFound, kIo; what is wrong with a manifest goes to `errors`.
+// `prunes` also selects resources::ManifestMode::kStrict.
+// ERRORS: kNotFound, kIo, kLimitExceeded; what is wrong with a manifest goes to `errors`.
 base::Result<Manifests> load_manifests(const std::vector<std::string>& paths, bool prunes);
 
 // Where --prune looks: `ns`, which is for objects that name none, and those that objects name. The same
@@ -54,6 +57,7 @@ bool is_left_over(const kube::Kind& kind, const nlohmann::json& live,
                   const std::string& ns);
 
 // One file's text. Public for tests.
-void add_manifest(const std::string& file, const std::string& text, Manifests& manifests);
+void add_manifest(const std::string& file, const std::string& text, Manifests& manifests,
+                  resources::ManifestMode mode = resources::ManifestMode::kKubectl);
 
 }  // namespace penstock::cli

@@ -26,6 +26,9 @@ bool is_plain(const std::string& text) {
 
 void emit_text(const std::string& text, YAML::Emitter& out) {
   if (!is_plain(text)) out << YAML::DoubleQuoted;
+  // The emitter would print these unescaped. YAML forbids DEL, and treats the other two as line breaks.
+  if (text.contains('\x7f') || text.contains("\u2028") || text.contains("\u2029"))
+    out << YAML::EscapeNonAscii;
   out << text;
 }
 
@@ -36,6 +39,9 @@ void emit(const nlohmann::json& json, YAML::Emitter& out) {
     if (json.empty()) out << YAML::Flow;
     out << YAML::BeginMap;
     for (const auto& item : json.items()) {
+      // YAML limits an implicit key to 1024 characters, and an escape sequence takes up to four for each
+      // byte.
+      if (item.key().size() > 250) out << YAML::LongKey;
       emit_text(item.key(), out);
       emit(item.value(), out);
     }

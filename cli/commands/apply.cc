@@ -209,6 +209,7 @@ Result<std::optional<ApplyRequest>> read_apply_request(const Options& options) {
     fmt::print(stderr, "penstock apply: {}\n", loaded.error().what());
     return std::optional<ApplyRequest>();
   }
+  for (const std::string& warning : loaded->warnings) fmt::print(stderr, "warning: {}\n", warning);
   for (const std::string& error : loaded->errors) fmt::print(stderr, "{}\n", error);
   if (!loaded->errors.empty()) {
     fmt::print(stderr, "penstock apply: nothing was changed\n");

@@ -161,6 +161,7 @@ Result<int> run_plan(const Options& options) {
     return fail(Errc::kInvalidArgument, "say what would be applied: -f FILE or -f DIRECTORY");
   TRY_ASSIGN(const Format format, format_of(options));
   TRY_ASSIGN(const Manifests manifests, load_manifests(paths, options.has("prune")));
+  for (const std::string& warning : manifests.warnings) fmt::print(stderr, "warning: {}\n", warning);
   for (const std::string& error : manifests.errors) fmt::print(stderr, "{}\n", error);
   if (!manifests.errors.empty()) return 1;
   std::set<std::string> pruned;

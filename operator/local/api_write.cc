@@ -2,6 +2,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/json_depth.h"
+#include "operator/kube/document/node.h"
+#include "operator/kube/document/reader.h"
 #include "operator/local/api.h"
 #include "operator/local/patch.h"
 #include "operator/resources/manifest.h"
@@ -23,16 +25,22 @@ WriteOptions options_of(const ApiRequest& request) {
   return options;
 }
 
-// Less than what parse_json() takes: the journal reads objects back that are inside of others.
-constexpr int kBodyDepthMax = base::kJsonDepthMax / 2;
+// The journal stores objects inside other objects, and parse_json() must be able to read them back.
+static_assert(document::kDepthMax <= base::kJsonDepthMax / 2);
+
+base::Result<document::NodePtr> parse_body(const ApiRequest& request) {
+  using document::DuplicateKeys;
+  const auto duplicates = options_of(request).is_strict ? DuplicateKeys::kReject : DuplicateKeys::kLastWins;
+  if (!request.content_type.contains("yaml")) return document::read_json(request.body, duplicates);
+  TRY_ASSIGN(const document::Stream stream, document::read_stream(request.body, duplicates));
+  if (stream.documents.size() != 1) return base::fail(Errc::kCorrupt, "expected exactly one YAML document");
+  return stream.documents.front().root;
+}
 
 base::Result<Json> body_of(const ApiRequest& request) {
-  const bool is_yaml = request.content_type.find("yaml") != std::string::npos;
-  base::Result<Json> parsed = base::fail(Errc::kCorrupt, "the body is nested too deeply");
-  // JSON is YAML, and most clients send it as such.
-  if (!base::is_json_deeper_than(request.body, kBodyDepthMax)) parsed = parse_json(request.body);
-  if (parsed || !is_yaml) return parsed;
-  return resources::yaml_to_json(request.body);
+  const auto root = parse_body(request);
+  if (!root) return base::fail(Errc::kCorrupt, "invalid request body: " + root.error().what());
+  return (*root)->to_json();
 }
 
 // A body that names another object than the path does would otherwise be written under the wrong name.
@@ -56,6 +64,7 @@ base::Result<> check_identity(const Kind& kind, const std::string& ns, const std
 
 base::Result<ApiReply> Api::create(const ApiRequest& request, const Target& target) {
   TRY_ASSIGN(Json object, body_of(request));
+  resources::drop_null_fields(object);
   const std::string ns = target.kind->is_namespaced && target.ns.empty() ? kDefaultNamespace : target.ns;
   TRY(check_identity(*target.kind, ns, "", object));
   TRY_ASSIGN(const ObjectPtr created,
@@ -65,6 +74,7 @@ base::Result<ApiReply> Api::create(const ApiRequest& request, const Target& targ
 
 base::Result<ApiReply> Api::replace(const ApiRequest& request, const Target& target) {
   TRY_ASSIGN(Json object, body_of(request));
+  resources::drop_null_fields(object);
   TRY(check_identity(*target.kind, target.ns, target.name, object));
   WriteOptions options = options_of(request);
   options.subresource = target.subresource;
@@ -90,6 +100,9 @@ base::Result<ApiReply> Api::patch(const ApiRequest& request, const Target& targe
                  objects_.update(*target.kind, target.ns, target.name, std::move(merged), options));
       return reply_with(request, target, stored);
     }
+    resources::drop_null_fields(body);
+    if (body.contains("metadata") && !body["metadata"].is_object())
+      return base::fail(Errc::kCorrupt, "metadata: must be an object");
     body["metadata"]["name"] = target.name;
     const bool is_new = !objects_.get(*target.kind, target.ns, target.name);
     TRY_ASSIGN(const ObjectPtr stored,

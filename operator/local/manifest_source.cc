@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <optional>
 
 #include <fmt/core.h>
@@ -12,6 +10,7 @@
 
 #include "base/aio/sleep.h"
 #include "base/log.h"
+#include "operator/kube/document/reader.h"
 #include "operator/resources/manifest.h"
 #include "operator/resources/validation.h"
 
@@ -65,19 +64,35 @@ Result<std::vector<fs::path>> manifests_in(const std::string& path) {
 
 Result<ManifestSource::Files> contents_of(const std::vector<fs::path>& paths) {
   ManifestSource::Files files;
+  std::size_t total_bytes = 0;
   for (const fs::path& path : paths) {
-    std::error_code error;
-    const std::uintmax_t size = fs::file_size(path, error);
-    std::ifstream file(path, std::ios::binary);
-    std::string content(error ? 0 : size, '\0');
-    if (error || !file.read(content.data(), std::ssize(content)))
+    // Opening a named pipe would block.
+    if (std::error_code ignored; !fs::is_regular_file(path, ignored))
       return fail(Errc::kUnavailable, path.string() + " cannot be read");
+    TRY_ASSIGN(std::string content, document::read_file(path.string()));
+    total_bytes += content.size();
+    if (total_bytes > ManifestSource::kTotalBytesMax) {
+      return fail(Errc::kLimitExceeded,
+                  fmt::format("the manifests in {} exceed the limit of {} bytes", path.parent_path().string(),
+                              ManifestSource::kTotalBytesMax));
+    }
     files[path.filename().string()] = std::move(content);
   }
   return files;
 }
 
 }  // namespace
+
+struct ManifestSource::Entry {
+  const std::string& file;
+  const resources::ManifestDocument& document;
+  const Kind& kind;
+  ObjectKey key;
+
+  std::string describe(const resources::FieldError& error) const {
+    return file + ": " + resources::describe(document, error);
+  }
+};
 
 ManifestSource::ManifestSource(aio::Reactor& reactor, Objects& objects, std::string path)
     : reactor_(reactor), objects_(objects), path_(std::move(path)) {}
@@ -131,7 +146,7 @@ aio::Task<> ManifestSource::run() {
 
 void ManifestSource::apply(const Files& files) {
   problems_.clear();
-  std::map<ObjectKey, bool> wanted;
+  Wanted wanted;
   bool all_fine = true;
   for (const auto& [file, content] : files) all_fine = apply_file(file, content, wanted) && all_fine;
   if (all_fine && !files.empty()) prune(wanted);
@@ -160,23 +175,25 @@ void ManifestSource::add_problem(std::string problem) {
   problems_.push_back(std::move(problem));
 }
 
-bool ManifestSource::apply_file(const std::string& file, const std::string& content,
-                                std::map<ObjectKey, bool>& wanted) {
-  const auto documents = resources::parse_manifest(content);
+bool ManifestSource::apply_file(const std::string& file, const std::string& content, Wanted& wanted) {
+  std::vector<std::string> warnings;
+  const auto documents = resources::parse_manifest(content, resources::ManifestMode::kStrict, &warnings);
   if (!documents) {
     add_problem(file + ": " + documents.error().what());
     return false;
   }
+  for (const std::string& warning : warnings) manifests_log.warn("{}: {}", file, warning);
   // An editor may be about to write it, and whoever wants its objects to go deletes the file.
   if (documents->empty()) {
     add_problem(file + ": has no document; delete the file if what it had is to go");
     return false;
   }
   const std::size_t problems_before = problems_.size();
-  const Kinds& kinds = objects_.kinds();
+  std::vector<Entry> entries;
+  std::set<std::string> new_namespaces;
   for (const resources::ManifestDocument& document : *documents) {
-    Json object = *document.object;
-    const Kind* kind = kinds.find_kind(text_at(object, "/apiVersion"), text_at(object, "/kind"));
+    const Json& object = *document.object;
+    const Kind* kind = objects_.kinds().find_kind(text_at(object, "/apiVersion"), text_at(object, "/kind"));
     if (kind == nullptr) {
       add_problem(
           file + ": " +
@@ -184,38 +201,61 @@ bool ManifestSource::apply_file(const std::string& file, const std::string& cont
                                                   text_at(object, "/apiVersion"))}));
       continue;
     }
-    for (const std::string& unknown : resources::normalize(object))
-      add_problem(file + ": " + describe(document, {unknown, "is no field of a " + kind->kind}));
     std::string ns = kind->is_namespaced ? namespace_of(object) : "";
     if (kind->is_namespaced && ns.empty()) ns = kDefaultNamespace;
-    const ObjectPtr old = objects_.store().get({kind->resource(), ns, name_of(object)});
-    for (const resources::FieldError& error : resources::validate(object, old.get()))
-      add_problem(file + ": " + describe(document, error));
+    entries.push_back({file, document, *kind, {kind->resource(), ns, name_of(object)}});
+    check(entries.back(), new_namespaces, wanted);
+    if (kind->kind == "Namespace" && !objects_.store().get(entries.back().key))
+      new_namespaces.insert(name_of(object));
   }
   if (problems_.size() > problems_before) return false;
-  for (const resources::ManifestDocument& document : *documents) {
-    Json object = *document.object;
-    const Kind* kind = kinds.find_kind(text_at(object, "/apiVersion"), text_at(object, "/kind"));
-    std::string ns = kind->is_namespaced ? namespace_of(object) : "";
-    if (kind->is_namespaced && ns.empty()) ns = kDefaultNamespace;
-    const ObjectKey key{kind->resource(), ns, name_of(object)};
-    object["metadata"]["annotations"][kSourceAnnotation] = file;
-    const ObjectPtr before = objects_.store().get(key);
-    WriteOptions options;
-    options.manager = kManager;
-    options.is_forced = true;
-    const auto applied = objects_.apply(*kind, ns, key.name, std::move(object), options);
+  for (const Entry& entry : entries) {
+    const ObjectPtr before = objects_.store().get(entry.key);
+    const auto applied = write(entry, false);
     if (!applied) {
-      add_problem(file + ": " + describe(document, {"", applied.error().what()}));
+      add_problem(entry.describe({"", applied.error().what()}));
     } else if (*applied != before) {
-      manifests_log.info("{}: {} {}", file, key.to_string(), before ? "changed" : "created");
+      manifests_log.info("{}: {} {}", file, entry.key.to_string(), before ? "changed" : "created");
     }
-    wanted[key] = true;
   }
   return problems_.size() == problems_before;
 }
 
-void ManifestSource::prune(const std::map<ObjectKey, bool>& wanted) {
+// Finds everything that would fail the write, so that a file is applied completely or not at all.
+void ManifestSource::check(const Entry& entry, const std::set<std::string>& new_namespaces, Wanted& wanted) {
+  const std::size_t problems_before = problems_.size();
+  Json object = *entry.document.object;
+  for (const std::string& unknown : resources::normalize(object))
+    add_problem(entry.describe({unknown, "is no field of a " + entry.kind.kind}));
+  const ObjectPtr old = objects_.store().get(entry.key);
+  for (const resources::FieldError& error : resources::validate(object, old.get()))
+    add_problem(entry.describe(error));
+  const auto [first, is_new] =
+      wanted.try_emplace(entry.key, fmt::format("{}, line {}", entry.file, entry.document.line));
+  if (!is_new)
+    add_problem(entry.describe({"", entry.key.to_string() + " is already defined in " + first->second}));
+  if (problems_.size() > problems_before) return;
+  // A dry run needs a namespace that exists, and the file may be about to create this one.
+  Entry trial = entry;
+  if (new_namespaces.contains(entry.key.ns)) {
+    trial.key.ns = kDefaultNamespace;
+    // The dry run would be judged as an update of this unrelated object.
+    if (objects_.store().get(trial.key)) return;
+  }
+  if (const auto tried = write(trial, true); !tried) add_problem(entry.describe({"", tried.error().what()}));
+}
+
+Result<ObjectPtr> ManifestSource::write(const Entry& entry, bool is_dry_run) {
+  Json object = *entry.document.object;
+  object["metadata"]["annotations"][kSourceAnnotation] = entry.file;
+  WriteOptions options;
+  options.manager = kManager;
+  options.is_forced = true;
+  options.is_dry_run = is_dry_run;
+  return objects_.apply(entry.kind, entry.key.ns, entry.key.name, std::move(object), options);
+}
+
+void ManifestSource::prune(const Wanted& wanted) {
   std::vector<ObjectKey> gone;
   for (const auto& [key, object] : objects_.store().objects()) {
     // Ours have a file's name there. A path is that of a directory from which `penstock apply` has sent it.

@@ -12,6 +12,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -26,7 +27,8 @@ class ManifestSource {
  public:
   static constexpr base::Duration kLookEvery = base::milliseconds(200);
   static constexpr std::size_t kFilesMax = 1000;
-  static constexpr std::size_t kToldMax = 20;  // Problems in the ConfigMap.
+  static constexpr std::size_t kTotalBytesMax = 64 << 20;  // The size of all files together.
+  static constexpr std::size_t kToldMax = 20;              // Problems in the ConfigMap.
 
   // With an empty path nothing is kept applied.
   ManifestSource(aio::Reactor& reactor, Objects& objects, std::string path);
@@ -51,8 +53,14 @@ class ManifestSource {
 
  private:
   aio::Task<> run();
-  bool apply_file(const std::string& file, const std::string& content, std::map<ObjectKey, bool>& wanted);
-  void prune(const std::map<ObjectKey, bool>& wanted);
+  // Maps each object to the place that defines it, such as "a.yaml, line 3".
+  using Wanted = std::map<ObjectKey, std::string>;
+  struct Entry;
+
+  bool apply_file(const std::string& file, const std::string& content, Wanted& wanted);
+  void check(const Entry& entry, const std::set<std::string>& new_namespaces, Wanted& wanted);
+  base::Result<ObjectPtr> write(const Entry& entry, bool is_dry_run);
+  void prune(const Wanted& wanted);
   void add_problem(std::string problem);
   void tell_problems();
 

@@ -1,12 +1,13 @@
 #include "operator/resources/manifest.h"
 
-#include <charconv>
-#include <cmath>
-#include <set>
-#include <sstream>
+#include <optional>
 
-#include <yaml-cpp/yaml.h>
+#include <fmt/core.h>
 #include <nlohmann/json.hpp>
+
+#include "operator/kube/document/node.h"
+#include "operator/kube/document/reader.h"
+#include "operator/kube/object/object.h"
 
 namespace penstock::resources {
 namespace {
@@ -15,148 +16,126 @@ using base::Errc;
 using base::fail;
 using base::Result;
 
-int line_at(const YAML::Mark& mark) { return mark.is_null() ? 0 : mark.line + 1; }
-
-std::string at_line(int line, const std::string& what) {
-  return line > 0 ? "line " + std::to_string(line) + ": " + what : what;
+void erase_nulls(Json& value, bool is_pod_template) {
+  if (!value.is_structured()) return;
+  for (auto child = value.begin(); child != value.end();) {
+    const std::string_view key = value.is_object() ? std::string_view(child.key()) : std::string_view();
+    // An API server keeps the nulls in podTemplate.spec, which has no schema, and validation reports them.
+    if (!is_pod_template || key != "spec") erase_nulls(*child, key == "podTemplate");
+    child = value.is_object() && child->is_null() ? value.erase(child) : std::next(child);
+  }
 }
 
-// A plain scalar by YAML's core schema; "yes" and "on" stay text, as in Kubernetes' JSON.
-Json plain_scalar(const std::string& text) {
-  if (text.empty() || text == "~" || text == "null" || text == "Null" || text == "NULL") return nullptr;
-  if (text == "true" || text == "True" || text == "TRUE") return true;
-  if (text == "false" || text == "False" || text == "FALSE") return false;
-  const char* begin = text.data() + (text[0] == '+' ? 1 : 0);
-  const char* end = text.data() + text.size();
-  std::int64_t integer = 0;
-  auto parsed = std::from_chars(begin, end, integer);
-  if (parsed.ec == std::errc() && parsed.ptr == end) return integer;
-  if (text.find_first_not_of("+-.0123456789eE") != std::string::npos) return text;
-  double number = 0;
-  auto parsed_number = std::from_chars(begin, end, number);
-  if (parsed_number.ec == std::errc() && parsed_number.ptr == end && std::isfinite(number)) return number;
-  return text;
+void replace_nulls_with_empty_strings(Json& parent, const char* name) {
+  const auto strings = parent.find(name);
+  if (strings == parent.end() || !strings->is_object()) return;
+  for (Json& value : *strings) {
+    if (value.is_null()) value = "";
+  }
 }
 
-class Converter {
- public:
-  explicit Converter(std::map<std::string, int>* lines) : lines_(lines) {}
+std::optional<FieldError> check_is_string(const std::string& path, const Json& value) {
+  if (value.is_null() || value.is_string()) return std::nullopt;
+  return FieldError{path, fmt::format("must be a string, but is {}{}", value.type_name(),
+                                      value.is_primitive() ? ": put it in quotes" : "")};
+}
 
-  Result<Json> convert(const YAML::Node& node, const std::string& path, int depth) {
-    const int line = line_at(node.Mark());
-    if (depth > kDepthMax) return fail(Errc::kLimitExceeded, at_line(line, path + " is nested too deeply"));
-    if (++nodes_ > kNodesMax) return fail(Errc::kLimitExceeded, at_line(line, "the document is too large"));
-    if (lines_ && line > 0) lines_->try_emplace(path, line);
-    switch (node.Type()) {
-      case YAML::NodeType::Scalar:
-        if (node.Tag() == "?" || node.Tag().empty()) return plain_scalar(node.Scalar());
-        return Json(node.Scalar());
-      case YAML::NodeType::Sequence:
-        return convert_sequence(node, path, depth);
-      case YAML::NodeType::Map:
-        return convert_map(node, path, depth);
-      default:
-        return Json(nullptr);
-    }
-  }
-
- private:
-  // Aliases can make a small file a huge tree; this bounds what they may unfold to.
-  static constexpr std::size_t kNodesMax = 50'000;
-
-  Result<Json> convert_sequence(const YAML::Node& node, const std::string& path, int depth) {
-    Json array = Json::array();
-    for (std::size_t i = 0; i < node.size(); ++i) {
-      TRY_ASSIGN(Json item, convert(node[i], path + "[" + std::to_string(i) + "]", depth + 1));
-      array.push_back(std::move(item));
-    }
-    return array;
-  }
-
-  Result<Json> convert_map(const YAML::Node& node, const std::string& path, int depth) {
-    Json object = Json::object();
-    for (const auto& entry : node) {
-      const int line = line_at(entry.first.Mark());
-      if (!entry.first.IsScalar()) return fail(Errc::kInvalidArgument, at_line(line, "a key is not text"));
-      const std::string& key = entry.first.Scalar();
-      if (object.contains(key)) {
-        return fail(Errc::kInvalidArgument, at_line(line, "the key " + key + " is there twice"));
+// kubectl rejects these too. A namespace that is a number would otherwise be read as no namespace.
+std::optional<FieldError> check_metadata_types(const Json& object) {
+  const Json& metadata = kube::value_at(object, "/metadata");
+  if (metadata.is_null()) return std::nullopt;
+  if (!metadata.is_object()) return FieldError{"metadata", "must be a mapping"};
+  for (const auto& [name, value] : metadata.items()) {
+    const std::string path = "metadata." + name;
+    if (name == "name" || name == "namespace") {
+      if (auto error = check_is_string(path, value)) return error;
+    } else if (name == "labels" || name == "annotations") {
+      if (!value.is_object()) return FieldError{path, "must be a mapping"};
+      for (const auto& [key, text] : value.items()) {
+        if (auto error = check_is_string(path + "." + key, text)) return error;
       }
-      const std::string inner = path.empty() ? key : path + "." + key;
-      if (lines_ && line > 0) lines_->try_emplace(inner, line);
-      TRY_ASSIGN(object[key], convert(entry.second, inner, depth + 1));
     }
-    return object;
   }
-
-  std::map<std::string, int>* lines_;
-  std::size_t nodes_ = 0;
-};
-
-// yaml-cpp's parser recurses: text that would nest deeper than it can bear is refused before it is parsed.
-Result<> check_flow_depth(std::string_view text) {
-  int depth = 0;
-  for (const char c : text) {
-    if (c == '[' || c == '{') ++depth;
-    if ((c == ']' || c == '}') && depth > 0) --depth;
-    if (depth > 500) return fail(Errc::kLimitExceeded, "the document is nested too deeply");
-  }
-  std::size_t line_start = 0;
-  while (line_start < text.size()) {
-    std::size_t at = line_start;
-    int markers = 0;
-    while (at < text.size() && (text[at] == ' ' || text[at] == '-' || text[at] == '?')) {
-      markers += text[at] != ' ';
-      ++at;
-    }
-    if (markers > 500 || at - line_start > 4096)
-      return fail(Errc::kLimitExceeded, "the document is nested too deeply");
-    const std::size_t end = text.find('\n', at);
-    if (end == std::string_view::npos) break;
-    line_start = end + 1;
-  }
-  return {};
+  return std::nullopt;
 }
+
+// Returns the kind or the apiVersion. The length is bounded because every item of a List may get a copy.
+std::string_view type_member(const document::Node& node, std::string_view key) {
+  constexpr std::size_t kTypeBytesMax = 512;
+  const auto member = node.find(key);
+  if (!member || !member->scalar.is_string()) return {};
+  return std::string_view(member->scalar.get_ref<const std::string&>()).substr(0, kTypeBytesMax);
+}
+
+struct ManifestCollector {
+  // `list` is the List that contains the node, if any.
+  Result<> add(int index, const document::NodePtr& node, const document::Node* list) {
+    ManifestDocument found{index, node->line, nullptr, node};
+    const auto reject = [&found](const FieldError& error) {
+      return fail(Errc::kInvalidArgument, describe(found, error));
+    };
+    if (node->type != document::Node::Type::kMapping)
+      return reject({"", "expected a Kubernetes object with apiVersion, kind and metadata"});
+    if (type_member(*node, "kind").ends_with("List") && node->members.contains("items")) {
+      const auto items = node->find("items");
+      if (!items) return {};
+      if (items->type != document::Node::Type::kSequence) return reject({"items", "must be a list"});
+      for (const auto& item : items->items) TRY(add(index, item, node.get()));
+      return {};
+    }
+    if (documents.size() == document::kDocumentsMax) {
+      return fail(Errc::kLimitExceeded, fmt::format("line {}: the number of objects exceeds the limit of {}",
+                                                    node->line, document::kDocumentsMax));
+    }
+    found.object = std::make_shared<Json>(node->to_json());
+    drop_null_fields(*found.object);
+    if (const auto error = check_empty_config(*node)) return reject(*error);
+    if (const auto error = check_metadata_types(*found.object)) return reject(*error);
+    if (list != nullptr && !node->find("kind") && !node->find("apiVersion"))
+      inherit_type(*list, *found.object);
+    documents.push_back(std::move(found));
+    return {};
+  }
+
+  // The items of a KafkaTopicList may omit their kind and apiVersion.
+  static void inherit_type(const document::Node& list, Json& item) {
+    const std::string_view kind = type_member(list, "kind");
+    item["kind"] = kind.substr(0, kind.rfind("List"));
+    item["apiVersion"] = type_member(list, "apiVersion");
+  }
+
+  std::optional<FieldError> check_empty_config(const document::Node& object) {
+    const auto spec = object.find("spec");
+    const auto config = spec ? spec->find("config") : nullptr;
+    if (!config) return std::nullopt;
+    for (const auto& [key, member] : config->members) {
+      if (!member.value->is_null()) continue;
+      if (mode == ManifestMode::kStrict) return FieldError{"spec.config." + key, "has no value"};
+      if (warnings.size() < document::kWarningsMax)
+        warnings.push_back(
+            fmt::format("line {}: spec.config.{} has no value and is ignored", member.line, key));
+    }
+    return std::nullopt;
+  }
+
+  ManifestMode mode;
+  std::vector<std::string> warnings;
+  std::vector<ManifestDocument> documents{};
+};
 
 }  // namespace
 
-int ManifestDocument::line_of(std::string_view path) const {
-  for (std::string name(path);;) {
-    if (auto found = lines.find(name); found != lines.end()) return found->second;
-    const std::size_t cut = name.find_last_of(".[");
-    if (cut == std::string::npos) return line;
-    name.resize(cut);
-  }
-}
+int ManifestDocument::line_of(std::string_view path) const { return source ? source->line_of(path) : line; }
 
-Result<std::vector<ManifestDocument>> parse_manifest(std::string_view text) {
-  if (text.size() > kManifestBytesMax) return fail(Errc::kLimitExceeded, "the manifest is larger than 4 MiB");
-  TRY(check_flow_depth(text));
-  std::vector<ManifestDocument> documents;
-  try {
-    const std::vector<YAML::Node> nodes = YAML::LoadAll(std::string(text));
-    if (nodes.size() > kDocumentsMax)
-      return fail(Errc::kLimitExceeded, "the manifest has more than 10000 documents");
-    int index = 0;
-    for (const YAML::Node& node : nodes) {
-      ++index;
-      if (!node.IsDefined() || node.IsNull()) continue;
-      ManifestDocument document;
-      document.index = index;
-      document.line = line_at(node.Mark());
-      auto object = Converter(&document.lines).convert(node, "", 0);
-      if (!object) return fail(object.error().context("document " + std::to_string(index)));
-      if (!object->is_object()) {
-        return fail(Errc::kInvalidArgument, "document " + std::to_string(index) + ": " +
-                                                at_line(document.line, "is not a map of fields"));
-      }
-      document.object = std::make_shared<Json>(std::move(*object));
-      documents.push_back(std::move(document));
-    }
-  } catch (const YAML::Exception& exception) {
-    return fail(Errc::kInvalidArgument, at_line(line_at(exception.mark), exception.msg));
-  }
-  return documents;
+Result<std::vector<ManifestDocument>> parse_manifest(std::string_view text, ManifestMode mode,
+                                                     std::vector<std::string>* warnings) {
+  using document::DuplicateKeys;
+  const auto duplicates = mode == ManifestMode::kStrict ? DuplicateKeys::kReject : DuplicateKeys::kLastWins;
+  TRY_ASSIGN(document::Stream stream, document::read_stream(text, duplicates));
+  ManifestCollector collector{mode, std::move(stream.warnings)};
+  for (const document::Document& one : stream.documents) TRY(collector.add(one.index, one.root, nullptr));
+  if (warnings != nullptr) *warnings = std::move(collector.warnings);
+  return std::move(collector.documents);
 }
 
 std::string describe(const ManifestDocument& document, const FieldError& error) {
@@ -164,10 +143,20 @@ std::string describe(const ManifestDocument& document, const FieldError& error) 
          std::to_string(document.line_of(error.path)) + ", " + error.to_string();
 }
 
+void drop_null_fields(Json& object) {
+  if (!object.is_object()) return;
+  if (const auto metadata = object.find("metadata"); metadata != object.end()) {
+    for (const char* name : {"labels", "annotations"}) replace_nulls_with_empty_strings(*metadata, name);
+  }
+  for (const char* name : {"data", "stringData", "binaryData"})
+    replace_nulls_with_empty_strings(object, name);
+  erase_nulls(object, false);
+}
+
 Result<Json> yaml_to_json(std::string_view text) {
-  TRY_ASSIGN(auto documents, parse_manifest(text));
-  if (documents.size() != 1) return fail(Errc::kInvalidArgument, "expected one YAML document");
-  return std::move(*documents[0].object);
+  TRY_ASSIGN(const document::Stream stream, document::read_stream(text, document::DuplicateKeys::kReject));
+  if (stream.documents.size() != 1) return fail(Errc::kInvalidArgument, "expected one YAML document");
+  return stream.documents.front().root->to_json();
 }
 
 }  // namespace penstock::resources

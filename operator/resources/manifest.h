@@ -1,11 +1,9 @@
-// Manifests: files of YAML documents, turned into JSON objects that know which line each field came from.
+// Manifests: the Kubernetes objects in a YAML or JSON file, each with the source lines of its fields.
 //
-// Bounded: kManifestBytesMax, kDepthMax, kDocumentsMax, and what aliases may unfold to.
+// operator/kube/document/reader.h defines the syntax and the limits.
 // Threads: pure functions.
 #pragma once
 
-#include <cstddef>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -14,11 +12,11 @@
 #include "base/error.h"
 #include "operator/resources/schema.h"
 
-namespace penstock::resources {
+namespace penstock::document {
+struct Node;
+}
 
-inline constexpr std::size_t kManifestBytesMax = 4 << 20;
-inline constexpr int kDepthMax = 64;
-inline constexpr std::size_t kDocumentsMax = 10'000;
+namespace penstock::resources {
 
 // A ConfigMap in the namespace "default" that penstock-local has while something is wrong with the manifests
 // that it keeps applied: what, under this key, one line each.
@@ -26,21 +24,32 @@ inline constexpr const char* kProblemsName = "penstock-manifests";
 inline constexpr const char* kProblemsKey = "problems";
 
 struct ManifestDocument {
-  int index = 0;  // From 1, counting the documents of the file.
+  int index = 0;  // From 1, counting the documents of the file. The items of a List share its index.
   int line = 0;   // Where it starts, from 1.
   std::shared_ptr<Json> object;
-  std::map<std::string, int> lines;  // "spec.partitions" to its line.
+  std::shared_ptr<const document::Node> source;
 
   // The line of a field, or of its nearest parent that is there.
   int line_of(std::string_view path) const;
 };
 
-// Empty documents are left out.
-// ERRORS: kInvalidArgument naming document and line; kLimitExceeded.
-base::Result<std::vector<ManifestDocument>> parse_manifest(std::string_view text);
+// kubectl silently drops the first of two duplicate keys, and a spec.config entry that has no value. Both are
+// usually mistakes: a missing "---" hides a whole object. kKubectl accepts them with a warning. kStrict, for
+// callers that delete what a file omits, does not accept them.
+enum class ManifestMode { kKubectl, kStrict };
+
+// Returns the objects of a file. Empty documents are omitted, a List is replaced by its items, and null
+// fields are dropped. Each warning starts with "line N: ".
+// ERRORS: kInvalidArgument and kLimitExceeded, naming the line.
+base::Result<std::vector<ManifestDocument>> parse_manifest(std::string_view text,
+                                                           ManifestMode mode = ManifestMode::kStrict,
+                                                           std::vector<std::string>* warnings = nullptr);
 
 // "document 2, line 14, spec.partitions: must be at least 1, but is 0"
 std::string describe(const ManifestDocument& document, const FieldError& error);
+
+// Removes null fields as an API server does. A null label, annotation or data entry becomes "".
+void drop_null_fields(Json& object);
 
 // One YAML document as JSON. ERRORS: kInvalidArgument naming the line.
 base::Result<Json> yaml_to_json(std::string_view text);

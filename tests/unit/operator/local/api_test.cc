@@ -51,6 +51,25 @@ TEST_F(ApiTest, WhatChangesBetweenTwoPagesOfAListIsToldByAWatchFromThere) {
   EXPECT_EQ(ask("GET", {{"continue", "default/a"}}).status, 410);
 }
 
+TEST_F(ApiTest, ABodyIsReadLikeAManifest) {
+  ApiRequest request;
+  request.method = "POST";
+  request.path = "/apis/penstock.dev/v1alpha1/namespaces/default/kafkatopics";
+  request.content_type = "application/yaml";
+  request.body =
+      "metadata: {name: a}\nspec:\n  clusterRef: {name: demo}\n  partitions: 1\n  partitions: 010\n  "
+      "config:\n";
+  request.query = {{"fieldValidation", "Strict"}};
+  const ApiReply rejected = api_.handle(request);
+  EXPECT_EQ(rejected.status, 400);
+  EXPECT_TRUE(rejected.body.contains("line 5: duplicate key")) << rejected.body;
+  request.query.clear();
+  const ApiReply created = api_.handle(request);
+  ASSERT_EQ(created.status, 201) << created.body;
+  EXPECT_EQ(Json::parse(created.body)["spec"]["partitions"], 8);
+  EXPECT_FALSE(Json::parse(created.body)["spec"].contains("config"));
+}
+
 // `kubectl create namespace shop`
 TEST_F(ApiTest, ProtobufIsRefusedInWordsThatHelp) {
   ApiRequest request;

@@ -47,6 +47,38 @@ TEST_F(ManifestSourceTest, WhatIsEmptyIsNoWish) {
   EXPECT_FALSE(is_there());
 }
 
+TEST_F(ManifestSourceTest, ABrokenFileChangesAndDeletesNothing) {
+  const ObjectPtr before = store_.get({"configmaps", "default", "a"});
+  const std::string changed = std::string(kMap) + "data: {a: b}\n";
+  const std::string other = "apiVersion: v1\nkind: ConfigMap\nmetadata: ";
+  for (const std::string& text : {
+           changed + "x: \"open\n---\n" + other + "{name: b}\n",
+           changed + other + "{name: b}\n",  // The separator is missing.
+           changed + "---\n" + kMap,
+           changed + "---\n" + other + "{name: Not_A_Name}\n",
+           changed + "---\n" + other + "{name: b, namespace: missing}\n",
+           changed + "---\n" + other + "{name: b, annotations: text}\n",
+           changed + "---\n" + other + "{name: b, finalizers: 1}\n",
+           changed + "---\n" + other + "\n",
+           std::string(R"({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "b"}},)"),
+           std::string("apiVersion: v1\nkind: List\nitems:\n"),
+       }) {
+    source_.apply({{"a.yaml", text}});
+    EXPECT_EQ(source_.problems().size(), 1u) << text;
+    EXPECT_EQ(store_.get({"configmaps", "default", "a"}), before) << text;
+    EXPECT_FALSE(store_.get({"configmaps", "default", "b"})) << text;
+  }
+}
+
+TEST_F(ManifestSourceTest, AFileMayCreateTheNamespaceOfItsObjects) {
+  source_.apply({{"a.yaml",
+                  "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n---\n"
+                  "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: b, namespace: shop}\n"}});
+  EXPECT_EQ(source_.problems(), std::vector<std::string>());
+  EXPECT_TRUE(store_.get({"configmaps", "shop", "b"}));
+  EXPECT_FALSE(store_.get({"configmaps", "default", "b"}));
+}
+
 TEST_F(ManifestSourceTest, WhatWasAppliedFromAnotherFolderStays) {
   const Json meta = {{"name", "theirs"}, {"annotations", {{"penstock.dev/applied-from", "/srv/topics"}}}};
   ASSERT_TRUE(objects_.create(*kinds_.find_resource("configmaps"), "default", {{"metadata", meta}}, {}));

@@ -25,41 +25,47 @@ TEST(Manifest, KnowsTheLineOfEachField) {
   EXPECT_EQ(topic.line_of("spec.clusterRef.missing.deeper"), 14);
 }
 
-TEST(Manifest, ReadsScalarsAsKubernetesDoes) {
-  auto value =
-      yaml_to_json("{a: 1, b: '1', c: yes, d: true, e: 1.5, f: ~, g: \"x\", h: 1Gi, i: 0x1f, j: -3}");
-  ASSERT_TRUE(value) << value.error().what();
-  EXPECT_EQ(
-      *value,
-      Json::parse(
-          R"({"a":1,"b":"1","c":"yes","d":true,"e":1.5,"f":null,"g":"x","h":"1Gi","i":"0x1f","j":-3})"));
+// The syntax and the limits are tested in kube/document/reader_test.cc.
+std::string objects_of(const std::string& text, ManifestMode mode = ManifestMode::kKubectl) {
+  const auto documents = parse_manifest(text, mode);
+  if (!documents) return documents.error().what();
+  Json objects = Json::array();
+  for (const ManifestDocument& document : *documents) objects.push_back(*document.object);
+  return objects.dump();
+}
+
+TEST(Manifest, ReplacesAListWithItsItems) {
+  EXPECT_EQ(objects_of("kind: List\nitems: [{kind: A}, {kind: B}]"), R"([{"kind":"A"},{"kind":"B"}])");
+  EXPECT_EQ(objects_of("apiVersion: v1\nkind: PodList\nitems: [{}]"),
+            R"([{"apiVersion":"v1","kind":"Pod"}])");
+  EXPECT_EQ(objects_of("kind: List\nitems:\n"), "[]");
+  EXPECT_EQ(objects_of("kind: A\nitems: []"), R"([{"items":[],"kind":"A"}])");
+  EXPECT_EQ(objects_of("kind: List\nitems: 1"), "document 1, line 2, items: must be a list");
+  EXPECT_EQ(parse_manifest("kind: List\nitems:\n- kind: A\n- kind: B\n")->at(1).line, 4);
+}
+
+TEST(Manifest, DropsNullFieldsAsAnApiServerDoes) {
+  EXPECT_EQ(objects_of("metadata: {labels: {a: }, annotations: }\nspec:\n  config:\n    # a: 1\n"),
+            R"([{"metadata":{"labels":{"a":""}},"spec":{}}])");
+  EXPECT_EQ(objects_of("spec: {podTemplate: {metadata: , spec: {a: }}}"),
+            R"([{"spec":{"podTemplate":{"spec":{"a":null}}}}])");
+  const std::string blank = "spec:\n  config:\n    retention.ms:\n";
+  std::vector<std::string> warnings;
+  EXPECT_TRUE(parse_manifest(blank, ManifestMode::kKubectl, &warnings));
+  EXPECT_EQ(warnings,
+            std::vector<std::string>{"line 3: spec.config.retention.ms has no value and is ignored"});
+  EXPECT_EQ(objects_of(blank, ManifestMode::kStrict),
+            "document 1, line 3, spec.config.retention.ms: has no value");
 }
 
 TEST(Manifest, RefusesWhatIsNoManifestNamingTheLine) {
-  EXPECT_EQ(parse_manifest("a: 1\nb: [1,\n").error().code(), base::Errc::kInvalidArgument);
-  EXPECT_EQ(parse_manifest("a: 1\nb: 2\na: 3\n").error().what(),
-            "document 1: line 3: the key a is there twice");
-  EXPECT_EQ(parse_manifest("- 1\n").error().what(), "document 1: line 1: is not a map of fields");
-  EXPECT_TRUE(parse_manifest("a: b: c\n").error().what().starts_with("line 1: "));
-}
-
-TEST(Manifest, BoundsWhatItReads) {
-  EXPECT_EQ(parse_manifest(std::string(100'000, '[')).error().code(), base::Errc::kLimitExceeded);
-  EXPECT_EQ(parse_manifest("a: " + std::string(100, '[') + std::string(100, ']')).error().code(),
-            base::Errc::kLimitExceeded);
-  std::string dashes;
-  for (int i = 0; i < 5000; ++i) dashes += "- ";
-  EXPECT_EQ(parse_manifest(dashes).error().code(), base::Errc::kLimitExceeded);
-  EXPECT_EQ(parse_manifest(std::string(kManifestBytesMax + 1, ' ')).error().code(),
-            base::Errc::kLimitExceeded);
-  std::string bomb = "a0: &a0 [x,x,x,x,x,x,x,x,x,x]\n";
-  for (int i = 1; i < 10; ++i) {
-    const std::string before = "*a" + std::to_string(i - 1);
-    bomb += "a" + std::to_string(i) + ": &a" + std::to_string(i) + " [" + before;
-    for (int k = 1; k < 10; ++k) bomb += "," + before;
-    bomb += "]\n";
-  }
-  EXPECT_EQ(parse_manifest(bomb).error().code(), base::Errc::kLimitExceeded);
+  EXPECT_EQ(objects_of("- 1\n"),
+            "document 1, line 1, expected a Kubernetes object with apiVersion, kind and metadata");
+  EXPECT_EQ(objects_of("metadata:\n  namespace: 2024\n"),
+            "document 1, line 2, metadata.namespace: must be a string, but is number: put it in quotes");
+  EXPECT_EQ(objects_of("metadata:\n  labels:\n    a.b/c: yes\n"),
+            "document 1, line 3, metadata.labels.a.b/c: must be a string, but is boolean: put it in quotes");
+  EXPECT_EQ(objects_of("kind: A\nmetadata: a\n"), "document 1, line 2, metadata: must be a mapping");
 }
 
 TEST(Duration, ReadsHoursMinutesAndSeconds) {

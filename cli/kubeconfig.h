@@ -1,8 +1,5 @@
-// Which files say where Kubernetes is. credentials_of() (session.h) makes of them what kubectl does, also a
-// login by the program that the user's `exec` names, as with EKS, GKE and AKS. That may ask at the terminal
-// and is waited for; it is run once in a process, and again when its token ends.
-//
-// Source: https://kubernetes.io/docs/reference/config-api/client-authentication.v1/
+// Selects the kubeconfig files of a command. credentials_of() (session.h) merges them as kubectl does, and
+// runs the user's exec plugin (exec_plugin.h).
 //
 // Threads: any; reads the environment.
 #pragma once

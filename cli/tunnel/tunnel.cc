@@ -45,7 +45,10 @@ Task<std::string> own_address(InKube kube, Json cluster) {
   clusters["items"].push_back(std::move(cluster));
   const std::string address = kube::text_at(
       status_report(clusters, Json(), Json(), services.value_or(Json())), "/clusters/0/bootstrapServers");
-  const bool is_local = kube.client.credentials().server.starts_with("http://127.");
+  const auto server = kube::parse_url(kube.client.credentials().server);
+  // Behind a proxy, a loopback address belongs to the proxy's machine.
+  const bool is_local = server && server->scheme == "http" && kube::is_loopback(server->host) &&
+                        !kube.client.credentials().proxy;
   co_return is_local&& net::is_loopback_host(address) ? address : "";
 }
 

@@ -7,9 +7,11 @@
 #include <cpprest/containerstream.h>
 #include <cpprest/http_client.h>
 #include <openssl/ssl.h>
-#include <openssl/x509.h>
 #include <pplx/threadpool.h>
 #include <boost/asio/ssl/context.hpp>
+
+#include "base/base64.h"
+#include "operator/kube/relay.h"
 
 namespace penstock::kube {
 namespace {
@@ -26,40 +28,12 @@ void start_pool_once() {
   (void)is_started;
 }
 
-// The library has put the system's roots into the store: with a CA of our own they must not count.
-void trust_only(boost::asio::ssl::context& context, const std::string& pem) {
-  BIO* bio = BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()));
-  X509_STORE* store = X509_STORE_new();
-  SSL_CTX_set_cert_store(context.native_handle(), store);
-  // A bundle may hold several certificates; all count.
-  while (X509* certificate = PEM_read_bio_X509(bio, nullptr, nullptr, nullptr)) {
-    X509_STORE_add_cert(store, certificate);
-    X509_free(certificate);
-  }
-  BIO_free(bio);
-}
-
-http_client_config make_config(const TransportOptions& options, int timeout_s) {
-  http_client_config config;
-  config.set_timeout(std::chrono::seconds(timeout_s));
-  config.set_validate_certificates(!options.skip_tls_verify);
-  config.set_request_compressed_response(false);
-  config.set_ssl_context_callback([options](boost::asio::ssl::context& context) {
-    SSL_CTX_set_min_proto_version(context.native_handle(), TLS1_2_VERSION);
-    if (!options.ca_pem.empty()) trust_only(context, options.ca_pem);
-    if (!options.client_certificate.empty()) {
-      context.use_certificate_chain(boost::asio::buffer(options.client_certificate));
-      context.use_private_key(boost::asio::buffer(options.client_key), boost::asio::ssl::context::pem);
-    }
-  });
-  return config;
-}
-
 // One request and its reply.
 struct Exchange : std::enable_shared_from_this<Exchange> {
   CppRestTransport::OnChunk on_chunk;
   CppRestTransport::OnDone on_done;
   pplx::cancellation_token_source cancel;
+  std::shared_ptr<ConnectFailure> connect_failure;
   HttpReply reply;
   concurrency::streams::streambuf<std::uint8_t> body;
   std::uint8_t first = 0;
@@ -67,7 +41,7 @@ struct Exchange : std::enable_shared_from_this<Exchange> {
 
   void finish() { on_done(std::move(reply)); }
   void fail(std::exception_ptr error) {
-    reply.status = 0;
+    const bool has_response = std::exchange(reply.status, 0) != 0;
     try {
       std::rethrow_exception(error);
     } catch (const std::exception& exception) {
@@ -75,6 +49,8 @@ struct Exchange : std::enable_shared_from_this<Exchange> {
     } catch (...) {
       reply.error = "unknown error of the HTTP library";
     }
+    if (std::string cause = connect_failure->get(); !has_response && !cause.empty())
+      reply.error = std::move(cause);
     finish();
   }
 
@@ -125,13 +101,58 @@ struct Exchange : std::enable_shared_from_this<Exchange> {
 }  // namespace
 
 struct CppRestTransport::Impl {
-  explicit Impl(TransportOptions with)
-      : options(std::move(with)),
-        calls(options.server, make_config(options, options.call_timeout_s)),
-        streams(options.server, make_config(options, options.stream_timeout_s)) {}
+  explicit Impl(TransportOptions with) : options(std::move(with)) {
+    const auto server = parse_url(options.server);
+    if (!server) return;
+    route = Route{*server, options.proxy};
+    if (route->needs_relay()) relay.emplace(*route, options.tls, connect_failure);
+  }
+
+  // Creates the client on first use, so that the library's exceptions fail a request and not the process.
+  http_client& client(bool is_stream) {
+    if (!route) throw std::invalid_argument("the server is not a valid URL");
+    if (relay && relay->address().empty()) throw std::runtime_error("the relay is not listening");
+    std::optional<http_client>& slot = is_stream ? streams : calls;
+    if (slot) return *slot;
+    const Url& server = route->server;
+    const bool connects_to_relay = relay && !route->proxy_reads_requests();
+    const std::string authority = connects_to_relay ? relay->address() : server.authority();
+    return slot.emplace(server.scheme + "://" + authority + server.path,
+                        make_config(is_stream ? options.stream_timeout_s : options.call_timeout_s));
+  }
+
+  http_client_config make_config(int timeout_s) const {
+    http_client_config config;
+    config.set_timeout(std::chrono::seconds(timeout_s));
+    config.set_validate_certificates(!options.tls.skip_verify);
+    config.set_request_compressed_response(false);
+    config.set_tlsext_sni_enabled(false);
+    config.set_ssl_context_callback([tls = options.tls, host = route->server.host,
+                                     failure = connect_failure](boost::asio::ssl::context& context) {
+      configure_tls(context.native_handle(), tls, host, *failure);
+    });
+    // The library would follow a redirect without the relay.
+    if (relay) config.set_max_redirects(0);
+    if (route->proxy_reads_requests())
+      config.set_proxy(web::web_proxy(web::uri("http://" + relay->address())));
+    return config;
+  }
+
+  void add_route_headers(web::http::http_headers& headers) const {
+    const Url& server = route->server;
+    std::string host = server.authority();
+    if (server.port == (server.scheme == "https" ? 443 : 80)) host.erase(host.rfind(':'));
+    headers.add("Host", host);
+    if (route->proxy_reads_requests() && !route->proxy->user_info.empty())
+      headers.add("Proxy-Authorization", "Basic " + base::encode_base64(route->proxy->user_info));
+  }
+
   TransportOptions options;
-  http_client calls;
-  http_client streams;
+  const std::shared_ptr<ConnectFailure> connect_failure = std::make_shared<ConnectFailure>();
+  std::optional<Route> route;
+  std::optional<Relay> relay;
+  std::optional<http_client> calls;
+  std::optional<http_client> streams;
 };
 
 CppRestTransport::CppRestTransport(const TransportOptions& options) {
@@ -140,20 +161,24 @@ CppRestTransport::CppRestTransport(const TransportOptions& options) {
 }
 CppRestTransport::~CppRestTransport() = default;
 
-void CppRestTransport::drop_connections(const std::string& ca_pem) {
-  impl_->options.ca_pem = ca_pem;
-  const TransportOptions& options = impl_->options;
-  impl_->calls = http_client(options.server, make_config(options, options.call_timeout_s));
-  impl_->streams = http_client(options.server, make_config(options, options.stream_timeout_s));
+void CppRestTransport::drop_connections(const TlsSettings& tls) {
+  impl_->options.tls = tls;
+  if (impl_->relay) impl_->relay->set_tls(tls);
+  impl_->calls.reset();
+  impl_->streams.reset();
 }
 
 CppRestTransport::Cancel CppRestTransport::send(HttpCall call, OnChunk on_chunk, OnDone on_done) {
   auto exchange = std::make_shared<Exchange>();
   exchange->on_chunk = std::move(on_chunk);
   exchange->on_done = std::move(on_done);
-  http_client& client = exchange->on_chunk ? impl_->streams : impl_->calls;
+  exchange->connect_failure = impl_->connect_failure;
+  // An earlier failure must not be reported as the cause of a new one.
+  if (!impl_->relay) impl_->connect_failure->set("");
   try {
+    http_client& client = impl_->client(exchange->on_chunk != nullptr);
     web::http::http_request request(call.method);
+    impl_->add_route_headers(request.headers());
     request.set_request_uri(web::uri(call.target));
     request.headers().add("Accept", "application/json");
     request.headers().add("User-Agent", "penstock");

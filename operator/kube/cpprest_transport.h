@@ -8,16 +8,18 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+
+#include "operator/kube/tls_settings.h"
+#include "operator/kube/url.h"
 
 namespace penstock::kube {
 
 struct TransportOptions {
   std::string server;
-  std::string ca_pem;  // When set, nothing else is trusted.
-  std::string client_certificate;
-  std::string client_key;
-  bool skip_tls_verify = false;
+  std::optional<Url> proxy;
+  TlsSettings tls;
   int call_timeout_s = 30;
   int stream_timeout_s = 90;  // Longer than a watch is asked to last.
 };
@@ -54,8 +56,8 @@ class CppRestTransport {
   Cancel send(HttpCall call, OnChunk on_chunk, OnDone on_done);
 
   // Forgets the connections that are kept alive: after a server's restart all of them are dead, and each
-  // would cost a call. New ones trust `ca_pem`. Exchanges under way keep theirs. REQUIRES: not during send().
-  void drop_connections(const std::string& ca_pem);
+  // would cost a call. New ones use `tls`. Exchanges under way keep theirs. REQUIRES: not during send().
+  void drop_connections(const TlsSettings& tls);
 
  private:
   struct Impl;

@@ -27,6 +27,11 @@ std::int64_t whole_seconds(base::Duration duration) {
   return std::max<std::int64_t>(1, std::chrono::duration_cast<base::seconds>(duration).count());
 }
 
+TlsSettings tls_settings_of(const Credentials& credentials) {
+  return {credentials.ca_pem, credentials.client_certificate, credentials.client_key,
+          credentials.tls_server_name, credentials.skip_tls_verify};
+}
+
 }  // namespace
 
 HttpKubeClient::HttpKubeClient(aio::Reactor& reactor, base::Random& random, Credentials credentials,
@@ -34,10 +39,8 @@ HttpKubeClient::HttpKubeClient(aio::Reactor& reactor, base::Random& random, Cred
     : reactor_(reactor), random_(random), credentials_(std::move(credentials)), options_(std::move(options)) {
   TransportOptions transport;
   transport.server = credentials_.server;
-  transport.ca_pem = credentials_.ca_pem;
-  transport.client_certificate = credentials_.client_certificate;
-  transport.client_key = credentials_.client_key;
-  transport.skip_tls_verify = credentials_.skip_tls_verify;
+  transport.proxy = credentials_.proxy;
+  transport.tls = tls_settings_of(credentials_);
   // The library's time-outs are for one read each; ours for the whole comes first.
   transport.call_timeout_s = static_cast<int>(whole_seconds(options_.call_timeout)) + 5;
   transport.stream_timeout_s =
@@ -52,7 +55,7 @@ aio::Task<> HttpKubeClient::stop() {
   co_await gate_.close();
 }
 
-void HttpKubeClient::authorize(HttpCall& call) {
+Result<std::uint64_t> HttpKubeClient::authorize(HttpCall& call, std::uint64_t rejected_serial) {
   std::string& token = credentials_.token;
   // Read for each call, since projected tokens rotate; a file that cannot be read leaves what was read last.
   if (!credentials_.token_file.empty()) {
@@ -62,10 +65,19 @@ void HttpKubeClient::authorize(HttpCall& call) {
     }
     while (!token.empty() && std::isspace(static_cast<unsigned char>(token.back()))) token.pop_back();
   }
-  if (credentials_.newest_token) {
-    if (std::string newest = credentials_.newest_token(); !newest.empty()) token = std::move(newest);
+  ExecCredential current;
+  if (credentials_.exec_credential) {
+    TRY_ASSIGN(current, credentials_.exec_credential(rejected_serial));
+    token = current.token;
+    // A connection keeps the certificate of its handshake.
+    if (current.client_certificate != credentials_.client_certificate) {
+      credentials_.client_certificate = current.client_certificate;
+      credentials_.client_key = current.client_key;
+      transport_->drop_connections(tls_settings_of(credentials_));
+    }
   }
-  if (!token.empty()) call.authorization = "Bearer " + token;
+  call.authorization = token.empty() ? "" : "Bearer " + token;
+  return current.serial;
 }
 
 // After a server's restart all connections are dead; and it may be one of a new certificate authority.
@@ -76,7 +88,7 @@ void HttpKubeClient::reset_connections() {
       if (has_certificate(text)) credentials_.ca_pem = text;
     }
   }
-  transport_->drop_connections(credentials_.ca_pem);
+  transport_->drop_connections(tls_settings_of(credentials_));
 }
 
 aio::Task<HttpReply> HttpKubeClient::send_once(HttpCall call) {
@@ -111,18 +123,23 @@ base::Duration HttpKubeClient::retry_delay(const HttpReply& reply, int attempt) 
 }
 
 aio::Task<Result<HttpReply>> HttpKubeClient::send(HttpCall call) {
-  for (int attempt = 1;; ++attempt) {
+  std::uint64_t rejected_serial = 0;
+  for (int attempt = 1;;) {
     if (call.method != "GET" && options_.may_write && !options_.may_write())
       co_return fail(Errc::kUnavailable, call.method + " " + call.target + ": not the leader");
+    CO_TRY_ASSIGN(const std::uint64_t serial, authorize(call, rejected_serial));
     if (!gate_.enter()) co_return fail(Errc::kShuttingDown, "the Kubernetes client is stopped");
-    authorize(call);
     HttpReply reply = co_await send_once(call);
     gate_.leave();
     if (stopping_.is_cancelled()) co_return fail(Errc::kCancelled, "the Kubernetes client is stopped");
     if (reply.status == 0) reset_connections();
+    if (reply.status == 401 && serial != 0 && rejected_serial == 0) {
+      rejected_serial = serial;
+      continue;
+    }
     if (!is_retriable(reply) || attempt >= options_.attempts_max) co_return reply;
     log.debug("{}; trying again", to_error(call, reply).what());
-    CO_TRY(co_await aio::sleep_for(reactor_, retry_delay(reply, attempt), stopping_.token()));
+    CO_TRY(co_await aio::sleep_for(reactor_, retry_delay(reply, attempt++), stopping_.token()));
   }
 }
 
@@ -196,9 +213,9 @@ aio::Task<Result<std::string>> HttpKubeClient::list_pages(Kind kind, Selection s
 
 aio::Task<Result<>> HttpKubeClient::watch(Kind kind, Selection selection, std::string resource_version,
                                           WatchCallback callback, aio::CancelToken cancel) {
-  if (!gate_.enter()) co_return fail(Errc::kShuttingDown, "the Kubernetes client is stopped");
   HttpCall call = watch_call(kind, selection, resource_version, whole_seconds(options_.watch_duration));
-  authorize(call);
+  CO_TRY_ASSIGN(const std::uint64_t serial, authorize(call));
+  if (!gate_.enter()) co_return fail(Errc::kShuttingDown, "the Kubernetes client is stopped");
   auto lines = std::make_shared<WatchLines>(std::move(callback));
   aio::Completion<HttpReply> completion;
   auto stop = transport_->send(
@@ -229,6 +246,8 @@ aio::Task<Result<>> HttpKubeClient::watch(Kind kind, Selection selection, std::s
     co_return fail(to_error(call, reply));
   }
   if (reply.status == 200) co_return Result<>();
+  // The caller starts a new watch, which then has a new credential.
+  if (reply.status == 401 && serial != 0) CO_TRY(authorize(call, serial));
   if (reply.retry_after_s > 0) {
     CO_TRY(co_await aio::sleep_for(
         reactor_, std::min<base::Duration>(base::seconds(reply.retry_after_s), kRetryAfterMax), cancel));

@@ -4,6 +4,7 @@
 // when the server names one (at most kRetryAfterMax). Writes are safe to repeat: apply and merge patch are
 // idempotent, and a create that meets its own success reports kAlreadyExists. No call lasts longer than
 // `call_timeout`, however slowly its answer trickles; no watch longer than it was asked to and a grace.
+// After a 401 it asks an exec plugin for a new credential and repeats the call once.
 // Threads: one reactor; the HTTP library's own two threads only move bytes. Lifetime: stop() before
 // destruction; it cancels what is under way and waits for it.
 #pragma once
@@ -71,7 +72,8 @@ class HttpKubeClient final : public KubeClient {
   aio::Task<base::Result<Json>> call_json(HttpCall call);
   aio::Task<base::Result<HttpReply>> send(HttpCall call);
   aio::Task<HttpReply> send_once(HttpCall call);
-  void authorize(HttpCall& call);
+  // Returns the serial of the exec credential that the call uses, or 0 if there is no exec plugin.
+  base::Result<std::uint64_t> authorize(HttpCall& call, std::uint64_t rejected_serial = 0);
   void reset_connections();
   base::Duration retry_delay(const HttpReply& reply, int attempt);
 

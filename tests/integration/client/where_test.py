@@ -200,7 +200,6 @@ class Where(unittest.TestCase):
         with tarfile.open(self.home / "b.tar.gz") as archive:
             self.assertEqual([name for name in archive.getnames() if "/logs/" in name], [])
 
-    @unittest.skipUnless(shutil.which("kubectl"), "kubectl merges the files")
     def test_a_login_program_is_that_beside_its_kubeconfig(self):
         version = "client.authentication.k8s.io/v1"
         for folder in (".", "second"):

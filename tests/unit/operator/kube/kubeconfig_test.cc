@@ -108,49 +108,81 @@ TEST(Kubeconfig, FindsFilesNextToItself) {
 TEST(Kubeconfig, NamesWhatIsMissingOrWrong) {
   EXPECT_EQ(parse_kubeconfig("a: [", "").error().code(), Errc::kInvalidArgument);
   EXPECT_EQ(parse_kubeconfig("{}", "").error().what(), "current-context is not set");
-  EXPECT_EQ(parse_kubeconfig("{current-context: a, contexts: [{name: b}]}", "").error().what(),
-            "contexts has no entry named \"a\"");
-  EXPECT_EQ(load_kubeconfig("/nonexistent/config").error().what(), "cannot read /nonexistent/config");
+  EXPECT_EQ(parse_kubeconfig("contexts: [{name: b}]\ncurrent-context: a", "").error().what(),
+            "line 2: current-context \"a\" is not defined");
+  EXPECT_EQ(parse_kubeconfig("users:\n- name: a\n- name: a", "").error().what(),
+            "line 3: users: name \"a\" is a duplicate");
+  EXPECT_TRUE(
+      load_kubeconfig("/nonexistent/config").error().what().starts_with("cannot read /nonexistent/config"));
   const Identity me = make_identity();
-  const Identity other = make_identity();
-  EXPECT_EQ(error_of("server: ''", "").what(), "the cluster has no server");
-  EXPECT_EQ(error_of("server: s, certificate-authority-data: '***'", "").what(),
-            "certificate-authority-data is not base64");
-  EXPECT_EQ(error_of("server: s, certificate-authority-data: " + base64("no PEM"), "").what(),
-            "certificate-authority holds no certificate in PEM");
-  EXPECT_EQ(error_of("server: s", "client-certificate-data: " + base64(me.certificate)).what(),
-            "client-certificate and client-key are only of use together");
-  EXPECT_EQ(error_of("server: s", "client-certificate-data: " + base64(me.certificate) +
-                                      ", client-key-data: " + base64(other.key))
-                .what(),
-            "client-key is not the key of client-certificate");
-  EXPECT_EQ(
-      error_of("server: s", "client-certificate: /nonexistent/crt, client-key: /nonexistent/key").what(),
-      "cannot read /nonexistent/crt");
+  const std::string server = "server: 'https://s', ";
+  for (const auto& [cluster, cause] : std::vector<std::pair<std::string, std::string>>{
+           {"server: ''", "server is not set"},
+           {"server: 's:1/path'", "server must be an http or https URL, or a host:port pair"},
+           {"server: 'https://s:port'", "server must be an http or https URL, or a host:port pair"},
+           {server + "proxy-url: 'p:3128'", "proxy-url must be an http, https or socks5 URL"},
+           {server + "tls-server-name: 1", "tls-server-name must be a string; put it in quotes"},
+           {server + "insecure-skip-tls-verify: 'true'",
+            "insecure-skip-tls-verify must be true or false, without quotes"},
+           {server + "certificate-authority-data: '***'", "certificate-authority-data is not base64"},
+           {server + "certificate-authority-data: " + base64("no PEM"),
+            "certificate-authority-data holds no PEM certificate"},
+           {server + "insecure-skip-tls-verify: true, certificate-authority-data: " + base64(me.certificate),
+            "insecure-skip-tls-verify cannot be combined with certificate-authority-data"}})
+    EXPECT_EQ(error_of(cluster, "").what(), "line 1: cluster \"c1\": " + cause);
+  const std::string certificate = "client-certificate-data: " + base64(me.certificate);
+  for (const auto& [user, cause] : std::vector<std::pair<std::string, std::string>>{
+           {certificate, "client-certificate-data is unusable: the client key is missing"},
+           {certificate + ", client-key-data: " + base64(make_identity().key),
+            "client-certificate-data is unusable: the client key does not match the certificate"},
+           {"client-certificate: /nonexistent/crt",
+            "client-certificate is unusable: cannot read /nonexistent/crt: No such file or directory"},
+           {"token: \"a\\nb\"", "token contains a line break"},
+           {"exec: {command: a, args: [b, 1]}", "exec: args[1] must be a string; put it in quotes"}})
+    EXPECT_EQ(error_of(server, user).what(), "line 1: user \"u1\": " + cause);
 }
 
 TEST(Kubeconfig, RefusesByNameWhatItCannotHonour) {
-  for (const char* field : {"username", "password", "as", "as-groups"}) {
-    const base::Error error = error_of("server: s", std::string(field) + ": x");
+  for (const std::string field : {"username", "password", "as", "as-groups", "auth-provider"}) {
+    const base::Error error = error_of("server: 'https://s'", field + ": x");
     EXPECT_EQ(error.code(), Errc::kUnsupported) << field;
-    EXPECT_EQ(error.what(), "user \"u1\" has " + std::string(field) + ", which is not supported");
+    EXPECT_EQ(error.what(), "line 1: user \"u1\": " + field + " is not supported");
   }
-  for (const char* field : {"proxy-url", "tls-server-name"}) {
-    EXPECT_EQ(error_of("server: s, " + std::string(field) + ": x", "").what(),
-              "cluster \"c1\" has " + std::string(field) + ", which is not supported");
-  }
-  for (const char* plugin : {"exec: {command: aws}", "auth-provider: {name: gcp}"}) {
-    const base::Error error = error_of("server: s", plugin);
-    EXPECT_EQ(error.code(), Errc::kUnsupported);
-    EXPECT_TRUE(error.what().starts_with("user \"u1\" logs in with a plugin")) << error.what();
-  }
-  EXPECT_EQ(error_of("server: 'https://[fd00::1]:6443'", "").code(), Errc::kUnsupported);
-  const std::string authority = base64(make_identity().certificate);
-  EXPECT_EQ(
-      error_of("server: s, insecure-skip-tls-verify: true, certificate-authority-data: " + authority, "")
-          .code(),
-      Errc::kInvalidArgument);
-  EXPECT_TRUE(parse_kubeconfig(config("server: s, insecure-skip-tls-verify: true", ""), "")->skip_tls_verify);
+  EXPECT_TRUE(parse_kubeconfig(config("server: 'https://s'", "as: '', as-groups: [], exec: null"), ""));
+  const penstock::testing::TempDir directory;
+  write(directory.path() + "/config", config("server: 'https://s'", "exec: {command: login}"));
+  EXPECT_EQ(find_credentials(directory.path() + "/config").error().code(), Errc::kUnsupported);
+}
+
+TEST(Kubeconfig, ReadsHowToReachTheServer) {
+  const auto read = parse_kubeconfig(config("server: 'https://[fd00::1]', proxy-url: 'socks5://p', "
+                                            "<<: {tls-server-name: api, insecure-skip-tls-verify: yes}",
+                                            ""),
+                                     "");
+  ASSERT_TRUE(read) << read.error().what();
+  EXPECT_EQ(read->server, "https://[fd00::1]:443");
+  EXPECT_EQ(read->proxy.value().authority(), "p:1080");
+  EXPECT_EQ(read->tls_server_name, "api");
+  EXPECT_TRUE(read->skip_tls_verify);
+}
+
+TEST(Kubeconfig, AServerWithoutASchemeIsPlainHttpAndGetsNoCredentials) {
+  const auto read = parse_kubeconfig(config("server: 'localhost:6443'", "token: secret"), "");
+  ASSERT_TRUE(read) << read.error().what();
+  EXPECT_EQ(read->server, "http://localhost:6443");
+  EXPECT_EQ(read->token, "");
+}
+
+TEST(Kubeconfig, TheFirstFileThatDefinesANameWins) {
+  const penstock::testing::TempDir first, second;
+  write(first.path() + "/config", "users: [{name: u1, user: {tokenFile: token}}]");
+  write(first.path() + "/token", "first");
+  write(second.path() + "/config", config("server: 'https://s'", "token: second"));
+  const auto files =
+      split_kubeconfig_list(":/nonexistent:" + first.path() + "/config:" + second.path() + "/config");
+  EXPECT_EQ(load_kubeconfigs(files).value().token, "first");
+  write(second.path() + "/config", "a: 1\nb: 'open\n");
+  EXPECT_TRUE(load_kubeconfigs(files).error().what().starts_with(second.path() + "/config: line 2: "));
 }
 
 TEST(InClusterCredentials, ComeFromThePodsServiceAccount) {
@@ -161,7 +193,7 @@ TEST(InClusterCredentials, ComeFromThePodsServiceAccount) {
   ::setenv("KUBERNETES_SERVICE_HOST", "10.96.0.1", 1);
   ::setenv("KUBERNETES_SERVICE_PORT", "443", 1);
   EXPECT_EQ(in_cluster_credentials(directory.path()).error().what(),
-            "cannot read " + directory.path() + "/ca.crt");
+            "cannot read " + directory.path() + "/ca.crt: No such file or directory");
   write(directory.path() + "/ca.crt", "no PEM");
   EXPECT_EQ(in_cluster_credentials(directory.path()).error().what(),
             directory.path() + "/ca.crt holds no certificate");

@@ -1,7 +1,6 @@
 #include "base/config.h"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <type_traits>
 #include <utility>
@@ -45,105 +44,7 @@ Result<> check_one_of(std::string_view name, std::string_view text, const Bounds
   return bad_value(name, text, fmt::format("expected one of {}", fmt::join(bounds.one_of, ", ")));
 }
 
-void append_utf8(std::string& out, std::uint32_t code) {
-  if (code < 0x80) {
-    out.push_back(static_cast<char>(code));
-  } else if (code < 0x800) {
-    out.push_back(static_cast<char>(0xc0 | code >> 6));
-    out.push_back(static_cast<char>(0x80 | (code & 0x3f)));
-  } else {
-    out.push_back(static_cast<char>(0xe0 | code >> 12));
-    out.push_back(static_cast<char>(0x80 | (code >> 6 & 0x3f)));
-    out.push_back(static_cast<char>(0x80 | (code & 0x3f)));
-  }
-}
-
-Result<std::string> unescape(std::string_view text, int line) {
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '\\' || i + 1 == text.size()) {
-      out.push_back(text[i]);
-      continue;
-    }
-    switch (const char c = text[++i]) {
-      case 't':
-        out.push_back('\t');
-        break;
-      case 'n':
-        out.push_back('\n');
-        break;
-      case 'r':
-        out.push_back('\r');
-        break;
-      case 'f':
-        out.push_back('\f');
-        break;
-      case 'u': {
-        std::uint32_t code = 0;
-        const std::string_view digits = text.substr(i + 1, 4);
-        const auto [end, status] = std::from_chars(digits.data(), digits.data() + digits.size(), code, 16);
-        if (status != std::errc{} || digits.size() != 4 || end != digits.data() + 4)
-          return fail(Errc::kInvalidArgument, fmt::format("properties line {}: malformed \\uxxxx", line));
-        append_utf8(out, code);
-        i += 4;
-        break;
-      }
-      default:
-        out.push_back(c);
-    }
-  }
-  return out;
-}
-
-bool is_continued(std::string_view line) {
-  std::size_t slashes = 0;
-  while (slashes < line.size() && line[line.size() - 1 - slashes] == '\\') ++slashes;
-  return slashes % 2 == 1;
-}
-
 }  // namespace
-
-Result<Properties> parse_properties(std::string_view text) {
-  Properties properties;
-  int line_number = 0;
-  while (!text.empty()) {
-    std::string logical;
-    bool is_first = true;
-    const int first_line = line_number + 1;
-    for (bool more = true; more && !text.empty();) {
-      const std::size_t end = text.find('\n');
-      std::string_view line = text.substr(0, end);
-      text = end == std::string_view::npos ? std::string_view() : text.substr(end + 1);
-      ++line_number;
-      if (line.ends_with('\r')) line.remove_suffix(1);
-      while (!line.empty() && (line.front() == ' ' || line.front() == '\t' || line.front() == '\f'))
-        line.remove_prefix(1);
-      if (is_first && (line.empty() || line.front() == '#' || line.front() == '!')) break;
-      is_first = false;
-      more = is_continued(line);
-      if (more) line.remove_suffix(1);
-      logical += line;
-    }
-    if (logical.empty()) continue;
-    std::size_t key_end = 0;
-    while (key_end < logical.size() && !std::string_view("=: \t\f").contains(logical[key_end]))
-      key_end += logical[key_end] == '\\' ? 2 : 1;
-    key_end = std::min(key_end, logical.size());
-    std::size_t value_at = key_end;
-    bool has_separator = false;
-    for (; value_at < logical.size(); ++value_at) {
-      const char c = logical[value_at];
-      if (!has_separator && (c == '=' || c == ':'))
-        has_separator = true;
-      else if (c != ' ' && c != '\t' && c != '\f')
-        break;
-    }
-    TRY_ASSIGN(std::string key, unescape(std::string_view(logical).substr(0, key_end), first_line));
-    TRY_ASSIGN(std::string value, unescape(std::string_view(logical).substr(value_at), first_line));
-    properties[std::move(key)] = std::move(value);
-  }
-  return properties;
-}
 
 ConfigKey::ConfigKey(ConfigSection* section, std::string_view name, ConfigType type, Bounds bounds,
                      Update update, std::string_view doc)

@@ -6,6 +6,8 @@
 #include <fmt/core.h>
 
 #include "base/disk.h"
+#include "base/log.h"
+#include "base/properties.h"
 #include "broker/server/config.h"
 #include "broker/server/config_providers.h"
 
@@ -45,10 +47,15 @@ base::Result<> take_override(const std::string& text, Options& options) {
 
 base::Result<base::Properties> read_properties(std::string_view option, const std::string& path) {
   base::PosixDisk disk;
-  auto content = base::read_file(disk, path);
+  auto content = base::read_file(disk, path, base::kPropertiesBytesMax);
   if (!content) return fail(content.error().context(option));
   auto properties = base::parse_properties(base::as_text(*content));
   if (!properties) return fail(properties.error().context(path));
+  TRY_ASSIGN(const auto entries, base::parse_property_entries(base::as_text(*content)));
+  for (const base::PropertyEntry& entry : entries) {
+    if (entry.has_utf8)
+      base::write_log(base::LogLevel::kWarn, "server", base::utf8_property_warning(path, entry));
+  }
   return properties;
 }
 

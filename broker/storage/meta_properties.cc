@@ -2,8 +2,8 @@
 #include <fmt/format.h>
 
 #include <ctime>
-#include <map>
 
+#include "base/config.h"
 #include "broker/storage/checkpoint_file.h"
 #include "broker/storage/log_directory.h"
 
@@ -24,40 +24,15 @@ std::string escape(std::string_view value) {
   return out;
 }
 
-std::map<std::string, std::string> parse_properties(std::string_view text) {
-  std::map<std::string, std::string> properties;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    std::string_view line = text.substr(0, end);
-    text.remove_prefix(std::min(end + 1, text.size()));
-    if (line.ends_with('\r')) line.remove_suffix(1);
-    const std::size_t start = line.find_first_not_of(" \t");
-    if (start == std::string_view::npos || line[start] == '#' || line[start] == '!') continue;
-    std::string field;
-    std::string key;
-    bool has_key = false;
-    for (std::size_t i = start; i < line.size(); ++i) {
-      if (line[i] == '\\' && i + 1 < line.size()) {
-        field += line[++i];
-      } else if (line[i] == '=' && !has_key) {
-        key = std::exchange(field, {});
-        has_key = true;
-      } else {
-        field += line[i];
-      }
-    }
-    if (has_key) properties[key] = field;
-  }
-  return properties;
-}
-
 }  // namespace
 
 base::Result<MetaProperties> read_meta_properties(base::Disk& disk, const std::string& directory) {
   const std::string path = fmt::format("{}/{}", directory, kFileName);
   if (!disk.exists(path)) return base::fail(Errc::kNotFound, fmt::format("{} is not formatted", directory));
   TRY_ASSIGN(const base::Bytes content, base::read_file(disk, path, 1 << 20));
-  auto properties = parse_properties(base::as_text(content));
+  auto parsed = base::parse_properties(base::as_text(content));
+  if (!parsed) return base::fail(Errc::kCorrupt, fmt::format("{}: {}", path, parsed.error().what()));
+  base::Properties& properties = *parsed;
   if (properties["version"] != "1") {
     return base::fail(Errc::kUnsupported,
                       fmt::format("{}: version '{}' is not 1", path, properties["version"]));

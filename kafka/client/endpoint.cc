@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/config_text.h"
+
 namespace penstock::kafka {
 
 using base::Errc;
@@ -23,6 +25,9 @@ std::optional<std::uint16_t> parse_port(std::string_view text) {
 Result<Endpoint> parse_one(std::string_view text, std::uint16_t default_port) {
   Endpoint endpoint;
   endpoint.port = default_port;
+  // Kafka's clients ignore a listener name in front of the address: "PLAINTEXT://localhost:9092".
+  if (const std::size_t scheme = text.find("://"); scheme != std::string_view::npos)
+    text.remove_prefix(scheme + 3);
   std::string_view port;
   if (text.starts_with('[')) {
     const std::size_t close = text.find(']');
@@ -55,9 +60,7 @@ Result<std::vector<Endpoint>> parse_endpoints(std::string_view text, std::uint16
   std::vector<Endpoint> endpoints;
   while (true) {
     const std::size_t comma = text.find(',');
-    std::string_view one = text.substr(0, comma);
-    while (one.starts_with(' ')) one.remove_prefix(1);
-    while (one.ends_with(' ')) one.remove_suffix(1);
+    const std::string_view one = base::trim_config_value(text.substr(0, comma));
     TRY_ASSIGN(Endpoint endpoint, parse_one(one, default_port));
     endpoints.push_back(std::move(endpoint));
     if (comma == std::string_view::npos) return endpoints;

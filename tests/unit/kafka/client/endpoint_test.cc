@@ -14,6 +14,11 @@ TEST(Endpoint, ReadsWhatPeopleWrite) {
   EXPECT_EQ(endpoints[0].to_string(), "localhost:9093");
 }
 
+TEST(Endpoint, AListenerNameIsIgnored) {
+  const std::vector<Endpoint> expected = {{"localhost", 9092}, {"::1", 9094}};
+  EXPECT_EQ(parse_endpoints("PLAINTEXT://localhost:9092,\tSASL_SSL://[::1]:9094\t").value(), expected);
+}
+
 TEST(Endpoint, RefusesNonsense) {
   for (const char* text :
        {"", "a,,b", ":9092", "a:", "a:0", "a:65536", "a:9x", "[::1", "[]:1", "[::1]9092"}) {

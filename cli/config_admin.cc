@@ -105,8 +105,8 @@ void print_entry(const Entry& entry) {
     synonyms.push_back(
         fmt::format("{}:{}={}", source_name(synonym.source), synonym.name, synonym.value.value_or("null")));
   }
-  print_out("  {}={} sensitive={} synonyms={{{}}}\n", entry.name, entry.value.value_or("null"),
-            entry.is_sensitive, fmt::join(synonyms, ", "));
+  print_out("  {}={} sensitive={} synonyms={{{}}}\n", entry.name, output_name(entry.value.value_or("null")),
+            entry.is_sensitive, output_name(fmt::to_string(fmt::join(synonyms, ", "))));
 }
 
 Result<> print_configs(const ConfigRequest& request, DescribedConfigs& found) {
@@ -115,7 +115,8 @@ Result<> print_configs(const ConfigRequest& request, DescribedConfigs& found) {
   if (name.empty()) {
     print_out("Default configs for {} in the cluster are:\n", entity.type);
   } else {
-    print_out("{} configs for {} {} are:\n", request.shows_all ? "All" : "Dynamic", entity.singular(), name);
+    print_out("{} configs for {} {} are:\n", request.shows_all ? "All" : "Dynamic", entity.singular(),
+              output_name(name));
   }
   if (found.error_code != 0) return fail(item_error(found.error_code, found.error_message));
   const std::int8_t source = name.empty() ? kSourceDefaultOfBrokers : entity.dynamic_source;

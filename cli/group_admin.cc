@@ -31,7 +31,7 @@ Task<Result<>> print_groups(AdminClient& admin, GroupRequest request) {
       co_await view::list_consumer_groups(admin, std::move(request.states), std::move(request.types));
   if (!groups) co_return fail(groups.error());
   if (!request.shows_type && !request.shows_state) {
-    for (const view::ListedGroup& group : *groups) print_out("{}\n", group.id);
+    for (const view::ListedGroup& group : *groups) print_out("{}\n", output_name(group.id));
     co_return Result<>{};
   }
   std::size_t width = 15;
@@ -43,7 +43,7 @@ Task<Result<>> print_groups(AdminClient& admin, GroupRequest request) {
     print_out("\n");
   };
   print_row("GROUP", "TYPE", "STATE");
-  for (const view::ListedGroup& group : *groups) print_row(group.id, group.type, group.state);
+  for (const view::ListedGroup& group : *groups) print_row(output_name(group.id), group.type, group.state);
   co_return Result<>{};
 }
 

@@ -114,12 +114,12 @@ void print_offsets(const view::DescribedGroup& group, const std::vector<OffsetRo
     print_out("\n{:<{}} {:<{}} {:<10} ", id, std::max<std::size_t>(15, group.id.size()), row.topic,
               topic_width, row.partition);
     if (is_verbose) print_out("{:<15} ", row.leader_epoch);
-    print_out("{:<15} {:<15} {:<15} {:<{}} {:<{}} {}", row.offset, row.end, row.lag, row.consumer,
-              consumer_width, row.host, host_width, row.client);
+    print_out("{:<15} {:<15} {:<15} {:<{}} {:<{}} {}", row.offset, row.end, row.lag,
+              output_name(row.consumer), consumer_width, row.host, host_width, output_name(row.client));
   };
   print_row("GROUP", {"TOPIC", "PARTITION", "LEADER-EPOCH", "CURRENT-OFFSET", "LOG-END-OFFSET", "LAG",
                       "CONSUMER-ID", "HOST", "CLIENT-ID"});
-  for (const OffsetRow& row : rows) print_row(group.id, row);
+  for (const OffsetRow& row : rows) print_row(output_name(group.id), row);
   print_out("\n");
 }
 
@@ -173,9 +173,9 @@ void print_members(const view::DescribedGroup& group, bool is_verbose) {
   };
   const std::size_t group_width = is_shown ? std::max<std::size_t>(15, group.id.size()) : 15;
   const auto print_row = [&](std::string_view id, const MemberRow& row) {
-    print_out("{:<{}} {:<{}} ", id, group_width, row.id, width(&MemberRow::id, 15));
-    if (has_instances) print_out("{:<{}} ", row.instance, width(&MemberRow::instance, 17));
-    print_out("{:<{}} {:<{}} {:<15} ", row.host, width(&MemberRow::host, 15), row.client,
+    print_out("{:<{}} {:<{}} ", id, group_width, output_name(row.id), width(&MemberRow::id, 15));
+    if (has_instances) print_out("{:<{}} ", output_name(row.instance), width(&MemberRow::instance, 17));
+    print_out("{:<{}} {:<{}} {:<15} ", row.host, width(&MemberRow::host, 15), output_name(row.client),
               width(&MemberRow::client, 15), row.partition_count);
     if (is_verbose) {
       print_out("{:<15} {:<{}} {:<15} {:<{}}", row.epoch, row.assigned, width(&MemberRow::assigned, 20),
@@ -187,7 +187,7 @@ void print_members(const view::DescribedGroup& group, bool is_verbose) {
   print_out("\n");
   print_row("GROUP", {"CONSUMER-ID", "GROUP-INSTANCE-ID", "HOST", "CLIENT-ID", "#PARTITIONS", "CURRENT-EPOCH",
                       "CURRENT-ASSIGNMENT", "TARGET-EPOCH", "TARGET-ASSIGNMENT", "UPGRADED"});
-  for (const MemberRow& row : rows) print_row(group.id, row);
+  for (const MemberRow& row : rows) print_row(output_name(group.id), row);
 }
 
 Task<Result<>> print_state(AdminClient& admin, view::DescribedGroup group, bool is_verbose) {
@@ -212,8 +212,9 @@ Task<Result<>> print_state(AdminClient& admin, view::DescribedGroup group, bool 
   };
   print_row("GROUP", "COORDINATOR (ID)", "ASSIGNMENT-STRATEGY", "STATE",
             epochs("GROUP-EPOCH", "TARGET-ASSIGNMENT-EPOCH"), "#MEMBERS");
-  print_row(group.id, coordinator, group.assignor.empty() ? kEmptyCell : group.assignor, group.state,
-            epochs(or_none(group.epoch), or_none(group.target_epoch)), std::to_string(group.members.size()));
+  print_row(output_name(group.id), coordinator, group.assignor.empty() ? kEmptyCell : group.assignor,
+            group.state, epochs(or_none(group.epoch), or_none(group.target_epoch)),
+            std::to_string(group.members.size()));
   print_out("\n");
   co_return Result<>{};
 }

@@ -151,7 +151,7 @@ void print_plan(const ResetPlan& plan) {
   if (!plan.empty()) print_row("GROUP", "TOPIC", "PARTITION", "NEW-OFFSET");
   for (const auto& [group, offsets] : plan) {
     for (const auto& [where, offset] : offsets) {
-      print_row(group, where.topic, std::to_string(where.partition), std::to_string(offset));
+      print_row(output_name(group), where.topic, std::to_string(where.partition), std::to_string(offset));
     }
   }
   print_out("\n");

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/output.h"
 #include "cli/words.h"
 
 namespace penstock::cli {
@@ -56,10 +57,10 @@ void Progress::draw_until_done() {
     const auto seconds = (std::chrono::steady_clock::now() - start) / std::chrono::seconds(1);
     // The cursor goes back, so that a warning takes the line's place.
     const std::string line = fmt::format("[{} s] {}", seconds, printable(what_)).substr(0, line_width());
-    std::fputs(fmt::format("\x1b[K{}\r", line).c_str(), stderr);
+    write_verbatim_to_stderr(fmt::format("\x1b[K{}\r", line));
     is_drawn = true;
   }
-  if (is_drawn) std::fputs("\x1b[K", stderr);
+  if (is_drawn) write_verbatim_to_stderr("\x1b[K");
 }
 
 }  // namespace penstock::cli

@@ -219,7 +219,8 @@ std::string tabbed(const std::vector<std::vector<std::string>>& rows) {
   }
   std::string text;
   for (const auto& row : rows) {
-    for (std::size_t i = 0; i < row.size(); ++i) text += fmt::format("{:<{}}\t", row[i], widths[i]);
+    for (std::size_t i = 0; i < row.size(); ++i)
+      text += fmt::format("{:<{}}\t", output_name(row[i]), widths[i]);
     text += "\n";
   }
   return text;

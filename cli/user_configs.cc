@@ -38,7 +38,7 @@ void print_quotas(const kafka::QuotaOwner& owner, const kafka::QuotaRates& rates
     if (!owner.contains(type)) continue;
     const std::string word = type == "user" ? "user-principal" : type;
     parts.push_back(owner.at(type) == "" ? "the default " + word
-                                         : fmt::format("{} '{}'", word, *owner.at(type)));
+                                         : fmt::format("{} '{}'", word, output_name(*owner.at(type))));
   }
   Texts values;
   for (const auto& [key, rate] : rates) values.push_back(key + "=" + rate_text(rate));
@@ -123,7 +123,8 @@ Task<Result<>> describe_user_configs(kafka::AccessAdmin& admin, ConfigRequest re
     Texts parts;
     for (const auto& [mechanism, count] : passwords)
       parts.push_back(fmt::format("{}=iterations={}", kafka::scram_name(mechanism), count));
-    print_out("SCRAM credential configs for user-principal '{}' are {}\n", user, fmt::join(parts, ", "));
+    print_out("SCRAM credential configs for user-principal '{}' are {}\n", output_name(user),
+              fmt::join(parts, ", "));
   }
   co_return Result<>();
 }

@@ -24,12 +24,12 @@ using kafka::AclBindings;
 
 std::string resource_text(const AclBinding& acl) {
   return fmt::format("ResourcePattern(resourceType={}, name={}, patternType={})", acl_name(acl.resource),
-                     *acl.name, acl_name(acl.pattern));
+                     output_name(*acl.name), acl_name(acl.pattern));
 }
 
 std::string entry_text(const AclBinding& acl) {
-  return fmt::format("(principal={}, host={}, operation={}, permissionType={})", *acl.principal, *acl.host,
-                     acl_name(acl.operation), acl_name(acl.permission));
+  return fmt::format("(principal={}, host={}, operation={}, permissionType={})", output_name(*acl.principal),
+                     output_name(*acl.host), acl_name(acl.operation), acl_name(acl.permission));
 }
 
 std::string entry_lines(const AclBindings& acls) {

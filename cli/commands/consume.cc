@@ -189,7 +189,7 @@ Result<> read_and_print(TopicConsumer& consumer, const ConsumeRequest& request, 
     } else {
       out = formatted(record_json(rd_kafka_topic_name(message->rkt), to_output(*message)), format, true);
     }
-    write_output(out);
+    write_verbatim(out);
     ++count;
     unwritten_bytes += std::max(out.size(), message->len) + sizeof(*message);
     unwritten.push_back(std::move(message));

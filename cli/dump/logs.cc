@@ -79,7 +79,7 @@ void print_record(const RecordBatchView& batch, const kafka::Record& record, con
     if (decoded.key) line += " key: " + *decoded.key;
     if (decoded.value) line += " payload: " + *decoded.value;
   }
-  print_out("{}{}\n", line.empty() ? "" : "|", line);
+  cli::write_verbatim(fmt::format("{}{}\n", line.empty() ? "" : "|", line));
 }
 
 }  // namespace

@@ -106,7 +106,7 @@ void redraw(Page page) {
     for (std::ptrdiff_t i = 0; i < std::min(lines, room); ++i) end = page.out.find('\n', end) + 1;
     if (lines > room) page.out = fmt::format("{}and {} more lines\n", page.out.substr(0, end), lines - room);
   }
-  write_output("\x1b[H\x1b[2J");
+  write_verbatim("\x1b[H\x1b[2J");
   write_page(page);
 }
 

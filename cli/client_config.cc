@@ -8,9 +8,12 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 
 #include <fmt/format.h>
 
+#include "base/properties.h"
+#include "cli/kafka_tool.h"
 #include "cli/rdkafka_handle.h"
 #include "cli/tunnel/detour.h"
 #include "kafka/config/providers.h"
@@ -34,20 +37,29 @@ Result<std::string> read_properties_file(const std::string& path) {
   static std::map<std::string, std::string> of_pipes;
   const std::lock_guard lock(mutex);
   if (const auto found = of_pipes.find(path); found != of_pipes.end()) return found->second;
-  TRY_ASSIGN(std::string text, read_file(path));
+  TRY_ASSIGN(std::string text, read_file_up_to(path, base::kPropertiesBytesMax));
   if (struct stat status{}; ::stat(path.c_str(), &status) == 0 && !S_ISREG(status.st_mode))
     of_pipes[path] = text;
   return text;
 }
 
+Result<std::vector<base::PropertyEntry>> read_property_entries(const std::string& path) {
+  TRY_ASSIGN(const std::string text, read_properties_file(path));
+  auto entries = base::parse_property_entries(text);
+  if (!entries) return fail(entries.error().context(path));
+  return entries;
+}
+
 }  // namespace
 
-Result<std::string> read_file(const std::string& path) {
+Result<std::string> read_file(const std::string& path) { return read_file_up_to(path, kFileBytesMax); }
+
+Result<std::string> read_file_up_to(const std::string& path, std::size_t bytes_max) {
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rb"), &std::fclose);
   struct stat status{};
   if (!file || ::fstat(::fileno(file.get()), &status) != 0)
     return fail(Error::from_errno(errno, fmt::format("open {}", path)));
-  const std::size_t bytes_max = S_ISREG(status.st_mode) ? kFileBytesMax : kStreamBytesMax;
+  if (!S_ISREG(status.st_mode)) bytes_max = std::min(bytes_max, kStreamBytesMax);
   std::string text;
   char buffer[16384];
   while (const std::size_t size = std::fread(buffer, 1, sizeof buffer, file.get())) {
@@ -92,20 +104,52 @@ std::string join(const std::vector<kafka::Endpoint>& endpoints) {
   return text;
 }
 
+Result<Properties> load_properties_file(const std::string& path) {
+  static std::mutex mutex;
+  static std::set<std::string> read_before;
+  TRY_ASSIGN(auto entries, read_property_entries(path));
+  const std::lock_guard lock(mutex);
+  const bool is_first_read = read_before.insert(path).second;
+  Properties properties;
+  for (base::PropertyEntry& entry : entries) {
+    if (entry.has_utf8 && is_first_read)
+      fmt::print(stderr, "WARN {}\n", base::utf8_property_warning(path, entry));
+    properties[std::move(entry.key)] = std::move(entry.value);
+  }
+  return properties;
+}
+
+Result<Properties> validated_properties(ClientType client, const Options& options, Properties properties) {
+  const auto origin = [&options](const std::string& name, const std::string& value) {
+    std::string place;
+    for (const char* option : {"command-config", "consumer.config", "producer.config", "admin.config"}) {
+      const auto path = options.value(option);
+      if (!path) continue;
+      for (const auto& entry : read_property_entries(*path).value_or(std::vector<base::PropertyEntry>())) {
+        if (entry.key == name && entry.value == value) place = fmt::format("{}: line {}", *path, entry.line);
+      }
+    }
+    return place;
+  };
+  return validate_client_properties(client, std::move(properties), origin);
+}
+
 Result<Properties> properties_of(const Options& options, const std::vector<std::string_view>& file_options,
                                  const std::vector<std::string_view>& pair_options) {
   Properties properties;
   for (const std::string_view name : file_options) {
     for (const std::string& path : options.values(name)) {
-      TRY_ASSIGN(const std::string text, read_properties_file(path));
-      auto parsed = base::parse_properties(text);
-      if (!parsed) return fail(parsed.error().context(path));
-      for (auto& [key, value] : *parsed) properties[key] = std::move(value);
+      TRY_ASSIGN(Properties parsed, load_properties_file(path));
+      for (auto& [key, value] : parsed) properties[key] = std::move(value);
     }
   }
   for (const std::string_view name : pair_options) {
     for (const std::string& pair : options.values(name)) {
       const std::size_t equals = pair.find('=');
+      if (equals == std::string::npos && is_kafka_tool_mode()) {
+        properties[pair] = "";
+        continue;
+      }
       if (equals == std::string::npos || equals == 0) {
         return fail(Errc::kInvalidArgument, fmt::format("'{}' of --{} is not key=value", pair, name));
       }

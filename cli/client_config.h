@@ -9,6 +9,7 @@
 
 #include "base/config.h"
 #include "base/error.h"
+#include "cli/client_properties.h"
 #include "cli/options.h"
 #include "kafka/client/endpoint.h"
 
@@ -33,8 +34,20 @@ base::Result<base::Properties> properties_of(const Options& options,
                                              const std::vector<std::string_view>& file_options,
                                              const std::vector<std::string_view>& pair_options);
 
+// As properties_of(), for one file. Warns of entries that Kafka would decode differently.
+base::Result<base::Properties> load_properties_file(const std::string& path);
+
+// As validate_client_properties(). An error names the line of the file of `options` that has the value.
+base::Result<base::Properties> validated_properties(ClientType client, const Options& options,
+                                                    base::Properties properties);
+
 // The whole content of a file. ERRORS: kNotFound, kIo; kLimitExceeded from 2 GiB on, and above 64 MiB for a
 // pipe or a device, which may have no end.
 base::Result<std::string> read_file(const std::string& path);
+// The same with a lower limit.
+base::Result<std::string> read_file_up_to(const std::string& path, std::size_t bytes_max);
+
+// The size limit of the CSV and JSON files that list partitions.
+inline constexpr std::size_t kPartitionFileBytesMax = 32 << 20;
 
 }  // namespace penstock::cli

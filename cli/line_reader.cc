@@ -1,9 +1,10 @@
 #include "cli/line_reader.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include <fmt/format.h>
+
+#include "base/config_text.h"
 
 namespace penstock::cli {
 
@@ -20,10 +21,7 @@ std::string text_of(const Properties& properties, std::string_view name, std::st
 }
 
 bool is_true(const Properties& properties, std::string_view name) {
-  std::string text = text_of(properties, name, "false");
-  std::ranges::transform(text, text.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return text == "true";
+  return base::parse_config_boolean(text_of(properties, name, "false")).value_or(false);
 }
 
 }  // namespace

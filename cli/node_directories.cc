@@ -26,8 +26,7 @@ std::string metadata_directory_of(const base::Properties& server) {
 }
 
 base::Result<base::Properties> read_identity(const std::string& directory) {
-  TRY_ASSIGN(const std::string text, read_file(directory + "/meta.properties"));
-  return base::parse_properties(text);
+  return load_properties_file(directory + "/meta.properties");
 }
 
 }  // namespace penstock::cli

@@ -3,11 +3,14 @@
 #include <netdb.h>
 
 #include <algorithm>
-#include <array>
+#include <atomic>
+#include <chrono>
 
 #include <fmt/format.h>
 
 #include "cli/client_error.h"
+#include "cli/interrupt.h"
+#include "cli/rdkafka_settings.h"
 #include "cli/tunnel/detour.h"
 
 namespace penstock::cli {
@@ -20,15 +23,23 @@ namespace {
 
 constexpr std::size_t kErrorTextBytes = 512;
 
-// Names of Java's clients that have no meaning here.
-constexpr std::array<std::string_view, 9> kIgnored = {
-    "key.serializer",   "value.serializer", "key.deserializer",    "value.deserializer", "max.block.ms",
-    "max.poll.records", "metric.reporters", "interceptor.classes", "partitioner.class"};
-
-// What Java's clients call it, and librdkafka.
-constexpr std::pair<std::string_view, const char*> kRenamed[] = {
-    {"max.request.size", "message.max.bytes"},
-};
+// Java's RoundRobinPartitioner: ignores the key, and skips the partitions that have no leader.
+std::int32_t next_partition_in_turn(const rd_kafka_topic_t* topic, const void*, std::size_t,
+                                    std::int32_t partition_count, void*, void*) {
+  static std::atomic<std::uint32_t> turn = 0;
+  const auto next = [&] {
+    return static_cast<std::int32_t>(turn++ % static_cast<std::uint32_t>(partition_count));
+  };
+  // librdkafka places the first records while its broker threads are still taking over the partitions, and
+  // reports those as unavailable meanwhile.
+  static const auto settled = std::chrono::steady_clock::now() + std::chrono::seconds(5);
+  if (std::chrono::steady_clock::now() < settled) return next();
+  for (std::int32_t tries = 0; tries < partition_count; ++tries) {
+    const std::int32_t partition = next();
+    if (rd_kafka_topic_partition_available(topic, partition) != 0) return partition;
+  }
+  return next();
+}
 
 void on_error(rd_kafka_t*, int, const char* reason, void*) { report_client_error(reason); }
 // The errors that matter come to on_error(); the log repeats them for every address and retry.
@@ -66,18 +77,49 @@ Result<> RdKafkaConfig::set(const std::string& name, const std::string& value) {
   return fail(Errc::kInvalidArgument, text);
 }
 
-Result<> RdKafkaConfig::set_java(const base::Properties& properties) {
-  for (const auto& [name, value] : properties) {
-    if (std::ranges::find(kIgnored, name) != kIgnored.end()) continue;
-    const auto* renamed = std::ranges::find(kRenamed, name, &std::pair<std::string_view, const char*>::first);
-    const char* own_name = renamed == std::end(kRenamed) ? name.c_str() : renamed->second;
+Result<> RdKafkaConfig::set_java(ClientType client, const base::Properties& properties) {
+  TRY_ASSIGN(const RdKafkaSettings settings, translate_for_rdkafka(client, properties));
+  for (const std::string& warning : settings.warnings) fmt::print(stderr, "WARN {}\n", warning);
+  for (const auto& [name, value] : settings.defaults) TRY(set(name, value));
+  for (const auto& [name, value] : settings.passed_through) {
     char text[kErrorTextBytes];
-    const auto result = rd_kafka_conf_set(conf_.get(), own_name, value.c_str(), text, sizeof text);
+    const auto result = rd_kafka_conf_set(conf_.get(), name.c_str(), value.c_str(), text, sizeof text);
     if (result == RD_KAFKA_CONF_UNKNOWN) {
-      fmt::print(stderr, "WARN the configuration '{}' is not known here and is left out\n", name);
+      warn_ignored_property(name, "this tool does not support it");
     } else if (result != RD_KAFKA_CONF_OK) {
       return fail(Errc::kInvalidArgument, text);
     }
+  }
+  for (const auto& [name, value] : settings.translated) TRY(set(name, value));
+  // The default partitioner above has created the default topic configuration.
+  if (settings.is_round_robin) {
+    rd_kafka_topic_conf_set_partitioner_cb(rd_kafka_conf_get_default_topic_conf(conf_.get()),
+                                           next_partition_in_turn);
+  }
+  return {};
+}
+
+Result<> await_topic_metadata(rd_kafka_t* producer, const std::string& topic, int block_ms) {
+  constexpr int kPauseMs = 100;
+  const std::unique_ptr<rd_kafka_topic_t, RdKafkaFree<rd_kafka_topic_t, rd_kafka_topic_destroy>> handle(
+      rd_kafka_topic_new(producer, topic.c_str(), nullptr));
+  if (!handle) return fail(Errc::kUnavailable, fmt::format("'{}' is not a valid topic name", topic));
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(block_ms);
+  while (!is_interrupted()) {
+    const rd_kafka_metadata_t* metadata = nullptr;
+    auto error = rd_kafka_metadata(producer, 0, handle.get(), &metadata, std::clamp(block_ms, 1, 5000));
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
+      error = metadata->topic_cnt == 1 ? metadata->topics[0].err : RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
+      rd_kafka_metadata_destroy(metadata);
+    }
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return {};
+    const std::string text = fmt::format("topic {}: {}", topic, rd_kafka_err2str(error));
+    if (error == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED) return fail(Errc::kPermissionDenied, text);
+    rd_kafka_poll(producer, kPauseMs);
+    if (error == RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION) return fail(Errc::kUnavailable, text);
+    if (std::chrono::steady_clock::now() >= deadline)
+      return fail(Errc::kUnavailable,
+                  fmt::format("{} (no metadata after {} ms, max.block.ms)", text, block_ms));
   }
   return {};
 }

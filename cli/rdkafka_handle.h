@@ -12,6 +12,7 @@
 
 #include "base/config.h"
 #include "base/error.h"
+#include "cli/client_properties.h"
 
 namespace penstock::cli {
 
@@ -34,9 +35,9 @@ class RdKafkaConfig {
 
   // librdkafka's own names. ERRORS: kInvalidArgument in librdkafka's words.
   base::Result<> set(const std::string& name, const std::string& value);
-  // Java's: most are librdkafka's too; those that mean nothing to it are left out, unknown ones with a
-  // warning. ERRORS: kInvalidArgument for a bad value.
-  base::Result<> set_java(const base::Properties& properties);
+  // Java's, after validate_client_properties(). Prints a warning for each one that is ignored.
+  // ERRORS: kInvalidArgument for a bad value; those of translate_for_rdkafka().
+  base::Result<> set_java(ClientType client, const base::Properties& properties);
 
   rd_kafka_conf_t* raw() { return conf_.get(); }
   // ERRORS: kInvalidArgument. The configuration is used up.
@@ -45,6 +46,10 @@ class RdKafkaConfig {
  private:
   std::unique_ptr<rd_kafka_conf_t, RdKafkaFree<rd_kafka_conf_t, rd_kafka_conf_destroy>> conf_;
 };
+
+// Waits until a broker has described the topic, or until Ctrl-C.
+// ERRORS: kPermissionDenied; kUnavailable after `block_ms`, or for an invalid name.
+base::Result<> await_topic_metadata(rd_kafka_t* producer, const std::string& topic, int block_ms);
 
 // Says each different error once, on stderr: "penstock: localhost:9092: Connection refused".
 void report_client_error(std::string_view text);

@@ -1,12 +1,10 @@
 #include "cli/record_printer.h"
 
-#include <algorithm>
-#include <cctype>
-
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "base/base64.h"
+#include "base/config_text.h"
 
 namespace penstock::cli {
 
@@ -41,11 +39,7 @@ nlohmann::json record_json(std::string_view topic, const OutputRecord& record) {
 RecordPrinter::RecordPrinter(const base::Properties& properties) {
   const auto read_flag = [&](std::string_view name, bool& flag) {
     const auto found = properties.find(name);
-    if (found == properties.end()) return;
-    std::string text = found->second;
-    std::ranges::transform(text, text.begin(),
-                           [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    flag = text == "true";
+    if (found != properties.end()) flag = base::parse_config_boolean(found->second).value_or(false);
   };
   const auto read_text = [&](std::string_view name, std::string& text) {
     if (const auto found = properties.find(name); found != properties.end()) text = found->second;

@@ -1,6 +1,6 @@
 #include "cli/session.h"
 
-#include <charconv>
+#include <algorithm>
 
 #include <fmt/format.h>
 
@@ -57,13 +57,22 @@ Task<> socket_main(Loop& loop, aio::Transport& sockets, const SocketTask& task) 
   loop.reactor.post([&loop] { loop.reactor.stop(); });
 }
 
-base::Result<base::Duration> read_ms(std::string_view name, std::string_view text) {
-  std::int32_t ms = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), ms);
-  if (error != std::errc() || end != text.data() + text.size() || ms <= 0) {
-    return base::fail(base::Errc::kInvalidArgument, fmt::format("'{}' of {} is no time in ms", text, name));
-  }
-  return base::milliseconds(ms);
+// Takes the timeouts and backoffs out of validated properties.
+void take_admin_timeouts(base::Properties& properties, AdminOptions& client) {
+  const auto take = [&properties](const char* name, base::Duration& into) {
+    if (const auto ms = integer_property(properties, name))
+      into = base::milliseconds(std::clamp<std::int64_t>(*ms, 1, INT32_MAX));
+    return properties.erase(name) > 0;
+  };
+  take("request.timeout.ms", client.request_timeout);
+  if (!take("default.api.timeout.ms", client.call_timeout))
+    client.call_timeout = std::max(client.call_timeout, client.request_timeout);
+  take("retry.backoff.ms", client.backoff_min);
+  take("retry.backoff.max.ms", client.backoff_max);
+  client.backoff_min = std::min(client.backoff_min, client.backoff_max);
+  take("socket.connection.setup.timeout.ms", client.connect_timeout);
+  if (base::Duration longest{}; take("socket.connection.setup.timeout.max.ms", longest))
+    client.connect_timeout = std::min(client.connect_timeout, longest);
 }
 
 }  // namespace
@@ -85,19 +94,19 @@ base::Result<AdminOptions> admin_options_of(const Options& options) {
 
 base::Result<AdminOptions> admin_options_of(const Options& options, base::Properties properties,
                                             Unknown unknown) {
+  TRY_ASSIGN(properties, validated_properties(ClientType::kAdmin, options, std::move(properties)));
   AdminOptions client;
   TRY_ASSIGN(client.bootstrap, bootstrap_of(options, properties));
   TRY_ASSIGN(client.security, take_security(properties));
   client.on_retry = [](const base::Error& cause) { report_client_error(cause.what()); };
+  take_admin_timeouts(properties, client);
   for (const auto& [name, value] : properties) {
     if (name == "client.id") {
       client.client_id = value;
-    } else if (name == "request.timeout.ms") {
-      TRY_ASSIGN(client.request_timeout, read_ms(name, value));
-    } else if (name == "default.api.timeout.ms") {
-      TRY_ASSIGN(client.call_timeout, read_ms(name, value));
     } else if (name != "bootstrap.servers" && unknown == Unknown::kAreMistakes) {
-      report_client_error(fmt::format("the configuration '{}' is not known here and is left out", name));
+      const bool is_for_records = is_java_property(name) && !is_java_property(ClientType::kAdmin, name);
+      warn_ignored_property(
+          name, is_for_records ? "it is not an admin client property" : "this tool does not support it");
     }
   }
   return client;

@@ -20,11 +20,10 @@ struct ConsumeRequest {
   std::string bootstrap;
   std::optional<std::string> group;
   std::optional<std::int32_t> partition;
-  std::int64_t start_offset = RD_KAFKA_OFFSET_END;  // Where partitions without a committed offset start.
+  std::int64_t start_offset = RD_KAFKA_OFFSET_END;  // Where `partition` starts.
   std::optional<std::int64_t> messages_max;
   std::optional<std::int64_t> timeout_ms;
-  std::string isolation_level = "read_uncommitted";
-  base::Properties consumer_properties;
+  base::Properties consumer_properties;           // Validated.
   std::function<void(rd_kafka_conf_t*)> prepare;  // Sets callbacks; may be empty.
 };
 
@@ -38,7 +37,7 @@ class TopicConsumer {
   ~TopicConsumer();
 
   // The next record, or null when none came in time. Errors that pass by themselves are reported and waited
-  // out. ERRORS: kUnavailable, kPermissionDenied: what ends the consumer.
+  // out. ERRORS: kUnavailable, kPermissionDenied, kOutOfRange: what ends the consumer.
   base::Result<KafkaMessage> poll(int timeout_ms);
   // The record was written out: the group may go on behind it.
   void store(const rd_kafka_message_t& message);
@@ -51,6 +50,8 @@ class TopicConsumer {
   base::Result<> start();
   // Without a group: takes over partitions that appeared since the last look.
   base::Result<> look_for_partitions();
+  // Handles a partition that has no valid offset, when auto.offset.reset is none or by_duration.
+  base::Result<> reset_offset(const rd_kafka_message_t& error);
 
   KafkaHandle handle_;
   const ConsumeRequest* request_;

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/config_text.h"
 #include "base/net/host_check.h"
 #include "cli/admin_command.h"
 #include "cli/client_config.h"
@@ -68,7 +69,7 @@ Result<> read_console_client(const Options& options, console::Settings& settings
                "penstock console: logins come to it in plain; --tls-cert and --tls-key change that\n");
   properties.erase("bootstrap.servers");
   const auto id = properties.extract("client.id");
-  client.client_id = id ? id.mapped() : "penstock-console";
+  client.client_id = id ? base::trim_config_value(id.mapped()) : "penstock-console";
   for (const auto& [name, value] : properties)
     fmt::print(stderr, "penstock console: the configuration '{}' is not used here\n", name);
   // Somebody waits at a page, which asks again by itself.

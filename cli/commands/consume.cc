@@ -2,16 +2,21 @@
 #include <charconv>
 #include <chrono>
 #include <cstdio>
+#include <set>
 #include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include "base/config_text.h"
 #include "cli/client_config.h"
 #include "cli/command.h"
 #include "cli/interrupt.h"
 #include "cli/kafka_tool.h"
 #include "cli/output.h"
 #include "cli/record_printer.h"
+#include "cli/refuse.h"
+#include "cli/tool_rules.h"
 #include "cli/topic_consumer.h"
 #include "cli/verbs/answer.h"
 
@@ -86,6 +91,60 @@ Result<std::int64_t> read_start(const Options& options) {
   return offset;
 }
 
+// Flags replace --command-property, which replaces the file. The group must be the same in all three.
+Result<base::Properties> read_consumer_properties(const Options& options) {
+  TRY(allow_one(options, "consumer.config,command-config"));
+  TRY(allow_one(options, "consumer-property,command-property"));
+  std::set<std::string> groups;
+  const auto note_group = [&groups](const base::Properties& source) {
+    if (source.contains("group.id")) groups.emplace(base::trim_config_value(source.at("group.id")));
+  };
+  for (const char* option : {"consumer.config", "command-config"}) {
+    if (!options.has(option)) continue;
+    TRY_ASSIGN(const auto from_file, load_properties_file(*options.value(option)));
+    note_group(from_file);
+  }
+  TRY_ASSIGN(const auto from_pairs, properties_of(options, {}, {"consumer-property", "command-property"}));
+  note_group(from_pairs);
+  TRY_ASSIGN(auto properties, properties_of(options, {"consumer.config", "command-config"},
+                                            {"consumer-property", "command-property"}));
+  if (const auto group = options.value("group")) {
+    properties["group.id"] = *group;
+    note_group(properties);
+  }
+  if (groups.size() > 1) {
+    return refuse(fmt::format(
+        "The group ids provided in different places (--group, --command-property and --command-config) do "
+        "not match. Detected group ids: '{}'",
+        fmt::join(groups, "', '")));
+  }
+  if (!groups.empty() && options.has("partition"))
+    return refuse("Options group and partition cannot be specified together.");
+  if (const auto level = options.value("isolation-level")) properties["isolation.level"] = *level;
+  TRY_ASSIGN(properties, validated_properties(ClientType::kConsumer, options, std::move(properties)));
+  if (!options.has("from-beginning")) return properties;
+  const std::string reset = properties.try_emplace("auto.offset.reset", "earliest").first->second;
+  if (reset == "earliest") return properties;
+  return refuse(fmt::format(
+      "Can't simultaneously specify --from-beginning and 'auto.offset.reset={}', please remove one option",
+      reset));
+}
+
+// Records are printed as their bytes, as Java's default formatter and StringDeserializer print them.
+void warn_of_java_classes(const Options& options, const base::Properties& formatting) {
+  const auto warn = [](std::string_view name, std::string_view java_class) {
+    for (const char* known : {"DefaultMessageFormatter", "StringDeserializer"}) {
+      if (java_class.empty() || java_class.ends_with(known)) return;
+    }
+    fmt::print(stderr, "WARN Ignoring {}: this tool cannot load {}, and prints the raw bytes.\n", name,
+               java_class);
+  };
+  for (const std::string option : {"formatter", "key-deserializer", "value-deserializer"})
+    warn("--" + option, options.value_or(option, ""));
+  for (const char* name : {"key.deserializer", "value.deserializer", "headers.deserializer"})
+    warn(name, base::trim_config_value(property_or(formatting, name, "")));
+}
+
 Result<ConsumeRequest> read_consume_request(const Options& options) {
   ConsumeRequest request;
   for (const std::string_view name : {"topic", "include", "whitelist"}) {
@@ -98,18 +157,12 @@ Result<ConsumeRequest> read_consume_request(const Options& options) {
   }
   if (request.topic.empty() && !options.positional().empty()) request.topic = options.positional().front();
   if (request.topic.empty()) return fail(Errc::kInvalidArgument, "Missing required argument \"[topic]\"");
-  TRY_ASSIGN(request.consumer_properties, properties_of(options, {"consumer.config", "command-config"},
-                                                        {"consumer-property", "command-property"}));
+  TRY_ASSIGN(request.consumer_properties, read_consumer_properties(options));
   TRY_ASSIGN(const auto bootstrap, bootstrap_of(options, request.consumer_properties));
   request.bootstrap = join(bootstrap);
   take_property(request.consumer_properties, "bootstrap.servers");
   request.group = take_property(request.consumer_properties, "group.id");
-  if (const auto group = options.value("group")) request.group = group;
   TRY_ASSIGN(request.start_offset, read_start(options));
-  if (const auto reset = take_property(request.consumer_properties, "auto.offset.reset");
-      reset && !options.has("offset")) {
-    request.start_offset = *reset == "earliest" ? RD_KAFKA_OFFSET_BEGINNING : RD_KAFKA_OFFSET_END;
-  }
   TRY_ASSIGN(const auto partition, options.number("partition", 0, INT32_MAX));
   if (partition && request.is_pattern) {
     return fail(Errc::kInvalidArgument, "The topic is required when partition is specified.");
@@ -118,7 +171,6 @@ Result<ConsumeRequest> read_consume_request(const Options& options) {
   TRY_ASSIGN(request.messages_max, options.number("max-messages", -1, INT64_MAX));
   if (request.messages_max == -1) request.messages_max.reset();
   TRY_ASSIGN(request.timeout_ms, options.number("timeout-ms", 0, INT32_MAX));
-  request.isolation_level = options.value_or("isolation-level", request.isolation_level);
   return request;
 }
 
@@ -201,8 +253,10 @@ Result<> read_and_print(TopicConsumer& consumer, const ConsumeRequest& request, 
 
 Result<int> run_consume(const Options& options) {
   TRY_ASSIGN(const ConsumeRequest request, read_consume_request(options));
+  TRY(allow_one(options, "property,formatter-property"));
   TRY_ASSIGN(const auto formatting,
              properties_of(options, {"formatter-config"}, {"property", "formatter-property"}));
+  warn_of_java_classes(options, formatting);
   const RecordPrinter printer(formatting);
   TRY_ASSIGN(const Format format, format_of(options));
   if (format != Format::kTable && !formatting.empty())

@@ -60,9 +60,9 @@ Result<perf::ConsumeLoad> read_load(const Options& options) {
   TRY(read_number(options, "reporting-interval", 1, load.report_ms));
   TRY(read_number(options, "fetch-size", 1, load.fetch_bytes));
   TRY(read_number(options, "socket-buffer-size", -1, load.socket_bytes));
-  load.socket_bytes = std::max(load.socket_bytes, 0);  // The system's own is -1 to Java and 0 to librdkafka.
   TRY_ASSIGN(load.properties,
              properties_of(options, {"consumer.config", "command-config"}, {"command-property"}));
+  TRY_ASSIGN(load.properties, validated_properties(ClientType::kConsumer, options, load.properties));
   TRY_ASSIGN(const auto bootstrap, bootstrap_of(options, load.properties));
   load.bootstrap = join(bootstrap);
   return load;

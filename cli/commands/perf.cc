@@ -31,10 +31,11 @@ struct Common {
   std::optional<std::int64_t> records;
 };
 
-Result<Common> read_common(const Options& options) {
+Result<Common> read_common(ClientType client, const Options& options) {
   Common common;
   TRY_ASSIGN(common.format, format_of(options));
   TRY_ASSIGN(common.properties, properties_of(options, {"command-config"}, {"command-property"}));
+  TRY_ASSIGN(common.properties, validated_properties(client, options, common.properties));
   TRY_ASSIGN(const auto bootstrap, bootstrap_of(options, common.properties));
   common.bootstrap = join(bootstrap);
   common.properties.erase("bootstrap.servers");
@@ -106,7 +107,7 @@ void print_result(Format format, const perf::Throughput& all, std::vector<Figure
 }
 
 Result<int> run_perf_produce(const Options& options) {
-  TRY_ASSIGN(const Common common, read_common(options));
+  TRY_ASSIGN(const Common common, read_common(ClientType::kProducer, options));
   TRY_ASSIGN(const auto size, options.number("size", 1, 1 << 30));
   TRY_ASSIGN(const auto rate, options.number("rate", 1, INT32_MAX));
   if (const auto there = records_in(options, common); !there) return report_failure(there.error());
@@ -134,7 +135,7 @@ Result<int> run_perf_produce(const Options& options) {
 }
 
 Result<int> run_perf_consume(const Options& options) {
-  TRY_ASSIGN(const Common common, read_common(options));
+  TRY_ASSIGN(const Common common, read_common(ClientType::kConsumer, options));
   const auto there = records_in(options, common);
   if (!there) return report_failure(there.error());
   perf::ConsumeLoad load{common.bootstrap, common.properties, options.positional().front()};

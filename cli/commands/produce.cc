@@ -2,6 +2,7 @@
 
 #include <cerrno>
 #include <charconv>
+#include <chrono>
 #include <cstring>
 
 #include <fmt/format.h>
@@ -15,6 +16,8 @@
 #include "cli/progress.h"
 #include "cli/rdkafka_handle.h"
 #include "cli/rdkafka_security.h"
+#include "cli/refuse.h"
+#include "cli/tool_rules.h"
 
 namespace penstock::cli {
 
@@ -53,7 +56,7 @@ constexpr OptionSpec kProduceOptions[] = {
     {"line-reader", "CLASS", ""},
 };
 
-// Options that are another name of a property.
+// Options that replace a property, in this order.
 constexpr std::pair<std::string_view, const char*> kProperties[] = {
     {"request-required-acks", "acks"},
     {"compression-codec", "compression.type"},
@@ -61,10 +64,12 @@ constexpr std::pair<std::string_view, const char*> kProperties[] = {
     {"max-partition-memory-bytes", "batch.size"},
     {"timeout", "linger.ms"},
     {"request-timeout-ms", "request.timeout.ms"},
-    {"message-send-max-retries", "message.send.max.retries"},
+    {"message-send-max-retries", "retries"},
     {"retry-backoff-ms", "retry.backoff.ms"},
     {"metadata-expiry-ms", "metadata.max.age.ms"},
-    {"socket-buffer-size", "socket.send.buffer.bytes"},
+    {"socket-buffer-size", "send.buffer.bytes"},
+    {"max-block-ms", "max.block.ms"},
+    {"max-memory-bytes", "buffer.memory"},
 };
 
 constexpr std::size_t kRecordBytesMax = 1 << 20;  // Java's max.request.size.
@@ -111,26 +116,28 @@ void on_delivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
       is_stopped ? "stopped before a broker had it" : rd_kafka_err2str(message->err));
 }
 
-Result<KafkaHandle> make_producer(const Options& options, Delivery& delivery) {
+Result<Properties> read_producer_properties(const Options& options) {
+  TRY(allow_one(options, "command-config,producer.config"));
+  TRY(allow_one(options, "command-property,producer-property"));
   TRY_ASSIGN(auto properties, properties_of(options, {"producer.config", "command-config"},
                                             {"producer-property", "command-property"}));
+  for (const auto& [option, property] : kProperties) {
+    if (const auto value = options.value(option)) properties[property] = *value;
+  }
+  if (properties.contains("transactional.id"))
+    return refuse("transactional.id cannot be set: the console producer does not use transactions");
+  return validated_properties(ClientType::kProducer, options, std::move(properties));
+}
+
+Result<KafkaHandle> make_producer(const Options& options, Properties properties, Delivery& delivery) {
   TRY_ASSIGN(const auto bootstrap, bootstrap_of(options, properties));
   properties.erase("bootstrap.servers");
   TRY_ASSIGN(properties, secured_for_rdkafka(std::move(properties), join(bootstrap)));
   RdKafkaConfig config;
   TRY(config.set("bootstrap.servers", join(bootstrap)));
   TRY(config.set("client.id", "console-producer"));
-  TRY(config.set("message.timeout.ms", "120000"));
   TRY(config.set("message.max.bytes", std::to_string(kRecordBytesMax)));
-  TRY(config.set("partitioner", "murmur2_random"));  // Java's: equal keys go to equal partitions.
-  for (const auto& [option, property] : kProperties) {
-    const auto value = options.value(option);
-    if (value && !properties.contains(property)) properties[property] = *value;
-  }
-  const auto acks = properties.find("acks");
-  const bool is_all = acks == properties.end() || acks->second == "-1" || acks->second == "all";
-  if (is_all && !properties.contains("enable.idempotence")) TRY(config.set("enable.idempotence", "true"));
-  TRY(config.set_java(properties));
+  TRY(config.set_java(ClientType::kProducer, properties));
   rd_kafka_conf_set_dr_msg_cb(config.raw(), on_delivery);
   rd_kafka_conf_set_opaque(config.raw(), &delivery);
   return config.make(RD_KAFKA_PRODUCER);
@@ -148,7 +155,9 @@ std::size_t line_bytes_max(rd_kafka_t* producer) {
 }
 
 // Returns when the record is in librdkafka's queue, which is bounded. ERRORS: why the record is refused.
-Result<> send(rd_kafka_t* producer, const std::string& topic, const InputRecord& record, std::int64_t line) {
+Result<> send(rd_kafka_t* producer, const std::string& topic, const InputRecord& record, std::int64_t line,
+              std::optional<int> block_ms) {
+  const auto start = std::chrono::steady_clock::now();
   const auto data = [](const std::optional<std::string>& text) -> void* {
     return text ? const_cast<char*>(text->data()) : nullptr;
   };
@@ -178,6 +187,10 @@ Result<> send(rd_kafka_t* producer, const std::string& topic, const InputRecord&
     if (rd_kafka_error_code(error.get()) != RD_KAFKA_RESP_ERR__QUEUE_FULL) {
       return fail(Errc::kInvalidArgument, rd_kafka_error_string(error.get()));
     }
+    if (rd_kafka_outq_len(producer) == 0)
+      return fail(Errc::kLimitExceeded, "the record is larger than buffer.memory");
+    if (block_ms && std::chrono::steady_clock::now() - start >= std::chrono::milliseconds(*block_ms))
+      return fail(Errc::kTimedOut, fmt::format("the buffer was full for {} ms, max.block.ms", *block_ms));
     rd_kafka_poll(producer, 100);
   }
   return fail(Errc::kCancelled, "stopped before a broker had it");
@@ -190,6 +203,14 @@ struct Sender {
   Delivery& delivery;
   bool is_sync;
   std::size_t line_bytes_max;
+  std::optional<int> block_ms;  // max.block.ms. Without it, a record waits until its delivery times out.
+  bool has_metadata = false;
+
+  Result<> enqueue(const InputRecord& record) {
+    if (block_ms && !has_metadata) TRY(await_topic_metadata(producer, topic, *block_ms));
+    has_metadata = true;
+    return send(producer, topic, record, reader.line_number(), block_ms);
+  }
 
   // A line that cannot be sent costs the others nothing. ERRORS: a line that cannot be read.
   Result<> take(const LineSplitter::Line& line) {
@@ -200,7 +221,7 @@ struct Sender {
       return {};
     }
     TRY_ASSIGN(const InputRecord record, reader.read(line.text));
-    const auto sent = send(producer, topic, record, reader.line_number());
+    const auto sent = enqueue(record);
     if (!sent) {
       const auto size = [](const std::optional<std::string>& text) {
         return text ? std::optional(text->size()) : std::nullopt;
@@ -253,6 +274,9 @@ Result<int> run_produce(const Options& options) {
   auto topic = options.value("topic");
   if (!topic && !options.positional().empty()) topic = options.positional().front();
   if (!topic) return fail(Errc::kInvalidArgument, "Missing required argument \"[topic]\"");
+  TRY(allow_one(options, "reader-property,property"));
+  if (const auto name = options.value("line-reader"); name && !name->ends_with("LineMessageReader"))
+    fmt::print(stderr, "WARN Ignoring --line-reader: this tool cannot load {}.\n", *name);
   TRY_ASSIGN(Properties reader_properties,
              properties_of(options, {"reader-config"}, {"property", "reader-property"}));
   if (const auto separator = options.value("key-separator")) {
@@ -261,10 +285,14 @@ Result<int> run_produce(const Options& options) {
   }
   TRY_ASSIGN(LineReader reader, LineReader::make(reader_properties));
   Delivery delivery;
-  TRY_ASSIGN(const KafkaHandle producer, make_producer(options, delivery));
+  TRY_ASSIGN(const Properties properties, read_producer_properties(options));
+  TRY_ASSIGN(const KafkaHandle producer, make_producer(options, properties, delivery));
   catch_interrupts();
-  Sender sender{
-      producer.get(), *topic, reader, delivery, options.has("sync"), line_bytes_max(producer.get())};
+  const auto block_ms = integer_property(properties, "max.block.ms").transform([](std::int64_t ms) {
+    return static_cast<int>(std::min<std::int64_t>(ms, INT32_MAX));
+  });
+  Sender sender{producer.get(), *topic, reader, delivery, options.has("sync"), line_bytes_max(producer.get()),
+                block_ms};
   const auto done = read_and_send(sender);
   if (!done) fmt::print(stderr, "ERROR {}\n", done.error().what());
   wait_for_brokers(producer.get());

@@ -108,7 +108,8 @@ Result<std::vector<std::string>> read_payloads(const std::string& path, const st
     if (end > 0) payloads.push_back(text.substr(at, end - at));
     at = end + found.size();
   }
-  if (payloads.empty()) return fail(Errc::kInvalidArgument, "File does not exist or empty file provided.");
+  if (payloads.empty())
+    return fail(Errc::kInvalidArgument, path + ": File does not exist or empty file provided.");
   print_out("Number of records read: {}\n", payloads.size());
   return payloads;
 }
@@ -138,6 +139,7 @@ Result<> read_producer_client(const Options& options, perf::ProduceLoad& load) {
     load.properties.try_emplace("transactional.id",
                                 "performance-producer-" + base::Uuid::random(random).to_string());
   }
+  TRY_ASSIGN(load.properties, validated_properties(ClientType::kProducer, options, load.properties));
   return {};
 }
 

@@ -58,19 +58,25 @@ cli::ConsumeRequest request_of(const ConsumeLoad& load, Seen& seen) {
   request.bootstrap = load.bootstrap;
   request.group = load.group.empty() ? fmt::format("perf-consumer-{}", base::SystemRandom().below(UINT32_MAX))
                                      : load.group;
-  request.start_offset = load.is_from_latest ? RD_KAFKA_OFFSET_END : RD_KAFKA_OFFSET_BEGINNING;
   base::Properties& properties = request.consumer_properties = load.properties;
-  for (const char* name : {"bootstrap.servers", "group.id", "auto.offset.reset"}) properties.erase(name);
-  properties["socket.receive.buffer.bytes"] = std::to_string(load.socket_bytes);
-  properties["max.partition.fetch.bytes"] = std::to_string(load.fetch_bytes);
+  properties.erase("bootstrap.servers");
+  // As in Kafka's tool, options and their defaults replace these properties.
+  for (const auto& [name, value] :
+       base::Properties{{"group.id", *request.group},
+                        {"auto.offset.reset", load.is_from_latest ? "latest" : "earliest"},
+                        {"receive.buffer.bytes", std::to_string(load.socket_bytes)},
+                        {"max.partition.fetch.bytes", std::to_string(load.fetch_bytes)}}) {
+    if (cli::property_or(properties, name, value) != value)
+      cli::warn_ignored_property(name, fmt::format("this tool sets it to {}", value));
+    properties[name] = value;
+  }
   properties["enable.auto.offset.store"] = "true";
   properties.try_emplace("client.id", "perf-consumer-client");
   // librdkafka pauses for up to a second when its queue is full, which would be measured instead of brokers.
   properties.try_emplace("queued.min.messages", "1000000");
   properties.try_emplace("queued.max.messages.kbytes", "262144");
   // So would a first fetch that is only for an empty partition, and that the others wait behind.
-  const auto wait = properties.extract("fetch.max.wait.ms");
-  properties.try_emplace("fetch.wait.max.ms", wait.empty() ? "10" : wait.mapped());
+  properties.try_emplace("fetch.wait.max.ms", "10");
   if (load.wants_metrics) properties["statistics.interval.ms"] = kStatisticsIntervalMs;
   request.prepare = [&seen](rd_kafka_conf_t* config) {
     rd_kafka_conf_set_rebalance_cb(config, on_rebalance);

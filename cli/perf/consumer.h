@@ -16,7 +16,7 @@ namespace penstock::perf {
 
 struct ConsumeLoad {
   std::string bootstrap;
-  base::Properties properties;  // By Java's names.
+  base::Properties properties;  // Validated.
   std::string topic;
   bool is_pattern = false;  // `topic` is a regular expression.
   std::string group;        // Empty: a new one. What was read is committed.

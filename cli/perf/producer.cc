@@ -1,7 +1,6 @@
 #include "cli/perf/producer.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstring>
 
 #include <fmt/format.h>
@@ -26,23 +25,12 @@ constexpr std::int64_t kRecordsPerPoll = 64;
 
 constexpr std::pair<const char*, const char*> kJavasDefaults[] = {
     {"client.id", "perf-producer-client"}, {"batch.size", "16384"},
-    {"message.max.bytes", "1048576"},      {"partitioner", "murmur2_random"},
+    {"message.max.bytes", "1048576"},      {"queue.buffering.max.kbytes", "32769"},
     {"socket.nagle.disable", "true"},      {"queue.buffering.max.messages", "1000000"},
 };
 
 using KafkaTopic =
     std::unique_ptr<rd_kafka_topic_t, cli::RdKafkaFree<rd_kafka_topic_t, rd_kafka_topic_destroy>>;
-
-// A property that librdkafka has not, or not in this unit.
-Result<std::int64_t> take_number(base::Properties& properties, const char* name, std::int64_t fallback) {
-  const auto found = properties.extract(name);
-  if (found.empty()) return fallback;
-  const std::string& text = found.mapped();
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error == std::errc() && end == text.data() + text.size() && number >= 0) return number;
-  return fail(Errc::kInvalidArgument, fmt::format("Invalid value {} for configuration {}", text, name));
-}
 
 Result<> checked(rd_kafka_error_t* error, std::string_view what) {
   if (error == nullptr) return {};
@@ -111,22 +99,12 @@ class Run {
 Result<> Run::connect() {
   TRY_ASSIGN(auto properties, cli::secured_for_rdkafka(load_.properties, load_.bootstrap));
   properties["bootstrap.servers"] = load_.bootstrap;
-  TRY_ASSIGN(const std::int64_t block_ms, take_number(properties, "max.block.ms", 60'000));
-  block_ms_ = static_cast<int>(std::min<std::int64_t>(block_ms, INT32_MAX));
-  TRY_ASSIGN(const std::int64_t buffer_bytes, take_number(properties, "buffer.memory", 32 << 20));
+  block_ms_ = static_cast<int>(
+      std::min<std::int64_t>(cli::integer_property(properties, "max.block.ms").value_or(60'000), INT32_MAX));
   cli::RdKafkaConfig config;
   for (const auto& [name, value] : kJavasDefaults) TRY(config.set(name, value));
-  TRY(config.set("queue.buffering.max.kbytes", std::to_string(buffer_bytes / 1024 + 1)));
-  // In a transaction a record has as long as the transaction.
-  if (!properties.contains("transactional.id")) TRY(config.set("message.timeout.ms", "120000"));
-  const auto acks = properties.find("acks");
-  const auto retries = properties.find("retries");
-  if ((acks == properties.end() || acks->second == "-1" || acks->second == "all") &&
-      (retries == properties.end() || retries->second != "0")) {
-    TRY(config.set("enable.idempotence", "true"));
-  }
   if (load_.wants_metrics) TRY(config.set("statistics.interval.ms", kStatisticsIntervalMs));
-  TRY(config.set_java(properties));
+  TRY(config.set_java(cli::ClientType::kProducer, properties));
   rd_kafka_conf_set_dr_msg_cb(config.raw(), on_delivery);
   rd_kafka_conf_set_stats_cb(config.raw(), on_statistics);
   rd_kafka_conf_set_opaque(config.raw(), this);
@@ -137,25 +115,7 @@ Result<> Run::connect() {
 }
 
 // Before the clock starts: finding the brokers is no latency of the first records.
-Result<> Run::wait_for_topic() {
-  const std::int64_t deadline_us = now_us() + std::int64_t{block_ms_} * 1000;
-  while (!is_interrupted()) {
-    const rd_kafka_metadata_t* metadata = nullptr;
-    auto error =
-        rd_kafka_metadata(producer_.get(), 0, topic_.get(), &metadata, std::clamp(block_ms_, 1, 5000));
-    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
-      error = metadata->topic_cnt == 1 ? metadata->topics[0].err : RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
-      rd_kafka_metadata_destroy(metadata);
-    }
-    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return {};
-    const std::string text = fmt::format("topic {}: {}", load_.topic, rd_kafka_err2str(error));
-    if (error == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED) return fail(Errc::kPermissionDenied, text);
-    rd_kafka_poll(producer_.get(), kWaitMs);
-    if (error == RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION || now_us() >= deadline_us)
-      return fail(Errc::kUnavailable, text);
-  }
-  return {};
-}
+Result<> Run::wait_for_topic() { return cli::await_topic_metadata(producer_.get(), load_.topic, block_ms_); }
 
 void Run::count_failure(rd_kafka_resp_err_t error) {
   ++result_.failed;

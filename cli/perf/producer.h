@@ -22,7 +22,7 @@ enum class Keys { kNone, kInTurn, kRandom };
 
 struct ProduceLoad {
   std::string bootstrap;
-  base::Properties properties;  // By Java's names. With transactional.id, records are in transactions.
+  base::Properties properties;  // Validated. With transactional.id, records are in transactions.
   std::string topic;
   std::int64_t records = 0;
   std::int64_t warmup_records = 0;  // The first ones, which are not of the steady state.

@@ -21,8 +21,9 @@ using view::TopicPartition;
 using ResetPlan = std::map<std::string, Offsets>;  // By group.
 
 // Lines without a group are for `group`, which then is needed. ERRORS: kInvalidArgument naming the line.
-base::Result<ResetPlan> parse_reset_plan(std::string_view text, const std::optional<std::string>& group);
+base::Result<ResetPlan> parse_reset_plan(std::string_view bytes, const std::optional<std::string>& group);
 
+// A name that a spreadsheet would evaluate gets a leading apostrophe, which parse_reset_plan() removes.
 std::string to_csv(const ResetPlan& plan, bool names_groups);
 
 }  // namespace penstock::cli

@@ -30,12 +30,13 @@ constexpr OptionSpec kDeleteRecordsOptions[] = {
     kCommandConfigOption,
 };
 
-Result<Offsets> read_offsets(const std::string& path) {
-  TRY_ASSIGN(const std::string text, read_file(path));
+Result<Offsets> parse_deletion_offsets(std::string_view text) {
   TRY_ASSIGN(const auto entries, parse_partitions(text));
   Offsets offsets;
   for (const PartitionEntry& entry : entries) {
-    TRY_ASSIGN(offsets[entry.where], number_of(entry.fields, "offset"));
+    const auto offset = number_of(entry.fields, "offset");
+    if (!offset) return refuse_line(entry.line, offset.error().what());
+    offsets[entry.where] = *offset;
   }
   return offsets;
 }
@@ -128,7 +129,7 @@ Result<> delete_open_ones(BlockingAdmin& admin, Deletions& deletions, base::Dura
 Result<int> run_delete_records(const Options& options) {
   const auto path = options.value("offset-json-file");
   if (!path) return fail(Errc::kInvalidArgument, "Missing required argument \"[offset-json-file]\"");
-  TRY_ASSIGN(const Offsets offsets, read_offsets(*path));
+  TRY_ASSIGN(const Offsets offsets, parse_json_file(*path, parse_deletion_offsets));
   Deletions deletions;
   for (const auto& [where, offset] : offsets) deletions[where].before = offset;
   TRY_ASSIGN(BlockingAdmin admin, BlockingAdmin::open(options));

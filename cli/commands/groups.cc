@@ -59,7 +59,7 @@ int validate_regex(const std::string& text) {
 
 Result<ResetPlan> read_plan(const GroupRequest& request) {
   if (request.plan_file.empty()) return ResetPlan();
-  TRY_ASSIGN(const std::string text, read_file(request.plan_file));
+  TRY_ASSIGN(const std::string text, read_file_up_to(request.plan_file, kPartitionFileBytesMax));
   auto plan = parse_reset_plan(
       text, request.groups.size() == 1 ? std::optional(request.groups.front()) : std::nullopt);
   if (!plan) return fail(plan.error().context(request.plan_file));

@@ -43,10 +43,9 @@ struct Election {
 using Partitions = kafka::ElectLeadersRequest::TopicPartitions;
 
 Result<std::vector<Partitions>> read_partitions(const std::string& path) {
-  TRY_ASSIGN(const std::string text, read_file(path));
-  TRY_ASSIGN(const auto entries, parse_partitions(text));
+  TRY_ASSIGN(const auto entries, parse_json_file(path, parse_partitions));
   std::map<std::string, Partitions> topics;
-  for (const auto& [where, fields] : entries) {
+  for (const auto& [where, fields, line] : entries) {
     Partitions& topic = topics[where.topic];
     topic.topic = where.topic;
     topic.partitions.push_back(where.partition);

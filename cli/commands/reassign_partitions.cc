@@ -6,6 +6,7 @@
 #include "cli/client_config.h"
 #include "cli/command.h"
 #include "cli/output.h"
+#include "cli/partition_file.h"
 #include "cli/reassign/directories.h"
 #include "cli/reassign/requests.h"
 #include "cli/tool_rules.h"
@@ -67,8 +68,7 @@ std::set<std::string> topics_of(const Replicas& replicas) {
 }
 
 Result<Assignment> read_wanted(const Options& options) {
-  TRY_ASSIGN(const std::string text, read_file(*options.value("reassignment-json-file")));
-  return reassign::parse_assignment(text);
+  return parse_json_file(*options.value("reassignment-json-file"), reassign::parse_assignment);
 }
 
 Result<Ids> live_nodes(BlockingAdmin& admin) {
@@ -110,8 +110,8 @@ Result<> generate(const Options& options, BlockingAdmin& admin) {
   const Ids wanted(listed.begin(), listed.end());
   if (wanted.size() != listed.size())
     return fail(Errc::kInvalidArgument, "Broker list contains duplicate entries");
-  TRY_ASSIGN(const std::string text, read_file(*options.value("topics-to-move-json-file")));
-  TRY_ASSIGN(const auto topics, reassign::parse_topics(text));
+  TRY_ASSIGN(const auto topics,
+             parse_json_file(*options.value("topics-to-move-json-file"), reassign::parse_topics));
   TRY_ASSIGN(const Replicas current, read_topics(admin, topics));
   TRY_ASSIGN(const auto cluster, admin.nodes());
   Ids live;

@@ -64,9 +64,11 @@ Result<Assignment> parse_assignment(std::string_view text) {
   if (!entries) return fail(Errc::kInvalidArgument, entries.error().what());
   Assignment assignment;
   for (const cli::PartitionEntry& entry : *entries) {
-    TRY_ASSIGN(const Brokers brokers, replicas_of(entry));
-    TRY(add_directories(entry, brokers, assignment.directories));
-    assignment.replicas[entry.where] = brokers;
+    const auto brokers = replicas_of(entry);
+    if (!brokers) return cli::refuse_line(entry.line, brokers.error().what());
+    if (const auto added = add_directories(entry, *brokers, assignment.directories); !added)
+      return cli::refuse_line(entry.line, added.error().what());
+    assignment.replicas[entry.where] = *brokers;
   }
   return assignment;
 }
@@ -75,11 +77,12 @@ Result<std::set<std::string>> parse_topics(std::string_view text) {
   const auto entries = cli::parse_list(text, "topics");
   if (!entries) return fail(Errc::kInvalidArgument, entries.error().what());
   std::set<std::string> topics;
-  for (const json& entry : *entries) {
-    TRY_ASSIGN(const std::string topic, cli::text_of(entry, "topic"));
-    if (topics.insert(topic).second) continue;
-    return fail(Errc::kInvalidArgument,
-                fmt::format("List of topics to reassign contains duplicate entries: [{}]", topic));
+  for (const auto& [fields, line] : *entries) {
+    const auto topic = cli::text_of(fields, "topic");
+    if (!topic) return cli::refuse_line(line, topic.error().what());
+    if (topics.insert(*topic).second) continue;
+    return cli::refuse_line(
+        line, fmt::format("List of topics to reassign contains duplicate entries: [{}]", *topic));
   }
   return topics;
 }

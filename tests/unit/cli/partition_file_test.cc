@@ -21,16 +21,21 @@ TEST(PartitionFile, HasPartitionsWithWhatElseIsSaidOfThem) {
 }
 
 TEST(PartitionFile, SaysWhatIsWrong) {
-  EXPECT_EQ(error_of("["), "The input string is not a valid JSON");
-  EXPECT_EQ(error_of("[]"), "The input string is not a valid JSON");
-  EXPECT_EQ(error_of("{}"), "Missing partitions field");
-  EXPECT_EQ(error_of(R"({"version": 2})"), "Not supported version field value 2");
-  EXPECT_EQ(error_of(R"({"partitions": [1]})"), "'partitions' has 1, which is no object");
-  EXPECT_EQ(error_of(R"({"partitions": [{"topic": "t", "partition": "0"}]})"),
-            R"({"partition":"0","topic":"t"} has no 'partition' that is a number)");
-  EXPECT_EQ(error_of(R"({"partitions": [{"topic": "t", "partition": 0}, {"topic": "t", "partition": 0}]})"),
-            "The file contains duplicate topic partitions: t-0");
-  EXPECT_EQ(error_of(std::string(5000, '[')), "The input is nested too deeply");
+  EXPECT_TRUE(error_of("{\n\"partitions\": [1,]}")
+                  .starts_with("The input string is not a valid JSON: parse error at line 2, column "));
+  EXPECT_EQ(error_of("[]"), "line 1: The input string is not a valid JSON object");
+  EXPECT_EQ(error_of("{}"), "line 1: Missing partitions field");
+  EXPECT_EQ(error_of("{\n\"version\": 2}"), "line 2: Not supported version field value 2");
+  EXPECT_EQ(error_of(R"({"partitions": [1]})"), "line 1: 'partitions' has 1, which is not an object");
+  EXPECT_EQ(error_of(R"({"other": [1, "\"]"], "partitions": [
+                         {"topic": "t", "partition": 0, "replicas": [1, 2]},
+                         {"topic": "t", "partition": "0"}]})"),
+            R"(line 3: 'partition' must be an integer in {"partition":"0","topic":"t"})");
+  EXPECT_EQ(error_of(R"({"partitions": [{"topic": "t", "partition": 0},
+                                        {"topic": "t", "partition": 0},
+                                        {"topic": "t", "partition": 1}]})"),
+            "line 2: The file contains duplicate topic partitions: t-0");
+  EXPECT_EQ(error_of("\n" + std::string(5000, '[')), "line 2: The input is nested more than 200 levels deep");
 }
 
 }  // namespace

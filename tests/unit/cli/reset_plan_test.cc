@@ -24,8 +24,31 @@ TEST(ResetPlan, AnyNameComesBack) {
   EXPECT_EQ(parse_reset_plan(to_csv(plan, true), std::nullopt).value(), plan);
 }
 
+TEST(ResetPlan, BlanksAndSpreadsheetHabitsAreAccepted) {
+  const ResetPlan expected = {{"g", {{{"t", 0}, 10}, {{"t", 1}, 20}}}};
+  for (const char* text : {"t,0,10 \nt,1, 20\n", "\xef\xbb\xbft,0,+10\rt,01,20\r",
+                           "t,0,10,,\n,,,,\n \n t ,1,20,", "\"t\" ,\"0\",\" 10\"\r\ng,t,1,20,"})
+    EXPECT_EQ(parse_reset_plan(text, "g").value(), expected) << text;
+}
+
+TEST(ResetPlan, NamesDoNotBecomeFormulasAndReadBack) {
+  for (const auto& [name, field] : std::map<std::string, std::string>{{"=1+1", "\"'=1+1\""},
+                                                                      {"@A1", "\"'@A1\""},
+                                                                      {" +1", "\"' +1\""},
+                                                                      {"\t=1", "\"'\t=1\""},
+                                                                      {"'=1", "\"''=1\""},
+                                                                      {"'a", "\"'a\""},
+                                                                      {"a;=1", "\"a;=1\""},
+                                                                      {"a\r\n=1", "\"a\r\n=1\""}}) {
+    const ResetPlan plan = {{name, {{{"-t", 0}, 1}}}};
+    EXPECT_EQ(to_csv(plan, true), field + ",\"'-t\",0,1\n");
+    EXPECT_EQ(parse_reset_plan(to_csv(plan, true), std::nullopt).value(), plan);
+  }
+}
+
 TEST(ResetPlan, ABadLineIsNamed) {
-  for (const char* line : {"t,0", "t,x,5", "t,0,-1", "t,0,5,6,7", "\"t,0,5", "t,0,99999999999999999999"}) {
+  for (const char* line : {"t,0", "t,0,", "t,,5", "t;0;5", "\"t\"x,0,5", "t,x,5", "t,0,-1", "t,0,5,6,7",
+                           "\"t,0,5", "t,0,99999999999999999999"}) {
     const auto plan = parse_reset_plan(std::string("t,0,5\n") + line, "g");
     ASSERT_FALSE(plan.has_value()) << line;
     EXPECT_TRUE(plan.error().what().starts_with("line 2: ")) << plan.error().what();

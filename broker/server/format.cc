@@ -33,7 +33,7 @@ constexpr const char* kUsage =
     "    [--directory-id ID] [--feature NAME=LEVEL]... [--release-version VERSION] [--ignore-formatted]\n"
     "    [--add-scram 'SCRAM-SHA-512=[name=NAME,password=PASSWORD]']... [--override KEY=VALUE]...\n"
     "penstock-broker format --random-uuid\n"
-    "With controller.quorum.voters (a static quorum), omit --standalone and --initial-controllers.\n";
+    "Omit --standalone and --initial-controllers if controller.quorum.voters is set (a static quorum).\n";
 
 struct Arguments {
   std::string config;

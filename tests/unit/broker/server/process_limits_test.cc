@@ -29,7 +29,7 @@ class CgroupLimitsTest : public ::testing::Test {
   CgroupLimits limits() const { return read_cgroup_limits(root_.path()); }
 
  private:
-  testing::TempDir root_;
+  penstock::testing::TempDir root_;
 };
 
 TEST_F(CgroupLimitsTest, ReadsTheLimitsOfASystemdService) {

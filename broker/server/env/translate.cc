@@ -111,6 +111,11 @@ class Translator {
                       "data must first be migrated to KRaft with Kafka 3.9.",
                       variable_for("zookeeper.connect"), roles, variable_for(kVotersKey)));
     }
+    // The defaults have no authentication, so they must not replace a file that is empty or cut short.
+    if (!style_.config_file.empty()) {
+      return base::fail(base::Errc::kInvalidArgument,
+                        fmt::format("{}: config process.roles: must be set", style_.config_file));
+    }
     if (get(kVotersKey).contains(',') || get(kBootstrapKey).contains(',') || !initial_controllers_.empty()) {
       return base::fail(base::Errc::kInvalidArgument,
                         fmt::format("variable {}: must be set, because a quorum is configured", roles));

@@ -261,6 +261,9 @@ TEST_F(FromEnvironment, ANodeOfAnotherKindOfClusterDoesNotStartAlone) {
   variables = {{"KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS", "other:9093"}};
   EXPECT_HAS(error(), "the first voters of the quorum are not known");
   variables.clear();
+  files = {{"/mnt/shared/config/server.properties", ""}};
+  EXPECT_HAS(error(), "/mnt/shared/config/server.properties: config process.roles: must be set");
+  files.clear();
   files["/var/lib/kafka/data/meta.properties"] = "version=0\nbroker.id=1\n";
   EXPECT_HAS(error(), "/var/lib/kafka/data belongs to a broker in ZooKeeper mode");
 }

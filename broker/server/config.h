@@ -63,12 +63,13 @@ struct ServerConfig final : base::ConfigSection {
       {},
       Update::kReadOnly,
       "How brokers log in at each other, where they must: by PLAIN or SCRAM."};
-  Key<std::string> controller_mechanism{this,
-                                        "sasl.mechanism.controller.protocol",
-                                        "GSSAPI",
-                                        {},
-                                        Update::kReadOnly,
-                                        "How nodes log in at controllers, where they must: by PLAIN."};
+  Key<std::string> controller_mechanism{
+      this,
+      "sasl.mechanism.controller.protocol",
+      "GSSAPI",
+      {},
+      Update::kReadOnly,
+      "The SASL mechanism for connections to controllers: PLAIN, or SCRAM with a single static voter."};
   Key<std::string> nodes_tls_dir{this,
                                  "penstock.nodes.tls.dir",
                                  "",

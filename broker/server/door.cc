@@ -83,8 +83,9 @@ base::Result<Door::Mechanism> make_mechanism(const std::string& listener, const 
   mechanism.options = std::move(jaas.options);
   const auto is_user = [](const auto& option) { return option.first.starts_with("user_"); };
   if (name == "PLAIN" && std::ranges::none_of(mechanism.options, is_user)) {
-    return fail(Errc::kInvalidArgument,
-                fmt::format("{}: PLAIN needs users, as user_NAME=\"password\"", jaas.source));
+    const std::string problem = fmt::format("{}: PLAIN needs users, as user_NAME=\"password\"", jaas.source);
+    if (config.mechanisms().size() == 1) return fail(Errc::kInvalidArgument, problem);
+    security_log.warn("Listener {} rejects every PLAIN client: {}", listener, problem);
   }
   if (name == "OAUTHBEARER") {
     TRY_ASSIGN(mechanism.issuer, TokenIssuer::make(config, mechanism.options));

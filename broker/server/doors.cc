@@ -61,10 +61,15 @@ base::Result<> Doors::load(const base::Properties& properties, const ServerConfi
       dialled_[name == of_brokers ? To::kBrokers : To::kControllers] = door->get();
     doors_[name] = std::move(*door);
   }
-  if (const auto& login = dialled_.at(To::kControllers)->own_login; login && login->mechanism != "PLAIN") {
+  // SCRAM credentials are in the metadata log, which several voters can commit only after they authenticated.
+  const auto voters = properties.find("controller.quorum.voters");
+  const bool has_one_voter = voters != properties.end() && std::ranges::count(voters->second, '@') == 1;
+  const bool needs_other_voters = uses[controller_names.front()].is_bound && !has_one_voter;
+  if (const auto& login = dialled_.at(To::kControllers)->own_login;
+      login && login->mechanism != "PLAIN" && needs_other_voters) {
     return fail(Errc::kUnsupported,
-                "config sasl.mechanism.controller.protocol: SCRAM's users are known only once the quorum is "
-                "there; use PLAIN, or certificates");
+                "config sasl.mechanism.controller.protocol: controllers cannot authenticate with each other "
+                "by SCRAM, because its credentials are in the metadata log; use PLAIN or certificates");
   }
   const auto is_for_nodes = [](const auto& entry) { return entry.second->is_for_nodes; };
   if (!of_brokers.empty() && std::ranges::all_of(doors_, is_for_nodes)) {

@@ -46,9 +46,10 @@ struct LoginConfig final : base::ConfigSection {
       this,
       "sasl.server.callback.handler.class",
       "",
-      {.one_of = {"", "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler"}},
+      {.one_of = {"", "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler",
+                  "org.apache.kafka.common.security.plain.internals.PlainServerCallbackHandler"}},
       kAtStart,
-      "May name Kafka's own for OAUTHBEARER, whose work is done in any case. No code is loaded."};
+      "May name Kafka's own for OAUTHBEARER or PLAIN, whose work is done in any case. No code is loaded."};
   Key<std::int32_t> frame_bytes_max{this,     "sasl.server.max.receive.size",
                                     524'288,  {.min = 1},
                                     kAtStart, "The largest request of a client that has not logged in."};

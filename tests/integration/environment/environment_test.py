@@ -110,6 +110,15 @@ class EnvironmentTest(unittest.TestCase):
     def test_bitnami_cluster(self):
         self.serve("bitnami-cluster", 3)
 
+    def test_brokers_authenticate_with_a_single_controller_by_scram(self):
+        project = self.project("bitnami-cluster", KAFKA_CFG_CONTROLLER_QUORUM_VOTERS="0@kafka-0:9093",
+                               KAFKA_CFG_SASL_MECHANISM_CONTROLLER_PROTOCOL="SCRAM-SHA-256")
+        for broker in ("kafka-1", "kafka-2"):
+            project.services[broker]["environment"].update(KAFKA_CFG_PROCESS_ROLES="broker",
+                                                           KAFKA_CFG_LISTENERS="INTERNAL://:9092,EXTERNAL://:9094")
+        project.start()
+        project.wait_ready()
+
     def test_bitnami_single_node_keeps_its_data_and_never_formats_over_it(self):
         project = self.serve("bitnami-single", 1)
         project.processes[0].terminate()

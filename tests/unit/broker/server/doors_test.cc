@@ -44,6 +44,13 @@ TEST(Doors, ALockThatWouldNotHoldIsRefusedByName) {
       {"SASL_SSL", {scram, {"penstock.sasl.or.certificate", "true"}}, "ssl.client.auth=requested"},
       {"SASL_SSL", {scram, {"sasl.server.callback.handler.class", "com.example.Ldap"}}, "handler.class"},
       {"SASL_SSL", {scram, {"inter.broker.listener.name", "OUT"}}, "sasl.mechanism.inter.broker.protocol"},
+      {"SSL",
+       {scram,
+        {"listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,C:SASL_PLAINTEXT,OUT:SSL"},
+        {"controller.quorum.voters", "1@h:2,2@i:2"},
+        {"sasl.mechanism.controller.protocol", "SCRAM-SHA-512"},
+        {"sasl.jaas.config", R"(Module required username="a" password="b";)"}},
+       "cannot authenticate with each other by SCRAM"},
       {"SASL_SSL", {bearer}, "jwks.endpoint.url: is missing"},
       {"SASL_SSL", {bearer, jwks}, "expected.issuer: is missing"},
       {"SASL_SSL",
@@ -63,7 +70,7 @@ TEST(Doors, WhatKafkaStartsWithIsNotRefused) {
       {" PLAINTEXT", {{"listeners", "PLAINTEXT://[::]:1,C://h:2,C://h:2"}, {"log.dirs", "/a,/a"}}},
       {"SSL",
        {{"process.roles", "controller"}, {"listeners", "C://h:2"}, {"advertised.listeners", "OUT://h:3"}}},
-      {"SASL_SSL", {{"sasl.enabled.mechanisms", "GSSAPI,OAUTHBEARER,SCRAM-SHA-512"}}}};
+      {"SASL_SSL", {{"sasl.enabled.mechanisms", "GSSAPI,OAUTHBEARER,PLAIN,SCRAM-SHA-512"}}}};
   for (const auto& [protocol, properties] : cases) EXPECT_EQ(refusal(protocol, properties), "");
 }
 

@@ -87,7 +87,7 @@ Result<> LocalHome::check_no_foreign_files() const {
     if (!fs::exists(status) || (fs::is_directory(status) && fs::is_empty(file(entry), ignored))) continue;
     return fail(Errc::kConflict,
                 fmt::format("{} is not the directory of a Penstock cluster, and already contains '{}'. "
-                            "Nothing was changed. Set $PENSTOCK_HOME to another directory.",
+                            "Move that entry away, or set $PENSTOCK_HOME to another directory.",
                             path_, entry));
   }
   return {};

@@ -98,7 +98,7 @@ void signal_supervisor(const LocalHome& home, pid_t pid, int signal) {
 
 Result<std::string> find_program_directory() {
   std::error_code error;
-  const std::string directory = fs::read_symlink("/proc/self/exe", error).parent_path();
+  std::string directory = fs::read_symlink("/proc/self/exe", error).parent_path();
   if (error) return fail(base::Error::from_errno(error.value(), "Failed to read /proc/self/exe"));
   for (const char* name : {kRuntimeProgram, kOperatorProgram, "penstock-broker", kConsoleProgram}) {
     if (::access((directory + "/" + name).c_str(), X_OK) == 0) continue;

@@ -47,7 +47,8 @@ class RegistryTest(NamespaceTest):
         with tempfile.TemporaryDirectory() as directory:
             (pathlib.Path(directory) / "install.yaml").write_text(INSTALL.read_text())
             (pathlib.Path(directory) / "kustomization.yaml").write_text(
-                json.dumps({"resources": ["install.yaml"], "images": [{"name": "localhost/penstock", "newName": "localhost/mirror/penstock"}]}))
+                json.dumps({"resources": ["install.yaml"],
+                            "images": [{"name": "localhost/penstock", "newName": "localhost/mirror/penstock"}]}))
             operator("apply", "-k", directory)
         self.start_cluster()
         self.assertEqual(self.images(), {"demo-0": image})

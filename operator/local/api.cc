@@ -175,6 +175,9 @@ base::Result<ApiReply> Api::discover(const ApiRequest& request, const std::vecto
     return found_or_404(openapi_document(kinds, request.path.substr(std::string_view("/openapi/v3/").size())),
                         request.path);
   }
+  // kubectl downloads this document before it applies a List, and fails without it. Zero bytes are a valid
+  // protobuf document without schemas, so validation is left to the server.
+  if (request.path == "/openapi/v2") return ApiReply{200, "", "application/octet-stream", std::nullopt};
   return base::fail(Errc::kNotFound, "the server does not serve " + request.path);
 }
 

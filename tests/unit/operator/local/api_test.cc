@@ -54,20 +54,27 @@ TEST_F(ApiTest, WhatChangesBetweenTwoPagesOfAListIsToldByAWatchFromThere) {
 TEST_F(ApiTest, ABodyIsReadLikeAManifest) {
   ApiRequest request;
   request.method = "POST";
-  request.path = "/apis/penstock.dev/v1alpha1/namespaces/default/kafkatopics";
+  request.path = "/api/v1/namespaces/default/configmaps";
   request.content_type = "application/yaml";
-  request.body =
-      "metadata: {name: a}\nspec:\n  clusterRef: {name: demo}\n  partitions: 1\n  partitions: 010\n  "
-      "config:\n";
+  request.body = "metadata: {name: a}\nimmutable: no\nimmutable: yes\ndata:\n";
   request.query = {{"fieldValidation", "Strict"}};
   const ApiReply rejected = api_.handle(request);
   EXPECT_EQ(rejected.status, 400);
-  EXPECT_TRUE(rejected.body.contains("line 5: duplicate key")) << rejected.body;
+  EXPECT_TRUE(rejected.body.contains("line 3: duplicate key")) << rejected.body;
   request.query.clear();
   const ApiReply created = api_.handle(request);
   ASSERT_EQ(created.status, 201) << created.body;
-  EXPECT_EQ(Json::parse(created.body)["spec"]["partitions"], 8);
-  EXPECT_FALSE(Json::parse(created.body)["spec"].contains("config"));
+  EXPECT_EQ(Json::parse(created.body)["immutable"], true);
+  EXPECT_FALSE(Json::parse(created.body).contains("data"));
+}
+
+TEST_F(ApiTest, ServesTheOpenApiDocumentThatKubectlNeedsForAList) {
+  ApiRequest request;
+  request.method = "GET";
+  request.path = "/openapi/v2";
+  const ApiReply reply = api_.handle(request);
+  EXPECT_EQ(reply.status, 200);
+  EXPECT_EQ(reply.body, "");
 }
 
 // `kubectl create namespace shop`

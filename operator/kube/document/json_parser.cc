@@ -34,10 +34,9 @@ class JsonEvents {
       : text_(text), builder_(builder), reached_(text.data()), counted_(text.data()), line_(first_line) {}
 
   base::Result<std::size_t> parse() {
-    Json::sax_parse(TrackingIterator{text_.data(), &reached_},
-                    TrackingIterator{text_.data() + text_.size(), &reached_}, this,
-                    Json::input_format_t::json,
-                    /*strict=*/false);
+    const TrackingIterator begin{reached_, &reached_};
+    const TrackingIterator end{reached_ + text_.size(), &reached_};
+    Json::sax_parse(begin, end, this, Json::input_format_t::json, /*strict=*/false);
     TRY(outcome_);
     // The lexer reads one character past a number.
     if (ends_with_number_ && (reached_[-1] < '0' || reached_[-1] > '9')) --reached_;

@@ -137,11 +137,24 @@ class YamlEvents {
     return builder_.add_scalar(line, std::move(*value), anchor);
   }
 
-  bool is_indented_with_tab(std::size_t line_index) const {
-    std::size_t start = 0;
-    for (; line_index > 0 && start < text_.size(); --line_index) start = text_.find('\n', start) + 1;
-    const std::size_t first = text_.find_first_not_of(' ', start);
-    return first != std::string::npos && text_[first] == '\t';
+  std::string_view line_text(std::size_t index) const {
+    std::string_view rest = text_;
+    for (; index > 0 && !rest.empty(); --index) rest.remove_prefix(rest.find('\n') + 1);
+    return rest.substr(0, rest.find('\n'));
+  }
+
+  // Names the usual causes that libyaml's messages omit and that are hard to see in an editor.
+  std::string hint() const {
+    const std::size_t index = parser_.problem_mark.line;
+    const std::string_view line = line_text(index);
+    const std::size_t first = line.find_first_not_of(' ');
+    if (first != std::string_view::npos && line[first] == '\t') return "; indent with spaces, not tabs";
+    if (line.starts_with("```")) return "; remove the Markdown code fence";
+    for (std::size_t suspect = index == 0 ? 0 : index - 1; suspect <= index; ++suspect) {
+      if (line_text(suspect).contains("\u00A0"))
+        return fmt::format("; line {} has a non-breaking space", first_line_ + static_cast<int>(suspect));
+    }
+    return {};
   }
 
   std::unexpected<base::Error> syntax_error() const {
@@ -155,11 +168,11 @@ class YamlEvents {
     const int context_line = line_at(parser_.context_mark);
     if (context.ends_with("quoted scalar") && problem.starts_with("found unexpected"))
       return invalid_at(context_line, "the quoted string that starts on this line is not closed");
-    if (context.ends_with("simple key")) return invalid_at(context_line, problem);
-    if (parser_.error == YAML_SCANNER_ERROR && is_indented_with_tab(parser_.problem_mark.line))
-      return invalid_at(line, fmt::format("{}; indent with spaces, not tabs", problem));
-    if (context.empty() || context_line == line) return invalid_at(line, problem);
-    return invalid_at(line, fmt::format("{} {} that starts on line {}", problem, context, context_line));
+    std::string cause(problem);
+    if (context.ends_with("simple key")) return invalid_at(context_line, cause + hint());
+    if (!context.empty() && context_line != line)
+      cause += fmt::format(" {} that starts on line {}", context, context_line);
+    return invalid_at(line, cause + hint());
   }
 
   const std::string text_;

@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 
@@ -74,6 +75,39 @@ Result<std::string> resolve_manifests(const std::string& given) {
                                            error ? error.message() : "not a file or directory"));
 }
 
+// An earlier scripts/quickstart, or a penstock-local that was run by hand, left no record of its manifests.
+// The default manifest exists without a record if its first start was interrupted.
+Result<> check_no_unrecorded_cluster(const LocalHome& home, bool is_secure) {
+  std::error_code ignored;
+  if (!fs::exists(home.file("volumes"), ignored) || fs::is_empty(home.file("volumes"), ignored) ||
+      fs::exists(home.file(default_manifest_name(is_secure)), ignored))
+    return {};
+  return fail(Errc::kConflict,
+              fmt::format("The cluster in {} has data, but no record of its manifests, and the default would "
+                          "delete the objects defined there. Name the manifests with --manifests.",
+                          home.path()));
+}
+
+// Invalid manifests prove nothing, and the runtime deletes nothing while it has them.
+bool is_without_cluster(const std::string& manifests) {
+  const Result<Manifests> loaded = load_manifests({manifests}, true);
+  return loaded && loaded->errors.empty() &&
+         std::ranges::none_of(loaded->objects,
+                              [](const LoadedObject& one) { return one.kind == kube::kKafkaClusterKind; });
+}
+
+// The runtime would delete the KafkaCluster before the start fails for the lack of one. Manifests that never
+// had one are fine, because a cluster may have been created through the API.
+Result<> check_cluster_stays(const LocalHome& home, const std::string& manifests) {
+  const std::optional<StartPlan> last = read_last_start(home).value_or(std::nullopt);
+  if (!last || !is_without_cluster(manifests) || is_without_cluster(last->manifests)) return {};
+  return fail(
+      Errc::kConflict,
+      fmt::format("The manifests in {} contain no KafkaCluster, so starting with them would delete the "
+                  "cluster defined in {}. Nothing was changed. Add the KafkaCluster to them.",
+                  manifests, last->manifests));
+}
+
 template <typename Address>
 bool is_address_in_use(int family, const Address& address) {
   const int fd = ::socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -92,9 +126,11 @@ Result<StartPlan> choose_start_plan(const LocalHome& home, const std::optional<s
                                     bool is_secure) {
   if (manifests) {
     TRY_ASSIGN(std::string path, resolve_manifests(*manifests));
+    TRY(check_cluster_stays(home, path));
     return StartPlan{std::move(path), is_secure};
   }
   TRY_ASSIGN(const std::optional<StartPlan> last, read_last_start(home));
+  if (!last) TRY(check_no_unrecorded_cluster(home, is_secure));
   if (!last || is_unmodified_default(home, *last))
     return StartPlan{home.file(default_manifest_name(is_secure)), is_secure};
   if (is_secure && !last->is_secure) {

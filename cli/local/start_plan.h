@@ -20,8 +20,9 @@ struct StartPlan {
 
 // The runtime deletes the objects that its manifests no longer contain. So without `manifests`, a cluster
 // keeps the manifests of its last start unless those were an unmodified default.
-// ERRORS: kNotFound if the manifests do not exist; kConflict if `is_secure` would replace the user's
-// manifests; kCorrupt if the record of the last start cannot be read.
+// ERRORS: kNotFound if the manifests do not exist; kConflict if a default would replace the user's
+// manifests, or if `manifests` would delete the last start's KafkaCluster and define no other; kCorrupt if
+// the record of the last start cannot be read.
 base::Result<StartPlan> choose_start_plan(const LocalHome& home, const std::optional<std::string>& manifests,
                                           bool is_secure);
 // Writes the default manifest if the plan uses it and it does not exist yet.

@@ -70,6 +70,29 @@ TEST_F(LocalHomeTest, ADefaultNeverReplacesTheUsersManifests) {
   EXPECT_EQ(choose_start_plan(home_, {}, false).error().code(), base::Errc::kCorrupt);
 }
 
+TEST_F(LocalHomeTest, ADefaultNeverReplacesManifestsThatWereNotRecorded) {
+  append("volumes/default/data-orders-0/meta.properties", "");
+  EXPECT_FALSE(choose_start_plan(home_, {}, false));
+  append("mine.yaml", std::string(default_manifest_text(false)));
+  EXPECT_TRUE(choose_start_plan(home_, home_.file("mine.yaml"), false));
+  // This is what an interrupted first start with the default leaves.
+  append("default-manifests/quickstart.yaml", std::string(default_manifest_text(false)));
+  EXPECT_TRUE(choose_start_plan(home_, {}, false));
+}
+
+TEST_F(LocalHomeTest, ManifestsWithoutAClusterDoNotReplaceThoseWithOne) {
+  for (const char* name : {"topics.yaml", "moved.yaml"}) {
+    append(name,
+           "apiVersion: penstock.dev/v1alpha1\nkind: KafkaTopic\nmetadata: {name: a}\n"
+           "spec: {clusterRef: {name: demo}}\n");
+  }
+  start(home_.file("topics.yaml"), false);
+  EXPECT_TRUE(choose_start_plan(home_, home_.file("moved.yaml"), false));
+  append("mine.yaml", std::string(default_manifest_text(false)));
+  start(home_.file("mine.yaml"), false);
+  EXPECT_FALSE(choose_start_plan(home_, home_.file("topics.yaml"), false));
+}
+
 TEST_F(LocalHomeTest, AnEditedDefaultCountsAsTheUsers) {
   const StartPlan secure = start({}, true);
   append("default-manifests/quickstart-secure.yaml", "# edited\n");

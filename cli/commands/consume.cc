@@ -163,6 +163,11 @@ Result<ConsumeRequest> read_consume_request(const Options& options) {
   take_property(request.consumer_properties, "bootstrap.servers");
   request.group = take_property(request.consumer_properties, "group.id");
   TRY_ASSIGN(request.start_offset, read_start(options));
+  // With --partition, Kafka's tool starts at the end whatever the property says. `penstock consume` honors
+  // it.
+  if (!is_kafka_tool_mode() && !options.has("offset") &&
+      property_or(request.consumer_properties, "auto.offset.reset", "") == "earliest")
+    request.start_offset = RD_KAFKA_OFFSET_BEGINNING;
   TRY_ASSIGN(const auto partition, options.number("partition", 0, INT32_MAX));
   if (partition && request.is_pattern) {
     return fail(Errc::kInvalidArgument, "The topic is required when partition is specified.");

@@ -86,6 +86,14 @@ class InputFiles(penstock.BrokerTest):
             with self.subTest(properties=properties, arguments=arguments):
                 self.assert_rejected(self.consume(1, properties, *arguments, check=False), cause)
 
+    def test_penstock_consume_resets_a_named_partition_to_the_earliest_offset(self):
+        with kafka_wire.Connection(self.broker.port) as connection:
+            connection.ask(kafka_wire.produce(kafka_wire.batch(kafka_wire.record(value=b"first")), "t"))
+        done = penstock.run([penstock.BIN / "penstock", "consume", "--bootstrap-server", self.broker.bootstrap, "--topic", "t",
+                             "--partition", 0, "--command-property", "auto.offset.reset=earliest", "--max-messages", 1,
+                             "--timeout-ms", 10000])
+        self.assertEqual(done.stdout, "first\n")
+
     def test_offsets_are_reset_by_duration(self):
         now_ms = int(time.time() * 1000)
         with kafka_wire.Connection(self.broker.port) as connection:

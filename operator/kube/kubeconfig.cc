@@ -288,6 +288,8 @@ class MergedKubeconfig {
     // kubectl uses plain HTTP for a server without a scheme, and sends it no credentials.
     if (!cluster.text("server").value_or("").contains("://") || !context.has_content("user"))
       return credentials;
+    // A proxy could read the credentials of a plain HTTP request, and kubectl sends none.
+    if (credentials.proxy && !credentials.server.starts_with("https")) return credentials;
     // kubectl does not need the user's entry for a plain HTTP server, such as that of `kubectl proxy`.
     const auto user = follow(context, "user", users_);
     if (!user && credentials.server.starts_with("https")) return fail(user.error());

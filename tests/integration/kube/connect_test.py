@@ -208,6 +208,14 @@ class ConnectTest(unittest.TestCase):
             self.penstock(HTTP_PROXY=proxy.url)
             self.assertTrue(proxy.seen[0].startswith(target), proxy.seen)
 
+    def test_no_token_crosses_a_proxy_unencrypted(self):
+        self.api = self.serve(Api)
+        self.configure("http://api.test:8080")
+        self.penstock(HTTP_PROXY=self.proxy().url)
+        self.configure("http://api.test:8080", {"proxy-url": self.proxy("socks5").url})
+        self.penstock()
+        self.assertEqual(set(self.identities()), {None})
+
     def test_large_bodies_and_watches_pass_through_a_proxy(self):
         self.configure("https://api.test", {"proxy-url": self.proxy("https").url})
         client = self.client()

@@ -262,7 +262,9 @@ class ConnectTest(unittest.TestCase):
                             "pods": [{"metadata": {"name": "demo-0"}, "spec": {"containers": [container]}, "status": running}]}
         self.configure("https://api.test")
         self.assertIn("kubectl for demo-0", self.penstock("topics", status=1, HTTPS_PROXY=self.proxy().url))
-        self.assertEqual({request["User-Agent"].split("/")[0] for request in self.api.seen}, {"penstock", "kubectl"})
+        # The Google Cloud SDK's kubectl first asks for the server's version, as kubectl-dispatcher.
+        agents = {request["User-Agent"].split("/")[0] for request in self.api.seen}
+        self.assertEqual(agents - {"kubectl-dispatcher"}, {"penstock", "kubectl"})
 
     def test_tls_server_name_is_sent_and_verified(self):
         names = []

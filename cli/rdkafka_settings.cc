@@ -189,7 +189,8 @@ class PropertyTranslator {
     translate_number({level, "compression.level", level.contains("gzip") ? -1 : 1, 12});
     for (const char* codec : {"gzip", "lz4", "zstd"}) left_.erase(fmt::format("compression.{}.level", codec));
     translate_delivery_timeout();
-    return translate_partitioner();
+    translate_partitioner();
+    return {};
   }
 
   void translate_delivery_timeout() {
@@ -207,7 +208,7 @@ class PropertyTranslator {
     translate_number({"delivery.timeout.ms", "message.timeout.ms", 0, max_ms});
   }
 
-  base::Result<> translate_partitioner() {
+  void translate_partitioner() {
     constexpr std::string_view kPackage = "org.apache.kafka.clients.producer.";
     const bool ignores_keys = take("partitioner.ignore.keys") == "true";
     const std::string given = take("partitioner.class").value_or("");
@@ -219,12 +220,8 @@ class PropertyTranslator {
     } else if (name == "UniformStickyPartitioner" || (name.empty() && ignores_keys)) {
       settings_.translated["partitioner"] = "random";
     } else if (!name.empty() && name != "internals.DefaultPartitioner") {
-      return base::fail(base::Errc::kUnsupported,
-                        fmt::format("partitioner.class: this tool cannot load {}, and would write records to "
-                                    "other partitions. Remove the property to partition by key.",
-                                    given));
+      ignore("partitioner.class", fmt::format("this tool cannot load {}, so it partitions by key", given));
     }
-    return {};
   }
 
   void translate_consumer() {

@@ -53,7 +53,6 @@ TEST(ClientProperties, InvalidValuesAndConflictsAreRejectedByName) {
       {kProducer, "transactional.id=t\nacks=1", "Cannot set a transactional.id"},
       {kProducer, "delivery.timeout.ms=1000\nlinger.ms=1\nrequest.timeout.ms=1000",
        "delivery.timeout.ms should"},
-      {kProducer, "partitioner.class=com.example.ByTenant", "partitioner.class"},
       {kProducer, "transaction.two.phase.commit.enable=true", "two-phase"},
       {kConsumer, "auto.offset.reset=earliest # comment", "auto.offset.reset"},
       {kConsumer, "auto.offset.reset=by_duration:-PT1H", "auto.offset.reset"},
@@ -104,6 +103,7 @@ TEST(ClientProperties, JavasMeaningIsTranslated) {
 TEST(ClientProperties, WhatIsNotHonoredIsNamed) {
   const std::vector<std::pair<ClientType, std::string>> cases = {
       {kProducer, "interceptor.classes=com.example.Audit"},
+      {kProducer, "partitioner.class=com.example.ByTenant"},
       {kProducer, "linger.ms=900001"},
       {kProducer, "group.id=g"},
       {kConsumer, "group.protocol=consumer"},

@@ -13,6 +13,7 @@
 #include "broker/metadata/static_voters.h"
 #include "broker/raft/voters.h"
 #include "broker/server/config.h"
+#include "broker/server/config_location.h"
 #include "broker/server/config_providers.h"
 #include "broker/server/scram_argument.h"
 #include "broker/server/storage_format.h"
@@ -319,6 +320,9 @@ int run_format(const std::vector<std::string>& texts) {
   if (done) {
     const auto properties = load_properties(*arguments);
     done = properties ? format(*arguments, *properties) : base::Result<>(fail(properties.error()));
+    std::vector<std::string> overridden;
+    for (const std::string& text : arguments->overrides) overridden.push_back(text.substr(0, text.find('=')));
+    if (!done) done = fail(with_config_location(done.error(), arguments->config, overridden));
   }
   if (done) return 0;
   fmt::print(stderr, "penstock-broker format: {}\n", done.error().what());

@@ -11,6 +11,7 @@
 #include "base/metrics.h"
 #include "base/standard_error.h"
 #include "broker/server/broker.h"
+#include "broker/server/config_location.h"
 #include "broker/server/config_table.h"
 #include "broker/server/format.h"
 #include "broker/server/options.h"
@@ -84,7 +85,12 @@ int run(penstock::server::Broker& broker, const sigset_t& signals) {
 
 int serve(const Options& options) {
   auto properties = penstock::server::load_properties(options);
-  if (!properties) return refuse(properties.error(), nullptr);
+  const auto refuse_config = [&](const penstock::base::Error& error) {
+    std::vector<std::string> overridden;
+    for (const auto& [key, value] : options.overrides) overridden.push_back(key);
+    return refuse(penstock::server::with_config_location(error, options.config_path, overridden), nullptr);
+  };
+  if (!properties) return refuse_config(properties.error());
   penstock::base::PosixDisk disk;
   const char* pod_namespace = std::getenv("POD_NAMESPACE");
   auto redirects = penstock::server::separate_from_original(disk, options, *properties,
@@ -93,12 +99,12 @@ int serve(const Options& options) {
   if (options.format_if_empty) {
     if (auto formatted = penstock::server::format_if_empty(*properties, options.format_arguments);
         !formatted) {
-      return refuse(formatted.error(), nullptr);
+      return refuse_config(formatted.error());
     }
   }
   const sigset_t signals = block_signals();
   auto broker = penstock::server::Broker::create(std::move(*properties), std::move(*redirects));
-  if (!broker) return refuse(broker.error(), nullptr);
+  if (!broker) return refuse_config(broker.error());
   return run(**broker, signals);
 }
 

@@ -1,0 +1,18 @@
+// Adds the file and line of server.properties to an error about a config value.
+//
+// Threads: any. It reads the file again, so call it only on the way to exiting.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+
+namespace penstock::server {
+
+// Returns `error` unchanged unless it names a config ("config KEY: ...") that the file at `path` sets and
+// that is not among the `overridden` keys.
+base::Error with_config_location(const base::Error& error, const std::string& path,
+                                 const std::vector<std::string>& overridden);
+
+}  // namespace penstock::server

@@ -227,14 +227,17 @@ class NamespacedTest(InstallTest):
 class RightsTest(NamespaceTest):
     def refusals(self):
         """What the operator asked for and had no right to."""
-        refused = set()
+        refused = []
         for line in (HOME / "run/logs/audit.log").read_text().splitlines():
             event = json.loads(line)
             if event.get("annotations", {}).get("authorization.k8s.io/decision") == "forbid":
-                refused.add((event["verb"], event["requestURI"].partition("?")[0]))
+                refused.append((event["verb"], event["requestURI"].partition("?")[0]))
         return refused
 
     def test_no_right_is_missing(self):
+        earlier = self.refusals()
+        # Uninstalling removes the Role while the operator still renews or releases its Lease.
+        self.assertEqual([path for _, path in earlier if "/leases/" not in path], [])
         self.start_cluster()
         self.patch("kafkacluster", "demo", {"config": {"log.retention.hours": 24}})
         self.wait_ready("kafkacluster", "demo")
@@ -242,7 +245,7 @@ class RightsTest(NamespaceTest):
         self.wait_ready("kafkatopic", "test")
         self.kubectl("delete", "kafkatopic/test", "kafkacluster/demo", "--timeout=60s")
         wait_until(lambda: not self.items("statefulset"), 60, "the cluster is gone")
-        self.assertEqual(self.refusals(), set())
+        self.assertEqual(self.refusals(), earlier)
 
 
 if __name__ == "__main__":

@@ -86,7 +86,11 @@ base::Result<std::vector<std::string>> format_directories(base::Disk& disk, base
                       directory));
     }
   }
-  for (const auto& directory : unformatted) {
+  // The metadata directory comes first. A start that finds the data directory formatted does not format
+  // again, because a missing metadata directory may then be a lost volume.
+  std::vector<std::string> ordered = unformatted;
+  std::ranges::partition(ordered, [&](const std::string& path) { return path == plan.metadata_directory; });
+  for (const auto& directory : ordered) {
     TRY(disk.create_directories(directory));
     base::Uuid id = base::Uuid::random(random);
     if (directory == plan.metadata_directory) {

@@ -50,6 +50,24 @@ TEST_F(MetadataDirectory, IsNoEmptyOneInItsPlace) {
   EXPECT_FALSE(disk_.exists("/meta"));
 }
 
+TEST_F(MetadataDirectory, IsNeverMissingAfterAnInterruptedFormat) {
+  FormatPlan plan;
+  plan.cluster_id = "ours";
+  plan.node = kafka::NodeId(1);
+  plan.directories = {"/data", "/meta"};
+  plan.metadata_directory = "/meta";
+  plan.is_standalone = true;
+  int interruptions = 0;
+  for (std::int64_t capacity = 0; capacity < 65'536; capacity += 16, ++interruptions) {
+    disk_ = penstock::testing::SimDisk();
+    disk_.set_capacity(capacity);
+    if (format_directories(disk_, random_, 0, plan)) break;
+    ASSERT_EQ(refusal(), "") << "with a capacity of " << capacity;
+  }
+  EXPECT_GT(interruptions, 1);
+  EXPECT_TRUE(disk_.exists("/data/meta.properties"));
+}
+
 TEST_F(MetadataDirectory, IsThatOfTheSameNode) {
   format({"/data"});
   for (const auto& [node, cluster] : {std::pair(2, "ours"), std::pair(1, "theirs")}) {

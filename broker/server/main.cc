@@ -13,6 +13,7 @@
 #include "broker/server/broker.h"
 #include "broker/server/config_location.h"
 #include "broker/server/config_table.h"
+#include "broker/server/env/data_directory.h"
 #include "broker/server/format.h"
 #include "broker/server/options.h"
 #include "broker/server/restored_copy.h"
@@ -97,6 +98,9 @@ int serve(const Options& options) {
                                                             pod_namespace == nullptr ? "" : pod_namespace);
   if (!redirects) return refuse(redirects.error(), nullptr);
   if (options.format_if_empty) {
+    namespace env = penstock::server::env;
+    if (auto visible = env::check_no_hidden_volume(env::this_host(), *properties); !visible)
+      return refuse(visible.error(), nullptr);
     if (auto formatted = penstock::server::format_if_empty(*properties, options.format_arguments);
         !formatted) {
       return refuse_config(formatted.error());

@@ -25,6 +25,7 @@ constexpr std::array<DefaultDirectory, 5> kDefaultDirectories = {{
     {"/tmp/kafka-logs", "/tmp/kafka-logs"},                    // apache/kafka with variables
     {"/var/lib/penstock/data", "/var/lib/penstock"},
 }};
+constexpr std::string_view kDeclaredVolume = "/var/lib/kafka/data";
 constexpr std::string_view kMetadataLog = "__cluster_metadata-0";
 
 base::Result<std::vector<std::string>> list_if_present(const Host& host, const std::string& directory) {
@@ -66,16 +67,42 @@ bool is_anonymous_volume(std::string_view root) {
   return name.size() == 64 && name.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
-// `mount_table` has the format of /proc/self/mountinfo.
-bool is_on_volume(const DefaultDirectory& directory, std::string_view mount_table) {
+struct Mount {
+  std::string path;
+  bool is_anonymous = false;
+};
+
+std::vector<Mount> read_mounts(const Host& host) {
   constexpr std::size_t kRootField = 3;
   constexpr std::size_t kMountPointField = 4;
-  return std::ranges::any_of(split_words(mount_table, "\n"), [&](const std::string& line) {
+  std::vector<Mount> mounts;
+  for (const std::string& line : split_words(host.read_file("/proc/self/mountinfo").value_or(""), "\n")) {
     const std::vector<std::string> fields = split_words(line, " ");
-    return fields.size() > kMountPointField && !is_anonymous_volume(fields[kRootField]) &&
-           is_at_or_below(fields[kMountPointField], directory.volume) &&
-           is_at_or_below(directory.path, fields[kMountPointField]);
+    if (fields.size() > kMountPointField)
+      mounts.push_back(
+          {.path = fields[kMountPointField], .is_anonymous = is_anonymous_volume(fields[kRootField])});
+  }
+  return mounts;
+}
+
+bool is_on_volume(const DefaultDirectory& directory, const std::vector<Mount>& mounts) {
+  return std::ranges::any_of(mounts, [&](const Mount& mount) {
+    return !mount.is_anonymous && is_at_or_below(mount.path, directory.volume) &&
+           is_at_or_below(directory.path, mount.path);
   });
+}
+
+// Returns the mount point of the user's volume that would hold `directory` without the image's anonymous
+// volume, or an empty string.
+std::string find_hidden_volume(std::string_view directory, const std::vector<Mount>& mounts) {
+  bool is_covered = false;
+  std::string deepest;
+  for (const Mount& mount : mounts) {
+    if (!is_at_or_below(directory, mount.path)) continue;
+    is_covered = is_covered || (mount.is_anonymous && mount.path == kDeclaredVolume);
+    if (!mount.is_anonymous && mount.path.size() > deepest.size()) deepest = mount.path;
+  }
+  return is_covered && deepest.size() < kDeclaredVolume.size() ? deepest : "";
 }
 
 }  // namespace
@@ -99,15 +126,32 @@ base::Result<std::string> choose_data_directory(const Host& host, const std::str
   }
   if (!with_data.empty()) return with_data;
   if (!log_dir.empty()) return log_dir;
-  const std::string mount_table = host.read_file("/proc/self/mountinfo").value_or("");
+  const std::vector<Mount> mounts = read_mounts(host);
   const DefaultDirectory& of_style = style == Style::kNone
                                          ? kDefaultDirectories.back()
                                          : kDefaultDirectories.at(style == Style::kBitnami ? 1 : 0);
-  if (is_on_volume(of_style, mount_table)) return std::string(of_style.path);
+  if (is_on_volume(of_style, mounts)) return std::string(of_style.path);
   for (const DefaultDirectory& directory : kDefaultDirectories) {
-    if (is_on_volume(directory, mount_table)) return std::string(directory.path);
+    if (is_on_volume(directory, mounts)) return std::string(directory.path);
   }
   return std::string(kDefaultDirectories.back().path);
+}
+
+base::Result<> check_no_hidden_volume(const Host& host, const base::Properties& properties) {
+  const std::vector<Mount> mounts = read_mounts(host);
+  const char* data_key = value_of(properties, "log.dirs").empty() ? "log.dir" : "log.dirs";
+  for (const char* key : {data_key, "metadata.log.dir"}) {
+    const std::string directory = value_of(properties, key);
+    const std::string hidden = find_hidden_volume(directory, mounts);
+    if (hidden.empty()) continue;
+    return base::fail(
+        base::Errc::kConflict,
+        fmt::format(
+            "{} is not on the volume at {}, because the image declares an anonymous volume at {} that "
+            "hides that part of it. Mount your volume at another path, and set {} to match.",
+            directory, hidden, kDeclaredVolume, key));
+  }
+  return {};
 }
 
 base::Result<std::optional<Identity>> read_identity(const Host& host, const std::string& directory) {

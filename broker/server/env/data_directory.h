@@ -19,6 +19,11 @@ enum class Style { kNone, kApache, kBitnami };
 // else Penstock's. ERRORS: kConflict if several hold data; those of listing one, because it may hold data.
 base::Result<std::string> choose_data_directory(const Host& host, const std::string& log_dir, Style style);
 
+// The image declares a volume at /var/lib/kafka/data. If the user mounts one above that path, the container
+// engine puts an empty anonymous volume on top of it.
+// ERRORS: kConflict if the config's data or metadata directory is in such an anonymous volume.
+base::Result<> check_no_hidden_volume(const Host& host, const base::Properties& properties);
+
 // What meta.properties says about a formatted directory.
 struct Identity {
   std::string cluster_id;

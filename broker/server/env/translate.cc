@@ -92,9 +92,19 @@ class Translator {
 
   // Earlier images started with this file, so a replaced one still applies.
   base::Result<> read_image_config() {
-    if (!get("process.roles").empty() || !style_.config_file.empty()) return {};
-    TRY_ASSIGN(const auto file, read_properties_file(host_, kImageConfigFile));
-    if (!file || *file == image_config()) return {};
+    const bool is_superseded = !get("process.roles").empty() || !style_.config_file.empty();
+    const auto read = read_properties_file(host_, kImageConfigFile);
+    if (!read && !is_superseded) return base::fail(read.error());
+    const std::optional<base::Properties> file = read.value_or(std::nullopt);
+    if (!file) return {};
+    earlier_directory_ = value_of(*file, file->contains("log.dirs") ? "log.dirs" : "log.dir");
+    if (*file == image_config()) return {};
+    if (is_superseded) {
+      out_.warnings.push_back(fmt::format(
+          "Ignoring {}, including its security configs, because {} configures this node", kImageConfigFile,
+          style_.config_file.empty() ? variable_for("process.roles") : style_.config_file));
+      return {};
+    }
     properties().insert(file->begin(), file->end());
     style_.config_file = kImageConfigFile;
     return {};
@@ -123,7 +133,23 @@ class Translator {
     return {};
   }
 
+  // Earlier images ignored all variables, so one that was left over must not lead away from their data.
+  base::Result<> check_no_earlier_data() const {
+    if (earlier_directory_.empty()) return {};
+    const auto meta =
+        read_properties_file(host_, earlier_directory_ + "/meta.properties").value_or(std::nullopt);
+    if (!meta || value_of(*meta, "cluster.id") != kSingleNodeClusterId) return {};
+    return base::fail(
+        base::Errc::kConflict,
+        fmt::format("Refusing to format {0}: an earlier start left this node's data in {1}. To keep "
+                    "it, set {2}={1}. To start empty, run without that volume.",
+                    get("log.dirs"), earlier_directory_, variable_for("log.dirs")));
+  }
+
   base::Result<> read_directories() {
+    // apache/kafka and cp-kafka declare the same volume, so only other images can have left data beneath it.
+    const bool may_have_hidden_data = is_bitnami_ || style_.config_file == kImageConfigFile;
+    if (may_have_hidden_data) TRY(check_no_hidden_volume(host_, properties()));
     if (get("log.dirs").empty()) {
       const Style style = is_bitnami_                    ? Style::kBitnami
                           : get("process.roles").empty() ? Style::kNone
@@ -137,6 +163,9 @@ class Translator {
       if (found) identity_ = found;
       if (!found && directory == out_.directories.front()) needs_format_ = true;
     }
+    if (!identity_) TRY(check_no_earlier_data());
+    if (const auto visible = check_no_hidden_volume(host_, properties()); !visible)
+      out_.warnings.push_back(visible.error().what());
     if (identity_ && !style_.cluster_id.empty() && style_.cluster_id != identity_->cluster_id) {
       out_.warnings.push_back(
           fmt::format("Ignoring the cluster ID {} from the environment: the data belongs to cluster {}",
@@ -149,19 +178,28 @@ class Translator {
   // 9094.
   void add_default_listeners() {
     const bool is_named_kafka = host_.variables.contains("KAFKA_SERVICE_HOST") || host_.is_own_name("kafka");
-    properties()["listeners"] = "PLAINTEXT://:9092,HOST://:9094";
-    add("advertised.listeners",
-        fmt::format("PLAINTEXT://{}:9092,HOST://localhost:9092", is_named_kafka ? "kafka" : "localhost"));
-    add_protocol("HOST");
+    // If the user protects port 9092, the second port must not offer a way around that.
+    const bool has_host_port =
+        mapped_protocol("PLAINTEXT").value_or("PLAINTEXT") == "PLAINTEXT" || mapped_protocol("HOST");
+    properties()["listeners"] = has_host_port ? "PLAINTEXT://:9092,HOST://:9094" : "PLAINTEXT://:9092";
+    add("advertised.listeners", fmt::format("PLAINTEXT://{}:9092{}", is_named_kafka ? "kafka" : "localhost",
+                                            has_host_port ? ",HOST://localhost:9092" : ""));
+    if (has_host_port) add_protocol("HOST");
+  }
+
+  std::optional<std::string> mapped_protocol(std::string_view listener) const {
+    for (const std::string& entry :
+         base::split_config_list(to_upper(get("listener.security.protocol.map")))) {
+      const std::vector<std::string> pair = split_words(entry, ": \t");
+      if (pair.size() == 2 && pair[0] == listener) return pair[1];
+    }
+    return std::nullopt;
   }
 
   void add_protocol(const std::string& listener) {
     const std::string key = "listener.security.protocol.map";
     add(key, "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL");
-    for (const std::string& entry : base::split_config_list(to_upper(get(key)))) {
-      if (entry.starts_with(listener + ":")) return;
-    }
-    properties()[key] = fmt::format("{},{}:PLAINTEXT", get(key), listener);
+    if (!mapped_protocol(listener)) properties()[key] = fmt::format("{},{}:PLAINTEXT", get(key), listener);
   }
 
   void add_single_node_defaults() {
@@ -290,6 +328,8 @@ class Translator {
   bool is_bitnami_;
   StyleConfig style_;
   std::string initial_controllers_;
+  // The data directory in the image's config file, which earlier images used. It is empty without that file.
+  std::string earlier_directory_;
   std::optional<Identity> identity_;
   bool needs_format_ = false;
   Translation out_;

@@ -442,6 +442,60 @@ TEST_F(FromEnvironment, ANewNodeWritesToTheMountedVolume) {
   }
 }
 
+TEST_F(FromEnvironment, AVolumeThatTheImagesOwnHidesIsReported) {
+  const std::string hidden = "/var/lib/kafka/data is not on the volume at /var/lib/kafka,";
+  mount("/");
+  mount("/var/lib/kafka/data", std::string(64, 'a'));
+  use_bitnami();
+  set({{"KAFKA_CFG_LOG_DIRS", "/var/lib/kafka/data"}});
+  EXPECT_EQ(warnings(), "");
+  mount("/var/lib/kafka");
+  EXPECT_HAS(error(), hidden);
+  set({{"KAFKA_CFG_LOG_DIRS", "/var/lib/kafka/database"}});
+  EXPECT_EQ(warnings(), "");
+
+  variables.clear();
+  use_apache();
+  EXPECT_HAS(warnings(), hidden);
+  variables.clear();
+  files["/etc/penstock/server.properties"] = "process.roles=broker\nlog.dir=/var/lib/kafka/data";
+  EXPECT_HAS(error(), hidden);
+  mount("/var/lib/kafka/data/own");
+  set({{"KAFKA_LOG_DIRS", "/var/lib/kafka/data/own"}});
+  EXPECT_EQ(warnings(), "");
+}
+
+TEST_F(FromEnvironment, ALeftOverVariableDoesNotAbandonTheDataOfAnEarlierImage) {
+  const std::string meta = "version=1\nnode.id=0\ncluster.id=rCn_1SRmRfGByF9FXFZoVA\n";
+  set({{"KAFKA_LOG_DIRS", "/tmp/logs"}});
+  files["/var/lib/penstock/data/meta.properties"] = meta;
+  EXPECT_EQ(error(), "(no error)") << "outside of the image, this is another node";
+  for (const auto& [key, value] : image_config())
+    files["/etc/penstock/server.properties"].append(key).append("=").append(value).append("\n");
+  add_data("/var/lib/penstock/data");
+  EXPECT_EQ(error(), "(no error)") << "this is the data of another installation";
+  files["/var/lib/penstock/data/meta.properties"] = meta;
+  EXPECT_HAS(error(), "set KAFKA_LOG_DIRS=/var/lib/penstock/data");
+  add_data("/tmp/logs");
+  EXPECT_EQ(error(), "(no error)");
+
+  variables.clear();
+  use_apache();
+  files = {{"/etc/penstock/server.properties", "process.roles=broker\nlog.dirs=/own"}};
+  EXPECT_HAS(warnings(), "Ignoring /etc/penstock/server.properties");
+  files["/own/meta.properties"] = meta;
+  EXPECT_HAS(error(), "set KAFKA_LOG_DIRS=/own");
+}
+
+TEST_F(FromEnvironment, AProtectedDefaultListenerGetsNoPlaintextPortBesideIt) {
+  set({{"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "PLAINTEXT:SASL_PLAINTEXT"}});
+  EXPECT_EQ(config("listeners"), "PLAINTEXT://:9092,CONTROLLER://localhost:9093");
+  EXPECT_EQ(config("advertised.listeners"), "PLAINTEXT://localhost:9092");
+  set({{"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "PLAINTEXT:SSL,HOST : SSL"}});
+  EXPECT_EQ(config("listeners"), image_config().at("listeners"));
+  EXPECT_EQ(config("listener.security.protocol.map"), "PLAINTEXT:SSL,HOST : SSL,CONTROLLER:PLAINTEXT");
+}
+
 TEST_F(FromEnvironment, DoubtAboutWhereTheDataIsStopsTheStart) {
   use_apache();
   unreadable = "/bitnami/kafka/data";

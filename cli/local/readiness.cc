@@ -33,6 +33,9 @@ aio::Task<Result<LocalSnapshot>> fetch_snapshot(kube::KubeClient& client) {
                 co_await get_if_present(client, kube::kConfigMapKind, resources::kProblemsName));
   CO_TRY_ASSIGN(snapshot.clusters, co_await client.list(kube::kKafkaClusterKind, {}));
   CO_TRY_ASSIGN(snapshot.topics, co_await client.list(kube::kKafkaTopicKind, {}));
+  // The operator updates a StatefulSet before its cluster's status, so this list is not older than that
+  // status.
+  CO_TRY_ASSIGN(snapshot.stateful_sets, co_await client.list(kube::kStatefulSetKind, {}));
   CO_TRY_ASSIGN(snapshot.pods, co_await client.list(kube::kPodKind, {}));
   CO_TRY_ASSIGN(snapshot.admin_user, co_await get_if_present(client, kube::kKafkaUserKind, "admin"));
   CO_TRY_ASSIGN(snapshot.admin_secret, co_await get_if_present(client, kube::kSecretKind, "admin"));
@@ -50,6 +53,7 @@ bool has_true_condition(const Json& object, const char* type) {
 
 // The status of a resource, ignoring one that describes an earlier generation.
 struct ResourceState {
+  bool is_observed = false;
   bool is_ready = false;
   bool is_stalled = false;
   std::string reason = "waiting";
@@ -58,6 +62,7 @@ struct ResourceState {
   explicit ResourceState(const Json& object) {
     if (kube::number_at(object, "/status/observedGeneration", 0) != kube::read_meta(object).generation)
       return;
+    is_observed = true;
     const Json& ready = kube::find_condition(object, "Ready");
     is_ready = has_true_condition(object, "Ready");
     is_stalled = has_true_condition(object, "Stalled");
@@ -71,6 +76,16 @@ bool is_crashing(const Json& pod) {
   return std::ranges::any_of(kube::list_at(pod, "/status/containerStatuses"), [](const Json& status) {
     const std::string reason = kube::text_at(status, "/state/waiting/reason");
     return reason == "CrashLoopBackOff" || reason == "RunContainerError";
+  });
+}
+
+// Whether the pod's StatefulSet has a newer template, so that the operator is about to replace the pod.
+bool has_outdated_template(const Json& pod, const Json& stateful_sets) {
+  return std::ranges::any_of(kube::list_at(stateful_sets, "/items"), [&pod](const Json& set) {
+    return kube::namespace_of(set) == kube::namespace_of(pod) &&
+           kube::name_of(set) == kube::text_at(pod, "/metadata/ownerReferences/0/name") &&
+           kube::annotation_of(kube::value_at(set, "/spec/template"), resources::kPodRevisionAnnotation) !=
+               kube::annotation_of(pod, resources::kPodRevisionAnnotation);
   });
 }
 
@@ -90,17 +105,20 @@ struct Assessment {
     items.push_back(kube::name_of(object) + " " + word);
   }
 
-  void add_cluster(const Json& cluster, const Json& all_pods) {
+  void add_cluster(const Json& cluster, const LocalSnapshot& snapshot) {
     const kube::ObjectMeta meta = kube::read_meta(cluster);
+    const ResourceState status(cluster);
     std::size_t pods = 0;
     std::size_t ready = 0;
     std::size_t crashing = 0;
-    for (const Json& pod : kube::list_at(all_pods, "/items")) {
+    for (const Json& pod : kube::list_at(snapshot.pods, "/items")) {
       if (kube::namespace_of(pod) != meta.ns || kube::label_of(pod, resources::kClusterLabel) != meta.name)
         continue;
       ++pods;
       if (has_true_condition(pod, "Ready")) ++ready;
-      if (!is_crashing(pod)) continue;
+      // After a manifest is corrected, the pods of the last start crash until the operator has replaced them.
+      if (!is_crashing(pod) || !status.is_observed || has_outdated_template(pod, snapshot.stateful_sets))
+        continue;
       ++crashing;
       state.crashing.push_back({meta.ns, kube::name_of(pod)});
     }
@@ -108,7 +126,6 @@ struct Assessment {
       state.errors.push_back(
           fmt::format("KafkaCluster {}: {} of {} nodes crash at startup.", meta.key(), crashing, pods));
     }
-    const ResourceState status(cluster);
     if (status.is_stalled) {
       const bool is_fatal = pods == 0 && is_from_manifests(cluster);
       (is_fatal ? state.errors : state.warnings).push_back(status.description);
@@ -179,7 +196,7 @@ StartupState assess_startup(const LocalSnapshot& snapshot, bool is_secure) {
   Assessment assessment;
   const Json& clusters = kube::list_at(snapshot.clusters, "/items");
   if (clusters.empty()) assessment.state.errors.emplace_back("The manifests contain no KafkaCluster.");
-  for (const Json& cluster : clusters) assessment.add_cluster(cluster, snapshot.pods);
+  for (const Json& cluster : clusters) assessment.add_cluster(cluster, snapshot);
   if (is_secure) assessment.add_admin(snapshot.admin_user, snapshot.admin_secret);
   for (const Json& topic : kube::list_at(snapshot.topics, "/items")) assessment.add_topic(topic);
   std::vector<std::string>& items = assessment.items;

@@ -16,6 +16,7 @@ struct LocalSnapshot {
   // These are lists, as the API returns them.
   nlohmann::json clusters;
   nlohmann::json topics;
+  nlohmann::json stateful_sets;
   nlohmann::json pods;
   // These are null if the object does not exist.
   nlohmann::json manifest_problems;

@@ -159,6 +159,12 @@ class UpTest(unittest.TestCase):
         self.assertRegex(output, r"(?s)Pod mine-0 crashes at startup.*9093.*1 of 1 nodes crash")
         self.assertEqual(self.processes(), [])
 
+    def test_it_starts_once_a_config_that_crashed_the_broker_is_corrected(self):
+        text = ONE_BROKER + "  config:\n    log.retention.hours: 7d\n"
+        self.assertIn("invalid value '7d'", self.penstock("up", "--detach", "--manifests", self.manifest(text), status=1))
+        started = self.penstock("up", "--detach", "--manifests", self.manifest(text.replace("7d", "168")))
+        self.assertNotIn("crashes at startup", started)
+
     def test_clean_deletes_only_what_is_proven_to_be_its_own(self):
         (self.home / "logs").mkdir(parents=True)
         (self.home / "logs/diary").write_text("mine")

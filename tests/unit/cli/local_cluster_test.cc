@@ -151,6 +151,30 @@ TEST(Startup, FailsOnlyWhenMostNodesCrash) {
   EXPECT_EQ(assess_startup(snapshot, false).errors.size(), 1u);
 }
 
+TEST(Startup, CrashesOfPodsFromBeforeAnEditDoNotCount) {
+  LocalSnapshot snapshot = ready_snapshot();
+  for (json& pod : snapshot.pods["items"]) {
+    pod["status"] =
+        json::parse(R"({"containerStatuses":[{"state":{"waiting":{"reason":"CrashLoopBackOff"}}}]})");
+    pod["metadata"]["ownerReferences"] = json::parse(R"([{"name":"demo"}])");
+    pod["metadata"]["annotations"]["penstock.dev/pod-revision"] = "old";
+  }
+  json set = resource("StatefulSet", "demo", false, "");
+  set["spec"]["template"]["metadata"]["annotations"]["penstock.dev/pod-revision"] = "old";
+  snapshot.stateful_sets["items"][0] = set;
+  EXPECT_EQ(assess_startup(snapshot, false).errors.size(), 1u);
+
+  snapshot.clusters["items"][0]["metadata"]["generation"] = 2;
+  EXPECT_TRUE(assess_startup(snapshot, false).errors.empty());
+
+  set["spec"]["template"]["metadata"]["annotations"]["penstock.dev/pod-revision"] = "new";
+  snapshot.stateful_sets["items"][0] = set;
+  snapshot.clusters["items"][0]["status"]["observedGeneration"] = 2;
+  EXPECT_TRUE(assess_startup(snapshot, false).errors.empty());
+  EXPECT_TRUE(assess_startup(snapshot, false).crashing.empty());
+  EXPECT_FALSE(assess_startup(snapshot, false).is_ready);
+}
+
 TEST(Startup, AStalledClusterIsFatalOnlyIfItIsInTheManifestsAndHasNoPods) {
   const std::vector<std::string> message = {"KafkaCluster default/demo: InvalidConfig: why"};
   LocalSnapshot snapshot = ready_snapshot();

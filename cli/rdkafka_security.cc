@@ -58,7 +58,8 @@ Result<Properties> tls_properties(const kafka::ClientSecurity& security, const P
   }
   for (const char* name : {"ssl.enabled.protocols", "ssl.cipher.suites"}) {
     if (javas.contains(name))
-      report_client_error(fmt::format("the configuration '{}' is left out for records", name));
+      report_client_error(fmt::format(
+          "Ignoring the property '{}': this tool uses OpenSSL's defaults to produce and consume.", name));
   }
   return own;
 }

@@ -1,6 +1,6 @@
 // A loopback port that carries this process's connections to an API server behind a proxy or at an IPv6
 // address. The HTTP library supports neither IPv6 addresses nor HTTPS and SOCKS5 proxies, and it cannot be
-// given a connected socket. TLS to the API server stays end to end. See docs/adr/0027.
+// given a connected socket. TLS to the API server stays end to end. See docs/adr/0026.
 //
 // This header is plain C++20, because the HTTP library's adapter includes it.
 // Threads: one accepts, and each connection has its own, up to kConnectionsMax.

@@ -109,7 +109,7 @@ base::Result<> add_sasl(Door& door, const std::string& listener, const DoorUse& 
       return name == "PLAIN" || name.starts_with("SCRAM");
     };
     for (const std::string& name : door.config.mechanisms()) {
-      // Leaving a mechanism out lets nobody in, so the listener can still serve the others.
+      // Omitting a mechanism grants no access, so the listener can still serve the other mechanisms.
       const std::string_view why = why_not_offered(listener, name, properties);
       if (!why.empty() && std::ranges::any_of(door.config.mechanisms(), uses_password)) {
         security_log.warn("Listener {} does not offer {}: {}", listener, name, why);

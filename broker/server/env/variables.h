@@ -55,7 +55,7 @@ base::Result<std::optional<base::Properties>> read_properties_file(const Host& h
 // Returns the content without trailing line feeds, as `$(cat FILE)` does. ERRORS: they name the variable.
 base::Result<std::string> read_secret_file(const Host& host, std::string_view variable,
                                            const std::string& path);
-// A file that exists but cannot be read counts, so that whoever opens it reports why.
+// An unreadable file counts as existing, so that the code that opens it reports the cause.
 bool file_exists(const Host& host, const std::string& path);
 
 // Returns the trimmed value, or an empty string if the key is not set.

@@ -99,7 +99,7 @@ function(penstock_unit_tests path)
   endforeach()
   target_link_libraries(${target} PRIVATE GTest::gtest GTest::gtest_main)
   target_compile_options(${target} PRIVATE "SHELL:-Xclang -fno-pch-timestamp" -Wno-global-constructors
-                         $<$<CONFIG:Release>:-O0> $<$<CONFIG:Release>:-g0>)
+                         -O0 $<$<CONFIG:Release>:-g0>)
   get_target_property(type ${module_target} TYPE)
   if(NOT type STREQUAL "INTERFACE_LIBRARY")
     target_link_options(${target} PRIVATE

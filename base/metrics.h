@@ -7,7 +7,7 @@
 //
 // They belong to the process and are all in metrics_text(), which the admin port serves. A value that one
 // object has and can be asked for is a Family, and is written to an Exposition at each scrape. Either way it
-// is in metrics_table(), which is the list in docs/metrics.md.
+// is in metrics_table(), which is the list in docs/reference/metrics.md.
 //
 // Threads: any; relaxed atomics, so a write costs a nanosecond or two.
 // Lifetime: static storage, never destroyed before the program ends. Names and labels are string literals.

@@ -1,4 +1,4 @@
-// Every config of brokers and topics, as docs/configs.md shows them: what it does, or why it does nothing
+// Every config of brokers and topics, as docs/reference/configs.md shows them: what it does, or why it does nothing
 // here.
 //
 // Threads: a pure function.

@@ -1,6 +1,6 @@
 // Kafka's checkpoint files: a version line ("0"), a line with the number of entries, one entry per line.
 //
-// On disk:  docs/formats/checkpoints.md.
+// On disk:  docs/internals/formats/checkpoints.md.
 // Threads:  values.
 #pragma once
 

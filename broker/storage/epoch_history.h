@@ -5,7 +5,7 @@
 // end, where a start drops them.
 //
 // Threads: the log's reactor; jobs run anywhere.
-// On disk: leader-epoch-checkpoint, docs/formats/checkpoints.md.
+// On disk: leader-epoch-checkpoint, docs/internals/formats/checkpoints.md.
 #pragma once
 
 #include <cstdint>

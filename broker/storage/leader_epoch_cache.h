@@ -1,7 +1,7 @@
 // Which leader epoch began at which offset.
 //
 // Source:   KIP-101, KIP-279; LeaderEpochFileCache of Kafka 4.3.
-// On disk:  leader-epoch-checkpoint, docs/formats/checkpoints.md.
+// On disk:  leader-epoch-checkpoint, docs/internals/formats/checkpoints.md.
 // Threads:  a value.
 #pragma once
 

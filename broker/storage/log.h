@@ -9,7 +9,7 @@
 //
 // Lifetime: file handles and cached bytes in a ReadResult, and jobs, outlive the log and its segments.
 // Threads:  one reactor. open() may run elsewhere before the log is handed over.
-// On disk:  docs/formats/segment.md, indexes.md, checkpoints.md, producer-snapshot.md.
+// On disk:  docs/internals/formats/segment.md, indexes.md, checkpoints.md, producer-snapshot.md.
 #pragma once
 
 #include <cstdint>

@@ -7,7 +7,7 @@
 //
 // Threads:  any; calls block, so they are made from the blocking pool or before the reactors run.
 // Lifetime: outlives nothing: a Log does not need its LogDirectory.
-// On disk:  docs/formats/checkpoints.md, meta-properties.md.
+// On disk:  docs/internals/formats/checkpoints.md, meta-properties.md.
 #pragma once
 
 #include <array>

@@ -1,6 +1,6 @@
 // The sparse offset index of one segment, in memory: (last offset of a batch, where that batch begins).
 //
-// On disk:  docs/formats/indexes.md.
+// On disk:  docs/internals/formats/indexes.md.
 // Threads:  a value; a copy is cheap, and may be read by another thread while the original grows.
 #pragma once
 

@@ -1,7 +1,7 @@
 // What a log says of its producers: the newest snapshot that fits, and the batches behind it.
 //
 // Threads: any that may block; touches the files of snapshots alone.
-// On disk: docs/formats/producer-snapshot.md.
+// On disk: docs/internals/formats/producer-snapshot.md.
 #pragma once
 
 #include <cstdint>

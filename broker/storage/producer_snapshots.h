@@ -1,7 +1,7 @@
 // The files of a log's producer state: at the beginning of each segment, and the newest.
 //
 // Threads: the log's reactor; jobs run anywhere.
-// On disk: <offset>.snapshot, docs/formats/producer-snapshot.md.
+// On disk: <offset>.snapshot, docs/internals/formats/producer-snapshot.md.
 #pragma once
 
 #include <functional>

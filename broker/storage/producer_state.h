@@ -4,7 +4,7 @@
 // is rebuilt from it, and is the only thing that changes state.
 //
 // Source:   KIP-98, KIP-360, KIP-890; ProducerStateManager and ProducerAppendInfo of Kafka 4.4.
-// On disk:  docs/formats/producer-snapshot.md.
+// On disk:  docs/internals/formats/producer-snapshot.md.
 // Threads:  a value of the log's reactor.
 #pragma once
 

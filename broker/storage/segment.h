@@ -8,7 +8,7 @@
 // Threads:  any. What is not marked otherwise may wait for the disk.
 // ERRORS:   kConflict: stale. The log was truncated, or the segment removed or replaced; the log's own view
 //           of now says more. Else kIo, kCorrupt, kLimitExceeded (too many open files).
-// On disk:  docs/formats/segment.md, indexes.md.
+// On disk:  docs/internals/formats/segment.md, indexes.md.
 #pragma once
 
 #include <cstdint>

@@ -9,7 +9,7 @@
 // A manifest that exists therefore describes the files as the last broker left them.
 //
 // Threads: Any thread that may block, while it holds LogFiles::mutex.
-// On disk: docs/formats/segment.md.
+// On disk: docs/internals/formats/segment.md.
 #pragma once
 
 #include <cstdint>

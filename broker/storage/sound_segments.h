@@ -1,6 +1,6 @@
 // What is known of sealed segments that were found whole, kept over restarts: when, and their digest.
 //
-// On disk:  scrub-checkpoint, docs/formats/checkpoints.md.
+// On disk:  scrub-checkpoint, docs/internals/formats/checkpoints.md.
 // Threads:  values.
 #pragma once
 

@@ -1,6 +1,6 @@
 // The time index of one segment, in memory: (largest timestamp so far, last offset of the batch that has it).
 //
-// On disk:  docs/formats/indexes.md.
+// On disk:  docs/internals/formats/indexes.md.
 // Threads:  a value; a copy is cheap, and may be read by another thread while the original grows.
 #pragma once
 

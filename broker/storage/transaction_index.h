@@ -1,6 +1,6 @@
 // The aborted transactions of one segment, in the order of their markers.
 //
-// On disk:  .txnindex, docs/formats/indexes.md.
+// On disk:  .txnindex, docs/internals/formats/indexes.md.
 // Threads:  a value.
 #pragma once
 

@@ -24,7 +24,7 @@ imagePullSecrets: []
 # The namespaces that the operator works for, with rights in them alone. Empty: all namespaces.
 watchNamespaces: []
 
-# debug, info, warn or error. An annotation of the operator's Lease changes it without a restart (docs/logs.md).
+# debug, info, warn or error. An annotation of the operator's Lease changes it without a restart (docs/operations/logging.md).
 logLevel: info
 
 # text, or json for an object on each line.

@@ -1,6 +1,6 @@
 // The files of a partition as text, line by line as Kafka's DumpLogSegments prints them.
 //
-// Source: docs/formats.
+// Source: docs/internals/formats.
 // Threads: one; calls block and write to stdout.
 #pragma once
 

@@ -21,7 +21,7 @@ struct Remedy {
 };
 
 struct Finding {
-  std::string reason;  // CamelCase, for programs; docs/doctor.md has them all.
+  std::string reason;  // CamelCase, for programs; docs/troubleshooting/doctor.md has them all.
   Severity severity = Severity::kWarning;
   std::string subject;  // "broker 2", "group billing", "cluster".
   // It stays the same while the trouble does: figures that move are in the evidence.

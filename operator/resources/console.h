@@ -1,4 +1,4 @@
-// The objects of spec.console: a Service, and what runs behind it (docs/console.md).
+// The objects of spec.console: a Service, and what runs behind it (docs/operations/console.md).
 //
 // The Service owns the rest, which so goes with it. Only it has the cluster's label: the console's pod is no
 // node, to the operator, to the disruption budget, or to the policy that opens the nodes' own ports. Threads:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Each line of the tables in docs/conventions.md names tests that are there, or says what it waits for."""
+"""Each line of the tables in docs/internals/testing.md names tests that are there, or says what it waits for."""
 import argparse
 import pathlib
 import re
@@ -23,7 +23,7 @@ def main():
     source = parser.parse_args().source
     known = known_tests(source)
     wrong, rows, named = [], 0, 0
-    for number, line in enumerate((source / "docs/conventions.md").read_text().splitlines(), 1):
+    for number, line in enumerate((source / "docs/internals/testing.md").read_text().splitlines(), 1):
         if not line.startswith("| ") or line.startswith("| expected "):
             continue
         rows += 1
@@ -34,7 +34,7 @@ def main():
         if not tests and not shown_by.startswith("waits for "):
             wrong.append(f"{number}: neither a test nor what it waits for")
     if wrong or not named:
-        sys.exit("\n".join(f"docs/conventions.md:{one}" for one in wrong) or "docs/conventions.md names no test")
+        sys.exit("\n".join(f"docs/internals/testing.md:{one}" for one in wrong) or "docs/internals/testing.md names no test")
     print(f"{rows} conventions, {named} names of tests are right")
 
 

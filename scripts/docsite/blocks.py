@@ -1,4 +1,4 @@
-"""The blocks of commands on the pages of docs/, each with where it is run. docs/writing.md has the marks."""
+"""The blocks of commands on the pages of docs/, each with where it is run. docs/internals/writing.md has the marks."""
 import collections
 import dataclasses
 import re

@@ -5,7 +5,7 @@ import re
 import urllib.parse
 
 # Where a command within a sentence is advice to type it. Other pages also name what is refused.
-ADVICE = ("start/", "concepts/", "operations", "runbooks/", "migrating/")
+ADVICE = ("start/", "concepts/", "operations", "troubleshooting/", "runbooks/", "migrating/")
 
 
 class Page(html.parser.HTMLParser):

@@ -1,4 +1,4 @@
-# The fault runner itself is kept working; docs/faults.md says how the long runs are made.
+# The fault runner itself is kept working; docs/internals/faults.md says how the long runs are made.
 set(run ${CMAKE_CURRENT_SOURCE_DIR}/run.py)
 set(faults F1 F18)
 if(NOT PENSTOCK_SANITIZE)

@@ -1,4 +1,4 @@
-"""Runs accumulate in docs/faults.tsv; the table in docs/faults.md is made from it."""
+"""Runs accumulate in docs/faults.tsv; the table in docs/internals/faults.md is made from it."""
 import collections
 import dataclasses
 import subprocess
@@ -7,7 +7,7 @@ from catalogue import CATALOGUE
 from world import ROOT
 
 TSV = ROOT / "docs" / "faults.tsv"
-PAGE = ROOT / "docs" / "faults.md"
+PAGE = ROOT / "docs/internals/faults.md"
 # Behind a fault's name, when it was asked for; and what the table says of it.
 BESIDES = {"compacted": ("+cleaner", "while the cleaner is at work on all topics"),
            "transactions": ("+copies", "while clients copy records in transactions")}

@@ -83,7 +83,7 @@ class Reader:
                 return
             if time.monotonic() >= deadline:
                 what = f"does not print {missing}" if status == 0 else f"ends with {status}"
-                raise AssertionError(f"{block} {what}; docs/writing.md has the marks\n{block.text}\n--- it printed\n{output[-3000:]}")
+                raise AssertionError(f"{block} {what}; docs/internals/writing.md has the marks\n{block.text}\n--- it printed\n{output[-3000:]}")
             time.sleep(0.5)
 
     def read_page(self, test, page):

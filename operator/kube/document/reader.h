@@ -1,6 +1,6 @@
 // Reads YAML and JSON as kubectl does. Manifests, kubeconfigs and penstock-local's API all use this reader.
 //
-// Source: the behavior of kubectl 1.34. docs/operations/manifests.md lists the rules and the differences.
+// Source: the behavior of kubectl 1.34. docs/reference/manifests.md lists the rules and the differences.
 // Errors: kInvalidArgument or kLimitExceeded. A message starts with "line N: " unless the whole input is too
 // large. The caller adds the file name.
 // Threads: pure functions, except for the two that read a file.

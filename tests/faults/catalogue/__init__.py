@@ -1,5 +1,5 @@
 """The faults that there are. One is a function of the world that does harm and takes it back; what must be true after
-that is the runner's. Numbers are those of docs/faults.md."""
+that is the runner's. Numbers are those of docs/internals/faults.md."""
 import dataclasses
 from typing import Callable
 

@@ -1,4 +1,4 @@
-"""Who takes part in transactions, and what is done to them. docs/faults.md has these with the numbers of their kind."""
+"""Who takes part in transactions, and what is done to them. docs/internals/faults.md has these with the numbers of their kind."""
 import re
 import signal
 

@@ -22,7 +22,7 @@ OVERRIDES = {"log.retention.hours": "048", "log.cleaner.io.buffer.load.factor": 
 SPELLED_BROKER_CONFIGS = {"log.retention.ms", "log.cleaner.min.cleanable.ratio", "log.preallocate"}
 NONE = 0
 
-# The differences below are listed in docs/compatibility.md.
+# The differences below are listed in docs/reference/compatibility.md.
 # Kafka's messages for rules about thread pools, plug-ins and features that Penstock does not have.
 ONLY_KAFKA_REJECTS = re.compile(
     r"thread count update|cleaner threads|/ by zero|DynamicMetricsReporters|assignment\.interval\.ms must"

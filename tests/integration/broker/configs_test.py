@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """DescribeConfigs of ours and of Apache Kafka with the same server.properties, row by row; what is changed at run time is
-applied or refused; and docs/configs.md, which the broker writes itself."""
+applied or refused; and docs/reference/configs.md, which the broker writes itself."""
 import pathlib
 import shutil
 import subprocess
@@ -15,7 +15,7 @@ from kafka_schema import decode_response, encode_request  # noqa: E402
 from kafka_wire import Connection  # noqa: E402
 from penstock import BIN, BrokerTest, java, topics, wait_until  # noqa: E402
 
-DOCS = pathlib.Path(__file__).parents[3] / "docs/configs.md"
+DOCS = pathlib.Path(__file__).parents[3] / "docs/reference/configs.md"
 TOPIC, BROKER = 2, 4
 OVERRIDES = {"log.retention.hours": "48", "num.io.threads": "3", "message.max.bytes": "2000000", "auto.create.topics.enable":
              "false", "log.roll.ms": "3600000", "metadata.log.segment.ms": "1000000"}
@@ -102,7 +102,7 @@ class ChangesTest(BrokerTest):
 class DocsTest(unittest.TestCase):
     def test_the_table_in_the_docs_is_what_the_broker_writes(self):
         written = subprocess.run([BIN / "penstock-broker", "configs"], capture_output=True, text=True, check=True).stdout
-        self.assertEqual(written, DOCS.read_text(), "run: penstock-broker configs > docs/configs.md")
+        self.assertEqual(written, DOCS.read_text(), "run: penstock-broker configs > docs/reference/configs.md")
 
 
 if __name__ == "__main__":

@@ -248,7 +248,7 @@ class ThreeBrokers(unittest.TestCase):
             node.start(wait=False)
         penstock.wait_until(lambda: "orders-0 is offline" in first.log_path.read_text(), 60, "the leader declines")
         self.assertEqual([self.records_of(second), self.records_of(third)], [self.expected] * 2)
-        # The steps of docs/operations/missing-files.md.
+        # The steps of docs/troubleshooting/missing-files.md.
         first.stop()
         election = [penstock.BIN / "kafka-leader-election.sh", "--bootstrap-server", second.bootstrap]
         election += ["--election-type", "unclean", "--topic", "orders", "--partition", "0"]

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """What is wrong with records, transactions, groups and topics is answered as Apache Kafka answers it: both are told the same
-stories. Where ours differs on purpose (docs/compatibility.md), DIFFERS says how."""
+stories. Where ours differs on purpose (docs/reference/compatibility.md), DIFFERS says how."""
 import shutil
 import sys
 import tempfile

@@ -39,7 +39,7 @@ class MonitoringTest(unittest.TestCase):
                 self.assertRegex(causes, rf'def {name.removeprefix("Penstock").lower()}\(|wait_firing\("{name.lower()}"')
 
     def test_every_series_that_is_asked_for_is_one_that_the_programs_have(self):
-        known = (ROOT / "docs/metrics.md").read_text() + "".join(path.read_text() for path in (ROOT / "operator/server").glob("*.cc"))
+        known = (ROOT / "docs/reference/metrics.md").read_text() + "".join(path.read_text() for path in (ROOT / "operator/server").glob("*.cc"))
         asked = ALERTS.read_text() + " ".join(re.findall(r"^\w+", (HERE / "strimzi_series.txt").read_text(), re.M))
         for path in (CHART / "monitoring/dashboards").glob("*.json"):
             asked += " " + " ".join(expression for _, expression in dashboards.queries(json.loads(path.read_text())["panels"]))

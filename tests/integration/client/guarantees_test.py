@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The examples of docs/guarantees.md do what the page says."""
+"""The examples of docs/concepts/guarantees.md do what the page says."""
 import os
 import pathlib
 import re
@@ -21,7 +21,7 @@ class Guarantees(penstock.BrokerTest):
                       "--partitions", "1"])
 
     def example(self, language):
-        blocks = re.findall(rf"```{language}\n(.*?)```", (ROOT / "docs" / "guarantees.md").read_text(), re.S)
+        blocks = re.findall(rf"```{language}\n(.*?)```", (ROOT / "docs/concepts/guarantees.md").read_text(), re.S)
         self.assertEqual(len(blocks), 1)
         self.assertIn("localhost:9092", blocks[0])
         return blocks[0].replace("localhost:9092", self.broker.bootstrap)

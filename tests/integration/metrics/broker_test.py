@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""One broker's metrics: what they count, their bounds, and docs/metrics.md, whose list the broker writes itself."""
+"""One broker's metrics: what they count, their bounds, and docs/reference/metrics.md, whose list the broker writes itself."""
 import contextlib
 import itertools
 import os
@@ -14,7 +14,7 @@ import kafka_wire
 from penstock import BIN, BrokerTest, run, wait_until
 from secure import Client
 
-DOCS = pathlib.Path(__file__).parents[3] / "docs/metrics.md"
+DOCS = pathlib.Path(__file__).parents[3] / "docs/reference/metrics.md"
 OTHERS = "(others)"
 
 
@@ -33,7 +33,7 @@ class MetricsTest(BrokerTest):
     def test_the_list_is_current_and_has_all_that_is_served(self):
         table = run([BIN / "penstock-broker", "metrics"]).stdout
         self.assertEqual(DOCS.read_text().partition("## Every metric\n\n")[2], table,
-                         "put what `penstock-broker metrics` writes at the end of docs/metrics.md")
+                         "put what `penstock-broker metrics` writes at the end of docs/reference/metrics.md")
         create(self.broker, "t", [1])
         for family, kind in Scrape(self.broker).families.items():
             self.assertIn(f"| `{family}` | {kind} |", table)

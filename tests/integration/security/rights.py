@@ -1,4 +1,4 @@
-"""The lowest rights that each API needs, with a request to try them on. docs/security/rights.md is made of this.
+"""The lowest rights that each API needs, with a request to try them on. docs/reference/permissions.md is made of this.
 
 There are topics t and doomed, a group g with an offset of t, and transactional ids x and y."""
 import collections

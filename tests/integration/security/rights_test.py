@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Each API that a listener advertises, asked without rights, with one too few and with just enough: the answers are Apache
-Kafka's. --update writes docs/security/rights.md."""
+Kafka's. --update writes docs/reference/permissions.md."""
 import itertools
 import shutil
 import sys
@@ -16,7 +16,7 @@ from cluster import Cluster  # noqa: E402
 from odd_client import PASSING, plain  # noqa: E402
 from penstock import wait_until  # noqa: E402
 
-DOCS = kafka_schema.ROOT / "docs/security/rights.md"
+DOCS = kafka_schema.ROOT / "docs/reference/permissions.md"
 # What is compared: errors, rights, and the names that an answer gives away.
 TELLING = ("ErrorCode", "AuthorizedOperations", "Topics/Name", "Responses/Name", "GroupId", "TransactionalId", "NumPartitions")
 

@@ -17,7 +17,7 @@ inline bool serves_acls(const RequestContext& context) {
 template <typename Request>
 typename Request::Response refuse_without_acls(const Request& request) {
   return metadata::refuse_all(request, kafka::ErrorCode::kSecurityDisabled,
-                              "There are no ACLs: authorizer.class.name is not set.");
+                              "No Authorizer is configured. Set authorizer.class.name to use ACLs.");
 }
 
 // The context is the caller's until the task ends.

@@ -63,12 +63,12 @@ aio::Task<kafka::CreateTopicsResponse> create(RequestContext& context,
   for (const auto& result : response.topics) {
     const auto error = static_cast<ErrorCode>(result.error_code);
     if (error == ErrorCode::kNone) {
-      log.info("created topic {} because a client asked for it", result.name);
+      log.info("Auto-created topic {}", result.name);
     } else if (error == ErrorCode::kRequestTimedOut) {
       // Every client asks again and again until there is a controller.
-      log.debug("no controller creates topic {} now", result.name);
+      log.debug("Auto topic creation for {} timed out waiting for the active controller", result.name);
     } else if (error != ErrorCode::kTopicAlreadyExists) {
-      log.warn("cannot create topic {} that a client asked for: {} {}", result.name, kafka::error_name(error),
+      log.warn("Auto topic creation failed for {} with error {}: {}", result.name, kafka::error_name(error),
                result.error_message.value_or(""));
     }
   }

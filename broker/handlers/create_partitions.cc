@@ -35,8 +35,8 @@ aio::Task<CreatePartitionsResponse> handle_create_partitions(RequestContext& con
     } else if (coordinator::is_coordinated_topic(topic.name)) {
       result.error_code = kafka::to_wire(ErrorCode::kInvalidPartitions);
       result.error_message =
-          "Groups and transactions are found by the number of partitions; with another one groups would lose "
-          "their offsets.";
+          "Cannot add partitions to this internal topic: its partition count maps groups and transactional "
+          "IDs to coordinators, so changing it would lose committed offsets or transaction state.";
     } else if (!is_trial && !mutations.admit_growth(topic.name, topic.count)) {
       result.error_code = kafka::to_wire(ErrorCode::kThrottlingQuotaExceeded);
       result.error_message = kafka::error_message(ErrorCode::kThrottlingQuotaExceeded);

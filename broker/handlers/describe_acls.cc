@@ -22,8 +22,9 @@ aio::Task<DescribeAclsResponse> handle_describe_acls(RequestContext& context, De
   if (!may_on_cluster(context, security::Operation::kDescribe)) co_return refuse_on_cluster(request);
   const security::AclFilter filter = security::read_filter(request);
   if (!filter.is_known()) {
-    co_return metadata::refuse_all(request, kafka::ErrorCode::kInvalidRequest,
-                                   "The filter has an unknown type or operation.");
+    co_return metadata::refuse_all(
+        request, kafka::ErrorCode::kInvalidRequest,
+        "The ACL filter has an unknown resource type, pattern type, operation or permission type.");
   }
   const metadata::ImagePtr image = context.services.images->current();
   std::vector<const Acl*> found;

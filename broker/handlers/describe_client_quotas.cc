@@ -28,16 +28,20 @@ metadata::Refused check_quota_filter(const RequestContext& context,
     const security::QuotaPart part = security::find_quota_part(type);
     if (part == nullptr) {
       return {type.empty() ? ErrorCode::kInvalidRequest : ErrorCode::kUnsupportedVersion,
-              "The entity types are user, client-id and ip."};
+              "Unsupported entity type: expected user, client-id or ip."};
     }
-    if (named.*part) return {ErrorCode::kInvalidRequest, "The filter has " + type + " twice."};
+    if (named.*part)
+      return {ErrorCode::kInvalidRequest,
+              "Entity type " + type + " cannot appear more than once in the filter."};
     (named.*part).emplace();
-    if (how < kExact || how > kAll) return {ErrorCode::kInvalidRequest, "There is no such match type."};
+    if (how < kExact || how > kAll)
+      return {ErrorCode::kInvalidRequest, "Unknown match type in the quota filter."};
     if (name.has_value() != (how == kExact))
-      return {ErrorCode::kInvalidRequest, "An exact match has a name, and no other has."};
+      return {ErrorCode::kInvalidRequest,
+              "A match string is required for an exact match, and must be null for other match types."};
   }
   if (named.ip && (named.user || named.client_id))
-    return {ErrorCode::kInvalidRequest, "No quota is for an ip together with a user or client-id."};
+    return {ErrorCode::kInvalidRequest, "An ip filter cannot be combined with a user or client-id filter."};
   return {};
 }
 

@@ -157,7 +157,7 @@ aio::Task<DescribeConfigsResponse> handle_describe_configs(RequestContext& conte
     const bool is_broker = static_cast<ResourceType>(wanted.resource_type) == ResourceType::kBroker;
     if (is_broker && broker_descriptions == kBrokerDescriptionsMax) {
       response.results.push_back(
-          no_configs(wanted, ErrorCode::kInvalidRequest, "The request names this broker too many times."));
+          no_configs(wanted, ErrorCode::kInvalidRequest, "The request contains too many BROKER resources."));
       continue;
     }
     auto found = entries(context, *image, wanted);

@@ -32,12 +32,16 @@ aio::Task<DescribeUserScramCredentialsResponse> handle_describe_user_scram_crede
     auto& result = response.results.emplace_back();
     result.user = user;
     if (count > 1) {
-      metadata::Refused{ErrorCode::kDuplicateResource, "The user is named twice."}.tell(result);
+      metadata::Refused{ErrorCode::kDuplicateResource,
+                        "Cannot describe SCRAM credentials for the same user twice in a single request"}
+          .tell(result);
     } else if (const auto* credentials = image->scram_users().find(user)) {
       for (const auto& [mechanism, credential] : *credentials)
         result.credential_infos.push_back({static_cast<std::int8_t>(mechanism), credential.iterations});
     } else {
-      metadata::Refused{ErrorCode::kResourceNotFound, "The user has no credential."}.tell(result);
+      metadata::Refused{ErrorCode::kResourceNotFound,
+                        "Attempt to describe a user credential that does not exist"}
+          .tell(result);
     }
   }
   co_return response;

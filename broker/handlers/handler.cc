@@ -25,8 +25,9 @@ bool may_log(const RequestContext& context) {
 Reply encode_reply(const RequestContext& context, base::Result<> encoded, base::Bytes bytes,
                    std::vector<kafka::RecordsPiece> pieces) {
   if (!encoded) {
-    log.error("{} v{} from {}: cannot encode the answer: {}", kafka::api_name(context.api_key),
-              context.api_version, context.client_host, encoded.error().what());
+    log.error("Closing connection after failing to encode the {} v{} response to {}: {}",
+              kafka::api_name(context.api_key), context.api_version, context.client_host,
+              encoded.error().what());
     return closing_reply();
   }
   return Reply{
@@ -35,8 +36,8 @@ Reply encode_reply(const RequestContext& context, base::Result<> encoded, base::
 
 Reply malformed_reply(const RequestContext& context, const base::Error& error) {
   if (may_log(context)) {
-    log.warn("{} v{} from {}: malformed request, closing: {}", kafka::api_name(context.api_key),
-             context.api_version, context.client_host, error.what());
+    log.warn("Closing connection due to a malformed {} v{} request from {}: {}",
+             kafka::api_name(context.api_key), context.api_version, context.client_host, error.what());
   }
   return closing_reply();
 }

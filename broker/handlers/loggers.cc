@@ -90,8 +90,8 @@ void change_loggers(const std::vector<LoggerChange>& changes, std::string_view w
     if (after == before) continue;
     // Whatever the levels are: nobody silences a log unseen.
     base::write_log_always(base::LogLevel::kInfo, "server",
-                           fmt::format("{} sets the log level of {} to {}", base::quoted_name(who),
-                                       change.logger, name_of(after)));
+                           fmt::format("Log level changed by {}: logger {} is now at {}",
+                                       base::quoted_name(who), change.logger, name_of(after)));
   }
 }
 

@@ -251,7 +251,7 @@ class Produce {
       for (const PartitionResponse& row : topic.partition_responses) {
         if (row.error_code == 0) continue;
         // There is no answer to put the error in; the producer learns of it by the end of the connection.
-        log.info("closing the connection of {}: produce with acks=0 to {}-{} failed: {}",
+        log.info("Closing connection due to error during produce request with acks=0 from {} to {}-{}: {}",
                  context_.client_host, topic.name, row.index,
                  kafka::error_name(static_cast<ErrorCode>(row.error_code)));
         return closing_reply();

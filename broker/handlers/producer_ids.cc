@@ -43,7 +43,8 @@ aio::Task<ProducerIds::Answer> ProducerIds::next_here() {
       next_ = block.first;
       end_ = block.first + block.length;
     } else {
-      log.warn("the controller gave no producer ids: {}", kafka::error_name(block.error));
+      log.warn("Failed to allocate a block of producer IDs from the controller: {}",
+               kafka::error_name(block.error));
     }
     for (const aio::Completion<bool>& waiter : mine->waiters) {
       reactor_.post([waiter, is_given] { waiter.set(is_given); });

@@ -49,7 +49,7 @@ void ReplicaWaits::stop() {
 
 ReplicaWaits::Lane& ReplicaWaits::lane_of(const aio::Reactor& reactor) {
   const auto found = std::ranges::find(lanes_, &reactor, &Lane::reactor);
-  BASE_ASSERT(found != lanes_.end(), "requests for partitions run on a lane");
+  BASE_ASSERT(found != lanes_.end(), "partition requests must run on a data reactor");
   return *found;
 }
 

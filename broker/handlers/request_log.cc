@@ -45,7 +45,7 @@ void RequestLog::start(Filter filter, base::MonoTime now) {
   const std::lock_guard lock(mutex_);
   filter_ = std::move(filter);
   is_on_ = true;
-  say(fmt::format("logging requests for {} s{}{}{}", (filter_.until - now) / base::seconds(1),
+  say(fmt::format("Request logging enabled for {} s{}{}{}", (filter_.until - now) / base::seconds(1),
                   filter_.client ? field("client", *filter_.client) : "",
                   filter_.user ? field("user", *filter_.user) : "",
                   filter_.topic ? field("topic", *filter_.topic) : ""));
@@ -65,11 +65,13 @@ std::optional<RequestLog::Filter> RequestLog::filter(base::MonoTime now) {
 void RequestLog::end_if_due(base::MonoTime now) {
   if (now < filter_.until || !is_on_.exchange(false)) return;
   tell_left_out();
-  say("logging no more requests");
+  say("Request logging disabled");
 }
 
 void RequestLog::tell_left_out() {
-  if (left_out_ > 0) say(fmt::format("{} requests were left out", std::exchange(left_out_, 0)));
+  if (left_out_ > 0)
+    say(fmt::format("Request logging skipped {} requests because of its rate limit",
+                    std::exchange(left_out_, 0)));
 }
 
 std::unique_ptr<RequestTrace> RequestLog::begin_if_wanted(const RequestContext& context) {

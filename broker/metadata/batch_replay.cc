@@ -19,7 +19,8 @@ base::Result<> visit_records(const kafka::RecordBatchView& batch,
                              const std::function<base::Result<>(Record)>& take) {
   if (batch.is_control()) return {};
   const auto refuse = [](const char* what, kafka::Offset offset, const base::Error& error) {
-    return base::fail(error.context(fmt::format("metadata {} at offset {}", what, offset)));
+    return base::fail(
+        error.context(fmt::format("failed to replay the metadata {} at offset {}", what, offset)));
   };
   kafka::Decompressor decompressor;
   const auto bytes = batch.records(decompressor, kReplayedBatchBytesMax);

@@ -57,7 +57,7 @@ aio::Task<> BrokerLifecycle::run() {
       if (!done) {
         // Nobody waits to hear of it any more, and what is in the way may go: a feature, a copy, no
         // controller.
-        lifecycle_log.error("out of service, and tries again: {}", done.error().what());
+        lifecycle_log.error("Failed to re-register the broker; retrying: {}", done.error().what());
         refused_for = kRefusedInterval;
       }
     } else {
@@ -102,7 +102,8 @@ aio::Task<base::Result<>> BrokerLifecycle::register_once() {
     const kafka::BrokerEpoch last = std::exchange(epoch_, kafka::BrokerEpoch(response.broker_epoch));
     if (last != epoch_) is_fenced_ = true;
     registered_rack_ = rack;
-    lifecycle_log.info("registered as broker {} with epoch {}", options_.node.value(), epoch_);
+    lifecycle_log.info("Successfully registered broker {} with broker epoch {}", options_.node.value(),
+                       epoch_);
     registered_.set(epoch_);
     co_return base::Result<>();
   }
@@ -110,8 +111,9 @@ aio::Task<base::Result<>> BrokerLifecycle::register_once() {
                         error != ErrorCode::kDuplicateBrokerRegistration &&
                         error != ErrorCode::kRequestTimedOut;
   if (is_final) {
-    co_return base::fail(base::Errc::kUnsupported, fmt::format("the controller refuses the registration: {}",
-                                                               kafka::error_name(error)));
+    co_return base::fail(
+        base::Errc::kUnsupported,
+        fmt::format("the controller rejected the broker registration: {}", kafka::error_name(error)));
   }
   const base::Duration waited = reactor_.now() - started_at_;
   const bool is_over = waited > options_.registration_timeout;
@@ -119,8 +121,12 @@ aio::Task<base::Result<>> BrokerLifecycle::register_once() {
   std::string why(kafka::error_name(error));
   if (error != ErrorCode::kDuplicateBrokerRegistration && options_.why_no_controller)
     why += ": " + options_.why_no_controller();
-  if (is_over) co_return base::fail(base::Errc::kTimedOut, "no registration in time: " + why);
-  lifecycle_log.warn("not registered yet: {}", why);
+  if (is_over)
+    co_return base::fail(
+        base::Errc::kTimedOut,
+        "unable to register with the controller quorum within initial.broker.registration.timeout.ms: " +
+            why);
+  lifecycle_log.warn("Unable to register with the controller quorum yet; retrying: {}", why);
   is_wait_told_ = true;
   co_return base::Result<>();
 }
@@ -146,8 +152,8 @@ aio::Task<> BrokerLifecycle::beat() {
   if (error != ErrorCode::kNotController && error != ErrorCode::kRequestTimedOut)
     answered_at_ = reactor_.now();
   if (error == ErrorCode::kStaleBrokerEpoch || error == ErrorCode::kBrokerIdNotRegistered) {
-    lifecycle_log.warn("the controller does not know epoch {}: {}; registering again", epoch_,
-                       kafka::error_name(error));
+    lifecycle_log.warn("The controller rejected a heartbeat for broker epoch {} with {}; registering again",
+                       epoch_, kafka::error_name(error));
     epoch_ = kafka::kNoBrokerEpoch;
     is_fenced_ = true;
     started_at_ = reactor_.now();
@@ -155,7 +161,7 @@ aio::Task<> BrokerLifecycle::beat() {
   }
   if (error != ErrorCode::kNone) co_return;
   if (is_fenced_ != response.is_fenced)
-    lifecycle_log.info("broker {}", response.is_fenced ? "fenced" : "in service");
+    lifecycle_log.info("The broker has been {}", response.is_fenced ? "fenced" : "unfenced");
   is_fenced_ = response.is_fenced;
   should_shut_down_ = response.should_shut_down;
   if (!is_fenced_) unfenced_.set({});
@@ -172,7 +178,9 @@ aio::Task<bool> BrokerLifecycle::controlled_shutdown(base::Duration timeout) {
     if (reactor_.now() >= deadline || stopping_.is_cancelled()) co_return false;
     if (reactor_.now() >= answered_at_ + kSilenceMax) co_return false;
     if (options_.is_quorum_gone && options_.is_quorum_gone()) {
-      lifecycle_log.info("the controllers are gone: nobody is left who could take over");
+      lifecycle_log.info(
+          "Skipping controlled shutdown: too many controllers are down for the quorum to move partition "
+          "leadership");
       co_return false;
     }
     (void)co_await aio::sleep_for(reactor_, kEagerInterval, stopping_.token());
@@ -187,8 +195,8 @@ aio::Task<> BrokerLifecycle::stop() {
 }
 
 void BrokerLifecycle::give_up_waiting() {
-  registered_.set(base::fail(base::Errc::kShuttingDown, "the broker stops"));
-  unfenced_.set(base::fail(base::Errc::kShuttingDown, "the broker stops"));
+  registered_.set(base::fail(base::Errc::kShuttingDown, "the broker is shutting down"));
+  unfenced_.set(base::fail(base::Errc::kShuttingDown, "the broker is shutting down"));
 }
 
 }  // namespace penstock::metadata

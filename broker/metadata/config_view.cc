@@ -287,7 +287,7 @@ std::vector<ConfigEntry> BrokerConfigView::describe_other(const MetadataImage& i
 TopicValue BrokerConfigView::topic_value(const MetadataImage& image, std::string_view topic,
                                          std::string_view name) const {
   const TopicKey* key = find_topic_key(name);
-  BASE_ASSERT(key != nullptr, "a topic config");
+  BASE_ASSERT(key != nullptr, "the name must be a known topic config");
   return resolve(levels(image), image.configs({ResourceType::kTopic, std::string(topic)}), *key);
 }
 
@@ -327,8 +327,9 @@ std::optional<std::string> BrokerConfigView::why_ignored(std::string_view name,
                                                          std::string_view value) const {
   const base::ConfigKey* key = find_broker_key(name);
   if (const UnservedConfig* unserved = find_unserved(name, key != nullptr)) return std::string(unserved->why);
-  if (key == nullptr) return "there is no such config";
-  if (key->update() == base::Update::kReadOnly) return "it is read only from server.properties, at startup";
+  if (key == nullptr) return "the config name is unknown";
+  if (key->update() == base::Update::kReadOnly)
+    return "the config cannot be updated dynamically; set it in server.properties and restart";
   if (const auto checked = key->check(value); !checked) return checked.error().what();
   return std::nullopt;
 }

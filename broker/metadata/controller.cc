@@ -83,7 +83,7 @@ DueWork Controller::due_work(const At& at) {
       next_balance_ = std::min(now + *options_.leader_balance_interval, heartbeats_.next_found(now));
     if (!records.empty()) {
       const auto moved = records.size();
-      return {std::move(records), fmt::format("{} leaderships go back to their preferred replicas", moved)};
+      return {std::move(records), fmt::format("Running preferred leader election for {} partitions", moved)};
     }
   }
   if (now >= next_unclean_election_) {
@@ -92,7 +92,10 @@ DueWork Controller::due_work(const At& at) {
       next_unclean_election_ = now + options_.unclean_election_interval;
     if (!records.empty()) {
       const auto elected = records.size();
-      return {std::move(records), fmt::format("{} leaderless partitions get an unclean leader", elected)};
+      return {std::move(records),
+              fmt::format(
+                  "Running unclean leader election for {} offline partitions; committed records may be lost",
+                  elected)};
     }
   }
   return {};

@@ -39,7 +39,9 @@ Refused Controller::check_registration(const kafka::BrokerRegistrationRequest& r
                                                            options_.cluster_id, request.cluster_id)};
   }
   if (!is_modest(request)) {
-    return {ErrorCode::kInvalidRegistration, "More listeners, features or directories than a broker has."};
+    return {
+        ErrorCode::kInvalidRegistration,
+        "The registration has too many listeners, features or log directories, or a name that is too long."};
   }
   const auto* existing = image().broker(id);
   if (existing != nullptr && existing->incarnation_id != request.incarnation_id &&
@@ -207,7 +209,10 @@ DueWork Controller::fence_silent_broker(base::MonoTime now) {
       continue;
     }
     if (fence_lost(*broker, since, work))
-      work.reason = fmt::format("broker {} was silent for too long and is fenced", *silent);
+      work.reason = fmt::format(
+          "Fencing broker {} because its session has timed out: no heartbeat within "
+          "broker.session.timeout.ms",
+          *silent);
     break;
   }
   return work;

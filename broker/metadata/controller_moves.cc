@@ -58,7 +58,9 @@ bool Controller::fence_lost(const BrokerRegistration& broker, base::MonoTime sin
   const bool has_moved = half_moved_ == broker.id || std::ranges::any_of(work.records, moves_leader);
   if (!is_fenced) {
     if (has_moved) half_moved_ = broker.id;
-    work.reason = fmt::format("{} partitions of broker {} go to others", work.records.size(), broker.id);
+    work.reason =
+        fmt::format("Moving leadership and ISR membership of {} partitions off broker {} before fencing it",
+                    work.records.size(), broker.id);
     return false;
   }
   if (half_moved_ == broker.id) half_moved_.reset();
@@ -80,7 +82,7 @@ DueWork Controller::elect_leaderless() {
   DueWork work;
   if (!is_electing_) return work;
   is_electing_ = !move({.is_clean = true}, has_no_leader, work.records, options_.moves_per_turn);
-  work.reason = fmt::format("{} partitions have a leader again", work.records.size());
+  work.reason = fmt::format("Electing leaders for {} offline partitions", work.records.size());
   return work;
 }
 
@@ -106,7 +108,8 @@ DueWork Controller::relieve_resting(base::MonoTime now) {
   if (!is_relieving_) return work;
   const auto concerns = [this](const Partition& p) { return is_resting(kafka::NodeId(p.leader)); };
   is_relieving_ = !move({.is_clean = true}, concerns, work.records, options_.moves_per_turn);
-  work.reason = fmt::format("{} leaderships leave brokers that will be stopped soon", work.records.size());
+  work.reason = fmt::format("Moving leadership of {} partitions off brokers that are about to be stopped",
+                            work.records.size());
   return work;
 }
 
@@ -136,7 +139,10 @@ DueWork Controller::go_on_leaving(const At& at) {
       leaving_.erase(id);
     } else {
       leave(id, leaving, at, work.records);
-      work.reason = fmt::format("{} partitions of broker {} go to others", work.records.size(), id);
+      work.reason = fmt::format(
+          "Moving leadership and ISR membership of {} partitions off broker {}, which is shutting down or "
+          "has restarted",
+          work.records.size(), id);
     }
   }
   return work;

@@ -31,7 +31,7 @@ aio::Task<> ControllerRegistrar::run() {
     const auto error = static_cast<kafka::ErrorCode>(response.error_code);
     if (error != kafka::ErrorCode::kNone && error != kafka::ErrorCode::kNotController &&
         error != kafka::ErrorCode::kRequestTimedOut) {
-      registrar_log.warn("the active controller refuses this controller's registration: {}",
+      registrar_log.warn("The active controller rejected this controller's registration with {}; retrying",
                          kafka::error_name(error));
     }
     (void)co_await aio::sleep_for(reactor_, kRegisterPause, stopping_.token());

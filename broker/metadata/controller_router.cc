@@ -61,7 +61,7 @@ bool says_not_controller(const kafka::DescribeQuorumResponse& response) {
 aio::Task<> ControllerRouter::stop() {
   stopping_.cancel();
   for (auto& link : links_) {
-    if (link) link->close(base::Error(base::Errc::kShuttingDown, "the node stops"));
+    if (link) link->close(base::Error(base::Errc::kShuttingDown, "the node is shutting down"));
   }
   co_await gate_.close();
 }
@@ -69,7 +69,7 @@ aio::Task<> ControllerRouter::stop() {
 void ControllerRouter::on_leader_changed() {
   for (auto& link : links_) {
     if (const auto old = std::exchange(link, nullptr)) {
-      old->close(base::Error(base::Errc::kUnavailable, "the controller has changed"));
+      old->close(base::Error(base::Errc::kUnavailable, "the active controller has changed"));
     }
   }
 }
@@ -84,7 +84,8 @@ aio::Task<std::optional<typename Request::Response>> ControllerRouter::ask_leade
   if (!endpoint) co_return std::nullopt;
   auto& kept = links_[static_cast<std::size_t>(lane)];
   if (kept == nullptr || kept->endpoint() != *endpoint) {
-    if (kept) kept->close(base::Error(base::Errc::kUnavailable, "the controller has moved"));
+    if (kept)
+      kept->close(base::Error(base::Errc::kUnavailable, "the address of the active controller has changed"));
     kafka::ConnectionOptions connection;
     connection.client_id = "broker-" + std::to_string(options_.self.value()) + "-to-controller";
     kept = std::make_shared<kafka::Link>(*options_.reactor, *options_.transport, gate_, *endpoint,
@@ -93,12 +94,12 @@ aio::Task<std::optional<typename Request::Response>> ControllerRouter::ask_leade
   const auto link = kept;
   const auto connection = co_await link->connection(deadline);
   if (!connection) {
-    router_log.debug("controller {}: {}", leader, connection.error().what());
+    router_log.debug("Failed to connect to controller {}: {}", leader, connection.error().what());
     co_return std::nullopt;
   }
   auto response = co_await (*connection)->call(request, deadline);
   if (response) co_return std::move(*response);
-  router_log.debug("controller {}: {}", leader, response.error().what());
+  router_log.debug("Request to controller {} failed: {}", leader, response.error().what());
   if (response.error().code() == base::Errc::kUnsupported) {
     co_return refuse_all(request, ErrorCode::kUnsupportedVersion);
   }

@@ -54,15 +54,17 @@ DeadBroker Controller::fence_dead(kafka::NodeId id, kafka::BrokerEpoch epoch, ba
   const BrokerRegistration* broker = image().broker(id);
   if (broker == nullptr) return refuse(fmt::format("broker {} is not registered", id));
   if (broker->epoch != epoch) {
-    return refuse(fmt::format("broker {} has registered anew: its epoch is {}", id, broker->epoch));
+    return refuse(
+        fmt::format("broker {} is registered with a different broker epoch, {}", id, broker->epoch));
   }
-  if (broker->is_fenced) return DeadBroker{.is_fenced = true, .reason = "it was fenced before"};
+  if (broker->is_fenced) return DeadBroker{.is_fenced = true, .reason = "the broker is already fenced"};
   if (auto reason = fast_fence_.why_not(image(), id, now)) return refuse(std::move(*reason));
   DeadBroker dead;
   dead.is_fenced = fence_lost(*broker, now, dead.work);
   if (!dead.is_fenced) return dead;
   fast_fence_.note(*broker, now);
-  dead.work.reason = fmt::format("the process of broker {} has ended; it is fenced", id);
+  dead.work.reason =
+      fmt::format("Fencing broker {} because the exit of its process was reported through the admin API", id);
   return dead;
 }
 
@@ -74,7 +76,9 @@ DueWork Controller::fence_proved(base::MonoTime now) {
   if (!fence_lost(*broker, due->since, work)) return work;
   fast_fence_.note(*broker, now);
   work.reason = fmt::format(
-      "broker {} refuses connections where it was reached before: it is dead and fenced", due->broker);
+      "Fencing broker {} without waiting for its session to time out, because its listener now refuses "
+      "connections",
+      due->broker);
   return work;
 }
 

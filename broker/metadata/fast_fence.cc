@@ -77,9 +77,16 @@ std::optional<std::string> FastFence::why_not(const MetadataImage& image, kafka:
 
 std::optional<std::string> FastFence::refusal_of(kafka::NodeId broker) const {
   if (const auto found = alive_.find(broker); found != alive_.end()) {
-    return fmt::format("broker {} of epoch {} was taken for dead before and was not", broker, found->second);
+    return fmt::format(
+        "fast fencing is disabled for broker {} at epoch {}, because it was fenced as dead before but was "
+        "still running",
+        broker, found->second);
   }
-  if (last_) return fmt::format("broker {} was fenced so just before and is not back", last_->id);
+  if (last_)
+    return fmt::format(
+        "fast fencing is limited to one broker at a time: broker {} was just fenced this way and has not "
+        "rejoined yet",
+        last_->id);
   return std::nullopt;
 }
 

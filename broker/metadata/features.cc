@@ -62,12 +62,16 @@ base::Result<> check_feature(std::string_view name, std::int16_t level) {
   const auto found = std::ranges::find(supported, name, &FeatureRange::name);
   if (found == supported.end()) {
     if (level == 0) return {};
-    return base::fail(base::Errc::kUnsupported,
-                      fmt::format("feature {}={}: this program has only {}=0", name, level, name));
+    return base::fail(
+        base::Errc::kUnsupported,
+        fmt::format("unsupported feature level {}={}: this version of Penstock supports only {}=0", name,
+                    level, name));
   }
   if (level < found->min_version || level > found->max_version) {
-    return base::fail(base::Errc::kUnsupported, fmt::format("feature {}={}: this program has {} to {}", name,
-                                                            level, found->min_version, found->max_version));
+    return base::fail(
+        base::Errc::kUnsupported,
+        fmt::format("unsupported feature level {}={}: this version of Penstock supports {} to {}", name,
+                    level, found->min_version, found->max_version));
   }
   return {};
 }
@@ -75,8 +79,8 @@ base::Result<> check_feature(std::string_view name, std::int16_t level) {
 base::Result<> check_new_features(const MetadataImage& image) {
   const Unsupported found = find_unsupported(image);
   if (found.what.empty()) return {};
-  return base::fail(base::Errc::kUnsupported,
-                    fmt::format("{}; format with{}{}", found.what, found.too_low, found.too_high));
+  return base::fail(base::Errc::kUnsupported, fmt::format("{}; format the storage with{}{}", found.what,
+                                                          found.too_low, found.too_high));
 }
 
 base::Result<> check_features(const MetadataImage& image) {
@@ -85,8 +89,8 @@ base::Result<> check_features(const MetadataImage& image) {
   const bool is_both = !found.too_low.empty() && !found.too_high.empty();
   return base::fail(
       base::Errc::kUnsupported,
-      fmt::format("{}; run the cluster as before and change this with kafka-features.sh --bootstrap-server "
-                  "HOST:PORT{}{}{}{}{}",
+      fmt::format("{}; start the cluster with the software that it ran before, and run kafka-features.sh "
+                  "--bootstrap-server HOST:PORT{}{}{}{}{}",
                   found.what, found.too_low.empty() ? "" : " upgrade", found.too_low, is_both ? ", then" : "",
                   found.too_high.empty() ? "" : " downgrade", found.too_high));
 }
@@ -102,8 +106,8 @@ base::Result<std::int16_t> parse_release_version(std::string_view text) {
   const auto level = kafka::parse_metadata_version(text);
   if (level && *level >= kMetadataVersionMin && *level <= kMetadataVersionNew) return level;
   return base::fail(base::Errc::kUnsupported,
-                    fmt::format("release version {}: this program formats {} to {}", text,
-                                level_name(kMetadataVersionMin), level_name(kMetadataVersionNew)));
+                    fmt::format("unsupported release version {}: this version of Penstock supports {} to {}",
+                                text, level_name(kMetadataVersionMin), level_name(kMetadataVersionNew)));
 }
 
 }  // namespace penstock::metadata

@@ -18,7 +18,7 @@ base::Result<> ImageBuilder::apply(const kafka::RemoveAccessControlEntryRecord& 
 base::Result<> ImageBuilder::apply(const kafka::UserScramCredentialRecord& record) {
   const auto mechanism = read_mechanism(record.mechanism);
   if (!mechanism)
-    return base::fail(base::Errc::kCorrupt, fmt::format("there is no SCRAM mechanism {}", record.mechanism));
+    return base::fail(base::Errc::kCorrupt, fmt::format("unknown SCRAM mechanism {}", record.mechanism));
   ScramUsers& users = image_.scram_users_;
   if (users.find(record.name) == nullptr) users.set(record.name, {});
   (*users.find_for_change(record.name))[*mechanism] = {record.salt, record.stored_key, record.server_key,
@@ -36,7 +36,8 @@ base::Result<> ImageBuilder::apply(const kafka::RemoveUserScramCredentialRecord&
 
 base::Result<> ImageBuilder::apply(const kafka::ClientQuotaRecord& record) {
   const auto entity = security::read_entity(record.entity);
-  if (!entity) return base::fail(base::Errc::kCorrupt, "its entity is no user, client id or address");
+  if (!entity)
+    return base::fail(base::Errc::kCorrupt, "invalid quota entity: expected a user, client-id or ip");
   security::QuotaTable& table = base::make_unique_for_change(image_.quotas_);
   auto& values = table[*entity];
   if (record.remove) {

@@ -18,7 +18,7 @@ base::Result<> misfit(std::string what) { return base::fail(base::Errc::kCorrupt
 // What whoever works with a partition counts on.
 base::Result<> check_partition(std::string_view topic, std::int32_t index, const Partition& partition) {
   const auto refuse = [&](std::string_view why) {
-    return misfit(fmt::format("{}-{} {}", topic, index, why));
+    return misfit(fmt::format("partition {}-{} {}", topic, index, why));
   };
   if (partition.replicas.empty()) return refuse("has no replicas");
   if (partition.directories.size() != partition.replicas.size()) {
@@ -99,7 +99,7 @@ base::Result<BrokerRegistration*> ImageBuilder::broker_for_change(std::int32_t i
   const BrokerRegistration* found = image_.broker(kafka::NodeId(id));
   if (found == nullptr || found->epoch != kafka::BrokerEpoch(epoch)) {
     return base::fail(base::Errc::kCorrupt,
-                      fmt::format("broker {} of epoch {} is not registered", id, epoch));
+                      fmt::format("broker {} is not registered with broker epoch {}", id, epoch));
   }
   auto copy = std::make_shared<BrokerRegistration>(*found);
   BrokerRegistration* changed = copy.get();
@@ -149,8 +149,8 @@ base::Result<> ImageBuilder::apply(const kafka::UnregisterControllerRecord& reco
 base::Result<> ImageBuilder::apply(const kafka::TopicRecord& record) {
   if (image_.topic_ids_.find(record.name) != nullptr ||
       image_.topics_by_id_.find(record.topic_id) != nullptr) {
-    return misfit(
-        fmt::format("'{}' or its id {} is there already", record.name, record.topic_id.to_string()));
+    return misfit(fmt::format("a topic with name '{}' or ID {} already exists", record.name,
+                              record.topic_id.to_string()));
   }
   auto topic = std::make_shared<Topic>();
   topic->name = record.name;
@@ -164,7 +164,7 @@ base::Result<> ImageBuilder::apply(const kafka::TopicRecord& record) {
 base::Result<Topic*> ImageBuilder::topic_for_change(const base::Uuid& id) {
   auto* slot = image_.topics_by_id_.find_for_change(id);
   if (slot == nullptr) {
-    return base::fail(base::Errc::kCorrupt, fmt::format("there is no topic {}", id.to_string()));
+    return base::fail(base::Errc::kCorrupt, fmt::format("unknown topic ID {}", id.to_string()));
   }
   changed_topics_.insert(id);
   return &base::make_unique_for_change(*slot);
@@ -175,8 +175,8 @@ base::Result<> ImageBuilder::apply(const kafka::PartitionRecord& record) {
   // Kafka writes the partitions of a large topic nearly in order. What lies between takes memory.
   constexpr std::int32_t kAheadMax = 1024;
   if (record.partition_id < 0 || record.partition_id > topic->partition_count() + kAheadMax) {
-    return misfit(fmt::format("partition {} of '{}', which has {}", record.partition_id, topic->name,
-                              topic->partition_count()));
+    return misfit(fmt::format("partition index {} is out of range for topic '{}', which has {} partitions",
+                              record.partition_id, topic->name, topic->partition_count()));
   }
   auto partition = std::make_shared<Partition>();
   partition->replicas = record.replicas;
@@ -201,7 +201,7 @@ base::Result<> ImageBuilder::apply(const kafka::PartitionRecord& record) {
 base::Result<> ImageBuilder::apply(const kafka::PartitionChangeRecord& record) {
   TRY_ASSIGN(auto* topic, topic_for_change(record.topic_id));
   if (topic->partition(kafka::PartitionId(record.partition_id)) == nullptr) {
-    return misfit(fmt::format("'{}' has no partition {}", topic->name, record.partition_id));
+    return misfit(fmt::format("topic '{}' has no partition {}", topic->name, record.partition_id));
   }
   constexpr std::int32_t kNoLeaderChange = -2;
   auto& slot = topic->partitions[static_cast<std::size_t>(record.partition_id)];
@@ -227,7 +227,8 @@ base::Result<> ImageBuilder::apply(const kafka::PartitionChangeRecord& record) {
   const bool is_leader_changed = record.leader != kNoLeaderChange;
   if (is_last_epoch(partition.partition_epoch) ||
       (is_leader_changed && is_last_epoch(partition.leader_epoch)))
-    return misfit(fmt::format("{}-{} has no epochs left", topic->name, record.partition_id));
+    return misfit(fmt::format("the leader epoch or partition epoch of {}-{} would overflow", topic->name,
+                              record.partition_id));
   if (is_leader_changed) {
     partition.leader = record.leader;
     ++partition.leader_epoch;
@@ -240,7 +241,7 @@ base::Result<> ImageBuilder::apply(const kafka::PartitionChangeRecord& record) {
 
 base::Result<> ImageBuilder::apply(const kafka::RemoveTopicRecord& record) {
   const auto* topic = image_.topics_by_id_.find(record.topic_id);
-  if (topic == nullptr) return misfit(fmt::format("there is no topic {}", record.topic_id.to_string()));
+  if (topic == nullptr) return misfit(fmt::format("unknown topic ID {}", record.topic_id.to_string()));
   const Resource resource{ResourceType::kTopic, (*topic)->name};
   if (image_.configs_.find(resource) != nullptr) changed_configs_.insert(resource);
   image_.configs_.erase(resource);
@@ -271,7 +272,7 @@ base::Result<> ImageBuilder::apply(const kafka::ConfigRecord& record) {
 
 base::Result<> ImageBuilder::apply(const kafka::FeatureLevelRecord& record) {
   if (record.feature_level < 0) {
-    return misfit(fmt::format("feature '{}' at level {}", record.name, record.feature_level));
+    return misfit(fmt::format("feature '{}' has negative level {}", record.name, record.feature_level));
   }
   if (record.feature_level == 0) {
     image_.features_.for_change().erase(record.name);
@@ -283,7 +284,7 @@ base::Result<> ImageBuilder::apply(const kafka::FeatureLevelRecord& record) {
 
 base::Result<> ImageBuilder::apply(const kafka::ProducerIdsRecord& record) {
   if (record.next_producer_id < image_.next_producer_id_) {
-    return misfit(fmt::format("goes back to {}", record.next_producer_id));
+    return misfit(fmt::format("the next producer ID would decrease to {}", record.next_producer_id));
   }
   image_.next_producer_id_ = record.next_producer_id;
   return {};
@@ -306,7 +307,8 @@ base::Result<> ImageBuilder::apply(const kafka::ClearElrRecord& record) {
     TRY_ASSIGN(auto* topic, topic_for_change(id));
     for (auto& slot : topic->partitions) {
       if (!has_elr(slot)) continue;
-      if (is_last_epoch(slot->partition_epoch)) return misfit(topic->name + " has no epochs left");
+      if (is_last_epoch(slot->partition_epoch))
+        return misfit(topic->name + " has a partition whose partition epoch would overflow");
       Partition& partition = base::make_unique_for_change(slot);
       partition.elr.clear();
       partition.last_known_elr.clear();
@@ -322,13 +324,13 @@ base::Result<> ImageBuilder::apply(const kafka::NoOpRecord& /*record*/) { return
 base::Result<> ImageBuilder::apply(const kafka::ZkMigrationStateRecord& /*record*/) { return {}; }
 
 base::Result<> ImageBuilder::apply(const kafka::BeginTransactionRecord& /*record*/) {
-  if (transaction_) return misfit("a metadata transaction begins inside of another");
+  if (transaction_) return misfit("cannot begin a metadata transaction while another is in progress");
   transaction_.emplace();
   return {};
 }
 
 base::Result<> ImageBuilder::apply(const kafka::EndTransactionRecord& /*record*/) {
-  if (!transaction_) return misfit("a metadata transaction ends that never began");
+  if (!transaction_) return misfit("there is no metadata transaction in progress to end");
   const Records records = std::move(*transaction_);
   transaction_.reset();
   for (const Record& record : records) TRY(replay(record));
@@ -336,7 +338,7 @@ base::Result<> ImageBuilder::apply(const kafka::EndTransactionRecord& /*record*/
 }
 
 base::Result<> ImageBuilder::apply(const kafka::AbortTransactionRecord& /*record*/) {
-  if (!transaction_) return misfit("a metadata transaction is aborted that never began");
+  if (!transaction_) return misfit("there is no metadata transaction in progress to abort");
   transaction_.reset();
   return {};
 }

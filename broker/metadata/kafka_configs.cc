@@ -27,7 +27,7 @@ constexpr Row kRows[] = {
 template <typename Value, std::size_t Count>
 Value named(const std::array<std::pair<std::string_view, Value>, Count>& values, std::string_view name) {
   const auto found = std::ranges::find(values, name, &std::pair<std::string_view, Value>::first);
-  BASE_ASSERT(found != values.end(), "a word that kafka_configs.tsv may have");
+  BASE_ASSERT(found != values.end(), "kafka_configs.tsv must use only known types and update modes");
   return found->second;
 }
 

@@ -133,7 +133,7 @@ base::Result<> MetadataNode::open_raft() {
   if (raft_->voters().empty() && options_.bootstrap.empty()) {
     return base::fail(
         base::Errc::kUnsupported,
-        fmt::format("{}: the quorum has no voters that this node knows; format with --standalone or "
+        fmt::format("no metadata quorum voters are configured or stored in {}; format with --standalone or "
                     "--initial-controllers, or set controller.quorum.bootstrap.servers (for a static quorum, "
                     "controller.quorum.voters)",
                     options_.log_directory));
@@ -202,8 +202,9 @@ base::Result<> MetadataNode::replay_piece(kafka::Offset high_watermark, base::By
     committed_.set_position(batch->last_offset(), batch->leader_epoch());
   }
   if (next_to_replay_ > before) return {};
-  return base::fail(base::Errc::kCorrupt,
-                    fmt::format("the metadata log does not read on at offset {}", before));
+  return base::fail(
+      base::Errc::kCorrupt,
+      fmt::format("the metadata log has no complete record batch at committed offset {}", before));
 }
 
 void MetadataNode::start() {
@@ -303,7 +304,7 @@ void MetadataNode::activate(kafka::LeaderEpoch epoch) {
   has_caught_up_ = true;
   last_failover_.reset();
   controller_.activate(committed_, options_.reactor->now());
-  log.info("active controller of epoch {} at offset {}", epoch, raft_->end_offset());
+  log.info("Becoming the active controller at epoch {}, next write offset {}", epoch, raft_->end_offset());
   aio::spawn(gate_, "controller activation", write_activation(epoch));
   // Who died with the last controller is known already.
   aio::spawn(gate_, "controller upkeep", do_due_work());
@@ -340,7 +341,7 @@ kafka::ControllerRegistrationRequest MetadataNode::own_registration() const {
 }
 
 void MetadataNode::on_resigned(kafka::LeaderEpoch epoch) {
-  log.info("no longer the controller of epoch {}", epoch);
+  log.info("No longer the active controller: resigned or lost the quorum leadership of epoch {}", epoch);
   activation_.reset();
   if (!controller_.is_active()) return;  // Nothing was decided.
   controller_.deactivate();
@@ -354,9 +355,9 @@ void MetadataNode::on_resigned(kafka::LeaderEpoch epoch) {
 
 void MetadataNode::on_leader_changed(kafka::NodeId leader, kafka::LeaderEpoch epoch) {
   if (leader == kafka::kNoNode) {
-    log.info("no leader of the metadata quorum is known in epoch {}", epoch);
+    log.info("The metadata quorum has no known leader in epoch {}", epoch);
   } else {
-    log.info("leader of the metadata quorum is node {} in epoch {}", leader, epoch);
+    log.info("The metadata quorum leader is node {} in epoch {}", leader, epoch);
   }
   router_->on_leader_changed();
 }
@@ -365,7 +366,7 @@ void MetadataNode::on_failed(const base::Error& error) { fail(error); }
 
 void MetadataNode::fail(const base::Error& error) {
   if (is_failed_.exchange(true)) return;
-  log.error("the metadata log cannot go on: {}", error.what());
+  log.error("Fatal metadata log error: {}", error.what());
   controller_.deactivate();
   drop_pending();
   if (options_.on_fatal) options_.on_fatal(error);

@@ -35,7 +35,8 @@ bool MetadataNode::can_decide() const {
 aio::Task<bool> MetadataNode::commit(Records records) {
   const auto done = begin_commit(std::move(records));
   if (!done) {
-    log.error("a decision of this controller is dropped: {}", done.error().what());
+    log.error("Discarding a metadata change because the controller failed to encode its records: {}",
+              done.error().what());
     co_return false;
   }
   co_return co_await done->wait();
@@ -74,7 +75,7 @@ base::Result<aio::Completion<bool>> MetadataNode::begin_commit(Records records) 
   for (const Record& record : records) {
     if (is_unclean_election(record)) unclean_elections.add();
     if (auto replayed = controller_.replay(record); !replayed) {
-      fail(replayed.error().context("replay of our own record"));
+      fail(replayed.error().context("failed to replay a record that this controller wrote"));
       return end_with(false);
     }
   }
@@ -97,7 +98,8 @@ aio::Task<typename Request::Response> MetadataNode::run(Request request) {
   const auto done = begin_commit(std::move(decision.records));
   if (!done) {
     gate_.leave();
-    log.warn("{} is refused: {}", kafka::api_name(Request::kApiKey), done.error().what());
+    log.warn("Rejecting {} request because the controller failed to encode its metadata records: {}",
+             kafka::api_name(Request::kApiKey), done.error().what());
     co_return refuse_all(request, ErrorCode::kUnknownServerError);
   }
   auto is_committed = std::optional(false);

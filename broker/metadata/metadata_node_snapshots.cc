@@ -47,7 +47,8 @@ aio::Task<> MetadataNode::write_snapshot(ImagePtr image, std::int64_t last_times
   const auto written = co_await raft_->write_snapshot(id, last_timestamp_ms, std::move(write));
   is_writing_snapshot_ = false;
   // The log has everything still.
-  if (!written) log.error("snapshot of the metadata at offset {}: {}", id.offset, written.error().what());
+  if (!written)
+    log.error("Failed to write a metadata snapshot at offset {}: {}", id.offset, written.error().what());
 }
 
 void MetadataNode::on_snapshot(const raft::OffsetAndEpoch& id) {
@@ -87,14 +88,14 @@ aio::Task<bool> MetadataNode::load_snapshot(raft::OffsetAndEpoch id) {
   if (is_failed_) co_return false;
   if (loading_ != id) co_return true;  // The log begins at another by now.
   if (!loaded) {
-    fail(loaded.error().context("load a snapshot of the metadata"));
+    fail(loaded.error().context("failed to load a metadata snapshot"));
     co_return false;
   }
   committed_.become(loaded->image);
   next_to_replay_ = id.offset;
   last_timestamp_ms_ = loaded->last_timestamp_ms;
   snapshot_schedule_.restart(options_.reactor->now());
-  log.info("the metadata is as of snapshot {}", raft::snapshot_file_name(id));
+  log.info("Loaded metadata snapshot {}", raft::snapshot_file_name(id));
   co_return true;
 }
 

@@ -33,7 +33,7 @@ void MetadataNode::on_sign(kafka::NodeId broker, kafka::BrokerEpoch epoch, Broke
       fence.back(broker);
       break;
     case BrokerWatch::Sign::kDead:
-      log.warn("broker {} of epoch {} is dead: its address refuses connections", broker, epoch);
+      log.warn("Broker {} (epoch {}) appears to be down: its listener refuses connections", broker, epoch);
       fence.proved(broker, epoch, now);
       break;
     case BrokerWatch::Sign::kAbsent:
@@ -77,16 +77,20 @@ bool MetadataNode::is_quorum_gone() const {
 std::string MetadataNode::why_no_controller() const {
   const raft::VoterSet& voters = raft_->voters();
   if (voters.empty() && raft_->end_offset() > kafka::Offset(0))
-    return "its metadata log belongs to a static quorum (kraft.version 0), and no bootstrap server reports a "
-           "leader. "
-           "Set controller.quorum.voters on every controller until kraft.version is upgraded to 1";
+    return "this node's metadata log belongs to a static quorum (kraft.version 0), and no bootstrap server "
+           "reports a leader. Set controller.quorum.voters on every controller until kraft.version is "
+           "upgraded to 1";
   if (voters.empty())
-    return "its metadata log is empty, and no bootstrap server knows the quorum. Check "
+    return "this node's metadata log is empty, and no bootstrap server reports a quorum leader. Check "
            "controller.quorum.bootstrap.servers. If every voter has lost its __cluster_metadata-0 directory, "
            "restore that directory from a backup";
   const kafka::NodeId heard = raft_->heard_leader();
-  if (heard == kafka::kNoNode) return "a majority of the voters has to run: " + raft::to_text(voters);
-  return fmt::format("node {} leads the quorum, and is not active yet", heard);
+  if (heard == kafka::kNoNode)
+    return "the metadata quorum has no known leader. A majority of these voters must be running and "
+           "reachable: " +
+           raft::to_text(voters);
+  return fmt::format("node {} is the quorum leader, but is not responding as the active controller yet",
+                     heard);
 }
 
 std::optional<StopReservation::Answer> MetadataNode::reserve_stop(kafka::NodeId broker, std::string holder) {
@@ -138,7 +142,7 @@ aio::Task<bool> MetadataNode::carry_out(DueWork work) {
     const auto took =
         std::chrono::duration_cast<base::milliseconds>(options_.reactor->now() - failover->since);
     last_failover_ = LastFailover{failover->broker, took.count(), options_.reactor->wall_ms()};
-    log.info("the leaderships of broker {} are with others after {} ms", failover->broker, took.count());
+    log.info("Leader failover from broker {} completed after {} ms", failover->broker, took.count());
   }
   co_return true;
 }

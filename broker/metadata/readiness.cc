@@ -59,7 +59,7 @@ std::string Readiness::why_not(const MetadataImage& image) {
   if (was_in_sync_) return {};
   const BrokerRegistration* own = image.broker(self_);
   if (own == nullptr || own->incarnation_id != incarnation_ || !own->is_active())
-    return "not registered and unfenced yet";
+    return "the broker is not registered and unfenced yet";
   const std::string lag = find_lag(image);
   was_in_sync_ = lag.empty();
   if (was_in_sync_ || must_stand_in(image, self_)) return {};

@@ -47,8 +47,8 @@ template <typename T>
 base::Result<T> decode_as(base::ByteReader& reader, const Frame& frame) {
   if (frame.version < T::kLowestVersion || frame.version > T::kHighestVersion) {
     return base::fail(base::Errc::kUnsupported,
-                      fmt::format("{} has version {}, this program reads {} to {}", T::kName, frame.version,
-                                  T::kLowestVersion, T::kHighestVersion));
+                      fmt::format("unsupported {} version {}: this version of Penstock supports {} to {}",
+                                  T::kName, frame.version, T::kLowestVersion, T::kHighestVersion));
   }
   return kafka::decode<T>(reader, frame.version);
 }
@@ -71,8 +71,7 @@ base::Result<Record> decode_known(base::ByteReader& reader, const Frame& frame) 
       return decode_token<kafka::DelegationTokenRecord>(reader, frame, false);
     if (frame.type == kafka::RemoveDelegationTokenRecord::kRecordKey)
       return decode_token<kafka::RemoveDelegationTokenRecord>(reader, frame, true);
-    return base::fail(base::Errc::kUnsupported,
-                      fmt::format("the metadata log has a record of type {}", frame.type));
+    return base::fail(base::Errc::kUnsupported, fmt::format("unknown metadata record type {}", frame.type));
   }
 }
 
@@ -99,7 +98,7 @@ std::string_view record_name(const Record& record) {
   return std::visit(
       []<typename T>(const T& /*record*/) -> std::string_view {
         if constexpr (std::is_same_v<T, OpaqueRecord>) {
-          return "a record that is only kept";
+          return "delegation token record";
         } else {
           return T::kName;
         }
@@ -139,14 +138,15 @@ base::Result<Record> decode_record(base::ByteSpan bytes) {
   if (reader.failed()) return base::fail(base::Errc::kCorrupt, reader.failure());
   if (frame_version != kFrameVersion || type > INT16_MAX || version > INT16_MAX) {
     return base::fail(base::Errc::kUnsupported,
-                      fmt::format("metadata record with frame version {}, type {}, version {}", frame_version,
-                                  type, version));
+                      fmt::format("unsupported metadata record header: frame version {}, type {}, version {}",
+                                  frame_version, type, version));
   }
   const Frame frame{static_cast<std::int16_t>(type), static_cast<std::int16_t>(version), bytes};
   auto record = decode_known(reader, frame);
   if (record && reader.remaining() != 0) {
-    return base::fail(base::Errc::kCorrupt, fmt::format("{} bytes behind a metadata record of type {}",
-                                                        reader.remaining(), frame.type));
+    return base::fail(base::Errc::kCorrupt,
+                      fmt::format("{} unexpected bytes after a metadata record of type {}",
+                                  reader.remaining(), frame.type));
   }
   return record;
 }

@@ -17,7 +17,9 @@ std::optional<std::string> RestingBrokers::add(kafka::NodeId broker, const Metad
     resting += id != broker && contains(id);
   }
   if (2 * resting > active)
-    return fmt::format("{} of the {} brokers in service would lead nothing", resting, active);
+    return fmt::format(
+        "{} of the {} active brokers would lead no partitions, and at most half may give up leadership",
+        resting, active);
   until_[broker] = now + kHeldMax;
   return std::nullopt;
 }

@@ -33,7 +33,7 @@ std::optional<std::string> why_not_by_quorum(const QuorumStanding& quorum, kafka
   const auto caught_up = static_cast<std::size_t>(std::ranges::count_if(
       quorum.voters, [&](const auto& voter) { return voter.is_caught_up && !is_it(voter); }));
   if (caught_up >= needed) return std::nullopt;
-  return fmt::format("without broker {} only {} of the {} voters of the metadata quorum are caught up",
+  return fmt::format("stopping broker {} would leave only {} of the {} metadata quorum voters caught up",
                      broker, caught_up, voters);
 }
 
@@ -104,8 +104,9 @@ std::optional<StopReservation::Answer> StopReservation::answer_held(const Asked&
       return Answer{.is_granted = true, .expires = held_->expires};
     }
   }
-  const std::string holder = held_->by.holder.empty() ? "itself" : held_->by.holder;
-  return Answer{.reason = fmt::format("the stop of broker {} is reserved by {}", held_->by.broker, holder)};
+  const std::string holder = held_->by.holder.empty() ? "the broker itself" : held_->by.holder;
+  return Answer{
+      .reason = fmt::format("the stop reservation for broker {} is held by {}", held_->by.broker, holder)};
 }
 
 StopReservation::Answer StopReservation::grant(const Asked& asked, const MetadataImage& image,

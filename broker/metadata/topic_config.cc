@@ -113,7 +113,7 @@ base::Result<std::string> TopicKey::read(std::string_view text) const {
     return unreadable_value(key->name(), text, "expected * or a list of partition:broker");
   }
   auto normalized = base::normalize_config_value(key->type(), text);
-  if (!normalized) return unreadable_value(key->name(), text, "not of the config's type");
+  if (!normalized) return unreadable_value(key->name(), text, "the value does not match the config's type");
   return std::move(*normalized);
 }
 

@@ -20,15 +20,17 @@ base::Result<std::optional<OffsetAndEpoch>> read_acknowledged(base::Disk& disk, 
   const auto json = nlohmann::json::parse(base::as_text(bytes), nullptr, false);
   if (!json.is_object() || !json.contains("offset") || !json["offset"].is_number_integer() ||
       !json.contains("epoch") || !json["epoch"].is_number_integer()) {
-    return base::fail(base::Errc::kCorrupt, fmt::format("{}: no offset and epoch", path));
+    return base::fail(
+        base::Errc::kCorrupt,
+        fmt::format("{} is corrupt: expected a JSON object with an integer offset and epoch", path));
   }
   return OffsetAndEpoch{Offset(json["offset"].get<std::int64_t>()),
                         LeaderEpoch(json["epoch"].get<std::int32_t>())};
 }
 
 std::string tell(const LogDamage& damage) {
-  return fmt::format("{} is damaged at byte {}, offset {} ({})", damage.file, damage.position, damage.offset,
-                     damage.reason);
+  return fmt::format("Corrupt metadata log segment {} at byte {}, offset {} ({})", damage.file,
+                     damage.position, damage.offset, damage.reason);
 }
 
 base::Error why_not(const LogDamage& damage, const std::string& directory) {
@@ -51,19 +53,27 @@ base::Result<std::optional<OffsetAndEpoch>> note_loss(base::Disk& disk, const st
            (voter.key.directory.is_zero() || voter.key.directory == self.directory);
   };
   if (std::ranges::none_of(damage.voters, is_self)) {
-    logger.warn("{}; what is lost is fetched anew", tell(damage));
+    logger.warn(
+        "{}. Truncating the log there. This node is not a voter and will fetch the missing records from the "
+        "quorum leader.",
+        tell(damage));
     return owed;
   }
   if (damage.voters.size() == 1) {
     if (damage.is_followed || damage.is_truncated) return base::fail(why_not(damage, directory));
-    logger.error("{}; the last records of the metadata are lost, and no other voter has them", tell(damage));
+    logger.error(
+        "{}. Truncating the log there. The last metadata records are permanently lost, because this node is "
+        "the only voter.",
+        tell(damage));
     return owed;
   }
   const OffsetAndEpoch end = owed ? std::max(*owed, damage.end, std::less<>()) : damage.end;
   const std::string text = fmt::format(R"({{"offset":{},"epoch":{}}})", end.offset, end.epoch);
   TRY(base::write_file_atomically(disk, acknowledged_path(directory), base::as_bytes(text)));
-  logger.error("{}; until what is lost, up to offset {}, was fetched anew this voter does not lead",
-               tell(damage), end.offset);
+  logger.error(
+      "{}. Truncating the log there. This voter cannot become the quorum leader until it has fetched the "
+      "missing records, up to offset {}, from another leader.",
+      tell(damage), end.offset);
   return end;
 }
 
@@ -136,7 +146,8 @@ base::Result<std::optional<OffsetAndEpoch>> settle_damage(base::Disk& disk, cons
   TRY_ASSIGN(auto damage, find_damage(disk, directory, newest));
   if (damage && damage->new_start) {
     logger.warn(
-        "{}; the newest snapshot has all that was there, and the log begins at its offset {} from now on",
+        "{}. The latest snapshot covers the corrupt records, so the log now starts at the snapshot's offset "
+        "{}.",
         tell(*damage), damage->new_start->snapshot.offset);
     TRY(begin_anew(disk, directory, *damage->new_start));
     // What lies behind the snapshot may be damaged too.
@@ -147,7 +158,7 @@ base::Result<std::optional<OffsetAndEpoch>> settle_damage(base::Disk& disk, cons
   if (damage->is_lost) {
     TRY_ASSIGN(owed, note_loss(disk, directory, self, *damage, owed));
   } else {
-    logger.warn("{}; the newest snapshot has all that was there", tell(*damage));
+    logger.warn("{}. Truncating the log there; the latest snapshot covers the lost records.", tell(*damage));
   }
   TRY(cut(disk, directory, *damage));
   return owed;

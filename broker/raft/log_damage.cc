@@ -143,7 +143,7 @@ class Search {
     return {.file = std::move(file),
             .position = position,
             .offset = end_.offset,
-            .reason = "the batches from there on are missing",
+            .reason = "record batches are missing from this position on",
             .end = end_};
   }
 
@@ -178,10 +178,10 @@ class Search {
     if (auto sound = kafka::check_batch(batch); !sound) return sound.error().what();
     // The CRC does not cover these.
     if (batch.base_offset() != end_.offset) {
-      return fmt::format("the batch has offset {} in place of {}", batch.base_offset(), end_.offset);
+      return fmt::format("the batch has base offset {}, expected {}", batch.base_offset(), end_.offset);
     }
     if (batch.leader_epoch() < end_.epoch || (newest_ && batch.leader_epoch() > *newest_)) {
-      return fmt::format("the batch has epoch {}", batch.leader_epoch());
+      return fmt::format("the batch has out-of-sequence leader epoch {}", batch.leader_epoch());
     }
     return std::nullopt;
   }

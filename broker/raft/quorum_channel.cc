@@ -85,7 +85,8 @@ std::shared_ptr<kafka::Link> QuorumChannel::link_to(const kafka::Endpoint& endpo
   if (const auto found = links_.find(key); found != links_.end()) return found->second;
   if (links_.size() >= kLinksMax) {
     for (const auto& [at, link] : std::exchange(links_, {})) {
-      link->close(base::Error(base::Errc::kCancelled, "too many addresses"));
+      link->close(base::Error(base::Errc::kCancelled,
+                              "connection closed because too many metadata quorum connections are open"));
     }
   }
   kafka::ConnectionOptions connection;
@@ -157,12 +158,14 @@ aio::Task<> QuorumChannel::exchange(ReplicaKey to, Ask ask) {
       responses.add();
       heard = read_answer(ask, to.id, *response);
     } else {
-      logger.debug("node {} at {}: {}", to.id, address->to_string(), response.error().what());
+      logger.debug("Raft request to node {} at {} failed: {}", to.id, address->to_string(),
+                   response.error().what());
       // After silence the next question takes a new connection.
       link->drop(response.error());
     }
   } else {
-    logger.debug("node {} at {}: {}", to.id, address->to_string(), connection.error().what());
+    logger.debug("Failed to connect to metadata quorum node {} at {}: {}", to.id, address->to_string(),
+                 connection.error().what());
     // It may have moved: what the voter set says counts again.
     if (const auto at = learned_.find(to.id);
         at != learned_.end() && address_of_node(at->second) == *address) {
@@ -217,7 +220,8 @@ aio::Task<> QuorumChannel::stop() {
     options_.reactor->cancel(timer);
   }
   is_stopped_ = true;
-  for (const auto& [at, link] : links_) link->close(base::Error(base::Errc::kShuttingDown, "the node stops"));
+  for (const auto& [at, link] : links_)
+    link->close(base::Error(base::Errc::kShuttingDown, "the node is shutting down"));
   links_.clear();
   co_await gate_.close();
 }

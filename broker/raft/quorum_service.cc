@@ -86,7 +86,7 @@ kafka::DescribeQuorumResponse QuorumService::describe_here(
   auto& partition = topic.partitions.emplace_back();
   if (!node_.is_leader()) {
     partition.error_code = kafka::to_wire(ErrorCode::kNotLeaderOrFollower);
-    partition.error_message = "this node does not lead the metadata quorum";
+    partition.error_message = "This node is not the leader of the metadata quorum.";
     return response;
   }
   partition.leader_id = node_.self().id.value();

@@ -35,12 +35,14 @@ base::Result<ElectionState> parse_quorum_state(std::string_view text) {
   };
   const auto version = number("data_version");
   if (version && (*version < 0 || *version > 1)) {
-    return base::fail(base::Errc::kUnsupported, fmt::format("quorum-state has data_version {}", *version));
+    return base::fail(
+        base::Errc::kUnsupported,
+        fmt::format("quorum-state has unsupported data_version {} (expected 0 or 1)", *version));
   }
   const auto epoch = number("leaderEpoch");
   const auto leader = number("leaderId");
   if (!epoch || !leader || *epoch < 0 || *epoch > INT32_MAX) {
-    return base::fail(base::Errc::kCorrupt, "quorum-state lacks leaderId or leaderEpoch");
+    return base::fail(base::Errc::kCorrupt, "quorum-state has a missing or invalid leaderId or leaderEpoch");
   }
   ElectionState state{.epoch = LeaderEpoch(static_cast<std::int32_t>(*epoch)),
                       .leader = NodeId(static_cast<std::int32_t>(*leader))};

@@ -23,7 +23,7 @@ void RaftCore::begin_epoch(const Voter& voter) {
 }
 
 void RaftCore::appended(base::MonoTime now) {
-  BASE_ASSERT(role_ == Role::kLeader, "only a leader appends");
+  BASE_ASSERT(role_ == Role::kLeader, "only the quorum leader may append");
   effects_.emplace_back(FlushLog{});
   serve_parked();
   take_new_voters(now);

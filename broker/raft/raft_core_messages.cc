@@ -194,12 +194,14 @@ void RaftCore::take_records(base::MonoTime now, const FetchAnswer& answer) {
     const OffsetAndEpoch ours = log_.end_of(answer.diverging->epoch);
     const Offset cut = std::min(ours.offset, answer.diverging->offset);
     if (cut < high_watermark_) {
-      effects_.emplace_back(LogFailed{base::Error(
-          base::Errc::kCorrupt, "the leader of the metadata quorum has other records than were committed")});
+      effects_.emplace_back(
+          LogFailed{base::Error(base::Errc::kCorrupt,
+                                "the quorum leader's log diverges from this node's below the high watermark; "
+                                "refusing to truncate committed metadata records")});
       return;
     }
     if (auto truncated = log_.truncate_to(cut); !truncated) {
-      effects_.emplace_back(LogFailed{truncated.error().context("truncate the metadata log")});
+      effects_.emplace_back(LogFailed{truncated.error().context("failed to truncate the metadata log")});
       return;
     }
     // What comes next is written over what was cut: if the disk had some of both after a power loss, that
@@ -220,7 +222,7 @@ void RaftCore::take_records(base::MonoTime now, const FetchAnswer& answer) {
     return;
   }
   if (auto appended = log_.append(answer.records); !appended) {
-    effects_.emplace_back(LogFailed{appended.error().context("append to the metadata log")});
+    effects_.emplace_back(LogFailed{appended.error().context("failed to append to the metadata log")});
     return;
   }
   set_high_watermark(std::min(leader_high_watermark_, flushed_));

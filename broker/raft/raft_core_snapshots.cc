@@ -64,9 +64,10 @@ void RaftCore::on(base::MonoTime now, const SnapshotAsk& ask) {
 
 void RaftCore::begin_download(base::MonoTime now, const OffsetAndEpoch& id) {
   if (id.offset < high_watermark_) {
-    effects_.emplace_back(LogFailed{base::Error(
-        base::Errc::kCorrupt,
-        "the leader of the metadata quorum offers a snapshot that ends before what was committed")});
+    effects_.emplace_back(
+        LogFailed{base::Error(base::Errc::kCorrupt,
+                              "the quorum leader offered a snapshot that ends below this node's high "
+                              "watermark; refusing to discard committed metadata records")});
     return;
   }
   if (id.offset <= Offset(0) || has(id)) {
@@ -132,7 +133,8 @@ void RaftCore::piece_taken(base::MonoTime now, const base::Result<>& outcome) {
   if (!taking_) return;
   const Taking taken = *std::exchange(taking_, std::nullopt);
   if (!outcome && outcome.error().code() != base::Errc::kCorrupt) {
-    effects_.emplace_back(LogFailed{outcome.error().context("take a snapshot of the metadata")});
+    effects_.emplace_back(LogFailed{
+        outcome.error().context("failed to store the metadata snapshot fetched from the quorum leader")});
     return;
   }
   if (role_ == Role::kFollower) deadline_ = now + options_.fetch_timeout;
@@ -170,12 +172,14 @@ void RaftCore::install(const OffsetAndEpoch& id) {
     return;
   }
   if (role_ == Role::kLeader) {
-    effects_.emplace_back(LogFailed{base::Error(
-        base::Errc::kCorrupt, "this leader of the metadata quorum lacks what a snapshot says is committed")});
+    effects_.emplace_back(LogFailed{base::Error(base::Errc::kCorrupt,
+                                                "this node is the quorum leader, but its log is missing "
+                                                "committed records that a fetched snapshot contains")});
     return;
   }
   if (auto started = log_.start_at(id); !started) {
-    effects_.emplace_back(LogFailed{started.error().context("begin the metadata log at a snapshot")});
+    effects_.emplace_back(
+        LogFailed{started.error().context("failed to truncate the metadata log to the fetched snapshot")});
     return;
   }
   flushed_ = id.offset;

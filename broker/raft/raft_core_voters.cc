@@ -13,7 +13,7 @@ namespace penstock::raft {
 namespace {
 
 std::string name_of(const ReplicaKey& key) {
-  return fmt::format("{} with directory {}", key.id, key.directory.to_string());
+  return fmt::format("{} with directory ID {}", key.id, key.directory.to_string());
 }
 
 bool has_kraft_version(const Voter& voter, std::int16_t level) {
@@ -38,9 +38,14 @@ void RaftCore::end_change(Refused outcome) {
 
 std::optional<RaftCore::Refused> RaftCore::refuse_change() const {
   if (role_ != Role::kLeader) return Refused{Refusal::kNotLeader};
-  if (change_) return Refused{Refusal::kTimedOut, "another change of the voters is under way"};
+  if (change_)
+    return Refused{Refusal::kTimedOut,
+                   "Another voter change is in progress. Try again when it has completed."};
   // A change of an earlier leader may still be taken back: only a record of this epoch settles it.
-  if (!is_active_) return Refused{Refusal::kTimedOut, "the leader has committed nothing in its epoch yet"};
+  if (!is_active_)
+    return Refused{
+        Refusal::kTimedOut,
+        "The quorum leader was just elected and has not committed a record in its epoch yet. Try again."};
   if (log_.kraft_version() < kKraftVersion) {
     return Refused{
         Refusal::kUnsupported,
@@ -48,7 +53,9 @@ std::optional<RaftCore::Refused> RaftCore::refuse_change() const {
         "Upgrade it first: kafka-features.sh upgrade --feature kraft.version=1"};
   }
   if (log_.voters_offset() >= high_watermark_) {
-    return Refused{Refusal::kTimedOut, "the last change of the voters is not committed yet"};
+    return Refused{Refusal::kTimedOut,
+                   "The previous voter change is not committed yet. Check that a majority of the voters is "
+                   "running, then try again."};
   }
   return std::nullopt;
 }
@@ -56,9 +63,10 @@ std::optional<RaftCore::Refused> RaftCore::refuse_change() const {
 void RaftCore::on(base::MonoTime now, const AddVoterAsk& ask) {
   if (auto refused = refuse_change()) return answer_change(ask.id, ask.from, std::move(*refused));
   if (const Voter* known = find_voter(ask.voter.key.id)) {
-    return answer_change(ask.id, ask.from,
-                         {Refusal::kDuplicateVoter, fmt::format("node {} is a voter already: {}",
-                                                                ask.voter.key.id, name_of(known->key))});
+    return answer_change(
+        ask.id, ask.from,
+        {Refusal::kDuplicateVoter, fmt::format("Node {} is already part of the set of voters, as voter {}.",
+                                               ask.voter.key.id, name_of(known->key))});
   }
   change_ = VoterChange{.ask_id = ask.id,
                         .asked_by = ask.from,
@@ -73,15 +81,19 @@ void RaftCore::on(base::MonoTime now, const VersionsAnswer& answer) {
   if (!change_ || change_->step != VoterChange::Step::kAskVersions || answer.id != change_id_) return;
   Voter& added = change_->added;
   if (answer.refusal != Refusal::kNone) {
-    return end_change(
-        {Refusal::kTimedOut, fmt::format("node {} did not tell which versions it has", added.key.id)});
+    return end_change({Refusal::kTimedOut,
+                       fmt::format("Cannot add voter {}: the ApiVersions request to it failed. Check that it "
+                                   "is running and that the quorum leader can reach its controller listener.",
+                                   added.key.id)});
   }
   added.kraft_version_min = answer.kraft_version_min.value_or(0);
   added.kraft_version_max = answer.kraft_version_min ? answer.kraft_version_max : std::int16_t{0};
   if (!has_kraft_version(added, log_.kraft_version())) {
-    return end_change({Refusal::kInvalid,
-                       fmt::format("node {} has kraft.version {} to {}, and {} is finalized", added.key.id,
-                                   added.kraft_version_min, added.kraft_version_max, log_.kraft_version())});
+    return end_change(
+        {Refusal::kInvalid,
+         fmt::format(
+             "Cannot add voter {}: it supports kraft.version {} to {}, but the finalized version is {}.",
+             added.key.id, added.kraft_version_min, added.kraft_version_max, log_.kraft_version())});
   }
   change_->step = VoterChange::Step::kCatchUp;
   add_caught_up(now);
@@ -103,12 +115,15 @@ void RaftCore::on(base::MonoTime now, const RemoveVoterAsk& ask) {
   if (auto refused = refuse_change()) return answer_change(ask.id, ask.from, std::move(*refused));
   VoterSet next = voters();
   if (std::erase_if(next, [&](const Voter& voter) { return voter.key == ask.voter; }) == 0) {
-    return answer_change(ask.id, ask.from,
-                         {Refusal::kVoterNotFound, fmt::format("{} is no voter", name_of(ask.voter))});
+    return answer_change(
+        ask.id, ask.from,
+        {Refusal::kVoterNotFound,
+         fmt::format("Cannot remove node {}: it is not in the set of voters.", name_of(ask.voter))});
   }
   if (next.empty()) {
-    return answer_change(ask.id, ask.from,
-                         {Refusal::kInvalid, fmt::format("{} is the only voter", name_of(ask.voter))});
+    return answer_change(
+        ask.id, ask.from,
+        {Refusal::kInvalid, fmt::format("Cannot remove node {}: it is the only voter.", name_of(ask.voter))});
   }
   change_ = VoterChange{.ask_id = ask.id, .asked_by = ask.from, .until = now + options_.change_timeout};
   write_voters(std::move(next));
@@ -172,9 +187,14 @@ void RaftCore::follow_up_commit(base::MonoTime now) {
 void RaftCore::expire_change(base::MonoTime now) {
   if (!change_ || now < change_->until) return;
   const bool is_behind = change_->step == VoterChange::Step::kCatchUp;
-  end_change({Refusal::kTimedOut, is_behind
-                                      ? fmt::format("node {} has not caught up", change_->added.key.id)
-                                      : std::string("the change of the voters was not committed in time")});
+  end_change(
+      {Refusal::kTimedOut,
+       is_behind
+           ? fmt::format("Cannot add voter {}: it has not caught up with the quorum leader. Check that it is "
+                         "fetching the metadata log with the given directory ID, then try again.",
+                         change_->added.key.id)
+           : std::string("The voter change was not committed within controller.quorum.request.timeout.ms. It "
+                         "may still take effect: describe the quorum before you try again.")});
 }
 
 void RaftCore::mend_own_vote(base::MonoTime now) {

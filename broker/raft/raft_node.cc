@@ -53,8 +53,8 @@ base::Result<> RaftNode::load() {
   kraft_version_ = log_->kraft_version();
   if (!options_.static_voters.empty() && !log_->history().is_static()) {
     logger.info(
-        "Ignoring controller.quorum.voters: at kraft.version 1 the metadata log has the voters. Replace it "
-        "with controller.quorum.bootstrap.servers");
+        "Ignoring controller.quorum.voters: at kraft.version 1 the voters are stored in the metadata log. "
+        "Replace the config with controller.quorum.bootstrap.servers.");
   }
   TRY_ASSIGN(disk_loss_, load_disk_loss(election.has_value()));
   CoreOptions core = options_.core;
@@ -64,8 +64,8 @@ base::Result<> RaftNode::load() {
   is_in_debt_ = core.acknowledged || core.is_copy;
   if (core.is_copy) {
     logger.warn(
-        "{} is a copy: unless it is the only voter, or nobody leads, it does not vote before it has caught "
-        "up",
+        "Metadata log directory {} is a copy, such as a restored backup. This node will not vote until it "
+        "has caught up with the quorum leader, unless it is the only voter or finds no leader.",
         options_.directory);
   }
   core_ = std::make_unique<RaftCore>(std::move(core), *log_, *options_.random,
@@ -135,7 +135,8 @@ aio::Task<> RaftNode::stop() {
   options_.reactor->cancel(clean_timer_);
   drop_asks();
   co_await gate_.close();
-  if (auto closed = log_->close(); !closed) logger.warn("close the metadata log: {}", closed.error().what());
+  if (auto closed = log_->close(); !closed)
+    logger.warn("Failed to close the metadata log: {}", closed.error().what());
 }
 
 void RaftNode::resign() {
@@ -182,10 +183,10 @@ void RaftNode::drop_asks() {
 }
 
 base::Result<Offset> RaftNode::append(LeaderEpoch epoch, const std::vector<base::Bytes>& records) {
-  BASE_ASSERT(!records.empty(), "an append has records");
+  BASE_ASSERT(!records.empty(), "an append must contain records");
   if (is_stopped_) return base::fail(base::Errc::kShuttingDown, "the metadata log is closed");
   if (!core_->is_leader() || core_->epoch() != epoch) {
-    return base::fail(base::Errc::kConflict, "no longer the leader of the metadata log");
+    return base::fail(base::Errc::kConflict, "this node is no longer the leader of the metadata quorum");
   }
   kafka::RecordBatchOptions batch_options;
   batch_options.base_offset = log_->end_offset();
@@ -195,7 +196,7 @@ base::Result<Offset> RaftNode::append(LeaderEpoch epoch, const std::vector<base:
   for (const auto& record : records) builder.append(now_ms, std::nullopt, base::ByteSpan(record));
   TRY_ASSIGN(const auto batch, builder.build());
   if (auto appended = log_->append(batch); !appended) {
-    const base::Error error = appended.error().context("append to the metadata log");
+    const base::Error error = appended.error().context("failed to append to the metadata log");
     fail(error);
     return base::fail(error);
   }
@@ -215,7 +216,7 @@ base::Result<> RaftNode::upgrade_kraft_version() {
   logger.info("Upgrading kraft.version to {} at offset {} with voters {}", kKraftVersion, place.base_offset,
               to_text(voters));
   auto appended = append_control(batch);
-  if (!appended) fail(appended.error().context("append to the metadata log"));
+  if (!appended) fail(appended.error().context("failed to append to the metadata log"));
   return appended;
 }
 
@@ -226,7 +227,11 @@ aio::Task<> RaftNode::forget_debt() {
   };
   const base::Result<> done = co_await aio::run_blocking(*options_.reactor, std::move(work));
   // The next start finds them again, and asks again.
-  if (!done) logger.warn("{}", done.error().what());
+  if (!done)
+    logger.warn(
+        "Failed to record on disk that this node has caught up with the quorum leader; it will have to catch "
+        "up again after a restart: {}",
+        done.error().what());
 }
 
 void RaftNode::pump() {
@@ -349,7 +354,7 @@ base::Result<> RaftNode::start_epoch(const StartEpoch& start) {
 
 base::Result<> RaftNode::write_voters(const WriteVoters& write) {
   if (!core_->is_leader() || core_->epoch() != write.epoch) return {};
-  logger.info("voters of the metadata quorum from offset {} on: {}", log_->end_offset(),
+  logger.info("Changing the metadata quorum voters at offset {} to {}", log_->end_offset(),
               to_text(write.voters));
   TRY_ASSIGN(const auto batch, voters_batch({.base_offset = log_->end_offset(),
                                              .epoch = write.epoch,
@@ -373,7 +378,7 @@ aio::Task<> RaftNode::run_flushes() {
     const base::Result<> done = co_await aio::run_blocking(*options_.reactor, std::move(run));
     const Offset end = log_->finish_flush(done);
     if (!done) {
-      fail(done.error().context("flush the metadata log"));
+      fail(done.error().context("failed to flush the metadata log"));
       break;
     }
     core_->flushed(options_.reactor->now(), end);
@@ -390,7 +395,7 @@ aio::Task<base::Result<base::Bytes>> RaftNode::read_beside(Offset from, std::siz
     const bool is_outdated = !found && found.error().code() == base::Errc::kConflict;
     if (log_->generation() == generation && !is_outdated) co_return found;
   }
-  co_return base::fail(base::Errc::kUnavailable, "the metadata log changes faster than it is read");
+  co_return base::fail(base::Errc::kUnavailable, "the metadata log was modified during every read attempt");
 }
 
 void RaftNode::read_records(ReadRecords wanted) {
@@ -405,7 +410,8 @@ aio::Task<> RaftNode::run_reads() {
     auto records = co_await read_beside(wanted.ask.offset, wanted.bytes_max);
     if (is_stopped_) break;
     if (!records)
-      logger.warn("read the metadata log for node {}: {}", wanted.ask.from.id, records.error().what());
+      logger.warn("Failed to read the metadata log for a fetch from node {}: {}", wanted.ask.from.id,
+                  records.error().what());
     core_->records_read(options_.reactor->now(), wanted.ask, std::move(records).value_or(base::Bytes()));
     pump();
   }

@@ -32,7 +32,7 @@ std::string RaftNode::snapshot_path() const {
 
 aio::Task<base::Result<bool>> RaftNode::write_snapshot(OffsetAndEpoch id, std::int64_t last_timestamp_ms,
                                                        WriteState write) {
-  BASE_ASSERT(id.offset <= high_watermark(), "a snapshot is of committed records");
+  BASE_ASSERT(id.offset <= high_watermark(), "a snapshot must contain only committed records");
   if (is_stopped_ || id.offset < log_->start_offset() || log_->snapshot_bytes(id)) {
     co_return false;
   }
@@ -53,7 +53,7 @@ aio::Task<base::Result<bool>> RaftNode::write_snapshot(OffsetAndEpoch id, std::i
     co_return false;
   }
   log_->add_snapshot(id, {.size_bytes = *size, .last_timestamp_ms = last_timestamp_ms});
-  logger.info("snapshot {} of {} bytes", snapshot_file_name(id), *size);
+  logger.info("Wrote metadata snapshot {} ({} bytes)", snapshot_file_name(id), *size);
   co_return true;
 }
 
@@ -66,7 +66,7 @@ void RaftNode::arm_cleaning() {
 aio::Task<> RaftNode::clean() {
   auto jobs = log_->clean(options_.retention, options_.reactor->wall_ms());
   if (!jobs) {
-    fail(jobs.error().context("clean the metadata log"));
+    fail(jobs.error().context("failed to apply retention to the metadata log"));
     co_return;
   }
   auto run = [left = std::move(*jobs)]() mutable -> base::Result<> {
@@ -74,7 +74,7 @@ aio::Task<> RaftNode::clean() {
     return {};
   };
   const auto done = co_await aio::run_blocking(*options_.reactor, std::move(run));
-  if (!done) logger.error("clean the metadata log: {}", done.error().what());
+  if (!done) logger.error("Failed to delete old metadata log segments or snapshots: {}", done.error().what());
   arm_cleaning();
 }
 
@@ -93,7 +93,9 @@ aio::Task<> RaftNode::send_piece(SendPiece piece) {
     } else {
       // Removed in this moment.
       answer.refusal = Refusal::kNoSnapshot;
-      if (!bytes) logger.warn("{}", bytes.error().what());
+      if (!bytes)
+        logger.warn("Failed to read a metadata snapshot for a FetchSnapshot request: {}",
+                    bytes.error().what());
     }
   }
   if (!is_stopped_) send(piece.to, std::move(answer));
@@ -123,7 +125,8 @@ aio::Task<> RaftNode::run_piece_work() {
       if (download_ == nullptr) continue;
       auto drop = [file = std::move(download_)] { return file->discard(); };
       const auto dropped = co_await aio::run_blocking(*options_.reactor, std::move(drop));
-      if (!dropped) logger.warn("{}", dropped.error().what());
+      if (!dropped)
+        logger.warn("Failed to delete a partly fetched metadata snapshot: {}", dropped.error().what());
     }
   }
   is_piece_work_running_ = false;
@@ -141,11 +144,11 @@ aio::Task<base::Result<>> RaftNode::write_piece(TakePiece piece) {
     auto created = co_await aio::run_blocking(*options_.reactor, std::move(create));
     if (!created) co_return base::fail(created.error());
     download_ = std::make_unique<SnapshotFile>(std::move(*created));
-    logger.info("fetching snapshot {} from the leader", snapshot_file_name(piece.snapshot));
+    logger.info("Fetching metadata snapshot {} from the quorum leader", snapshot_file_name(piece.snapshot));
   }
   BASE_ASSERT(
       download_ != nullptr && download_->id() == piece.snapshot && download_->size_bytes() == piece.position,
-      "pieces are taken in their order");
+      "snapshot chunks must be written in order");
   auto append = [file = download_.get(), bytes = std::move(piece.piece)] { return file->append(bytes); };
   const auto appended = co_await aio::run_blocking(*options_.reactor, std::move(append));
   if (!appended || !piece.is_last) co_return appended;
@@ -175,10 +178,11 @@ aio::Task<base::Result<>> RaftNode::finish_download() {
   };
   auto found = co_await aio::run_blocking(*options_.reactor, std::move(finish));
   if (!found) {
-    logger.error("what the leader sent as snapshot {}: {}", snapshot_file_name(id), found.error().what());
+    logger.error("Failed to verify or store metadata snapshot {} fetched from the quorum leader: {}",
+                 snapshot_file_name(id), found.error().what());
     co_return base::fail(found.error());
   }
-  logger.info("fetched snapshot {} of {} bytes", snapshot_file_name(id), size);
+  logger.info("Fetched metadata snapshot {} ({} bytes)", snapshot_file_name(id), size);
   if (id.offset < log_->start_offset()) {
     // Meanwhile the log begins behind it.
     auto remove = [disk = options_.disk, path = log_->snapshot_path(id)] { return disk->remove(path); };

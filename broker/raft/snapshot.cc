@@ -25,13 +25,15 @@ constexpr std::size_t kControlBytesMax = 1 << 20;
 base::Result<std::optional<kafka::RecordBatchView>> next_batch(storage::BatchScanner& scanner,
                                                                const std::string& path) {
   const auto corrupt = [&](std::string_view why) {
-    return base::fail(base::Errc::kCorrupt, fmt::format("{}: {} at byte {}", path, why, scanner.position()));
+    return base::fail(base::Errc::kCorrupt,
+                      fmt::format("snapshot {} is corrupt: {} at byte {}", path, why, scanner.position()));
   };
   TRY_ASSIGN(const auto header, scanner.next());
   if (!header) return std::nullopt;
-  if (static_cast<std::int64_t>(header->size_bytes()) > kBatchBytesMax) return corrupt("too large a batch");
+  if (static_cast<std::int64_t>(header->size_bytes()) > kBatchBytesMax)
+    return corrupt("oversized record batch");
   TRY_ASSIGN(const auto whole, scanner.whole());
-  if (!whole.is_crc_valid()) return corrupt("wrong CRC");
+  if (!whole.is_crc_valid()) return corrupt("CRC mismatch");
   return whole;
 }
 
@@ -137,7 +139,9 @@ base::Result<> read_snapshot(base::Disk& disk, const std::string& path, QuorumRe
       return base::fail(visited.error().context(path));
     }
   }
-  if (!has_footer) return base::fail(base::Errc::kCorrupt, fmt::format("{}: the snapshot is cut off", path));
+  if (!has_footer)
+    return base::fail(base::Errc::kCorrupt,
+                      fmt::format("snapshot {} is truncated: it has no footer record", path));
   return {};
 }
 
@@ -158,7 +162,8 @@ base::Result<std::int64_t> read_snapshot_timestamp(base::Disk& disk, const std::
       return header.last_contained_log_timestamp;
     }
   }
-  return base::fail(base::Errc::kCorrupt, fmt::format("{}: the snapshot has no header", path));
+  return base::fail(base::Errc::kCorrupt,
+                    fmt::format("snapshot {} is corrupt: it has no header record", path));
 }
 
 base::Result<base::Bytes> read_snapshot_piece(base::Disk& disk, const std::string& path,

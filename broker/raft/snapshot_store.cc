@@ -15,7 +15,10 @@ base::Result<SnapshotInfo> look_at(base::Disk& disk, const std::string& path) {
   if (const auto timestamp = read_snapshot_timestamp(disk, path)) {
     info.last_timestamp_ms = *timestamp;
   } else {
-    logger.warn("{}; it is kept whatever its age", timestamp.error().what());
+    logger.warn(
+        "Failed to read the timestamp of a metadata snapshot, so metadata.max.retention.ms does not apply to "
+        "it: {}",
+        timestamp.error().what());
   }
   return info;
 }
@@ -37,11 +40,12 @@ base::Result<SnapshotStore> SnapshotStore::recover(base::Disk& disk, const std::
   }
   if (log_start > Offset(0) && store.is_empty()) {
     return base::fail(base::Errc::kCorrupt,
-                      fmt::format("{}: the log begins at offset {}, and no snapshot has what came before",
+                      fmt::format("missing metadata snapshot in {}: the log starts at offset {}, and no "
+                                  "snapshot covers the earlier records",
                                   directory, log_start));
   }
   for (const std::string& path : unneeded) {
-    logger.info("removing {}", path);
+    logger.info("Deleting obsolete or incomplete metadata snapshot {}", path);
     TRY(disk.remove(path));
   }
   return store;

@@ -102,7 +102,10 @@ base::Result<> StorageRaftLog::scan() {
       if (!batch) break;
       at = batch->next_offset();
     }
-    if (at == before) return base::fail(base::Errc::kCorrupt, "the metadata log does not read on");
+    if (at == before)
+      return base::fail(
+          base::Errc::kCorrupt,
+          "the metadata log is corrupt: a read below the log end offset returned no complete record batch");
     TRY(history_.absorb(bytes));
   }
   return {};
@@ -128,14 +131,16 @@ OffsetAndEpoch StorageRaftLog::end_of(LeaderEpoch epoch) const {
 base::Result<> StorageRaftLog::append(base::ByteSpan batches) {
   TRY_ASSIGN(const auto info, log_->append_as_follower(batches, 0));
   if (info.bytes != static_cast<std::int64_t>(batches.size())) {
-    return base::fail(base::Errc::kCorrupt, "half a batch is appended to the metadata log");
+    return base::fail(base::Errc::kCorrupt, "the records to append end in an incomplete batch");
   }
   return history_.absorb(batches);
 }
 
 base::Result<base::Bytes> StorageRaftLog::read(Offset from, std::size_t bytes_max) {
   TRY_ASSIGN(const auto result, log_->read_cached(request_of(from, bytes_max)));
-  if (!result) return base::fail(base::Errc::kUnavailable, "the metadata log is not in memory");
+  if (!result)
+    return base::fail(base::Errc::kUnavailable,
+                      "the requested metadata log records are not cached in memory");
   return bytes_of(*result);
 }
 

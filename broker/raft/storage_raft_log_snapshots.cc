@@ -30,7 +30,7 @@ void StorageRaftLog::add_fetched_snapshot(const OffsetAndEpoch& id, const Snapsh
 }
 
 base::Result<> StorageRaftLog::start_at(const OffsetAndEpoch& id) {
-  BASE_ASSERT(fetched_ && fetched_->id == id, "the log begins at the snapshot that was fetched last");
+  BASE_ASSERT(fetched_ && fetched_->id == id, "the log must start at the last fetched snapshot");
   TRY(log_->truncate_fully_and_start_at(id.offset, storage::DeletionReason::kSnapshot));
   const bool has_voters = fetched_->quorum.voters.has_value();
   history_ = QuorumHistory(std::move(fetched_->quorum), has_voters, options_.static_voters);
@@ -48,7 +48,7 @@ base::Result<std::vector<storage::BackgroundJob>> StorageRaftLog::clean(const Sn
     TRY(log_->increment_log_start_offset(oldest->offset, storage::DeletionReason::kSnapshot));
     TRY(log_->apply_retention(now_ms));
     for (const auto& old : snapshots_.forget_before(*oldest)) {
-      logger.info("snapshot {} is not needed any more; the metadata log begins at offset {}",
+      logger.info("Deleting metadata snapshot {} due to retention; the metadata log now starts at offset {}",
                   snapshot_file_name(old), oldest->offset);
       unneeded_.push_back(snapshot_path(old));
     }

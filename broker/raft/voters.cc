@@ -25,27 +25,27 @@ bool parse_number(std::string_view text, Int& into) {
 base::Result<Voter> parse_voter(std::string_view text, std::string_view listener_name) {
   const auto bad = [&](std::string_view why) {
     return base::fail(base::Errc::kInvalidArgument,
-                      fmt::format("voter '{}': {}; expected id@host:port:directory", text, why));
+                      fmt::format("invalid voter '{}': {}; expected id@host:port:directory-id", text, why));
   };
   const auto at = text.find('@');
   const auto directory_at = text.rfind(':');
   if (at == std::string_view::npos || directory_at == std::string_view::npos || directory_at < at) {
-    return bad("a part is missing");
+    return bad("missing node ID, port or directory ID");
   }
   const auto port_at = text.rfind(':', directory_at - 1);
-  if (port_at == std::string_view::npos || port_at < at) return bad("no port");
+  if (port_at == std::string_view::npos || port_at < at) return bad("missing port or directory ID");
   Voter voter;
   std::int32_t id = -1;
-  if (!parse_number(text.substr(0, at), id) || id < 0) return bad("bad node id");
+  if (!parse_number(text.substr(0, at), id) || id < 0) return bad("invalid node ID");
   voter.key.id = NodeId(id);
   std::uint16_t port = 0;
-  if (!parse_number(text.substr(port_at + 1, directory_at - port_at - 1), port)) return bad("bad port");
+  if (!parse_number(text.substr(port_at + 1, directory_at - port_at - 1), port)) return bad("invalid port");
   const auto directory = base::Uuid::parse(text.substr(directory_at + 1));
-  if (!directory) return bad("bad directory id");
+  if (!directory) return bad("invalid directory ID");
   voter.key.directory = *directory;
   std::string_view host = text.substr(at + 1, port_at - at - 1);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  if (host.empty()) return bad("no host");
+  if (host.empty()) return bad("missing host");
   voter.endpoints = {{std::string(listener_name), std::string(host), port}};
   return voter;
 }
@@ -120,7 +120,8 @@ base::Result<VoterSet> parse_voters(std::string_view text, std::string_view list
   std::ranges::sort(voters, {}, [](const Voter& voter) { return voter.key.id; });
   const auto twice = std::ranges::adjacent_find(voters, {}, [](const Voter& voter) { return voter.key.id; });
   if (twice != voters.end()) {
-    return base::fail(base::Errc::kInvalidArgument, fmt::format("voter {} is named twice", twice->key.id));
+    return base::fail(base::Errc::kInvalidArgument,
+                      fmt::format("voter {} is listed more than once", twice->key.id));
   }
   return voters;
 }
@@ -193,7 +194,8 @@ base::Result<> absorb_control_batch(const kafka::RecordBatchView& batch, QuorumR
       TRY_ASSIGN(into.kraft_version, decode_kraft_version(*record.value));
       if (into.kraft_version > kKraftVersion) {
         return base::fail(base::Errc::kUnsupported,
-                          fmt::format("the log finalizes kraft.version={}, this program has 0 to {}",
+                          fmt::format("unsupported feature level kraft.version={} in the metadata log: this "
+                                      "version of Penstock supports 0 to {}",
                                       into.kraft_version, kKraftVersion));
       }
     } else if (*type == kafka::ControlType::kKraftVoters) {

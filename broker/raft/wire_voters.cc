@@ -37,10 +37,11 @@ template <typename Request>
 std::optional<BadAsk> refuse_voter(const WireIdentity& self, const Request& request) {
   if (request.cluster_id && *request.cluster_id != self.cluster_id) {
     return BadAsk{ErrorCode::kInconsistentClusterId,
-                  fmt::format("this is cluster {}, not {}", self.cluster_id, *request.cluster_id)};
+                  fmt::format("Cluster ID mismatch: this cluster is {}, but the request is for cluster {}.",
+                              self.cluster_id, *request.cluster_id)};
   }
   if (request.voter_id < 0 || request.voter_directory_id.is_zero()) {
-    return BadAsk{ErrorCode::kInvalidRequest, "a voter is named by its node id and its directory id"};
+    return BadAsk{ErrorCode::kInvalidRequest, "The request must specify a valid voter ID and directory ID."};
   }
   return std::nullopt;
 }
@@ -57,19 +58,19 @@ std::expected<std::vector<Endpoint>, BadAsk> endpoints_of(const WireIdentity& se
     return listener.name.size() > kListenerTextMax || listener.host.size() > kListenerTextMax;
   };
   if (request.listeners.size() > kListenersMax || std::ranges::any_of(request.listeners, is_long)) {
-    return std::unexpected(BadAsk{ErrorCode::kInvalidRequest,
-                                  fmt::format("a voter has up to {} listeners, with names and hosts of up to "
-                                              "{} bytes",
-                                              kListenersMax, kListenerTextMax)});
+    return std::unexpected(
+        BadAsk{ErrorCode::kInvalidRequest,
+               fmt::format("A voter can have at most {} listeners, with names and hosts of at most {} bytes.",
+                           kListenersMax, kListenerTextMax)});
   }
   std::vector<Endpoint> endpoints;
   for (const auto& listener : request.listeners) {
     endpoints.push_back({listener.name, listener.host, listener.port});
   }
   if (std::ranges::find(endpoints, self.listener_name, &Endpoint::name) == endpoints.end()) {
-    return std::unexpected(
-        BadAsk{ErrorCode::kInvalidRequest,
-               fmt::format("the voter does not say where it listens as {}", self.listener_name)});
+    return std::unexpected(BadAsk{
+        ErrorCode::kInvalidRequest,
+        fmt::format("The voter's endpoints do not include the controller listener {}.", self.listener_name)});
   }
   return endpoints;
 }
@@ -176,7 +177,8 @@ std::expected<UpdateVoterAsk, BadAsk> read_ask(const WireIdentity& self,
   if (!endpoints) return std::unexpected(std::move(endpoints.error()));
   const auto& range = request.kraft_version_feature;
   if (range.min_supported_version < 0 || range.max_supported_version < range.min_supported_version) {
-    return std::unexpected(BadAsk{ErrorCode::kInvalidRequest, "the range of kraft.version is none"});
+    return std::unexpected(
+        BadAsk{ErrorCode::kInvalidRequest, "The voter's supported kraft.version range is invalid."});
   }
   return UpdateVoterAsk{.epoch = LeaderEpoch(request.current_leader_epoch),
                         .voter = {.key = voter_of(request),

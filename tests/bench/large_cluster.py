@@ -112,8 +112,8 @@ class LargeCluster:
         commits.is_over = True
         commits.join()
         lines = [line for node, size in log_sizes.items() for line in self.log_since(node, size)]
-        elected = [line for line in lines if "active controller of epoch" in line]
-        fenced = [line for line in lines if "is fenced" in line and f"broker {gone} " not in line]
+        elected = [line for line in lines if "Becoming the active controller" in line]
+        fenced = [line for line in lines if "Fencing broker" in line and f"broker {gone} " not in line]
         waits = sorted(commits.waits)
         print(f"{what}: {took:.1f} s; commits: {len(waits)}, median {waits[len(waits) // 2] * 1000:.0f} ms, longest "
               f"{waits[-1] * 1000:.0f} ms; elections: {len(elected)}", flush=True)

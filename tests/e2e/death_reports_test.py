@@ -11,8 +11,8 @@ sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from kubernetes import CLUSTER, OPERATOR_NAMESPACE, NamespaceTest, condition, kubectl, wait_until  # noqa: E402
 from kubernetes_load import IS_OUR_NODE, BrokerWatch, ctr  # noqa: E402
 
-REFUSES = "broker {} refuses connections where it was reached before: it is dead and fenced"
-TOLD = "the process of broker {} has ended; it is fenced"
+REFUSES = "Fencing broker {} without waiting for its session to time out, because its listener now refuses connections"
+TOLD = "Fencing broker {} because the exit of its process was reported through the admin API"
 # How long a broker is silent before it is fenced for that.
 SESSION_SECONDS = 9
 

@@ -21,7 +21,8 @@ Refused check_acl(const ControllerView& view, const security::Acl& acl) {
     return {ErrorCode::kInvalidRequest, std::move(fault)};
   if (acl.host.contains('/') && view.image.feature_level(kMetadataVersion) < kAddressRangesLevel) {
     return {ErrorCode::kUnsupportedVersion,
-            fmt::format("A range of addresses needs metadata.version {}.", level_name(kAddressRangesLevel))};
+            fmt::format("CIDR ranges in ACL hosts require metadata.version {} or later.",
+                        level_name(kAddressRangesLevel))};
   }
   return {};
 }
@@ -57,7 +58,8 @@ Decision<kafka::DeleteAclsResponse> decide(const ControllerView& view,
     const security::AclFilter filter = security::read_filter(asked);
     Refused refused;
     if (!filter.is_known())
-      refused = {ErrorCode::kInvalidRequest, "The filter has an unknown type or operation."};
+      refused = {ErrorCode::kInvalidRequest,
+                 "The ACL filter has an unknown resource type, pattern type, operation or permission type."};
     auto& result = decision.response.filter_results.emplace_back();
     refused.tell(result);
     if (refused) continue;
@@ -70,9 +72,9 @@ Decision<kafka::DeleteAclsResponse> decide(const ControllerView& view,
     matches += result.matching_acls.size();
   }
   if (gone.size() > kRecordsPerOperationMax) {
-    return {.response =
-                refuse_all(request, ErrorCode::kInvalidRequest,
-                           fmt::format("One request removes at most {} ACLs.", kRecordsPerOperationMax))};
+    return {.response = refuse_all(request, ErrorCode::kInvalidRequest,
+                                   fmt::format("Cannot remove more than {} ACLs in a single request.",
+                                               kRecordsPerOperationMax))};
   }
   for (const base::Uuid& id : gone)
     decision.records.emplace_back(kafka::RemoveAccessControlEntryRecord{.id = id});

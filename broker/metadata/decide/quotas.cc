@@ -36,26 +36,29 @@ Refused invalid(std::string message) { return {kafka::ErrorCode::kInvalidRequest
 
 Refused check_entity(const std::optional<QuotaEntity>& entity) {
   if (!entity || (entity->ip && (entity->user || entity->client_id)))
-    return invalid("A quota is for a user, a client-id, both, or an ip.");
+    return invalid("Invalid client quota entity: specify a user, a client-id, one of each, or only an ip.");
   for (const auto& [type, part] : security::kQuotaParts) {
     const auto& name = (*entity).*part;
-    if (name && *name == "") return invalid(fmt::format("The name of the {} is empty.", type));
+    if (name && *name == "")
+      return invalid(fmt::format("Invalid client quota entity: the {} name is empty.", type));
   }
   const security::QuotaName ip = entity->ip.value_or(std::nullopt);
   if (ip && (ip->contains('/') || !security::AddressRange::parse(*ip)))
-    return invalid(fmt::format("{} is no IP address.", quoted_name(*ip)));
+    return invalid(fmt::format("{} is not a valid IP address.", quoted_name(*ip)));
   return {};
 }
 
 Refused check_value(const QuotaEntity& entity, const QuotaChange& change) {
   const Key* key = std::ranges::find(kKeys, change.key, &Key::name);
   if (key == std::end(kKeys) || key->is_of_address != entity.ip.has_value())
-    return invalid(fmt::format("There is no quota {} for such an entity.", quoted_name(change.key)));
+    return invalid(
+        fmt::format("Invalid configuration key {} for this type of quota entity.", quoted_name(change.key)));
   if (std::isnan(change.value) || change.value <= 0)
-    return invalid(fmt::format("{} must be more than 0.", key->name));
-  if (change.value > key->most) return invalid(fmt::format("{} must be at most {}.", key->name, key->most));
+    return invalid(fmt::format("Quota {} must be greater than 0.", key->name));
+  if (change.value > key->most)
+    return invalid(fmt::format("Quota {} must be at most {}.", key->name, key->most));
   if (key->is_whole && (change.value < 1 || std::fmod(change.value, 1) > kRoundingMax))
-    return invalid(fmt::format("{} must be a whole number.", key->name));
+    return invalid(fmt::format("Quota {} must be a whole number.", key->name));
   return {};
 }
 
@@ -65,7 +68,7 @@ Refused change_quotas(const security::QuotaTable& table, const QuotaEntity& enti
   std::set<std::string_view> keys;
   for (const QuotaChange& change : changes) {
     if (!keys.insert(change.key).second)
-      return invalid(fmt::format("{} is named twice.", quoted_name(change.key)));
+      return invalid(fmt::format("Duplicate quota key {} in the request.", quoted_name(change.key)));
     if (change.remove) continue;
     if (auto refused = check_value(entity, change)) return refused;
   }
@@ -95,7 +98,7 @@ Decision<kafka::AlterClientQuotasResponse> decide(const ControllerView& view,
   for (const auto& entry : request.entries) {
     const auto entity = security::read_entity(entry.entity);
     Refused refused = check_entity(entity);
-    if (!refused && counts[entity] > 1) refused = invalid("The entity is named twice.");
+    if (!refused && counts[entity] > 1) refused = invalid("Duplicate quota entity in the request.");
     if (!refused) refused = change_quotas(*view.image.quotas(), *entity, entry.ops, decision.records);
     refused.tell(*row++);
   }

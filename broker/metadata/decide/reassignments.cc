@@ -104,7 +104,7 @@ Decision<kafka::AlterPartitionReassignmentsResponse> decide(
         refused = {ErrorCode::kUnknownTopicOrPartition,
                    fmt::format("Unable to find a topic named {}.", quoted_name(topic.name))};
       } else if (!seen.emplace(known->id, target.partition_index).second) {
-        refused = {ErrorCode::kInvalidRequest, "The partition is named more than once."};
+        refused = {ErrorCode::kInvalidRequest, "The partition appears more than once in the request."};
       } else {
         refused =
             reassign(view, topic.name, target, request.allow_replication_factor_change, decision.records);

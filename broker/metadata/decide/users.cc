@@ -26,7 +26,7 @@ struct CredentialChange {
 CredentialChange change_of(const ControllerView& view, const Deletion& asked,
                            kafka::ScramMechanism mechanism) {
   if (view.image.find_scram(asked.name, mechanism) == nullptr)
-    return {{ErrorCode::kResourceNotFound, "The user has no such credential."}};
+    return {{ErrorCode::kResourceNotFound, "Attempt to delete a user credential that does not exist"}};
   return {.record = kafka::RemoveUserScramCredentialRecord{asked.name, asked.mechanism}};
 }
 
@@ -34,13 +34,14 @@ CredentialChange change_of(const ControllerView& /*view*/, const Upsertion& aske
                            kafka::ScramMechanism mechanism) {
   if (asked.iterations < kafka::kScramIterationsMin || asked.iterations > kafka::kScramIterationsMax) {
     return {{ErrorCode::kUnacceptableCredential,
-             fmt::format("Iterations must be from {} to {}.", kafka::kScramIterationsMin,
-                         kafka::kScramIterationsMax)}};
+             fmt::format("The number of SCRAM iterations must be between {} and {}.",
+                         kafka::kScramIterationsMin, kafka::kScramIterationsMax)}};
   }
   for (const std::size_t size : {asked.salt.size(), asked.salted_password.size()}) {
     if (size > 0 && size <= kSecretBytesMax) continue;
-    return {{ErrorCode::kUnacceptableCredential,
-             fmt::format("Salt and salted password must have 1 to {} bytes.", kSecretBytesMax)}};
+    return {
+        {ErrorCode::kUnacceptableCredential,
+         fmt::format("The salt and the salted password must each be 1 to {} bytes long.", kSecretBytesMax)}};
   }
   const auto credential =
       kafka::make_credential(mechanism, asked.salted_password, asked.salt, asked.iterations);
@@ -59,13 +60,14 @@ Decision<kafka::AlterUserScramCredentialsResponse> decide(
     CredentialChange& change = place->second;
     if (change.refused) return;
     if (!is_new) {
-      change.refused = {ErrorCode::kDuplicateResource, "One request changes one credential of a user."};
+      change.refused = {ErrorCode::kDuplicateResource,
+                        "A user credential cannot be altered twice in the same request"};
     } else if (asked.name.empty()) {
-      change.refused = {ErrorCode::kUnacceptableCredential, "The user's name is empty."};
+      change.refused = {ErrorCode::kUnacceptableCredential, "Username must not be empty"};
     } else if (const auto mechanism = read_mechanism(asked.mechanism)) {
       change = change_of(view, asked, *mechanism);
     } else {
-      change.refused = {ErrorCode::kUnsupportedSaslMechanism, "There is no such SCRAM mechanism."};
+      change.refused = {ErrorCode::kUnsupportedSaslMechanism, "Unknown SCRAM mechanism"};
     }
   };
   for (const Deletion& asked : request.deletions) note(asked);

@@ -194,7 +194,7 @@ class Siege:
                   f"{last} after; budget {BUDGET_MIB}")
             if peak > first + BUDGET_MIB + MEMORY_BESIDES_MIB:
                 self.problems.append(f"broker {node.node_id} had {peak} MiB of memory")
-            for line in log_lines(node, since[node], "active controller of epoch|is fenced|FATAL"):
+            for line in log_lines(node, since[node], "Becoming the active controller|Fencing broker|FATAL"):
                 self.problems.append(f"broker {node.node_id}, though none died: {line}")
             if node.process.poll() is not None:
                 self.problems.append(f"broker {node.node_id} ended with {node.process.returncode}:\n{node.log_tail()}")

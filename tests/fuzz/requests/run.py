@@ -30,7 +30,7 @@ from witness import NO_ANSWER_SECONDS, TOPIC, Witness, watch  # noqa: E402
 
 MEMORY_MAX_MIB = 512 * penstock.MEMORY_SCALE
 TELLERS = 4
-UNSAID = "cannot encode the answer"  # What goes into an answer is bounded where it comes in.
+UNSAID = "after failing to encode the"  # What goes into an answer is bounded where it comes in.
 SUSPICIOUS_SECONDS = 3  # Without an answer, when a few stories are told again: one holds a thread only for a while.
 LINGER_SECONDS = 12  # What is left of a story may do it later: the longest session has ended by then.
 SWEEP_EVERY = 50  # Stories between two removals of what they left behind.

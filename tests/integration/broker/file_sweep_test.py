@@ -267,7 +267,7 @@ class ThreeBrokers(unittest.TestCase):
         before = segment.read_bytes()
         truncate_at_record(segment)
         self.first.start()
-        self.assertIn("the batches from there on are missing", self.first.log_path.read_text())
+        self.assertIn("record batches are missing from this position on", self.first.log_path.read_text())
         penstock.wait_until(lambda: segment.read_bytes().startswith(before), 30, "the metadata log is whole")
         self.expect_repair()
 

@@ -190,7 +190,7 @@ class FormatTest(unittest.TestCase):
         self.format_by_kafka()  # Kafka finalizes all of its features.
         done = run([BIN / "penstock-broker", "--config", self.broker.config], check=False, timeout=30)
         self.assertNotEqual(done.returncode, 0)
-        self.assertRegex(done.stdout + done.stderr, r"feature (transaction|group|share|streams)\.version=\d")
+        self.assertRegex(done.stdout + done.stderr, r"unsupported feature level (transaction|group|share|streams)\.version=\d")
 
     def test_a_directory_that_kafka_used_is_taken_over_after_what_the_refusal_says(self):
         self.format_by_kafka()

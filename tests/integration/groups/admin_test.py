@@ -58,7 +58,7 @@ class Groups(penstock.BrokerTest):
         self.assertEqual(self.rows("--group", "g"), before)
         refused = penstock.topics(self.broker, "--alter", "--topic", "__consumer_offsets", "--partitions", "9",
                                   check=False)
-        self.assertIn("groups would lose", refused.stdout + refused.stderr)
+        self.assertIn("would lose committed offsets", refused.stdout + refused.stderr)
 
     def test_deleted_topic_takes_its_offsets_along(self):
         penstock.topics(self.broker, "--delete", "--topic", "t")

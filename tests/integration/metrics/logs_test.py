@@ -74,7 +74,7 @@ class LogsTest(BrokerTest):
         same = {"ResourceType": BROKER_LOGGER, "ResourceName": "1", "Configs": [{"Name": "net", "ConfigOperation": SET, "Value": "INFO"}]}
         answers = call(self.broker, "IncrementalAlterConfigs", 1, Resources=[same, same])["Responses"]
         self.assertEqual([answer["ErrorCode"] for answer in answers], [0, INVALID_REQUEST])
-        self.assertFalse(any("sets the log level" in line for line in self.lines("server")))
+        self.assertFalse(any("Log level changed" in line for line in self.lines("server")))
         self.assertEqual(self.ask("log-levels", {"logger": "raft", "level": "debug"})["raft"], "DEBUG")
         self.assertFalse(self.is_server_debugged())
         self.ask("log-levels", {"level": "debug"})
@@ -111,13 +111,13 @@ class LogsTest(BrokerTest):
                 connection.answer()
         self.ask("request-log", method="DELETE")
         lines = self.lines("requests")
-        left_out = sum(int(line.split()[0]) for line in lines if line.endswith("were left out"))
+        left_out = sum(int(line.split()[3]) for line in lines if line.startswith("Request logging skipped"))
         self.assertGreater(left_out, 0)
         self.assertEqual(left_out + sum(line.startswith("ApiVersions") for line in lines), 3000)
 
         self.ask("request-log", {"seconds": 1, "client": "x"})
         wait_until(lambda: try_produce(self.broker, "a", 0, batch(1), "x") == 0 and
-                   self.lines("requests")[-1] == "logging no more requests", PATIENCE, "it ends by itself")
+                   self.lines("requests")[-1] == "Request logging disabled", PATIENCE, "it ends by itself")
 
 
 if __name__ == "__main__":

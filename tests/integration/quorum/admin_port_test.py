@@ -67,7 +67,7 @@ class ThreeBrokersTest(unittest.TestCase):
                    "a stop is granted")
         status, answer = ask(leader, "/v1/stop-reservations", {"brokerId": second, "holder": "test"})
         self.assertEqual((status, answer["granted"]), (409, False))
-        self.assertIn("reserved by test", answer["reason"])
+        self.assertIn("held by test", answer["reason"])
         self.assertEqual(ask(leader, f"/v1/stop-reservations/{first}", method="DELETE"), (200, {"released": True}))
 
         stale = ask(leader, "/v1/dead-brokers", {"brokerId": first, "epoch": epochs[first] - 1})

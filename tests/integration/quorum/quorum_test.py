@@ -28,7 +28,7 @@ class LoneNodeTest(unittest.TestCase):
         directory = self.enterContext(tempfile.TemporaryDirectory(prefix="penstock-test-"))
         broker = Broker(directory, quorum=("--no-initial-controllers",)).start(wait=False)
         self.addCleanup(broker.kill)
-        wait_until(lambda: "its metadata log is empty" in broker.log_tail(), 30, "its log says why it waits")
+        wait_until(lambda: "this node's metadata log is empty" in broker.log_tail(), 30, "its log says why it waits")
 
 
 class CombinedNodesTest(QuorumTest):

@@ -62,7 +62,7 @@ class StopTest(unittest.TestCase):
         self.seconds_to_stop([self.cluster.leader()])
         last, = self.cluster.running()
         self.assertLess(self.seconds_to_stop([last]), SILENCE_SECONDS)
-        self.assertIn("the controllers are gone", last.log_tail())
+        self.assertIn("too many controllers are down", last.log_tail())
 
     def test_a_leader_whose_others_were_killed(self):
         self.start_cluster()

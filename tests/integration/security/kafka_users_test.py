@@ -53,7 +53,7 @@ class KafkaUsers(LocalClusterTest):
         admin = self.mount("admin", "default")
         self.wait_told(admin, "shop.orders")
         planted = self.tool(admin, "acls", "--add", "--allow-principal", "User:planted", "--topic", "payroll", check=False)
-        self.assertIn("There are no ACLs", planted.stdout + planted.stderr)
+        self.assertIn("No Authorizer is configured", planted.stdout + planted.stderr)
         early = user("default", "early", authorization={"acls": [{"resource": {"type": "Topic", "name": "payroll"}, "operations": ["Read"]}]})
         self.write(self.manifests / "early.yaml", json.dumps(early))
         wait_until(lambda: "NoAuthorization" in json.dumps(self.api("/apis/penstock.dev/v1alpha1/kafkausers")), READY_SECONDS, "its ACLs")

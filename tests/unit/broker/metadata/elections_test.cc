@@ -182,7 +182,7 @@ TEST_F(ElectionsTest, LeadershipsAreBalancedByThemselves) {
   beat(1, epochs[1]);
   beat(2, epochs[2]);
   const DueWork work = controller_.due_work(at());
-  EXPECT_EQ(work.reason, "1 leaderships go back to their preferred replicas");
+  EXPECT_EQ(work.reason, "Running preferred leader election for 1 partitions");
   apply(work.records);
   EXPECT_EQ(partition("orders").leader, 1);
   EXPECT_TRUE(controller_.due_work(at()).records.empty());

@@ -25,15 +25,17 @@ TEST(Features, EveryLevelThatIsLackingIsNamedTogetherWithWhatToDo) {
       finalized({{std::string(kMetadataVersion), newest}, {"group.version", 1}, {"streams.version", 2}});
   const auto used = check_features(image);
   ASSERT_FALSE(used.has_value());
-  EXPECT_EQ(used.error().what(),
-            "feature group.version=1: this program has only group.version=0; "
-            "feature streams.version=2: this program has only streams.version=0; run the cluster as "
-            "before and change this with kafka-features.sh --bootstrap-server HOST:PORT downgrade "
-            "--feature group.version=0 --feature streams.version=0");
+  EXPECT_EQ(
+      used.error().what(),
+      "unsupported feature level group.version=1: this version of Penstock supports only group.version=0; "
+      "unsupported feature level streams.version=2: this version of Penstock supports only "
+      "streams.version=0; start the cluster with the software that it ran before, and run kafka-features.sh "
+      "--bootstrap-server HOST:PORT downgrade "
+      "--feature group.version=0 --feature streams.version=0");
   const auto fresh = check_new_features(image);
   ASSERT_FALSE(fresh.has_value());
-  EXPECT_TRUE(
-      fresh.error().what().ends_with("format with --feature group.version=0 --feature streams.version=0"));
+  EXPECT_TRUE(fresh.error().what().ends_with(
+      "format the storage with --feature group.version=0 --feature streams.version=0"));
 }
 
 TEST(Features, AClusterOfAnOlderKafkaIsToBeRaisedFirst) {

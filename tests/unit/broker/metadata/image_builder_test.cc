@@ -59,15 +59,18 @@ class Image : public ::testing::Test {
 TEST_F(Image, RefusesPartitionsThatNobodyCanWorkWith) {
   auto record = partition_record();
   record.replicas.clear();
-  EXPECT_EQ(refusal(record), "PartitionRecord: orders-0 has no replicas");
+  EXPECT_EQ(refusal(record), "PartitionRecord: partition orders-0 has no replicas");
   record = partition_record();
   record.directories = {kTopic};
-  EXPECT_EQ(refusal(record), "PartitionRecord: orders-0 has 1 directories for 2 replicas");
+  EXPECT_EQ(refusal(record), "PartitionRecord: partition orders-0 has 1 directories for 2 replicas");
   record = partition_record();
   record.partition_id = 1'000'000;
-  EXPECT_EQ(refusal(record), "PartitionRecord: partition 1000000 of 'orders', which has 0");
+  EXPECT_EQ(
+      refusal(record),
+      "PartitionRecord: partition index 1000000 is out of range for topic 'orders', which has 0 partitions");
   record.partition_id = -1;
-  EXPECT_EQ(refusal(record), "PartitionRecord: partition -1 of 'orders', which has 0");
+  EXPECT_EQ(refusal(record),
+            "PartitionRecord: partition index -1 is out of range for topic 'orders', which has 0 partitions");
   EXPECT_EQ(refusal(partition_record()), "");
   EXPECT_EQ(partition().directories.size(), 2U);
 }
@@ -93,15 +96,15 @@ TEST_F(Image, TellsOfWhatRecordsHaveTakenButNotOfWhatASnapshotLacks) {
 }
 
 TEST_F(Image, RefusesChangesThatAPartitionCannotTake) {
-  EXPECT_EQ(refusal(change_record()), "PartitionChangeRecord: 'orders' has no partition 0");
+  EXPECT_EQ(refusal(change_record()), "PartitionChangeRecord: topic 'orders' has no partition 0");
   ASSERT_EQ(refusal(partition_record()), "");
   const Partition before = partition();
   auto change = change_record();
   change.directories = {kTopic};
-  EXPECT_EQ(refusal(change), "PartitionChangeRecord: orders-0 has 1 directories for 2 replicas");
+  EXPECT_EQ(refusal(change), "PartitionChangeRecord: partition orders-0 has 1 directories for 2 replicas");
   change = change_record();
   change.replicas.emplace();
-  EXPECT_EQ(refusal(change), "PartitionChangeRecord: orders-0 has no replicas");
+  EXPECT_EQ(refusal(change), "PartitionChangeRecord: partition orders-0 has no replicas");
   EXPECT_EQ(partition(), before);
   change.replicas = {2};
   EXPECT_EQ(refusal(change), "");
@@ -114,20 +117,23 @@ TEST_F(Image, RefusesAnEpochBehindTheLast) {
   ASSERT_EQ(refusal(record), "");
   auto change = change_record();
   change.leader = 2;
-  EXPECT_EQ(refusal(change), "PartitionChangeRecord: orders-0 has no epochs left");
+  EXPECT_EQ(refusal(change),
+            "PartitionChangeRecord: the leader epoch or partition epoch of orders-0 would overflow");
   record.leader_epoch = 0;
   record.partition_epoch = kLast;
   record.eligible_leader_replicas = {2};
   ASSERT_EQ(refusal(record), "");
-  EXPECT_EQ(refusal(change_record()), "PartitionChangeRecord: orders-0 has no epochs left");
-  EXPECT_EQ(refusal(kafka::ClearElrRecord{}), "ClearElrRecord: orders has no epochs left");
+  EXPECT_EQ(refusal(change_record()),
+            "PartitionChangeRecord: the leader epoch or partition epoch of orders-0 would overflow");
+  EXPECT_EQ(refusal(kafka::ClearElrRecord{}),
+            "ClearElrRecord: orders has a partition whose partition epoch would overflow");
 }
 
 TEST_F(Image, RefusesAFeatureBelowZero) {
   kafka::FeatureLevelRecord record;
   record.name = kMetadataVersion;
   record.feature_level = -1;
-  EXPECT_EQ(refusal(record), "FeatureLevelRecord: feature 'metadata.version' at level -1");
+  EXPECT_EQ(refusal(record), "FeatureLevelRecord: feature 'metadata.version' has negative level -1");
 }
 
 TEST_F(Image, ReadsALogThatBeganBeforeKafka4) {
@@ -141,7 +147,7 @@ TEST_F(Image, NamesARecordOfATransactionThatDoesNotFit) {
   kafka::RemoveTopicRecord remove;
   ASSERT_EQ(refusal(remove), "");
   EXPECT_EQ(refusal(kafka::EndTransactionRecord{}),
-            "EndTransactionRecord: RemoveTopicRecord: there is no topic AAAAAAAAAAAAAAAAAAAAAA");
+            "EndTransactionRecord: RemoveTopicRecord: unknown topic ID AAAAAAAAAAAAAAAAAAAAAA");
 }
 
 base::Bytes framed_quota(const std::vector<std::pair<std::string, std::optional<std::string>>>& entity) {
@@ -187,11 +193,12 @@ TEST_F(Image, ABatchThatEndsEarlyIsRefusedAndSoIsARecordInIt) {
   auto bytes = records.build().value();
   auto replayed = replay_batch(kafka::RecordBatchView::parse(bytes).value(), builder_);
   ASSERT_FALSE(replayed.has_value());
-  EXPECT_TRUE(replayed.error().what().starts_with("metadata record at offset 8: RemoveTopicRecord: "));
+  EXPECT_TRUE(replayed.error().what().starts_with(
+      "failed to replay the metadata record at offset 8: RemoveTopicRecord: "));
   base::store_be(bytes.data() + kafka::kBatchCountAt, std::int32_t{1});
   replayed = replay_batch(kafka::RecordBatchView::parse(bytes).value(), builder_);
   ASSERT_FALSE(replayed.has_value());
-  EXPECT_TRUE(replayed.error().what().starts_with("metadata batch at offset 7: "));
+  EXPECT_TRUE(replayed.error().what().starts_with("failed to replay the metadata batch at offset 7: "));
 }
 
 // Nothing of the cluster's size is copied for a commit: the memory that a new image takes tells.

@@ -198,7 +198,7 @@ TEST(MetadataNode, WhatADirectoryWasFormattedWithCountsOnlyUntilItsLogBegins) {
   penstock::testing::SimDisk disk;
   format(disk);
   finalize_at_first(disk, "group.version");
-  EXPECT_NE(Life(scheduler, disk, random).error.find("format with --feature group.version=0"),
+  EXPECT_NE(Life(scheduler, disk, random).error.find("format the storage with --feature group.version=0"),
             std::string::npos);
   ASSERT_TRUE(disk.remove(kRoot + "/bootstrap.checkpoint").has_value());
   {

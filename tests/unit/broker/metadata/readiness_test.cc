@@ -34,7 +34,7 @@ TEST_F(ReadinessTest, ANewBrokerHasNothingToWaitFor) {
   Readiness one(NodeId(1), {1, 1});
   EXPECT_EQ(why_not(one), "");
   Readiness other_process(NodeId(1), {1, 2});
-  EXPECT_EQ(why_not(other_process), "not registered and unfenced yet");
+  EXPECT_EQ(why_not(other_process), "the broker is not registered and unfenced yet");
 }
 
 TEST_F(ReadinessTest, ItIsReadyWhenItsReplicasWereInSyncOnce) {

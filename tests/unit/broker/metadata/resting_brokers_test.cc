@@ -62,7 +62,8 @@ TEST_F(RestingBrokersTest, ItLeadsWhenTheOthersAreGone) {
 
 TEST_F(RestingBrokersTest, NotMoreThanHalfOfThemRest) {
   EXPECT_EQ(rest(1), "");
-  EXPECT_EQ(rest(2), "2 of the 3 brokers in service would lead nothing");
+  EXPECT_EQ(rest(2),
+            "2 of the 3 active brokers would lead no partitions, and at most half may give up leadership");
   EXPECT_EQ(rest(1), "") << "again";
   EXPECT_EQ(rest(9), "broker 9 is not registered");
 }

@@ -49,7 +49,7 @@ TEST_F(StopsTest, OneAtATimeUntilItIsBackInTheIsrs) {
   EXPECT_TRUE(reserve(1));
   EXPECT_FALSE(reserve(1, "somebody"));
   EXPECT_FALSE(reserve(2));
-  EXPECT_NE(reason_.find("broker 1 is reserved by operator"), std::string::npos) << reason_;
+  EXPECT_NE(reason_.find("broker 1 is held by operator"), std::string::npos) << reason_;
   beat(1, epochs[1], true);
   EXPECT_EQ(partition("orders").isr, (std::vector<std::int32_t>{2, 3}));
   restart(1, epochs);

@@ -161,7 +161,8 @@ TEST_F(LogDamageTest, TheOnlyVoterDoesNotStartAndChangesNothing) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code(), base::Errc::kCorrupt);
   const std::string& text = refused.error().what();
-  EXPECT_NE(text.find(kLog + " is damaged at byte " + std::to_string(positions[1])), std::string::npos)
+  EXPECT_NE(text.find("Corrupt metadata log segment " + kLog + " at byte " + std::to_string(positions[1])),
+            std::string::npos)
       << text;
   EXPECT_NE(text.find("truncate -s " + std::to_string(positions[1])), std::string::npos) << text;
   EXPECT_EQ(*base::read_file(disk_, kLog), before);

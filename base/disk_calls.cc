@@ -14,7 +14,7 @@ namespace penstock::base {
 namespace {
 
 constexpr std::string_view kHelp =
-    "How long calls to the disk took: reads that may wait for it, writes to the page cache, flushes.";
+    "Latency of disk operations: reads that may block, writes to the page cache, and flushes.";
 Histogram reads(R"(penstock_disk_seconds{op="read"})", kHelp);
 Histogram writes(R"(penstock_disk_seconds{op="write"})", kHelp);
 Histogram flushes(R"(penstock_disk_seconds{op="flush"})", kHelp);

@@ -32,8 +32,7 @@ spdlog::level::level_enum spdlog_level(LogLevel level) {
   return spdlog::level::info;
 }
 
-Counter left_out("penstock_log_lines_left_out_total",
-                 "Log lines left out because there were too many alike.");
+Counter left_out("penstock_log_lines_left_out_total", "Repetitive log lines suppressed by rate limiting.");
 std::atomic<bool> is_unlimited = false;
 std::atomic<bool> is_json = false;
 constexpr const char* kTextPattern = "%Y-%m-%dT%H:%M:%S.%eZ %^%-5l%$ %v";

@@ -172,7 +172,7 @@ std::string metrics_text() {
 }
 
 std::string metrics_table() {
-  std::string out = "| name | type | labels | what it says |\n|---|---|---|---|\n";
+  std::string out = "| Name | Type | Labels | Description |\n|---|---|---|---|\n";
   std::string_view last_family;
   for (const Metric* metric : Metric::all()) {
     const std::string_view name = metric->name_;

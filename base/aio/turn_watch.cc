@@ -27,8 +27,8 @@ using namespace std::chrono_literals;
 
 constexpr base::Logger log("reactor");
 base::Counter long_turns("penstock_reactor_long_turns_total",
-                         "Turns that held a reactor's thread for more than 20 ms.");
-base::Histogram turn_times("penstock_reactor_long_turn_seconds", "How long those turns took.");
+                         "Reactor stalls: tasks that occupied a reactor thread for more than 20 ms.");
+base::Histogram turn_times("penstock_reactor_long_turn_seconds", "Duration of reactor stalls.");
 
 constexpr auto kLookEvery = 10ms;
 constexpr auto kLookAtLeastEvery = 1s;  // Should a wake-up be missed.

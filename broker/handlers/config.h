@@ -16,7 +16,7 @@ struct HandlerConfig final : base::ConfigSection {
       true,
       {},
       base::Update::kReadOnly,
-      "Make a topic when a client asks for the metadata of one that is not there."};
+      "Whether to create a topic automatically when a client requests metadata for one that does not exist."};
   base::Key<bool> delete_topics{this, "delete.topic.enable",   true,
                                 {},   base::Update::kReadOnly, "Whether topics may be deleted."};
   base::Key<std::int32_t> described_partitions_max{
@@ -25,20 +25,22 @@ struct HandlerConfig final : base::ConfigSection {
       2000,
       {.min = 1},
       base::Update::kReadOnly,
-      "The most partitions in one answer to DescribeTopicPartitions; whoever asked goes on from there."};
+      "The maximum number of partitions in one DescribeTopicPartitions response. Clients page through the "
+      "rest."};
   base::Key<std::int32_t> mutation_windows{
       this,
       "controller.quota.window.num",
       11,
       {.min = 1},
       base::Update::kReadOnly,
-      "What controller_mutation_rate gives in so many windows may be used at once."};
-  base::Key<std::int32_t> mutation_window_seconds{this,
-                                                  "controller.quota.window.size.seconds",
-                                                  1,
-                                                  {.min = 1},
-                                                  base::Update::kReadOnly,
-                                                  "The length of a window of controller_mutation_rate."};
+      "The number of windows of unused controller_mutation_rate quota that a client may use in one burst."};
+  base::Key<std::int32_t> mutation_window_seconds{
+      this,
+      "controller.quota.window.size.seconds",
+      1,
+      {.min = 1},
+      base::Update::kReadOnly,
+      "The length of each controller_mutation_rate quota window."};
 };
 
 }  // namespace penstock::handlers

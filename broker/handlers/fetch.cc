@@ -29,9 +29,8 @@ using replication::Isolation;
 using security::Operation;
 using PartitionData = FetchResponse::PartitionData;
 
-base::CounterArray fetch_errors("penstock_fetch_errors_total",
-                                "Partitions of Fetch requests that got an error.", "error",
-                                [](std::size_t code) {
+base::CounterArray fetch_errors("penstock_fetch_errors_total", "Partition-level errors in Fetch responses.",
+                                "error", [](std::size_t code) {
                                   return kafka::error_name(static_cast<ErrorCode>(code));
                                 });
 

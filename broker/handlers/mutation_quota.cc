@@ -12,7 +12,7 @@ namespace penstock::handlers {
 namespace {
 
 base::Counter throttled("penstock_controller_mutations_throttled_total",
-                        "Requests that went over controller_mutation_rate.");
+                        "Requests that exceeded the controller_mutation_rate quota.");
 
 // That broker has counted it, and knows for whom.
 bool is_passed_on(const RequestContext& context) {

@@ -34,7 +34,7 @@ using security::Operation;
 using PartitionResponse = ProduceResponse::PartitionProduceResponse;
 
 base::CounterArray produce_errors("penstock_produce_errors_total",
-                                  "Partitions of Produce requests that got an error.", "error",
+                                  "Partition-level errors in Produce responses.", "error",
                                   [](std::size_t code) {
                                     return kafka::error_name(static_cast<ErrorCode>(code));
                                   });

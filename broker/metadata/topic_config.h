@@ -26,26 +26,35 @@ struct TopicConfig : base::ConfigSection {
       {"delete"},
       {.one_of = {"compact", "delete"}},
       Update::kClusterWide,
-      "What is done with old segments: delete them, compact them, or both."};
-  Key<std::int32_t> compression_gzip_level{
-      this, "compression.gzip.level", -1, {.min = -1, .max = 9}, Update::kClusterWide, "The level of gzip."};
-  Key<std::int32_t> compression_lz4_level{
-      this, "compression.lz4.level", 9, {.min = 1, .max = 17}, Update::kClusterWide, "The level of lz4."};
-  Key<std::string> compression_type{this,
-                                    "compression.type",
-                                    "producer",
-                                    {.one_of = {"uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"}},
-                                    Update::kClusterWide,
-                                    "The codec that batches are stored with; producer keeps the producer's."};
+      "The cleanup policy for old log segments: delete, compact, or both."};
+  Key<std::int32_t> compression_gzip_level{this,
+                                           "compression.gzip.level",
+                                           -1,
+                                           {.min = -1, .max = 9},
+                                           Update::kClusterWide,
+                                           "The compression level to use when compression.type is gzip."};
+  Key<std::int32_t> compression_lz4_level{this,
+                                          "compression.lz4.level",
+                                          9,
+                                          {.min = 1, .max = 17},
+                                          Update::kClusterWide,
+                                          "The compression level to use when compression.type is lz4."};
+  Key<std::string> compression_type{
+      this,
+      "compression.type",
+      "producer",
+      {.one_of = {"uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"}},
+      Update::kClusterWide,
+      "The compression codec for stored batches. The value producer keeps the codec that the producer used."};
   Key<std::int32_t> compression_zstd_level{this,
                                            "compression.zstd.level",
                                            3,
                                            {.min = -131072, .max = 22},
                                            Update::kClusterWide,
-                                           "The level of zstd."};
+                                           "The compression level to use when compression.type is zstd."};
   Key<std::int64_t> delete_retention_ms{
       this,       "delete.retention.ms", 86'400'000,
-      {.min = 0}, Update::kClusterWide,  "How long a compacted topic keeps the markers of deleted keys."};
+      {.min = 0}, Update::kClusterWide,  "How long a compacted topic retains tombstones."};
   Key<bool> dead_letter_queue{this,
                               "errors.deadletterqueue.group.enable",
                               false,
@@ -53,30 +62,43 @@ struct TopicConfig : base::ConfigSection {
                               Update::kClusterWide,
                               "Whether the topic may take what share groups reject."};
   Key<std::int64_t> file_delete_delay_ms{
-      this,       "file.delete.delay.ms", 60'000,
-      {.min = 0}, Update::kClusterWide,   "The time between dropping a file and removing it from disk."};
+      this,
+      "file.delete.delay.ms",
+      60'000,
+      {.min = 0},
+      Update::kClusterWide,
+      "How long to wait before the files of a deleted segment are removed from disk."};
   Key<std::int64_t> flush_messages{
-      this,       "flush.messages",     kForever,
-      {.min = 1}, Update::kClusterWide, "Force an fsync after this many records."};
-  Key<std::int64_t> flush_ms{this,       "flush.ms",           kForever,
-                             {.min = 0}, Update::kClusterWide, "Force an fsync after this time."};
+      this,
+      "flush.messages",
+      kForever,
+      {.min = 1},
+      Update::kClusterWide,
+      "The number of records appended to a partition after which an fsync is forced."};
+  Key<std::int64_t> flush_ms{
+      this,
+      "flush.ms",
+      kForever,
+      {.min = 0},
+      Update::kClusterWide,
+      "The maximum time that appended records stay unflushed before an fsync is forced."};
   Key<std::vector<std::string>> follower_throttled{
       this,
       "follower.replication.throttled.replicas",
       {},
       {},
       Update::kClusterWide,
-      "Replicas whose replication is throttled on the follower, as partition:broker, or *."};
+      "The replicas to throttle on the follower side, as a list of PARTITION:BROKER, or * for all."};
   Key<std::int32_t> index_interval_bytes{
       this,       "index.interval.bytes", 4096,
-      {.min = 0}, Update::kClusterWide,   "Bytes of log between two entries of the offset index."};
+      {.min = 0}, Update::kClusterWide,   "The number of log bytes between two entries of the offset index."};
   Key<std::vector<std::string>> leader_throttled{
       this,
       "leader.replication.throttled.replicas",
       {},
       {},
       Update::kClusterWide,
-      "Replicas whose replication is throttled on the leader, as partition:broker, or *."};
+      "The replicas to throttle on the leader side, as a list of PARTITION:BROKER, or * for all."};
   Key<std::int64_t> local_retention_bytes{this,
                                           "local.retention.bytes",
                                           -2,
@@ -87,17 +109,22 @@ struct TopicConfig : base::ConfigSection {
       this,        "local.retention.ms", -2,
       {.min = -2}, Update::kClusterWide, "Time kept locally of a tiered topic; -2 means retention.ms."};
   Key<std::int64_t> max_compaction_lag_ms{
-      this,       "max.compaction.lag.ms", kForever,
-      {.min = 1}, Update::kClusterWide,    "The longest that a record stays uncompacted."};
+      this,
+      "max.compaction.lag.ms",
+      kForever,
+      {.min = 1},
+      Update::kClusterWide,
+      "The maximum time before a record becomes eligible for compaction."};
   Key<std::int32_t> max_decompressed_message_bytes{
       this,
       "max.decompressed.message.bytes",
       2'147'483'639,
       {.min = 1, .max = 2'147'483'639},
       Update::kClusterWide,
-      "The largest record that a compressed batch may unpack to."};
-  Key<std::int32_t> max_message_bytes{this,       "max.message.bytes",  1'048'588,
-                                      {.min = 0}, Update::kClusterWide, "The largest record batch."};
+      "The maximum decompressed size of a record in a compressed batch."};
+  Key<std::int32_t> max_message_bytes{
+      this,       "max.message.bytes",  1'048'588,
+      {.min = 0}, Update::kClusterWide, "The maximum size of a record batch."};
   Key<std::int64_t> message_timestamp_after_max_ms{
       this,
       "message.timestamp.after.max.ms",
@@ -112,26 +139,32 @@ struct TopicConfig : base::ConfigSection {
       {.min = 0},
       Update::kClusterWide,
       "How far behind the broker's clock a record's timestamp may be."};
-  Key<std::string> message_timestamp_type{this,
-                                          "message.timestamp.type",
-                                          "CreateTime",
-                                          {.one_of = {"CreateTime", "LogAppendTime"}},
-                                          Update::kClusterWide,
-                                          "Whether the timestamp is the producer's or the broker's."};
-  Key<double> min_cleanable_dirty_ratio{this,
-                                        "min.cleanable.dirty.ratio",
-                                        0.5,
-                                        {.min = 0, .max = 1},
-                                        Update::kClusterWide,
-                                        "How much of a log must be uncompacted before it is compacted."};
+  Key<std::string> message_timestamp_type{
+      this,
+      "message.timestamp.type",
+      "CreateTime",
+      {.one_of = {"CreateTime", "LogAppendTime"}},
+      Update::kClusterWide,
+      "Whether records carry the producer's timestamp (CreateTime) or the broker's (LogAppendTime)."};
+  Key<double> min_cleanable_dirty_ratio{
+      this,
+      "min.cleanable.dirty.ratio",
+      0.5,
+      {.min = 0, .max = 1},
+      Update::kClusterWide,
+      "The fraction of a log that must be uncompacted before the log cleaner compacts it."};
   Key<std::int64_t> min_compaction_lag_ms{
       this,       "min.compaction.lag.ms", 0,
-      {.min = 0}, Update::kClusterWide,    "The shortest that a record stays uncompacted."};
+      {.min = 0}, Update::kClusterWide,    "The minimum time that a record stays uncompacted."};
   Key<std::int32_t> min_insync_replicas{
-      this,       "min.insync.replicas", 1,
-      {.min = 1}, Update::kClusterWide,  "Replicas that must have a write before acks=all is answered."};
+      this,
+      "min.insync.replicas",
+      1,
+      {.min = 1},
+      Update::kClusterWide,
+      "The minimum number of in-sync replicas for a write with acks=all to succeed."};
   Key<bool> preallocate{this, "preallocate",        false,
-                        {},   Update::kClusterWide, "Reserve the disk space of a new segment."};
+                        {},   Update::kClusterWide, "Whether to preallocate disk space for a new segment."};
   Key<std::int64_t> remote_copy_lag_bytes{
       this,
       "remote.copy.lag.bytes",
@@ -155,31 +188,41 @@ struct TopicConfig : base::ConfigSection {
   Key<bool> remote_storage_enable{this, "remote.storage.enable", false,
                                   {},   Update::kClusterWide,    "Tiered storage of this topic."};
   Key<std::int64_t> retention_bytes{
-      this, "retention.bytes",    -1,
-      {},   Update::kClusterWide, "Bytes that a partition keeps; -1 is without bound."};
+      this,
+      "retention.bytes",
+      -1,
+      {},
+      Update::kClusterWide,
+      "The maximum size of a partition before its oldest segments are deleted. -1 means no limit."};
   Key<std::int64_t> retention_ms{
-      this,        "retention.ms",       604'800'000,
-      {.min = -1}, Update::kClusterWide, "Time that a record is kept; -1 is for ever."};
+      this,
+      "retention.ms",
+      604'800'000,
+      {.min = -1},
+      Update::kClusterWide,
+      "How long records are retained before their segment is deleted. -1 means no limit."};
   Key<std::int32_t> segment_bytes{this,
                                   "segment.bytes",
                                   1 << 30,
                                   {.min = 1'048'576},
                                   Update::kClusterWide,
-                                  "The size of a segment file."};
-  Key<std::int32_t> segment_index_bytes{this,       "segment.index.bytes", 10'485'760,
-                                        {.min = 4}, Update::kClusterWide,  "The size of an index file."};
+                                  "The maximum size of a log segment file."};
+  Key<std::int32_t> segment_index_bytes{
+      this,       "segment.index.bytes", 10'485'760,
+      {.min = 4}, Update::kClusterWide,  "The maximum size of a segment's index file."};
   Key<std::int64_t> segment_jitter_ms{
       this,       "segment.jitter.ms",  0,
-      {.min = 0}, Update::kClusterWide, "The longest random time that is taken off segment.ms."};
-  Key<std::int64_t> segment_ms{this,       "segment.ms",         604'800'000,
-                               {.min = 1}, Update::kClusterWide, "The age at which a segment is closed."};
-  Key<bool> unclean_leader_election_enable{
-      this,
-      "unclean.leader.election.enable",
-      false,
-      {},
-      Update::kClusterWide,
-      "Whether a replica outside of the ISR may lead when no other is left, losing records."};
+      {.min = 0}, Update::kClusterWide, "The maximum random jitter subtracted from the segment roll time."};
+  Key<std::int64_t> segment_ms{
+      this,       "segment.ms",         604'800'000,
+      {.min = 1}, Update::kClusterWide, "The maximum age of the active segment before a new one is rolled."};
+  Key<bool> unclean_leader_election_enable{this,
+                                           "unclean.leader.election.enable",
+                                           false,
+                                           {},
+                                           Update::kClusterWide,
+                                           "Whether a replica outside the ISR may become leader as a last "
+                                           "resort. This can lose acknowledged records."};
 };
 
 // One broker config that gives a topic config its default, in order of precedence. Values in minutes and

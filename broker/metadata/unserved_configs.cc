@@ -10,27 +10,34 @@
 namespace penstock::metadata {
 namespace {
 
-constexpr std::string_view kAccess = "principals are named as by the default one";
-constexpr std::string_view kTls = "TLS is OpenSSL's, and takes whatever certificates its files have";
-constexpr std::string_view kLogin = "logins are by PLAIN, SCRAM and OAUTHBEARER as they are built in";
-constexpr std::string_view kOwnLogin = "nodes log in with a password, and fetch no tokens";
-constexpr std::string_view kLimit = "quotas are those of the cluster's metadata";
-constexpr std::string_view kPolicy = "no policy is asked: every change that is valid is made";
-constexpr std::string_view kTiers = "there is no tiered storage: everything stays on this broker's disk";
-constexpr std::string_view kCordon = "new replicas would be placed there as before";
-constexpr UnservedConfig kOfOneListener = {
-    "listener.name.",
-    "only TLS and SASL are set for one listener, in server.properties, by its name in lower case",
-    true,
-    {}};
+constexpr std::string_view kAccess = "only the default principal builder is available";
+constexpr std::string_view kTls =
+    "TLS uses OpenSSL, without Java security providers or checks on certificate changes";
+constexpr std::string_view kLogin = "only the built-in PLAIN, SCRAM and OAUTHBEARER mechanisms are available";
+constexpr std::string_view kOwnLogin =
+    "nodes authenticate to each other with a password and do not fetch tokens";
+constexpr std::string_view kLimit = "only quotas stored in the cluster metadata are applied";
+constexpr std::string_view kPolicy = "policy plugins are not loaded, so every valid change is accepted";
+constexpr std::string_view kTiers = "there is no tiered storage, so all data stays on the broker's disk";
+constexpr std::string_view kCordon =
+    "log directories cannot be cordoned, so new replicas would still be placed there";
+constexpr UnservedConfig kOfOneListener = {"listener.name.",
+                                           "only TLS and SASL configs can be set per listener, in "
+                                           "server.properties and with the listener name in lower case",
+                                           true,
+                                           {}};
 
-constexpr std::string_view kThreads = "one reactor thread for each core does this work";
-constexpr std::string_view kBounds = "sockets, buffers, waits and time-outs have bounds of their own here";
-constexpr std::string_view kMetrics = "metrics are Prometheus', on the admin port";
-constexpr std::string_view kPrepared = "there is no two-phase commit: no transaction outlives its time-out";
-constexpr std::string_view kGroups = "there are only classic groups yet";
-constexpr std::string_view kDirectories = "there is one data directory";
-constexpr std::string_view kInner = "it is for Kafka's own tests and inner workings";
+constexpr std::string_view kThreads =
+    "one reactor thread per CPU core does this work (see penstock.reactors)";
+constexpr std::string_view kBounds =
+    "Penstock uses built-in values for this socket, buffer or timing setting";
+constexpr std::string_view kMetrics =
+    "metrics are served only in Prometheus format, on the admin and monitor ports";
+constexpr std::string_view kPrepared =
+    "two-phase commit is not implemented, so every transaction is subject to its timeout";
+constexpr std::string_view kGroups = "only classic consumer groups are implemented";
+constexpr std::string_view kDirectories = "a broker has only one data directory";
+constexpr std::string_view kInner = "it is an internal or test-only setting of Apache Kafka";
 
 constexpr UnservedConfig kBrokerRows[] = {
     {"principal.builder.class", kAccess, true,
@@ -40,7 +47,7 @@ constexpr UnservedConfig kBrokerRows[] = {
     {"ssl.allow.dn.changes", kTls},
     {"ssl.allow.san.changes", kTls},
     {"ssl.keymanager.algorithm", kTls},
-    {"ssl.protocol", "ssl.enabled.protocols says which versions are spoken"},
+    {"ssl.protocol", "ssl.enabled.protocols selects the TLS versions"},
     {"ssl.provider", kTls},
     {"ssl.secure.random.implementation", kTls},
     {"ssl.trustmanager.algorithm", kTls},
@@ -51,7 +58,7 @@ constexpr UnservedConfig kBrokerRows[] = {
     {"sasl.oauthbearer.jwt.retriever.class", kOwnLogin},
     {"sasl.oauthbearer.scope", kOwnLogin},
     {"sasl.oauthbearer.token.endpoint.url", kOwnLogin},
-    {"sasl.oauthbearer.scope.claim.name", "rights come from ACLs, not from the scopes of a token"},
+    {"sasl.oauthbearer.scope.claim.name", "permissions come from ACLs, not from token scopes"},
     {"sasl.oauthbearer.jwks.endpoint.retry.", kBounds},
     {"sasl.oauthbearer.jwt.validator.class", kLogin, true,
      "org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator"},
@@ -76,13 +83,14 @@ constexpr UnservedConfig kBrokerRows[] = {
     {"controller.quorum.retry.backoff.ms", kBounds},
     {"controller.socket.timeout.ms", kBounds},
     {"delete.records.purgatory.purge.interval.requests", kBounds},
-    {"early.start.listeners", "controller listeners start first, the others when the broker can serve"},
+    {"early.start.listeners",
+     "controller listeners always start first, and the others start when the broker is ready"},
     {"fetch.purgatory.purge.interval.requests", kBounds},
     {"log.cleaner.io.buffer.size", kBounds},
     {"metadata.max.idle.interval.ms", kBounds},
-    {"offsets.topic.compression.codec", "committed offsets are stored as they are"},
+    {"offsets.topic.compression.codec", "committed offsets are stored uncompressed"},
     {"producer.purgatory.purge.interval.requests", kBounds},
-    {"queued.max.requests", "queued.max.request.bytes bounds them"},
+    {"queued.max.requests", "queued.max.request.bytes limits queued requests instead"},
     {"replica.socket.receive.buffer.bytes", kBounds},
     {"request.timeout.ms", kBounds},
     {"socket.", kBounds},
@@ -91,7 +99,7 @@ constexpr UnservedConfig kBrokerRows[] = {
     {"log.dir.failure.timeout.ms", kDirectories},
     {"num.replica.alter.log.dirs.threads", kDirectories},
     {"replica.alter.log.dirs.io.max.bytes.per.second", kDirectories},
-    {"replication.quota.", "the rate of throttled replicas is kept over one second"},
+    {"replication.quota.", "replication throttles always use a one-second window"},
 
     {"auto.include.jmx.reporter", kMetrics},
     {"controller.performance.", kMetrics},
@@ -106,7 +114,7 @@ constexpr UnservedConfig kBrokerRows[] = {
     {"unstable.", kInner},
 
     {"transaction.abort.timed.out.transaction.cleanup.interval.ms",
-     "each open transaction has a timer of its own"},
+     "each open transaction has its own timer, so there is no periodic check"},
     {"transaction.two.phase.commit.enable", kPrepared, true, "false"},
     {"errors.deadletterqueue.", kGroups},
     {"group.consumer.", kGroups},
@@ -163,7 +171,7 @@ base::Result<Unserved> check_unserved(std::string_view name, std::string_view va
   const bool is_off = row->harmless == "false" && base::parse_config_boolean(value) == false;
   if (row->is_refused && !value.empty() && value != row->harmless && !is_off) {
     return base::fail(base::Errc::kUnsupported,
-                      fmt::format("config {}: is not supported, and without it {}", name, row->why));
+                      fmt::format("config {}: is not supported: {}", name, row->why));
   }
   return Unserved::kWithoutEffect;
 }

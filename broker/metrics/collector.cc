@@ -12,11 +12,11 @@ namespace {
 
 using base::Family;
 
-const Family age(
-    Family::kGauge, "penstock_metrics_age_seconds", "part",
-    "How old each part of these metrics is. It grows when a reactor or the disk does not answer.");
+const Family age(Family::kGauge, "penstock_metrics_age_seconds", "part",
+                 "Age of each part of these metrics. It grows when a reactor or the disk is unresponsive.");
 
-const Family wall_clock(Family::kGauge, "penstock_clock_seconds", "", "This machine's time, since 1970.");
+const Family wall_clock(Family::kGauge, "penstock_clock_seconds", "",
+                        "This node's wall clock time, in seconds since the Unix epoch.");
 
 // What the control reactor has at hand. It is a part so that a flood of scrapes does not have it written more
 // often.

@@ -15,9 +15,9 @@ namespace {
 
 using base::Family;
 
-const Family groups_left_out(
-    Family::kGauge, "penstock_metrics_left_out_offsets", "",
-    "About how many committed offsets were not looked at, since this broker has more than 200,000.");
+const Family groups_left_out(Family::kGauge, "penstock_metrics_left_out_offsets", "",
+                             "Approximate number of committed offsets omitted from lag metrics because this "
+                             "broker has more than 200,000.");
 
 constexpr std::int64_t kOffsetsMax = 200'000;
 constexpr std::size_t kQuestionsPerRequest = 1'000;

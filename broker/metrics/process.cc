@@ -18,17 +18,20 @@ namespace {
 
 using base::Family;
 
-const Family cpu(Family::kCounter, "process_cpu_seconds_total", "", "Processor time, in the kernel too.");
+const Family cpu(Family::kCounter, "process_cpu_seconds_total", "",
+                 "Total user and system CPU time in seconds.");
 const Family resident(Family::kGauge, "process_resident_memory_bytes", "",
-                      "Memory in use, without the page cache of logs.");
+                      "Resident memory in bytes, excluding the page cache of logs.");
 const Family start_time(Family::kGauge, "process_start_time_seconds", "",
-                        "When this process began, since 1970.");
-const Family open_files(Family::kGauge, "process_open_fds", "", "Open files and sockets.");
-const Family open_files_max(Family::kGauge, "process_max_fds", "", "How many files and sockets may be open.");
+                        "Start time of the process, in seconds since the Unix epoch.");
+const Family open_files(Family::kGauge, "process_open_fds", "", "Number of open file descriptors.");
+const Family open_files_max(Family::kGauge, "process_max_fds", "",
+                            "Maximum number of open file descriptors.");
 const Family bytes_read(Family::kCounter, "kafka_server_kafkaserver_linux_disk_read_bytes", "",
-                        "What this process has read from devices, not from the page cache.");
-const Family bytes_written(Family::kCounter, "kafka_server_kafkaserver_linux_disk_write_bytes", "",
-                           "What this process has written, or left in the page cache to be written.");
+                        "Bytes that this process read from storage devices, excluding page cache hits.");
+const Family bytes_written(
+    Family::kCounter, "kafka_server_kafkaserver_linux_disk_write_bytes", "",
+    "Bytes that this process wrote to storage devices, including dirty pages not yet flushed.");
 
 const std::int64_t started_ms = base::SystemClock().wall_ms();
 constexpr std::int64_t kBlockBytes = 512;  // Of getrusage().

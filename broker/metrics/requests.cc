@@ -17,25 +17,27 @@ using base::Family;
 using net::RequestTally;
 
 const Family requests(Family::kCounter, "penstock_requests_total", "api", "Requests by API.");
-const Family request_bytes(Family::kCounter, "penstock_request_bytes_total", "", "Bytes of requests.");
-const Family response_bytes(Family::kCounter, "penstock_response_bytes_total", "", "Bytes of responses.");
+const Family request_bytes(Family::kCounter, "penstock_request_bytes_total", "",
+                           "Bytes of requests received.");
+const Family response_bytes(Family::kCounter, "penstock_response_bytes_total", "",
+                            "Bytes of responses sent.");
 const Family whole_times(
     Family::kHistogram, "penstock_request_seconds", "api",
-    "From reading a request to writing its answer. Fetch is that of consumers, with their waiting for "
-    "records; FetchFollower is that of replicas, FetchMetadata that of the quorum.");
-const Family phase_times(
-    Family::kHistogram, "penstock_request_phase_seconds", "api,phase",
-    "The phases of a request: behind others of its connection (queue), being served and waiting for replicas "
-    "or records (handle), behind earlier answers and in a full socket (send).");
-const Family reactor_cpu(
-    Family::kCounter, "penstock_reactor_cpu_seconds_total", "reactor",
-    "Processor time of each reactor. One that gets a second in each second can do no more.");
+    "Request latency, from reading the request to writing the response. Fetch covers consumers and includes "
+    "their wait for records, FetchFollower covers followers, and FetchMetadata covers the metadata quorum.");
+const Family phase_times(Family::kHistogram, "penstock_request_phase_seconds", "api,phase",
+                         "Request latency by phase. queue: waiting behind earlier requests on the "
+                         "connection. handle: processing, including waits for replication or records. send: "
+                         "waiting behind earlier responses or on a full socket.");
+const Family reactor_cpu(Family::kCounter, "penstock_reactor_cpu_seconds_total", "reactor",
+                         "CPU time of each reactor thread. A rate of 1 means that the reactor is saturated.");
 const Family network_idle(
     Family::kGauge, "kafka_network_socketserver_networkprocessoravgidle_percent", "",
-    "From 0 to 1, how much of the time the reactors that serve requests used no processor, lately.");
+    "Recent average fraction of time, from 0 to 1, that the reactors serving requests were idle.");
 const Family handlers_idle(Family::kGauge,
                            "kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent", "",
-                           "The same value as the idle time of network processors: reactors are both.");
+                           "Recent average fraction of time, from 0 to 1, that request handlers were idle. "
+                           "It equals the network processor value, because reactors do both jobs.");
 
 constexpr std::array<std::string_view, 3> kPhaseNames = {"queue", "handle", "send"};
 

@@ -13,7 +13,7 @@ namespace penstock::net {
 
 namespace {
 base::Counter evicted("penstock_connections_evicted_total",
-                      "Idle connections that were closed because there were too many.");
+                      "Idle connections that were closed because the connection limit was reached.");
 constexpr auto kAcceptBackOff = base::milliseconds(100);
 constexpr auto kIdleSweepEvery = base::seconds(10);
 // Connections that give their place to new ones when there are too many: of clients that have said nothing,

@@ -9,7 +9,7 @@ namespace penstock::net {
 namespace {
 constexpr auto kLookEvery = base::milliseconds(10);
 base::Histogram waits("penstock_request_memory_wait_seconds",
-                      "How long connections were not read because the memory for requests was used up.");
+                      "Time that connections were paused because request memory was exhausted.");
 }  // namespace
 
 MemoryGate::~MemoryGate() { budget_->add_waiting(-static_cast<std::ptrdiff_t>(waiters_.size())); }

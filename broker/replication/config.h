@@ -14,52 +14,60 @@ namespace penstock::replication {
 
 struct ReplicationConfig : base::ConfigSection {
   base::Key<std::int64_t> replica_lag_time_max_ms{
-      this, "replica.lag.time.max.ms", 30000,
-      {},   base::Update::kReadOnly,   "A follower that has not caught up for so long leaves the ISR."};
+      this,
+      "replica.lag.time.max.ms",
+      30000,
+      {},
+      base::Update::kReadOnly,
+      "How long a follower may fail to catch up before the leader removes it from the ISR."};
   base::Key<std::int32_t> replica_fetch_bytes_max{
-      this,       "replica.fetch.max.bytes", 1048576,
-      {.min = 0}, base::Update::kReadOnly,   "The most bytes of one partition in a follower's fetch."};
+      this,
+      "replica.fetch.max.bytes",
+      1048576,
+      {.min = 0},
+      base::Update::kReadOnly,
+      "The maximum number of bytes per partition in a follower's fetch."};
   base::Key<std::int32_t> replica_fetch_response_bytes_max{
       this,
       "replica.fetch.response.max.bytes",
       10485760,
       {.min = 0},
       base::Update::kReadOnly,
-      "The most record bytes in the answer to a follower's fetch."};
+      "The maximum number of record bytes in the response to a follower's fetch."};
   base::Key<std::int32_t> replica_fetch_bytes_min{
       this,
       "replica.fetch.min.bytes",
       1,
       {},
       base::Update::kReadOnly,
-      "A follower's fetch waits for so many bytes, at most replica.fetch.wait.max.ms."};
+      "The minimum number of bytes that a follower's fetch waits for, up to replica.fetch.wait.max.ms."};
   base::Key<std::int32_t> replica_fetch_wait_max_ms{
       this, "replica.fetch.wait.max.ms", 500,
       {},   base::Update::kReadOnly,     "How long a follower's fetch waits for new records."};
   base::Key<std::int32_t> replica_fetch_backoff_ms{
       this,       "replica.fetch.backoff.ms", 1000,
-      {.min = 0}, base::Update::kReadOnly,    "The longest wait of a follower after a failed fetch."};
+      {.min = 0}, base::Update::kReadOnly,    "The maximum backoff of a follower after a failed fetch."};
   base::Key<std::int32_t> replica_socket_timeout_ms{
       this,
       "replica.socket.timeout.ms",
       30000,
       {.min = 1},
       base::Update::kReadOnly,
-      "How long a follower waits for its leader's answer, beyond replica.fetch.wait.max.ms."};
-  base::Key<std::int64_t> leader_throttled_rate{
-      this,
-      "leader.replication.throttled.rate",
-      std::numeric_limits<std::int64_t>::max(),
-      {.min = 0},
-      base::Update::kClusterWide,
-      "Bytes per second that leaders here send of replicas in leader.replication.throttled.replicas."};
-  base::Key<std::int64_t> follower_throttled_rate{
-      this,
-      "follower.replication.throttled.rate",
-      std::numeric_limits<std::int64_t>::max(),
-      {.min = 0},
-      base::Update::kClusterWide,
-      "Bytes per second that followers here fetch of replicas in follower.replication.throttled.replicas."};
+      "How long a follower waits for the leader's response, in addition to replica.fetch.wait.max.ms."};
+  base::Key<std::int64_t> leader_throttled_rate{this,
+                                                "leader.replication.throttled.rate",
+                                                std::numeric_limits<std::int64_t>::max(),
+                                                {.min = 0},
+                                                base::Update::kClusterWide,
+                                                "The maximum bytes per second that this broker sends for the "
+                                                "replicas in leader.replication.throttled.replicas."};
+  base::Key<std::int64_t> follower_throttled_rate{this,
+                                                  "follower.replication.throttled.rate",
+                                                  std::numeric_limits<std::int64_t>::max(),
+                                                  {.min = 0},
+                                                  base::Update::kClusterWide,
+                                                  "The maximum bytes per second that this broker fetches for "
+                                                  "the replicas in follower.replication.throttled.replicas."};
   base::Key<std::string> replica_selector{
       this,
       "replica.selector.class",
@@ -67,7 +75,8 @@ struct ReplicationConfig : base::ConfigSection {
       {.one_of = {"", "RackAwareReplicaSelector", "org.apache.kafka.common.replica.RackAwareReplicaSelector",
                   "LeaderSelector", "org.apache.kafka.common.replica.LeaderSelector"}},
       base::Update::kReadOnly,
-      "Which replica consumers read from: the leader, or one in their own rack."};
+      "Selects the replica that consumers fetch from: the leader by default, or one in the consumer's rack "
+      "with org.apache.kafka.common.replica.RackAwareReplicaSelector."};
   base::Key<std::int64_t> high_watermark_checkpoint_interval_ms{
       this,
       "replica.high.watermark.checkpoint.interval.ms",
@@ -81,14 +90,14 @@ struct ReplicationConfig : base::ConfigSection {
       300000,
       {.min = 1},
       base::Update::kReadOnly,
-      "How often logs are looked at for segments that retention may delete."};
+      "How often the broker checks for segments that retention allows it to delete."};
   base::Key<std::int64_t> flush_scheduler_interval_ms{
       this,
       "log.flush.scheduler.interval.ms",
       std::numeric_limits<std::int64_t>::max(),
       {},
       base::Update::kReadOnly,
-      "How often logs are looked at for data that flush.ms wants on stable storage."};
+      "How often the broker checks for logs that are due to be flushed under flush.ms."};
   base::Key<std::int32_t> recovery_point_checkpoint_interval_ms{
       this,
       "log.flush.offset.checkpoint.interval.ms",
@@ -104,63 +113,62 @@ struct ReplicationConfig : base::ConfigSection {
       base::Update::kReadOnly,
       "How often the log start offsets are written to disk."};
   base::Key<std::int32_t> producer_id_expiration_ms{
-      this,
-      "producer.id.expiration.ms",
-      86400000,
-      {.min = 1},
-      base::Update::kReadOnly,
-      "A producer id that has not been used for so long is forgotten."};
+      this,       "producer.id.expiration.ms", 86400000,
+      {.min = 1}, base::Update::kReadOnly,     "How long a producer ID may be unused before it expires."};
   base::Key<std::int32_t> producer_id_expiration_check_interval_ms{
       this,
       "producer.id.expiration.check.interval.ms",
       600000,
       {.min = 1},
       base::Update::kReadOnly,
-      "How often expired producer ids are looked for."};
+      "How often the broker checks for expired producer IDs."};
   base::Key<bool> is_partition_verified{
       this,
       "transaction.partition.verification.enable",
       true,
       {},
       base::Update::kClusterWide,
-      "Ask the coordinator before a transaction's first batch is appended to a partition."};
+      "Whether the leader verifies with the coordinator that a partition is part of a transaction before it "
+      "appends the transaction's first batch."};
   base::Key<std::int32_t> verification_pause_max_ms{
       this,
       "add.partitions.to.txn.retry.backoff.ms",
       20,
       {.min = 1},
       base::Update::kReadOnly,
-      "The longest pause before a coordinator is asked again that is still ending the transaction before."};
+      "The maximum backoff between attempts to add a partition to a transaction while the coordinator is "
+      "completing the previous transaction."};
   base::Key<std::int32_t> verification_patience_ms{
       this,
       "add.partitions.to.txn.retry.backoff.max.ms",
       100,
       {.min = 0},
       base::Update::kReadOnly,
-      "For how long it is asked again before the producer hears of it."};
+      "How long the broker retries adding a partition to a transaction after CONCURRENT_TRANSACTIONS before "
+      "it returns the error to the producer."};
   base::Key<std::int32_t> fetch_bytes_max{
       this,          "fetch.max.bytes",       57671680,
-      {.min = 1024}, base::Update::kReadOnly, "The most record bytes in one answer to a fetch."};
-  base::Key<std::int64_t> tail_cache_bytes_max{
-      this,
-      "penstock.tail.cache.bytes.max",
-      64 << 20,
-      {.min = 0},
-      base::Update::kReadOnly,
-      "Memory for the newest batches of all partitions, from which consumers at the end are served."};
+      {.min = 1024}, base::Update::kReadOnly, "The maximum number of record bytes in a Fetch response."};
+  base::Key<std::int64_t> tail_cache_bytes_max{this,
+                                               "penstock.tail.cache.bytes.max",
+                                               64 << 20,
+                                               {.min = 0},
+                                               base::Update::kReadOnly,
+                                               "The total memory for caching the newest batches of all "
+                                               "partitions, which serves consumers at the end of the log."};
   base::Key<std::int64_t> scrub_interval_ms{this,
                                             "penstock.scrub.interval.ms",
                                             604'800'000,
                                             {.min = 0},
                                             base::Update::kReadOnly,
-                                            "Within this time each sealed segment is read again, to find and "
-                                            "mend what a disk has damaged; 0: never."};
+                                            "The period in which the scrubber rereads every sealed segment "
+                                            "to detect and repair corruption. 0 disables scrubbing."};
   base::Key<std::int32_t> fetch_session_slots_max{this,
                                                   "max.incremental.fetch.session.cache.slots",
                                                   1000,
                                                   {.min = 0},
                                                   base::Update::kReadOnly,
-                                                  "How many incremental fetch sessions are kept."};
+                                                  "The maximum number of cached incremental fetch sessions."};
 
   // Zero disables the scrubber. It wakes 20 times per interval, so a shorter one would occupy a core.
   base::Duration scrub_interval() const {

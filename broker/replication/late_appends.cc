@@ -9,7 +9,8 @@ namespace penstock::replication {
 
 namespace {
 base::Counter late("penstock_produce_checked_late_total",
-                   "Batches whose records were checked beside the reactor because that takes long.");
+                   "Produced batches that were validated on the blocking pool because validating them would "
+                   "stall a reactor.");
 }  // namespace
 
 std::size_t LateAppends::quick_bytes() {

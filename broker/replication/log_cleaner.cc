@@ -24,14 +24,15 @@ using storage::CleaningRun;
 
 constexpr base::Logger cleaner_log("cleaner");
 
-base::Counter runs("penstock_cleaner_runs_total", "Compacted logs that were cleaned.");
-base::Counter bytes_read("penstock_cleaner_read_bytes_total", "What the log cleaner has read.");
-base::Counter bytes_written("penstock_cleaner_written_bytes_total", "What the log cleaner has written.");
-base::Counter failures_total("penstock_cleaner_failures_total", "Cleanings that have failed.");
-base::Gauge uncleanable("penstock_uncleanable_partitions",
-                        "Compacted logs whose cleaning fails or makes no progress, so that they grow.");
+base::Counter runs("penstock_cleaner_runs_total", "Completed log compaction runs.");
+base::Counter bytes_read("penstock_cleaner_read_bytes_total", "Bytes read by the log cleaner.");
+base::Counter bytes_written("penstock_cleaner_written_bytes_total", "Bytes written by the log cleaner.");
+base::Counter failures_total("penstock_cleaner_failures_total", "Failed log compaction runs.");
+base::Gauge uncleanable(
+    "penstock_uncleanable_partitions",
+    "Number of compacted partitions that keep growing because compaction fails or makes no progress.");
 base::Gauge dirty_percent("penstock_cleaner_dirty_percent_max",
-                          "Of the dirtiest log that waits to be cleaned, the part that was not.");
+                          "Uncompacted percentage of the dirtiest log that is waiting for compaction.");
 
 // A log is reported when this many cleanings in a row were interrupted.
 constexpr int kInterruptionsMax = 5;

@@ -32,13 +32,15 @@ constexpr std::size_t kStretchesNamedMax = 5;
 // Segments are due after half of the interval, all at once maybe, and read within this part of it.
 constexpr double kBusyPart = 0.4;
 
-base::Counter segments_total("penstock_scrub_segments_total", "Sealed segments that were read again.");
-base::Counter bytes_total("penstock_scrub_read_bytes_total", "What was read again of sealed segments.");
-base::Counter damaged_total("penstock_scrub_damaged_total", "Sealed segments that were found damaged.");
-base::Counter mended_total("penstock_scrub_mended_total", "Those that another replica has mended.");
-base::Counter indexes_total("penstock_scrub_indexes_total", "Damaged indexes that were written anew.");
-base::Gauge damaged_segments("penstock_damaged_segments",
-                             "Sealed segments that are damaged, and that no other replica could mend.");
+base::Counter segments_total("penstock_scrub_segments_total", "Sealed segments checked by the scrubber.");
+base::Counter bytes_total("penstock_scrub_read_bytes_total",
+                          "Bytes of sealed segments read by the scrubber.");
+base::Counter damaged_total("penstock_scrub_damaged_total", "Corrupt sealed segments found by the scrubber.");
+base::Counter mended_total("penstock_scrub_mended_total", "Corrupt segments repaired from another replica.");
+base::Counter indexes_total("penstock_scrub_indexes_total", "Corrupt indexes rebuilt by the scrubber.");
+base::Gauge damaged_segments(
+    "penstock_damaged_segments",
+    "Number of corrupt sealed segments that could not be repaired from another replica.");
 
 // "offsets 120 to 139 (a checksum is ...), 150 to 151 (...) and 3 stretches more"
 std::string describe(const std::vector<Damage>& damage) {

@@ -8,7 +8,7 @@ namespace penstock::security {
 
 namespace {
 
-base::Counter refusals("penstock_authorization_refusals_total", "Accesses that the ACLs did not allow.");
+base::Counter refusals("penstock_authorization_refusals_total", "Operations that the authorizer denied.");
 
 constexpr std::size_t kShownBytesMax = 255;
 

@@ -21,18 +21,21 @@ struct AuthorizerConfig final : base::ConfigSection {
                                     "",
                                     {},
                                     base::Update::kReadOnly,
-                                    "With org.apache.kafka.metadata.authorizer.StandardAuthorizer ACLs "
-                                    "count; without it everybody may do everything."};
+                                    "Set to org.apache.kafka.metadata.authorizer.StandardAuthorizer to "
+                                    "enforce ACLs. If empty, every request is authorized."};
   base::Key<std::string> super_users{
       this,
       "super.users",
       "",
       {},
       base::Update::kReadOnly,
-      "Principals that may do everything, whatever the ACLs say: User:a;User:b."};
-  base::Key<bool> is_open_without_acls{
-      this, "allow.everyone.if.no.acl.found", false,
-      {},   base::Update::kReadOnly,          "A resource that no ACL is about is open to everybody."};
+      "The principals that bypass all ACLs, separated by semicolons, for example User:alice;User:bob."};
+  base::Key<bool> is_open_without_acls{this,
+                                       "allow.everyone.if.no.acl.found",
+                                       false,
+                                       {},
+                                       base::Update::kReadOnly,
+                                       "Whether every principal may access a resource that has no ACLs."};
 
   bool has_acls() const { return !class_name().empty(); }
 };

@@ -12,8 +12,9 @@ namespace penstock::server {
 
 namespace {
 
-base::Counter over_limit("penstock_connections_refused_total",
-                         "Connections that were over a limit of their address.");
+base::Counter over_limit(
+    "penstock_connections_refused_total",
+    "Connections rejected because their IP address exceeded its connection limit or connection rate quota.");
 // One of so many files may be a connection; the rest is for logs (ReplicaManager) and whatever else.
 constexpr std::size_t kFilesPerConnection = 4;
 

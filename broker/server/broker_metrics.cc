@@ -16,9 +16,9 @@ namespace {
 using base::Family;
 
 const Family node_info(Family::kGauge, "penstock_node_info", "node_id,cluster_id,version,roles",
-                       "1, and who answers.");
+                       "Always 1. The labels identify this node.");
 const Family broker_info(Family::kGauge, "kafka_broker_info", "id,address",
-                         "1 for this broker, with the first address that it advertises.");
+                         "Always 1. The labels give this broker's ID and its first advertised address.");
 const Family ready(Family::kGauge, "penstock_ready", "",
                    "1 while this broker is unfenced and serves requests.");
 const Family topics(Family::kGauge, "penstock_topics", "", "Topics in the cluster.");
@@ -27,29 +27,34 @@ const Family unreadable_config_topics(
     "Topics on this broker whose config cannot be read, which suspends their retention and compaction.");
 const Family registered_brokers(Family::kGauge, "penstock_brokers", "", "Registered brokers in the cluster.");
 const Family metadata_offset(Family::kGauge, "penstock_metadata_offset", "",
-                             "The newest metadata record that this broker knows.");
+                             "Offset of the latest metadata record that this node has applied.");
 const Family active_controller(Family::kGauge, "penstock_active_controller", "",
                                "1 while this node is the active controller.");
 const Family controller_count(Family::kGauge, "kafka_controller_kafkacontroller_activecontrollercount", "",
                               "1 while this node is the active controller.");
 const Family failed_directories(Family::kGauge, "kafka_log_logmanager_offlinelogdirectorycount", "",
-                                "1 once the disk has failed; the broker then ends.");
+                                "1 if the log directory has failed. The broker then exits.");
 const Family oldest_call(Family::kGauge, "penstock_disk_oldest_call_seconds", "",
-                         "How long the oldest call to the disk has been under way; 0 when none is.");
+                         "Age of the oldest disk operation in progress, or 0 if there is none.");
 const Family oldest_transaction(Family::kGauge, "penstock_oldest_transaction_seconds", "",
-                                "How long a transaction has held back readers of partitions led here.");
-const Family memory_limit(Family::kGauge, "penstock_memory_limit_bytes", "",
-                          "The limit of this process' cgroup at its start, or the machine's memory.");
+                                "How long the oldest open transaction has blocked read_committed consumers "
+                                "of partitions led by this broker.");
+const Family memory_limit(
+    Family::kGauge, "penstock_memory_limit_bytes", "",
+    "Memory limit of this process's cgroup at startup, or the machine's memory if there is no limit.");
 const Family request_memory(Family::kGauge, "penstock_request_memory_bytes", "",
-                            "Memory that requests and their answers take.");
+                            "Memory in use by requests and their responses.");
 const Family request_memory_max(Family::kGauge, "penstock_request_memory_max_bytes", "",
-                                "What requests may take before sockets are read later.");
-const Family request_memory_waiting(Family::kGauge, "penstock_request_memory_waiting", "",
-                                    "Connections that are not read for lack of memory for requests.");
+                                "Limit on request memory (queued.max.request.bytes). At the limit, the "
+                                "broker pauses reading from connections.");
+const Family request_memory_waiting(
+    Family::kGauge, "penstock_request_memory_waiting", "",
+    "Number of connections that are paused because request memory is exhausted.");
 const Family connections(Family::kGauge, "kafka_server_socket_server_metrics_connection_count", "listener",
                          "Open connections.");
 const Family throttled(Family::kGauge, "penstock_throttled_seconds", "quota,user,client",
-                       "The last wait of who was over a quota in the last half minute; 100 of them at most.");
+                       "Latest throttle time of each client that exceeded a quota in the last 30 seconds. At "
+                       "most 100 clients are reported.");
 
 double in_seconds(base::Duration time) { return std::chrono::duration<double>(time).count(); }
 

@@ -24,31 +24,41 @@ struct ServerConfig final : base::ConfigSection {
   using Update = base::Update;
 
   Key<std::vector<std::string>> listeners{
-      this, "listeners",       {"PLAINTEXT://:9092"},
-      {},   Update::kReadOnly, "NAME://host:port of each listener; an empty host is every address."};
+      this,
+      "listeners",
+      {"PLAINTEXT://:9092"},
+      {},
+      Update::kReadOnly,
+      "The addresses to listen on, as NAME://host:port. An empty host binds to all interfaces."};
   Key<std::vector<std::string>> advertised_listeners{
-      this, "advertised.listeners", {},
-      {},   Update::kReadOnly,      "NAME://host:port that clients are told; by default as in listeners."};
+      this,
+      "advertised.listeners",
+      {},
+      {},
+      Update::kReadOnly,
+      "The addresses that clients are given for this node, as NAME://host:port. Defaults to listeners."};
   Key<std::vector<std::string>> security_protocol_map{
       this,
       "listener.security.protocol.map",
       {"SASL_SSL:SASL_SSL", "PLAINTEXT:PLAINTEXT", "SSL:SSL", "SASL_PLAINTEXT:SASL_PLAINTEXT"},
       {},
       Update::kReadOnly,
-      "NAME:PROTOCOL of each listener."};
-  Key<std::string> inter_broker_listener{
-      this,
-      "inter.broker.listener.name",
-      "",
-      {},
-      Update::kReadOnly,
-      "The listener that brokers talk to each other on; security.inter.broker.protocol when it is not set."};
-  Key<std::string> inter_broker_protocol{this,
-                                         "security.inter.broker.protocol",
-                                         "PLAINTEXT",
-                                         {.one_of = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}},
+      "The security protocol of each listener, as NAME:PROTOCOL."};
+  Key<std::string> inter_broker_listener{this,
+                                         "inter.broker.listener.name",
+                                         "",
+                                         {},
                                          Update::kReadOnly,
-                                         "The same, for a listener that is named after its protocol."};
+                                         "The name of the listener for traffic between brokers. Defaults to "
+                                         "the value of security.inter.broker.protocol."};
+  Key<std::string> inter_broker_protocol{
+      this,
+      "security.inter.broker.protocol",
+      "PLAINTEXT",
+      {.one_of = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}},
+      Update::kReadOnly,
+      "The security protocol for traffic between brokers, which selects the listener of the same name. Set "
+      "either this or inter.broker.listener.name."};
   Key<std::vector<std::string>> config_providers{this,
                                                  "config.providers",
                                                  {},
@@ -62,7 +72,7 @@ struct ServerConfig final : base::ConfigSection {
       "GSSAPI",
       {},
       Update::kReadOnly,
-      "How brokers log in at each other, where they must: by PLAIN or SCRAM."};
+      "The SASL mechanism for connections between brokers: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512."};
   Key<std::string> controller_mechanism{
       this,
       "sasl.mechanism.controller.protocol",
@@ -70,103 +80,118 @@ struct ServerConfig final : base::ConfigSection {
       {},
       Update::kReadOnly,
       "The SASL mechanism for connections to controllers: PLAIN, or SCRAM with a single static voter."};
-  Key<std::string> nodes_tls_dir{this,
-                                 "penstock.nodes.tls.dir",
-                                 "",
-                                 {},
-                                 Update::kReadOnly,
-                                 "A directory with tls.crt, tls.key, ca.crt and phase: mutual TLS on the "
-                                 "listeners of nodes and the admin port, turned on and off while they run."};
-  Key<std::vector<std::string>> log_dirs{
-      this, "log.dirs",        {},
-      {},   Update::kReadOnly, "The directories of the logs; log.dir when it is not set."};
-  Key<std::vector<std::string>> log_dir{this, "log.dir",         {"/tmp/kafka-logs"},
-                                        {},   Update::kReadOnly, "The directory of the logs."};
-  Key<std::int32_t> request_bytes_max{this,       "socket.request.max.bytes", 104'857'600,
-                                      {.min = 1}, Update::kReadOnly,          "The largest request."};
-  Key<std::int64_t> queued_bytes_max{this,
-                                     "queued.max.request.bytes",
-                                     -1,
-                                     {},
-                                     Update::kReadOnly,
-                                     "The memory that requests may take together, from their first byte "
-                                     "until they are answered; past it sockets are read later. -1 is a "
-                                     "quarter of what the process may use."};
-  Key<std::int32_t> connections_max{this,       "max.connections",    2'147'483'647,
-                                    {.min = 0}, Update::kClusterWide, "The most connections at a time."};
-  Key<std::int64_t> connections_idle_max_ms{
-      this, "connections.max.idle.ms", 600'000,
-      {},   Update::kReadOnly,         "A connection that was idle for so long is closed."};
-  Key<std::string> admin_listener{
-      this, "penstock.admin.listener", "127.0.0.1:9644",
-      {},   Update::kReadOnly,         "host:port of the admin port (metrics and health); empty for none."};
-  Key<std::string> monitor_listener{
+  Key<std::string> nodes_tls_dir{
       this,
-      "penstock.monitor.listener",
+      "penstock.nodes.tls.dir",
       "",
       {},
       Update::kReadOnly,
-      "host:port of a plain port with health and metrics and nothing else; empty for none."};
-  Key<std::string> admin_token_file{this,
-                                    "penstock.admin.token.file",
+      "A directory with the files tls.crt, tls.key, ca.crt and phase, for mutual TLS on the inter-broker and "
+      "controller listeners and the admin port. The phase file enables or disables it without a restart."};
+  Key<std::vector<std::string>> log_dirs{
+      this, "log.dirs",        {},
+      {},   Update::kReadOnly, "The data directory. Only one directory is supported. Defaults to log.dir."};
+  Key<std::vector<std::string>> log_dir{
+      this, "log.dir",         {"/tmp/kafka-logs"},
+      {},   Update::kReadOnly, "The data directory, used if log.dirs is not set."};
+  Key<std::int32_t> request_bytes_max{
+      this,       "socket.request.max.bytes", 104'857'600,
+      {.min = 1}, Update::kReadOnly,          "The maximum size of a request."};
+  Key<std::int64_t> queued_bytes_max{
+      this,
+      "queued.max.request.bytes",
+      -1,
+      {},
+      Update::kReadOnly,
+      "The total memory for requests, counted from their first byte until the response. At the limit, the "
+      "broker pauses reading from connections. -1 means a quarter of the process's memory limit."};
+  Key<std::int32_t> connections_max{
+      this,       "max.connections",    2'147'483'647,
+      {.min = 0}, Update::kClusterWide, "The maximum number of open client connections."};
+  Key<std::int64_t> connections_idle_max_ms{
+      this, "connections.max.idle.ms", 600'000,
+      {},   Update::kReadOnly,         "How long a connection may be idle before the broker closes it."};
+  Key<std::string> admin_listener{this,
+                                  "penstock.admin.listener",
+                                  "127.0.0.1:9644",
+                                  {},
+                                  Update::kReadOnly,
+                                  "The host:port of the admin port, which serves health checks, metrics and "
+                                  "the admin API. Empty disables it."};
+  Key<std::string> monitor_listener{this,
+                                    "penstock.monitor.listener",
                                     "",
                                     {},
                                     Update::kReadOnly,
-                                    "The file with the token that /v1 of the admin port asks for; empty "
-                                    "for none, and then /v1 is served on loopback addresses only."};
+                                    "The host:port of a plain HTTP port that serves health checks and "
+                                    "metrics, but not the admin API. Empty disables it."};
+  Key<std::string> admin_token_file{
+      this,
+      "penstock.admin.token.file",
+      "",
+      {},
+      Update::kReadOnly,
+      "The file with the bearer token that the admin API (/v1) requires. If empty, the API is served only "
+      "when the admin port is bound to a loopback address."};
   Key<std::int32_t> reactors{this,
                              "penstock.reactors",
                              0,
                              {.min = 0, .max = 256},
                              Update::kReadOnly,
-                             "Reactor threads for connections and partitions; 0 is one per available core."};
-  Key<std::int32_t> blocking_threads{
+                             "The number of reactor threads, which serve connections and partitions. 0 means "
+                             "one per available CPU core."};
+  Key<std::int32_t> blocking_threads{this,
+                                     "background.threads",
+                                     10,
+                                     {.min = 1},
+                                     Update::kReadOnly,
+                                     "The number of threads for blocking work such as fsync, uncached reads "
+                                     "and file deletion. At most 256 are started."};
+  Key<std::int64_t> disk_reserve_bytes{
       this,
-      "background.threads",
-      10,
-      {.min = 1},
+      "penstock.disk.reserve.bytes",
+      8 << 20,
+      {.min = 0},
       Update::kReadOnly,
-      "Threads for work that may block: fsync, cold reads, removals. At most 256 are started."};
-  Key<std::int64_t> disk_reserve_bytes{this,
-                                       "penstock.disk.reserve.bytes",
-                                       8 << 20,
-                                       {.min = 0},
-                                       Update::kReadOnly,
-                                       "Disk space that is held for a start on a full disk."};
-  Key<std::int64_t> internal_topics_calm_ms{this,
-                                            "penstock.internal.topics.grow.after.ms",
-                                            30'000,
-                                            {.min = -1},
-                                            Update::kReadOnly,
-                                            "The topics of committed offsets and of transactions get the "
-                                            "replicas that they lack when the brokers have been the same for "
-                                            "so long; -1 for never."};
+      "The disk space reserved so that the broker can start when its disk is full."};
+  Key<std::int64_t> internal_topics_calm_ms{
+      this,
+      "penstock.internal.topics.grow.after.ms",
+      30'000,
+      {.min = -1},
+      Update::kReadOnly,
+      "How long the set of brokers must be stable before missing replicas are added to __consumer_offsets "
+      "and __transaction_state. -1 disables this."};
   Key<std::string> log_level{this,
                              "penstock.log.level",
                              "info",
                              {.one_of = {"debug", "info", "warn", "error"}},
                              Update::kReadOnly,
-                             "How much is logged, until somebody sets the levels of loggers."};
-  Key<std::string> log_format{this,
-                              "penstock.log.format",
-                              "text",
-                              {.one_of = {"text", "json"}},
-                              Update::kReadOnly,
-                              "Lines for people, or a JSON object on each."};
-  Key<std::int32_t> metrics_topics_max{this,
-                                       "penstock.metrics.topics.max",
-                                       1'000,
-                                       {.min = 0},
-                                       Update::kReadOnly,
-                                       "So many topics, and pairs of group and topic, have metrics under "
-                                       "their own names; the rest is summed."};
+                             "The initial log level: debug, info, warn or error. Logger levels that are set "
+                             "at run time override it."};
+  Key<std::string> log_format{
+      this,
+      "penstock.log.format",
+      "text",
+      {.one_of = {"text", "json"}},
+      Update::kReadOnly,
+      "The format of the broker's log output: text, or json for one JSON object per line."};
+  Key<std::int32_t> metrics_topics_max{
+      this,
+      "penstock.metrics.topics.max",
+      1'000,
+      {.min = 0},
+      Update::kReadOnly,
+      "The maximum number of topics, and of group and topic pairs, with their own metric series. The rest "
+      "are aggregated under the label value (others)."};
   Key<std::int32_t> metrics_partitions_max{
       this,
       "penstock.metrics.partitions.max",
       2'000,
       {.min = 0},
       Update::kReadOnly,
-      "So many partitions, and committed offsets, have metrics under their own names; the rest is summed."};
+      "The maximum number of partitions, and of committed offsets, with their own metric series. The rest "
+      "are aggregated under the label value (others)."};
 
   std::size_t blocking_thread_count() const {
     return static_cast<std::size_t>(std::min(blocking_threads(), 256));

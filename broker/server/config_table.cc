@@ -21,8 +21,8 @@ constexpr std::string_view kIntroduction =
     R"(<!-- Written by `penstock-broker configs`. A test compares the two. -->
 # Configs
 
-Every config that Apache Kafka 4.4 has for brokers and topics, and those of Penstock's own, which begin with `penstock.`. A config is
-either served, or refused by name where its owner would rely on it, or without effect and named in a warning when it is set.
+This page lists every broker and topic config of Apache Kafka 4.4, and Penstock's own configs, which start with `penstock.`. Each config is either
+supported, [rejected](#rejected-configs) because ignoring it would be unsafe, or [ignored](#configs-that-have-no-effect) with a warning.
 
 At startup, the broker also logs a warning for each unknown name, and for TLS, SASL and authorization configs that apply to no listener or authorizer.
 **Check these warnings after you change security configs:** as in Kafka, a mistyped name leaves a listener unprotected.
@@ -33,9 +33,9 @@ An invalid value fails with `INVALID_CONFIG` for a topic and with `INVALID_REQUE
 
 | Broker config | Result of a change |
 |---|---|
-| marked "at run time" below | It is applied. Connection limits apply to new connections of clients. |
-| marked "at a start" below | It is rejected. If Kafka can change the config, the value from `server.properties` is accepted unless it is a password, and so is any `background.threads`. Neither has an effect. |
-| without effect, and dynamic in Kafka | It is stored, and each broker logs a warning. |
+| marked "at run time" below | It is applied. Connection limits apply to new client connections. |
+| marked "at startup" below | It is rejected. If Kafka can change the config, the value from `server.properties` is accepted unless it is a password, and so is any `background.threads`. Neither has an effect. |
+| has no effect, and is dynamic in Kafka | It is stored, and each broker logs a warning. |
 | unknown | It is stored, and each broker logs a warning. Unknown names that start with `ssl.`, `sasl.` or `listener.name.` are rejected. |
 
 ## Unreadable configs
@@ -56,7 +56,7 @@ std::string_view type_name(base::ConfigType type) {
 }
 
 std::string_view change_name(base::Update update) {
-  if (update == base::Update::kReadOnly) return "at a start";
+  if (update == base::Update::kReadOnly) return "at startup";
   return update == base::Update::kPerBroker ? "at run time, for one broker" : "at run time";
 }
 
@@ -64,7 +64,7 @@ std::string code(std::string_view text) { return text.empty() ? std::string() : 
 
 std::string topic_table() {
   std::string table =
-      "\n## Of topics\n| config | type | default | broker's default | what it does "
+      "\n## Topic configs\n| Config | Type | Default | Broker default | Description "
       "|\n|---|---|---|---|---|\n";
   for (const metadata::TopicKey& topic_key : metadata::topic_keys()) {
     const base::ConfigKey& key = *topic_key.key;
@@ -73,7 +73,7 @@ std::string topic_table() {
       defaults.push_back(code(synonym.broker_key));
     std::string what(key.doc());
     if (const auto* unserved = metadata::find_unserved_of_topic(key.name())) {
-      what = fmt::format("{}: {}.", unserved->is_refused ? "Refused" : "Without effect", unserved->why);
+      what = fmt::format("{}: {}.", unserved->is_refused ? "Not supported" : "Has no effect", unserved->why);
     }
     table += fmt::format("| `{}` | {} | {} | {} | {} |\n", key.name(), type_name(key.type()),
                          code(key.default_text()), fmt::join(defaults, ", "), what);
@@ -83,7 +83,7 @@ std::string topic_table() {
 
 std::string broker_table(const std::map<std::string_view, const base::ConfigKey*>& keys) {
   std::string table =
-      "\n## Of brokers\n| config | type | default | changes | what it does |\n|---|---|---|---|---|\n";
+      "\n## Broker configs\n| Config | Type | Default | Can be set | Description |\n|---|---|---|---|---|\n";
   for (const auto& [name, key] : keys) {
     if (metadata::find_unserved(name, true) != nullptr) continue;
     table += fmt::format("| `{}` | {} | {} | {} | {} |\n", name, type_name(key->type()),
@@ -94,8 +94,8 @@ std::string broker_table(const std::map<std::string_view, const base::ConfigKey*
 
 std::string unserved_tables(const std::map<std::string_view, const base::ConfigKey*>& keys) {
   std::string refused =
-      "\n## Refused\nA broker does not start with one of these set to anything but what asks for nothing.\n\n"
-      "| config | asks for nothing | without it |\n|---|---|---|\n";
+      "\n## Rejected configs\nThe broker does not start if one of these configs is set, unless it is empty "
+      "or has the accepted value.\n\n| Config | Accepted value | Reason |\n|---|---|---|\n";
   std::map<std::string_view, std::vector<std::string>> by_reason;
   for (const metadata::KafkaConfig& config : metadata::kafka_broker_configs()) {
     const auto* unserved = metadata::find_unserved(config.name, keys.contains(config.name));
@@ -106,7 +106,7 @@ std::string unserved_tables(const std::map<std::string_view, const base::ConfigK
       by_reason[unserved->why].push_back(code(config.name));
     }
   }
-  std::string without_effect = "\n## Without effect\n| because | configs |\n|---|---|\n";
+  std::string without_effect = "\n## Configs that have no effect\n| Reason | Configs |\n|---|---|\n";
   for (const auto& [why, names] : by_reason) {
     without_effect += fmt::format("| {} | {} |\n", why, fmt::join(names, ", "));
   }

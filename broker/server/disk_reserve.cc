@@ -21,7 +21,7 @@ constexpr int kFilesHeld = 256;
 constexpr std::int64_t kLogBytes = 16 * 1024;
 constexpr base::Duration kTryEvery = base::seconds(1);
 
-base::Gauge full("penstock_disk_full", "1 while records are refused because the disk has no room.");
+base::Gauge full("penstock_disk_full", "1 while the broker rejects writes because its disk is full.");
 
 std::string name_of_held(const std::string& directory, int number) {
   return fmt::format("{}{}.{}", directory, kFileName, number);  // "-0" would be a partition of a topic.

@@ -24,8 +24,10 @@ using Outcome = security::SaslStep::Outcome;
 
 namespace {
 
-base::Counter accepted("penstock_logins_total{outcome=\"done\"}", "Logins by SASL.");
-base::Counter logins_refused("penstock_logins_total{outcome=\"refused\"}", "Logins by SASL.");
+base::Counter accepted("penstock_logins_total{outcome=\"done\"}",
+                       "SASL authentications, by outcome: done (succeeded) or refused (failed).");
+base::Counter logins_refused("penstock_logins_total{outcome=\"refused\"}",
+                             "SASL authentications, by outcome: done (succeeded) or refused (failed).");
 constexpr std::size_t kNameShownMax = 200;
 constexpr std::int64_t kLifetimeMsMax =
     std::int64_t{10} * 365 * 24 * 3600 * 1000;  // Clocks count nanoseconds.

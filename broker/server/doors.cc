@@ -18,9 +18,10 @@ using Phase = NodeTls::Phase;
 namespace {
 
 const base::Family expiry(base::Family::kGauge, "penstock_certificate_expiry_timestamp_seconds", "listener",
-                          "When the certificate of a listener ends, since 1970.");
-base::Gauge unusable("penstock_certificate_files_unusable",
-                     "1 while files of keys or certificates cannot be used, and older ones serve.");
+                          "Expiry time of the listener's certificate, in seconds since the Unix epoch.");
+base::Gauge unusable(
+    "penstock_certificate_files_unusable",
+    "1 if key or certificate files failed to reload, so that the previously loaded ones are still in use.");
 constexpr auto kRefreshEvery = base::seconds(1);
 constexpr std::size_t kStrangersBytesMax = 64 << 20;
 

@@ -19,7 +19,9 @@ namespace penstock::server {
 
 namespace {
 
-base::Counter requests_refused("penstock_requests_refused_total", "Requests that closed their connection.");
+base::Counter requests_refused("penstock_requests_refused_total",
+                               "Requests that the broker rejected by closing the connection, for example for "
+                               "an unsupported API or version.");
 constexpr std::size_t kKeyAndVersionBytes = 4;
 // A request of this size names thousands of things, unless it brings records.
 constexpr std::size_t kLongRequestBytes = 128 << 10;

@@ -16,7 +16,7 @@ using security::Rate;
 
 namespace {
 
-base::Histogram waits("penstock_throttle_seconds", "Waits of clients that were over a quota.");
+base::Histogram waits("penstock_throttle_seconds", "Throttle time imposed on clients that exceeded a quota.");
 
 security::ClientQuotas::Client client_of(const handlers::RequestContext& context) {
   return {context.principal, context.client_id ? std::string_view(*context.client_id) : ""};

@@ -22,11 +22,12 @@ static_assert(kReasonNames.size() == std::to_underlying(DeletionReason::kReplica
 std::string_view reason_name(std::size_t reason) { return kReasonNames.at(reason); }
 
 base::CounterArray deletions_admitted("penstock_log_deletions_total",
-                                      "Removals of records from a log, by their reason.", "reason",
+                                      "Deletions of records from a partition log, by reason.", "reason",
                                       reason_name);
 base::CounterArray deletions_refused(
     "penstock_log_deletions_refused_total",
-    "Removals of records that were refused because their reason did not hold.", "reason", reason_name);
+    "Deletions of records that a safety check blocked because their stated reason did not apply.", "reason",
+    reason_name);
 
 bool does_reason_hold(const Deletion& deletion, const DeletionFacts& facts) {
   const LogConfig* config = facts.config;

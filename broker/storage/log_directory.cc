@@ -27,8 +27,8 @@ constexpr std::size_t kDirectoryNameMax = 255;
 constexpr int kNamesMax = 1000;  // Of one partition and topic, beside those in use.
 
 base::Gauge strays("penstock_stray_logs",
-                   "Logs that are kept under a name that ends in -stray, because no topic of the cluster has "
-                   "them.");
+                   "Number of stray logs: partition directories kept with the suffix -stray because they "
+                   "belong to no topic in the cluster.");
 
 // A checkpoint file and the offset that it holds for each partition.
 struct OffsetFile {

@@ -19,7 +19,7 @@ using base::Errc;
 constexpr std::size_t kSegmentsPerCallMax = 2000;
 
 base::Counter segments_removed("penstock_log_segments_removed_total",
-                               "Segments that retention or a raised log start has removed.");
+                               "Segments deleted by retention or because the log start offset advanced.");
 
 // Looks at segments from the first one on, up to the first that is to stay. Losing it, or a file that cannot
 // be read now, only puts their removal off.

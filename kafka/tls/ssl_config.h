@@ -30,15 +30,14 @@ struct SslConfig final : base::ConfigSection {
       "",
       {},
       Update::kReadOnly,
-      "The file with the private key and its certificates. It is read again when "
-      "it changes."};
+      "The key store file, with the private key and its certificate chain. It is reloaded when it changes."};
   Key<std::string> key_location{
       this,
       "penstock.ssl.key.location",
       "",
       {},
       Update::kReadOnly,
-      "The file with the private key in PEM, where ssl.keystore.location has only the certificates."};
+      "The PEM file with the private key, if ssl.keystore.location contains only certificates."};
   Key<Secret> keystore_password{this, "ssl.keystore.password", {},
                                 {},   Update::kReadOnly,       "The password of a JKS or PKCS12 key store."};
   Key<Secret> key_password{
@@ -48,25 +47,30 @@ struct SslConfig final : base::ConfigSection {
       {},
       Update::kReadOnly,
       "The password of the private key. For JKS and PKCS12, the default is the store password."};
-  Key<Secret> keystore_key{this, "ssl.keystore.key", {},
-                           {},   Update::kReadOnly,  "The private key itself, in PEM, in place of a file."};
-  Key<Secret> keystore_chain{this,
-                             "ssl.keystore.certificate.chain",
-                             {},
-                             {},
-                             Update::kReadOnly,
-                             "The certificates of ssl.keystore.key, in PEM, its own first."};
+  Key<Secret> keystore_key{
+      this, "ssl.keystore.key", {},
+      {},   Update::kReadOnly,  "The private key in PEM format, as an alternative to ssl.keystore.location."};
+  Key<Secret> keystore_chain{
+      this,
+      "ssl.keystore.certificate.chain",
+      {},
+      {},
+      Update::kReadOnly,
+      "The certificate chain for ssl.keystore.key in PEM format, starting with the leaf certificate."};
   Key<std::string> truststore_type{
-      this, "ssl.truststore.type", "JKS",
-      {},   Update::kReadOnly,     "What the trust store is, as ssl.keystore.type."};
+      this,
+      "ssl.truststore.type",
+      "JKS",
+      {},
+      Update::kReadOnly,
+      "The format of the trust store. It takes the same values as ssl.keystore.type."};
   Key<std::string> truststore_location{
       this,
       "ssl.truststore.location",
       "",
       {},
       Update::kReadOnly,
-      "The file with the certificates that the other side's may come from. It is "
-      "read again when it changes."};
+      "The trust store file, with the trusted CA certificates. It is reloaded when it changes."};
   Key<Secret> truststore_password{
       this,
       "ssl.truststore.password",
@@ -74,12 +78,13 @@ struct SslConfig final : base::ConfigSection {
       {},
       Update::kReadOnly,
       "The password of a JKS or PKCS12 trust store. Without it, the integrity of the store is not checked."};
-  Key<Secret> truststore_certificates{this,
-                                      "ssl.truststore.certificates",
-                                      {},
-                                      {},
-                                      Update::kReadOnly,
-                                      "The trusted certificates themselves, in PEM, in place of a file."};
+  Key<Secret> truststore_certificates{
+      this,
+      "ssl.truststore.certificates",
+      {},
+      {},
+      Update::kReadOnly,
+      "The trusted certificates in PEM format, as an alternative to ssl.truststore.location."};
   Key<std::vector<std::string>> enabled_protocols{
       this,
       "ssl.enabled.protocols",
@@ -95,14 +100,13 @@ struct SslConfig final : base::ConfigSection {
       Update::kReadOnly,
       "The cipher suites, by their IANA names; by default those with "
       "forward secrecy and authenticated encryption. Unsupported ones are ignored with a warning."};
-  Key<std::string> host_check{
-      this,
-      "ssl.endpoint.identification.algorithm",
-      "https",
-      {},
-      Update::kReadOnly,
-      "Whether who connects looks if the other side's certificate is for that host; empty "
-      "for not."};
+  Key<std::string> host_check{this,
+                              "ssl.endpoint.identification.algorithm",
+                              "https",
+                              {},
+                              Update::kReadOnly,
+                              "Whether outgoing TLS connections verify the server's host name against its "
+                              "certificate. Empty disables the verification."};
 };
 
 }  // namespace penstock::kafka

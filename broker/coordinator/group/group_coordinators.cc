@@ -13,11 +13,13 @@ namespace penstock::coordinator {
 namespace {
 
 base::Histogram load_time("penstock_group_load_seconds",
-                          "How long it took to load a partition of committed offsets.");
-base::Gauge standby_lag("penstock_group_standby_lag_records",
-                        "Records of committed offsets that warm successors have not replayed yet.");
-base::Gauge standby_entries("penstock_group_standby_entries",
-                            "Groups and committed offsets that warm successors hold in memory.");
+                          "Time taken to load a __consumer_offsets partition.");
+base::Gauge standby_lag(
+    "penstock_group_standby_lag_records",
+    "Number of __consumer_offsets records that standby coordinators have not replayed yet.");
+base::Gauge standby_entries(
+    "penstock_group_standby_entries",
+    "Number of groups and committed offsets that standby coordinators hold in memory.");
 
 constexpr std::int64_t kOffsetsPerTurn = 2'000;
 

@@ -29,51 +29,50 @@ constexpr bool is_internal_topic(std::string_view name) {
 }
 
 struct InternalTopicsConfig final : base::ConfigSection {
-  base::Key<std::int32_t> offsets_partitions{this,
-                                             "offsets.topic.num.partitions",
-                                             50,
-                                             {.min = 1},
-                                             base::Update::kReadOnly,
-                                             "The number of partitions of the topic of committed offsets. It "
-                                             "must not change after the first start."};
-  base::Key<std::int16_t> offsets_replicas{
+  base::Key<std::int32_t> offsets_partitions{
       this,
-      "offsets.topic.replication.factor",
-      3,
+      "offsets.topic.num.partitions",
+      50,
       {.min = 1},
       base::Update::kReadOnly,
-      "Replicas of the topic of committed offsets; fewer when there are fewer brokers."};
+      "The number of partitions of __consumer_offsets. Do not change it after the first start."};
+  base::Key<std::int16_t> offsets_replicas{this,
+                                           "offsets.topic.replication.factor",
+                                           3,
+                                           {.min = 1},
+                                           base::Update::kReadOnly,
+                                           "The replication factor of __consumer_offsets. The topic has "
+                                           "fewer replicas while there are fewer brokers."};
   base::Key<std::int32_t> offsets_segment_bytes{
       this,       "offsets.topic.segment.bytes", 104'857'600,
-      {.min = 1}, base::Update::kReadOnly,       "The segment size of the topic of committed offsets."};
+      {.min = 1}, base::Update::kReadOnly,       "The segment size of __consumer_offsets."};
   base::Key<std::int32_t> transactions_partitions{
       this,
       "transaction.state.log.num.partitions",
       50,
       {.min = 1},
       base::Update::kReadOnly,
-      "The number of partitions of the topic of transactions. It must not change after the first start."};
-  base::Key<std::int16_t> transactions_replicas{
-      this,
-      "transaction.state.log.replication.factor",
-      3,
-      {.min = 1},
-      base::Update::kReadOnly,
-      "Replicas of the topic of transactions; fewer when there are fewer brokers."};
+      "The number of partitions of __transaction_state. Do not change it after the first start."};
+  base::Key<std::int16_t> transactions_replicas{this,
+                                                "transaction.state.log.replication.factor",
+                                                3,
+                                                {.min = 1},
+                                                base::Update::kReadOnly,
+                                                "The replication factor of __transaction_state. The topic "
+                                                "has fewer replicas while there are fewer brokers."};
   base::Key<std::int32_t> transactions_segment_bytes{this,
                                                      "transaction.state.log.segment.bytes",
                                                      104'857'600,
                                                      {.min = 1},
                                                      base::Update::kReadOnly,
-                                                     "The segment size of the topic of transactions."};
+                                                     "The segment size of __transaction_state."};
   base::Key<std::int32_t> transactions_min_isr{
       this,
       "transaction.state.log.min.isr",
       2,
       {.min = 1},
       base::Update::kReadOnly,
-      "How many replicas of the topic of transactions must have a record before it counts; all, when it has "
-      "fewer."};
+      "The min.insync.replicas of __transaction_state, capped at its number of replicas."};
 };
 
 // What a topic is made with.

@@ -16,7 +16,8 @@ using Reader = CoordinatorLog::Reader;
 namespace {
 
 constexpr std::string_view kElectionsHelp =
-    "Coordinators' partitions that this broker has begun to lead. Warm: it had followed them.";
+    "Times that this broker became the coordinator for an internal topic partition. The successor is warm if "
+    "the broker was a standby coordinator for it.";
 base::Counter warm_elections(R"(penstock_coordinator_elections_total{successor="warm"})", kElectionsHelp);
 base::Counter cold_elections(R"(penstock_coordinator_elections_total{successor="cold"})", kElectionsHelp);
 

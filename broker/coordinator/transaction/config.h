@@ -16,29 +16,29 @@ struct TransactionConfig final : base::ConfigSection {
       900'000,
       {.min = 1},
       base::Update::kReadOnly,
-      "The longest time that a producer may ask for its transactions. An open transaction keeps consumers "
-      "that read committed records from going on."};
+      "The maximum transaction timeout that a producer may request. An open transaction blocks "
+      "read_committed consumers."};
   base::Key<std::int32_t> transactional_id_expiration_ms{
       this,
       "transactional.id.expiration.ms",
       604'800'000,
       {.min = 1},
       base::Update::kReadOnly,
-      "How long a transactional id is remembered after its last use."};
+      "How long a transactional ID may be unused before it expires."};
   base::Key<std::int32_t> transaction_remove_expired_interval_ms{
       this,
       "transaction.remove.expired.transaction.cleanup.interval.ms",
       3'600'000,
       {.min = 1},
       base::Update::kReadOnly,
-      "How often transactional ids are looked for that have not been used for long."};
+      "How often the coordinator checks for expired transactional IDs."};
   base::Key<std::int32_t> transaction_state_log_load_buffer_size{
       this,
       "transaction.state.log.load.buffer.size",
       5'242'880,
       {.min = 1},
       base::Update::kReadOnly,
-      "How many bytes are read at once when a partition of transactions is loaded."};
+      "The number of bytes per read when a coordinator loads a __transaction_state partition."};
 };
 
 }  // namespace penstock::coordinator

@@ -8,11 +8,12 @@ namespace penstock::coordinator {
 namespace {
 
 base::Histogram load_time("penstock_transaction_load_seconds",
-                          "How long it took to load a partition of transactions.");
-base::Gauge standby_lag("penstock_transaction_standby_lag_records",
-                        "Records of transactions that warm successors have not replayed yet.");
+                          "Time taken to load a __transaction_state partition.");
+base::Gauge standby_lag(
+    "penstock_transaction_standby_lag_records",
+    "Number of __transaction_state records that standby coordinators have not replayed yet.");
 base::Gauge standby_entries("penstock_transaction_standby_entries",
-                            "Transactional ids that warm successors hold in memory.");
+                            "Number of transactional IDs that standby coordinators hold in memory.");
 
 }  // namespace
 

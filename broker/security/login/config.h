@@ -18,30 +18,38 @@ struct LoginConfig final : base::ConfigSection {
   using Key = base::Key<T>;
   static constexpr base::Update kAtStart = base::Update::kReadOnly;
 
-  Key<std::string> client_auth{
+  Key<std::string> client_auth{this,
+                               "ssl.client.auth",
+                               "none",
+                               {.one_of = {"none", "requested", "required"}},
+                               kAtStart,
+                               "Whether TLS clients must present a certificate: none, requested or required. "
+                               "A SASL_SSL listener honors it only with the listener.name.NAME. prefix."};
+  Key<std::string> mapping_rules{
+      this,      "ssl.principal.mapping.rules",
+      "DEFAULT", {},
+      kAtStart,  "The rules that map the distinguished name of a client certificate to a principal name."};
+  Key<bool> or_certificate{
       this,
-      "ssl.client.auth",
-      "none",
-      {.one_of = {"none", "requested", "required"}},
-      kAtStart,
-      "Whether clients show a certificate. For SASL_SSL it counts only with the listener's prefix."};
-  Key<std::string> mapping_rules{this,      "ssl.principal.mapping.rules",
-                                 "DEFAULT", {},
-                                 kAtStart,  "How the subject of a certificate becomes the name of a user."};
-  Key<bool> or_certificate{this,     "penstock.sasl.or.certificate",
-                           false,    {},
-                           kAtStart, "On SASL_SSL: who shows a trusted certificate need not log in by SASL."};
-  Key<std::vector<std::string>> mechanisms{
-      this,
-      "sasl.enabled.mechanisms",
-      {"GSSAPI"},
+      "penstock.sasl.or.certificate",
+      false,
       {},
       kAtStart,
-      "Of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER. A listener with SASL must name some."};
-  Key<base::Secret> jaas{
-      this,     "sasl.jaas.config",
-      {},       {},
-      kAtStart, "The users of PLAIN, and the username and password with which this node logs in at others."};
+      "Whether a client with a trusted certificate may skip SASL authentication on a SASL_SSL listener."};
+  Key<std::vector<std::string>> mechanisms{this,
+                                           "sasl.enabled.mechanisms",
+                                           {"GSSAPI"},
+                                           {},
+                                           kAtStart,
+                                           "The enabled SASL mechanisms. A SASL listener needs at least one "
+                                           "of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER."};
+  Key<base::Secret> jaas{this,
+                         "sasl.jaas.config",
+                         {},
+                         {},
+                         kAtStart,
+                         "The JAAS configuration: the users for PLAIN, and the username and password with "
+                         "which this node authenticates to other nodes."};
   Key<std::string> handler_class{
       this,
       "sasl.server.callback.handler.class",
@@ -49,16 +57,22 @@ struct LoginConfig final : base::ConfigSection {
       {.one_of = {"", "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler",
                   "org.apache.kafka.common.security.plain.internals.PlainServerCallbackHandler"}},
       kAtStart,
-      "May name Kafka's own for OAUTHBEARER or PLAIN, whose work is done in any case. No code is loaded."};
-  Key<std::int32_t> frame_bytes_max{this,     "sasl.server.max.receive.size",
-                                    524'288,  {.min = 1},
-                                    kAtStart, "The largest request of a client that has not logged in."};
+      "Accepts only Kafka's own handlers for OAUTHBEARER and PLAIN, whose behavior is built in. Custom "
+      "classes are not loaded."};
+  Key<std::int32_t> frame_bytes_max{
+      this,     "sasl.server.max.receive.size",
+      524'288,  {.min = 1},
+      kAtStart, "The maximum size of a request from a client that has not authenticated yet."};
   Key<std::int64_t> reauth_ms{
-      this,     "connections.max.reauth.ms",
-      0,        {},
-      kAtStart, "How long a login by SASL lasts before the client must renew it; 0 is for ever."};
-  Key<std::int32_t> failure_delay_ms{this,     "connection.failed.authentication.delay.ms",   100, {.min = 0},
-                                     kAtStart, "How long a wrong login waits for its answer."};
+      this,
+      "connections.max.reauth.ms",
+      0,
+      {},
+      kAtStart,
+      "The maximum lifetime of a SASL session before the client must re-authenticate. 0 means no limit."};
+  Key<std::int32_t> failure_delay_ms{this,     "connection.failed.authentication.delay.ms",
+                                     100,      {.min = 0},
+                                     kAtStart, "How long to delay the response to a failed authentication."};
 
   Key<std::string> jwks_url{
       this,
@@ -66,28 +80,42 @@ struct LoginConfig final : base::ConfigSection {
       "",
       {},
       kAtStart,
-      "Where the keys are that tokens are signed with: an address that begins with https:, http: or file:."};
-  Key<std::int64_t> jwks_refresh_ms{
+      "The https:, http: or file: URL of the JWKS, which has the keys for verifying token signatures."};
+  Key<std::int64_t> jwks_refresh_ms{this,
+                                    "sasl.oauthbearer.jwks.endpoint.refresh.ms",
+                                    3'600'000,
+                                    {.min = 1},
+                                    kAtStart,
+                                    "How often the JWKS is refreshed. A token with an unknown key also "
+                                    "triggers a refresh, at most once every ten seconds."};
+  Key<std::string> issuer{this,     "sasl.oauthbearer.expected.issuer",
+                          "",       {},
+                          kAtStart, "The issuer that a token's iss claim must match."};
+  Key<std::vector<std::string>> audiences{
+      this,     "sasl.oauthbearer.expected.audience",
+      {},       {},
+      kAtStart, "The accepted audiences. A token's aud claim must contain one of them."};
+  Key<bool> any_issuer{
       this,
-      "sasl.oauthbearer.jwks.endpoint.refresh.ms",
-      3'600'000,
-      {.min = 1},
+      "sasl.oauthbearer.allow.unverified.issuer",
+      false,
+      {},
       kAtStart,
-      "How often they are fetched; also when a token names a new one, ten seconds apart at least."};
-  Key<std::string> issuer{this,     "sasl.oauthbearer.expected.issuer", "", {},
-                          kAtStart, "Whom a token must be from."};
-  Key<std::vector<std::string>> audiences{this,     "sasl.oauthbearer.expected.audience", {}, {},
-                                          kAtStart, "A token must be for one of these."};
-  Key<bool> any_issuer{this,     "sasl.oauthbearer.allow.unverified.issuer",    false, {},
-                       kAtStart, "Whether the expected issuer may be left out."};
-  Key<bool> any_audience{this,     "sasl.oauthbearer.allow.unverified.audience",    false, {},
-                         kAtStart, "Whether the expected audience may be left out."};
-  Key<std::int32_t> clock_skew_seconds{this,     "sasl.oauthbearer.clock.skew.seconds",
-                                       30,       {.min = 0},
-                                       kAtStart, "How far the issuer's clock may be from ours."};
+      "Whether sasl.oauthbearer.expected.issuer may be unset, which accepts tokens from any issuer."};
+  Key<bool> any_audience{
+      this,
+      "sasl.oauthbearer.allow.unverified.audience",
+      false,
+      {},
+      kAtStart,
+      "Whether sasl.oauthbearer.expected.audience may be unset, which accepts tokens for any audience."};
+  Key<std::int32_t> clock_skew_seconds{
+      this,     "sasl.oauthbearer.clock.skew.seconds",
+      30,       {.min = 0},
+      kAtStart, "The allowed clock skew between the token issuer and the broker."};
   Key<std::string> user_claim{this,     "sasl.oauthbearer.sub.claim.name",
                               "sub",    {},
-                              kAtStart, "The claim of a token that has the name of the user."};
+                              kAtStart, "The token claim that contains the user name."};
 };
 
 }  // namespace penstock::security

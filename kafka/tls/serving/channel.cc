@@ -21,9 +21,9 @@ using base::Result;
 namespace {
 
 base::Counter shaken("penstock_tls_handshakes_total{outcome=\"done\"}",
-                     "TLS handshakes of those who connect.");
+                     "TLS handshakes on incoming connections, by outcome: done (succeeded) or failed.");
 base::Counter failed("penstock_tls_handshakes_total{outcome=\"failed\"}",
-                     "TLS handshakes of those who connect.");
+                     "TLS handshakes on incoming connections, by outcome: done (succeeded) or failed.");
 
 constexpr std::uint8_t kHello = 0x16;  // No frame that a broker takes begins with it, and no HTTP.
 constexpr std::size_t kRecordBytes = 16 << 10;

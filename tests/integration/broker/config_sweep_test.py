@@ -28,7 +28,7 @@ ONLY_KAFKA_REJECTS = re.compile(
     r"thread count update|cleaner threads|/ by zero|DynamicMetricsReporters|assignment\.interval\.ms must"
     r"|configuration log\.(local\.retention|remote\.copy\.lag)\.\w+: Value must not|Value must not exceed log\.local")
 # Penstock's messages for a change that it would ignore although the user relies on it.
-ONLY_PENSTOCK_REJECTS = re.compile(r"set it in server\.properties and restart|is not supported, and without it")
+ONLY_PENSTOCK_REJECTS = re.compile(r"set it in server\.properties and restart|config \S+: is not supported: ")
 # Kafka's messages that Penstock repeats exactly.
 SAME_MESSAGE = re.compile(r"Invalid value (?!org\.apache)|Configuration \S+ values|Cannot update|These security|Unknown topic|conflict")
 

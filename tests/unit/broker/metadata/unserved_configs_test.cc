@@ -22,8 +22,8 @@ TEST(UnservedConfigs, WhatAsksForProtectionIsRefusedWithWhatIsLost) {
     EXPECT_TRUE(checked.error().what().starts_with("config " + name + ": ")) << checked.error().what();
   }
   EXPECT_EQ(check_unserved("remote.log.storage.system.enable", "true").error().what(),
-            "config remote.log.storage.system.enable: is not supported, and without it there is no tiered "
-            "storage: everything stays on this broker's disk");
+            "config remote.log.storage.system.enable: is not supported: there is no tiered storage, so all "
+            "data stays on the broker's disk");
 }
 
 TEST(UnservedConfigs, WhatAsksForNothingMayBeThere) {

@@ -94,7 +94,7 @@ std::vector<std::string> undecided(const Facts& now, std::int64_t start_ms) {
     if (lags || (group.is_rebalancing && group.settled_ms <= start_ms)) names.push_back("group " + id);
   }
   for (const auto& [id, inflow] : now.inflows)
-    if (inflow.moved_ms <= start_ms) names.push_back(fmt::format("the copy to broker {}", id));
+    if (inflow.moved_ms <= start_ms) names.push_back(fmt::format("the reassignment to broker {}", id));
   return names;
 }
 

@@ -30,7 +30,7 @@ std::string finding_text(std::size_t number, const Finding& finding) {
   std::string text = fmt::format("{:>2}. [{}] {} ({})\n", number, name_of(finding.severity), finding.summary,
                                  finding.reason);
   if (!finding.causes.empty())
-    text += fmt::format("    because of {}\n", fmt::join(numbers_of(finding.causes), " and "));
+    text += fmt::format("    Caused by finding {}\n", fmt::join(numbers_of(finding.causes), " and "));
   for (const std::string& line : finding.evidence) text += fmt::format("    - {}\n", line);
   for (const Remedy& remedy : finding.remedies)
     text += fmt::format("    > {}:\n        {}\n", remedy.what, remedy.command);
@@ -60,19 +60,22 @@ int exit_status(const Report& report) {
 std::string report_text(const Report& report) {
   std::string text;
   if (!report.is_blind && !report.is_reached) {
-    text = fmt::format("Cluster {}: no broker was reached, so only what Kubernetes says is known.\n\n",
-                       report.cluster_id);
+    text = fmt::format(
+        "Cluster {}: no broker was reachable, so this report is based only on Kubernetes resources.\n\n",
+        report.cluster_id);
   } else if (!report.is_blind) {
     const auto size = [](std::size_t count) { return static_cast<std::int64_t>(count); };
-    text = fmt::format("Cluster {}: looked at {}, {} and {}. ", report.cluster_id,
+    text = fmt::format("Cluster {}: checked {}, {} and {}. ", report.cluster_id,
                        counted(size(report.brokers), "broker"), counted(size(report.topics), "topic"),
                        counted(size(report.groups), "group"));
-    text += report.findings.empty() ? "Nothing found.\n"
-                                    : counted(std::ssize(report.findings), "finding") + ", causes first.\n\n";
+    text += report.findings.empty()
+                ? "No problems found.\n"
+                : counted(std::ssize(report.findings), "finding") + ", root causes first.\n\n";
   }
   for (std::size_t i = 0; i < report.findings.size(); ++i) text += finding_text(i + 1, report.findings[i]);
-  if (report.left_out > 0) text += fmt::format("And {} more of the same kinds.\n\n", report.left_out);
-  if (!report.unseen.empty()) text += "Not looked at:\n";
+  if (report.left_out > 0)
+    text += fmt::format("Findings omitted because they repeat a reason above: {}.\n\n", report.left_out);
+  if (!report.unseen.empty()) text += "Not checked:\n";
   for (const Unseen& unseen : report.unseen) text += fmt::format("  {}: {}\n", unseen.what, unseen.why);
   if (text.ends_with("\n\n")) text.pop_back();
   return text;

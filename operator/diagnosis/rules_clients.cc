@@ -28,12 +28,17 @@ struct Refusal {
   const char* pattern;
 };
 constexpr Refusal kRefusals[] = {
-    {&Gauges::connections_refused, "ConnectionsRefused", "connections over the limit of their address",
-     "see whose; mend the client that leaks them, or raise max.connections.per.ip", "connection"},
-    {&Gauges::logins_refused, "LoginsFail", "logins", "see whose, and give that client its password",
-     "login|log in|authenticat"},
-    {&Gauges::accesses_refused, "AccessDenied", "what the ACLs do not allow",
-     "see who wants what; kafka-acls.sh --add allows it", "denied"},
+    {&Gauges::connections_refused, "ConnectionsRefused",
+     "connections that exceed the per-IP connection limit",
+     "Find the client's address in the broker's log, then fix its connection leak or raise "
+     "max.connections.per.ip",
+     "connection"},
+    {&Gauges::logins_refused, "LoginsFail", "clients that fail authentication",
+     "Find the client in the broker's log and correct its credentials", "login|log in|authenticat"},
+    {&Gauges::accesses_refused, "AccessDenied", "requests that fail authorization",
+     "Find the principal and the operation in the broker's log. To allow the operation, add an ACL with "
+     "kafka-acls.sh --add",
+     "denied"},
 };
 
 struct Spread {
@@ -64,16 +69,17 @@ void check_topic_spread(Case& found, const std::string& name, const TopicFacts& 
       written.share() < kHotShare || !is_sure)
     return;
   const std::string hot = partition_name({name, written.where});
-  Finding& finding = found.add("HotPartition", Severity::kWarning, "partition " + hot,
-                               fmt::format("partition {} takes most of what is written to its topic", hot));
+  Finding& finding =
+      found.add("HotPartition", Severity::kWarning, "partition " + hot,
+                fmt::format("Partition {} receives most of the records produced to its topic", hot));
   finding.evidence = {
-      fmt::format("{} of {} in {}, among {} partitions", written.most, counted(written.total, "record"),
-                  span_text(found.between_ms()), topic.partitions.size()),
-      fmt::format("broker {} and one member of each group do that work alone",
+      fmt::format("It received {} of {} in {}; the topic has {} partitions", written.most,
+                  counted(written.total, "record"), span_text(found.between_ms()), topic.partitions.size()),
+      fmt::format("This load falls on broker {} and on one consumer in each group",
                   topic.partitions[written.where].leader)};
   finding.remedies = {
-      {"have the producers choose keys that spread; more partitions do not help. These are the keys that "
-       "come",
+      {"Use record keys that spread more evenly; adding partitions does not split a hot key. To sample the "
+       "most frequent keys",
        found.ask(
            fmt::format("kafka-console-consumer.sh --topic {} --partition {} --max-messages 100 --property "
                        "print.key=true --property print.value=false",
@@ -92,8 +98,8 @@ void check_refusals(Case& found) {
       if (count < kRefusalsMin || (found.now.lacks_rights && refusal.count == &Gauges::accesses_refused))
         continue;
       Finding& finding = found.add(refusal.reason, Severity::kWarning, broker_name(id),
-                                   fmt::format("broker {} keeps refusing {}", id, refusal.what));
-      finding.evidence = {fmt::format("{} times in {}", count, span_text(found.between_ms()))};
+                                   fmt::format("Broker {} is rejecting {}", id, refusal.what));
+      finding.evidence = {fmt::format("{} rejections in {}", count, span_text(found.between_ms()))};
       finding.remedies = {{refusal.remedy, found.log_of(id, refusal.pattern)}};
     }
   }
@@ -106,7 +112,7 @@ void check_quotas(Case& found) {
     if (!broker.gauges) continue;
     for (const Gauges::Throttled& one : broker.gauges->throttled)
       waits[{one.quota, one.user, one.client}].push_back(
-          fmt::format("{:.2f} s at broker {}", one.seconds, id));
+          fmt::format("{:.2f} s on broker {}", one.seconds, id));
   }
   for (const auto& [key, where] : waits) {
     const auto& [quota, user, client] = key;
@@ -114,15 +120,16 @@ void check_quotas(Case& found) {
     std::string who = user.empty() ? "" : "user " + user;
     std::string entity = user.empty() ? "" : " --user " + shell_word(user);
     if (!client.empty() || user.empty()) {
-      who += (user.empty() ? "" : " as ") + std::string(is_address ? "address " : "client ") + client;
+      who += (user.empty() ? "" : " with ") + std::string(is_address ? "address " : "client ") + client;
       entity += (is_address ? " --ip " : " --client ") + shell_word(client);
     }
     Finding& finding =
         found.add("ClientThrottled", Severity::kWarning, client.empty() ? who : "client " + client,
-                  fmt::format("{} is held back by its {}", who, quota));
-    finding.evidence = {"its last wait was " + some_of(where)};
+                  fmt::format("The {} quota is throttling {}", quota, who));
+    finding.evidence = {"The latest throttle time was " + some_of(where)};
     finding.remedies = {
-        {"if it is to have more, put a rate in place of N (in its KafkaUser, if it has one)",
+        {"To raise the quota, replace N with the new rate. If a KafkaUser manages the quota, change it there "
+         "instead",
          found.ask(fmt::format("kafka-configs.sh --alter{} --add-config {}=N", entity, quota))}};
   }
 }
@@ -139,27 +146,31 @@ void check_transactions(Case& found) {
     const std::int64_t since_ms = hangs ? open.written_ms : open.started_ms;
     if (since_ms < 0 || now.wall_ms - since_ms < (hangs ? kHangingMs : 2 * now.patience_ms)) continue;
     const std::string where = partition_name(name);
-    Finding& finding = found.add(
-        hangs ? "TransactionHangs" : "TransactionOpenForLong",
-        hangs ? Severity::kCritical : Severity::kWarning, "partition " + where,
-        fmt::format("{} holds back readers of committed records in {}",
-                    hangs ? "a transaction that no coordinator knows" : "the transaction of " + open.id,
-                    where));
+    Finding& finding =
+        found.add(hangs ? "TransactionHangs" : "TransactionOpenForLong",
+                  hangs ? Severity::kCritical : Severity::kWarning, "partition " + where,
+                  fmt::format("{} is blocking read_committed consumers of {}",
+                              hangs ? "A hanging transaction that no coordinator tracks"
+                                    : "A long-running transaction with transactional ID " + open.id,
+                              where));
     finding.evidence = {
-        fmt::format("producer {} has it open at offset {} since {}, for {}", open.producer_id,
-                    open.start_offset, kube::rfc3339(since_ms), span_text(now.wall_ms - since_ms)),
-        counted(partition->end - open.start_offset, "record") + " from there on cannot be read"};
+        fmt::format("Producer {} has a transaction open from offset {}, since {} ({} ago) or earlier",
+                    open.producer_id, open.start_offset, kube::rfc3339(since_ms),
+                    span_text(now.wall_ms - since_ms)),
+        counted(partition->end - open.start_offset, "record") +
+            " from that offset on cannot be read with isolation.level=read_committed"};
     if (hangs) {
-      finding.remedies = {{"abort it, which gives up what it wrote there",
+      finding.remedies = {{"Abort the transaction. This DISCARDS the records that it wrote to this partition",
                            found.ask("kafka-transactions.sh") +
                                fmt::format(" abort --topic {} --partition {} --start-offset {}",
                                            shell_word(name.first), name.second, open.start_offset)}};
       continue;
     }
-    finding.evidence.push_back("its coordinator aborts it at " +
+    finding.evidence.push_back("The transaction times out, and its coordinator aborts it, at " +
                                kube::rfc3339(open.started_ms + open.timeout_ms));
     finding.remedies = {
-        {"if its producer is gone, start that again, or abort it now and give up what it wrote",
+        {"If the producer has stopped, restart it or abort the transaction now. Either DISCARDS the "
+         "transaction's records",
          found.ask("kafka-transactions.sh") + " forceTerminateTransaction --transactionalId " +
              shell_word(open.id)}};
   }

@@ -36,40 +36,42 @@ std::optional<std::int64_t> halving_retention(const Facts& now, const DiskFacts&
 }
 
 void tell_of_room(Case& found, std::int32_t id, const DiskFacts* disk, bool is_full) {
-  Finding& finding = found.add(is_full ? "DiskFull" : "DiskNearlyFull",
-                               is_full ? Severity::kCritical : Severity::kWarning, broker_name(id),
-                               fmt::format("the disk of broker {} is {}", id,
-                                           is_full ? "full, and it takes no records" : "nearly full"));
+  Finding& finding =
+      found.add(is_full ? "DiskFull" : "DiskNearlyFull", is_full ? Severity::kCritical : Severity::kWarning,
+                broker_name(id),
+                fmt::format("The disk of broker {} is {}", id,
+                            is_full ? "full, so the broker cannot append records" : "nearly full"));
   if (disk == nullptr) {
-    finding.evidence.push_back("the broker says so");
+    finding.evidence.push_back("The broker reports that its disk is full");
   } else {
-    finding.evidence.push_back(fmt::format("{} is at {} %: {} of {} are free, and logs take {}", disk->path,
-                                           percent_used(*disk), bytes_text(disk->free_bytes),
+    finding.evidence.push_back(fmt::format("{} is {}% full: {} of {} free, {} used by partition logs",
+                                           disk->path, percent_used(*disk), bytes_text(disk->free_bytes),
                                            bytes_text(disk->total_bytes), bytes_text(disk->log_bytes)));
   }
   if (is_full && disk != nullptr && disk->free_bytes >= kNoRoomBytes)
     finding.evidence.push_back(
-        "what is free is the reserve that the broker has given up to be able to start");
+        "The remaining free space is the reserve that the broker released in order to start");
   if (found.now.resource) {
-    finding.remedies.push_back({"give the volumes more room, in spec.storage.size",
+    finding.remedies.push_back({"Expand the volumes by raising spec.storage.size",
                                 found.kubectl("edit kafkacluster " + found.now.resource->name)});
   }
   // Nobody is to give up records where that would not help.
   if (disk != nullptr && disk->largest_topic_bytes > disk->total_bytes / 10) {
-    finding.evidence.push_back(fmt::format("its largest topic is {}, with {}", disk->largest_topic,
+    finding.evidence.push_back(fmt::format("The largest topic on this disk is {} ({})", disk->largest_topic,
                                            bytes_text(disk->largest_topic_bytes)));
     if (const auto bytes = halving_retention(found.now, *disk)) {
       finding.remedies.push_back(
-          {fmt::format("keep less of {}: this DELETES up to the older half of its records",
+          {fmt::format("Lower the retention of topic {}. This DELETES up to the older half of its records",
                        disk->largest_topic),
            found.ask(fmt::format("kafka-configs.sh --alter --topic {} --add-config retention.bytes={}",
                                  shell_word(disk->largest_topic), *bytes))});
     }
   } else if (disk != nullptr) {
-    finding.remedies.push_back({"no one topic is to blame: see on its machine what takes the room",
-                                fmt::format("du -xh -d1 {} | sort -h | tail", shell_word(disk->path))});
+    finding.remedies.push_back(
+        {"No topic uses more than 10% of the disk. On the broker's host, check what uses the space",
+         fmt::format("du -xh -d1 {} | sort -h | tail", shell_word(disk->path))});
   }
-  finding.remedies.push_back({"see what each partition takes",
+  finding.remedies.push_back({"List the size of each partition",
                               found.ask(fmt::format("kafka-log-dirs.sh --describe --broker-list {}", id))});
 }
 
@@ -82,9 +84,11 @@ void check_room(Case& found, std::int32_t id, const BrokerFacts& broker) {
       fullest = &disk;
     if (disk.error.empty()) continue;
     Finding& finding = found.add("DiskFailed", Severity::kCritical, broker_name(id),
-                                 fmt::format("broker {} cannot use its directory {}", id, disk.path));
-    finding.evidence = {"it answers " + disk.error};
-    finding.remedies = {{"mend or replace the disk, and restart the broker", found.log_of(id, "error")}};
+                                 fmt::format("Log directory {1} of broker {0} is offline", id, disk.path));
+    finding.evidence = {"DescribeLogDirs returned " + disk.error};
+    finding.remedies = {
+        {"Find the I/O error in the broker's log, repair or replace the disk, then restart the broker",
+         found.log_of(id, "error")}};
   }
   if (refuses || (fullest != nullptr && fullest->free_bytes < kNoRoomBytes)) {
     tell_of_room(found, id, fullest, true);
@@ -100,7 +104,7 @@ void check_speed(Case& found, std::int32_t id, const BrokerFacts& broker) {
   std::vector<std::string> evidence;
   if (broker.gauges->disk_wait_seconds >= kHangSeconds)
     evidence.push_back(
-        fmt::format("a call has been under way for {:.0f} s", broker.gauges->disk_wait_seconds));
+        fmt::format("A disk operation has been in progress for {:.0f} s", broker.gauges->disk_wait_seconds));
   for (const auto& [kind, calls] : broker.gauges->disk_calls) {
     if (earlier == nullptr) break;
     const auto last = earlier->disk_calls.find(kind);
@@ -108,15 +112,17 @@ void check_speed(Case& found, std::int32_t id, const BrokerFacts& broker) {
     const double count = calls.count - from.count;
     const double seconds = calls.seconds - from.seconds;
     if (count < kSlowCallsMin || seconds < kSlowCallSeconds * count) continue;
-    evidence.push_back(fmt::format("a {} takes {:.0f} ms, on average over {:.0f} of them in {}", kind,
+    evidence.push_back(fmt::format("Average {} latency is {:.0f} ms ({:.0f} operations in {})", kind,
                                    1000 * seconds / count, count, span_text(found.between_ms())));
   }
   if (evidence.empty()) return;
   Finding& finding = found.add("DiskSlow", Severity::kWarning, broker_name(id),
-                               fmt::format("the disk of broker {} is slow", id));
+                               fmt::format("The disk of broker {} is slow", id));
   finding.evidence = std::move(evidence);
-  finding.remedies = {{"see on its machine who else uses the disk; else give it a faster one, or more IOPS",
-                       "iostat -x 2 3"}};
+  finding.remedies = {
+      {"On the broker's host, check for competing disk I/O. If there is none, use a faster disk or provision "
+       "more IOPS",
+       "iostat -x 2 3"}};
 }
 
 void check_damage(Case& found, std::int32_t id, const BrokerFacts& broker) {
@@ -124,16 +130,17 @@ void check_damage(Case& found, std::int32_t id, const BrokerFacts& broker) {
   const bool is_told = pod != nullptr && !pod->damage.empty();
   if (broker.gauges ? broker.gauges->damaged_segments == 0 : !is_told) return;
   Finding& finding = found.add("SegmentsDamaged", Severity::kCritical, broker_name(id),
-                               fmt::format("the disk of broker {} has damaged records", id));
+                               fmt::format("Broker {} has corrupt log segments", id));
   if (broker.gauges) {
     finding.evidence.push_back(counted(broker.gauges->damaged_segments, "segment") +
                                " with corrupt or missing batches, which no other replica could repair");
   }
   if (is_told) finding.evidence.insert(finding.evidence.end(), pod->damage.begin(), pod->damage.end());
   finding.remedies = {
-      {"see which files and offsets; start a replica that has them, or put the files back from a "
-       "backup. Consumers stop there until you skip the lost offsets with kafka-delete-records.sh",
-       found.log_of(id, "damage")}};
+      {"Find the files and offsets in the broker's log, then start a replica that has them or restore the "
+       "files from a backup. Otherwise consumers stop at the corruption until you DELETE the records up to "
+       "its end with kafka-delete-records.sh",
+       found.log_of(id, "corrupt|damage")}};
 }
 
 }  // namespace
@@ -150,18 +157,24 @@ void check_logs(Case& found) {
     check_damage(found, id, broker);
     if (!broker.gauges) continue;
     if (const std::int64_t count = broker.gauges->uncleanable_partitions; count > 0) {
-      Finding& finding = found.add("CleanerFails", Severity::kWarning, broker_name(id),
-                                   fmt::format("broker {} cannot compact some logs, so they grow", id));
-      finding.evidence = {"the last cleaning has failed for " + counted(count, "partition")};
-      finding.remedies = {{"see which, and why", found.log_of(id, "clean")}};
+      Finding& finding = found.add(
+          "CleanerFails", Severity::kWarning, broker_name(id),
+          fmt::format("Log compaction is failing on broker {}, so the affected logs keep growing", id));
+      finding.evidence = {"The last compaction failed for " + counted(count, "partition")};
+      finding.remedies = {
+          {"Find the partitions and the cause in the broker's log", found.log_of(id, "clean|compact")}};
       found.blame(finding, broker_name(id), {"DiskFull", "DiskNearlyFull", "SegmentsDamaged"});
     }
     if (const std::int64_t count = broker.gauges->stray_logs; count > 0) {
-      Finding& finding = found.add("StrayLogs", Severity::kNote, broker_name(id),
-                                   fmt::format("broker {} keeps logs that no topic has", id));
-      finding.evidence = {counted(count, "log") + " under a name that ends in -stray; nothing removes them"};
+      Finding& finding =
+          found.add("StrayLogs", Severity::kNote, broker_name(id),
+                    fmt::format("Broker {} has stray logs that belong to no topic in the cluster", id));
+      finding.evidence = {counted(count, "log") +
+                          " with the directory suffix -stray; the broker never deletes these"};
       const std::string path = broker.disks.empty() ? "DIRECTORY" : shell_word(broker.disks.front().path);
-      finding.remedies = {{"on its machine, delete those that nobody needs", "du -sh " + path + "/*-stray"}};
+      finding.remedies = {
+          {"On the broker's host, review the stray directories and delete those that you do not need",
+           "du -sh " + path + "/*-stray"}};
     }
   }
 }

@@ -64,61 +64,67 @@ void tell_stands(Case& found, const Group& group, const Positions& still) {
   for (const std::int32_t holder : holders) members.push_back(member_text(group.facts.members[holder]));
   Finding& finding =
       found.add("GroupStandsStill", Severity::kWarning, group.name(),
-                fmt::format("group {} stands still in {}, held by its member{} {}", group.id, names_of(still),
-                            members.size() == 1 ? "" : "s", some_of(members)));
+                fmt::format("Consumer group {} is stuck on {}, assigned to member{} {}", group.id,
+                            names_of(still), members.size() == 1 ? "" : "s", some_of(members)));
   const auto& [name, first] = *still.front();
-  finding.evidence = {fmt::format("{} wait, and no commit has moved since {} or before",
-                                  counted(lag_of(now, still), "record"), kube::rfc3339(since_ms)),
-                      fmt::format("in {} it is at offset {}", partition_name(name), first.committed)};
+  finding.evidence = {
+      fmt::format("The lag is {}, and the committed offsets have not advanced since {} or earlier",
+                  counted(lag_of(now, still), "record"), kube::rfc3339(since_ms)),
+      fmt::format("The committed offset of {} is {}", partition_name(name), first.committed)};
   if (first.unread_since_ms >= 0) {
     finding.evidence.back() +=
-        fmt::format(", whose record has waited since {}, for {}", kube::rfc3339(first.unread_since_ms),
-                    span_text(now.wall_ms - first.unread_since_ms));
+        fmt::format("; the record at that offset has been waiting since {} ({})",
+                    kube::rfc3339(first.unread_since_ms), span_text(now.wall_ms - first.unread_since_ms));
   }
   if (holders.size() < group.facts.members.size())
-    finding.evidence.push_back("its other members get on, or have nothing to read");
+    finding.evidence.push_back("The group's other members are making progress or have no lag");
   if (!group.facts.members[first.member].instance.empty())
     finding.evidence.push_back(
-        "a static member keeps its partitions for all of session.timeout.ms, also when it is dead");
+        "A static member keeps its partitions until session.timeout.ms expires, even if its process has "
+        "exited");
   blame_for(found, finding, group, still);
   finding.remedies = {{finding.causes.empty()
-                           ? "restart that process, and read its log; this shows when it gets on"
-                           : "mend the cause; this shows when it gets on",
+                           ? "Check that consumer's log and restart it, then verify that the lag decreases"
+                           : "Fix the cause, then verify that the lag decreases",
                        found.ask(group.tool("--describe"))}};
   if (!finding.causes.empty()) return;
   finding.remedies.push_back(
-      {"if it fails at one record again and again, stop the group's members and SKIP that record",
+      {"If the consumer keeps failing on one record, stop all members of the group and SKIP that record",
        found.ask(group.tool(fmt::format("--reset-offsets --topic {}:{} --to-offset {} --execute",
                                         shell_word(name.first), name.second, first.committed + 1)))});
 }
 
 void tell_behind(Case& found, const Group& group, const Positions& behind) {
-  Finding& finding = found.add("GroupFallsBehind", Severity::kWarning, group.name(),
-                               fmt::format("group {} reads far less than is written", group.id));
+  Finding& finding = found.add(
+      "GroupFallsBehind", Severity::kWarning, group.name(),
+      fmt::format("Consumer group {} is falling behind: it consumes far fewer records than are produced",
+                  group.id));
   const auto& [name, first] = *behind.front();
   finding.evidence = {
-      fmt::format("{} wait in {}", counted(lag_of(found.now, behind), "record"), names_of(behind)),
-      fmt::format("in {} it has read {} while {} were written, in {}", partition_name(name),
-                  first.committed - first.mark.committed, found.now.partition(name)->end - first.mark.end,
+      fmt::format("The lag is {} in {}", counted(lag_of(found.now, behind), "record"), names_of(behind)),
+      fmt::format("In {}, the committed offset advanced by {} and the end offset by {} in {}",
+                  partition_name(name), first.committed - first.mark.committed,
+                  found.now.partition(name)->end - first.mark.end,
                   span_text(found.now.wall_ms - first.mark.wall_ms)),
-      fmt::format("it has {} for {}", counted(std::ssize(group.facts.members), "member"),
+      fmt::format("The group has {} for {}", counted(std::ssize(group.facts.members), "member"),
                   counted(std::ssize(group.facts.positions), "partition"))};
-  finding.remedies = {{"start more members, up to one for each partition, or make them faster",
-                       found.ask(group.tool("--describe --members"))}};
+  finding.remedies = {
+      {"Add consumers, up to one per partition, or speed up their processing. To see the current assignment",
+       found.ask(group.tool("--describe --members"))}};
   blame_for(found, finding, group, behind);
 }
 
 void tell_rebalancing(Case& found, const Group& group) {
   Finding& finding = found.add("GroupRebalances", Severity::kWarning, group.name(),
-                               fmt::format("group {} does not finish its rebalance", group.id));
+                               fmt::format("Consumer group {} is not completing its rebalance", group.id));
   std::vector<std::string> members;
   for (const MemberFacts& member : group.facts.members) members.push_back(member_text(member));
   finding.evidence = {
-      "it was at it whenever it was looked at, since " + kube::rfc3339(group.facts.settled_ms),
-      "its members are " + some_of(members)};
+      "The group was rebalancing at every check since " + kube::rfc3339(group.facts.settled_ms),
+      "Its members are " + some_of(members)};
   finding.remedies = {
-      {"one of them does not join again, and is waited for up to its max.poll.interval.ms, or "
-       "keeps restarting: stop that one",
+      {"Find and stop the member that keeps restarting or does not rejoin. The coordinator waits up to "
+       "max.poll.interval.ms for each member",
        found.ask(group.tool("--describe --members"))}};
 }
 
@@ -136,22 +142,25 @@ void check_empty(Case& found, const Group& group) {
       growing.push_back(&position);
   }
   if (!lost.empty()) {
-    Finding& finding = found.add("GroupMissedRecords", Severity::kNote, group.name(),
-                                 fmt::format("records were deleted before group {} had read them", group.id));
+    Finding& finding =
+        found.add("GroupMissedRecords", Severity::kNote, group.name(),
+                  fmt::format("Records were deleted before consumer group {} consumed them", group.id));
     const auto& [name, first] = *lost.front();
-    finding.evidence = {"in " + names_of(lost),
-                        fmt::format("it is at offset {} of {}, which begins at {}", first.committed,
-                                    partition_name(name), found.now.partition(name)->start)};
+    finding.evidence = {"The committed offset is below the log start offset in " + names_of(lost),
+                        fmt::format("The group committed offset {} for {}, whose log starts at offset {}",
+                                    first.committed, partition_name(name), found.now.partition(name)->start)};
     finding.remedies = {
-        {"have it go on with the oldest that is left; with auto.offset.reset=latest it skips those too",
+        {"Reset the group to the earliest offset. Otherwise a consumer with auto.offset.reset=latest also "
+         "skips the remaining records",
          found.ask(group.tool(fmt::format("--reset-offsets --topic {}:{} --to-earliest --execute",
                                           shell_word(name.first), name.second)))}};
   } else if (!growing.empty()) {
-    Finding& finding = found.add("GroupHasNoMembers", Severity::kNote, group.name(),
-                                 fmt::format("group {} has no members, and records keep coming", group.id));
+    Finding& finding =
+        found.add("GroupHasNoMembers", Severity::kNote, group.name(),
+                  fmt::format("Consumer group {} has no members, and its lag is growing", group.id));
     finding.evidence = {
-        fmt::format("{} wait in {}", counted(lag_of(found.now, growing), "record"), names_of(growing))};
-    finding.remedies = {{"start its application; if that is gone for good, DELETE the group with its offsets",
+        fmt::format("The lag is {} in {}", counted(lag_of(found.now, growing), "record"), names_of(growing))};
+    finding.remedies = {{"Start the consumer application. If it is retired, DELETE the group and its offsets",
                          found.ask(group.tool("--delete"))}};
   }
 }

@@ -14,12 +14,14 @@ constexpr std::int64_t kClockOffMs = 5'000;
 
 Remedy renewal(const Case& found, const BrokerFacts& broker) {
   if (found.now.resource) {
-    return {"renew it in its Secret; the events say why the operator has not",
-            found.kubectl("describe kafkacluster " + found.now.resource->name)};
+    return {
+        "Renew the certificate in its Secret. If the operator issues it, check the events for why it was not "
+        "renewed",
+        found.kubectl("describe kafkacluster " + found.now.resource->name)};
   }
   return {
-      "put a new one in place of ssl.keystore.location; Penstock's brokers read it within a second. To see "
-      "it",
+      "Replace the certificate in ssl.keystore.location; Penstock brokers reload it within a second. To "
+      "inspect the current one",
       fmt::format("openssl s_client -connect {} </dev/null | openssl x509 -noout -subject -dates",
                   shell_word(broker.contact.address))};
 }
@@ -32,13 +34,14 @@ void check_certificate_ends(Case& found, std::int32_t id, const BrokerFacts& bro
   for (const auto& [listener, end_ms] : (broker.gauges ? *broker.gauges : kNone).certificate_ends) {
     if (end_ms > found.now.wall_ms + kExpiresSoonMs) continue;
     has_ended |= end_ms <= found.now.wall_ms;
-    evidence.push_back(fmt::format("that of listener {} is valid until {}", listener, kube::rfc3339(end_ms)));
+    evidence.push_back(
+        fmt::format("The certificate of listener {} is valid until {}", listener, kube::rfc3339(end_ms)));
   }
   if (evidence.empty()) return;
-  Finding& finding = found.add(
-      has_ended ? "CertificateExpired" : "CertificateExpires",
-      has_ended ? Severity::kCritical : Severity::kWarning, broker_name(id),
-      fmt::format("a certificate of broker {} {}", id, has_ended ? "has expired" : "expires within a week"));
+  Finding& finding = found.add(has_ended ? "CertificateExpired" : "CertificateExpires",
+                               has_ended ? Severity::kCritical : Severity::kWarning, broker_name(id),
+                               fmt::format("A TLS certificate of broker {} {}", id,
+                                           has_ended ? "has expired" : "expires within a week"));
   finding.evidence = std::move(evidence);
   finding.remedies = {renewal(found, broker)};
   found.blame(finding, broker_name(id), {"KeysUnusable"});
@@ -54,9 +57,11 @@ void check_certificates(Case& found) {
         earlier->are_keys_unusable) {
       Finding& finding =
           found.add("KeysUnusable", Severity::kWarning, broker_name(id),
-                    fmt::format("broker {} cannot use its files of keys and certificates", id));
-      finding.evidence = {"it serves with those that it read before, and would not start again"};
-      finding.remedies = {{"see which file, and put it right", found.log_of(id, "ssl|certificate")}};
+                    fmt::format("Broker {} cannot reload its TLS key or certificate files", id));
+      finding.evidence = {
+          "The broker still uses the certificates that it loaded earlier, but would fail to restart"};
+      finding.remedies = {
+          {"Find the file in the broker's log and correct it", found.log_of(id, "ssl|tls|certificate")}};
     }
     check_certificate_ends(found, id, broker);
   }
@@ -68,18 +73,22 @@ void check_limits(Case& found) {
     const Gauges& gauges = *broker.gauges;
     if (gauges.open_files_max > 0 && gauges.open_files >= gauges.open_files_max / 100 * kFilesPercent) {
       Finding& finding = found.add("FilesRunOut", Severity::kWarning, broker_name(id),
-                                   fmt::format("broker {} may open hardly any more files", id));
-      finding.evidence = {fmt::format("{} of {} are open", gauges.open_files, gauges.open_files_max)};
-      finding.remedies = {{"raise the limit where it is started", "ulimit -n 1048576"}};
+                                   fmt::format("Broker {} is close to its open file limit", id));
+      finding.evidence = {
+          fmt::format("{} of {} file descriptors are in use", gauges.open_files, gauges.open_files_max)};
+      finding.remedies = {{"Raise the open file limit of the broker's process, then restart the broker",
+                           "ulimit -n 1048576"}};
     }
     const Gauges* earlier = found.earlier_gauges(id);
     if (gauges.waiting_for_memory > 0 && earlier != nullptr && earlier->waiting_for_memory > 0) {
       Finding& finding = found.add("RequestsWait", Severity::kWarning, broker_name(id),
-                                   fmt::format("broker {} has no memory for more requests", id));
-      finding.evidence = {"it does not read from " + counted(gauges.waiting_for_memory, "connection")};
-      finding.remedies = {{"give it more memory, or raise queued.max.request.bytes",
-                           found.ask(fmt::format("kafka-configs.sh --describe --all --broker {}", id)) +
-                               " | grep queued.max"}};
+                                   fmt::format("Broker {} has exhausted its request memory", id));
+      finding.evidence = {"The broker has paused reading from " +
+                          counted(gauges.waiting_for_memory, "connection")};
+      finding.remedies = {
+          {"Give the broker more memory, or raise queued.max.request.bytes. To see the current value",
+           found.ask(fmt::format("kafka-configs.sh --describe --all --broker {}", id)) +
+               " | grep queued.max"}};
       found.blame(finding, broker_name(id), {"DiskSlow"});
     }
   }
@@ -98,11 +107,12 @@ void check_clocks(Case& found) {
     if (std::abs(ahead_ms) < kClockOffMs) return;
     Finding& finding =
         found.add("ClockOff", severity, who,
-                  fmt::format("the clock of {} is {}", who, ahead_ms > 0 ? "ahead" : "behind"));
+                  fmt::format("The clock of {} is {}", who, ahead_ms > 0 ? "ahead" : "behind"));
     finding.evidence = {
-        fmt::format("by {}, against the middle one of {} clocks", span_text(std::abs(ahead_ms)), all.size()),
-        "retention, time-outs of transactions, certificates and tokens go by it"};
-    finding.remedies = {{"have that machine keep its time", "timedatectl set-ntp true"}};
+        fmt::format("It differs by {} from the median of {} clocks", span_text(std::abs(ahead_ms)),
+                    all.size()),
+        "Clock skew affects retention, transaction timeouts, and the validity of certificates and tokens"};
+    finding.remedies = {{"Enable time synchronization on that host", "timedatectl set-ntp true"}};
   };
   for (const auto& [id, broker] : found.now.brokers) {
     if (broker.gauges && broker.gauges->clock_ahead_ms)

@@ -48,11 +48,12 @@ struct LackWords {
   const char* option;
 };
 constexpr LackWords kLackWords[] = {
-    {"PartitionsOffline", Severity::kCritical, "partitions have no leader: nobody can write or read them",
+    {"PartitionsOffline", Severity::kCritical,
+     "Partitions are offline: they have no leader, so clients cannot produce to or consume from them",
      "unavailable"},
     {"PartitionsUnderMinISR", Severity::kCritical,
-     "partitions are below min.insync.replicas: they take no records with acks=all", "under-min-isr"},
-    {"PartitionsUnderReplicated", Severity::kWarning, "partitions are under-replicated", "under-replicated"},
+     "Partitions are below min.insync.replicas, so produce requests with acks=all fail", "under-min-isr"},
+    {"PartitionsUnderReplicated", Severity::kWarning, "Partitions are under-replicated", "under-replicated"},
 };
 
 void tell_lack(Case& found, Lack lack, const Lacking& lacking) {
@@ -61,22 +62,23 @@ void tell_lack(Case& found, Lack lack, const Lacking& lacking) {
   finding.evidence = {counted(std::ssize(lacking.names), "partition") + ": " + some_of(lacking.names)};
   std::vector<std::string> missing;
   for (const auto& [id, count] : lacking.by_broker) {
-    missing.push_back(fmt::format("broker {} ({})", id, count));
+    missing.push_back(fmt::format("broker {} ({})", id, counted(count, "partition")));
     blame_broker(found, finding, id);
     found.blame(finding, broker_name(id), {"ReplicationThrottled"});
   }
-  finding.evidence.push_back("they lack " + some_of(missing));
+  finding.evidence.push_back("Replicas are offline or out of sync on " + some_of(missing));
   // Followers that are well may not get through to their leader.
   if (finding.causes.empty()) {
     for (const std::int32_t leader : lacking.leaders) blame_broker(found, finding, leader);
   }
   finding.remedies = {{finding.causes.empty()
-                           ? "replicas that catch up need only time; this list then gets shorter"
-                           : "mend the cause; this list then gets shorter",
+                           ? "Wait for the replicas to catch up, and verify that this list gets shorter"
+                           : "Fix the cause, then verify that this list gets shorter",
                        found.ask(fmt::format("kafka-topics.sh --describe --{}-partitions", words.option))}};
   if (lack != kOffline) return;
   finding.remedies.push_back(
-      {"only if those brokers' disks are lost for good: this GIVES UP the records that only they have",
+      {"Only if the disks of those brokers are permanently lost, run an unclean leader election. This LOSES "
+       "the records that only those brokers have",
        found.ask("kafka-leader-election.sh --election-type unclean --all-topic-partitions")});
 }
 
@@ -116,24 +118,27 @@ void check_inflow(Case& found, std::int32_t id, const Inflow& inflow) {
                       narrows.rate < kGoodRate;
   const bool stands = is_known && now.wall_ms - sizes->second.moved_ms >= now.patience_ms;
   if (crawls) {
-    Finding& cause = found.add("ReplicationThrottled", Severity::kWarning, broker_name(id),
-                               fmt::format("a throttle lets hardly anything be copied to broker {}", id));
-    cause.evidence = {
-        fmt::format("{}.replication.throttled.rate of broker {} is {}/s, and {} are left to copy",
-                    narrows.side, narrows.broker, bytes_text(narrows.rate), bytes_text(left))};
+    Finding& cause = found.add(
+        "ReplicationThrottled", Severity::kWarning, broker_name(id),
+        fmt::format(
+            "A replication throttle is too low for the reassignment to broker {} to finish within a day",
+            id));
+    cause.evidence = {fmt::format("{}.replication.throttled.rate of broker {} is {}/s, with {} left to copy",
+                                  narrows.side, narrows.broker, bytes_text(narrows.rate), bytes_text(left))};
     cause.remedies = {
-        {"it is in bytes per second; take it away",
+        {"Raise the throttle, which is in bytes per second, or remove it",
          found.ask(
              fmt::format("kafka-configs.sh --alter --broker {} --delete-config {}.replication.throttled.rate",
                          narrows.broker, narrows.side))}};
   }
   if (!crawls && !stands && broker != nullptr && !broker->is_fenced) return;
   Finding& finding = found.add("ReassignmentStuck", Severity::kWarning, broker_name(id),
-                               fmt::format("the move of replicas to broker {} does not get on", id));
+                               fmt::format("Partition reassignment to broker {} is stuck", id));
   finding.evidence = {counted(std::ssize(inflow.names), "partition") + ": " + some_of(inflow.names)};
   if (stands)
-    finding.evidence.push_back("nothing was copied for " + span_text(now.wall_ms - sizes->second.moved_ms));
-  finding.remedies = {{"mend the cause, or take the moves back with --cancel; this lists them",
+    finding.evidence.push_back("No data has been copied for " +
+                               span_text(now.wall_ms - sizes->second.moved_ms));
+  finding.remedies = {{"Fix the cause, or cancel the reassignments with --cancel. To list them",
                        found.ask("kafka-reassign-partitions.sh --list")}};
   found.blame(finding, broker_name(id), {"ReplicationThrottled"});
   blame_broker(found, finding, id);
@@ -183,30 +188,33 @@ void check_min_isr(Case& found) {
                      return one.replicas.size();
                    })->replicas);
     if (replicas == 0 || topic.min_isr <= replicas) continue;
-    Finding& finding = found.add("MinISRAboveReplicas", Severity::kWarning, "topic " + name,
-                                 fmt::format("topic {} asks for more replicas in sync than it has", name));
+    Finding& finding = found.add(
+        "MinISRAboveReplicas", Severity::kWarning, "topic " + name,
+        fmt::format("Topic {} has a min.insync.replicas greater than its replication factor", name));
     finding.evidence = {
-        fmt::format("min.insync.replicas is {}, and it has {}", topic.min_isr, counted(replicas, "replica")),
-        "records are on fewer disks than is promised, and writes with acks=all stop with any one "
-        "of its brokers; older releases of Kafka refuse them all"};
+        fmt::format("min.insync.replicas is {}, but the topic has {}", topic.min_isr,
+                    counted(replicas, "replica")),
+        "Records have fewer copies than min.insync.replicas implies, and produce requests with acks=all fail "
+        "as soon as one replica is out of sync. Older Kafka releases reject all such requests"};
     finding.remedies = {
-        {"give it more replicas, or ask for fewer (in its KafkaTopic, if it has one)",
+        {"Raise the replication factor or lower min.insync.replicas. If a KafkaTopic manages the topic, "
+         "change it there instead",
          found.ask(fmt::format("kafka-configs.sh --alter --topic {} --add-config min.insync.replicas={}",
                                shell_word(name), std::max<std::int64_t>(replicas - 1, 1)))}};
   }
 }
 
 void check_topic_configs(Case& found) {
-  constexpr const char* kEffect = "retention and compaction are suspended, so the log grows without limit";
+  constexpr const char* kEffect = "Retention and compaction are suspended, so the log grows without limit";
   bool is_any_named = false;
   for (const auto& [name, topic] : found.now.topics) {
     if (topic.config_error.empty()) continue;
     is_any_named = true;
     Finding& finding = found.add("TopicConfigUnreadable", Severity::kWarning, "topic " + name,
-                                 fmt::format("brokers cannot read the config of topic {}", name));
+                                 fmt::format("Brokers cannot read the config of topic {}", name));
     finding.evidence = {topic.config_error, kEffect};
     finding.remedies = {
-        {"find where the value is set, then correct or delete it (in the KafkaTopic, if there is one)",
+        {"Find where the value is set, then correct or delete it (in the KafkaTopic, if there is one)",
          found.ask("kafka-configs.sh --describe --all --topic " + shell_word(name))}};
   }
   if (is_any_named) return;
@@ -214,10 +222,10 @@ void check_topic_configs(Case& found) {
   for (const auto& [id, broker] : found.now.brokers) {
     if (!broker.gauges || broker.gauges->unreadable_config_topics == 0) continue;
     Finding& finding = found.add("TopicConfigUnreadable", Severity::kWarning, broker_name(id),
-                                 fmt::format("broker {} cannot read the config of {}", id,
+                                 fmt::format("Broker {} cannot read the config of {}", id,
                                              counted(broker.gauges->unreadable_config_topics, "topic")));
     finding.evidence = {kEffect};
-    finding.remedies = {{"find the config in the broker's log, then correct or delete it",
+    finding.remedies = {{"Find the config in the broker's log, then correct or delete it",
                          found.log_of(id, "unreadable config")}};
   }
 }
@@ -238,12 +246,16 @@ void check_balance(Case& found) {
   }
   for (const auto& [id, share] : shares) {
     if (share.passed_over < kUnevenMin || share.passed_over * 2 < share.preferred) continue;
-    Finding& finding = found.add("LeadersUneven", Severity::kNote, broker_name(id),
-                                 fmt::format("others lead what broker {} is meant to", id));
-    finding.evidence = {fmt::format("{} of the {} that prefer it, though it is in sync", share.passed_over,
-                                    counted(share.preferred, "partition"))};
+    Finding& finding = found.add(
+        "LeadersUneven", Severity::kNote, broker_name(id),
+        fmt::format("Broker {} does not lead many of the partitions for which it is the preferred leader",
+                    id));
+    finding.evidence = {
+        fmt::format("Other brokers lead {} of the {} that prefer this broker, although it is in the ISR",
+                    share.passed_over, counted(share.preferred, "partition"))};
     finding.remedies = {
-        {"give them back now; with auto.leader.rebalance.enable the controller does within minutes",
+        {"Run a preferred leader election. With auto.leader.rebalance.enable=true, the controller does this "
+         "within minutes",
          found.ask("kafka-leader-election.sh --election-type preferred --all-topic-partitions")}};
   }
 }

@@ -25,9 +25,9 @@ void read_pod(const Json& object, ResourceFacts::Pod& pod) {
     const Json& end = kube::object_at(status, "/lastState/terminated");
     if (end.empty()) continue;
     pod.has_run_out_of_memory |= text_at(end, "/reason") == "OOMKilled";
-    pod.state +=
-        fmt::format("; it last ended with {} ({}), after {} restarts", kube::number_at(end, "/exitCode", 0),
-                    text_at(end, "/reason"), kube::number_at(status, "/restartCount", 0));
+    pod.state += fmt::format("; the container last exited with code {} ({}), restart count {}",
+                             kube::number_at(end, "/exitCode", 0), text_at(end, "/reason"),
+                             kube::number_at(status, "/restartCount", 0));
   }
   // Where there is a monitor port, the admin port is for nodes alone.
   for (const Json& container : kube::list_at(object, "/spec/containers")) {
@@ -45,7 +45,7 @@ ResourceFacts::Pod read_row(const Json& row) {
                          .is_disk_full = kube::flag_at(row, "/diskFull"),
                          .lost = text_at(row, "/lost")};
   for (const Json& stretch : kube::list_at(row, "/damage")) {
-    pod.damage.push_back(fmt::format("offsets {} to {} of {}: {}",
+    pod.damage.push_back(fmt::format("Offsets {} to {} of {}: {}",
                                      kube::number_at(stretch, "/firstOffset", -1),
                                      kube::number_at(stretch, "/lastOffset", -1),
                                      text_at(stretch, "/partition"), text_at(stretch, "/reason")));

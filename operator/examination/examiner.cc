@@ -50,9 +50,9 @@ aio::Task<Report> Examiner::watch(NextTarget target, Waiting on_wait) {
     const std::vector<std::string> open = diagnosis::undecided(last_, first.wall_ms);
     if (open.empty()) co_return report;
     if (is_critical(report)) {
-      report.unseen.push_back({diagnosis::printable(diagnosis::some_of(open)),
-                               "it did not get on, and was not watched for long enough to tell, as what is "
-                               "critical should not wait"});
+      report.unseen.push_back(
+          {diagnosis::printable(diagnosis::some_of(open)),
+           "no progress so far, but the check ended early in order to report the critical findings"});
       co_return report;
     }
     on_wait(open);

@@ -47,7 +47,7 @@ aio::Task<diagnosis::Facts> Look::take(Target target, const diagnosis::Facts& la
     if (!facts_.transactions.empty()) co_await ask_each(&Look::read_transactions);
     if (!facts_.transactions.empty() && facts_.may_lack_coordinator()) {
       has_all_coordinators_ = false;
-      miss("whether open transactions hang", "some may have no coordinator while a broker is away");
+      miss("hanging transactions", "some transaction coordinators may be unavailable while a broker is down");
     }
     // Any of them might be known to the one that has not told.
     if (!has_all_coordinators_)
@@ -93,7 +93,7 @@ aio::Task<> Look::ask_each(aio::Task<> (Look::*ask)(std::int32_t id)) {
 void Look::close_all() {
   is_over_ = true;
   // The look may go on to its end inside of close(), and take this with it.
-  for (const Link& link : std::exchange(links_, {})) link->close({Errc::kCancelled, "the look is over"});
+  for (const Link& link : std::exchange(links_, {})) link->close({Errc::kCancelled, "the check has ended"});
 }
 
 void Look::miss(const std::string& what, std::string why) {
@@ -112,7 +112,8 @@ bool Look::is_refused(const std::string& what, std::int16_t error_code) {
   const std::string_view name = kafka::error_name(static_cast<kafka::ErrorCode>(error_code));
   const bool lacks_right = name.ends_with("AUTHORIZATION_FAILED");
   facts_.lacks_rights |= lacks_right;
-  miss(what, fmt::format("{} ({})", lacks_right ? "this user may not" : "a broker does not tell", name));
+  miss(what, fmt::format("{} ({})",
+                         lacks_right ? "this user is not authorized" : "the broker returned an error", name));
   return true;
 }
 

@@ -24,7 +24,8 @@ using kafka::ErrorCode;
 // One that is cut off knows of no controller, though the others have one.
 constexpr std::size_t kAskedForQuorumMax = 3;
 constexpr std::int8_t kBrokerResource = 4;
-constexpr const char* kMetrics = "clocks, certificates, quotas, damage and the speed of disks";
+constexpr const char* kMetrics =
+    "broker metrics (clock skew, certificates, quotas, log corruption and disk latency)";
 
 std::int64_t rate_of(const std::string& text) {
   std::int64_t rate = -1;
@@ -59,15 +60,17 @@ aio::Task<> Look::reach(std::vector<kafka::Endpoint> bootstrap) {
     if (facts_.is_reached) break;
     // A port that wants a login tells its versions to anybody, and nothing else.
     contact.outcome = facts_.cluster_id.empty() ? Contact::kOtherProtocol : Contact::kOtherNode;
-    contact.error = facts_.cluster_id.empty()
-                        ? contact.address + " tells which requests it knows, and not who its brokers are"
-                        : fmt::format("{} is of another cluster, {}", contact.address, facts_.cluster_id);
+    contact.error = facts_.cluster_id.empty() ? contact.address +
+                                                    " responded to ApiVersions but returned no cluster "
+                                                    "metadata; the listener may require SASL authentication"
+                                              : fmt::format("{} belongs to another cluster (cluster ID {})",
+                                                            contact.address, facts_.cluster_id);
     facts_.cluster_id.clear();
     std::erase_if(facts_.unseen, [](const auto& unseen) { return unseen.what == "brokers"; });
   }
   if (facts_.is_reached) co_return;
-  miss("what brokers tell of partitions, groups and transactions",
-       facts_.bootstrap.empty() ? "none has an address" : facts_.bootstrap.front().error);
+  miss("partitions, consumer groups and transactions",
+       facts_.bootstrap.empty() ? "no broker address is known" : facts_.bootstrap.front().error);
 }
 
 aio::Task<> Look::list_brokers() {
@@ -102,7 +105,8 @@ aio::Task<> Look::meet_brokers() {
   for (const auto& [id, node] : nodes_) {
     if (node.link || facts_.brokers[id].is_fenced) continue;
     has_all_coordinators_ = false;
-    miss(fmt::format("the disk, groups and transactions of broker {}", id), "it does not answer");
+    miss(fmt::format("the disks, consumer groups and transactions of broker {}", id),
+         "the broker is not responding");
   }
 }
 
@@ -117,10 +121,10 @@ aio::Task<> Look::read_broker_configs(std::int32_t id) {
   BrokerFacts& broker = facts_.brokers[id];
   const auto tell_other = [&](std::string who) {
     broker.contact = {broker.contact.address, Contact::kOtherNode,
-                      fmt::format("{} answers at {}", who, broker.contact.address)};
+                      fmt::format("Found {} listening at {}", who, broker.contact.address)};
     node.link.reset();
   };
-  const std::string what = "the brokers' configs, and with them their metrics";
+  const std::string what = "broker configs, which are needed to find the metrics port";
   const auto cluster = co_await ask(node.link, kafka::DescribeClusterRequest{}, what);
   if (cluster && cluster->cluster_id != facts_.cluster_id)
     co_return tell_other("a broker of cluster " + cluster->cluster_id);
@@ -174,8 +178,8 @@ aio::Task<> Look::ask_quorum(kafka::Endpoint endpoint) {
       !answer || answer->error_code != 0 || !has_row ? (answer ? answer->error_code : 0) : row->error_code);
   if (!answer || kafka::is_retriable(code)) {
     quorum.state = QuorumFacts::kWithoutLeader;
-    quorum.error = fmt::format("{} cannot say who leads it: {}", contact.address,
-                               answer ? kafka::error_name(code) : "no answer in time");
+    quorum.error = fmt::format("{} did not return a quorum leader: {}", contact.address,
+                               answer ? kafka::error_name(code) : "the request timed out");
     co_return;
   }
   if (is_refused(what, kafka::to_wire(code)) || !has_row) co_return;
@@ -216,11 +220,11 @@ aio::Task<> Look::read_metrics() {
 aio::Task<> Look::read_metrics_of(std::int32_t id) {
   Node& node = nodes_[id];
   const std::string cluster_id = facts_.is_reached ? facts_.cluster_id : facts_.resource->cluster_id;
-  std::string why = "it names no port with Penstock's metrics";
+  std::string why = "no Penstock metrics port is known for it";
   for (const kafka::Endpoint& monitor : std::exchange(node.monitors, {})) {
     const std::int64_t asked_ms = reactor_.wall_ms();
     const auto text = co_await scrape(monitor, "node");
-    why = text ? "another node answers at " + monitor.to_string() : text.error().what();
+    why = text ? "another node is listening at " + monitor.to_string() : text.error().what();
     if (!text) continue;
     diagnosis::Gauges gauges = diagnosis::read_gauges(*text, asked_ms, reactor_.wall_ms());
     if (gauges.node_id != id || gauges.cluster_id != cluster_id) continue;
@@ -230,11 +234,11 @@ aio::Task<> Look::read_metrics_of(std::int32_t id) {
   }
   const auto* pod = facts_.pod(id);
   if (node.link || (pod != nullptr && pod->is_ready))
-    miss(kMetrics, fmt::format("of broker {} at least: {}", id, why));
+    miss(kMetrics, fmt::format("unavailable for broker {} and possibly others: {}", id, why));
 }
 
 aio::Task<base::Result<std::string>> Look::scrape(kafka::Endpoint monitor, std::string part) {
-  if (is_over_) co_return base::fail(base::Errc::kCancelled, "the look is over");
+  if (is_over_) co_return base::fail(base::Errc::kCancelled, "the check has ended");
   net::HttpUrl url{false, monitor.host, monitor.port, monitor.to_string(), "/metrics?parts=" + part};
   co_return co_await net::http_get(reactor_, plain_, std::move(url), deadline(), options_.metrics_bytes_max);
 }

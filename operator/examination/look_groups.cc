@@ -20,7 +20,7 @@ namespace {
 using diagnosis::GroupFacts;
 
 constexpr std::size_t kGroupsAtOnce = 100;
-constexpr const char* kGroups = "some groups";
+constexpr const char* kGroups = "some consumer groups";
 // Of OffsetFetch: the first with many groups, and the last with names of topics.
 constexpr std::int16_t kOffsetFetchLowest = 8;
 constexpr std::int16_t kOffsetFetchHighest = 9;
@@ -88,7 +88,7 @@ aio::Task<> Look::read_groups(std::int32_t id) {
     if (!one.protocol_type.empty() && one.protocol_type != "consumer") continue;
     // Groups are left behind all the time. Those with members have room of their own, so as not to be hidden.
     if (facts_.groups.size() >= options_.groups_max * (one.group_state == "Empty" ? 1 : 2)) {
-      miss(kGroups, fmt::format("there are more than {}", options_.groups_max));
+      miss(kGroups, fmt::format("the cluster has more than the limit of {} groups", options_.groups_max));
       continue;
     }
     // While a coordinator moves, two brokers may name one.
@@ -110,7 +110,7 @@ aio::Task<> Look::read_groups(std::int32_t id) {
 
 aio::Task<> Look::read_commits(Link link, std::vector<std::string> ids) {
   if (!link->common_version(kafka::ApiKey::kOffsetFetch, kOffsetFetchLowest, kOffsetFetchHighest))
-    co_return miss("the lag of groups", "the brokers are older than Kafka 3.0");
+    co_return miss("consumer lag", "the brokers are older than Kafka 3.0");
   kafka::OffsetFetchRequest request;
   for (const std::string& id : ids) {
     auto& asked = request.groups.emplace_back();

@@ -24,7 +24,7 @@ using diagnosis::PartitionFacts;
 
 constexpr std::size_t kTopicsAtOnce = 1000;
 constexpr std::int8_t kTopicResource = 2;
-constexpr const char* kTopics = "topics and groups";
+constexpr const char* kTopics = "topics and consumer groups";
 
 struct OffsetQuestion {
   std::int64_t timestamp;
@@ -47,7 +47,8 @@ PartitionFacts* Look::partition(const std::string& topic, std::int32_t index) {
 aio::Task<> Look::list_topics() {
   for (const auto& [id, broker] : facts_.brokers) {
     if (broker.gauges && std::cmp_greater(broker.gauges->topics, options_.topics_max))
-      co_return miss(kTopics, fmt::format("there are more than {} topics", options_.topics_max));
+      co_return miss(kTopics,
+                     fmt::format("the cluster has more than the limit of {} topics", options_.topics_max));
   }
   kafka::MetadataRequest request;
   request.topics.reset();  // Null asks for all.
@@ -55,7 +56,8 @@ aio::Task<> Look::list_topics() {
   auto metadata = co_await ask(guide_, std::move(request), kTopics);
   if (!metadata) co_return;
   if (metadata->topics.size() > options_.topics_max)
-    co_return miss(kTopics, fmt::format("there are more than {} topics", options_.topics_max));
+    co_return miss(kTopics,
+                   fmt::format("the cluster has more than the limit of {} topics", options_.topics_max));
   for (auto& listed : metadata->topics) {
     if (!listed.name || listed.error_code != 0) continue;
     diagnosis::TopicFacts& topic = facts_.topics[*listed.name];
@@ -74,10 +76,11 @@ aio::Task<> Look::list_topics() {
   if (facts_.quorum.state == diagnosis::QuorumFacts::kLed) {
     co_await list_moves();
   } else {
-    miss("reassignments", "only the active controller knows them");
+    miss("reassignments", "listing them requires a reachable active controller");
   }
   if (facts_.lacks_rights)
-    miss("topics and groups that this user may not describe", "brokers do not name them");
+    miss("topics and groups that this user is not authorized to describe",
+         "brokers omit them from responses");
 }
 
 aio::Task<> Look::read_topic_configs() {
@@ -122,7 +125,7 @@ aio::Task<> Look::read_disks(std::int32_t id) {
   request.topics.reset();
   // Where there are too many to look at, the disk is asked about alone.
   if (facts_.topics.empty()) request.topics.emplace();
-  const auto answer = co_await ask(nodes_[id].link, std::move(request), "the room on disks");
+  const auto answer = co_await ask(nodes_[id].link, std::move(request), "disk space");
   if (!answer) co_return;
   for (const auto& directory : answer->results) {
     DiskFacts disk{.path = directory.log_dir,
@@ -187,7 +190,7 @@ aio::Task<> Look::read_offsets(std::int32_t id) {
       }
     }
     if (request.topics.empty()) co_return;
-    const std::string what = "the ends of some logs, and the lag in them";
+    const std::string what = "the offsets and consumer lag of some partitions";
     const auto answer = co_await ask(nodes_[id].link, std::move(request), what);
     if (!answer) co_return;
     for (const auto& topic : answer->topics) {

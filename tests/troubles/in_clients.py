@@ -36,13 +36,13 @@ class Groups(Ward):
             self.write("orders", partition, records(100))
         wait_until(lambda: committed(self.node, "billing") == 300, SECONDS, "the other has read on")
         finding = self.expect("GroupStandsStill", "group billing")
-        self.assertRegex(finding["summary"], r"in orders-\d, held by its member pod-b on 127.0.0.1$")
+        self.assertRegex(finding["summary"], r"on orders-\d, assigned to member pod-b on 127.0.0.1$")
 
     def test_group_stuck_at_one_record(self):
         name = "bill ing's\x1b[2J; $(reboot)"
         member = Member(self.node, name).hold("orders").commit(40)
         finding = self.expect("GroupStandsStill", "group bill ing's\\x1b[2J; $(reboot)")
-        self.assertIn("whose record has waited since", " ".join(finding["evidence"]))
+        self.assertIn("the record at that offset has been waiting since", " ".join(finding["evidence"]))
         member.leave()
         self.mend(finding, 1)
         self.assertEqual(committed(self.node, name), 41)

@@ -48,7 +48,7 @@ class Disks(Ward):
     def test_disk_at_97_percent(self):
         self.fill(self.start_with_small_disk(), 3 * MB)
         finding = self.expect("DiskNearlyFull", "broker 2")
-        self.assertIn("97 %", finding["evidence"][0])
+        self.assertIn("97% full", finding["evidence"][0])
         self.assertIn("retention.bytes", finding["remedies"][0]["command"])
         self.mend(finding)
 
@@ -195,7 +195,7 @@ class Doors(Ward):
                            "super.users": "User:ANONYMOUS"}).start()
         report = self.as_alice()
         self.expect_nothing(report)
-        self.assertIn("the metadata quorum", [one["what"] for one in report["unseen"] if "may not" in one["why"]])
+        self.assertIn("the metadata quorum", [one["what"] for one in report["unseen"] if "not authorized" in one["why"]])
 
     def test_application_without_rights(self):
         self.start_secure({"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

@@ -63,7 +63,7 @@ TEST_F(Diagnose, PutsTheCauseOfTheWorstFirstAndItsEffectsBehindIt) {
   EXPECT_EQ(look_twice(), (Reasons{"DiskNearlyFull", "PartitionsUnderMinISR", "ClockOff"}));
   EXPECT_EQ(report.findings[1].causes, std::vector<std::size_t>{0});
   EXPECT_EQ(exit_status(report), 2);
-  EXPECT_TRUE(report_text(report).contains("because of 1\n"));
+  EXPECT_TRUE(report_text(report).contains("Caused by finding 1\n"));
 }
 
 TEST_F(Diagnose, LeavesOutWhatOnlyOneLookHasSeen) {
@@ -138,7 +138,7 @@ TEST_F(Diagnose, TakesALargeDiskThatOthersFillForNoTrouble) {
 TEST_F(Diagnose, BlamesItsOwnClockWhenAllBrokersAgree) {
   for (auto& [id, broker] : facts.brokers) broker.gauges->clock_ahead_ms = 60'000 + id;
   EXPECT_EQ(look(), Reasons{"ClockOff"});
-  EXPECT_EQ(report.findings[0].summary, "the clock of this machine is behind");
+  EXPECT_EQ(report.findings[0].summary, "The clock of this machine is behind");
   EXPECT_EQ(exit_status(report), 0);
 }
 
@@ -180,7 +180,7 @@ TEST_F(Diagnose, NamesTheMemberThatStandsStillButNotItsSuccessor) {
   EXPECT_EQ(look(1000), Reasons{"GroupStandsStill"});
   EXPECT_EQ(undecided(facts, start_ms), Reasons{});
   EXPECT_EQ(report.findings[0].summary,
-            "group billing stands still in orders-0, held by its member worker on 10.0.0.7");
+            "Consumer group billing is stuck on orders-0, assigned to member worker on 10.0.0.7");
   facts.groups["billing"].members[0].id = "next";
   EXPECT_EQ(look(), Reasons{});
 }
@@ -257,7 +257,7 @@ TEST_F(Diagnose, CallsNoClusterHealthyWhoseBrokersItHasNotReached) {
   facts.resource = {.ns = "kafka", .name = "demo"};
   EXPECT_EQ(look_twice(), Reasons{});
   EXPECT_EQ(exit_status(report), 1);
-  EXPECT_FALSE(report_text(report).contains("Nothing found"));
+  EXPECT_FALSE(report_text(report).contains("No problems found"));
   facts.resource->findings = {{.reason = "DiskFull", .severity = Severity::kCritical}};
   look();
   EXPECT_EQ(exit_status(report), 2);

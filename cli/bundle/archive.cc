@@ -19,7 +19,7 @@ base::Result<std::string> header_of(const std::string& path, std::size_t bytes, 
   const std::string folder = slash == std::string::npos ? "" : path.substr(0, slash);
   const std::string name = path.substr(slash + 1);
   if (name.size() > 100 || folder.size() > 155)
-    return base::fail(base::Errc::kInvalidArgument, path + " is too long a name for tar");
+    return base::fail(base::Errc::kInvalidArgument, path + " exceeds the tar format's limit on path length");
   std::string header(kBlockBytes, '\0');
   const auto put = [&header](std::size_t at, std::string_view text) {
     header.replace(at, text.size(), text);
@@ -50,12 +50,12 @@ base::Result<> write_archive(const std::string& path, const ArchiveFiles& files,
   }
   tar.append(2 * kBlockBytes, '\0');
   const int descriptor = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (descriptor < 0) return base::fail(base::Error::from_errno(errno, "create " + path));
+  if (descriptor < 0) return base::fail(base::Error::from_errno(errno, "Failed to create " + path));
   const gzFile file = ::gzdopen(descriptor, "wb");
   const bool is_written = file != nullptr && ::gzfwrite(tar.data(), 1, tar.size(), file) == tar.size();
   const bool is_closed = file != nullptr ? ::gzclose(file) == Z_OK : ::close(descriptor) == 0;
   if (is_written && is_closed) return {};
-  const base::Error error = base::Error::from_errno(errno == 0 ? EIO : errno, "write " + path);
+  const base::Error error = base::Error::from_errno(errno == 0 ? EIO : errno, "Failed to write " + path);
   ::unlink(path.c_str());
   return base::fail(error);
 }

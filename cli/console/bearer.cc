@@ -25,7 +25,8 @@ base::Result<Bearer> read_bearer(const std::string& token) {
     return std::isalnum(c) != 0 || std::string_view("-._~+/=").contains(static_cast<char>(c));
   };
   if (token.empty() || token.size() > kBearerBytesMax || !std::ranges::all_of(token, is_of_token))
-    return base::fail(base::Errc::kInvalidArgument, "That is not a token.");
+    return base::fail(base::Errc::kInvalidArgument,
+                      "The token is empty, is too long or contains invalid characters.");
   std::string payload = token.substr(token.find('.') + 1);  // Decoding ends at the next dot.
   std::ranges::replace(payload, '-', '+');
   std::ranges::replace(payload, '_', '/');

@@ -26,7 +26,8 @@ Result<std::string> needed_text(const Json& values, const char* name) {
   auto text = text_in(values, name);
   // No string of Kafka's protocol is longer.
   if (text && text->size() <= INT16_MAX) return std::move(*text);
-  return fail(Errc::kInvalidArgument, fmt::format("{} must be a text of at most {} bytes.", name, INT16_MAX));
+  return fail(Errc::kInvalidArgument,
+              fmt::format("{} must be a string of at most {} bytes.", name, INT16_MAX));
 }
 
 Result<std::int64_t> needed_number(const Json& values, const char* name, std::int64_t low,
@@ -45,7 +46,8 @@ aio::Task<Result<TopicMetadata>> metadata_of(kafka::AdminClient& admin, std::str
   request.include_topic_authorized_operations = true;
   request.topics->emplace_back().name = topic;
   CO_TRY_ASSIGN(auto told, co_await admin.metadata(std::move(request)));
-  if (told.topics.size() != 1) co_return fail(Errc::kCorrupt, "The broker says nothing of topic " + topic);
+  if (told.topics.size() != 1)
+    co_return fail(Errc::kCorrupt, "The broker returned no metadata for topic " + topic);
   if (told.topics[0].error_code != 0) co_return fail(view::refusal(told.topics[0].error_code).context(topic));
   co_return std::move(told.topics[0]);
 }

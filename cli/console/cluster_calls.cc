@@ -148,18 +148,20 @@ Answer pulse_call(const Call& call) {
   Json json = {{"sinceMs", call.watcher.since_ms()}};
   if (!call.may_describe) {
     json["note"] =
-        "Plots and events of the whole cluster need the right to describe the cluster. Each topic and group "
-        "has plots of its own.";
+        "Cluster-wide charts and events require the Describe permission on the cluster. Charts for "
+        "individual topics and groups are on their own pages.";
     co_return json;
   }
   const History& history = call.watcher.history();
   const std::string& trouble = call.watcher.trouble();
   if (trouble.empty() || history.read_brokers() > 0) {
     json["samples"] = samples_of(history);
-    if (!trouble.empty()) json["note"] = "The plots leave out " + trouble;
+    if (!trouble.empty())
+      json["note"] = "The charts are incomplete. Failed to read the metrics of " + trouble;
   } else {
-    json["note"] = "The brokers' metrics are out of reach (" + trouble +
-                   "); --metrics says where they are. Each topic and group has plots without them.";
+    json["note"] =
+        "Failed to read the brokers' metrics (" + trouble +
+        "). Set their addresses with --metrics. Charts for individual topics and groups work without them.";
   }
   Json& events = json["events"] = Json::array();
   for (auto event = history.events().rbegin(); event != history.events().rend(); ++event)
@@ -198,7 +200,8 @@ Answer group_call(const Call& call) {
   CO_TRY_ASSIGN(const auto told, co_await view::read_groups(call.admin, {.ids = std::vector{id}}));
   const view::Group* group = told.group(id);
   if (group == nullptr && !told.gaps.empty()) co_return fail(told.gaps[0].why);
-  if (group == nullptr) co_return fail(Errc::kNotFound, "There is no such group that you may see.");
+  if (group == nullptr)
+    co_return fail(Errc::kNotFound, "The group does not exist, or you are not authorized to describe it.");
   Json json = view::json_of(*group);
   json["gaps"] = view::json_of(told.gaps);
   co_return json;

@@ -52,22 +52,24 @@ std::optional<net::HttpReply> answer_at_door(const net::HttpRequest& request,
                                              std::span<const std::string> hosts) {
   if (!is_ours(request.host, hosts)) {
     return guarded(403, kPlainText,
-                   "The console is not known by this name. Use localhost, or allow the name by "
-                   "--allow-host (in a KafkaCluster: spec.console.hosts).\n");
+                   "This host name is not allowed. Use localhost, or allow the name with --allow-host "
+                   "(spec.console.hosts in a KafkaCluster).\n");
   }
   std::string_view path = std::string_view(request.target).substr(0, request.target.find('?'));
   const bool is_call = path.starts_with(kCallPrefix);
   // A link from elsewhere, which has no Origin, may lead to the page.
   if ((is_call || request.has_origin) && !is_from_our_page(request))
-    return guarded(403, kPlainText, "Only the console's own page may ask.\n");
+    return guarded(403, kPlainText,
+                   "Request rejected: only same-origin requests from the console's page are allowed.\n");
   if (request.method != (is_call ? "POST" : "GET"))
-    return guarded(405, kPlainText, "Calls are POST, and all else is GET.\n");
+    return guarded(405, kPlainText,
+                   "Method not allowed. Use POST for API calls and GET for everything else.\n");
   if (is_call) return std::nullopt;
   if (path == "/") path = "/index.html";
   for (const PageFile& file : page_files()) {
     if (file.path == path) return guarded(200, type_of(path), std::string(file.text));
   }
-  return guarded(404, kPlainText, "There is no such file.\n");
+  return guarded(404, kPlainText, "File not found.\n");
 }
 
 }  // namespace penstock::console

@@ -86,12 +86,12 @@ std::optional<Traffic> History::traffic_of(std::string_view topic) const {
 }
 
 void History::note_brokers(const Look& look) {
-  if (look.is_silent && !last_.is_silent) note(look.at_ms, "bad", "No broker answers");
-  if (!look.is_up.empty() && last_.is_silent) note(look.at_ms, "good", "The cluster answers again");
+  if (look.is_silent && !last_.is_silent) note(look.at_ms, "bad", "No broker is reachable");
+  if (!look.is_up.empty() && last_.is_silent) note(look.at_ms, "good", "The cluster is reachable again");
   for (const auto& [id, is_up] : look.is_up) {
     const auto was = is_up_.find(id);
     if (was == is_up_.end() && !is_up_.empty()) {
-      note(look.at_ms, "busy", fmt::format("Broker {} has joined", id));
+      note(look.at_ms, "busy", fmt::format("Broker {} joined the cluster", id));
     } else if (was == is_up_.end() ? !is_up : was->second != is_up) {
       // In a roll it may have started again since the last look, and it was down before that.
       const auto now = look.readings.find(id);
@@ -104,7 +104,7 @@ void History::note_brokers(const Look& look) {
   }
   for (const auto& [id, was_up] : is_up_) {
     if (look.is_up.empty() || look.is_up.contains(id)) continue;
-    note(look.at_ms, "busy", fmt::format("Broker {} has left", id));
+    note(look.at_ms, "busy", fmt::format("Broker {} left the cluster", id));
     seen_.erase(id);
   }
   if (!look.is_up.empty()) is_up_ = look.is_up;
@@ -118,7 +118,7 @@ void History::note_brokers(const Look& look) {
     if (now.is_controller > 0 && !controller) controller = id;
     const auto [was, is_new] = seen_.try_emplace(id, Seen{now.started_s, now.leaders});
     if (!is_same_start(was->second.started_s, now.started_s))
-      note(std::llround(now.started_s * 1000), "busy", fmt::format("Broker {} has started again", id));
+      note(std::llround(now.started_s * 1000), "busy", fmt::format("Broker {} restarted", id));
     if (was->second.leaders != now.leaders)
       moves += fmt::format("{}broker {} from {} to {}", moves.empty() ? "" : ", ", id, was->second.leaders,
                            now.leaders);
@@ -128,9 +128,9 @@ void History::note_brokers(const Look& look) {
   }
   if (controller && controller_ && controller != controller_)
     note(look.at_ms, "busy",
-         fmt::format("Node {} has taken over as controller from node {}", *controller, *controller_));
+         fmt::format("Node {} took over as active controller from node {}", *controller, *controller_));
   if (controller) controller_ = controller;
-  if (has_gain && has_loss) note(look.at_ms, "busy", "Partitions led: " + moves);
+  if (has_gain && has_loss) note(look.at_ms, "busy", "Partition leader counts changed: " + moves);
 }
 
 void History::note_partitions(const Look& look) {

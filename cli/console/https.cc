@@ -43,7 +43,8 @@ aio::Task<> Https::refresh() {
   const base::Result<> done = co_await aio::run_blocking(reactor_, std::move(read));
   reads_at_ = reactor_.now() + kKeysReadEvery;
   const std::string wrong = done ? "" : done.error().what();
-  if (!done && wrong != told_) https_log.warn("the certificate that was read before stays in use: {}", wrong);
+  if (!done && wrong != told_)
+    https_log.warn("Failed to reload the TLS certificate; still using the previous one: {}", wrong);
   told_ = wrong;
 }
 

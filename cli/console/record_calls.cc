@@ -63,8 +63,10 @@ Task<Result<PartitionData>> fetch(kafka::AdminClient& admin, Place place, std::i
   if (told.error_code != 0) co_return fail(view::refusal(told.error_code));
   if (!told.responses.empty() && !told.responses[0].partitions.empty())
     co_return std::move(told.responses[0].partitions[0]);
-  co_return fail(Errc::kLimitExceeded,
-                 fmt::format("You are over your quota; look further in {} ms.", told.throttle_time_ms));
+  co_return fail(
+      Errc::kLimitExceeded,
+      fmt::format("The broker throttled this request because you exceeded your quota. Try again in {} ms.",
+                  told.throttle_time_ms));
 }
 
 Result<RecordQuery> query_of(const Json& values) {
@@ -78,7 +80,7 @@ Result<RecordQuery> query_of(const Json& values) {
   TRY_ASSIGN(const std::int64_t limit, needed_number(values, "limit", 1, kRecordsMax));
   query.limit = static_cast<std::size_t>(limit);
   if (query.text && query.text->size() > kSearchBytesMax)
-    return fail(Errc::kInvalidArgument, "The text is too long to search for.");
+    return fail(Errc::kInvalidArgument, "The search text is too long.");
   return query;
 }
 
@@ -98,7 +100,8 @@ Task<Result<Step>> read_step(const Call& call, Place place, RecordQuery query) {
                        starts[place.where] > query.from ? std::min(starts[place.where], query.to) : query.to};
   }
   if (data.error_code != 0)
-    co_return fail(view::refusal(data.error_code).context("Records of " + place.where.topic));
+    co_return fail(
+        view::refusal(data.error_code).context("Failed to fetch records from topic " + place.where.topic));
   if (query.from >= data.high_watermark) co_return Step{.next = query.to};
   Fetched fetched{.batches = data.records ? data.records->bytes : base::ByteSpan(),
                   .last_stable = last_stable};
@@ -109,7 +112,7 @@ Task<Result<Step>> read_step(const Call& call, Place place, RecordQuery query) {
   auto step =
       co_await aio::run_blocking(call.reactor, [&] { return scan_records(std::move(fetched), query); });
   if (step && step->next == query.from)
-    co_return fail(Errc::kUnavailable, "The broker has given nothing this time; try again.");
+    co_return fail(Errc::kUnavailable, "The broker returned no records. Try again.");
   co_return step;
 }
 
@@ -124,11 +127,11 @@ Task<Result<base::Bytes>> batch_of(const Call& call) {
   // Anything else would be written as null, which in a compacted topic deletes the key.
   for (const char* name : {"key", "value"}) {
     if (!bytes_in(call.values, name) && !value_in(call.values, name).is_null())
-      co_return fail(Errc::kInvalidArgument, fmt::format("{} must be a text or null.", name));
+      co_return fail(Errc::kInvalidArgument, fmt::format("{} must be a string or null.", name));
   }
   for (const Json& header : value_in(call.values, "headers")) {
     const auto key = bytes_in(header, "key");
-    if (!key) co_return fail(Errc::kInvalidArgument, "A header needs a key.");
+    if (!key) co_return fail(Errc::kInvalidArgument, "Each header must have a key.");
     headers.push_back({base::as_text(*key), bytes_in(header, "value")});
   }
   kafka::InitProducerIdRequest request;
@@ -178,14 +181,15 @@ Answer produce_call(const Call& call) {
   topic.topic_id = place.topic_id;
   topic.partition_data.push_back({place.where.partition, kafka::RecordsRef::shared(std::move(batch))});
   const auto told = co_await call.admin.ask_broker(place.leader, std::move(request));
-  if (!told) co_return fail(told.error().context("It may or may not have been written"));
+  if (!told) co_return fail(told.error().context("The record may or may not have been written"));
   if (told->responses.empty() || told->responses[0].partition_responses.empty())
-    co_return fail(Errc::kCorrupt, "The broker's answer is empty.");
+    co_return fail(Errc::kCorrupt, "The broker returned an empty Produce response.");
   const auto& result = told->responses[0].partition_responses[0];
   if (result.error_code == 0) co_return Json{{"partition", index}, {"offset", result.base_offset}};
   const base::Error refused = view::refusal(result.error_code, result.error_message);
-  co_return fail(refused.code() == Errc::kUnavailable ? refused.context("It may or may not have been written")
-                                                      : refused);
+  co_return fail(refused.code() == Errc::kUnavailable
+                     ? refused.context("The record may or may not have been written")
+                     : refused);
 }
 
 }  // namespace penstock::console

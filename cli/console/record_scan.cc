@@ -47,7 +47,8 @@ class Scanner {
     while (step_.next < query_.to && step_.bytes < kStepBytesMax && !is_full()) {
       const auto batch = batches.next();
       if (!batch && step_.next == query_.from)
-        return base::fail(batch.error().context(fmt::format("the batch with offset {}", step_.next)));
+        return base::fail(
+            batch.error().context(fmt::format("Failed to read the record batch at offset {}", step_.next)));
       if (!batch || !*batch) break;
       if (const Result<> read = read_batch(**batch); !read) pass_over(**batch, read.error());
     }

@@ -126,14 +126,15 @@ class Server {
   Result<> listen() {
     if (!settings_.key_file.empty()) {
       const Result<> opened = https_.emplace(reactor_).open(settings_.certificate_file, settings_.key_file);
-      if (!opened) return fail(opened.error().context("--tls-cert and --tls-key"));
+      if (!opened) return fail(opened.error().context("Failed to load --tls-cert and --tls-key"));
     }
     for (const kafka::Endpoint& at : settings_.listen) {
       ports_.emplace_back(reactor_, std::bind_front(&Server::answer, this),
                           net::HttpServerOptions{"address", kBodyBytesMax});
       if (https_) https_->cover(ports_.back());
       if (const Result<> started = ports_.back().start(at.host, at.port); !started)
-        return fail(started.error().code(), started.error().what() + "; --listen chooses another address");
+        return fail(started.error().code(),
+                    started.error().what() + "; choose another address with --listen");
     }
     const std::string& host = settings_.listen.front().host;
     const bool is_local = host == "127.0.0.1" || host == "0.0.0.0" || host == "::";
@@ -146,7 +147,9 @@ class Server {
     if (auto early = answer_at_door(request, settings_.hosts)) co_return std::move(*early);
     // Anybody on the way could have made such a page.
     if (https_ && request.origin.starts_with("http:"))
-      co_return refusal(403, "Only a page from https may ask.");
+      co_return refusal(
+          403,
+          "Request rejected: the console uses HTTPS, but the request came from a page loaded over HTTP.");
     const std::string name = request.target.substr(kCallPrefix.size());
     const std::string token =
         request.authorization.starts_with(kBearer) ? request.authorization.substr(kBearer.size()) : "";
@@ -179,16 +182,18 @@ class Server {
     for (const auto& known : kCalls) {
       if (known.name != name) continue;
       if (known.writes && !settings_.may_write)
-        co_return refusal(403, "This console is read-only; --access read-write changes that.");
+        co_return refusal(403,
+                          "This console is read-only. To allow writes, start it with --access read-write.");
       const bool may_describe = co_await session->may_describe(reactor_.now());
-      if (session->is_refused) co_return refusal(401, "The brokers no longer accept your login.");
+      if (session->is_refused)
+        co_return refusal(401, "The brokers no longer accept your credentials. Log in again.");
       const Call call{reactor_, random_, *session, session->admin, watcher_, values, may_describe};
       auto work = reply_with(known.answer(call));
       if (known.at_once > 0) work = shared_.in_turn(name, known.at_once, std::move(work));
       if (known.is_of_all) work = shared_.answer({session.get(), name}, request.body, std::move(work));
       co_return co_await std::move(work);
     }
-    co_return refusal(404, "There is no such call.");
+    co_return refusal(404, "Unknown API call.");
   }
 
   // `values` are the caller's, which waits.
@@ -198,14 +203,14 @@ class Server {
     // PLAIN parts its fields by a zero.
     if (user.empty() || password.text.empty() || user.size() + password.text.size() > kUserBytesMax ||
         (user + password.text).contains('\0'))
-      co_return refusal(400, "A user and a password are needed.");
+      co_return refusal(400, "Enter a valid user name and password.");
     if (settings_.has_logins && !settings_.takes_passwords)
-      co_return refusal(400, "This console takes only tokens.");
+      co_return refusal(400, "This console accepts only OAuth tokens, not passwords.");
     co_return welcome(user, co_await sessions_.log_in(user, std::move(password)));
   }
 
   Task<net::HttpReply> log_in_by_token(const Json& values) {
-    if (!settings_.takes_tokens) co_return refusal(400, "This console takes no tokens.");
+    if (!settings_.takes_tokens) co_return refusal(400, "This console does not accept OAuth tokens.");
     base::Secret token{text_in(values, "token").value_or("")};
     const Result<Bearer> bearer = read_bearer(token.text);
     if (!bearer) co_return refusal(400, bearer.error().what());
@@ -220,12 +225,12 @@ class Server {
 
   static net::HttpReply welcome(const std::string& user, const Result<std::string>& token) {
     if (token) {
-      log.info("{} has logged in", view::text_of(user));
+      log.info("User {} logged in", view::text_of(user));
       return reply(200, {{"token", *token}});
     }
     const Errc code = token.error().code();
     return refusal(code == Errc::kPermissionDenied ? 401 : status_of(code),
-                   "Not logged in: " + token.error().what());
+                   "Login failed: " + token.error().what());
   }
 
   aio::AsioReactor& reactor_;

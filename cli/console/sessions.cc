@@ -72,9 +72,9 @@ Sessions::Sessions(aio::Reactor& reactor, aio::Transport& sockets, base::Random&
 
 Task<base::Result<std::string>> Sessions::log_in(std::string user, base::Secret password,
                                                  std::optional<base::MonoTime> bearer_ends) {
-  if (of_everybody_) co_return fail(Errc::kInvalidArgument, "Nobody logs in to this console.");
+  if (of_everybody_) co_return fail(Errc::kInvalidArgument, "Login is not enabled on this console.");
   if (logins_ >= kLoginsAtOnceMax)
-    co_return fail(Errc::kLimitExceeded, "Too many log in at once; try again.");
+    co_return fail(Errc::kLimitExceeded, "Too many logins are in progress. Try again.");
   const std::string mechanism = bearer_ends ? "OAUTHBEARER" : options_.security.login->mechanism;
   ++logins_;
   auto session = co_await open({mechanism, user, password});
@@ -90,7 +90,7 @@ Task<base::Result<std::string>> Sessions::log_in(std::string user, base::Secret 
   make_room(user);
   if (by_token_.size() >= kSessionsMax) {
     co_await end(*session);
-    co_return fail(Errc::kLimitExceeded, "Too many are logged in; try later.");
+    co_return fail(Errc::kLimitExceeded, "The console has reached its session limit. Try again later.");
   }
   const std::string token =
       fmt::format("{:016x}{:016x}{:016x}", random_.next(), random_.next(), random_.next());

@@ -31,7 +31,7 @@ aio::Task<net::HttpReply> SharedCalls::in_turn(std::string name, std::size_t at_
     const aio::Completion<bool> turn = line.waiters.emplace_back();
     co_await turn.wait();
   } else {
-    co_return guarded(429, "text/plain", "Too many ask for this at once. The page keeps asking.");
+    co_return guarded(429, "text/plain", "Too many concurrent requests. The page will retry automatically.");
   }
   net::HttpReply reply = guarded(503, "text/plain", "The console is stopping.");
   if (!is_closed_) reply = co_await std::move(work);

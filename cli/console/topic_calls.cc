@@ -1,3 +1,4 @@
+#include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "cli/console/calls.h"
@@ -42,7 +43,8 @@ Answer topic_sizes_call(const Call& call) {
   std::vector<std::string> names;
   for (const Json& name : value_in(call.values, "names")) {
     if (!name.is_string() || names.size() == kSizedTopicsMax)
-      co_return fail(Errc::kInvalidArgument, "names must be a short list of texts.");
+      co_return fail(Errc::kInvalidArgument,
+                     fmt::format("names must be a list of at most {} strings.", kSizedTopicsMax));
     names.push_back(name.get<std::string>());
   }
   CO_TRY_ASSIGN(const auto cluster,
@@ -60,7 +62,7 @@ Answer topic_call(const Call& call) {
   const bool with_min_isr = (metadata.topic_authorized_operations & kMayDescribeConfigs) != 0;
   CO_TRY_ASSIGN(const auto cluster,
                 co_await view::read_cluster(call.admin, all_about({name}, call.may_describe, with_min_isr)));
-  if (cluster.topics.empty()) co_return fail(Errc::kNotFound, "Topic " + name + " is gone.");
+  if (cluster.topics.empty()) co_return fail(Errc::kNotFound, "Topic " + name + " does not exist.");
   Json json = view::json_of(cluster.topics[0]);
   json["gaps"] = view::json_of(cluster.gaps);
   json["mayWrite"] = (metadata.topic_authorized_operations & kMayWrite) != 0 && !metadata.is_internal;

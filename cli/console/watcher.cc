@@ -113,7 +113,8 @@ Task<> Watcher::scrape(std::int32_t id, Target& target, Look& look) {
       look.readings[id] = std::move(reading);
       co_return;
     }
-    target.trouble = text ? "the metrics at " + at.to_string() + " are not its own" : text.error().what();
+    target.trouble =
+        text ? "the metrics at " + at.to_string() + " do not belong to this broker" : text.error().what();
   }
 }
 

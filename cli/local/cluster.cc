@@ -86,9 +86,9 @@ Result<> stop_and_clean(const LocalHome& home, bool deletes_data) {
   TRY(stop_programs(home));
   if (deletes_data) {
     TRY(home.remove_data());
-    say(fmt::format("Stopped, and the data is deleted from {}.", home.path()));
+    say(fmt::format("Stopped the cluster and deleted its data from {}.", home.path()));
   } else {
-    say(fmt::format("{} The data stays in {}.", was_running ? "Stopped." : "The cluster was not running.",
+    say(fmt::format("{} The data is kept in {}.", was_running ? "Stopped." : "The cluster was not running.",
                     home.path()));
   }
   return {};
@@ -134,9 +134,10 @@ class UpRun {
     if (words.empty() || words.back() == plan_.manifests ||
         std::filesystem::equivalent(words.back(), plan_.manifests, ignored))
       return {};
-    return fail(Errc::kConflict,
-                fmt::format("Cannot start the cluster with {}: it runs already with {}. Run `{}` first.",
-                            plan_.manifests, words.back(), stop_command()));
+    return fail(
+        Errc::kConflict,
+        fmt::format("Cannot start the cluster with {}: it is already running with {}. Run `{}` first.",
+                    plan_.manifests, words.back(), stop_command()));
   }
 
   Result<> check_ports() const {
@@ -244,7 +245,7 @@ class UpRun {
     say("\n" + usage_instructions(home_, plan_, snapshot, ports_.bootstrap, program_directory_));
     say(console_notice());
     say(background_ == nullptr
-            ? "Ctrl-C stops everything; the data stays."
+            ? "Press Ctrl-C to stop the cluster. The data is kept."
             : fmt::format("The cluster runs in the background. Run `{}` to stop it.", stop_command()));
     return {};
   }

@@ -71,8 +71,9 @@ class ClusterPlanner {
       if (pool.replicas > 0 && after_.plan.find(pool.pool) == nullptr)
         steps_.push_back(
             {Effect::kRefusal,
-             fmt::format("pool {} has nodes; keep it in spec.pools, with replicas: 0 if it is to go",
-                         pool.pool)});
+             fmt::format(
+                 "pool {} still has nodes and cannot be removed from spec.pools; set its replicas to 0 first",
+                 pool.pool)});
     }
   }
 
@@ -109,15 +110,17 @@ class ClusterPlanner {
       const view::Config* kind = is_told ? live_.kafka->broker.find(name) : nullptr;
       if (set_live_.contains(name) || (kind != nullptr && !kind->is_read_only)) {
         set_live_[name] = value;
-        steps_.push_back({Effect::kChange, name + " is set on the running brokers, without a restart"});
+        steps_.push_back({Effect::kChange, name + " is updated dynamically, without a restart"});
       } else if (!is_told) {
-        steps_.push_back(
-            {Effect::kUnknown,
-             fmt::format("no broker told whether {} needs a restart; that is taken for granted", name)});
+        steps_.push_back({Effect::kUnknown, fmt::format("could not ask a broker whether {} can be updated "
+                                                        "dynamically; assuming that it needs a restart",
+                                                        name)});
       } else if (kind == nullptr) {
         steps_.push_back(
             {Effect::kUnknown,
-             fmt::format("the brokers do not list {}; if it is misspelt, the operator refuses it", name)});
+             fmt::format(
+                 "the brokers do not list the config {}; if it is misspelled, the operator will reject it",
+                 name)});
       }
       add_possible_loss(name);
     }
@@ -130,8 +133,8 @@ class ClusterPlanner {
   void add_possible_loss(const std::string& name) {
     const bool is_retention = name.starts_with("log.retention.") && !name.ends_with(".interval.ms");
     if (is_retention || name == "log.cleanup.policy")
-      steps_.push_back(
-          {Effect::kUnknown, name + " may delete records of topics that have no value of their own"});
+      steps_.push_back({Effect::kUnknown,
+                        name + " changes, which may delete records from topics that do not override it"});
   }
 
   Names why_restart(const Json& pod, const resources::Node& node) const {
@@ -139,7 +142,7 @@ class ClusterPlanner {
     Names names = resources::outdated_properties(properties_in(started), wanted_, set_live_);
     const auto restarts =
         resources::next_restarts(after_.cluster.restarted_at, live_pool(after_.cluster, node.pool).restarts);
-    if (resources::is_restart_due(restarts.last, pod)) names.emplace_back("a restart that was asked for");
+    if (resources::is_restart_due(restarts.last, pod)) names.emplace_back("a requested restart");
     const Json before = before_.pod_template(node.pool, identity_);
     const Json after = after_.pod_template(node.pool, identity_);
     if (before == after) return names;
@@ -147,11 +150,11 @@ class ClusterPlanner {
       return resources::controller_addresses(made.cluster.meta, made.plan);
     };
     const bool is_tls = before_.plan.node_tls != after_.plan.node_tls;
-    if (is_tls) names.emplace_back("TLS between the nodes, which may take two rounds");
-    if (voters(before_) != voters(after_)) names.emplace_back("the voters of the metadata quorum");
+    if (is_tls) names.emplace_back("a change to TLS between nodes (may take two rolling restarts)");
+    if (voters(before_) != voters(after_)) names.emplace_back("a change to the metadata quorum voters");
     Names fields = resources::changed_fields(after, before);
     if (fields.empty()) fields = resources::changed_fields(before, after);
-    if (fields.empty()) fields = {"its template"};
+    if (fields.empty()) fields = {"the pod template"};
     if (!is_tls) names.insert(names.end(), fields.begin(), fields.end());
     return names;
   }
@@ -167,8 +170,9 @@ class ClusterPlanner {
     for (const auto& [why, pods] : pods_by_reason) {
       steps_.push_back(
           {Effect::kRestart,
-           fmt::format("{}, {}, for: {}", fmt::join(pods, ", "),
-                       after_.plan.brokers() == 1 ? "and nobody serves meanwhile" : "one at a time",
+           fmt::format("{} will restart {}; caused by: {}", fmt::join(pods, ", "),
+                       after_.plan.brokers() == 1 ? "with downtime, because the cluster has only one broker"
+                                                  : "one at a time",
                        fmt::join(why, ", ")),
            pods});
     }
@@ -191,13 +195,15 @@ class ClusterPlanner {
     const std::set<std::int32_t> going = going_brokers();
     const auto brokers = static_cast<std::size_t>(after_.plan.brokers());
     if (after_.plan.brokers() > before_.plan.brokers())
-      steps_.push_back({Effect::kNote, "new brokers begin empty: topics stay where they are"});
+      steps_.push_back(
+          {Effect::kNote, "new brokers start empty; existing topics are not rebalanced onto them"});
     if (going.empty() && after_.plan.brokers() <= before_.plan.brokers()) return;
     const std::string what = going.empty()
-                                 ? "Kafka's own topics get more replicas"
-                                 : fmt::format("brokers that go ({}) are emptied", fmt::join(going, ", "));
+                                 ? "the replication factor of internal topics increases"
+                                 : fmt::format("partitions are reassigned away from the removed brokers ({})",
+                                               fmt::join(going, ", "));
     if (!live_.kafka) {
-      if (!going.empty()) steps_.push_back({Effect::kMove, what + "; how much is on them is not known"});
+      if (!going.empty()) steps_.push_back({Effect::kMove, what + "; the amount of data is unknown"});
       return;
     }
     std::int64_t copies = 0;
@@ -209,9 +215,10 @@ class ClusterPlanner {
       if (topic.is_internal) factor = std::min(std::max(factor, kInternalReplicas), brokers);
       if (factor > brokers) {
         return steps_.push_back(
-            {Effect::kRefusal, fmt::format("topic {} has {} replicas, which need as many brokers; lower that "
-                                           "first, or keep more brokers",
-                                           topic.name, factor)});
+            {Effect::kRefusal,
+             fmt::format("topic {} has {} replicas, more than the number of brokers that would remain; lower "
+                         "its replication factor first, or keep more brokers",
+                         topic.name, factor)});
       }
       for (const view::Partition& partition : topic.partitions) {
         const auto kept =
@@ -225,7 +232,7 @@ class ClusterPlanner {
     if (copies == 0) return;
     steps_.push_back({Effect::kMove,
                       fmt::format("{}: {} to copy, {}", what, counted(copies, "replica"),
-                                  bytes ? cli::size_text(bytes) : "of unknown size"),
+                                  bytes ? cli::size_text(bytes) : "size unknown"),
                       {},
                       bytes});
   }
@@ -245,27 +252,32 @@ void add_cluster_steps(const Target& target, Steps& steps) {
   const LiveCluster& live = target.live;
   if (target.after.is_null())
     return steps.push_back(
-        {Effect::kLoss, "its brokers stop; the volumes stay unless its spec says otherwise"});
+        {Effect::kLoss, "all brokers stop; their PVCs are kept unless the spec sets them to be deleted"});
   if (!target.parsed) return;
   const KafkaCluster& after = *target.parsed;
   if (after.is_suspended)
-    return steps.push_back({Effect::kNote, "it is suspended: the operator changes nothing"});
+    return steps.push_back(
+        {Effect::kNote, "the KafkaCluster is suspended, so the operator applies no changes"});
   if (live.pods.empty() || live.sets.empty()) {
     if (!after.is_hibernated)
       steps.push_back(
-          {Effect::kChange, fmt::format("it starts with {}", counted(after.brokers(), "broker"))});
+          {Effect::kChange, fmt::format("the cluster starts with {}", counted(after.brokers(), "broker"))});
     return;
   }
   if (after.is_hibernated)
-    return steps.push_back({Effect::kRestart, "all brokers stop, and nobody serves; their volumes stay"});
+    return steps.push_back(
+        {Effect::kRestart,
+         "the cluster hibernates: all brokers stop and Kafka is unavailable; the PVCs are kept"});
   auto before = KafkaCluster::parse(live.resource);
   if (!before)
-    return steps.push_back({Effect::kUnknown, "what is there now is not valid: " + before.error().what()});
+    return steps.push_back(
+        {Effect::kUnknown, "the existing KafkaCluster is invalid: " + before.error().what()});
   const bool is_taken_up =
       kube::number_at(live.resource, "/status/observedGeneration", 0) == before->meta.generation;
   if (before->is_suspended || !is_taken_up || kube::value_at(live.resource, "/status/rollout").is_object())
     steps.push_back(
-        {Effect::kUnknown, "the operator is not done with what was applied before; that comes on top"});
+        {Effect::kUnknown,
+         "the operator has not finished applying earlier changes; this plan does not include their effects"});
   ClusterPlanner(target, std::move(*before), steps).add_steps();
 }
 

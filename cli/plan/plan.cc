@@ -53,7 +53,7 @@ void add_differences(const std::string& path, const Json& before, const Json& af
     return;
   }
   const std::string from = value_text(before), to = value_text(after);
-  const char* verb = before.is_null() ? "is set" : after.is_null() ? "is taken away" : "changes";
+  const char* verb = before.is_null() ? "is set" : after.is_null() ? "is removed" : "changes";
   steps.push_back({Effect::kChange, from.empty() || to.empty()
                                         ? fmt::format("{} {}", path, verb)
                                         : fmt::format("{}: {} -> {}", path, from, to)});
@@ -90,7 +90,7 @@ void add_removals(const std::string& path, const Json& ours, const Json& theirs,
     const std::string name = path + (path.empty() || key.starts_with("k:") ? "" : ".") + key.substr(2);
     const bool is_whole = item.value().empty() || key.starts_with("k:");
     if (is_whole && wanted.is_null() && !theirs.contains(key)) {
-      steps.push_back({Effect::kChange, name + " is taken away"});
+      steps.push_back({Effect::kChange, name + " is removed"});
     } else {
       add_removals(name, item.value(), theirs.contains(key) ? theirs[key] : Json(), was, wanted, steps);
     }
@@ -241,11 +241,13 @@ std::string plan_text(const std::vector<Item>& items) {
   }
   const Totals totals = totals_of(items);
   if (totals.changed == 0)
-    return fmt::format("{}Nothing changes in {}.\n", text, cli::counted(std::ssize(items), "resource"));
+    return fmt::format("{}No changes to {}.\n", text, cli::counted(std::ssize(items), "resource"));
   text += fmt::format("To change: {} of {}. To restart: {}. To move: {}.\n", totals.changed,
                       cli::counted(std::ssize(items), "resource"), cli::counted(totals.restarts, "pod"),
                       cli::size_text(totals.bytes_moved));
-  return exit_status(items) == 1 ? text + "Mend what is refused first.\n" : text;
+  return exit_status(items) == 1
+             ? text + "Fix the changes marked \"refusal\" before you apply the manifests.\n"
+             : text;
 }
 
 Json plan_json(const std::vector<Item>& items) {

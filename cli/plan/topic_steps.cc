@@ -84,10 +84,10 @@ void add_config_steps(const KafkaTopic& topic, const Json& before, const LiveTop
     const auto to = value ? value : effective(live, name, true);
     const Effect effect = effect_of(name, from, to);
     steps.push_back(
-        {effect, fmt::format("topic {}: {}: {} -> {}{}", topic.topic_name, name, from.value_or("its default"),
-                             to.value_or("its default"),
-                             effect == Effect::kLoss      ? "; records that it keeps now may be deleted"
-                             : effect == Effect::kUnknown ? "; whether that deletes records is not known"
+        {effect, fmt::format("topic {}: {}: {} -> {}{}", topic.topic_name, name, from.value_or("default"),
+                             to.value_or("default"),
+                             effect == Effect::kLoss      ? "; existing records may be deleted"
+                             : effect == Effect::kUnknown ? "; cannot determine whether this deletes records"
                                                           : "")});
   }
 }
@@ -112,7 +112,7 @@ void add_factor_steps(const KafkaTopic& topic, const LiveTopic& live, Steps& ste
   if (copies == 0) return steps.push_back({Effect::kChange, text});
   steps.push_back({Effect::kMove,
                    fmt::format("{}; {} to copy, {}", text, counted(copies, "replica"),
-                               bytes ? cli::size_text(bytes) : "of unknown size"),
+                               bytes ? cli::size_text(bytes) : "size unknown"),
                    {},
                    bytes});
 }
@@ -120,26 +120,29 @@ void add_factor_steps(const KafkaTopic& topic, const LiveTopic& live, Steps& ste
 // Empty when there is nothing against it.
 std::string why_not(const KafkaTopic& topic, const std::optional<LiveTopic>& live, const Target& target) {
   if (!target.parsed)
-    return fmt::format("there is no valid KafkaCluster {}, nor is one in the manifests", topic.cluster.key());
+    return fmt::format("no valid KafkaCluster {} exists in Kubernetes or in the manifests",
+                       topic.cluster.key());
   if (topic.cluster.ns != topic.meta.ns &&
       !resources::may_have_topic(target.after, topic.meta.ns, topic.topic_name))
-    return fmt::format("spec.allowedNamespaces of {} does not let namespace {} have topic {}",
-                       topic.cluster.key(), topic.meta.ns, topic.topic_name);
+    return fmt::format(
+        "spec.allowedNamespaces of KafkaCluster {} does not allow namespace {} to manage topic {}",
+        topic.cluster.key(), topic.meta.ns, topic.topic_name);
   const std::int32_t brokers = target.parsed->brokers();
   const std::int32_t factor = topic.replication_factor.value_or(
       live ? live->factor : target.parsed->default_replication_factor(brokers));
   if (topic.replication_factor > brokers)
-    return fmt::format("{} need as many brokers, and there are to be {}", counted(factor, "replica"),
+    return fmt::format("cannot place {}: the cluster's broker count will be {}", counted(factor, "replica"),
                        brokers);
   if (live && topic.partitions.value_or(live->partitions) < live->partitions)
-    return fmt::format("the topic has {} partitions, and Kafka cannot lower that to {}", live->partitions,
-                       *topic.partitions);
+    return fmt::format("the topic has {} partitions, and Kafka cannot reduce the partition count to {}",
+                       live->partitions, *topic.partitions);
   std::optional<std::string> min_isr;
   if (live && factor < live->factor) min_isr = effective(*live, kMinIsr, topic.is_exclusive);
   if (topic.config.contains(kMinIsr)) min_isr = topic.config.at(kMinIsr);
   if (min_isr && std::atoi(min_isr->c_str()) > factor)
-    return fmt::format("min.insync.replicas would be {}, more than its {}; lower spec.minInSyncReplicas",
-                       *min_isr, counted(factor, "replica"));
+    return fmt::format(
+        "min.insync.replicas would be {}, but the topic would have only {}; lower spec.minInSyncReplicas",
+        *min_isr, counted(factor, "replica"));
   return {};
 }
 
@@ -147,7 +150,7 @@ void add_deletion_steps(const KafkaTopic& topic, const std::optional<LiveTopic>&
   if (!live) return;
   if (topic.is_retained)
     return steps.push_back(
-        {Effect::kNote, fmt::format("topic {} stays, with its records", topic.topic_name)});
+        {Effect::kNote, fmt::format("topic {} and its records are retained in Kafka", topic.topic_name)});
   const auto bytes = live->view == nullptr ? std::nullopt : live->view->bytes();
   steps.push_back(
       {Effect::kLoss,
@@ -165,14 +168,14 @@ void add_topic_steps(const Resource& resource, const Target& target, Steps& step
   const auto live = find_live(topic->topic_name, resource.before, target.live);
   const bool is_left_alone = resource.after.is_null() ? topic->is_retained : topic->is_suspended;
   if (live && target.live.kafka && live->view == nullptr && !is_left_alone) {
-    steps.push_back(
-        {Effect::kUnknown, fmt::format("Kafka does not list topic {}: it is gone, or this login may not "
-                                       "see it; it is taken to be as its status says",
-                                       topic->topic_name)});
+    steps.push_back({Effect::kUnknown,
+                     fmt::format("Kafka does not list topic {}: it was deleted, or this user is not "
+                                 "authorized to describe it; the plan uses the KafkaTopic's status instead",
+                                 topic->topic_name)});
   }
   if (resource.after.is_null()) return add_deletion_steps(*topic, live, steps);
   if (topic->is_suspended)
-    return steps.push_back({Effect::kNote, "it is suspended: the topic is left as it is"});
+    return steps.push_back({Effect::kNote, "the KafkaTopic is suspended, so the topic is not changed"});
   if (std::string why = why_not(*topic, live, target); !why.empty())
     return steps.push_back({Effect::kRefusal, std::move(why)});
   if (!live) {
@@ -182,22 +185,24 @@ void add_topic_steps(const Resource& resource, const Target& target, Steps& step
     steps.push_back(
         {Effect::kChange,
          fmt::format("topic {} is created: {}, {}", topic->topic_name,
-                     partitions ? counted(*partitions, "partition") : "the cluster's default of partitions",
+                     partitions ? counted(*partitions, "partition") : "the default number of partitions",
                      counted(topic->replication_factor.value_or(
                                  cluster.default_replication_factor(cluster.brokers())),
                              "replica"))});
     if (!is_sure)
-      steps.push_back(
-          {Effect::kUnknown, "if it is there already it is adopted and changed; Kafka was not asked"});
+      steps.push_back({Effect::kUnknown,
+                       "could not check with Kafka whether the topic exists; if it does, it is adopted and "
+                       "updated instead"});
     return;
   }
   if (resource.before.is_null())
     steps.push_back(
-        {Effect::kNote, fmt::format("topic {} is there already, and is adopted", topic->topic_name)});
+        {Effect::kNote, fmt::format("topic {} already exists and is adopted", topic->topic_name)});
   if (topic->partitions > live->partitions) {
-    steps.push_back({Effect::kChange,
-                     fmt::format("topic {}: {} -> {} partitions; keys may go to other partitions than before",
-                                 topic->topic_name, live->partitions, *topic->partitions)});
+    steps.push_back(
+        {Effect::kChange,
+         fmt::format("topic {}: {} -> {} partitions; record keys may map to different partitions afterwards",
+                     topic->topic_name, live->partitions, *topic->partitions)});
   }
   add_config_steps(*topic, resource.before, *live, steps);
   add_factor_steps(*topic, *live, steps);

@@ -47,8 +47,9 @@ aio::Task<base::Result<std::unique_ptr<aio::Stream>>> DetourSockets::connect(std
     auto stream = co_await sockets_.connect("127.0.0.1", static_cast<std::uint16_t>(*other), deadline);
     if (stream) co_return stream;
   }
-  co_return base::fail(base::Errc::kUnavailable,
-                       "kubectl has no forward to the pod that says it is at port " + std::to_string(port));
+  co_return base::fail(
+      base::Errc::kUnavailable,
+      "no kubectl port-forward is active for the broker that advertises port " + std::to_string(port));
 }
 
 }  // namespace penstock::cli

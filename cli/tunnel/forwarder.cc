@@ -84,10 +84,9 @@ Task<Result<>> Forwarder::refresh() {
     if (forwards_.contains(told)) continue;
     auto forward = std::make_unique<Forward>(ports_ == Ports::kAsTold ? told : 0);
     if (forward->held.port() == 0) {
-      co_return fail(Errc::kAlreadyExists,
-                     fmt::format("{} needs port {} of this machine, and another program has it, such as the "
-                                 "quickstart or another port-forward",
-                                 pod.name, told));
+      co_return fail(Errc::kAlreadyExists, fmt::format("cannot forward to pod {}: local port {} is in use, "
+                                                       "possibly by a local cluster or another port-forward",
+                                                       pod.name, told));
     }
     forward->pod = pod;
     forwards_[told] = std::move(forward);
@@ -104,8 +103,9 @@ std::vector<std::string> Forwarder::tend() {
     forward->due = kube_.reactor.now() + kForwardPause;
     if (process) {
       words.push_back(process->exit_status() == ChildProcess::kNotThere
-                          ? "kubectl, which carries the connections, is not on the PATH"
-                          : fmt::format("kubectl for {}: {}", forward->pod.name, process->last_words()));
+                          ? "kubectl is required for port forwarding but was not found in PATH"
+                          : fmt::format("kubectl port-forward to pod {} exited: {}", forward->pod.name,
+                                        process->last_words()));
       process.reset();
       continue;
     }
@@ -118,7 +118,7 @@ std::vector<std::string> Forwarder::tend() {
 
 Task<Result<>> Forwarder::start() {
   CO_TRY(co_await refresh());
-  std::string why = "no broker's pod runs";
+  std::string why = "no broker pod is running";
   for (const base::MonoTime end = kube_.reactor.now() + kForwardStartMax;;) {
     for (std::string& words : tend()) why = std::move(words);
     int listening = 0, starting = 0;
@@ -127,7 +127,8 @@ Task<Result<>> Forwarder::start() {
     }
     if (starting == 0 || kube_.reactor.now() >= end) {
       if (listening > 0) co_return Result<>{};
-      co_return fail(Errc::kUnavailable, starting > 0 ? "kubectl port-forward opens no port in time" : why);
+      co_return fail(Errc::kUnavailable,
+                     starting > 0 ? "timed out waiting for kubectl port-forward to open a port" : why);
     }
     CO_TRY(co_await aio::sleep_for(kube_.reactor, kForwardTick));
   }

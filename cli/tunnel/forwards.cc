@@ -34,7 +34,7 @@ std::string life_of(const kube::Json& pod, const std::string& container) {
 
 base::Result<std::map<int, BrokerPod>> forwards_of(const nlohmann::json& pods) {
   const auto& items = kube::list_at(pods, "/items");
-  if (items.empty()) return base::fail(base::Errc::kNotFound, "it has no pods");
+  if (items.empty()) return base::fail(base::Errc::kNotFound, "the KafkaCluster has no pods");
   std::map<int, BrokerPod> forwards;
   for (const auto& pod : items) {
     const std::string name = kube::name_of(pod), container = loopback_container(pod);
@@ -45,10 +45,9 @@ base::Result<std::map<int, BrokerPod>> forwards_of(const nlohmann::json& pods) {
                                                                                      life_of(pod, container)};
   }
   if (!forwards.empty()) return forwards;
-  return base::fail(
-      base::Errc::kUnsupported,
-      "no broker has the plain listener, and a forwarded port leads to no other; give an address "
-      "of its status.listeners with --bootstrap-server, and --command-config");
+  return base::fail(base::Errc::kUnsupported,
+                    "port forwarding requires the plain listener, which no broker has; pass an address from "
+                    "status.listeners with --bootstrap-server, and client settings with --command-config");
 }
 
 std::vector<std::string> kubectl_arguments(const ForwardTarget& target, const std::string& pod, int port) {

@@ -29,8 +29,11 @@ namespace {
 constexpr auto kTunnelPatience = base::seconds(10);
 
 constexpr OptionSpec kTunnelOptions[] = {
-    {"kafka", "CLUSTER", "A KafkaCluster, in the place of an address [the only one of the namespace]."},
-    {"namespace", "NS", "Where that is [the kubeconfig's].", 'n'},
+    {"kafka", "CLUSTER",
+     "KafkaCluster to connect to by port forwarding, instead of a bootstrap address (default: the only one "
+     "in the namespace)."},
+    {"namespace", "NS", "Namespace of the KafkaCluster (default: the namespace of the kubeconfig context).",
+     'n'},
     kKubeconfigOption,
     kContextOption,
 };
@@ -84,8 +87,8 @@ struct Tunnel::State {
     name = kube::name_of(*cluster);
     Forwarder forwarder(kube, std::move(kubeconfig), name, Forwarder::Ports::kAnyFree);
     if (const auto started = co_await forwarder.start(); !started)
-      co_return tell(
-          fail(started.error().context(fmt::format("no way to KafkaCluster {}/{}", kube.ns, name))));
+      co_return tell(fail(
+          started.error().context(fmt::format("Failed to connect to KafkaCluster {}/{}", kube.ns, name))));
     is_forwarded = true;
     set_detours(detours_by(forwarder, *cluster, words));
     tell({});
@@ -154,16 +157,17 @@ Result<std::unique_ptr<Tunnel>> tunnel_for(const Options& options) {
     if (!is_kubectl_plugin() || names_address(options)) return nullptr;
     // Either may have been forgotten.
     if (const char* variable = std::getenv(kBootstrapVariable); variable != nullptr && *variable != '\0') {
-      return fail(Errc::kInvalidArgument,
-                  fmt::format("${} says {}, and kubectl has its context: say which is meant, by "
-                              "--bootstrap-server or by -n, --context or --kafka",
-                              kBootstrapVariable, variable));
+      return fail(
+          Errc::kInvalidArgument,
+          fmt::format("The target cluster is ambiguous: ${} is set to {}, and kubectl has a current context. "
+                      "Choose one with --bootstrap-server, or with -n, --context or --kafka.",
+                      kBootstrapVariable, variable));
     }
   } else if (names_address(options)) {
     TRY(properties_of(options, {"command-config"}, {}));
-    return fail(
-        Errc::kInvalidArgument,
-        fmt::format("--{} leads to a KafkaCluster, and an address is given too: leave one out", named->name));
+    return fail(Errc::kInvalidArgument, fmt::format("--{} selects a KafkaCluster and cannot be combined with "
+                                                    "a bootstrap address. Remove one of them.",
+                                                    named->name));
   }
   return Tunnel::open(options, options.value_or("namespace", ""), options.value_or("kafka", ""));
 }

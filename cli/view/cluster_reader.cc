@@ -241,7 +241,8 @@ class Reader {
     const auto told = co_await ask(admin_, kAnyBroker, std::move(request), query_.patience);
     if (!told) co_return add_gap(cluster_.gaps, {"quorum", {}, told.error()});
     if (told->topics.empty() || told->topics[0].partitions.empty())
-      co_return add_gap(cluster_.gaps, {"quorum", {}, {base::Errc::kCorrupt, "the answer is empty"}});
+      co_return add_gap(cluster_.gaps,
+                        {"quorum", {}, {base::Errc::kCorrupt, "the DescribeQuorum response is empty"}});
     const auto& log = told->topics[0].partitions[0];
     if (log.error_code != 0)
       co_return add_gap(cluster_.gaps, {"quorum", {}, refusal(log.error_code, log.error_message)});

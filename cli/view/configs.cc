@@ -92,7 +92,10 @@ Task<std::vector<Configs>> read_configs(kafka::AdminClient& admin, ConfigQuery q
   for (const std::string& name : query.names) {
     const auto one = found.find(name);
     if (one == found.end()) {
-      all.push_back({name, {}, base::Error(base::Errc::kCorrupt, "the answer says nothing of " + name)});
+      all.push_back(
+          {name,
+           {},
+           base::Error(base::Errc::kCorrupt, "the DescribeConfigs response has no result for " + name)});
     } else {
       all.push_back(one->second);
     }

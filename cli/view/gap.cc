@@ -33,7 +33,9 @@ Errc kind_of(ErrorCode code) {
 }  // namespace
 
 std::string Gap::to_string() const {
-  return fmt::format("{}{}: {}", what, broker ? fmt::format(" of broker {}", *broker) : "", why.what());
+  // "moves" is a released JSON value.
+  const std::string subject = what == "moves" ? "partition reassignments" : what;
+  return fmt::format("{}{}: {}", subject, broker ? fmt::format(" of broker {}", *broker) : "", why.what());
 }
 
 void add_gap(Gaps& gaps, Gap gap) {

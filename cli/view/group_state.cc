@@ -70,7 +70,8 @@ Task<Result<DescribedGroup>> describe_classic(AdminClient& admin, std::string gr
   request.groups = {group};
   const auto response = co_await admin.ask_coordinator(group, std::move(request));
   if (!response) co_return fail(response.error());
-  if (response->groups.size() != 1) co_return fail(Errc::kCorrupt, "no answer about group " + group);
+  if (response->groups.size() != 1)
+    co_return fail(Errc::kCorrupt, "the coordinator returned no result for group " + group);
   const auto& found = response->groups.front();
   if (found.error_code != 0) co_return fail(group_error(found.error_code, found.error_message));
   if (!found.protocol_type.empty() && found.protocol_type != kConsumerProtocol) {
@@ -87,7 +88,8 @@ Result<DescribedGroup> to_described(const kafka::DescribeGroupsResponse::Describ
   for (const auto& member : found.members) {
     auto assigned =
         read_assignment(found.protocol_type == kConsumerProtocol ? member.member_assignment : base::Bytes());
-    if (!assigned) return fail(assigned.error().context("assignment of " + member.member_id));
+    if (!assigned)
+      return fail(assigned.error().context("failed to parse the assignment of member " + member.member_id));
     described.members.push_back({member.member_id,
                                  member.group_instance_id.value_or(""),
                                  member.client_id,
@@ -208,7 +210,8 @@ Task<Result<std::map<TopicPartition, CommittedOffset>>> committed_offsets(AdminC
   asked.topics.reset();  // Null asks for all.
   const auto response = co_await admin.ask_coordinator(group, std::move(request));
   if (!response) co_return fail(response.error());
-  if (response->groups.size() != 1) co_return fail(Errc::kCorrupt, "no answer about group " + group);
+  if (response->groups.size() != 1)
+    co_return fail(Errc::kCorrupt, "the coordinator returned no result for group " + group);
   const auto& found = response->groups.front();
   if (found.error_code != 0) co_return fail(group_error(found.error_code, {}));
   co_return to_offsets(found);

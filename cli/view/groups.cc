@@ -210,7 +210,10 @@ Task<Result<Groups>> read_groups(kafka::AdminClient& admin, GroupQuery query) {
   if (const Topic* offsets = cluster.topic(kOffsetsTopic);
       offsets != nullptr && offsets->health() == Health::kOffline)
     found.gaps.push_back(
-        {"groups", {}, {Errc::kUnavailable, "some have no coordinator: __consumer_offsets lacks a leader"}});
+        {"groups",
+         {},
+         {Errc::kUnavailable,
+          "some groups have no coordinator because a partition of __consumer_offsets has no leader"}});
   std::deque<Coordinator> coordinators;
   std::vector<Task<>> tasks;
   for (const Broker& broker : cluster.brokers) {

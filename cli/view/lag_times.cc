@@ -52,7 +52,7 @@ base::Result<> take_lag_time(const kafka::ListOffsetsResponse::ListOffsetsPartit
   const auto code = static_cast<ErrorCode>(answer.error_code);
   if (code == ErrorCode::kUnsupportedVersion || code == ErrorCode::kInvalidRequest ||
       answer.leader_epoch >= 0 || answer.partition_index != partition.where.partition)
-    return base::fail(Errc::kUnsupported, "only a broker of Penstock tells it");
+    return base::fail(Errc::kUnsupported, "only Penstock brokers report it");
   if (code != ErrorCode::kNone) return base::fail(refusal(answer.error_code));
   if (answer.offset >= 0 && answer.timestamp < 0)
     return base::fail(Errc::kNotFound, "records have no timestamp");
@@ -67,7 +67,10 @@ aio::Task<> ask_lag_times(kafka::AdminClient& admin, std::span<const Behind> beh
                           base::Duration patience) {
   const std::int32_t leader = behind.front().leader;
   if (behind.size() > kafka::kOffsetQuestionsMax) {
-    add_gap(gaps, {kLagTimesGap, leader, {Errc::kLimitExceeded, "only the 1000 that lag most were asked"}});
+    add_gap(gaps,
+            {kLagTimesGap,
+             leader,
+             {Errc::kLimitExceeded, "only the 1000 committed offsets with the largest lag were queried"}});
     behind = behind.first(kafka::kOffsetQuestionsMax);
   }
   kafka::ListOffsetsRequest request;

@@ -49,7 +49,7 @@ base::Result<std::string> AddressBook::give(const std::string& key) {
     TRY(base::write_file_atomically(disk_, path_, base::as_bytes(Json(addresses_).dump(2) + "\n")));
     return address;
   }
-  return base::fail(base::Errc::kLimitExceeded, "no loopback address is left for " + key);
+  return base::fail(base::Errc::kLimitExceeded, "no free loopback address for " + key);
 }
 
 }  // namespace penstock::local

@@ -39,7 +39,7 @@ base::Result<std::string> decode_percent(std::string_view text, bool is_query) {
       unsigned value = 0;
       const char* start = text.data() + i + 1;
       if (i + 2 >= text.size() || std::from_chars(start, start + 2, value, 16).ptr != start + 2)
-        return base::fail(Errc::kCorrupt, "bad percent encoding in the request's target");
+        return base::fail(Errc::kCorrupt, "invalid percent-encoding in the request URL");
       decoded += static_cast<char>(value);
       i += 2;
     } else {
@@ -61,10 +61,10 @@ bool is_protobuf(const ApiRequest& request) {
 }
 
 ApiReply refuse_protobuf() {
-  Json status = status_of(base::Error(
-      Errc::kUnsupported,
-      "penstock-local takes JSON and YAML, and this is protobuf; add --dry-run=client -o yaml to the "
-      "command, and pipe that into `kubectl apply -f -`"));
+  Json status =
+      status_of(base::Error(Errc::kUnsupported,
+                            "penstock-local accepts JSON and YAML, but not protobuf; add --dry-run=client -o "
+                            "yaml to the command and pipe its output to `kubectl apply -f -`"));
   status["reason"] = "UnsupportedMediaType";
   status["code"] = 415;
   return json_reply(status, 415);
@@ -127,14 +127,16 @@ base::Result<ApiReply> Api::dispatch(const ApiRequest& request) {
   if (target.subresource == "log" && target.kind->plural == "pods") {
     const std::string ns = target.ns == "default" ? "" : target.ns + ".";
     return base::fail(Errc::kNotFound,
-                      fmt::format("pods are processes of this machine; the log of {} is the file "
-                                  "logs/{}{}.log beside the kubeconfig",
+                      fmt::format("penstock-local does not serve pod logs; the log of pod {} is the file "
+                                  "logs/{}{}.log in the kubeconfig's directory",
                                   target.name, ns, target.name));
   }
   if (!target.subresource.empty() && target.subresource != "status" && target.subresource != "scale")
-    return base::fail(Errc::kNotFound, "no subresource " + target.subresource);
+    return base::fail(Errc::kNotFound,
+                      "penstock-local does not support the subresource " + target.subresource);
   if (target.subresource == "scale") {
-    if (!target.kind->has_scale) return base::fail(Errc::kNotFound, target.kind->plural + " have no scale");
+    if (!target.kind->has_scale)
+      return base::fail(Errc::kNotFound, target.kind->plural + " have no scale subresource");
     return request.method == "GET" ? read_scale(target) : write_scale(request, target);
   }
   if (request.method == "GET") {
@@ -197,9 +199,10 @@ base::Result<Api::Target> Api::resolve(const std::vector<std::string>& parts) co
     return base::fail(Errc::kNotFound, fmt::format("the server could not find the resource {}", rest[0]));
   if (rest.size() > 1) target.name = rest[1];
   if (rest.size() > 2) target.subresource = rest[2];
-  if (rest.size() > 3) return base::fail(Errc::kNotFound, "the path is too long");
+  if (rest.size() > 3) return base::fail(Errc::kNotFound, "the request path has too many segments");
   if (target.kind->is_namespaced && target.ns.empty() && !target.name.empty())
-    return base::fail(Errc::kCorrupt, target.kind->plural + " are namespaced; the path names no namespace");
+    return base::fail(Errc::kCorrupt,
+                      target.kind->plural + " are namespaced, but the request path has no namespace");
   return target;
 }
 
@@ -230,7 +233,8 @@ base::Result<ApiReply> Api::list(const ApiRequest& request, const Target& target
     const std::size_t slash = std::min(after.find('/'), after.size());
     revision = to_number(after.substr(0, slash), 0);
     after = after.substr(std::min(slash + 1, after.size()));
-    if (revision <= 0 || after.empty()) return base::fail(Errc::kOutOfRange, "the list has to begin anew");
+    if (revision <= 0 || after.empty())
+      return base::fail(Errc::kOutOfRange, "the continue token is not valid; restart the list without it");
   }
   std::vector<ObjectPtr> page;
   std::string next;

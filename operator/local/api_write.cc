@@ -46,17 +46,23 @@ base::Result<Json> body_of(const ApiRequest& request) {
 // A body that names another object than the path does would otherwise be written under the wrong name.
 base::Result<> check_identity(const Kind& kind, const std::string& ns, const std::string& name,
                               const Json& object) {
-  if (!object.is_object()) return base::fail(Errc::kCorrupt, "the body is no object");
+  if (!object.is_object()) return base::fail(Errc::kCorrupt, "the request body must be an object");
   const std::string body_kind = text_at(object, "/kind");
   if (!body_kind.empty() && body_kind != kind.kind)
     return base::fail(Errc::kCorrupt,
-                      fmt::format("the body's kind is {}, the path's {}", body_kind, kind.kind));
+                      fmt::format("the kind of the object ({}) does not match the kind on the URL ({})",
+                                  body_kind, kind.kind));
   const std::string body_ns = namespace_of(object);
   if (kind.is_namespaced && !body_ns.empty() && body_ns != ns)
-    return base::fail(Errc::kCorrupt, fmt::format("the body's namespace is {}, the path's {}", body_ns, ns));
+    return base::fail(
+        Errc::kCorrupt,
+        fmt::format("the namespace of the object ({}) does not match the namespace on the URL ({})", body_ns,
+                    ns));
   const std::string body_name = name_of(object);
   if (!name.empty() && !body_name.empty() && body_name != name)
-    return base::fail(Errc::kCorrupt, fmt::format("the body's name is {}, the path's {}", body_name, name));
+    return base::fail(
+        Errc::kCorrupt,
+        fmt::format("the name of the object ({}) does not match the name on the URL ({})", body_name, name));
   return {};
 }
 
@@ -187,7 +193,8 @@ base::Result<ApiReply> Api::write_scale(const ApiRequest& request, const Target&
   TRY_ASSIGN(const Json body, body_of(request));
   TRY_ASSIGN(const ObjectPtr live, objects_.get(*target.kind, target.ns, target.name));
   const std::int64_t replicas = number_at(body, "/spec/replicas", -1);
-  if (replicas < 0) return base::fail(Errc::kInvalidArgument, "spec.replicas: must be a number from 0 up");
+  if (replicas < 0)
+    return base::fail(Errc::kInvalidArgument, "spec.replicas: must be greater than or equal to 0");
   Json object = *live;
   object["spec"]["replicas"] = replicas;
   const std::string version = text_at(body, "/metadata/resourceVersion");

@@ -61,7 +61,7 @@ aio::Task<> Container::run() {
 
 base::Result<ProcessId> Container::start_or_adopt() {
   if (const ProcessId adopted = std::exchange(options_.adopted, {}); is_alive(adopted)) {
-    pods_log.info("{}: took up process {} again", options_.title, adopted.pid);
+    pods_log.info("Container {} adopted running process {}", options_.title, adopted.pid);
     return adopted;
   }
   rotate_log();
@@ -77,7 +77,7 @@ aio::Task<> Container::run_once() {
     status_.state = ContainerStatus::State::kWaiting;
     status_.reason = "RunContainerError";
     status_.message = process.error().what();
-    pods_log.warn("{}: {}", options_.title, status_.message);
+    pods_log.warn("Failed to start container {}: {}", options_.title, status_.message);
     on_change_();
     co_return;
   }
@@ -107,10 +107,10 @@ aio::Task<> Container::run_once() {
 
 void Container::note_exit(ExitStatus exit) {
   if (exit.code <= 0) {
-    pods_log.info("{}: process {} ended", options_.title, status_.process.pid);
+    pods_log.info("Container {} (process {}) exited", options_.title, status_.process.pid);
   } else {
-    pods_log.warn("{}: process {} ended with {}; what it said is in {}", options_.title, status_.process.pid,
-                  exit.code, options_.log_path);
+    pods_log.warn("Container {} (process {}) exited with code {}; see {}", options_.title,
+                  status_.process.pid, exit.code, options_.log_path);
   }
   status_.state = ContainerStatus::State::kTerminated;
   status_.reason = exit.code == 0 ? "Completed" : "Error";
@@ -152,7 +152,7 @@ aio::Task<> Container::probe(std::uint64_t run) {
       liveness_.record(answer);
       next_liveness = reactor_.now() + liveness_.spec().period;
       if (liveness_.has_failed()) {
-        pods_log.warn("{}: is not alive by its probe; it is stopped", options_.title);
+        pods_log.warn("Container {} failed its liveness probe; stopping it", options_.title);
         co_await terminate(status_.process, options_.grace);
         co_return;
       }
@@ -171,7 +171,8 @@ aio::Task<> Container::terminate(ProcessId process, base::Duration grace) {
   while (is_alive(process) && reactor_.now() < deadline)
     (void)co_await aio::sleep_for(reactor_, base::milliseconds(20));
   if (is_alive(process))
-    pods_log.warn("{}: process {} did not end in time and is killed", options_.title, process.pid);
+    pods_log.warn("Container {} (process {}) did not exit within its grace period; sending SIGKILL",
+                  options_.title, process.pid);
   signal_process(process, SIGKILL);
   while (is_alive(process)) (void)co_await aio::sleep_for(reactor_, base::milliseconds(20));
 }

@@ -36,18 +36,21 @@ void bind_claim(Objects& objects, const Kind& kind, const HostPaths& paths, cons
   const std::string name = name_of(claim);
   std::error_code failed;
   std::filesystem::create_directories(paths.volume_of(ns, name), failed);
-  if (failed) return housekeeping_log.warn("directory of claim {}/{}: {}", ns, name, failed.message());
+  if (failed)
+    return housekeeping_log.warn("Failed to create the directory of PVC {}/{}: {}", ns, name,
+                                 failed.message());
   Json changed = claim;
   changed["metadata"]["finalizers"].push_back(kClaimFinalizer);
   changed["spec"]["volumeName"] = "local-" + uid_of(claim);
   const auto bound = objects.update(kind, ns, name, std::move(changed), quiet());
-  if (!bound) return housekeeping_log.warn("claim {}/{}: {}", ns, name, bound.error().what());
+  if (!bound) return housekeeping_log.warn("Failed to bind PVC {}/{}: {}", ns, name, bound.error().what());
   Json with_status = **bound;
   with_status["status"]["phase"] = "Bound";
   with_status["status"]["accessModes"] = value_at(claim, "/spec/accessModes");
   with_status["status"]["capacity"]["storage"] = value_at(claim, "/spec/resources/requests/storage");
   const auto reported = objects.update(kind, ns, name, std::move(with_status), quiet("status"));
-  if (!reported) housekeeping_log.warn("claim {}/{}: {}", ns, name, reported.error().what());
+  if (!reported)
+    housekeeping_log.warn("Failed to update the status of PVC {}/{}: {}", ns, name, reported.error().what());
 }
 
 void release_claim(Objects& objects, const Kind& kind, const HostPaths& paths, const Json& claim) {
@@ -59,7 +62,8 @@ void release_claim(Objects& objects, const Kind& kind, const HostPaths& paths, c
   std::erase_if(changed["metadata"]["finalizers"].get_ref<Json::array_t&>(),
                 [](const Json& finalizer) { return finalizer == kClaimFinalizer; });
   const auto done = objects.update(kind, ns, name, std::move(changed), quiet());
-  if (!done) housekeeping_log.warn("claim {}/{}: {}", ns, name, done.error().what());
+  if (!done)
+    housekeeping_log.warn("Failed to remove the finalizer of PVC {}/{}: {}", ns, name, done.error().what());
 }
 
 bool is_bound(const Json& claim) {

@@ -77,10 +77,10 @@ HttpServer::HttpServer(aio::AsioReactor& reactor, Api& api, Store& store)
 HttpServer::~HttpServer() = default;
 
 base::Result<std::uint16_t> HttpServer::listen(const std::string& address, std::uint16_t port) {
-  const std::string what = fmt::format("listen on {}:{}", address, port);
+  const std::string what = fmt::format("Failed to listen on {}:{}", address, port);
   error_code code;
   const auto ip = asio::ip::make_address(address, code);
-  if (code) return base::fail(base::Errc::kInvalidArgument, what + ": no IP address");
+  if (code) return base::fail(base::Errc::kInvalidArgument, what + ": not a valid IP address");
   const tcp::endpoint endpoint(ip, port);
   impl_->acceptor.open(endpoint.protocol(), code);
   if (!code) impl_->acceptor.set_option(tcp::acceptor::reuse_address(true), code);
@@ -110,7 +110,7 @@ aio::Task<> HttpServer::Impl::accept_all() {
     const error_code code = co_await done.wait();
     if (code == asio::error::operation_aborted || is_stopping) co_return;
     if (code) {
-      api_log.warn("accept: {}", code.message());
+      api_log.warn("Failed to accept a connection: {}", code.message());
       (void)co_await aio::sleep_for(reactor, base::milliseconds(100));
       continue;
     }
@@ -171,8 +171,9 @@ ApiReply HttpServer::Impl::answer(const Parser& parser) {
   // Only pages of this machine could have a right to ask, and there are none: no Origin is good.
   if (message.count(http::field::origin) > 0 || message.count(http::field::host) != 1 ||
       !net::is_loopback_host(text(message[http::field::host])))
-    parsed =
-        base::fail(base::Errc::kPermissionDenied, "requests from web pages and for other hosts are refused");
+    parsed = base::fail(base::Errc::kPermissionDenied,
+                        "penstock-local rejects requests from web pages and requests whose Host header is "
+                        "not a loopback address");
   if (!parsed) {
     ApiReply reply;
     reply.status = http_status_of(parsed.error().code());

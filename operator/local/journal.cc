@@ -87,12 +87,15 @@ void Journal::record(const Change& change) {
   const Json& object = change.type == ChangeType::kDeleted ? nothing : *change.object;
   const std::string line = line_of(change.key, change.revision, object);
   if (auto written = file_->write_at(size_, base::as_bytes(line)); !written) {
-    journal_log.error("{} is kept in memory only: {}", change.key.to_string(), written.error().what());
+    journal_log.error(
+        "Failed to write {} to the journal; the change is only in memory and may be lost on restart: {}",
+        change.key.to_string(), written.error().what());
     return;
   }
   size_ += static_cast<std::int64_t>(line.size());
   if (size_ > size_max_) {
-    if (auto done = write_snapshot(); !done) journal_log.error("snapshot: {}", done.error().what());
+    if (auto done = write_snapshot(); !done)
+      journal_log.error("Failed to write a snapshot of the API objects: {}", done.error().what());
     return;
   }
   is_dirty_ = true;
@@ -106,7 +109,7 @@ aio::Task<> Journal::sync() {
     std::shared_ptr<base::File> file = file_;
     auto sync_file = [file] { return file->sync(); };
     const auto done = co_await aio::run_blocking(reactor_, std::move(sync_file));
-    if (!done) journal_log.error("sync: {}", done.error().what());
+    if (!done) journal_log.error("Failed to sync the journal to disk: {}", done.error().what());
   }
   is_syncing_ = false;
 }

@@ -25,18 +25,18 @@ using namespace penstock;
 constexpr base::Logger log("local");
 
 constexpr const char* kHelp =
-    "penstock-local: a very small Kubernetes for one machine. Pods run as processes on 127.0.0.2 and up.\n"
+    "penstock-local: a minimal Kubernetes API for one machine. Pods run as processes on 127.0.0.2 and up.\n"
     "\n"
     "  penstock-local [--home DIR] [--port N] [--manifests PATH] [--leave-pods] [--log-level LEVEL]\n"
     "\n"
-    "  --home DIR         state, volumes and logs; $PENSTOCK_HOME, else .penstock\n"
-    "  --port N           of the API, on 127.0.0.1; by default the one of before, or any that is free\n"
-    "  --manifests PATH   a file or directory of manifests to keep applied\n"
-    "  --leave-pods       on SIGTERM and SIGINT the pods run on, for the next penstock-local to take up\n"
-    "  --log-level LEVEL  debug, info, warn or error\n"
-    "  --version          print the version and exit\n"
+    "  --home DIR         Directory for state, volumes and logs (default $PENSTOCK_HOME, or .penstock).\n"
+    "  --port N           API port on 127.0.0.1 (default: the port of the last run, or any free port).\n"
+    "  --manifests PATH   File or directory of manifests to apply, and to reapply when they change.\n"
+    "  --leave-pods       Leave pods running on SIGTERM or SIGINT, for the next penstock-local to adopt.\n"
+    "  --log-level LEVEL  Log level: debug, info, warn or error (default info).\n"
+    "  --version          Print the version and exit.\n"
     "\n"
-    "Talk to it with: kubectl --kubeconfig HOME/kubeconfig get kafkaclusters,kafkatopics\n";
+    "To connect, run: kubectl --kubeconfig DIR/kubeconfig get kafkaclusters,kafkatopics\n";
 
 struct Options {
   local::RuntimeOptions runtime;
@@ -120,8 +120,8 @@ int main(int argc, char** argv) {
   boost::asio::signal_set signals(reactor.context(), SIGTERM, SIGINT);
   signals.async_wait([&](const boost::system::error_code& code, int signal) {
     if (code) return;
-    log.info("{}: stopping{}", ::strsignal(signal),
-             options->leaves_pods ? ", the pods run on" : " with its pods");
+    log.info("Received signal \"{}\"; shutting down{}", ::strsignal(signal),
+             options->leaves_pods ? " and leaving the pods running" : " and stopping the pods");
     aio::start_detached(shut_down(runtime, reactor, options->leaves_pods));
   });
   reactor.post([&] {

@@ -45,7 +45,7 @@ std::string fingerprint_of(const std::vector<fs::path>& paths) {
 Result<std::vector<fs::path>> manifests_in(const std::string& path) {
   std::error_code error;
   const fs::file_status status = fs::status(path, error);
-  if (!fs::exists(status)) return fail(Errc::kNotFound, path + " is not there");
+  if (!fs::exists(status)) return fail(Errc::kNotFound, path + " does not exist");
   if (!fs::is_directory(status)) return std::vector<fs::path>{path};
   std::vector<fs::path> paths;
   for (fs::directory_iterator entry(path, error); !error && entry != fs::directory_iterator();
@@ -53,11 +53,11 @@ Result<std::vector<fs::path>> manifests_in(const std::string& path) {
     if (is_manifest(entry->path())) paths.push_back(entry->path());
     if (paths.size() > ManifestSource::kFilesMax) {
       return fail(Errc::kLimitExceeded,
-                  fmt::format("{} has more than {} manifests", path, ManifestSource::kFilesMax));
+                  fmt::format("{} has more than {} manifest files", path, ManifestSource::kFilesMax));
     }
   }
   if (error) return fail(Errc::kUnavailable, path + ": " + error.message());
-  if (paths.empty()) return fail(Errc::kNotFound, path + " has no manifests");
+  if (paths.empty()) return fail(Errc::kNotFound, path + " contains no manifest files");
   std::sort(paths.begin(), paths.end());
   return paths;
 }
@@ -136,7 +136,7 @@ aio::Task<> ManifestSource::run() {
     if (seen.files) apply(*seen.files);
     if (!seen.problem.empty() && seen.fingerprint != fingerprint) {
       problems_.clear();
-      add_problem(seen.problem + "; everything stays as it is");
+      add_problem(seen.problem + "; no objects were changed");
       tell_problems();
     }
     fingerprint = std::move(seen.fingerprint);
@@ -167,7 +167,9 @@ void ManifestSource::tell_problems() {
   } else if (objects_.store().get({kind.resource(), kDefaultNamespace, resources::kProblemsName})) {
     told = objects_.remove(kind, kDefaultNamespace, resources::kProblemsName, {});
   }
-  if (!told) manifests_log.warn("ConfigMap {}: {}", resources::kProblemsName, told.error().what());
+  if (!told)
+    manifests_log.warn("Failed to update the manifest error report in ConfigMap {}: {}",
+                       resources::kProblemsName, told.error().what());
 }
 
 void ManifestSource::add_problem(std::string problem) {
@@ -185,7 +187,7 @@ bool ManifestSource::apply_file(const std::string& file, const std::string& cont
   for (const std::string& warning : warnings) manifests_log.warn("{}: {}", file, warning);
   // An editor may be about to write it, and whoever wants its objects to go deletes the file.
   if (documents->empty()) {
-    add_problem(file + ": has no document; delete the file if what it had is to go");
+    add_problem(file + ": contains no YAML document; to delete the objects that it defined, delete the file");
     return false;
   }
   const std::size_t problems_before = problems_.size();
@@ -195,10 +197,10 @@ bool ManifestSource::apply_file(const std::string& file, const std::string& cont
     const Json& object = *document.object;
     const Kind* kind = objects_.kinds().find_kind(text_at(object, "/apiVersion"), text_at(object, "/kind"));
     if (kind == nullptr) {
-      add_problem(
-          file + ": " +
-          describe(document, {"kind", fmt::format("no kind {} in {} is served", text_at(object, "/kind"),
-                                                  text_at(object, "/apiVersion"))}));
+      add_problem(file + ": " +
+                  describe(document,
+                           {"kind", fmt::format("no matches for kind {} in version {}",
+                                                text_at(object, "/kind"), text_at(object, "/apiVersion"))}));
       continue;
     }
     std::string ns = kind->is_namespaced ? namespace_of(object) : "";
@@ -226,7 +228,7 @@ void ManifestSource::check(const Entry& entry, const std::set<std::string>& new_
   const std::size_t problems_before = problems_.size();
   Json object = *entry.document.object;
   for (const std::string& unknown : resources::normalize(object))
-    add_problem(entry.describe({unknown, "is no field of a " + entry.kind.kind}));
+    add_problem(entry.describe({unknown, "unknown field in kind " + entry.kind.kind}));
   const ObjectPtr old = objects_.store().get(entry.key);
   for (const resources::FieldError& error : resources::validate(object, old.get()))
     add_problem(entry.describe(error));
@@ -266,7 +268,7 @@ void ManifestSource::prune(const Wanted& wanted) {
   for (const ObjectKey& key : gone) {
     const Kind* kind = objects_.kinds().find_resource(key.resource);
     if (kind == nullptr) continue;
-    manifests_log.info("{} is deleted: its document is gone", key.to_string());
+    manifests_log.info("Deleting {} because it was removed from the manifests", key.to_string());
     if (const auto done = objects_.remove(*kind, key.ns, key.name, {}); !done)
       add_problem(done.error().what());
   }

@@ -47,7 +47,7 @@ bool is_same_but_for_bookkeeping(const Json& a, Json b) {
 
 // What everything here relies on without looking again: the types of the fields that all kinds share.
 base::Result<> check_shape(Json& object) {
-  if (!object.is_object()) return base::fail(Errc::kCorrupt, "the body is no object");
+  if (!object.is_object()) return base::fail(Errc::kCorrupt, "the request body must be an object");
   if (!object.contains("metadata") || object["metadata"].is_null()) object["metadata"] = Json::object();
   const auto wrong = [](const std::string& field, const char* type) {
     return base::fail(Errc::kCorrupt, fmt::format("{}: must be {}", field, type));
@@ -92,8 +92,9 @@ void add_built_in_defaults(const Kind& kind, Json& object, const std::string& no
     Json& conditions = object["status"]["conditions"];
     kube::set_condition(conditions, {"NamesAccepted", "True", "NoConflicts", "no conflicts found"},
                         kube::kNoGeneration, now);
-    kube::set_condition(conditions, {"Established", "True", "InitialNamesAccepted", "the names are accepted"},
-                        kube::kNoGeneration, now);
+    kube::set_condition(
+        conditions, {"Established", "True", "InitialNamesAccepted", "the initial names have been accepted"},
+        kube::kNoGeneration, now);
     object["status"]["acceptedNames"] = value_at(object, "/spec/names");
   } else if (kind.kind == "Namespace") {
     object["status"]["phase"] = "Active";
@@ -120,7 +121,8 @@ base::Result<ObjectPtr> Objects::get(const Kind& kind, const std::string& ns, co
 base::Result<> Objects::admit(const Kind& kind, Json& object, const Json* old, bool is_strict) const {
   const std::string name = name_of(object);
   if (!is_valid_name(name))
-    return invalid(kind, name, "metadata.name: must be lower case letters, digits, '-' and '.', at most 253");
+    return invalid(kind, name,
+                   "metadata.name: must consist of at most 253 lowercase letters, digits, '-' or '.'");
   if (!kind.schema) return {};
   const std::vector<std::string> unknown = resources::prune_unknown(*kind.schema, object);
   if (is_strict && !unknown.empty())
@@ -192,7 +194,7 @@ base::Result<ObjectPtr> Objects::update(const Kind& kind, const std::string& ns,
   const std::string uid = uid_of(object);
   if (!uid.empty() && uid != uid_of(*old))
     return base::fail(Errc::kConflict,
-                      described(kind, name) + " has another uid: it was deleted and made again");
+                      described(kind, name) + " has a different UID: it was deleted and recreated");
   if (options.subresource == "status") {
     Json merged = *old;
     merged["status"] = value_at(object, "/status");
@@ -264,11 +266,14 @@ base::Result<ObjectPtr> Objects::remove(const Kind& kind, const std::string& ns,
   if ((!options.uid.empty() && options.uid != uid_of(*old)) ||
       (!options.resource_version.empty() &&
        options.resource_version != text_at(*old, "/metadata/resourceVersion")))
-    return base::fail(Errc::kConflict, described(kind, name) + ": the precondition does not hold");
+    return base::fail(
+        Errc::kConflict,
+        described(kind, name) + ": precondition failed: the UID or resourceVersion does not match");
   // What a ValidatingAdmissionPolicy sees to in a real cluster (manifests/operator/deletion_protection.yaml).
   if (flag_at(*old, "/spec/deletionProtection"))
-    return base::fail(Errc::kPermissionDenied,
-                      described(kind, name) + " has spec.deletionProtection: set it to false first");
+    return base::fail(
+        Errc::kPermissionDenied,
+        described(kind, name) + " is protected from deletion; set spec.deletionProtection to false first");
   if (options.is_dry_run) return old;
   const ObjectKey key{kind.resource(), ns, name};
   if (options.is_orphaning) orphan_dependents(uid_of(*old));

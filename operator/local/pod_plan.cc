@@ -71,7 +71,7 @@ class Planner {
  private:
   base::Result<ObjectPtr> referred(const char* resource, const std::string& name) const {
     ObjectPtr found = store_.get({resource, ns_, name});
-    if (!found) return base::fail(Errc::kNotFound, fmt::format("{} \"{}\" is not there", resource, name));
+    if (!found) return base::fail(Errc::kNotFound, fmt::format("{} \"{}\" not found", resource, name));
     return found;
   }
 
@@ -91,7 +91,7 @@ class Planner {
       TRY(add_files(volume["secret"], "secrets", text_at(volume, "/secret/secretName"), directory));
     } else if (!volume.contains("emptyDir")) {
       return base::fail(Errc::kUnsupported,
-                        fmt::format("volume \"{}\" is of a kind that penstock-local lacks", name));
+                        fmt::format("volume \"{}\" has a type that penstock-local does not support", name));
     }
     plan_.directories.push_back(directory);
     volumes_[name] = directory;
@@ -130,9 +130,10 @@ class Planner {
       for (const Json& mount : mounts) {
         const auto volume = volumes_.find(text_at(mount, "/name"));
         if (volume == volumes_.end())
-          return base::fail(Errc::kUnsupported,
-                            fmt::format("container \"{}\" mounts no volume of the pod: \"{}\"", planned.name,
-                                        text_at(mount, "/name")));
+          return base::fail(
+              Errc::kUnsupported,
+              fmt::format("container \"{}\" mounts volume \"{}\", which the pod does not define",
+                          planned.name, text_at(mount, "/name")));
         const std::string sub_path = text_at(mount, "/subPath");
         const std::string host = sub_path.empty() ? volume->second : volume->second + "/" + sub_path;
         rewriter.add_mount(text_at(mount, "/mountPath"), host);
@@ -155,7 +156,7 @@ class Planner {
     if (value_at(container, "/command").empty())
       return base::fail(
           Errc::kUnsupported,
-          fmt::format("container \"{}\" has no command, and penstock-local pulls no image that has one",
+          fmt::format("container \"{}\" must set a command, because penstock-local does not pull images",
                       planned.name));
     planned.argv[0] = resolve_program(planned.argv[0]);
     planned.working_directory = paths_.pod_directory(ns_, name_);

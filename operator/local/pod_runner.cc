@@ -28,7 +28,7 @@ void PodRunner::take_up() {
     if (known.contains(uid)) {
       found_[process.value] = process.id;
     } else {
-      pods_log.warn("process {} belongs to a pod that is gone; it is ended", process.id.pid);
+      pods_log.warn("Killing process {} because its pod no longer exists", process.id.pid);
       signal_process(process.id, SIGKILL);
     }
   }

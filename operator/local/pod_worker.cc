@@ -55,7 +55,7 @@ aio::Task<> PodWorker::run() {
     if (prepared) break;
     if (problem_ != prepared.error().what()) {
       problem_ = prepared.error().what();
-      pods_log.warn("{} cannot start: {}", key_.to_string(), problem_);
+      pods_log.warn("Failed to start {}: {}", key_.to_string(), problem_);
       report();
     }
     (void)co_await aio::sleep_for(runner_.reactor_, base::milliseconds(200), ending_.token());
@@ -106,7 +106,7 @@ base::Result<PodPlan> PodWorker::plan(const Json& pod) {
 
 base::Result<> PodWorker::prepare() {
   const ObjectPtr pod = current();
-  if (!pod) return base::fail(base::Errc::kNotFound, "the pod is gone");
+  if (!pod) return base::fail(base::Errc::kNotFound, "the pod no longer exists");
   TRY_ASSIGN(address_, runner_.addresses_.address_of(key_.ns, key_.name));
   TRY_ASSIGN(const PodPlan planned, plan(*pod));
   TRY(write_files(planned));
@@ -226,7 +226,8 @@ void PodWorker::report() {
   options.tracks_fields = false;
   options.subresource = "status";
   const auto written = objects.update(*kind, key_.ns, key_.name, changed, options);
-  if (!written) return pods_log.warn("status of {}: {}", key_.to_string(), written.error().what());
+  if (!written)
+    return pods_log.warn("Failed to update the status of {}: {}", key_.to_string(), written.error().what());
   const pid_t pid = containers_.empty() ? 0 : containers_.front()->status().process.pid;
   const std::string pid_text = pid == 0 ? "" : std::to_string(pid);
   if (annotation_of(**written, kPidAnnotation) == pid_text) return;
@@ -234,7 +235,7 @@ void PodWorker::report() {
   annotated["metadata"]["annotations"][kPidAnnotation] = pid_text;
   options.subresource.clear();
   if (const auto done = objects.update(*kind, key_.ns, key_.name, std::move(annotated), options); !done)
-    pods_log.warn("annotation of {}: {}", key_.to_string(), done.error().what());
+    pods_log.warn("Failed to annotate {}: {}", key_.to_string(), done.error().what());
 }
 
 void PodWorker::clean_up() {

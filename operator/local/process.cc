@@ -88,14 +88,14 @@ struct SpawnSetup {
 }  // namespace
 
 base::Result<ProcessId> start_process(const ProcessSpec& spec) {
-  if (spec.argv.empty()) return base::fail(base::Errc::kInvalidArgument, "no command");
+  if (spec.argv.empty()) return base::fail(base::Errc::kInvalidArgument, "the command is empty");
   SpawnSetup setup(spec);
   const std::vector<char*> argv = pointers(spec.argv);
   const std::vector<char*> environment = pointers(spec.environment);
   ProcessId id;
   const int status =
       ::posix_spawn(&id.pid, argv[0], &setup.actions, &setup.attributes, argv.data(), environment.data());
-  if (status != 0) return base::fail(base::Error::from_errno(status, "start " + spec.argv[0]));
+  if (status != 0) return base::fail(base::Error::from_errno(status, "cannot execute " + spec.argv[0]));
   id.start_time = read_stat(id.pid).start_time;
   return id;
 }

@@ -124,7 +124,7 @@ base::Result<> Runtime::start() {
   r.pods.take_up();
   r.pass();
   r.manifests.start();
-  local_log.info("serving the Kubernetes API on 127.0.0.1:{}; kubeconfig: {}/kubeconfig", r.port,
+  local_log.info("Serving the Kubernetes API on 127.0.0.1:{}; kubeconfig: {}/kubeconfig", r.port,
                  r.options.home);
   return {};
 }
@@ -143,11 +143,13 @@ aio::Task<> Runtime::stop(bool keeps_processes) {
 base::Result<> Runtime::Impl::take_lock() {
   const std::string path = options.home + "/lock";
   lock = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  if (lock < 0) return base::fail(base::Error::from_errno(errno, "open " + path));
+  if (lock < 0) return base::fail(base::Error::from_errno(errno, "Failed to open " + path));
   if (::flock(lock, LOCK_EX | LOCK_NB) != 0)
     return base::fail(
         base::Errc::kConflict,
-        fmt::format("another penstock-local is running on {}; stop it or use another home", options.home));
+        fmt::format(
+            "Another penstock-local is running in {}. Stop it, or choose another directory with --home.",
+            options.home));
   return {};
 }
 

@@ -48,7 +48,10 @@ base::Result<Selector::Term> Selector::parse_term(std::string_view text) {
     if (at == std::string_view::npos) continue;
     std::string_view list = trim(text.substr(at + std::string_view(word).size()));
     if (!list.starts_with("(") || !list.ends_with(")"))
-      return base::fail(base::Errc::kInvalidArgument, fmt::format("selector \"{}\": expected (a, b)", text));
+      return base::fail(
+          base::Errc::kInvalidArgument,
+          fmt::format("invalid selector \"{}\": expected a list of values in parentheses, such as (a, b)",
+                      text));
     list = list.substr(1, list.size() - 2);
     Term term{std::string(trim(text.substr(0, at))), op, {}};
     for (const std::string_view value : split_terms(list)) term.values.emplace_back(value);
@@ -61,7 +64,8 @@ base::Result<Selector::Term> Selector::parse_term(std::string_view text) {
   if (value.starts_with("=")) value.remove_prefix(1);
   const std::string_view name = trim(text.substr(0, is_negated ? equals - 1 : equals));
   if (name.empty())
-    return base::fail(base::Errc::kInvalidArgument, fmt::format("selector \"{}\" names nothing", text));
+    return base::fail(base::Errc::kInvalidArgument,
+                      fmt::format("invalid selector \"{}\": the key is empty", text));
   return Term{std::string(name), is_negated ? Operator::kNotIn : Operator::kIn, {std::string(trim(value))}};
 }
 

@@ -208,7 +208,7 @@ void ServiceProxy::Impl::tell_addresses() {
     changed["status"]["loadBalancer"] = Json::object();
     if (!ingress.is_null()) changed["status"]["loadBalancer"]["ingress"] = ingress;
     if (const auto done = objects.update(*kind, key.ns, key.name, std::move(changed), options); !done)
-      proxy_log.warn("status of {}: {}", key.to_string(), done.error().what());
+      proxy_log.warn("Failed to update the status of {}: {}", key.to_string(), done.error().what());
   }
 }
 
@@ -224,15 +224,15 @@ bool ServiceProxy::Impl::open(const ListenerKey& key, const std::shared_ptr<List
     error_code ignored;
     acceptor.close(ignored);
     if (reported.insert(key).second)
-      proxy_log.warn("{} cannot be served on {}:{}: {}", listener->service.to_string(), key.first, key.second,
-                     code.message());
+      proxy_log.warn("Failed to listen for {} on {}:{}: {}", listener->service.to_string(), key.first,
+                     key.second, code.message());
     // A machine without IPv6 is served on IPv4 alone.
     return code == asio::error::address_family_not_supported ||
            code == boost::system::errc::address_not_available;
   }
   reported.erase(key);
   listener->is_open = true;
-  proxy_log.info("{} is served on {}:{}", listener->service.to_string(), key.first, key.second);
+  proxy_log.info("Serving {} on {}:{}", listener->service.to_string(), key.first, key.second);
   aio::spawn(gate, "proxy accept", accept_all(listener));
   return true;
 }

@@ -102,7 +102,7 @@ class Pass {
     const auto made =
         objects_.create(*objects_.kinds().find_resource("pods"), ns_, std::move(pod), quiet_write());
     if (!made && made.error().code() != base::Errc::kAlreadyExists)
-      statefulsets_log.warn("pod {}/{}: {}", ns_, pod_name, made.error().what());
+      statefulsets_log.warn("Failed to create pod {}/{}: {}", ns_, pod_name, made.error().what());
   }
 
   static std::string claim_of(const std::string& volume, const std::string& pod_name) {
@@ -133,7 +133,7 @@ class Pass {
     const auto made = objects_.create(*objects_.kinds().find_resource("persistentvolumeclaims"), ns_,
                                       std::move(claim), quiet_write());
     if (!made && made.error().code() != base::Errc::kAlreadyExists)
-      statefulsets_log.warn("claim {}/{}: {}", ns_, claim_name, made.error().what());
+      statefulsets_log.warn("Failed to create PVC {}/{}: {}", ns_, claim_name, made.error().what());
   }
 
   bool is_current(const Json& pod) const { return label_of(pod, kRevisionLabel) == name_ + "-" + revision_; }
@@ -148,7 +148,8 @@ class Pass {
 
   void remove(const Json& pod) {
     const auto done = objects_.remove(*objects_.kinds().find_resource("pods"), ns_, name_of(pod), {});
-    if (!done) statefulsets_log.warn("delete pod {}/{}: {}", ns_, name_of(pod), done.error().what());
+    if (!done)
+      statefulsets_log.warn("Failed to delete pod {}/{}: {}", ns_, name_of(pod), done.error().what());
   }
 
   void report() {
@@ -175,7 +176,9 @@ class Pass {
     options.subresource = "status";
     const auto done = objects_.update(*objects_.kinds().find_resource("statefulsets.apps"), ns_, name_,
                                       std::move(changed), options);
-    if (!done) statefulsets_log.warn("status of {}/{}: {}", ns_, name_, done.error().what());
+    if (!done)
+      statefulsets_log.warn("Failed to update the status of StatefulSet {}/{}: {}", ns_, name_,
+                            done.error().what());
   }
 
   Objects& objects_;

@@ -99,7 +99,7 @@ Json make_table(const Kind& kind, const std::vector<ObjectPtr>& objects, std::in
   columns.push_back({{"name", "Name"},
                      {"type", "string"},
                      {"format", "name"},
-                     {"description", "The name."},
+                     {"description", "Name of the object."},
                      {"priority", 0}});
   for (const PrinterColumn& column : kind.columns)
     columns.push_back({{"name", column.name},

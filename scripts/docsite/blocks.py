@@ -61,19 +61,19 @@ def apply_mark(block, kind, value, source):
     """What is wrong with it, or None."""
     if kind == "run":
         block.place = value
-        return None if value in PLACES else f"commands are run at one of {', '.join(PLACES)}, not at '{value}'"
+        return None if value in PLACES else f"unknown place '{value}' in a 'run' mark; use one of {', '.join(PLACES)}"
     if kind == BY_TEST:
         block.place, block.note = kind, value
-        return None if (source / value).is_file() else f"there is no test {value}"
+        return None if (source / value).is_file() else f"test {value} does not exist"
     if kind == NOT_RUN:
         block.place, block.note = kind, value
-        return None if value else "say why it is not run"
+        return None if value else "a 'not run' mark needs a reason"
     block.prints += (value,)
     block.is_repeated |= kind == "prints soon"
     try:
         re.compile(value)
     except re.error as error:
-        return f"'{value}' is no regular expression: {error}"
+        return f"'{value}' is not a valid regular expression: {error}"
     return None
 
 
@@ -91,9 +91,9 @@ def of_page(source, path):
             if problem := apply_mark(block, *MARK.match(lines[at]).groups(), source):
                 problems.append(f"{page}:{at + 1}: {problem}")
         if block.prints and block.place not in PLACES:
-            problems.append(f"{block}: nobody looks at what this block prints")
+            problems.append(f"{block}: a 'prints' mark has no effect on a block that is not run")
         found.append(block)
-    problems += [f"{page}:{at + 1}: no block of commands follows this mark" for at, line in enumerate(lines)
+    problems += [f"{page}:{at + 1}: no command block follows this mark" for at, line in enumerate(lines)
                  if MARK.match(line) and at not in taken]
     return found, problems
 
@@ -110,6 +110,6 @@ def of_all_pages(source):
 def summary(blocks):
     count = collections.Counter(block.place for block in blocks)
     parts = [f"{count[place]} run {words}" for place, words in PLACES.items()]
-    lines = [f"{len(blocks)} blocks of commands: {', '.join(parts)}, {count[BY_TEST]} left to tests of their own, "
+    lines = [f"{len(blocks)} command blocks: {', '.join(parts)}, {count[BY_TEST]} covered by other tests, "
              f"{count[NOT_RUN]} not run"]
     return "\n".join(lines + [f"  {block}: {block.note}" for block in blocks if block.place == NOT_RUN])

@@ -34,7 +34,7 @@ def with_site_links(text, origin, name, source, problems):
             return found[0]
         path = posixpath.normpath(posixpath.join(posixpath.dirname(origin), target))
         if not (source / path).exists():
-            problems.append(f"{origin}: the link {target} leads nowhere")
+            problems.append(f"{origin}: broken link to {target}")
             return label
         if path.startswith("docs/") and (source / path).is_dir():
             inner = sorted((source / path).glob("*.md"), key=lambda one: (one.name != navigation.INDEX, one.name))
@@ -72,7 +72,7 @@ def run_mkdocs(source, pages, nav, output):
             (copy / name).write_text(text)
         config.write_text(json.dumps({**CONFIG, "site_dir": str(output), "nav": nav}))
         done = subprocess.run([sys.executable, "-m", "mkdocs", "build", "--strict", "-f", config], capture_output=True, text=True)
-    return [] if done.returncode == 0 else [f"mkdocs, which scripts/install-deps --test installs, says:\n{done.stdout}{done.stderr}"]
+    return [] if done.returncode == 0 else [f"mkdocs failed (if it is missing, run scripts/install-deps --test):\n{done.stdout}{done.stderr}"]
 
 
 def build(source, programs, output):
@@ -84,7 +84,7 @@ def build(source, programs, output):
     helps = reference.all_helps(programs)
     made = {**reference.resource_pages(source), **reference.command_pages(helps)}
     problems = [f"{called} --help fails or prints nothing" for called, text in helps.items() if not text]
-    problems += [f"docs/{name}: a page of that name is made when the site is built" for name in made.keys() & written.keys()]
+    problems += [f"docs/{name}: this name is reserved for a generated page" for name in made.keys() & written.keys()]
     problems += checks.of_sentences(written, helps)
     pages = {name: with_lists_apart(with_site_links(text, origins[name], name, source, problems)) for name, text in written.items()}
     failure = run_mkdocs(source, {**pages, **made}, navigation.navigation({**written, **made}), output)

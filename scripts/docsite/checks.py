@@ -35,14 +35,14 @@ def of_site(site, names):
     problems = []
     for path, page in pages.items():
         if page.has_raw_table:
-            problems.append(f"{names[path]}: a table is not shown as one; it needs an empty line above it")
+            problems.append(f"{names[path]}: a table is rendered as plain text; add an empty line above it")
         for link in page.links:
             url = urllib.parse.urlsplit(link)
             if url.scheme or url.netloc:
                 continue
             target = posixpath.normpath(posixpath.join(posixpath.dirname(path), urllib.parse.unquote(url.path))) if url.path else path
             if not (site / target).is_file():
-                problems.append(f"{names[path]}: the link {link} leads nowhere")
+                problems.append(f"{names[path]}: broken link to {link}")
             elif url.fragment and target in pages and urllib.parse.unquote(url.fragment) not in pages[target].anchors:
                 problems.append(f"{names[path]}: {names[target]} has no heading #{url.fragment}")
     return problems
@@ -62,7 +62,7 @@ def of_sentences(pages, helps):
             command = f"penstock {found[1]}" if found[1] else found[2]
             known = "".join(one for called, one in helps.items() if f"{called} ".startswith(f"{command} "))
             if not known and found[1]:  # Any other tool is one of Apache Kafka's.
-                problems.append(f"docs/{name}: `{code}`: there is no {command}")
-            problems += [f"docs/{name}: `{code}`: {command} has no {option}" for option in re.findall(r" (--[a-z][a-z.-]*)", code)
+                problems.append(f"docs/{name}: `{code}`: unknown command {command}")
+            problems += [f"docs/{name}: `{code}`: {command} has no option {option}" for option in re.findall(r" (--[a-z][a-z.-]*)", code)
                          if known and not re.search(re.escape(option) + r"(?![a-z-])", known)]
     return problems

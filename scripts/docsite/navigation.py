@@ -8,7 +8,7 @@ import re
 
 INDEX = "README.md"
 OTHERS = "More"
-TITLES = {"adr": "Decisions", "formats": "Files on disk", "reference/chart.md": "The Helm chart"}
+TITLES = {"adr": "Decisions", "formats": "On-disk formats", "reference/chart.md": "Helm chart"}
 
 
 def title_of(pages, name):

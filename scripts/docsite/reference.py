@@ -46,11 +46,11 @@ def command_pages(helps):
     def those(is_wanted):
         return {called: text for called, text in helps.items() if is_wanted(called)}
     return {
-        "reference/commands.md": page_of_helps("The penstock command", "What `--help` prints.",
+        "reference/commands.md": page_of_helps("penstock commands", "The `--help` output of each command.",
                                                those(lambda called: called.split()[0] == "penstock")),
-        "reference/kafka-tools.md": page_of_helps("Kafka's tools", "They are `penstock` under other names, with or without `.sh`.",
+        "reference/kafka-tools.md": page_of_helps("Kafka tools", "Each tool is a link to `penstock`. The `.sh` suffix is optional.",
                                                   those(lambda called: called.startswith("kafka-"))),
-        "reference/servers.md": page_of_helps("Broker, operator, local runtime", "What `--help` prints.",
+        "reference/servers.md": page_of_helps("Server options", "The `--help` output of the broker, the operator and the local runtime.",
                                               those(lambda called: called in SERVERS))}
 
 
@@ -73,7 +73,7 @@ def description_of(schema):
         parts.append(f"Default: `{json.dumps(schema['default'])}`.")
     parts += [words.format(schema[key]) for key, words in BOUNDS.items() if key in schema]
     rules = schema.get("x-kubernetes-validations", []) + schema.get("items", {}).get("x-kubernetes-validations", [])
-    parts += [f"<br><small>Can be refused with “{html.escape(rule['message'], quote=False)}”.</small>"
+    parts += [f"<br><small>Validation error: “{html.escape(rule['message'], quote=False)}”.</small>"
               for rule in rules if "message" in rule]
     return " ".join(parts).replace("|", "&#124;")
 
@@ -90,7 +90,7 @@ def sections_of(path, schema):
         rows.append(f"| {shown} | {kind} | {description_of(field)} |")
     heading = "###" if "." in path else "##"
     rules = f"{description_of(schema)}\n\n" if "." not in path else ""
-    return [f"{heading} {path}\n\n{rules}| field | type | what it is |\n|---|---|---|\n" + "\n".join(rows) + "\n", *inner]
+    return [f"{heading} {path}\n\n{rules}| Field | Type | Description |\n|---|---|---|\n" + "\n".join(rows) + "\n", *inner]
 
 
 def resource_pages(source):
@@ -100,7 +100,7 @@ def resource_pages(source):
         version = next(one for one in spec["versions"] if one["storage"])
         schema, names = version["schema"]["openAPIV3Schema"], spec["names"]
         parts = [f"# {names['kind']}\n\n{description_of(schema)}\n",
-                 f"`apiVersion: {spec['group']}/{version['name']}`. For kubectl it is "
+                 f"`apiVersion: {spec['group']}/{version['name']}`. With kubectl, use "
                  + " or ".join(f"`{one}`" for one in [names["plural"], *names.get("shortNames", [])]) + ".\n"]
         for name in ("spec", "status"):
             parts += sections_of(name, schema["properties"][name])

@@ -10,17 +10,17 @@ async function searching({page, see, go}) {
   await see('hay 599999');
   await page.keyboard.press('/');
   await page.keyboard.type('needle\n');
-  await see(/looked at 5\d\d,\d\d\d records .* to go/);
-  await page.getByRole('button', {name: 'Look further'}).click();
+  await see(/scanned 5\d\d,\d\d\d records .* remaining/);
+  await page.getByRole('button', {name: 'Scan more'}).click();
   await see('a Needle 7');
-  await see(/looked at 600,000 records .* which is all/);
+  await see(/scanned 600,000 records .* search complete/);
   await page.getByLabel('Text').fill('');
   await page.getByLabel('From').selectOption('Offset');
   await page.getByLabel('Offset', {exact: true}).fill('1234');
   await page.keyboard.press('Enter');
   await page.locator('.records > :first-child', {hasText: 'hay 1234'}).waitFor();
   await page.getByLabel('From').selectOption('Time');
-  for (const [from, shown] of [['2999-01-01T00:00', 'No records from there on.'], ['2001-01-01T00:00', 'hay 0']]) {
+  for (const [from, shown] of [['2999-01-01T00:00', 'No records at or after this position.'], ['2001-01-01T00:00', 'hay 0']]) {
     await page.getByLabel('Time', {exact: true}).fill(from);
     await page.getByRole('button', {name: 'Search'}).click();
     await see(shown);
@@ -36,7 +36,7 @@ async function oddRecords({page, see, go, check}) {
   await page.locator('.tree .digits', {hasText: '9007199254740993'}).waitFor();
   await check('odd');
   await go('topics/hostile');
-  await see(/^Cannot be shown, at 0 · 1: decompresses/);
+  await see(/^Cannot display partition 0, offset 1: decompresses/);
   for (const key of ['before', 'deep']) await page.locator('.record > summary', {hasText: key}).press('Enter');
   await page.locator('.tree .key', {hasText: '__proto__'}).waitFor();
   await page.locator('.opened', {hasText: /\]{100}|1 item/}).waitFor();
@@ -65,28 +65,28 @@ const STAGES = {
     await page.getByLabel('Key', {exact: true}).first().fill('customer-42');
     await page.keyboard.press('Enter');
     // The producer keeps writing, so on a slow machine the matches fill a whole page before the search ends.
-    await see(/which is all|^50 shown · looked at/);
+    await see(/search complete|^50 shown · scanned/);
     assert.deepEqual([...new Set(await page.locator('summary > .key').allInnerTexts())], ['customer-42']);
     await page.locator('.record > summary').last().click();
     await page.locator('.record > summary').nth(1).click();
     await check('records');
     for (const [path, text] of [['topics', /^600,000$/], ['topics/orders/partitions', /[1-9][\d.]*\/s in/], ['topics/orders/configs', '7 days'],
-      ['brokers', 'Metadata quorum'], ['brokers/1', 'Properties file'], ['groups', HTML], [`groups/${encodeURIComponent(HTML)}`, 'nobody'],
+      ['brokers', 'Metadata quorum'], ['brokers/1', 'Properties file'], ['groups', HTML], [`groups/${encodeURIComponent(HTML)}`, 'unassigned'],
       ['groups/billing', HTML], ['groups/billing', /^[\d.]+ (ms|s|min)$/],
-      ['transactions', 'is aborted when it is 15 min old'], ['', /[1-9][\d.]* KiB\/s in/]]) {
+      ['transactions', 'times out after 15 min'], ['', /[1-9][\d.]* KiB\/s in/]]) {
       await go(path);
       await see(text);
       await check(path.replace(/%.*/, 'odd').replaceAll('/', '-') || 'overview');
     }
     await go('transactions');
-    await page.getByRole('row', {name: /^stuck 0 Hangs .*abort --topic stuck --partition 0 --start-offset 0 --bootstrap-server /}).waitFor();
+    await page.getByRole('row', {name: /^stuck 0 Hanging .*abort --topic stuck --partition 0 --start-offset 0 --bootstrap-server /}).waitFor();
   },
 
   async down({page, see, go, check}) {
     await go('');
     await page.locator('.finding summary', {hasText: /roker 3/}).first().click();
     for (const [path, ...texts] of [['', 'Broker 3 is down', /partitions are under-replicated/, 'billing'],
-      ['brokers', /^Down$/, /^Moving$/, /0 B of .* on 3/], ['timeline', 'Broker 3 is down', 'Partitions led'], ['topics/orders', 'customer-']]) {
+      ['brokers', /^Down$/, /^Reassigning$/, /0 B of .* on broker 3/], ['timeline', 'Broker 3 is down', 'Partition leader counts changed'], ['topics/orders', 'customer-']]) {
       await go(path);
       for (const text of texts) await see(text);
       await check(`down-${path.split('/')[0] || 'overview'}`);
@@ -99,13 +99,13 @@ const STAGES = {
     await page.keyboard.type('reader');
     await page.keyboard.press('Tab');
     await page.keyboard.type('wrong\n');
-    await see('The user or the password is wrong.');
+    await see('Incorrect user name or password.');
     await check('login');
     await page.keyboard.type('of-reader\n');
     await see('a public word');
     assert.ok(!await page.getByRole('button', {name: 'Produce'}).isVisible());
-    for (const [path, text] of [['', 'need the right to describe'], ['topics', 'listed'], ['groups', 'readers'], ['brokers', 'need the right to describe'],
-      ['topics/listed', /Records of listed: .*uthoriz/]]) {
+    for (const [path, text] of [['', 'require the Describe permission'], ['topics', 'listed'], ['groups', 'readers'], ['brokers', 'require the Describe permission'],
+      ['topics/listed', /Failed to fetch records from topic listed: .*uthoriz/]]) {
       await go(path);
       await see(text);
       assert.doesNotMatch(await page.content(), /secret|spies|listed word/);
@@ -157,7 +157,7 @@ const STAGES = {
     await see('400 of 10,000 partitions');
     await check('many-brokers');
     await go('transactions');
-    await see('None hangs');
+    await see('No transaction is hanging');
   },
 };
 

@@ -52,9 +52,9 @@ class PluginTest(NamespaceTest):
     def test_verbs_plan_and_bundle_find_their_own_way(self):
         self.start_cluster(manifest=CLUSTER)
         stranger = self.stranger()
-        self.assertIn("port 9092 of this machine", self.do("port-forward", status=1).stderr)
+        self.assertIn("local port 9092 is in use", self.do("port-forward", status=1).stderr)
         self.assertIn("has demo", self.do("topics", "--kafka", "dem", status=1).stderr)
-        self.assertIn("leave one out", self.do("topics", "--bootstrap-server", "localhost:9092", status=1).stderr)
+        self.assertIn("cannot be combined with a bootstrap address", self.do("topics", "--bootstrap-server", "localhost:9092", status=1).stderr)
         self.do("topics", "create", "made", "--partitions", 3)
         self.assertIn("made", self.topics_tool("--list"))
         self.do("produce", "made", "-K", ":", stdin="".join(f"{i}:{i}\n" for i in range(30)))

@@ -28,7 +28,7 @@ export async function ask(call, values = {}, signal = undefined) {
   const sent = (!Object.keys(values).length && ahead.get(call)) || send(call, values, signal);
   ahead.delete(call);
   const reply = await sent;
-  if (!reply) throw new Error('The console does not answer. Does it still run?');
+  if (!reply) throw new Error('Cannot reach the console server. Check that it is still running.');
   if (reply.ok) return reply.json();
   if (reply.status === 401 && call !== 'login') dispatchEvent(new Event('loggedout'));
   const text = await reply.text();

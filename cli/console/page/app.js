@@ -13,7 +13,7 @@ function showLogin(byToken = !session.takesPasswords) {
   const user = h('input', {autocomplete: 'username', autocapitalize: 'none', required: true});
   const password = h('input', {type: 'password', autocomplete: byToken ? 'off' : 'current-password', required: true});
   const button = h('button.primary', 'Log in');
-  const refusal = h('', {role: 'alert'}, hasToken() && h('p.notice', 'Your session has ended. Log in again to go on where you were.'));
+  const refusal = h('', {role: 'alert'}, hasToken() && h('p.notice', 'Your session has ended. Log in again to continue.'));
   async function onsubmit(event) {
     event.preventDefault();
     button.disabled = true;
@@ -22,14 +22,14 @@ function showLogin(byToken = !session.takesPasswords) {
       keepToken((await ask('login', login)).token);
       await start();
     } catch (error) {
-      const wrong = byToken ? 'The brokers do not accept this token.' : 'The user or the password is wrong.';
+      const wrong = byToken ? 'The brokers do not accept this token.' : 'Incorrect user name or password.';
       patch(refusal, h('p.notice.bad', /invalid(_token| credentials| username)/i.test(error.message) ? wrong : error.message));
       button.disabled = false;
       password.select();
     }
   }
   view.replaceChildren(h('form.card.login', {onsubmit}, h('h1', `Log in to ${session.name}`),
-    h('p.quiet', `With ${byToken ? 'an OAuth access token of' : ''} your Kafka user. You will see what its ACLs allow.`),
+    h('p.quiet', `Use ${byToken ? 'an OAuth access token for' : 'the credentials of'} your Kafka user. Its ACLs determine what you can see.`),
     !byToken && h('label', 'User', user), h('label', byToken ? 'Token' : 'Password', password), refusal, button,
     session.takesPasswords && session.takesTokens &&
       h('button', {type: 'button', onclick: () => showLogin(!byToken)}, byToken ? 'Use a password' : 'Use a token')));

@@ -4,7 +4,7 @@ import {h, href, patch} from './dom.js';
 import {bytes, count, number} from './format.js';
 import {brokerState, card, facts, gaps, heading, isDown, meter, pill, state, table, topicLink} from './parts.js';
 
-const ROLES = {leader: 'leader', follower: 'in sync', behind: 'out of sync', arriving: 'arriving', leaving: 'leaving'};
+const ROLES = {leader: 'leader', follower: 'in sync', behind: 'out of sync', arriving: 'being added', leaving: 'being removed'};
 const TROUBLES_MAX = 50;
 
 function roleOf(partition, id) {
@@ -24,7 +24,7 @@ export const legend = () => h('p.legend', Object.entries(ROLES).map(([role, text
 function disk({path, error, totalBytes, usableBytes}) {
   if (error) return h('p.notice.bad', `${path}: ${error}`);
   return totalBytes > 0 && h(usableBytes < totalBytes / 10 ? '.disk.bad' : '.disk',
-    meter(`Disk of ${path}`, totalBytes - usableBytes, totalBytes), h('span.quiet', `${bytes(usableBytes)} free of ${bytes(totalBytes)}`));
+    meter(`Disk usage of ${path}`, totalBytes - usableBytes, totalBytes), h('span.quiet', `${bytes(usableBytes)} free of ${bytes(totalBytes)}`));
 }
 
 function brokerCard(broker, {map, quorum}) {
@@ -36,7 +36,7 @@ function brokerCard(broker, {map, quorum}) {
     h('.row', h('h2', h('a', {href: href('brokers', broker.id)}, `Broker ${broker.id}`)),
       quorum?.leader === broker.id && pill('idle', 'Controller'), brokerState(broker)),
     h('p.quiet.name', [broker.host && `${broker.host}:${broker.port}`, broker.rack && `rack ${broker.rack}`].filter(Boolean).join(' · ')),
-    facts(['Leads', number(broker.leaders)], ['Replicas', number(broker.replicas)], ['Out of sync', number(broker.replicasOutOfSync)]),
+    facts(['Leaders', number(broker.leaders)], ['Replicas', number(broker.replicas)], ['Out of sync', number(broker.replicasOutOfSync)]),
     h('.squares', {'aria-hidden': 'true'}, squares), broker.logDirs.map(disk));
 }
 
@@ -44,7 +44,7 @@ function progress(partition) {
   const whole = partition.replicaBytes[partition.leader];
   return whole != null && partition.adding.map((id) => {
     const there = partition.replicaBytes[id] ?? 0;
-    return h('.disk', meter(`Copied to broker ${id}`, there, whole), h('span.quiet', `${bytes(there)} of ${bytes(whole)} on ${id}`));
+    return h('.disk', meter(`Copied to broker ${id}`, there, whole), h('span.quiet', `${bytes(there)} of ${bytes(whole)} on broker ${id}`));
   });
 }
 
@@ -52,7 +52,7 @@ function troubles({map, partitionCount, partitions}) {
   const rows = map.filter((partition) => partition.health !== 'healthy')
     .sort((a, b) => b.adding.length - a.adding.length).slice(0, TROUBLES_MAX);
   const more = partitionCount - partitions.healthy - rows.length;
-  return rows.length > 0 && card('Out of sync or on the move', table([
+  return rows.length > 0 && card('Unhealthy or reassigning partitions', table([
     {title: 'Partition', cell: (row) => [topicLink(row.topic), ` ${row.partition}`]},
     {title: 'Replicas', cell: (row) => [replicas(row), progress(row)]}, {title: 'State', kind: 'wide', cell: (row) => state(row.health)},
   ], rows), more > 0 && h('p.quiet', `And ${number(more)} more.`));
@@ -61,7 +61,7 @@ function troubles({map, partitionCount, partitions}) {
 const quorumCard = (quorum) => quorum && card('Metadata quorum', table([
   {title: 'Node', cell: (node) => node.id},
   {title: 'Role', cell: (node) => node.id === quorum.leader ? `Leader, epoch ${quorum.epoch}` : node.voter ? 'Voter' : 'Observer'},
-  {title: 'Records behind', kind: 'num', cell: (node) => number(node.lag)}], quorum.nodes));
+  {title: 'Lag (records)', kind: 'num', cell: (node) => number(node.lag)}], quorum.nodes));
 
 export default function brokers(life, session, id) {
   if (id) return [heading(`Broker ${id}`, 'Brokers'), configs(life, 'broker', id)];
@@ -80,9 +80,9 @@ export default function brokers(life, session, id) {
     patch(cards, cluster.brokers.map((broker) => brokerCard(broker, cluster)));
     light();
     patch(rest, legend(), cluster.map.length < cluster.partitionCount &&
-      h('p.quiet', `The squares are ${number(cluster.map.length)} of ${count(cluster.partitionCount, 'partition')}, those in trouble first.`),
+      h('p.quiet', `Showing ${number(cluster.map.length)} of ${count(cluster.partitionCount, 'partition')}, unhealthy ones first.`),
     troubles(cluster), quorumCard(cluster.quorum), gaps(cluster.gaps),
-    !cluster.mayDescribe && h('p.quiet', 'Disks, moves and the quorum need the right to describe the cluster.'));
+    !cluster.mayDescribe && h('p.quiet', 'Disk usage, reassignments and the metadata quorum require the Describe permission on the cluster.'));
   });
   return [heading('Brokers'), cards, rest];
 }

@@ -19,13 +19,13 @@ function origin(config) {
   const as = (synonym) => synonym.name === config.name ? '' : `${synonym.name} = `;
   return [config.source === 'default' ? h('span.quiet', 'Default') : pill('busy', sourceOf(config)),
     winner && winner.name !== config.name && h('small', `as ${winner.name}`),
-    losers.map((loser) => h('small', `over ${sourceOf(loser).toLowerCase()}: ${as(loser)}${loser.value === '' ? 'empty' : loser.value ?? 'hidden'}`))];
+    losers.map((loser) => h('small', `overrides ${sourceOf(loser).toLowerCase()}: ${as(loser)}${loser.value === '' ? 'empty' : loser.value ?? 'hidden'}`))];
 }
 
 export function configs(life, owner, name) {
   const listing = new Listing({what: 'configs', none: 'No configs.', text: (config) => `${config.name} ${config.value ?? ''}`, columns: [
     {title: 'Name', cell: (config) => h('span.name.config', config.name.split(/(?<=\.)/).map((part) => [part, h('wbr')])), sort: (config) => config.name},
-    {title: 'Value', cell: value}, {title: 'Comes from', cell: origin, sort: sourceOf}]});
+    {title: 'Value', cell: value}, {title: 'Source', cell: origin, sort: sourceOf}]});
   life.every(async () => {
     const answer = await life.ask('configs', {owner, name}).catch((error) => {
       listing.set([]);

@@ -9,14 +9,14 @@ const TOPICS_SHOWN = 3;
 // The age of the oldest record that is not committed, of a group or of one of its partitions.
 const behind = ({lagSeconds, lagSecondsAtLeast}) =>
   lagSeconds === 0 ? '0 s' : (lagSecondsAtLeast ? 'over ' : '') + duration(lagSeconds == null ? null : lagSeconds * 1000);
-const BEHIND = {title: 'Behind', kind: 'num', cell: behind, sort: (row) => row.lagSeconds ?? -1};
+const BEHIND = {title: 'Time lag', kind: 'num', cell: behind, sort: (row) => row.lagSeconds ?? -1};
 
 // Of all groups, or of those that read one topic.
 export function groupListing(life, topic) {
   const unknown = h('.stack');
   const listing = new Listing({
     what: 'groups', text: (group) => `${group.id} ${group.topics.join(' ')}`, keep: (group) => !topic || group.topics.includes(topic),
-    none: topic ? 'No group that you may see reads this topic.' : 'There is no consumer group that you may see.',
+    none: topic ? 'No consumer group that you can access consumes this topic.' : 'No consumer groups exist, or you are not authorized to describe them.',
     columns: [
       {title: 'Group', cell: (group) => groupLink(group.id), sort: (group) => group.id},
       {title: 'State', cell: (group) => state(group.state), sort: (group) => group.state},
@@ -39,16 +39,16 @@ function one(life, id) {
   const plot = new Plot(life, 'Lag', ['records'], compact);
   let members = new Map();
   let worst = 0;
-  const partitions = new Listing({what: 'partitions', none: 'It has committed nothing, and holds nothing.', columns: [
+  const partitions = new Listing({what: 'partitions', none: 'This group has no committed offsets and no assigned partitions.', columns: [
     {title: 'Partition', cell: (row) => [topicLink(row.topic), ` ${row.partition}`], sort: (row) => row.topic},
-    {title: 'Held by', cell: (row) => members.has(row.member) ? who(members.get(row.member)) : h('span.quiet', 'nobody')},
-    {title: 'Committed', kind: 'num wide', cell: (row) => number(row.committed)},
-    {title: 'End', kind: 'num wide', cell: (row) => number(row.endOffset)},
-    {title: 'Lag', kind: 'num', sort: (row) => row.lag ?? -1, cell: (row) => [number(row.lag), meter('Of the largest lag', row.lag ?? 0, worst),
-      row.committed != null && row.committed < row.startOffset && h('small', `${number(row.startOffset - row.committed)} deleted unread`)]}, BEHIND]});
-  const memberList = new Listing({what: 'members', none: 'No member is connected.', columns: [
-    {title: 'Client', cell: who}, {title: 'Member id', kind: 'wide', cell: (member) => h('code', member.id)},
-    {title: 'Holds', kind: 'num', cell: (member) => count(member.partitions.length, 'partition')}]});
+    {title: 'Assigned to', cell: (row) => members.has(row.member) ? who(members.get(row.member)) : h('span.quiet', 'unassigned')},
+    {title: 'Committed offset', kind: 'num wide', cell: (row) => number(row.committed)},
+    {title: 'End offset', kind: 'num wide', cell: (row) => number(row.endOffset)},
+    {title: 'Lag', kind: 'num', sort: (row) => row.lag ?? -1, cell: (row) => [number(row.lag), meter('Lag relative to the largest lag', row.lag ?? 0, worst),
+      row.committed != null && row.committed < row.startOffset && h('small', `${number(row.startOffset - row.committed)} deleted before being consumed`)]}, BEHIND]});
+  const memberList = new Listing({what: 'members', none: 'This group has no active members.', columns: [
+    {title: 'Client', cell: who}, {title: 'Member ID', kind: 'wide', cell: (member) => h('code', member.id)},
+    {title: 'Assigned', kind: 'num', cell: (member) => count(member.partitions.length, 'partition')}]});
   const content = h('.stack', {hidden: true}, top, plot.element, h('h2', 'Partitions'), partitions.element, h('h2', 'Members'), memberList.element);
   life.every(async () => {
     const group = await life.ask('group', {id});
@@ -56,7 +56,7 @@ function one(life, id) {
     members = new Map(group.members.map((member) => [member.id, member]));
     worst = group.partitions.reduce((most, row) => Math.max(most, row.lag ?? 0), 0);
     patch(now, state(group.state));
-    patch(top, facts(['Lag', number(group.lag)], ['Behind', behind(group)], ['Members', number(group.memberCount)], ['Assignor', group.assignor || '–'],
+    patch(top, facts(['Lag', number(group.lag)], ['Time lag', behind(group)], ['Members', number(group.memberCount)], ['Assignor', group.assignor || '–'],
       ['Coordinator', `Broker ${group.coordinator}`]), gaps(group.gaps));
     plot.add(group.lag);
     partitions.set(group.partitions);

@@ -12,14 +12,14 @@ function verdict({brokers, partitions, mayDescribe}) {
   const are = (health, text) => partitions[health] > 0 && `${count(partitions[health], 'partition is', 'partitions are')} ${text}`;
   const said = [
     down.length > 0 && (down.length === 1 ? `Broker ${down} is down` : `Brokers ${down.join(', ')} are down`),
-    are('offline', 'offline'), are('under-min-isr', 'below min ISR and closed to acks=all'),
-    are('under-replicated', 'under-replicated'), are('moving', 'on the move')].filter(Boolean);
+    are('offline', 'offline'), are('under-min-isr', 'below min ISR and rejecting acks=all writes'),
+    are('under-replicated', 'under-replicated'), are('moving', 'being reassigned')].filter(Boolean);
   const tone = partitions.offline || partitions['under-min-isr'] ? 'bad'
     : down.length || partitions['under-replicated'] ? 'warn' : partitions.moving ? 'busy' : 'good';
   const rest = said.length > 1 ? said.slice(1).join('; ') + '. '
-    : tone === 'good' ? `Every partition ${mayDescribe ? '' : 'that you may see '}has a leader and all its replicas. ` : '';
+    : tone === 'good' ? `Every partition ${mayDescribe ? '' : 'that you can access '}has a leader and is fully replicated. ` : '';
   return h(`.verdict.${tone}`, h('strong', said[0] ?? 'All brokers are up and in sync'),
-    h('p', rest, tone !== 'good' && h('a', {href: href('brokers')}, 'See the map')));
+    h('p', rest, tone !== 'good' && h('a', {href: href('brokers')}, 'View brokers')));
 }
 
 function summary(cluster) {
@@ -30,11 +30,11 @@ function summary(cluster) {
 
 function findingList({findings, leftOut}) {
   const more = Math.max(0, findings.length - SHOWN_MAX) + leftOut;
-  return findings.length > 0 && card('What the doctor finds', findings.slice(0, SHOWN_MAX).map((finding) => h('details.finding',
+  return findings.length > 0 && card('Doctor findings', findings.slice(0, SHOWN_MAX).map((finding) => h('details.finding',
     h('summary', pill(...SEVERITIES[finding.severity]), h('span.name', finding.summary)),
     h('ul', finding.evidence.map((line) => h('li', line))),
     finding.remedies.map((remedy) => [h('p', remedy.what), remedy.command && h('pre', remedy.command)]))),
-  more > 0 && h('p.quiet', `And ${number(more)} more: `, h('code', 'penstock doctor')));
+  more > 0 && h('p.quiet', `${number(more)} more. For the full report, run `, h('code', 'penstock doctor')));
 }
 
 function behind({groups}) {
@@ -62,10 +62,10 @@ export default function overview(life) {
   const grid = h('.grid.two', plots.map(([plot]) => plot.element));
   const found = h('.stack');
   let examining;
-  const lately = card('Lately', latest);
+  const lately = card('Recent events', latest);
   life.every(async () => {
     const cluster = await life.ask('cluster').catch((error) => {
-      patch(top, h('.verdict.bad', h('strong', 'Nothing is known of the cluster just now'), h('p', 'The page keeps asking.')));
+      patch(top, h('.verdict.bad', h('strong', 'Cluster status is unavailable'), h('p', 'Retrying automatically.')));
       throw error;
     }).finally(() => {
       // The doctor's look costs most, so it waits for the first view.
@@ -81,9 +81,9 @@ export default function overview(life) {
     lately.hidden = !pulse.events;
     patch(notes, pulse.note && h('p.notice', pulse.note));
     if (pulse.samples) plots.forEach(([plot, ...lines]) => plot.set(pulse.samples.atMs, ...lines.map((line) => pulse.samples[line])));
-    patch(latest, pulse.events?.length ? events(pulse.events.slice(0, SHOWN_MAX)) : empty('Nothing has happened.'));
+    patch(latest, pulse.events?.length ? events(pulse.events.slice(0, SHOWN_MAX)) : empty('No events yet.'));
   });
   life.every(async () => patch(groups, behind(await life.ask('groups'))), 4000);
   return [heading('Overview'), top, found, notes, grid,
-    h('.grid', card('Busiest topics', topics), card('Furthest behind', groups), lately), unknown];
+    h('.grid', card('Busiest topics', topics), card('Groups with the most lag', groups), lately), unknown];
 }

@@ -3,7 +3,7 @@ import {h, href, patch} from './dom.js';
 import {number, time} from './format.js';
 
 const STATES = {
-  'healthy': ['good', 'Healthy'], 'moving': ['busy', 'Moving'], 'under-replicated': ['warn', 'Under-replicated'],
+  'healthy': ['good', 'Healthy'], 'moving': ['busy', 'Reassigning'], 'under-replicated': ['warn', 'Under-replicated'],
   'under-min-isr': ['bad', 'Below min ISR'], 'offline': ['bad', 'Offline'],
   'Stable': ['good', 'Stable'], 'PreparingRebalance': ['busy', 'Rebalancing'], 'CompletingRebalance': ['busy', 'Rebalancing'],
   'Reconciling': ['busy', 'Reconciling'], 'Ongoing': ['busy', 'Ongoing'],
@@ -15,7 +15,7 @@ export const state = (name) => pill(...(Object.hasOwn(STATES, name) ? STATES[nam
 export const severity = (health) => Object.keys(STATES).indexOf(health);
 export const isDown = (broker) => broker.fenced || broker.answers === false;
 export const brokerState = (broker) =>
-  broker.fenced ? pill('bad', 'Down') : broker.answers === false ? pill('bad', 'No answer') : pill('good', 'Up');
+  broker.fenced ? pill('bad', 'Down') : broker.answers === false ? pill('bad', 'Not responding') : pill('good', 'Up');
 export const topicLink = (name) => h('a.name', {href: href('topics', name)}, name);
 export const groupLink = (id) => h('a.name', {href: href('groups', id)}, id || '(no name)');
 export const empty = (...text) => h('p.empty', text);
@@ -27,7 +27,7 @@ export function heading(title, parent, ...beside) {
 }
 
 export function tabs(base, current, names) {
-  return h('nav.tabs', {'aria-label': 'Parts'}, names.map((name) => h('a',
+  return h('nav.tabs', {'aria-label': 'Sections'}, names.map((name) => h('a',
     {href: href(...base, name.toLowerCase()), 'aria-current': name.toLowerCase() === current && 'page'}, name)));
 }
 
@@ -36,10 +36,11 @@ export const facts = (...pairs) => h('dl.facts', pairs.map(([name, value]) => h(
 
 // What could not be found out. A right that is lacking is no fault, so it is said quietly.
 export function gaps(list) {
-  const text = (gap) => `${gap.what}${gap.broker == null ? '' : ` of broker ${gap.broker}`}`;
-  const denied = new Set(list.filter((gap) => gap.code === 'permission_denied').map((gap) => gap.what));
-  return [list.filter((gap) => gap.code !== 'permission_denied').map((gap) => h('p.notice.warn', `Not known: ${text(gap)}. ${gap.why}`)),
-    denied.size > 0 && h('p.quiet', `Your rights do not cover: ${[...denied].join(', ')}.`)];
+  const subject = (gap) => gap.what === 'moves' ? 'partition reassignments' : gap.what;
+  const text = (gap) => `${subject(gap)}${gap.broker == null ? '' : ` of broker ${gap.broker}`}`;
+  const denied = new Set(list.filter((gap) => gap.code === 'permission_denied').map(subject));
+  return [list.filter((gap) => gap.code !== 'permission_denied').map((gap) => h('p.notice.warn', `Could not read ${text(gap)}: ${gap.why}`)),
+    denied.size > 0 && h('p.quiet', `You are not authorized to view: ${[...denied].join(', ')}.`)];
 }
 
 export const events = (list) => h('ol.events', list.map((event) =>

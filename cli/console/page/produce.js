@@ -4,7 +4,7 @@ import {h, patch} from './dom.js';
 function headersOf(text) {
   return text.split('\n').filter((line) => line.trim()).map((line) => {
     const colon = line.indexOf(':');
-    if (colon < 1) throw new Error(`A header is "name: value", which "${line}" is not.`);
+    if (colon < 1) throw new Error(`Invalid header "${line}". Use the format "name: value".`);
     return {key: line.slice(0, colon).trim(), value: line.slice(colon + 1).trim()};
   });
 }
@@ -12,7 +12,7 @@ function headersOf(text) {
 // `done(text)` is told where the record went.
 export function produceDialog(life, topic, done) {
   const key = h('input', {placeholder: 'none'});
-  const partition = h('input', {type: 'number', min: 0, placeholder: 'by the key'});
+  const partition = h('input', {type: 'number', min: 0, placeholder: 'automatic'});
   const value = h('textarea', {rows: 7, spellcheck: 'false', autofocus: true});
   const headers = h('textarea', {rows: 2, spellcheck: 'false', placeholder: 'name: value'});
   const send = h('button.primary', 'Produce');

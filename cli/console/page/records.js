@@ -23,7 +23,7 @@ function details(record) {
 }
 
 function row(record, onopen) {
-  if (record.flaw) return h('p.notice.warn', `Cannot be shown, at ${record.partition} · ${record.offset}: ${record.flaw}`);
+  if (record.flaw) return h('p.notice.warn', `Cannot display partition ${record.partition}, offset ${record.offset}: ${record.flaw}`);
   const body = h('.opened');
   const ontoggle = async ({target}) => {
     if (!target.open || body.hasChildNodes()) return;
@@ -168,10 +168,10 @@ class Browser {
     const {scan} = search;
     if (!scan) return;
     const shown = this.list.childElementCount;
-    patch(this.status, `${number(shown)} shown`, search.isFiltered && [` · looked at ${count(scan.looked, 'record')} (${bytes(scan.bytes)})`,
-      scan.left ? `, ${number(scan.left)} to go` : ', which is all'], search.unknown > 0 && ` · ${count(search.unknown, 'partition')} could not be read`);
-    const next = search.hasFailed ? 'Try again' : search.isFiltered ? 'Look further' : scan.newestFirst ? 'Older records' : 'Newer records';
-    const none = search.isFiltered ? 'No record matches.' : scan.newestFirst ? 'No records yet. They appear here as they arrive.' : 'No records from there on.';
+    patch(this.status, `${number(shown)} shown`, search.isFiltered && [` · scanned ${count(scan.looked, 'record')} (${bytes(scan.bytes)})`,
+      scan.left ? `, ${number(scan.left)} remaining` : ', search complete'], search.unknown > 0 && ` · ${count(search.unknown, 'partition')} could not be read`);
+    const next = search.hasFailed ? 'Try again' : search.isFiltered ? 'Scan more' : scan.newestFirst ? 'Older records' : 'Newer records';
+    const none = search.isFiltered ? 'No matching records.' : scan.newestFirst ? 'No records yet. They appear here as they arrive.' : 'No records at or after this position.';
     patch(this.foot, !scan.isDone ? h('.pager', h('button', {onclick: () => this.run(search, () => this.more(search))}, next))
       : !shown && !search.hasFailed && empty(none));
   }

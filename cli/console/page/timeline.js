@@ -8,8 +8,8 @@ export default function timeline(life) {
   life.every(async () => {
     const pulse = await life.ask('pulse');
     patch(body, !pulse.events ? h('p.notice', pulse.note) : [
-      h('.card', pulse.events.length ? events(pulse.events) : empty('No broker has come or gone, and no leader has moved.')),
-      h('p.quiet', `Watched since ${time(pulse.sinceMs)}. The console keeps the last 500 events while it runs.`)]);
+      h('.card', pulse.events.length ? events(pulse.events) : empty('No broker or leadership changes yet.')),
+      h('p.quiet', `Recording since ${time(pulse.sinceMs)}. The console keeps the last 500 events in memory until it restarts.`)]);
   });
   return [heading('Timeline'), body];
 }

@@ -25,7 +25,7 @@ function all(life) {
   const of = (topic) => details.get(topic.name) ?? topic;
   const listing = new Listing({
     what: 'topics', text: (topic) => topic.name, keep: (topic) => internal.checked || !topic.internal,
-    none: 'There is no topic that you may see.', tools: h('label.check', internal, 'Internal topics'),
+    none: 'No topics exist, or you are not authorized to describe them.', tools: h('label.check', internal, 'Internal topics'),
     onpage() {
       clearTimeout(timer);
       timer = setTimeout(() => detail().catch((error) => life.tell(refresh, error)), 120);
@@ -55,8 +55,8 @@ function partitions(life, onTopic) {
     {title: 'Partition', cell: (row) => row.partition, sort: (row) => row.partition},
     {title: 'Replicas', cell: replicas},
     {title: 'State', kind: 'wide', cell: (row) => state(row.health), sort: (row) => -severity(row.health)},
-    {title: 'Start', kind: 'num wide', cell: (row) => number(row.startOffset)},
-    {title: 'End', kind: 'num', cell: (row) => number(row.endOffset), sort: (row) => row.endOffset},
+    {title: 'Start offset', kind: 'num wide', cell: (row) => number(row.startOffset)},
+    {title: 'End offset', kind: 'num', cell: (row) => number(row.endOffset), sort: (row) => row.endOffset},
     {title: 'Size', kind: 'num', cell: (row) => bytes(row.bytes), sort: (row) => row.bytes}]});
   let before;
   onTopic.push((topic) => {

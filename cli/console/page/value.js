@@ -57,7 +57,7 @@ function dump(field) {
     const letters = line.map((octet) => octet >= 32 && octet < 127 ? String.fromCharCode(octet) : '.').join('');
     lines.push(`${at.toString(16).padStart(4, '0')}  ${hex(line).padEnd(47)}  ${letters}`);
   }
-  return [h('pre', {tabindex: 0}, lines.join('\n')), field.size > all.length && h('p.quiet', `The first ${bytes(all.length)} of ${bytes(field.size)}.`)];
+  return [h('pre', {tabindex: 0}, lines.join('\n')), field.size > all.length && h('p.quiet', `Showing the first ${bytes(all.length)} of ${bytes(field.size)}.`)];
 }
 
 // In one line.
@@ -71,5 +71,5 @@ export function whole(field) {
   if (field.text == null) return dump(field);
   const json = parsed(field);
   return json ? h('.tree', tree(null, json, 0))
-    : [h('pre', {tabindex: field.size > 300 && 0}, field.text), field.cut && h('p.quiet', `The beginning of ${bytes(field.size)}.`)];
+    : [h('pre', {tabindex: field.size > 300 && 0}, field.text), field.cut && h('p.quiet', `Truncated. The full size is ${bytes(field.size)}.`)];
 }

@@ -71,7 +71,7 @@ class LagTest(unittest.TestCase):
         for name in names:
             commit(self.broker, name, "wide", {**dict.fromkeys(range(19), 1), 19: 0})
         self.addCleanup(self.groups, "delete", *names)
-        self.assertEqual(self.hours("describe", *names), (dict.fromkeys(names, (9, True)), ["only the 1000 that lag most were asked"]))
+        self.assertEqual(self.hours("describe", *names), (dict.fromkeys(names, (9, True)), ["only the 1000 committed offsets with the largest lag were queried"]))
 
     def test_of_more_than_a_thousand_groups_those_that_lag_most_are_asked(self):
         self.fill("crowded", 9, 5)
@@ -82,7 +82,7 @@ class LagTest(unittest.TestCase):
             for name in names:
                 connection.ask(kafka_schema.encode_request("OffsetCommit", 5, {"GroupId": name, "Topics": topics}))
         hours, gaps = self.hours("describe", "crowd-worst", *names)
-        self.assertEqual((hours["crowd-worst"], gaps), ((9, False), ["only the 1000 that lag most were asked"]))
+        self.assertEqual((hours["crowd-worst"], gaps), ((9, False), ["only the 1000 committed offsets with the largest lag were queried"]))
 
     def test_the_right_to_describe_is_needed_and_enough(self):
         for topic, age in (("listed", 3), ("secret", 8)):

@@ -175,13 +175,13 @@ class Where(unittest.TestCase):
         stranger = self.kafka(self.other).bootstrap
         self.assertIn("list --context other'", self.do("topics", "create", "theirs", "--context", "other")
                       + self.do("topics", "describe", "none", "--context", "other", status=1))
-        self.assertIn("say which is meant", self.do("topics", "delete", "theirs", status=1, PENSTOCK_BOOTSTRAP_SERVERS=stranger))
+        self.assertIn("target cluster is ambiguous", self.do("topics", "delete", "theirs", status=1, PENSTOCK_BOOTSTRAP_SERVERS=stranger))
         self.assertIn("theirs", self.do("topics", "--command-config", "/dev/stdin", stdin=f"bootstrap.servers={stranger}\n"))
         self.assertIn("is meant too", self.do("kafka-producer-perf-test", "--topic", "theirs", "--num-records", 1, "--throughput", 1,
                                               "--record-size", 1, "--producer-props", "acks=1", f"bootstrap.servers={stranger}", status=1))
         self.assertIn("is meant too", self.do("kafka-cluster", "unregister", "--id", 7, "--config",
                                               self.file("theirs", f"bootstrap.servers={stranger}\n"), status=1))
-        self.assertIn("leave one out", self.do("produce", "theirs", "--broker-list", "elsewhere", "-n", "default", status=1))
+        self.assertIn("cannot be combined with a bootstrap address", self.do("produce", "theirs", "--broker-list", "elsewhere", "-n", "default", status=1))
         self.assertIn("metadata.version", self.do("kafka-features", "describe", "-n", "default"))
         self.assertIn("no KafkaCluster in namespace typo", self.do("doctor", "-n", "typo", status=1, PENSTOCK_BOOTSTRAP_SERVERS=stranger))
 

@@ -10,16 +10,16 @@ from pages import BIN, ROOT, Reader, blocks  # noqa: E402
 from penstock import run  # noqa: E402
 
 MISTAKES = {
-    "[a](gone.md)": "the link gone.md leads nowhere",
-    "[a](../scripts/gone)": "the link ../scripts/gone leads nowhere",
+    "[a](gone.md)": "broken link to gone.md",
+    "[a](../scripts/gone)": "broken link to ../scripts/gone",
     "[a](README.md#strat)": "docs/README.md has no heading #strat",
     "[a](#nowhere)": "has no heading #nowhere",
-    "`penstock statsu`": "there is no penstock statsu",
-    "`kafka-topics.sh --describe --under-replicated`": "kafka-topics has no --under-replicated",
-    "<!-- run: moon -->\n```sh\ntrue\n```": "not at 'moon'",
-    "<!-- not run: -->\n```sh\ntrue\n```": "say why it is not run",
-    "<!-- run by: tests/gone.py -->\n\n    kubectl get pods": "there is no test tests/gone.py",
-    "<!-- prints: x -->\n```yaml\na: b\n```": "no block of commands follows this mark",
+    "`penstock statsu`": "unknown command penstock statsu",
+    "`kafka-topics.sh --describe --under-replicated`": "kafka-topics has no option --under-replicated",
+    "<!-- run: moon -->\n```sh\ntrue\n```": "unknown place 'moon'",
+    "<!-- not run: -->\n```sh\ntrue\n```": "a 'not run' mark needs a reason",
+    "<!-- run by: tests/gone.py -->\n\n    kubectl get pods": "test tests/gone.py does not exist",
+    "<!-- prints: x -->\n```yaml\na: b\n```": "no command block follows this mark",
 }
 
 
@@ -50,7 +50,7 @@ class SiteTest(unittest.TestCase):
 
     def test_a_folder_of_other_files_is_not_replaced(self):
         (self.folder / "mine").write_text("kept")
-        self.assertIn("no site of this command", run([ROOT / "scripts/docs", "--output", self.folder], check=False).stderr)
+        self.assertIn("does not contain a generated site", run([ROOT / "scripts/docs", "--output", self.folder], check=False).stderr)
         self.assertEqual((self.folder / "mine").read_text(), "kept")
 
     def test_a_block_that_fails_or_prints_something_else_is_found(self):

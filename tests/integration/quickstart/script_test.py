@@ -102,7 +102,7 @@ class ScriptTest(unittest.TestCase):
         self.assertEqual(ask(console_in(told), "topics")[0], 401)
         password = (home / "client/password").read_text().strip()
         self.assertEqual(ask(console_in(told), "login", {"user": "admin", "password": password})[0], 200)
-        self.assertIn("it runs already", run([*command, "--detach"], check=False).stderr)
+        self.assertIn("it is already running with", run([*command, "--detach"], check=False).stderr)
 
     def test_a_mistake_in_the_manifest_is_told_where_one_looks(self):
         directory = pathlib.Path(tempfile.mkdtemp(prefix="penstock-script-"))
@@ -116,13 +116,13 @@ class ScriptTest(unittest.TestCase):
         self.addCleanup(run, [*command, "--clean"], timeout=120)
         with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as running:
             try:
-                self.assertTrue(any("Ctrl-C stops everything" in line for line in running.stdout), "it has started")
+                self.assertTrue(any("Press Ctrl-C to stop the cluster" in line for line in running.stdout), "it has started")
                 manifest.write_text(text.replace("  partitions:", "  partitons:"))
                 told = next(line for line in running.stdout if "partitons" in line)
                 status = run([BIN / "penstock", "status", "--kubeconfig", home / "kubeconfig"]).stdout
             finally:
                 running.terminate()
-        self.assertRegex(told, r"^cluster\.yaml: document 2, line \d+, spec\.partitons: is no field of a KafkaTopic")
+        self.assertRegex(told, r"^cluster\.yaml: document 2, line \d+, spec\.partitons: unknown field in kind KafkaTopic")
         self.assertEqual(status.partition("\n")[0] + "\n", "Not applied: " + told)
 
 

@@ -96,7 +96,7 @@ class Steering(LocalClusterTest):
         cluster += "    message.max.bytes: 2000000\n"
         self.assertEqual(self.check_restarts(cluster, status=2), [])
         cluster += "    group.max.session.timeout.ms: 600000\n"
-        self.assertIn("for: group.max.session.timeout.ms\n", self.plan(cluster, status=3)[0]["restart"])
+        self.assertIn("caused by: group.max.session.timeout.ms\n", self.plan(cluster, status=3)[0]["restart"])
         self.assertIn("resources", self.plan(cluster + "  resources: {requests: {cpu: 1}}\n", status=3)[0]["restart"])
         self.assertEqual(self.check_restarts(cluster, status=3), ALL)
 
@@ -114,7 +114,7 @@ class Steering(LocalClusterTest):
                                   env={"KUBECONFIG": str(self.home / "kubeconfig")} | variables)
         self.assertIn("test", topics().stdout)
         self.assertIn("test", topics("--kafka", "demo", PENSTOCK_BOOTSTRAP_SERVERS="127.0.0.1:1").stdout)
-        self.assertIn("say which is meant", topics(PENSTOCK_BOOTSTRAP_SERVERS="127.0.0.1:1").stderr)
+        self.assertIn("target cluster is ambiguous", topics(PENSTOCK_BOOTSTRAP_SERVERS="127.0.0.1:1").stderr)
         self.assertIn("namespace other has none", topics("-n", "other").stderr)
         # Not to whichever Kafka is at localhost.
         self.assertEqual(topics(KUBECONFIG="/none").returncode, 1)

@@ -65,7 +65,7 @@ class UpTest(unittest.TestCase):
                                    stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.addCleanup(process.communicate)
         self.addCleanup(process.kill)
-        self.read_until(process, "Ctrl-C stops everything")
+        self.read_until(process, "Press Ctrl-C to stop the cluster")
         return process
 
     def read_until(self, process, text):
@@ -98,7 +98,7 @@ class UpTest(unittest.TestCase):
         self.assertIn("quickstart-secure.yaml", self.penstock("up", "--secure", "--detach", status=1))
         self.assertEqual(self.processes(), running)
 
-        self.assertIn("the data is deleted", self.penstock("down", "--clean", cwd="/"))
+        self.assertIn("deleted its data", self.penstock("down", "--clean", cwd="/"))
         self.assertEqual(self.processes(), [])
         self.assertFalse(self.home.exists())
 
@@ -117,7 +117,7 @@ class UpTest(unittest.TestCase):
         second = self.start_in_foreground()
         self.assertEqual(self.processes(), running, "the next run adopts the processes and their manifests")
 
-        self.assertIn("Stopped. The data stays", self.penstock("down"))
+        self.assertIn("Stopped. The data is kept", self.penstock("down"))
         self.assertEqual(self.processes(), [])
         self.assertEqual(second.wait(30), 0)
         self.assertTrue((self.home / "volumes/default/data-mine-0").is_dir())
@@ -187,7 +187,7 @@ class UpTest(unittest.TestCase):
                 self.assertIsNone(runtime.poll())
             finally:
                 runtime.terminate()
-        self.assertIn("the data is deleted", self.penstock("down", "--clean"))
+        self.assertIn("deleted its data", self.penstock("down", "--clean"))
         self.assertFalse(self.home.exists())
 
 

@@ -58,7 +58,7 @@ TEST(ConsoleHistory, RatesAndLatenciesAreOfTheTimeBetweenTwoLooks) {
   history.add({.at_ms = 5000, .readings = {{1, reading(4, 9000, 1, 0)}}});
   EXPECT_FALSE(history.samples().back().traffic) << "it has started again, and counts anew";
   ASSERT_EQ(history.events().size(), 1u);
-  EXPECT_EQ(history.events()[0].text, "Broker 1 has started again");
+  EXPECT_EQ(history.events()[0].text, "Broker 1 restarted");
 }
 
 TEST(ConsoleHistory, AFailoverIsToldOnceAndNothingGrows) {
@@ -69,7 +69,7 @@ TEST(ConsoleHistory, AFailoverIsToldOnceAndNothingGrows) {
   history.add({.at_ms = 4, .is_up = {{1, false}, {2, true}}, .controller = 2});
   ASSERT_EQ(history.events().size(), 2u);
   EXPECT_EQ(history.events()[0].text, "Broker 1 is down");
-  EXPECT_EQ(history.events()[1].text, "Node 2 has taken over as controller from node 1");
+  EXPECT_EQ(history.events()[1].text, "Node 2 took over as active controller from node 1");
   for (int i = 1; i <= 2000; ++i) history.add({.at_ms = i * 2000, .is_up = {{1, i % 2 == 0}}});
   EXPECT_EQ(history.events().size(), History::kEventsMax);
   EXPECT_EQ(history.samples().size(), 451u);
@@ -81,7 +81,7 @@ TEST(ConsoleHistory, ABrokerIsDownBeforeItStartsAgain) {
   history.add({.at_ms = 4000, .is_up = {{1, false}}, .readings = {{1, {.started_s = 3}}}});
   ASSERT_EQ(history.events().size(), 2u);
   EXPECT_EQ(history.events()[0].text, "Broker 1 is down");
-  EXPECT_EQ(history.events()[1].text, "Broker 1 has started again");
+  EXPECT_EQ(history.events()[1].text, "Broker 1 restarted");
 }
 
 TEST(ConsoleHistory, NewTopicsAreNoMoveOfLeaders) {
@@ -92,8 +92,8 @@ TEST(ConsoleHistory, NewTopicsAreNoMoveOfLeaders) {
   history.add({.at_ms = 4, .is_silent = true});
   history.add({.at_ms = 5, .is_silent = true});
   ASSERT_EQ(history.events().size(), 2u);
-  EXPECT_EQ(history.events()[0].text, "Partitions led: broker 1 from 3 to 6");
-  EXPECT_EQ(history.events()[1].text, "No broker answers");
+  EXPECT_EQ(history.events()[0].text, "Partition leader counts changed: broker 1 from 3 to 6");
+  EXPECT_EQ(history.events()[1].text, "No broker is reachable");
 }
 
 class ConsoleScan : public ::testing::Test {

@@ -149,7 +149,7 @@ TEST(Plan, TellsWhatWeAloneAppliedAndApplyNoLonger) {
   const auto items = plan::make_plan({{live, plan::as_applied(manifest, live)}}, {});
   Words told;
   for (const plan::Step& step : items.at(0).steps) told.push_back(step.text);
-  EXPECT_EQ(told, (Words{"data.old is taken away", "metadata.labels.ours is taken away"}));
+  EXPECT_EQ(told, (Words{"data.old is removed", "metadata.labels.ours is removed"}));
 }
 
 TEST(Plan, WhatWasScaledByHandStays) {

@@ -95,7 +95,7 @@ TEST_F(ManifestSourceTest, WhatIsWrongIsInTheApiAsLongAsItIs) {
   EXPECT_EQ(told(), "");
   source_.apply({{"a.yaml", std::string(kMap) + "---\napiVersion: v1\nkind: Typo\nmetadata: {name: b}\n"}});
   EXPECT_TRUE(told().starts_with("a.yaml: document 2, ")) << told();
-  EXPECT_TRUE(told().ends_with("no kind Typo in v1 is served\n")) << told();
+  EXPECT_TRUE(told().ends_with("no matches for kind Typo in version v1\n")) << told();
   source_.apply({{"a.yaml", kMap}});
   EXPECT_FALSE(store_.get({"configmaps", "default", resources::kProblemsName}));
   EXPECT_TRUE(is_there());
@@ -108,11 +108,11 @@ TEST_F(ManifestSourceTest, AFolderThatCannotBeReadAsAWholeIsAProblem) {
     return ManifestSource::look_at(path.string(), before);
   };
   const auto missing = look("");
-  EXPECT_TRUE(missing.problem.ends_with("manifests is not there"));
+  EXPECT_TRUE(missing.problem.ends_with("manifests does not exist"));
   EXPECT_FALSE(missing.files);
   EXPECT_EQ(look(missing.fingerprint).fingerprint, missing.fingerprint);
   std::filesystem::create_directory(path);
-  EXPECT_TRUE(look("").problem.ends_with("manifests has no manifests"));
+  EXPECT_TRUE(look("").problem.ends_with("manifests contains no manifest files"));
   std::ofstream(path / "a.yaml") << kMap;
   const auto whole = look(missing.fingerprint);
   EXPECT_EQ(whole.problem, "");
@@ -124,7 +124,7 @@ TEST_F(ManifestSourceTest, AFolderThatCannotBeReadAsAWholeIsAProblem) {
   std::filesystem::remove(path / "b.yaml");
   for (std::size_t i = 0; i < ManifestSource::kFilesMax; ++i)
     std::ofstream(path / (std::to_string(i) + ".json")) << "{}";
-  EXPECT_TRUE(look("").problem.ends_with("manifests has more than 1000 manifests"));
+  EXPECT_TRUE(look("").problem.ends_with("manifests has more than 1000 manifest files"));
 }
 
 }  // namespace

@@ -17,8 +17,10 @@
 namespace penstock::cli {
 
 inline constexpr OptionSpec kBootstrapServerOption = {
-    "bootstrap-server", "HOST:PORT", "Brokers to ask first, comma separated [localhost:9092]."};
-inline constexpr OptionSpec kCommandConfigOption = {"command-config", "FILE", "Properties of the client."};
+    "bootstrap-server", "HOST:PORT",
+    "Comma-separated list of brokers to connect to (default localhost:9092)."};
+inline constexpr OptionSpec kCommandConfigOption = {
+    "command-config", "FILE", "Properties file for the client, such as TLS and SASL settings."};
 
 using AdminWork = std::function<aio::Task<base::Result<>>(kafka::AdminClient& admin)>;
 // Connects as the options say. Returns the exit status: 1 when the work failed, after stderr was told why.

@@ -85,8 +85,9 @@ Result<BlockingAdmin> BlockingAdmin::at(std::int32_t id) {
   TRY_ASSIGN(const auto cluster, nodes());
   const auto node = std::ranges::find(cluster.brokers, id, &Node::broker_id);
   if (node != cluster.brokers.end()) return at({node->host, static_cast<std::uint16_t>(node->port)});
-  return base::fail(base::Errc::kNotFound,
-                    fmt::format("There is no node {}; kafka-cluster.sh list-endpoints lists them.", id));
+  return base::fail(
+      base::Errc::kNotFound,
+      fmt::format("Node {} does not exist. Run 'kafka-cluster.sh list-endpoints' to list the nodes.", id));
 }
 
 Result<kafka::DescribeClusterResponse> BlockingAdmin::nodes(bool includes_fenced) {
@@ -116,7 +117,7 @@ Result<BlockingAdmin> BlockingAdmin::open(const Options& options, AdminOptions c
     const auto active = std::ranges::find(cluster.brokers, cluster.controller_id, &Node::broker_id);
     if (active != cluster.brokers.end() && active->broker_id != retiring.value())
       return any.at({active->host, static_cast<std::uint16_t>(active->port)});
-    const std::string why = "no controller is active: are most of the voters running?";
+    const std::string why = "no active controller found; check that a majority of the voters are running";
     if (any.parts_->clock.now() >= deadline) return base::fail(base::Errc::kUnavailable, why);
     report_client_error(why);
     std::this_thread::sleep_for(client.backoff_min);

@@ -16,8 +16,9 @@
 
 namespace penstock::cli {
 
-inline constexpr OptionSpec kBootstrapControllerOption = {"bootstrap-controller", "HOST:PORT",
-                                                          "Ask controllers instead, comma separated."};
+inline constexpr OptionSpec kBootstrapControllerOption = {
+    "bootstrap-controller", "HOST:PORT",
+    "Comma-separated list of controllers to connect to instead of brokers."};
 
 // What DescribeCluster is asked for.
 inline constexpr std::int8_t kEndpointsOfBrokers = 1;

@@ -43,10 +43,10 @@ base::Result<ChildProcess> ChildProcess::start(const std::vector<std::string>& a
   ChildProcess child(0, ::memfd_create("errors", MFD_CLOEXEC | MFD_ALLOW_SEALING));
   if (::ftruncate(child.errors_, kErrorBytesMax) != 0 ||
       ::fcntl(child.errors_, F_ADD_SEALS, F_SEAL_GROW) != 0)
-    return base::fail(base::Error::from_errno(errno, "start " + arguments.front()));
+    return base::fail(base::Error::from_errno(errno, "failed to start " + arguments.front()));
   const pid_t parent = ::getpid();
   const pid_t pid = ::fork();
-  if (pid < 0) return base::fail(base::Error::from_errno(errno, "start " + arguments.front()));
+  if (pid < 0) return base::fail(base::Error::from_errno(errno, "failed to start " + arguments.front()));
   child.pid_ = pid;
   if (pid > 0) return child;
   // Only what is safe after a fork among threads.
@@ -116,7 +116,8 @@ base::Result<std::string> output_of(const std::vector<std::string>& arguments,
   }
   for (const auto& [key, value] : variables) environment.push_back(key + "=" + value);
   int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) return base::fail(base::Error::from_errno(errno, "start " + name));
+  if (::pipe2(ends, O_CLOEXEC) != 0)
+    return base::fail(base::Error::from_errno(errno, "failed to start " + name));
   posix_spawn_file_actions_t actions;
   ::posix_spawn_file_actions_init(&actions);
   ::posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
@@ -133,13 +134,14 @@ base::Result<std::string> output_of(const std::vector<std::string>& arguments,
     if (size == 0 || (size < 0 && errno != EINTR)) break;
   }
   ::close(ends[0]);
-  if (error != 0) return base::fail(base::Error::from_errno(error, "start " + name));
+  if (error != 0) return base::fail(base::Error::from_errno(error, "failed to start " + name));
   if (text.size() > kOutputBytesMax) ::kill(pid, SIGKILL);
   const int status = wait_for_end(pid);
   if (text.size() > kOutputBytesMax)
-    return base::fail(base::Errc::kLimitExceeded, name + " prints more than 4 MiB");
+    return base::fail(base::Errc::kLimitExceeded,
+                      name + " wrote more than the limit of 4 MiB to standard output");
   if (status == 0) return text;
-  return base::fail(base::Errc::kUnavailable, name + " has ended with status " + std::to_string(status));
+  return base::fail(base::Errc::kUnavailable, name + " exited with status " + std::to_string(status));
 }
 
 }  // namespace penstock::cli

@@ -64,7 +64,8 @@ Result<std::string> read_file_up_to(const std::string& path, std::size_t bytes_m
   char buffer[16384];
   while (const std::size_t size = std::fread(buffer, 1, sizeof buffer, file.get())) {
     if (std::max(text.size() + size, static_cast<std::size_t>(status.st_size)) > bytes_max)
-      return fail(Errc::kLimitExceeded, fmt::format("{} has more than {} bytes", path, bytes_max));
+      return fail(Errc::kLimitExceeded,
+                  fmt::format("{} is larger than the limit of {} bytes", path, bytes_max));
     text.append(buffer, size);
   }
   if (std::ferror(file.get()) != 0) return fail(Error::from_errno(errno, fmt::format("read {}", path)));
@@ -85,11 +86,10 @@ Result<std::vector<kafka::Endpoint>> bootstrap_of(const Options& options, const 
   if (const auto tunnel = detour_bootstrap()) {
     if (!given) return kafka::parse_endpoints(*tunnel);
     // Each tool has ways of its own to take properties, and not all are known when the tunnel is opened.
-    return fail(
-        Errc::kInvalidArgument,
-        fmt::format("the properties say {}, and a KafkaCluster is meant too: leave that out, or give it "
-                    "by --bootstrap-server",
-                    *given));
+    return fail(Errc::kInvalidArgument,
+                fmt::format("the client properties set bootstrap.servers to {}, but a KafkaCluster is also "
+                            "selected; remove the property, or pass the address with --bootstrap-server",
+                            *given));
   }
   const char* of_machine = std::getenv(kBootstrapVariable);
   return kafka::parse_endpoints(
@@ -151,7 +151,8 @@ Result<Properties> properties_of(const Options& options, const std::vector<std::
         continue;
       }
       if (equals == std::string::npos || equals == 0) {
-        return fail(Errc::kInvalidArgument, fmt::format("'{}' of --{} is not key=value", pair, name));
+        return fail(Errc::kInvalidArgument,
+                    fmt::format("invalid value '{}' for --{}: expected key=value", pair, name));
       }
       properties[pair.substr(0, equals)] = pair.substr(equals + 1);
     }

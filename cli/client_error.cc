@@ -13,12 +13,13 @@ struct Explanation {
 
 constexpr Explanation kExplanations[] = {
     {"receive.message.max.bytes",
-     " does not answer as a Kafka broker: another program listens there, or the port wants TLS"},
+     " did not send a Kafka response: check that it is a Kafka listener, and whether it requires TLS"},
     {"Disconnected while requesting ApiVersion",
-     " closes the connection at once: the port wants TLS or a login, or another program listens there"},
-    {"Connection refused", ": Connection refused: is a broker running there?"},
-    {"Failed to resolve", ": no such host: is the name right?"},
-    {"setup timed out", ": no answer: is the address right, and does a firewall let it through?"},
+     " closed the connection during the ApiVersions request: check that it is a Kafka listener, and whether "
+     "it requires TLS or SASL"},
+    {"Connection refused", ": Connection refused: check that a broker is running at this address"},
+    {"Failed to resolve", ": Failed to resolve the host name: check the address"},
+    {"setup timed out", ": Connection timed out: check the address and any firewall in between"},
     {"brokers are down", ""},
     {"Broker transport failure", ""},  // Why comes from the connection.
 };

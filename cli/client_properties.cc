@@ -127,7 +127,7 @@ base::Result<std::string> canonical_offset_reset(const std::string& value) {
   if (value == "latest" || value == "largest" || value == "end") return "latest";
   if (value == "none" || value == "error") return "none";
   if (offset_reset_duration_ms({{"auto.offset.reset", value}})) return value;
-  return refuse("expected earliest, latest, none, or by_duration: and a duration such as PT1H");
+  return refuse("Expected earliest, latest, none or by_duration:DURATION, such as by_duration:PT1H");
 }
 
 base::Result<std::string> canonical_integer(const JavaProperty& property, const std::string& value) {

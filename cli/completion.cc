@@ -89,7 +89,7 @@ class Completer {
     for (const OptionSpec& option : options) {
       if (!option.help.empty()) offer(fmt::format("--{}", option.name), option.help);
     }
-    offer("--help", "Say what it does.");
+    offer("--help", "Show this help.");
   }
 
   void offer_values(std::string_view kind) {

@@ -148,7 +148,8 @@ Task<Result<>> print_configs(AdminClient& admin, ConfigRequest request) {
   if (!described) co_return fail(described.error());
   for (const std::string& name : names) {
     const auto found = std::ranges::find(*described, name, &DescribedConfigs::resource_name);
-    if (found == described->end()) co_return fail(Errc::kCorrupt, "the answer says nothing of " + name);
+    if (found == described->end())
+      co_return fail(Errc::kCorrupt, "The DescribeConfigs response has no result for " + name);
     CO_TRY(print_configs(request, *found));
   }
   co_return Result<>{};

@@ -22,27 +22,31 @@ using base::Result;
 namespace {
 
 constexpr OptionSpec kConfigOptions[] = {
-    {"describe", "", "Show configurations."},
-    {"alter", "", "Change the configuration of one."},
-    {"topic", "TOPIC", "Of this topic."},
-    {"broker", "ID", "Of this broker."},
-    {"broker-defaults", "", "Of all brokers that have no other."},
-    {"group", "GROUP", "Of this group."},
+    {"describe", "", "Show the configs of an entity, or of all entities of a type."},
+    {"alter", "", "Change the configs of an entity."},
+    {"topic", "TOPIC", "Select this topic."},
+    {"broker", "ID", "Select this broker."},
+    {"broker-defaults", "", "Select the cluster-wide defaults for brokers."},
+    {"group", "GROUP", "Select this group."},
     {"client-metrics", "NAME", ""},
     {"broker-logger", "ID", ""},
-    {"user", "USER", "Quotas and passwords of this user."},
-    {"user-defaults", "", "Of each user that has no others."},
-    {"client", "CLIENT", "Quotas of this client id."},
-    {"client-defaults", "", "Of each client id that has no others."},
-    {"ip", "IP", "Quotas of this address."},
-    {"ip-defaults", "", "Of each address that has no others."},
-    {"entity-type", "TYPE", "topics, brokers, groups, users, clients or ips: of each there is, or", 0, true},
-    {"entity-name", "NAME", "of the one with this name, or", 0, true},
-    {"entity-default", "", "of all that have no other.", 0, true},
-    {"all", "", "With --describe: also what was not set for it."},
-    {"add-config", "K=V,K=[V,V]", "With --alter: what to set."},
-    {"add-config-file", "FILE", "With --alter: the same, as properties."},
-    {"delete-config", "K,K", "With --alter: what to put back to its default.", 0, true},
+    {"user", "USER", "Select this user's quotas and SCRAM credentials."},
+    {"user-defaults", "", "Select the default quotas for users."},
+    {"client", "CLIENT", "Select this client ID's quotas."},
+    {"client-defaults", "", "Select the default quotas for client IDs."},
+    {"ip", "IP", "Select this IP address's quotas."},
+    {"ip-defaults", "", "Select the default quotas for IP addresses."},
+    {"entity-type", "TYPE", "Entity type: topics, brokers, broker-loggers, groups, users, clients or ips.", 0,
+     true},
+    {"entity-name", "NAME", "Name of the entity of --entity-type, such as a topic name or broker ID.", 0,
+     true},
+    {"entity-default", "", "Select the defaults for --entity-type (brokers, users, clients or ips).", 0,
+     true},
+    {"all", "", "With --describe, also show inherited and default values."},
+    {"add-config", "K=V,K=[V,V]",
+     "With --alter, the configs to set. Put a value that contains commas in brackets."},
+    {"add-config-file", "FILE", "With --alter, a properties file of configs to set."},
+    {"delete-config", "K,K", "With --alter, the configs to reset to their defaults.", 0, true},
     kBootstrapServerOption,
     kBootstrapControllerOption,
     kCommandConfigOption,
@@ -224,7 +228,7 @@ Result<ConfigRequest> read_config_request(const Options& options) {
     return refuse(
         "--entity-{type,name,default} should not be used in conjunction with specific entity flags");
   if (request.entity->resource_type == 0 && request.entity->quota_type.empty()) {
-    return fail(Errc::kUnsupported, fmt::format("--entity-type {}: not there yet", request.entity->type));
+    return fail(Errc::kUnsupported, fmt::format("--entity-type {} is not supported", request.entity->type));
   }
   TRY(check_name(options, *request.entity, named));
   if (!named.names.empty()) request.name = named.names.front();

@@ -19,7 +19,7 @@ using kube::Json;
 
 namespace {
 
-constexpr const char* kKubernetes = "pods, and what the operator says";
+constexpr const char* kKubernetes = "pods and KafkaCluster status";
 
 // None for who may not list them.
 std::vector<const Json*> items_of(const Result<Json>& list) {
@@ -49,14 +49,16 @@ aio::Task<Result<>> DoctorTargets::choose(const Options& options) {
     names.push_back(known.name + " -n " + known.ns);
     if (wish_.name.empty() || known.name == wish_.name) known_.push_back(known);
   }
-  const std::string choice = names.empty() ? "there are none" : "there are " + diagnosis::some_of(names);
+  const std::string choice =
+      names.empty() ? "no KafkaClusters were found" : "available: " + diagnosis::some_of(names);
   if (known_.empty() && !wish_.name.empty())
-    co_return base::fail(Errc::kNotFound, "no KafkaCluster is named " + wish_.name + "; " + choice);
+    co_return base::fail(Errc::kNotFound, "KafkaCluster not found: " + wish_.name + "; " + choice);
   if (known_.empty() && wish_.needs_resource)
-    co_return base::fail(Errc::kNotFound, "there is no KafkaCluster in " +
+    co_return base::fail(Errc::kNotFound, "no KafkaCluster found in " +
                                               (wish_.ns.empty() ? "any namespace" : "namespace " + wish_.ns));
   if (known_.size() > 1 && !wish_.is_address_given)
-    co_return base::fail(Errc::kInvalidArgument, "name the KafkaCluster; " + choice);
+    co_return base::fail(Errc::kInvalidArgument,
+                         "found more than one KafkaCluster, so specify one; " + choice);
   if (known_.size() == 1 && !wish_.is_address_given && known_[0].bootstrap.contains(".svc:"))
     tunnel_ = Tunnel::open(options, known_[0].ns, known_[0].name);
   co_return Result<>();
@@ -64,7 +66,7 @@ aio::Task<Result<>> DoctorTargets::choose(const Options& options) {
 
 std::string DoctorTargets::advice() const {
   if (tunnel_ && (*tunnel_ == nullptr || !(*tunnel_)->is_forwarded())) return {};
-  return "Kafka's tools reach that address from a broker's pod: kubectl" +
+  return "To reach that address with Kafka's tools, run them in a broker pod: kubectl" +
          diagnosis::kubeconfig_words(wish_.kubeconfig, wish_.context) + " -n " + known_[0].ns +
          " exec POD -- COMMAND\n";
 }
@@ -83,7 +85,7 @@ aio::Task<examination::Target> DoctorTargets::next(std::string cluster_id) {
       target.address = known->bootstrap;
     }
   }
-  if (!tunnel_) target.unseen.push_back({"the brokers, by forwarded ports", tunnel_.error().what()});
+  if (!tunnel_) target.unseen.push_back({"brokers through port forwarding", tunnel_.error().what()});
   if (tunnel_ && *tunnel_ != nullptr && (*tunnel_)->is_forwarded()) {
     target.bootstrap = kafka::parse_endpoints(*detour_bootstrap()).value_or(target.bootstrap);
     // The ports end with this command, so remedies keep the address within Kubernetes.
@@ -93,10 +95,11 @@ aio::Task<examination::Target> DoctorTargets::next(std::string cluster_id) {
     target.connection = " --command-config " + diagnosis::shell_word(wish_.config_file);
   if (known == known_.end()) {
     const bool has_none = !kube_ && kube_.error().code() == Errc::kNotFound;
-    target.unseen.push_back({kKubernetes, kube_ ? "no KafkaCluster in sight is known to be this cluster"
-                                          : has_none
-                                              ? "no Kubernetes with KafkaClusters is in sight (--kubeconfig)"
-                                              : kube_.error().what()});
+    target.unseen.push_back(
+        {kKubernetes, kube_ ? "no accessible KafkaCluster matches this cluster's ID"
+                      : has_none
+                          ? "no Kubernetes cluster with KafkaClusters was found; select one with --kubeconfig"
+                          : kube_.error().what()});
     co_return target;
   }
   auto resource = co_await read(known->ns, known->name);

@@ -190,7 +190,7 @@ Task<Result<>> execute(AdminClient& admin, GroupRequest request, ResetPlan plan)
     case GroupAction::kValidateRegex:
       break;  // Needs no cluster.
   }
-  co_return fail(Errc::kInternal, "no such action");
+  co_return fail(Errc::kInternal, "internal error: unknown action");
 }
 
 }  // namespace penstock::cli

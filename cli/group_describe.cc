@@ -196,7 +196,8 @@ Task<Result<>> print_state(AdminClient& admin, view::DescribedGroup group, bool 
   const auto response = co_await admin.find_coordinator(std::move(request));
   if (!response) co_return fail(response.error());
   if (response->coordinators.size() != 1 || response->coordinators[0].error_code != 0) {
-    co_return fail(Errc::kUnavailable, fmt::format("group '{}' has no coordinator now", group.id));
+    co_return fail(Errc::kUnavailable,
+                   fmt::format("the coordinator of group '{}' is not available", group.id));
   }
   const auto& found = response->coordinators[0];
   const std::string coordinator = fmt::format("{}:{}  ({})", found.host, found.port, found.node_id);

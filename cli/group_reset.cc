@@ -190,7 +190,7 @@ Task<Result<Offsets>> new_offsets(AdminClient& admin, std::string group, GroupRe
     case ResetTo::kNothing:
       break;
   }
-  co_return fail(Errc::kInternal, "no such way to reset");
+  co_return fail(Errc::kInternal, "internal error: unknown reset scenario");
 }
 
 Task<Result<>> commit_offsets(AdminClient& admin, std::string group, Offsets offsets) {

@@ -29,7 +29,8 @@ Task<Result<>> if_it_is(kafka::AdminClient& admin, std::string cluster_id,
                         const std::function<Task<>(kafka::AdminClient&)>& work) {
   CO_TRY_ASSIGN(const auto told, co_await view::ask(admin, view::kAnyBroker, kafka::DescribeClusterRequest{},
                                                     view::kPatience));
-  if (told.cluster_id != cluster_id) co_return fail(Errc::kConflict, "that is another cluster");
+  if (told.cluster_id != cluster_id)
+    co_return fail(Errc::kConflict, "the broker's cluster ID does not match the KafkaCluster's");
   co_await work(admin);
   co_return Result<>{};
 }
@@ -48,8 +49,9 @@ bool run_in_kube(const Options& options, const std::function<Task<Result<>>(InKu
   if (credentials && done) return true;
   fmt::print(stderr, "error: {}\n", (credentials ? done.error() : credentials.error()).what());
   if (!credentials || done.error().code() == Errc::kUnavailable)
-    fmt::print(stderr,
-               "--kubeconfig FILE says where Kubernetes is; `penstock up` starts one on this machine.\n");
+    fmt::print(
+        stderr,
+        "Select a Kubernetes cluster with --kubeconfig FILE, or start a local cluster with `penstock up`.\n");
   return false;
 }
 
@@ -64,11 +66,13 @@ Task<Result<kube::Json>> find_cluster(InKube kube, std::string name) {
   std::vector<std::string> names;
   for (const kube::Json& one : items) names.push_back(kube::name_of(one));
   const std::string lacks =
-      name.empty() ? "say which KafkaCluster" : fmt::format("there is no KafkaCluster '{}'", name);
-  co_return fail(Errc::kNotFound,
-                 fmt::format("{}: namespace {} has {}.\n-n NAMESPACE names another; {} shows all.", lacks,
-                             kube.ns, names.empty() ? "none" : fmt::format("{}", fmt::join(names, ", ")),
-                             command_line("status")));
+      name.empty() ? "specify a KafkaCluster" : fmt::format("KafkaCluster '{}' not found", name);
+  co_return fail(
+      Errc::kNotFound,
+      fmt::format("{}. KafkaClusters in namespace {}: {}.\n"
+                  "Select another namespace with -n NAMESPACE, or run {} to list all clusters.",
+                  lacks, kube.ns, names.empty() ? "none" : fmt::format("{}", fmt::join(names, ", ")),
+                  command_line("status")));
 }
 
 Result<> run_in_kafka(const Options& options, const kube::Json& cluster,

@@ -12,10 +12,13 @@
 
 namespace penstock::cli {
 
-inline constexpr OptionSpec kNamespaceOption = {"namespace", "NS", "By default that of the kubeconfig.", 'n'};
+inline constexpr OptionSpec kNamespaceOption = {
+    "namespace", "NS", "Kubernetes namespace (default: the namespace of the kubeconfig context).", 'n'};
 inline constexpr OptionSpec kKubeconfigOption = {
-    "kubeconfig", "FILE", "Where Kubernetes is [$KUBECONFIG, the quickstart's, ~/.kube/config]."};
-inline constexpr OptionSpec kContextOption = {"context", "NAME", "Of the kubeconfig [its current one]."};
+    "kubeconfig", "FILE",
+    "Kubeconfig file (default: $KUBECONFIG, then the local cluster's, then ~/.kube/config)."};
+inline constexpr OptionSpec kContextOption = {"context", "NAME",
+                                              "Kubeconfig context to use (default: the current context)."};
 
 struct InKube {
   kube::HttpKubeClient& client;

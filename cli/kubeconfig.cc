@@ -70,7 +70,8 @@ std::vector<std::string> kubeconfig_files(const Options& options) {
 Result<kube::Credentials> credentials_of(const Options& options) {
   // As from a variable of a script that is not set: what is meant is hardly the default.
   for (const char* name : kWhereNames) {
-    if (options.value(name) == "") return fail(Errc::kInvalidArgument, fmt::format("--{} is empty", name));
+    if (options.value(name) == "")
+      return fail(Errc::kInvalidArgument, fmt::format("--{} must not be empty", name));
   }
   const std::vector<std::string> files = kubeconfig_files(options);
   const bool is_named =
@@ -82,11 +83,12 @@ Result<kube::Credentials> credentials_of(const Options& options) {
                          : kube::load_kubeconfigs(files, options.value_or("context", ""));
   if (found) return with_exec_plugin(std::move(*found));
   if (is_named || found.error().code() == Errc::kUnsupported) return found;
-  if (is_kubectl_plugin()) return fail(Errc::kNotFound, "no Kubernetes: " + found.error().what());
-  return fail(Errc::kNotFound, "no Kubernetes: neither --kubeconfig nor $KUBECONFIG is given, and " +
-                                   local_cluster_kubeconfig() +
-                                   " is not there (`penstock up` starts a local cluster); " +
-                                   found.error().what());
+  if (is_kubectl_plugin())
+    return fail(Errc::kNotFound, "no Kubernetes configuration found: " + found.error().what());
+  return fail(Errc::kNotFound,
+              "no Kubernetes configuration found: neither --kubeconfig nor $KUBECONFIG is set, and " +
+                  local_cluster_kubeconfig() + " does not exist (`penstock up` starts a local cluster); " +
+                  found.error().what());
 }
 
 }  // namespace penstock::cli

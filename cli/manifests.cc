@@ -54,13 +54,12 @@ std::vector<FieldError> check_document(const ManifestDocument& document) {
   }
   if (text_at(object, "metadata", "name").empty()) return {{"metadata.name", "is missing"}};
   if (kind_of(object) == nullptr) {
-    return {{"kind", fmt::format("{} {} is not a kind that penstock applies", text_at(object, "apiVersion"),
+    return {{"kind", fmt::format("{} {} is not a kind that penstock can apply", text_at(object, "apiVersion"),
                                  text_at(object, "kind"))}};
   }
   std::vector<FieldError> errors = resources::validate(object);
   Json copy = object;
-  for (const std::string& unknown : resources::normalize(copy))
-    errors.push_back({unknown, "there is no such field"});
+  for (const std::string& unknown : resources::normalize(copy)) errors.push_back({unknown, "unknown field"});
   return errors;
 }
 
@@ -144,7 +143,8 @@ Result<Manifests> load_manifests(const std::vector<std::string>& paths, bool pru
       const std::size_t known = manifests.objects.size() + manifests.errors.size();
       add_manifest(file, text, manifests, mode);
       if (prunes && manifests.objects.size() + manifests.errors.size() == known)
-        manifests.errors.push_back(file + ": has no document; delete the file if what it had is to go");
+        manifests.errors.push_back(
+            file + ": the file has no documents; to prune the resources that it defined, delete the file");
     }
     if (!is_directory) continue;
     const std::string directory = fs::weakly_canonical(path, ignored);
@@ -154,8 +154,9 @@ Result<Manifests> load_manifests(const std::vector<std::string>& paths, bool pru
   std::set<std::string> seen;
   for (const LoadedObject& object : manifests.objects) {
     if (!seen.insert(object.ns() + " " + object.title()).second) {
-      manifests.errors.push_back(fmt::format("{}: document {}, line {}: {} is there twice", object.file,
-                                             object.document.index, object.document.line, object.title()));
+      manifests.errors.push_back(fmt::format("{}: document {}, line {}: {} is defined more than once",
+                                             object.file, object.document.index, object.document.line,
+                                             object.title()));
     }
   }
   return manifests;

@@ -78,11 +78,12 @@ Result<Options> Options::parse(std::span<const OptionSpec> specs, std::span<cons
     } else if (!spec.value_if_bare.empty()) {
       value = spec.value_if_bare;
     } else {
-      return fail(Errc::kInvalidArgument, fmt::format("option {} needs a value", argument.written));
+      return fail(Errc::kInvalidArgument, fmt::format("option {} requires a value", argument.written));
     }
     auto& values = options.values_[std::string(spec.name)];
     if (!values.empty() && !spec.is_repeatable) {
-      return fail(Errc::kInvalidArgument, fmt::format("option {} is given twice", argument.written));
+      return fail(Errc::kInvalidArgument,
+                  fmt::format("option {} was specified more than once", argument.written));
     }
     options.order_.emplace_back(spec.name);
     values.push_back(std::move(value));
@@ -113,11 +114,12 @@ Result<std::optional<std::int64_t>> Options::number(std::string_view name, std::
   std::int64_t number = 0;
   const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), number);
   if (error != std::errc() || end != text->data() + text->size()) {
-    return fail(Errc::kInvalidArgument, fmt::format("'{}' of --{} is not a number", *text, name));
+    return fail(Errc::kInvalidArgument,
+                fmt::format("invalid value '{}' for --{}: expected an integer", *text, name));
   }
   if (number < low || number > high) {
     return fail(Errc::kInvalidArgument,
-                fmt::format("{} of --{} is not between {} and {}", number, name, low, high));
+                fmt::format("invalid value {} for --{}: must be between {} and {}", number, name, low, high));
   }
   return std::optional(number);
 }

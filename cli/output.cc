@@ -73,7 +73,7 @@ void write_verbatim(std::string_view text) {
 base::Result<> flush_output() {
   if (std::fflush(stdout) != 0) remember_error();
   if (first_error == 0) return {};
-  return base::fail(base::Error::from_errno(first_error, "write standard output"));
+  return base::fail(base::Error::from_errno(first_error, "Failed to write to standard output"));
 }
 
 bool is_output_closed() { return first_error == EPIPE; }

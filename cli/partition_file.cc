@@ -120,7 +120,8 @@ Result<std::vector<ListEntry>> parse_list(std::string_view text, const std::stri
     const std::size_t line =
         entries.size() < outline.entry_lines.size() ? outline.entry_lines[entries.size()] : 1;
     if (!entry.is_object())
-      return refuse_line(line, fmt::format("'{}' has {:.80}, which is not an object", name, entry.dump()));
+      return refuse_line(line,
+                         fmt::format("'{}' contains {:.80}, which is not an object", name, entry.dump()));
     entries.push_back({std::move(entry), line});
   }
   return entries;
@@ -138,7 +139,7 @@ Result<std::int64_t> number_of(const json& object, const std::string& field) {
   const bool is_too_large =
       found != object.end() && found->is_number_unsigned() && found->get<std::uint64_t>() > INT64_MAX;
   if (is_too_large)
-    return fail(Errc::kInvalidArgument, fmt::format("'{}' of {:.200} is too large", field, object.dump()));
+    return fail(Errc::kInvalidArgument, fmt::format("'{}' is too large in {:.200}", field, object.dump()));
   if (found != object.end() && found->is_number_integer()) return found->get<std::int64_t>();
   return fail(Errc::kInvalidArgument,
               fmt::format("'{}' must be an integer in {:.200}", field, object.dump()));

@@ -43,7 +43,8 @@ Result<> try_login(const kafka::ClientSecurity& security, const std::string& boo
 Result<std::string> as_file(const std::string& text) {
   const int file = ::memfd_create("keys", MFD_CLOEXEC);
   if (file < 0 || ::write(file, text.data(), text.size()) != std::ssize(text))
-    return base::fail(base::Error::from_errno(errno, "keep the client's keys in memory"));
+    return base::fail(
+        base::Error::from_errno(errno, "failed to store TLS certificates and keys in an in-memory file"));
   return fmt::format("/proc/self/fd/{}", file);
 }
 
@@ -82,7 +83,7 @@ Result<Properties> secured_for_rdkafka(Properties properties, const std::string&
   if (security.login) {
     if (security.login->password.text.starts_with(' '))
       return base::fail(base::Errc::kUnsupported,
-                        "sasl.jaas.config: librdkafka takes no password with a blank first");
+                        "sasl.jaas.config: this tool does not support a password that starts with a space");
     properties["sasl.mechanisms"] = security.login->mechanism;
     properties["sasl.username"] = security.login->user;
     properties["sasl.password"] = security.login->password.text;

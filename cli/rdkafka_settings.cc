@@ -262,7 +262,7 @@ class PropertyTranslator {
       }
       settings_.warnings.push_back(fmt::format(
           "Ignoring {} in the property '{}': this tool {}.", given, kName,
-          is_known ? "cannot combine eager and cooperative assignors" : "does not have this assignor"));
+          is_known ? "cannot combine eager and cooperative assignors" : "does not support this assignor"));
     }
     if (!used.empty()) settings_.translated[std::string(kName)] = fmt::to_string(fmt::join(used, ","));
   }

@@ -24,7 +24,7 @@ Result<std::string> take_quoted_field(std::string_view& text) {
   std::string field;
   while (text.starts_with('"')) {
     const std::size_t close = text.find('"', 1);
-    if (close == std::string_view::npos) return fail(Errc::kInvalidArgument, "a quote is not closed");
+    if (close == std::string_view::npos) return fail(Errc::kInvalidArgument, "missing closing quote");
     field += text.substr(1, close - 1);
     text.remove_prefix(close + 1);
     if (text.starts_with('"')) field += '"';

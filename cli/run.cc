@@ -53,7 +53,7 @@ std::string options_help(std::span<const OptionSpec> options, std::string_view d
   for (const OptionSpec& option : options) {
     if (!option.help.empty()) text += option_line(option);
   }
-  text += option_line({"help", "", "This text.", 'h'});
+  text += option_line({"help", "", "Show this help.", 'h'});
   return details.empty() ? text : fmt::format("{}\n{}\n", text, details);
 }
 
@@ -94,7 +94,9 @@ int run_checked(const Verb& verb, bool checks_arguments, std::string_view called
     if (tunnel) return verb.run(options);
     if (tunnel.error().code() != base::Errc::kUnavailable) return base::fail(tunnel.error());
     fmt::print(stderr,
-               "error: {}\n--kafka CLUSTER names a KafkaCluster, --bootstrap-server HOST:PORT any Kafka.\n",
+               "error: {}\n"
+               "Select a KafkaCluster with --kafka CLUSTER, or connect to any Kafka cluster with "
+               "--bootstrap-server HOST:PORT.\n",
                tunnel.error().what());
     return 1;
   }();
@@ -127,7 +129,7 @@ int run_as_kafka_tool(const Command& tool, std::string_view program, std::span<c
   }
   if (!is_kafka_tool_mode()) return run_command(tool, program, args);
   for (const std::string& word : translated.ignored)
-    fmt::print(stderr, "WARN: Ignoring the argument '{}', which belongs to no option.\n", word);
+    fmt::print(stderr, "WARN: Ignoring the unexpected argument '{}'.\n", word);
   return run_command(tool, program, translated.accepted);
 }
 
@@ -159,7 +161,7 @@ int run_noun(const Command& command, std::string_view called_as, std::span<const
   if (verb == verbs.end()) {
     std::vector<std::string> names;
     for (const Verb& one : verbs) names.emplace_back(one.name);
-    fmt::print(stderr, "{}: there is no verb '{}'.{}\n\n{}", called_as, args[place],
+    fmt::print(stderr, "{}: unknown verb '{}'.{}\n\n{}", called_as, args[place],
                did_you_mean(args[place], names), verbs_help(command, called_as));
     return 1;
   }
@@ -205,7 +207,7 @@ std::string help_of(const Command& command, std::string_view called_as) {
     text += verbs_help(command, called_as);
     if (command.run == nullptr)
       return command.details.empty() ? text : fmt::format("{}\n{}\n", text, command.details);
-    text += fmt::format("\nOr as {}.sh:\n\n", command.tool_name);
+    text += fmt::format("\nIt also accepts the options of {}.sh:\n\n", command.tool_name);
   }
   return fmt::format("{}usage: {} {}\n\n{}", text, called_as, command.synopsis,
                      options_help(options_as(called_as, command.options), command.details));
@@ -213,7 +215,10 @@ std::string help_of(const Command& command, std::string_view called_as) {
 
 std::string general_help() {
   std::string text = fmt::format(
-      "Kafka for Kubernetes, and for a laptop without it.\n\nusage: {} COMMAND [options]\n\n", called);
+      "Run and manage Kafka clusters on Kubernetes or on this machine.\n\n"
+      "usage: {} COMMAND [options]\n"
+      "\n",
+      called);
   std::string tools;
   for (const Command* command : kCommands) {
     if (command->name == command->tool_name) {
@@ -279,7 +284,7 @@ int dispatch(std::span<const std::string> args) {
     for (const Command* one : kCommands) names.emplace_back(one->name);
     const std::string near = did_you_mean(name, names);
     // The list would push it off the screen.
-    fmt::print(stderr, "{}: there is no command '{}'.{}\n{}", called, name, near,
+    fmt::print(stderr, "{}: unknown command '{}'.{}\n{}", called, name, near,
                near.empty() ? "\n" + general_help() : fmt::format("See '{} --help'.\n", called));
     return 1;
   }

@@ -213,7 +213,7 @@ ObjectsByName by_name(const Json& list) {
 std::string partitions_text(const Json& cluster) {
   if (cluster.at("controllerId").is_null()) return "";
   const std::string controller = cell(cluster.at("controllerId"));
-  const std::string whose = controller == "-1" ? "no active controller; partitions, as last known"
+  const std::string whose = controller == "-1" ? "no active controller; last known partition counts"
                                                : "controller " + controller + "; partitions";
   std::string text =
       fmt::format("  {}: {} under-replicated, {} below min ISR, {} offline", whose,
@@ -258,7 +258,8 @@ std::string deleted_topics_text(const Json& cluster) {
                         cell(topics[i].at("topicName")), cell(topics[i].at("deletionTime")),
                         cell(topics[i].at("resource")));
   }
-  if (topics.size() > kNamedMax) text += fmt::format("  and so will {} more\n", topics.size() - kNamedMax);
+  if (topics.size() > kNamedMax)
+    text += fmt::format("  and {} more pending deletion\n", topics.size() - kNamedMax);
   return text;
 }
 
@@ -269,7 +270,7 @@ std::string trouble_of(const Json& object) {
     const std::string message = cell(condition.at("message"));
     return cell(condition.at("reason")) + (message.empty() ? "" : ": " + message);
   }
-  return object.at("ready") == Json(true) ? "" : "not seen by the operator yet";
+  return object.at("ready") == Json(true) ? "" : "not yet reconciled by the operator";
 }
 
 // As above, for a cluster.
@@ -285,7 +286,7 @@ std::string trouble_of_cluster(const Json& cluster) {
       std::ranges::count_if(brokers, [](const Json& broker) { return broker.at("ready") == Json(true); });
   const bool is_seen = ready == std::ssize(brokers) || cluster.at("readyReplicas") == Json(ready);
   if (!trouble.empty() || is_seen) return trouble;
-  return fmt::format("{} of {} brokers are ready, which the operator has not seen yet", ready,
+  return fmt::format("{} of {} brokers are ready; the operator has not updated the status yet", ready,
                      brokers.size());
 }
 

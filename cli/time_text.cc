@@ -33,8 +33,8 @@ Result<std::int64_t> parse_date_time_ms(std::string_view text) {
              (sign == "-" ? -east_ms : east_ms);
     }
   }
-  return fail(Errc::kInvalidArgument, fmt::format("'{}' is no point in time like 2024-02-29T13:00:00.000 or "
-                                                  "2024-02-29T13:00:00.000+01:00",
+  return fail(Errc::kInvalidArgument, fmt::format("invalid timestamp '{}': expected a format such as "
+                                                  "2024-02-29T13:00:00.000 or 2024-02-29T13:00:00.000+01:00",
                                                   text));
 }
 
@@ -42,8 +42,10 @@ Result<std::int64_t> parse_duration_ms(std::string_view text) {
   static const RE2 kPattern(
       R"((?i)([+-]?)P(?:([+-]?\d+)D)?(?:(T)(?:([+-]?\d+)H)?(?:([+-]?\d+)M)?(?:([+-]?\d+)(?:[.,](\d{0,9}))?S)?)?)");
   const auto malformed = [&] {
-    return fail(Errc::kInvalidArgument,
-                fmt::format("'{}' is no duration like PT1H30M (1.5 hours) or P7D (7 days)", text));
+    return fail(
+        Errc::kInvalidArgument,
+        fmt::format("invalid duration '{}': expected ISO 8601, such as PT1H30M (1.5 hours) or P7D (7 days)",
+                    text));
   };
   std::string sign, days, time, hours, minutes, seconds, fraction;
   const re2::StringPiece whole(text.data(), text.size());

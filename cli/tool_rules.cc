@@ -83,10 +83,10 @@ Result<int> run_subcommand(const Options& options, std::span<const Subcommand> s
     TRY(require_all(options, one.required));
     return exit_status(one.run(options));
   }
-  return fail(
-      Errc::kInvalidArgument,
-      fmt::format("{}: choose from {}", words.empty() ? "too few arguments" : "no command " + words[0],
-                  fmt::join(names, ", ")));
+  return fail(Errc::kInvalidArgument,
+              fmt::format("{}: choose from {}",
+                          words.empty() ? "too few arguments" : "unknown subcommand " + words[0],
+                          fmt::join(names, ", ")));
 }
 
 }  // namespace penstock::cli

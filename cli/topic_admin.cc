@@ -196,7 +196,7 @@ Task<Result<>> execute(AdminClient& admin, TopicRequest request) {
     case TopicAction::kDelete:
       co_return co_await remove_topics(admin, std::move(request));
   }
-  co_return fail(Errc::kInternal, "no such action");
+  co_return fail(Errc::kInternal, "internal error: unknown action");
 }
 
 }  // namespace penstock::cli

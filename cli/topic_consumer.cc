@@ -42,7 +42,8 @@ Result<std::int32_t> partition_count(rd_kafka_t* consumer, const std::string& to
   const rd_kafka_resp_err_t error =
       rd_kafka_metadata(consumer, 0, handle.get(), &metadata, kMetadataTimeoutMs);
   if (error != RD_KAFKA_RESP_ERR_NO_ERROR) {
-    report_client_error(fmt::format("metadata of {}: {}", topic, rd_kafka_err2str(error)));
+    report_client_error(
+        fmt::format("Failed to fetch metadata for topic {}: {}", topic, rd_kafka_err2str(error)));
     return 0;
   }
   const std::unique_ptr<const rd_kafka_metadata_t, void (*)(const rd_kafka_metadata_t*)> owned(
@@ -69,9 +70,9 @@ Result<> find_recent_offsets(rd_kafka_t* consumer, std::int64_t duration_ms,
   const std::int64_t since_ms = std::max<std::int64_t>(base::SystemClock().wall_ms() - duration_ms, 0);
   for (rd_kafka_topic_partition_t& partition : elements_of(partitions)) partition.offset = since_ms;
   TRY(check_rdkafka(rd_kafka_offsets_for_times(consumer, &partitions, kOffsetLookupTimeoutMs),
-                    "look up offsets by time"));
+                    "Failed to look up offsets by timestamp"));
   for (const rd_kafka_topic_partition_t& partition : elements_of(partitions))
-    TRY(check_rdkafka(partition.err, "look up offsets by time"));
+    TRY(check_rdkafka(partition.err, "Failed to look up offsets by timestamp"));
   return {};
 }
 
@@ -81,16 +82,16 @@ Result<> reset_invalid_offsets(rd_kafka_t* consumer, std::int64_t duration_ms,
   if (assigned.cnt == 0) return {};
   const KafkaPartitions committed(rd_kafka_topic_partition_list_copy(&assigned));
   TRY(check_rdkafka(rd_kafka_committed(consumer, committed.get(), kOffsetLookupTimeoutMs),
-                    "fetch committed offsets"));
+                    "Failed to fetch committed offsets"));
   const KafkaPartitions invalid(rd_kafka_topic_partition_list_new(assigned.cnt));
   for (const rd_kafka_topic_partition_t& one : elements_of(*committed)) {
-    TRY(check_rdkafka(one.err, "fetch committed offsets"));
+    TRY(check_rdkafka(one.err, "Failed to fetch committed offsets"));
     std::int64_t start = 0;
     std::int64_t end = 0;
     if (one.offset >= 0) {
       TRY(check_rdkafka(rd_kafka_query_watermark_offsets(consumer, one.topic, one.partition, &start, &end,
                                                          kOffsetLookupTimeoutMs),
-                        "list offsets"));
+                        "Failed to list offsets"));
     }
     if (one.offset < start || one.offset > end)
       rd_kafka_topic_partition_list_add(invalid.get(), one.topic, one.partition);
@@ -103,7 +104,8 @@ Result<> reset_invalid_offsets(rd_kafka_t* consumer, std::int64_t duration_ms,
 
 Result<> check_assignment(rd_kafka_error_t* error) {
   if (error == nullptr) return {};
-  const std::string text = fmt::format("assign: {}", rd_kafka_error_string(error));
+  const std::string text =
+      fmt::format("Failed to update the partition assignment: {}", rd_kafka_error_string(error));
   rd_kafka_error_destroy(error);
   return fail(Errc::kUnavailable, text);
 }
@@ -125,7 +127,8 @@ void apply_rebalance(rd_kafka_t* consumer, rd_kafka_resp_err_t event,
     report(check_assignment(is_assigned ? rd_kafka_incremental_assign(consumer, partitions)
                                         : rd_kafka_incremental_unassign(consumer, partitions)));
   } else {
-    report(check_rdkafka(rd_kafka_assign(consumer, is_assigned ? partitions : nullptr), "assign"));
+    report(check_rdkafka(rd_kafka_assign(consumer, is_assigned ? partitions : nullptr),
+                         "Failed to assign partitions"));
   }
 }
 
@@ -177,13 +180,13 @@ Result<> TopicConsumer::start() {
   if (request_->partition) {
     rd_kafka_topic_partition_list_add(partitions.get(), request_->topic.c_str(), *request_->partition)
         ->offset = request_->start_offset;
-    return check_rdkafka(rd_kafka_assign(handle_.get(), partitions.get()), "assign");
+    return check_rdkafka(rd_kafka_assign(handle_.get(), partitions.get()), "Failed to assign partitions");
   }
   if (!request_->group && !request_->is_pattern) return look_for_partitions();
   // librdkafka takes a name that begins with '^' for an expression.
   const std::string name = request_->is_pattern ? fmt::format("^({})$", request_->topic) : request_->topic;
   rd_kafka_topic_partition_list_add(partitions.get(), name.c_str(), RD_KAFKA_PARTITION_UA);
-  return check_rdkafka(rd_kafka_subscribe(handle_.get(), partitions.get()), "subscribe");
+  return check_rdkafka(rd_kafka_subscribe(handle_.get(), partitions.get()), "Failed to subscribe");
 }
 
 Result<> TopicConsumer::look_for_partitions() {
@@ -220,7 +223,7 @@ Result<> TopicConsumer::reset_offset(const rd_kafka_message_t& error) {
   if (!duration_ms) return undefined_offset(topic, error.partition);
   // librdkafka has stopped fetching the partition, and only a new assignment resumes it.
   if (request_->group || request_->is_pattern) {
-    TRY(check_rdkafka(rd_kafka_unsubscribe(handle_.get()), "unsubscribe"));
+    TRY(check_rdkafka(rd_kafka_unsubscribe(handle_.get()), "Failed to unsubscribe"));
     return start();
   }
   const KafkaPartitions partitions(rd_kafka_topic_partition_list_new(1));

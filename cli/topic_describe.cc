@@ -116,7 +116,7 @@ Task<Result<>> collect_configs(AdminClient& admin, Cluster& cluster) {
   }
   for (const DescribedTopic& topic : cluster.topics) {
     if (!cluster.configs.contains(*topic.name))
-      co_return fail(Errc::kCorrupt, "The broker says nothing of the configs of topic " + *topic.name);
+      co_return fail(Errc::kCorrupt, "The DescribeConfigs response has no result for topic " + *topic.name);
   }
   co_return Result<>{};
 }

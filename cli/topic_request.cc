@@ -17,26 +17,32 @@ namespace {
 constexpr OptionSpec kTopicOptions[] = {
     {"create", "", "Create a topic."},
     {"list", "", "List topics."},
-    {"describe", "", "Show topics, their configuration and partitions."},
-    {"alter", "", "Give a topic more partitions."},
+    {"describe", "", "Show the configs, partitions and replicas of topics."},
+    {"alter", "", "Increase the partition count of topics."},
     {"delete", "", "Delete topics."},
-    {"topic", "TOPIC", "The topic; a regular expression, except with --create."},
-    {"topic-id", "ID", "Describe the topic with this id."},
-    {"partitions", "N", "Partitions to create, or to grow to."},
-    {"replication-factor", "N", "Replicas of each partition; the cluster's default if left out."},
-    {"replica-assignment", "B:B,B:B", "Brokers of each partition: replicas by ':', partitions by ','."},
-    {"config", "NAME=VALUE", "A topic configuration for --create; may be given again.", 0, true},
-    {"if-not-exists", "", "With --create: no error when the topic is there."},
-    {"if-exists", "", "With --alter, --delete, --describe: no error when the topic is missing."},
-    {"exclude-internal", "", "Leave internal topics out."},
-    {"topics-with-overrides", "", "Describe only topics with configuration of their own."},
-    {"under-replicated-partitions", "", "Describe only partitions with replicas out of sync."},
-    {"unavailable-partitions", "", "Describe only partitions without a live leader."},
-    {"under-min-isr-partitions", "", "Describe only partitions below min.insync.replicas."},
-    {"at-min-isr-partitions", "", "Describe only partitions at min.insync.replicas."},
-    {"bootstrap-server", "HOST:PORT", "Brokers to ask first, comma separated [localhost:9092]."},
-    {"broker-list", "HOST:PORT", "The same."},
-    {"command-config", "FILE", "Properties of the client."},
+    {"topic", "TOPIC", "Topic name. Except with --create, this is a regular expression."},
+    {"topic-id", "ID", "With --describe, select the topic by its ID."},
+    {"partitions", "N",
+     "Partition count for --create (default: the cluster's), or the new total for --alter."},
+    {"replication-factor", "N",
+     "With --create, the number of replicas of each partition (default: the cluster's)."},
+    {"replica-assignment", "B:B,B:B",
+     "Broker IDs for each partition. Separate replicas with ':' and partitions with ','."},
+    {"config", "NAME=VALUE", "With --create, a topic config to set. Repeatable.", 0, true},
+    {"if-not-exists", "", "With --create, succeed if the topic already exists."},
+    {"if-exists", "", "With --alter, --delete or --describe, succeed if the topic does not exist."},
+    {"exclude-internal", "", "With --list or --describe, exclude internal topics."},
+    {"topics-with-overrides", "", "With --describe, show only topics that have config overrides."},
+    {"under-replicated-partitions", "", "With --describe, show only under-replicated partitions."},
+    {"unavailable-partitions", "", "With --describe, show only partitions whose leader is unavailable."},
+    {"under-min-isr-partitions", "",
+     "With --describe, show only partitions whose ISR is smaller than min.insync.replicas."},
+    {"at-min-isr-partitions", "",
+     "With --describe, show only partitions whose ISR size equals min.insync.replicas."},
+    {"bootstrap-server", "HOST:PORT",
+     "Comma-separated list of brokers to connect to (default localhost:9092)."},
+    {"broker-list", "HOST:PORT", "Alias for --bootstrap-server."},
+    {"command-config", "FILE", "Properties file for the client, such as TLS and SASL settings."},
     {"partition-size-limit-per-response", "N", ""},
     {"delete-config", "NAME", "", 0, true},
 };
@@ -200,7 +206,8 @@ Result<TopicRequest> read_topic_request(const Options& options) {
   request.only_at_min_isr = options.has("at-min-isr-partitions");
   if (request.only_overridden && request.is_report()) {
     return fail(Errc::kInvalidArgument,
-                "Option \"[topics-with-overrides]\" can't be used with the partition reports");
+                "Option \"[topics-with-overrides]\" can't be used with a partition filter such as "
+                "--under-replicated-partitions");
   }
   return request;
 }

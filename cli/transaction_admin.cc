@@ -54,7 +54,8 @@ Task<Result<std::int32_t>> coordinator_of(AdminClient& admin, std::string transa
   request.coordinator_keys = {std::move(transactional_id)};
   const auto response = co_await admin.find_coordinator(std::move(request));
   if (!response) co_return fail(response.error());
-  if (response->coordinators.size() != 1) co_return fail(Errc::kCorrupt, "no answer about the coordinator");
+  if (response->coordinators.size() != 1)
+    co_return fail(Errc::kCorrupt, "the FindCoordinator response does not contain exactly one coordinator");
   co_return response->coordinators.front().node_id;
 }
 
@@ -122,7 +123,10 @@ Task<Result<>> find_hanging(AdminClient& admin, TransactionRequest request, std:
   }
   write_output(tabbed(rows));
   if (open->unanswered > 0) {
-    co_return fail(Errc::kUnavailable, fmt::format("{} partitions could not be looked at", open->unanswered));
+    co_return fail(
+        Errc::kUnavailable,
+        fmt::format("Failed to check {} partition(s) that have no leader or whose broker returned an error",
+                    open->unanswered));
   }
   co_return Result<>{};
 }
@@ -145,15 +149,16 @@ Task<Result<>> find_producer(AdminClient& admin, TransactionRequest& request) {
                                *request.start_offset, where.to_string()));
   }
   const auto known = co_await coordinated(admin, {found->producer_id});
-  if (!known) co_return fail(known.error().context("Failed to look for the coordinator of the transaction"));
+  if (!known) co_return fail(known.error().context("Failed to look up the transaction at its coordinator"));
   if (is_coordinated(*known, {where, *found})) {
     const std::string& id = known->at(found->producer_id).transactional_id;
     co_return fail(
         Errc::kConflict,
-        fmt::format("The transaction at offset {} of {} does not hang: it is open at the coordinator of "
-                    "`{}`. Aborted in one partition alone, it would lack these records when it commits. "
-                    "forceTerminateTransaction aborts all of it.",
-                    *request.start_offset, where.to_string(), id));
+        fmt::format(
+            "The transaction at offset {} of {} is not hanging: its coordinator still tracks it under "
+            "transactional ID `{}`. If you abort it in only this partition, it could later commit without "
+            "these records. Use forceTerminateTransaction to abort the whole transaction.",
+            *request.start_offset, where.to_string(), id));
   }
   request.producer_id = found->producer_id;
   request.producer_epoch = static_cast<std::int16_t>(found->producer_epoch);
@@ -183,7 +188,9 @@ Task<Result<>> abort(AdminClient& admin, TransactionRequest request) {
       for (const auto& one : topic.partitions) code = one.error_code;
     }
   }
-  if (!code) co_return fail(Errc::kCorrupt, failure + ": the answer says nothing of it");
+  if (!code)
+    co_return fail(Errc::kCorrupt,
+                   failure + ": the WriteTxnMarkers response has no result for the partition");
   if (*code == 0) co_return Result<>{};
   co_return fail(Errc::kConflict,
                  fmt::format("{}: {}", failure, kafka::error_message(static_cast<ErrorCode>(*code))));
@@ -230,7 +237,7 @@ Task<Result<>> execute(AdminClient& admin, TransactionRequest request, std::int6
   switch (request.action) {
     case TransactionAction::kHolding: {
       auto holders = co_await find_holders(admin, request.longer_than_ms, now_ms);
-      if (!holders) co_return fail(holders.error().context("Failed to look for open transactions"));
+      if (!holders) co_return fail(holders.error().context("Failed to find open transactions"));
       write_output(holders_text(std::move(*holders), now_ms, request.connection));
       co_return Result<>{};
     }
@@ -247,7 +254,7 @@ Task<Result<>> execute(AdminClient& admin, TransactionRequest request, std::int6
     case TransactionAction::kForceTerminate:
       co_return co_await force_terminate(admin, std::move(request.transactional_id));
   }
-  co_return fail(Errc::kInternal, "no such action");
+  co_return fail(Errc::kInternal, "internal error: unknown action");
 }
 
 }  // namespace penstock::cli

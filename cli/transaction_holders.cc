@@ -38,8 +38,8 @@ std::string topics_tool() {
 std::string advice_on(const Holder& holder, const std::string& connection) {
   if (!holder.transaction) {
     return fmt::format(
-        "Hanging: no coordinator knows it, so nobody will end it. Abort it, which gives up what it wrote "
-        "there:\n"
+        "Hanging: no coordinator tracks this transaction, so it will never complete. To abort it and discard "
+        "its records in this partition, run:\n"
         "  {} transactions abort --topic {} --partition {} --start-offset {}{}\n",
         program_name(), diagnosis::shell_word(holder.where.topic), holder.where.partition,
         holder.start_offset, connection);
@@ -47,16 +47,17 @@ std::string advice_on(const Holder& holder, const std::string& connection) {
   const DescribedTransaction& transaction = *holder.transaction;
   if (transaction.state == kOngoing) {
     return fmt::format(
-        "Ongoing: its producer is at work, or gone. The coordinator aborts {} at {}, when its time-out is "
-        "over.\n"
-        "Sooner, and giving up what it wrote: start its application again with the same transactional.id, "
-        "or\n"
+        "Ongoing: the producer is still running or has crashed. The coordinator will abort {} at {}, when "
+        "the transaction times out.\n"
+        "To abort it now and discard its records, restart the application with the same transactional.id, or "
+        "run:\n"
         "  {} transactions forceTerminateTransaction --transactional-id {}{}\n",
         transaction.transactional_id, kube::rfc3339(transaction.started_ms + transaction.timeout_ms),
         program_name(), diagnosis::shell_word(transaction.transactional_id), connection);
   }
   return fmt::format(
-      "{}: its coordinator is ending it, and waits for the leaders of its partitions. If that lasts, see\n"
+      "{}: the coordinator is completing the transaction and is waiting for the partition leaders. If this "
+      "persists, run:\n"
       "  {} --describe --unavailable-partitions{}\n",
       transaction.state, topics_tool(), connection);
 }
@@ -130,20 +131,22 @@ std::string holders_text(Holders holders, std::int64_t now_ms, const std::string
   std::string text;
   if (holders.unanswered > 0) {
     text = fmt::format(
-        "Not looked at, for they have no leader: {} partitions. See\n"
-        "  {} --describe --unavailable-partitions{}\n\n",
+        "Skipped {} partition(s) without an available leader. To list them, run:\n"
+        "  {} --describe --unavailable-partitions{}\n"
+        "\n",
         holders.unanswered, topics_tool(), connection);
   }
   if (holders.found.empty() && holders.younger > 0)
     return text + fmt::format(
-                      "No transaction holds readers of committed records back for long. Readers of {} "
-                      "partition{} wait for one that "
-                      "has begun just now.\n",
+                      "No long-running transaction is blocking read_committed consumers. Recently started "
+                      "transactions are open in {} partition{}.\n",
                       holders.younger, holders.younger == 1 ? "" : "s");
-  if (holders.found.empty()) return text + "No transaction holds readers of committed records back.\n";
+  if (holders.found.empty()) return text + "No transaction is blocking read_committed consumers.\n";
   std::ranges::sort(holders.found, {}, [](const Holder& one) { return std::pair(one.since_ms, one.where); });
-  text += fmt::format("Readers of committed records wait at {} partition{}:\n\n", holders.found.size(),
-                      holders.found.size() == 1 ? "" : "s");
+  text += fmt::format(
+      "Open transactions are blocking read_committed consumers in {} partition{}:\n"
+      "\n",
+      holders.found.size(), holders.found.size() == 1 ? "" : "s");
   Columns columns(
       {"PARTITION", "AT OFFSET", "RECORDS", "SINCE", "FOR", "PRODUCER ID", "TRANSACTIONAL ID", "STATE"});
   for (const Holder& one : holders.found) {

@@ -20,20 +20,25 @@ namespace {
 constexpr std::int64_t kHoldingMs = 10'000;
 
 constexpr OptionSpec kTransactionOptions[] = {
-    {"transactional-id", "ID", "Whose transaction to describe or to terminate."},
+    {"transactional-id", "ID", "Transactional ID for describe or forceTerminateTransaction."},
     {"transactionalId", "ID", ""},  // As Kafka's forceTerminateTransaction has it.
-    {"topic", "TOPIC", "The topic."},
-    {"partition", "N", "The partition."},
-    {"broker-id", "N", "Ask this replica, or look for what hangs on this broker."},
-    {"duration-filter", "MS", "Only transactions that are open for longer [hanging: 10000]."},
-    {"transactional-id-pattern", "REGEX", "List only transactional ids that match."},
-    {"max-transaction-timeout", "MINUTES", "The longest time-out of any producer [15]."},
-    {"start-offset", "OFFSET", "Where the transaction to abort starts."},
-    {"producer-id", "N", "Abort that of this producer; needs the two epochs too."},
-    {"producer-epoch", "N", "As describe-producers shows it."},
-    {"coordinator-epoch", "N", "As describe-producers shows it."},
-    {"bootstrap-server", "HOST:PORT", "Brokers to ask first, comma separated [localhost:9092]."},
-    {"command-config", "FILE", "Properties of the client."},
+    {"topic", "TOPIC", "Topic for describe-producers, find-hanging or abort."},
+    {"partition", "N", "Partition number for describe-producers, find-hanging or abort."},
+    {"broker-id", "N",
+     "Broker to query for describe-producers (default: the leader), or to search for find-hanging."},
+    {"duration-filter", "MS",
+     "With list or hanging, show only transactions open for longer than this (default 10000 for hanging)."},
+    {"transactional-id-pattern", "REGEX",
+     "With list, show only transactional IDs that match this regular expression."},
+    {"max-transaction-timeout", "MINUTES",
+     "With find-hanging, the longest transaction timeout that any producer uses (default 15)."},
+    {"start-offset", "OFFSET", "With abort, the first offset of the transaction in the partition."},
+    {"producer-id", "N", "With abort, the producer ID. Requires --producer-epoch and --coordinator-epoch."},
+    {"producer-epoch", "N", "With abort, the producer epoch shown by describe-producers."},
+    {"coordinator-epoch", "N", "With abort, the coordinator epoch shown by describe-producers."},
+    {"bootstrap-server", "HOST:PORT",
+     "Comma-separated list of brokers to connect to (default localhost:9092)."},
+    {"command-config", "FILE", "Properties file for the client, such as TLS and SASL settings."},
 };
 constexpr std::string_view kOfAll[] = {"bootstrap-server", "command-config"};
 
@@ -68,7 +73,8 @@ Result<const ActionSpec*> find_action(const std::vector<std::string>& words) {
     std::string names;
     for (const ActionSpec& action : actions())
       names += fmt::format("{}{}", names.empty() ? "" : ", ", action.name);
-    return fail(Errc::kInvalidArgument, fmt::format("there is no '{}', but {}", words[0], names));
+    return fail(Errc::kInvalidArgument,
+                fmt::format("unknown subcommand '{}': choose from {}", words[0], names));
   }
   if (words.size() > 1)
     return fail(Errc::kInvalidArgument, fmt::format("unexpected argument '{}'", words[1]));
@@ -83,11 +89,11 @@ Result<> check_transaction_options(const Options& options, const ActionSpec& act
   for (const OptionSpec& option : kTransactionOptions) {
     if (!options.has(option.name) || is_in(kOfAll, option.name)) continue;
     if (is_in(action.required, option.name) || is_in(action.optional, option.name)) continue;
-    return fail(Errc::kInvalidArgument, fmt::format("{} knows no option --{}", action.name, option.name));
+    return fail(Errc::kInvalidArgument, fmt::format("{} does not accept --{}", action.name, option.name));
   }
   for (const std::string_view name : action.required) {
     if (!options.has(name))
-      return fail(Errc::kInvalidArgument, fmt::format("{} needs --{}", action.name, name));
+      return fail(Errc::kInvalidArgument, fmt::format("{} requires --{}", action.name, name));
   }
   return {};
 }
@@ -99,7 +105,9 @@ Result<> read_abort(const Options& options, TransactionRequest& request) {
   TRY_ASSIGN(const auto coordinator_epoch, options.number("coordinator-epoch", -1, INT32_MAX));
   if (request.start_offset) {
     if (!producer_id && !producer_epoch && !coordinator_epoch) return {};
-    return fail(Errc::kInvalidArgument, "--start-offset says which transaction; leave the producer out");
+    return fail(
+        Errc::kInvalidArgument,
+        "--start-offset cannot be combined with --producer-id, --producer-epoch or --coordinator-epoch");
   }
   if (!producer_id) {
     return fail(
@@ -140,7 +148,7 @@ Result<TransactionRequest> read_transaction_request(const Options& options) {
   request.action = action->action;
   request.transactional_id = options.value_or("transactional-id", options.value_or("transactionalId", ""));
   if (request.action == TransactionAction::kForceTerminate && request.transactional_id.empty())
-    return fail(Errc::kInvalidArgument, fmt::format("{} needs --transactional-id", action->name));
+    return fail(Errc::kInvalidArgument, fmt::format("{} requires --transactional-id", action->name));
   request.topic = options.value_or("topic", "");
   request.connection = where_words(options);
   if (const std::string servers = options.value_or("bootstrap-server", ""); !servers.empty())

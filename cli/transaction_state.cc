@@ -103,7 +103,7 @@ Task<Result<Places>> find_places(AdminClient& admin, Scope scope) {
     }
   }
   if (scope.partition && places.empty()) {
-    co_return fail(Errc::kNotFound, fmt::format("there is no partition {}-{}{}", scope.topic,
+    co_return fail(Errc::kNotFound, fmt::format("partition {}-{} does not exist{}", scope.topic,
                                                 *scope.partition, scope.broker ? " on this broker" : ""));
   }
   co_return places;
@@ -166,7 +166,8 @@ Task<Result<DescribedTransaction>> describe_transaction(AdminClient& admin, std:
   const auto response = co_await admin.ask_transaction_coordinator(transactional_id, std::move(request));
   if (!response) co_return fail(response.error());
   if (response->transaction_states.size() != 1) {
-    co_return fail(Errc::kCorrupt, "no answer about transactional id " + transactional_id);
+    co_return fail(Errc::kCorrupt, "the DescribeTransactions response has no result for transactional ID " +
+                                       transactional_id);
   }
   const TransactionState& state = response->transaction_states.front();
   if (state.error_code != 0) co_return fail(broker_error(state.error_code));
@@ -205,7 +206,8 @@ Task<Result<std::vector<ActiveProducer>>> describe_producers(AdminClient& admin,
                                : co_await admin.ask_leader(where.topic, where.partition, request);
   if (!response) co_return fail(response.error());
   if (response->topics.size() != 1 || response->topics.front().partitions.size() != 1) {
-    co_return fail(Errc::kCorrupt, "no answer about partition " + where.to_string());
+    co_return fail(Errc::kCorrupt,
+                   "the DescribeProducers response has no result for partition " + where.to_string());
   }
   const auto& found = response->topics.front().partitions.front();
   if (found.error_code != 0) co_return fail(broker_error(found.error_code));

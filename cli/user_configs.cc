@@ -71,7 +71,8 @@ Result<kafka::NewPassword> read_password(const std::string& mechanism, const std
   std::string count;
   if (!RE2::FullMatch(text, R"((?:iterations=(-?\d{1,9}),)?password=(.+))", &count, &password.text))
     return refuse(fmt::format(
-        "Invalid credential property {}: it is [iterations=N,password=TEXT] or [password=TEXT]", mechanism));
+        "Invalid credential property {}: expected [iterations=N,password=TEXT] or [password=TEXT]",
+        mechanism));
   if (!count.empty() && count != "-1") password.iterations = std::stoi(count);
   if (password.iterations < kafka::kScramIterationsMin) {
     return refuse(fmt::format("Iterations {} is less than the minimum {} required for {}", count,
@@ -79,7 +80,7 @@ Result<kafka::NewPassword> read_password(const std::string& mechanism, const std
   }
   // Before minutes are spent on what no broker takes.
   if (password.iterations > kafka::kScramIterationsMax)
-    return refuse(fmt::format("Too many iterations: at most {}", kafka::kScramIterationsMax));
+    return refuse(fmt::format("Too many iterations: the maximum is {}", kafka::kScramIterationsMax));
   return password;
 }
 

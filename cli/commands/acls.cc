@@ -90,7 +90,9 @@ Result<> confirm(AclsByResource& resources) {
     TRY(flush_output());
     std::string answer;
     if (!std::getline(std::cin, answer))
-      return base::fail(base::Errc::kInvalidArgument, "there is no answer; --force asks nothing");
+      return base::fail(
+          base::Errc::kInvalidArgument,
+          "standard input closed before the removal was confirmed; use --force to skip the confirmation");
     if (answer != "y" && answer != "Y") resources.erase(resource);
   }
   return {};
@@ -117,7 +119,7 @@ extern const Command acls_command;
 const Command acls_command = {
     .name = "acls",
     .tool_name = "kafka-acls",
-    .summary = "Show and change who may do what.",
+    .summary = "List, add and remove ACLs.",
     .synopsis = "--list | --add | --remove  --topic TOPIC | --group GROUP | --cluster  [options]",
     .details =
         "examples:\n"

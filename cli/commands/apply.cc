@@ -29,12 +29,14 @@ using Json = nlohmann::json;
 constexpr std::int64_t kDefaultTimeoutS = 300;
 
 constexpr OptionSpec kApplyOptions[] = {
-    {"filename", "PATH", "A file, a directory of manifests, or '-'; may be given again.", 'f', true},
-    {"namespace", "NS", "For objects that name none.", 'n'},
-    {"prune", "", "Delete what was applied from the same directory before and is no longer in it."},
-    {"dry-run", "", "Check the manifests and send nothing."},
-    {"wait", "", "Wait until clusters, topics and users are Ready."},
-    {"timeout", "SECONDS", "How long --wait waits [300]."},
+    {"filename", "PATH", "Manifest file, directory of manifests, or '-' for standard input. Repeatable.", 'f',
+     true},
+    {"namespace", "NS",
+     "Namespace for resources that do not specify one (default: that of the kubeconfig context).", 'n'},
+    {"prune", "", "Delete resources that were applied from the same directory and are no longer in it."},
+    {"dry-run", "", "Validate the manifests without contacting Kubernetes."},
+    {"wait", "", "Wait until the KafkaClusters, KafkaTopics and KafkaUsers are Ready."},
+    {"timeout", "SECONDS", "Maximum time that --wait waits (default 300)."},
     kKubeconfigOption,
     kContextOption,
 };
@@ -149,7 +151,8 @@ Task<Result<>> wait_until_ready(HttpKubeClient& client, aio::Reactor& reactor, c
       (void)flush_output();
     }
     if (reactor.now() >= deadline) {
-      co_return fail(Errc::kTimedOut, fmt::format("{} is not ready in time: {}", object.title(), said));
+      co_return fail(Errc::kTimedOut,
+                     fmt::format("timed out waiting for {} to become ready: {}", object.title(), said));
     }
     CO_TRY(co_await aio::sleep_for(reactor, kPause));
   }
@@ -181,7 +184,7 @@ Task<int> apply_main(HttpKubeClient& client, aio::Reactor& reactor, const ApplyR
   if (is_failed) co_return 1;  // Nothing is pruned after a failure: the directory may not be what was meant.
   if (!request.directories.empty()) {
     const auto pruned = co_await prune(client, request);
-    if (!pruned) fmt::print(stderr, "penstock apply: prune: {}\n", pruned.error().what());
+    if (!pruned) fmt::print(stderr, "penstock apply: failed to prune: {}\n", pruned.error().what());
     if (!pruned) co_return 1;
   }
   if (!request.waits) co_return 0;
@@ -199,7 +202,8 @@ Task<int> apply_main(HttpKubeClient& client, aio::Reactor& reactor, const ApplyR
 // What is asked, or nothing when errors were written.
 Result<std::optional<ApplyRequest>> read_apply_request(const Options& options) {
   const auto& paths = options.values("filename");
-  if (paths.empty()) return fail(Errc::kInvalidArgument, "say what to apply: -f FILE or -f DIRECTORY");
+  if (paths.empty())
+    return fail(Errc::kInvalidArgument, "no manifests specified; use -f FILE or -f DIRECTORY");
   ApplyRequest request;
   TRY_ASSIGN(const auto timeout, options.number("timeout", 0, INT32_MAX));
   request.timeout_s = timeout.value_or(kDefaultTimeoutS);
@@ -223,7 +227,7 @@ Result<std::optional<ApplyRequest>> read_apply_request(const Options& options) {
     }
   }
   if (options.has("prune") && request.directories.empty()) {
-    return fail(Errc::kInvalidArgument, "--prune needs -f DIRECTORY");
+    return fail(Errc::kInvalidArgument, "--prune requires -f DIRECTORY");
   }
   return request;
 }
@@ -252,12 +256,13 @@ extern const Command apply_command;
 const Command apply_command = {
     .name = "apply",
     .tool_name = "",
-    .summary = "Make clusters and topics what manifests say.",
+    .summary = "Create or update resources from manifests.",
     .synopsis = "-f PATH [--prune] [--wait] [options]",
     .details =
-        "Every document is checked first; if one is wrong, its file, document, line and field are named and\n"
-        "nothing is changed. --prune looks only in the namespace of -n and in those that the manifests "
-        "name.\n\n"
+        "All documents are validated first. If one is invalid, the error names its file, document, line and "
+        "field,\n"
+        "and nothing is changed. --prune searches only the selected namespace and those named in the "
+        "manifests.\n\n"
         "examples:\n"
         "  penstock apply -f manifests/quickstart.yaml --wait\n"
         "  penstock apply -f my-cluster/ --prune",

@@ -23,7 +23,7 @@ extern const Command broker_api_versions_command;
 const Command broker_api_versions_command = {
     .name = "kafka-broker-api-versions",
     .tool_name = "kafka-broker-api-versions",
-    .summary = "Show which versions of Kafka's protocol each broker has.",
+    .summary = "Show the API versions that each broker supports.",
     .synopsis = "[options]",
     .details = "",
     .options = kBrokerApiVersionsOptions,

@@ -56,7 +56,7 @@ Answer brokers_overview(const view::Cluster& cluster, const std::vector<const vi
     answer.json["brokers"].push_back(view::json_of(*broker));
     if (state_of(*broker) != "up")
       answer.hint =
-          fmt::format("{} shows what that does to topics.", command_line("topics list --unhealthy"));
+          fmt::format("Run {} to see the affected topics.", command_line("topics list --unhealthy"));
   }
   answer.text = table.text();
   return answer;
@@ -96,13 +96,14 @@ Task<Result<Answer>> describe_brokers(Asked asked) {
 constexpr OptionSpec kBrokersOptions[] = {PENSTOCK_SHOW_OPTIONS};
 
 constexpr Verb kBrokersVerbs[] = {
-    {"list", "", "Show brokers, who is down, and how full they are.",
-     "A broker is down when the controller says so, and unreachable when it does not answer at the address "
-     "that\n"
-     "it advertises. QUORUM is its part in the metadata quorum; the leader is the active controller.",
+    {"list", "", "List brokers with their state and disk usage.",
+     "STATE is down if the controller has fenced the broker, and unreachable if the broker does not respond "
+     "at its\n"
+     "advertised address. QUORUM is its role in the metadata quorum, where the leader is the active "
+     "controller.",
      kBrokersOptions,
      [](const Options& options) { return run_answer(options, "reading brokers", list_brokers); }},
-    {"describe", "BROKER", "Show one with its disks and configs.", "", kBrokersOptions,
+    {"describe", "BROKER", "Show a broker's log directories and configs.", "", kBrokersOptions,
      [](const Options& options) { return run_answer(options, "reading brokers", describe_brokers); }},
 };
 
@@ -111,7 +112,7 @@ constexpr Verb kBrokersVerbs[] = {
 extern const Command brokers_command;
 const Command brokers_command = {
     .name = "brokers",
-    .summary = "Show brokers, their load and their disks.",
+    .summary = "List and describe brokers.",
     .verbs = kBrokersVerbs,
 };
 

@@ -30,8 +30,9 @@ using kube::Json;
 constexpr std::streamoff kLogBytesMax = 4 << 20;
 
 constexpr OptionSpec kBundleOptions[] = {
-    {"file", "FILE", "Where it goes; it must not be there yet [CLUSTER-TIME.tar.gz].", 'f'},
-    {"log-lines", "N", "The last lines of each log, 4 MiB at most; 0 for no logs [10000]."},
+    {"file", "FILE", "Archive to create, which must not exist yet (default CLUSTER-TIME.tar.gz).", 'f'},
+    {"log-lines", "N",
+     "Lines to collect from the end of each log, up to 4 MiB; 0 skips logs (default 10000)."},
     kNamespaceOption,
     kKubeconfigOption,
     kContextOption,
@@ -197,7 +198,7 @@ class Collector {
 Result<int> run_bundle(const Options& options) {
   TRY_ASSIGN(const auto lines, options.number("log-lines", 0, 1'000'000));
   if (const auto file = options.value("file"); file && ::access(file->c_str(), F_OK) == 0)
-    return base::fail(base::Errc::kAlreadyExists, *file + " is there already");
+    return base::fail(base::Errc::kAlreadyExists, *file + " already exists");
   std::optional<Progress> progress(std::in_place, "reading Kubernetes");
   Collector found(std::filesystem::path(kubeconfig_files(options).front()).parent_path(),
                   static_cast<int>(lines.value_or(10'000)), *progress);
@@ -207,7 +208,7 @@ Result<int> run_bundle(const Options& options) {
   const auto read = run_in_kafka(options, found.cluster,
                                  [&](kafka::AdminClient& admin) { return found.read_kafka(admin); });
   if (!read) found.lack("Kafka", read.error());
-  progress->set("taking secrets out");
+  progress->set("redacting secrets");
   const std::int64_t now_ms = base::SystemClock().wall_ms();
   std::string time = kube::rfc3339(now_ms);
   std::erase_if(time, [](char c) { return c == ':' || c == '-'; });
@@ -216,10 +217,12 @@ Result<int> run_bundle(const Options& options) {
   const ArchiveFiles files = found.files(folder, now_ms);
   TRY(write_archive(path, files, now_ms));
   progress.reset();
-  for (const std::string& what : found.missing) fmt::print(stderr, "left out: {}\n", printable(what));
+  for (const std::string& what : found.missing)
+    fmt::print(stderr, "warning: could not collect {}\n", printable(what));
   print_out(
-      "Wrote {}, {}.\nIt has no Secrets and no records, but names of topics, groups, users and hosts: look "
-      "before you send it.\n",
+      "Wrote {}, {}.\n"
+      "The bundle contains no Secrets or records, but it does contain topic, group, user and host names. "
+      "Review it before you share it.\n",
       path, counted(std::ssize(files), "file"));
   return 0;
 }
@@ -230,12 +233,14 @@ extern const Command bundle_command;
 const Command bundle_command = {
     .name = "bundle",
     .tool_name = "",
-    .summary = "Write what somebody needs who is to help with a cluster into one file.",
+    .summary = "Collect a support bundle.",
     .synopsis = "[CLUSTER] [options]",
     .details =
-        "Its resources, events and logs, and its brokers, topics, configs and groups as Kafka tells them. "
-        "Secrets are\n"
-        "not read; passwords, tokens and keys in configs, variables and logs are taken out.",
+        "The bundle contains the cluster's Kubernetes resources, events and logs, and the state of its "
+        "brokers, topics,\n"
+        "configs and groups. Secrets are not read. Passwords, tokens and keys in configs, environment "
+        "variables and\n"
+        "logs are redacted.",
     .options = kBundleOptions,
     .run = run_bundle,
     .arguments = "[CLUSTER]",

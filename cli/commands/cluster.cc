@@ -26,8 +26,8 @@ constexpr OptionSpec with_letter(OptionSpec option, char letter) {
 }
 
 constexpr OptionSpec kClusterOptions[] = {
-    {"id", "ID", "The node to unregister.", 'i'},
-    {"include-fenced-brokers", "", "List those too that are registered and do not serve."},
+    {"id", "ID", "ID of the broker or controller to unregister.", 'i'},
+    {"include-fenced-brokers", "", "With list-endpoints, include fenced brokers."},
     with_letter(kBootstrapServerOption, 'b'),
     with_letter(kBootstrapControllerOption, 'C'),
     with_letter(kCommandConfigOption, 'c'),
@@ -111,7 +111,7 @@ extern const Command cluster_command;
 const Command cluster_command = {
     .name = "kafka-cluster",
     .tool_name = "kafka-cluster",
-    .summary = "Show a cluster's id and nodes; forget a node that is gone for good.",
+    .summary = "Show the cluster ID and endpoints, or unregister a node.",
     .synopsis = "cluster-id | list-endpoints | api-versions | unregister | unregister-controller [options]",
     .details = "",
     .options = kClusterOptions,

@@ -62,7 +62,7 @@ base::Result<int> run_completion(const Options& options) {
   std::string script(shell == "bash" ? kBash : shell == "zsh" ? kZsh : shell == "fish" ? kFish : "");
   if (script.empty())
     return base::fail(base::Errc::kInvalidArgument,
-                      fmt::format("it knows bash, zsh and fish, not '{}'", shell));
+                      fmt::format("unsupported shell '{}': expected bash, zsh or fish", shell));
   std::string programs = "penstock";
   for (const Command* command : all_commands()) {
     if (!command->tool_name.empty()) programs += fmt::format(" {0} {0}.sh", command->tool_name);
@@ -78,14 +78,14 @@ extern const Command completion_command;
 const Command completion_command = {
     .name = "completion",
     .tool_name = "",
-    .summary = "Print what makes a shell complete commands, options, topics and groups.",
+    .summary = "Print a shell completion script.",
     .synopsis = "bash|zsh|fish",
     .details =
-        "With penstock on the PATH, put one of these lines where your shell starts:\n"
+        "Put penstock on the PATH, then add one of these lines to your shell's startup file:\n"
         "  source <(penstock completion bash)\n"
-        "  source <(penstock completion zsh)      # behind compinit\n"
+        "  source <(penstock completion zsh)      # after compinit\n"
         "  penstock completion fish | source\n\n"
-        "kubectl completes `kubectl penstock` by itself when kubectl_complete-penstock is on the PATH.",
+        "To enable completion for `kubectl penstock`, put kubectl_complete-penstock on the PATH.",
     .options = {},
     .run = run_completion,
     .arguments = "bash|zsh|fish",

@@ -26,7 +26,8 @@ base::Result<> configs_at_controllers(BlockingAdmin& active, ConfigRequest reque
   if (request.name) return configs_at_controller(active, request);
   if (request.entity->type != "brokers") {
     return base::fail(base::Errc::kUnsupported,
-                      fmt::format("Controllers list no {}: use --bootstrap-server.", request.entity->type));
+                      fmt::format("Cannot list {} with --bootstrap-controller. Use --bootstrap-server.",
+                                  request.entity->type));
   }
   TRY_ASSIGN(const auto cluster, active.nodes());
   for (const auto& node : cluster.brokers) {
@@ -53,7 +54,7 @@ extern const Command configs_command;
 const Command configs_command = {
     .name = "configs",
     .tool_name = "kafka-configs",
-    .summary = "Show and change the configuration of topics, brokers, groups and users.",
+    .summary = "Show and change the configs of topics, brokers, groups and users.",
     .synopsis =
         "--describe | --alter --add-config K=V | --alter --delete-config K  --topic TOPIC | --broker ID | "
         "--group GROUP | --user USER  [options]",

@@ -24,15 +24,21 @@ constexpr std::uint16_t kPort = 9640;
 constexpr OptionSpec kConsoleOptions[] = {
     kBootstrapServerOption,
     kCommandConfigOption,
-    {"command-property", "KEY=VALUE", "One more property of the client.", 0, true},
-    {"listen", "IP:PORT", "Where it is, comma separated; port 0 takes a free one [127.0.0.1:9640]."},
-    {"allow-host", "NAME", "A name by which browsers may ask for it, beside localhost.", 0, true},
-    {"tls-cert", "FILE", "Speak HTTPS with this certificate, in PEM; a renewed one is taken while it runs."},
-    {"tls-key", "FILE", "Its key, in PEM."},
-    {"allow-tokens", "", "Where people log in by password, they may also by an OAuth token."},
-    {"access", "read-only|read-write", "Whether records may be produced, as far as ACLs allow [read-only]."},
-    {"name", "TEXT", "What the page calls the cluster [its first address]."},
-    {"metrics", "ID=HOST:PORT", "Where a broker's metrics are [its host, at 9404 or 9644].", 0, true},
+    {"command-property", "KEY=VALUE", "Client property that overrides --command-config. Repeatable.", 0,
+     true},
+    {"listen", "IP:PORT",
+     "Comma-separated addresses to listen on; port 0 picks a free port (default 127.0.0.1:9640)."},
+    {"allow-host", "NAME",
+     "Host name that browsers may use to reach the console, besides localhost. Repeatable.", 0, true},
+    {"tls-cert", "FILE",
+     "PEM certificate for serving HTTPS. A renewed certificate is reloaded automatically."},
+    {"tls-key", "FILE", "PEM private key for --tls-cert."},
+    {"allow-tokens", "", "Let users log in with an OAuth token as well as with a password."},
+    {"access", "read-only|read-write",
+     "With read-write, users can produce records if their ACLs allow it (default read-only)."},
+    {"name", "TEXT", "Cluster name to display (default: the first bootstrap address)."},
+    {"metrics", "ID=HOST:PORT",
+     "Metrics address of a broker. Repeatable (default: the broker's host, port 9404 or 9644).", 0, true},
 };
 
 // ERRORS: kInvalidArgument, also when others could act under a name that is not theirs.
@@ -55,23 +61,26 @@ Result<> read_console_client(const Options& options, console::Settings& settings
   settings.takes_passwords = settings.has_logins && !is_by_token;
   settings.takes_tokens = settings.has_logins && (is_by_token || options.has("allow-tokens"));
   if (options.has("allow-tokens") && !settings.has_logins)
-    return fail(Errc::kInvalidArgument, "--allow-tokens needs a sasl.mechanism, and no sasl.jaas.config");
+    return fail(Errc::kInvalidArgument,
+                "--allow-tokens requires client properties that enable SASL and do not set sasl.jaas.config");
   const auto is_loopback = [](const kafka::Endpoint& at) { return net::is_loopback_host(at.to_string()); };
   const bool is_private = settings.hosts.empty() && std::ranges::all_of(settings.listen, is_loopback);
   if ((has_login || has_key) && !settings.has_logins && !is_private) {
-    return fail(
-        Errc::kInvalidArgument,
-        "whoever reaches the console would act with your password or key. Listen on localhost only, or "
-        "leave out sasl.jaas.config, so that each person logs in");
+    return fail(Errc::kInvalidArgument,
+                "refusing to serve beyond localhost, because anyone who reaches the console would act with "
+                "your password or client key. Listen on localhost only, without --allow-host, or use SASL "
+                "without sasl.jaas.config so that each user logs in");
   }
   if (settings.has_logins && !is_private && settings.key_file.empty())
     fmt::print(stderr,
-               "penstock console: logins come to it in plain; --tls-cert and --tls-key change that\n");
+               "penstock console: warning: users' credentials reach the console unencrypted; enable HTTPS "
+               "with --tls-cert and --tls-key\n");
   properties.erase("bootstrap.servers");
   const auto id = properties.extract("client.id");
   client.client_id = id ? base::trim_config_value(id.mapped()) : "penstock-console";
   for (const auto& [name, value] : properties)
-    fmt::print(stderr, "penstock console: the configuration '{}' is not used here\n", name);
+    fmt::print(stderr, "penstock console: ignoring the property '{}', which the console does not use\n",
+               name);
   // Somebody waits at a page, which asks again by itself.
   client.call_timeout = base::seconds(8);
   client.request_timeout = base::seconds(5);
@@ -96,7 +105,8 @@ Result<console::MetricsAddresses> metrics_of(const Options& options) {
     const char* end = std::from_chars(text.data(), text.data() + text.size(), id).ptr;
     const auto at = kafka::parse_endpoints(*end == '=' ? end + 1 : "", 0);
     if (id < 0 || !at || at->size() != 1 || at->front().port == 0)
-      return fail(Errc::kInvalidArgument, fmt::format("'{}' of --metrics is not ID=HOST:PORT", text));
+      return fail(Errc::kInvalidArgument,
+                  fmt::format("invalid value '{}' for --metrics: expected ID=HOST:PORT", text));
     addresses[id] = at->front();
   }
   return addresses;
@@ -104,21 +114,21 @@ Result<console::MetricsAddresses> metrics_of(const Options& options) {
 
 Result<int> run_console(const Options& options) {
   if (!options.positional().empty())
-    return fail(Errc::kInvalidArgument, "it takes no arguments; --bootstrap-server names the cluster");
+    return fail(Errc::kInvalidArgument, "unexpected argument; select the cluster with --bootstrap-server");
   const std::string access = options.value_or("access", "read-only");
   if (access != "read-only" && access != "read-write")
-    return fail(Errc::kInvalidArgument, "--access is read-only or read-write");
+    return fail(Errc::kInvalidArgument, "--access must be read-only or read-write");
   console::Settings settings{.hosts = options.values("allow-host"), .may_write = access == "read-write"};
   for (const std::string& text : split_list(options.value_or("listen", "127.0.0.1"))) {
     TRY_ASSIGN(auto address, listen_address(text));
     settings.listen.push_back(std::move(address));
   }
-  if (settings.listen.empty()) return fail(Errc::kInvalidArgument, "--listen needs an address");
+  if (settings.listen.empty()) return fail(Errc::kInvalidArgument, "--listen requires an address");
   settings.certificate_file = options.value_or("tls-cert", "");
   settings.key_file = options.value_or("tls-key", "");
   if ((options.has("tls-cert") || options.has("tls-key")) &&
       (settings.certificate_file.empty() || settings.key_file.empty()))
-    return fail(Errc::kInvalidArgument, "--tls-cert and --tls-key each need a file");
+    return fail(Errc::kInvalidArgument, "--tls-cert and --tls-key must be used together, each with a file");
   TRY_ASSIGN(settings.metrics, metrics_of(options));
   TRY(read_console_client(options, settings));
   settings.name =
@@ -135,12 +145,15 @@ extern const Command console_command;
 const Command console_command = {
     .name = "console",
     .tool_name = "",
-    .summary = "Show a cluster in the browser: plots, brokers, topics, records and groups.",
+    .summary = "Serve a web console for brokers, topics, records, groups and metrics.",
     .synopsis = "[--bootstrap-server HOST:PORT] [options]",
     .details =
-        "The console is an ordinary Kafka client. Where the properties name a sasl.mechanism but no\n"
-        "sasl.jaas.config, each person logs in at the page and sees what their ACLs allow. With\n"
-        "OAUTHBEARER they give a token there. Beyond localhost, give it --tls-cert and --tls-key.",
+        "The console connects as an ordinary Kafka client. If the client properties set sasl.mechanism but "
+        "not\n"
+        "sasl.jaas.config, each user logs in to the console and sees what their ACLs allow. With "
+        "OAUTHBEARER, users\n"
+        "log in with a token. If the console listens beyond localhost, enable HTTPS with --tls-cert and "
+        "--tls-key.",
     .options = kConsoleOptions,
     .run = run_console,
 };

@@ -29,26 +29,33 @@ using base::fail;
 using base::Result;
 
 constexpr OptionSpec kConsumeOptions[] = {
-    {"topic", "TOPIC", "The topic to read, if it is not the argument."},
-    {"output", "text|json|yaml", "Values alone, or whole records: JSON has one on each line [text].", 'o'},
-    {"include", "REGEX", "Read every topic that matches."},
-    {"whitelist", "REGEX", "The same."},
-    {"bootstrap-server", "HOST:PORT", "Brokers to ask first, comma separated [localhost:9092]."},
-    {"broker-list", "HOST:PORT", "The same."},
-    {"from-beginning", "", "Start at the first record where the group has no offset yet."},
-    {"group", "GROUP", "Read as a member of this consumer group, and commit."},
-    {"partition", "N", "Read only this partition."},
-    {"offset", "OFFSET", "With --partition: a number, 'earliest' or 'latest' [latest]."},
-    {"max-messages", "N", "End after this many records."},
-    {"timeout-ms", "MS", "End when no record has come for this long."},
-    {"isolation-level", "LEVEL", "read_committed or read_uncommitted [read_uncommitted]."},
-    {"formatter-property", "NAME=VALUE", "How records are written, see below; may be given again.", 0, true},
-    {"property", "NAME=VALUE", "The same.", 0, true},
-    {"formatter-config", "FILE", "The same, from a file."},
-    {"command-property", "NAME=VALUE", "A property of the consumer; may be given again.", 0, true},
-    {"consumer-property", "NAME=VALUE", "The same.", 0, true},
-    {"command-config", "FILE", "Properties of the consumer."},
-    {"consumer.config", "FILE", "The same."},
+    {"topic", "TOPIC", "Topic to consume from, as an alternative to the TOPIC argument."},
+    {"output", "text|json|yaml",
+     "Output format: text prints values; json (one per line) and yaml print whole records (default text).",
+     'o'},
+    {"include", "REGEX", "Consume from all topics that match this regular expression."},
+    {"whitelist", "REGEX", "Alias for --include."},
+    {"bootstrap-server", "HOST:PORT",
+     "Comma-separated list of brokers to connect to (default localhost:9092)."},
+    {"broker-list", "HOST:PORT", "Alias for --bootstrap-server."},
+    {"from-beginning", "", "Start at the earliest offset if there is no committed offset."},
+    {"group", "GROUP", "Join this consumer group and commit offsets."},
+    {"partition", "N", "Consume only from this partition."},
+    {"offset", "OFFSET",
+     "With --partition, the offset to start at: a number, earliest or latest (default latest)."},
+    {"max-messages", "N", "Exit after consuming this many records."},
+    {"timeout-ms", "MS", "Exit if no record arrives for this many milliseconds."},
+    {"isolation-level", "LEVEL",
+     "Isolation level: read_committed or read_uncommitted (default read_uncommitted)."},
+    {"formatter-property", "NAME=VALUE",
+     "Formatter property that controls text output, such as print.key=true. Repeatable.", 0, true},
+    {"property", "NAME=VALUE", "Alias for --formatter-property.", 0, true},
+    {"formatter-config", "FILE", "File of formatter properties."},
+    {"command-property", "NAME=VALUE", "Consumer property that overrides --command-config. Repeatable.", 0,
+     true},
+    {"consumer-property", "NAME=VALUE", "Alias for --command-property.", 0, true},
+    {"command-config", "FILE", "Properties file for the consumer, such as TLS and SASL settings."},
+    {"consumer.config", "FILE", "Alias for --command-config."},
     {"skip-message-on-error", "", ""},
     {"enable-systest-events", "", ""},
     {"formatter", "CLASS", ""},
@@ -231,7 +238,7 @@ Result<> read_and_print(TopicConsumer& consumer, const ConsumeRequest& request, 
           std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - last_record).count();
       if (idle >= *request.timeout_ms) {
         TRY(write_out());
-        return fail(Errc::kTimedOut, "no record came in time");
+        return fail(Errc::kTimedOut, "no record arrived within --timeout-ms");
       }
       wait_ms = static_cast<int>(std::min<std::int64_t>(kPollMs, *request.timeout_ms - idle));
     }
@@ -265,8 +272,9 @@ Result<int> run_consume(const Options& options) {
   const RecordPrinter printer(formatting);
   TRY_ASSIGN(const Format format, format_of(options));
   if (format != Format::kTable && !formatting.empty())
-    return fail(Errc::kInvalidArgument,
-                "formatter properties are for text: JSON and YAML have the whole record");
+    return fail(
+        Errc::kInvalidArgument,
+        "formatter properties apply only to text output; JSON and YAML always contain the whole record");
   catch_interrupts();
   std::int64_t count = 0;
   Result<> done;
@@ -289,13 +297,15 @@ extern const Command consume_command;
 const Command consume_command = {
     .name = "consume",
     .tool_name = "kafka-console-consumer",
-    .summary = "Write the records of a topic to standard output.",
+    .summary = "Consume records from a topic and print them to standard output.",
     .synopsis = "TOPIC | --topic TOPIC  [options]",
     .details =
-        "formatter properties: print.key, print.value [true], print.headers, print.partition, print.offset,\n"
-        "print.timestamp, key.separator [tab], line.separator [newline], headers.separator [,], "
-        "null.literal.\n\n"
-        "With -o, a key, value or header that is not UTF-8 is there as keyBase64 or valueBase64 instead.\n\n"
+        "formatter properties: print.key, print.value (default true), print.headers, print.partition, "
+        "print.offset,\n"
+        "print.timestamp, key.separator (default tab), line.separator (default newline),\n"
+        "headers.separator (default ','), null.literal.\n\n"
+        "In JSON and YAML, a key, value or header that is not valid UTF-8 is printed as keyBase64 or "
+        "valueBase64.\n\n"
         "examples:\n"
         "  penstock consume test --from-beginning --max-messages 10 -o json\n"
         "  kafka-console-consumer.sh --topic test --from-beginning --property print.key=true\n"

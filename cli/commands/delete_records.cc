@@ -25,7 +25,8 @@ using base::fail;
 using base::Result;
 
 constexpr OptionSpec kDeleteRecordsOptions[] = {
-    {"offset-json-file", "FILE", "Partitions, and the offset before which their records go."},
+    {"offset-json-file", "FILE",
+     "JSON file that lists partitions and the offset before which to delete records."},
     kBootstrapServerOption,
     kCommandConfigOption,
 };
@@ -78,9 +79,9 @@ Result<DeletionsByLeader> sort_by_leader(BlockingAdmin& admin, Deletions& deleti
     if (const std::int16_t error = errors[where.topic]; error != 0) {
       one.end(view::group_error_text(error), kafka::is_asked_again(error));
     } else if (leader == leaders.end()) {
-      one.end("there is no such partition");
+      one.end("the partition does not exist");
     } else if (leader->second < 0) {
-      one.end("it has no leader", true);
+      one.end("the partition has no leader", true);
     } else {
       auto& topics = requests[leader->second].topics;
       if (topics.empty() || topics.back().name != where.topic) topics.emplace_back().name = where.topic;
@@ -98,8 +99,8 @@ Task<> delete_at_leader(kafka::AdminClient& admin, kafka::DeleteRecordsRequest r
       co_await admin.ask_leader(first.name, first.partitions.front().partition_index, request);
   for (const auto& topic : request.topics) {
     for (const auto& one : topic.partitions) {
-      deletions[{topic.name, one.partition_index}].end(response ? "the answer says nothing of it"
-                                                                : response.error().what());
+      deletions[{topic.name, one.partition_index}].end(
+          response ? "the DeleteRecords response has no result for the partition" : response.error().what());
     }
   }
   if (!response) co_return;
@@ -158,12 +159,12 @@ extern const Command delete_records_command;
 const Command delete_records_command = {
     .name = "kafka-delete-records",
     .tool_name = "kafka-delete-records",
-    .summary = "Delete the oldest records of partitions.",
+    .summary = "Delete the records of partitions before a given offset.",
     .synopsis = "--offset-json-file FILE [options]",
     .details =
-        "The file: {\"partitions\": [{\"topic\": \"orders\", \"partition\": 0, \"offset\": 100}], "
+        "File format: {\"partitions\": [{\"topic\": \"orders\", \"partition\": 0, \"offset\": 100}], "
         "\"version\": 1}\n"
-        "An offset of -1 stands for all there is.",
+        "An offset of -1 deletes all records up to the high watermark.",
     .options = kDeleteRecordsOptions,
     .run = run_delete_records,
 };

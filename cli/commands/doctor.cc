@@ -27,12 +27,13 @@ using base::Result;
 
 constexpr OptionSpec kDoctorOptions[] = {
     {"bootstrap-server", "HOST:PORT",
-     "Brokers to ask first [those of the KafkaCluster, else localhost:9092]."},
+     "Comma-separated list of brokers to connect to (default: the KafkaCluster's, or localhost:9092)."},
     kCommandConfigOption,
-    {"output", "text|json", "The form of the findings [text].", 'o'},
-    {"patience", "SECONDS", "For so long a group or a copy must not move before it counts as stuck [35]."},
-    {"timeout", "SECONDS", "For so long a broker is waited for [5]."},
-    {"namespace", "NS", "Where the KafkaCluster is; anywhere if left out.", 'n'},
+    {"output", "text|json", "Output format: text or json (default text).", 'o'},
+    {"patience", "SECONDS",
+     "Seconds without progress before a consumer group or replica is reported as stuck (default 35)."},
+    {"timeout", "SECONDS", "Seconds to wait for a response from a broker or Kubernetes (default 5)."},
+    {"namespace", "NS", "Namespace of the KafkaCluster (default: search all namespaces).", 'n'},
     kKubeconfigOption,
     kContextOption,
 };
@@ -49,7 +50,7 @@ struct DoctorRequest {
 void tell_waiting(const std::vector<std::string>& undecided) {
   static bool is_told = ::isatty(STDERR_FILENO) == 0;
   if (std::exchange(is_told, true)) return;
-  fmt::print(stderr, "Watching whether this gets on (--patience): {}\n",
+  fmt::print(stderr, "Waiting up to --patience seconds to check for progress: {}\n",
              diagnosis::printable(diagnosis::some_of(undecided)));
 }
 
@@ -89,10 +90,10 @@ aio::Task<int> doctor_main(const DoctorRequest& request, aio::Reactor& reactor, 
 
 Result<int> run_doctor(const Options& options) {
   if (options.positional().size() > 1)
-    return base::fail(Errc::kInvalidArgument, "it looks at one cluster at a time");
+    return base::fail(Errc::kInvalidArgument, "too many arguments; specify at most one cluster");
   const std::string format = options.value_or("output", "text");
   if (format != "text" && format != "json")
-    return base::fail(Errc::kInvalidArgument, fmt::format("--output is text or json, not '{}'", format));
+    return base::fail(Errc::kInvalidArgument, fmt::format("--output must be text or json, not '{}'", format));
   TRY_ASSIGN(AdminOptions client, admin_options_of(options));
   TRY_ASSIGN(const auto properties, properties_of(options, {"command-config"}, {}));
   TRY_ASSIGN(const auto patience, options.number("patience", 1, 3600));
@@ -128,17 +129,19 @@ extern const Command doctor_command;
 const Command doctor_command = {
     .name = "doctor",
     .tool_name = "",
-    .summary = "Say what is wrong with a cluster, causes first, and what mends it.",
+    .summary = "Diagnose a cluster's problems and suggest fixes, root causes first.",
     .synopsis = "[CLUSTER] [--bootstrap-server HOST:PORT] [-o json]",
     .details =
-        "It changes nothing. An address is enough, of any Kafka; it knows more where it reaches the "
-        "brokers'\n"
-        "metrics and Kubernetes, and says what it could not look at. It looks for two seconds, and for "
-        "longer\n"
-        "only while a group or a copy of a replica does not move.\n"
-        "It ends with 0 when it has notes at most, 2 when something is critical, 3 for warnings, and 1 when "
-        "it\n"
-        "could look at nothing, or has reached no broker and knows of no trouble.",
+        "The doctor is read-only and needs only the address of a Kafka cluster. It runs more checks if it "
+        "can reach\n"
+        "the brokers' metrics and Kubernetes, and it lists what it could not check. It observes the cluster "
+        "for two\n"
+        "seconds, or longer while a consumer group or a replica that is catching up makes no progress.\n\n"
+        "exit status:\n"
+        "  0  No findings, or only notes.\n"
+        "  1  Nothing could be checked, or no broker was reachable and no problem was found.\n"
+        "  2  At least one critical finding.\n"
+        "  3  Warnings, but no critical finding.",
     .options = kDoctorOptions,
     .run = run_doctor,
 };

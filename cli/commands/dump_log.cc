@@ -19,22 +19,28 @@ using base::Result;
 constexpr const char* kStringDecoder = "org.apache.kafka.tools.api.StringDecoder";
 
 constexpr OptionSpec kDumpLogOptions[] = {
-    {"files", "FILE", "Comma separated: .log, .index, .timeindex, .txnindex, .snapshot, .checkpoint."},
-    {"deep-iteration", "", "A line for each record, not only for each batch."},
-    {"print-data-log", "", "With their keys and values; so does each decoder."},
-    {"skip-record-metadata", "", "Only keys and values."},
-    {"cluster-metadata-decoder", "", "They are of __cluster_metadata."},
-    {"offsets-decoder", "", "They are of __consumer_offsets."},
-    {"transaction-log-decoder", "", "They are of __transaction_state."},
-    {"share-group-state-decoder", "", "They are of __share_group_state."},
+    {"files", "FILE",
+     "Comma-separated files to dump: .log, .index, .timeindex, .txnindex, .snapshot or .checkpoint."},
+    {"deep-iteration", "", "Print each record as well as each batch."},
+    {"print-data-log", "", "Print the key and value of each record. Any decoder option implies this."},
+    {"skip-record-metadata", "",
+     "Omit record metadata, such as the offset and timestamp, when printing records."},
+    {"cluster-metadata-decoder", "", "Decode records of the __cluster_metadata log."},
+    {"offsets-decoder", "", "Decode records of the __consumer_offsets topic."},
+    {"transaction-log-decoder", "", "Decode records of the __transaction_state topic."},
+    {"share-group-state-decoder", "", "Decode records of the __share_group_state topic."},
     {"remote-log-metadata-decoder", "", ""},
-    {"key-decoder-class", "CLASS", "Kafka's StringDecoder, IntegerDecoder or LongDecoder.", 0, false,
+    {"key-decoder-class", "CLASS",
+     "Key decoder: StringDecoder, IntegerDecoder or LongDecoder in org.apache.kafka.tools.api.", 0, false,
      kStringDecoder},
-    {"value-decoder-class", "CLASS", "The same for values.", 0, false, kStringDecoder},
-    {"max-bytes", "BYTES", "Only so much of each log."},
-    {"verify-index-only", "", "Compare an index with its log, and show only what differs."},
-    {"index-sanity-check", "", "Only look whether an index is well formed."},
-    {"max-message-size", "BYTES", "The largest batch that an index may point to [5242880]."},
+    {"value-decoder-class", "CLASS",
+     "Value decoder: StringDecoder, IntegerDecoder or LongDecoder in org.apache.kafka.tools.api.", 0, false,
+     kStringDecoder},
+    {"max-bytes", "BYTES", "Maximum number of bytes to read from each log file."},
+    {"verify-index-only", "", "Verify an index against its log, and print only mismatches."},
+    {"index-sanity-check", "", "Check that an index is well formed, without printing its entries."},
+    {"max-message-size", "BYTES",
+     "Size of the largest batch that an index entry may point to (default 5242880)."},
 };
 
 constexpr std::pair<const char*, dump::Decoded (*)(const kafka::Record&)> kDecoders[] = {
@@ -59,8 +65,7 @@ constexpr Kind kKinds[] = {
 
 Result<dump::Decoder> read_decoder(const Options& options) {
   if (options.has("remote-log-metadata-decoder"))
-    return base::fail(base::Errc::kUnsupported,
-                      "--remote-log-metadata-decoder: there is no tiered storage here");
+    return base::fail(base::Errc::kUnsupported, "--remote-log-metadata-decoder is not supported");
   for (const auto& [name, decoder] : kDecoders) {
     if (options.has(name)) return decoder;
   }
@@ -112,9 +117,9 @@ extern const Command dump_log_command;
 const Command dump_log_command = {
     .name = "kafka-dump-log",
     .tool_name = "kafka-dump-log",
-    .summary = "Show what is in the files of a partition, or of the metadata.",
+    .summary = "Print the contents of log segments, indexes and snapshots.",
     .synopsis = "--files FILE,FILE [options]",
-    .details = "It only reads, so a broker may run meanwhile.",
+    .details = "The files are only read, so it is safe to run this tool while the broker is running.",
     .options = kDumpLogOptions,
     .run = run_dump_log,
 };

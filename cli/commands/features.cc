@@ -24,12 +24,12 @@ using base::Result;
 using Levels = std::map<std::string, std::int16_t>;
 
 constexpr OptionSpec kFeaturesOptions[] = {
-    {"feature", "NAME=LEVEL", "A feature; for disable only its name. May be given again.", 0, true},
-    {"release-version", "VERSION", "All features at the levels that this release of Kafka has."},
+    {"feature", "NAME=LEVEL", "Feature and its level. For disable, give only the name. Repeatable.", 0, true},
+    {"release-version", "VERSION", "Use the feature levels of this Kafka release."},
     {"metadata", "VERSION", ""},
-    {"unsafe", "", "Go down also where metadata is lost by it."},
-    {"dry-run", "", "Only ask whether it can be done."},
-    {"node-id", "ID", "The node to describe [any]."},
+    {"unsafe", "", "Allow a downgrade that loses metadata."},
+    {"dry-run", "", "Validate the change without applying it."},
+    {"node-id", "ID", "With describe, the node to query (default: any node)."},
     kBootstrapServerOption,
     kBootstrapControllerOption,
     kCommandConfigOption,
@@ -121,7 +121,7 @@ Result<> leave_out_unknown_features(BlockingAdmin& admin, Levels& levels) {
     if (wanted.first == kafka::kMetadataVersionFeature || std::ranges::any_of(node.supported_features, is_it))
       return false;
     if (wanted.second > 0)
-      fmt::print(stderr, "WARN {}={} is left out: the cluster has no such feature\n", wanted.first,
+      fmt::print(stderr, "WARN Skipping {}={}: the cluster does not support this feature\n", wanted.first,
                  wanted.second);
     return true;
   });
@@ -198,10 +198,10 @@ extern const Command features_command;
 const Command features_command = {
     .name = "kafka-features",
     .tool_name = "kafka-features",
-    .summary = "Show and change the levels of a cluster's features.",
+    .summary = "Describe, upgrade, downgrade and disable feature levels.",
     .synopsis = "describe | upgrade | downgrade | disable | version-mapping | feature-dependencies [options]",
     .details =
-        "--release-version leaves out, with a warning, the features that the cluster does not have at all.",
+        "With --release-version, features that the cluster does not support are skipped with a warning.",
     .options = kFeaturesOptions,
     .run = run_features,
 };

@@ -21,13 +21,13 @@ using base::fail;
 using base::Result;
 
 constexpr OptionSpec kGetOffsetsOptions[] = {
-    {"topic", "TOPIC", "Topics; a regular expression [all]."},
-    {"partitions", "N,N", "Only these partitions of them."},
+    {"topic", "TOPIC", "Regular expression that selects topics (default: all topics)."},
+    {"partitions", "N,N", "Comma-separated partition numbers (default: all partitions)."},
     {"topic-partitions", "T:N,T:N-M",
-     "Topics with a partition, or those from N up to M, which is not one of them."},
+     "Topic patterns, each with a partition N or a range N-M that excludes M."},
     {"time", "TIME",
-     "latest, earliest, max-timestamp, or ms since 1970: the first record since then [latest]."},
-    {"exclude-internal-topics", "", "Leave internal topics out."},
+     "Offset to get: latest, earliest, max-timestamp, or a Unix time in milliseconds (default latest)."},
+    {"exclude-internal-topics", "", "Exclude internal topics."},
     kBootstrapServerOption,
     kCommandConfigOption,
 };
@@ -172,7 +172,7 @@ extern const Command get_offsets_command;
 const Command get_offsets_command = {
     .name = "kafka-get-offsets",
     .tool_name = "kafka-get-offsets",
-    .summary = "Show where the logs of partitions end or begin, or where a time is in them.",
+    .summary = "Show the latest, earliest or timestamp offsets of partitions.",
     .synopsis = "[--topic TOPIC] [--time TIME] [options]",
     .details =
         "Each line is TOPIC:PARTITION:OFFSET.\n\n"

@@ -25,11 +25,11 @@ using base::Result;
 
 constexpr OptionSpec kLeaderElectionOptions[] = {
     {"election-type", "TYPE",
-     "preferred: back to the first replica; unclean: to any that is alive, where nobody leads."},
-    {"topic", "TOPIC", "Only this topic, and"},
-    {"partition", "N", "this partition of it."},
-    {"path-to-json-file", "FILE", "The partitions of this file."},
-    {"all-topic-partitions", "", "All partitions."},
+     "Election type: preferred (the first replica) or unclean (any live replica, if there is no leader)."},
+    {"topic", "TOPIC", "Topic of the partition to elect a leader for. Requires --partition."},
+    {"partition", "N", "Partition to elect a leader for. Requires --topic."},
+    {"path-to-json-file", "FILE", "JSON file that lists the partitions to elect leaders for."},
+    {"all-topic-partitions", "", "Elect leaders for all eligible partitions."},
     kBootstrapServerOption,
     kCommandConfigOption,
     {"admin.config", "FILE", ""},
@@ -66,7 +66,7 @@ Result<Election> read_election(const Options& options) {
     election.request.election_type = 1;
   } else {
     return fail(Errc::kInvalidArgument,
-                fmt::format("'{}' of --election-type is neither preferred nor unclean", *type));
+                fmt::format("invalid value '{}' for --election-type: expected preferred or unclean", *type));
   }
   const int scopes = static_cast<int>(options.has("topic")) +
                      static_cast<int>(options.has("all-topic-partitions")) +
@@ -135,13 +135,13 @@ extern const Command leader_election_command;
 const Command leader_election_command = {
     .name = "kafka-leader-election",
     .tool_name = "kafka-leader-election",
-    .summary = "Give partitions back to their preferred leaders, or to any replica that is left.",
+    .summary = "Run a preferred or unclean leader election.",
     .synopsis =
         "--election-type preferred|unclean  --all-topic-partitions | --topic TOPIC --partition N | "
         "--path-to-json-file FILE",
     .details =
-        "An unclean election loses what the new leader does not have.\n"
-        "The file: {\"partitions\": [{\"topic\": \"orders\", \"partition\": 0}]}",
+        "Warning: an unclean election permanently loses the records that the new leader does not have.\n\n"
+        "File format: {\"partitions\": [{\"topic\": \"orders\", \"partition\": 0}]}",
     .options = kLeaderElectionOptions,
     .run = run_leader_election,
 };

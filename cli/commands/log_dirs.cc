@@ -26,9 +26,9 @@ using base::Result;
 using nlohmann::json;
 
 constexpr OptionSpec kLogDirsOptions[] = {
-    {"describe", "", "Show what is in the log directories of brokers."},
-    {"broker-list", "ID,ID", "Only of these brokers."},
-    {"topic-list", "TOPIC,TOPIC", "Only these topics."},
+    {"describe", "", "Describe the log directories of brokers."},
+    {"broker-list", "ID,ID", "Comma-separated IDs of the brokers to query (default: all brokers)."},
+    {"topic-list", "TOPIC,TOPIC", "Comma-separated topics to show (default: all topics)."},
     kBootstrapServerOption,
     kCommandConfigOption,
 };
@@ -103,7 +103,7 @@ extern const Command log_dirs_command;
 const Command log_dirs_command = {
     .name = "kafka-log-dirs",
     .tool_name = "kafka-log-dirs",
-    .summary = "Show how much of brokers' disks each partition has.",
+    .summary = "Show the disk usage of each partition, by broker and log directory.",
     .synopsis = "--describe [options]",
     .details = "",
     .options = kLogDirsOptions,

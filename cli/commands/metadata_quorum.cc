@@ -31,16 +31,18 @@ using base::Result;
 using Replica = kafka::DescribeQuorumResponse::ReplicaState;
 
 constexpr OptionSpec kMetadataQuorumOptions[] = {
-    {"status", "", "describe: who leads, who votes, who is behind most."},
-    {"replication", "", "describe: how far each node is."},
-    {"human-readable", "", "With --replication: how long ago instead of when."},
-    {"controller-id", "ID", "The voter to remove.", 'i'},
-    {"controller-directory-id", "ID", "Its directory, as describe shows it.", 'd'},
-    {"unregister", "", "Forget the controller too, once it is removed."},
-    {"dry-run", "", "Only say what would be added or removed."},
+    {"status", "", "With describe, show the leader, voters, observers and maximum follower lag."},
+    {"replication", "", "With describe, show the log end offset and lag of each node."},
+    {"human-readable", "", "With --replication, show timestamps as the time elapsed."},
+    {"controller-id", "ID", "With remove-controller, the node ID of the voter to remove.", 'i'},
+    {"controller-directory-id", "ID",
+     "With remove-controller, the voter's directory ID, as shown by describe.", 'd'},
+    {"unregister", "", "With remove-controller, also unregister the controller."},
+    {"dry-run", "", "Show the controller that would be added or removed, without changing the quorum."},
     kBootstrapServerOption,
     kBootstrapControllerOption,
-    {"command-config", "FILE", "Properties of the client; for add-controller the new node's too."},
+    {"command-config", "FILE",
+     "Properties file for the client. For add-controller, the new controller's config file."},
 };
 
 constexpr std::int32_t kAddVoterTimeoutMs = 30'000;
@@ -56,7 +58,8 @@ Result<Quorum> read_quorum(BlockingAdmin& admin) {
   request.topics.push_back({.topic_name = "__cluster_metadata", .partitions = {{.partition_index = 0}}});
   TRY_ASSIGN(const auto response, admin.answer(admin->describe_quorum(std::move(request))));
   if (response.topics.size() != 1 || response.topics.front().partitions.size() != 1)
-    return fail(Errc::kCorrupt, "The answer is not about the one metadata log.");
+    return fail(Errc::kCorrupt,
+                "The DescribeQuorum response does not contain exactly one metadata partition.");
   const auto& log = response.topics.front().partitions.front();
   if (log.error_code != 0) return fail(BlockingAdmin::refusal(log.error_code, log.error_message));
   // A leader that is being removed leads on as an observer.
@@ -288,9 +291,9 @@ extern const Command metadata_quorum_command;
 const Command metadata_quorum_command = {
     .name = "kafka-metadata-quorum",
     .tool_name = "kafka-metadata-quorum",
-    .summary = "Show the quorum of controllers; add and remove its voters.",
+    .summary = "Describe the KRaft quorum, or add and remove controllers.",
     .synopsis = "describe --status | describe --replication | add-controller | remove-controller [options]",
-    .details = "The operator adds and removes the voters of a KafkaCluster by itself.",
+    .details = "For a KafkaCluster, the operator adds and removes voters automatically.",
     .options = kMetadataQuorumOptions,
     .run = run_metadata_quorum,
 };

@@ -78,7 +78,7 @@ int report_failure(const base::Error& error) {
 }
 
 std::string progress_text(std::int64_t done, std::int64_t all, const perf::Throughput& interval) {
-  return fmt::format("{} of {} records, {:.0f} a second, {:.1f} MiB/s", done, all,
+  return fmt::format("{} of {} records, {:.0f} records/s, {:.1f} MiB/s", done, all,
                      interval.records_per_second(), interval.megabytes_per_second());
 }
 
@@ -143,8 +143,9 @@ Result<int> run_perf_consume(const Options& options) {
   load.group = options.value_or("group", "");
   load.report_ms = kReportMs;
   if (load.records == 0)
-    return report_failure({base::Errc::kNotFound, fmt::format("the topic has no records; {} writes some.",
-                                                              command_line("perf produce " + load.topic))});
+    return report_failure(
+        {base::Errc::kNotFound, fmt::format("the topic has no records; run {} to produce some.",
+                                            command_line("perf produce " + load.topic))});
   catch_interrupts();
   std::optional<Progress> progress(std::in_place, "joining the group");
   const auto result = perf::consume(load, [&](const perf::Received& interval, const perf::Received& so_far) {
@@ -156,24 +157,25 @@ Result<int> run_perf_consume(const Options& options) {
                {{"JOINING-S", "joiningSeconds", static_cast<double>(result->all.joining_us) / 1e6, 2}});
   if (!result->has_timed_out) return 0;
   // Compaction and transactions leave fewer records than there are offsets.
-  fmt::print(stderr, "Only {} of {} records came.\n", result->all.records, load.records);
+  fmt::print(stderr, "Timed out after consuming {} of {} records.\n", result->all.records, load.records);
   return common.records ? 1 : 0;
 }
 
 constexpr OptionSpec kPropertyOption = {"command-property", "NAME=VALUE",
-                                        "Of the client; may be given again.", 'X', true};
+                                        "Client property that overrides --command-config. Repeatable.", 'X',
+                                        true};
 constexpr OptionSpec kPerfProduceOptions[] = {
-    {"records", "N", "How many [100000]."},
-    {"size", "BYTES", "Of each [1024]."},
-    {"rate", "N", "Records a second [as many as can be]."},
+    {"records", "N", "Number of records to produce (default 100000)."},
+    {"size", "BYTES", "Size of each record's value (default 1024)."},
+    {"rate", "N", "Maximum records per second (default: unlimited)."},
     kPropertyOption,
     kOutputOption,
     kBootstrapServerOption,
     kCommandConfigOption,
 };
 constexpr OptionSpec kPerfConsumeOptions[] = {
-    {"records", "N", "How many [all that it has]."},
-    {"group", "GROUP", "Read and commit as this group [a new one]."},
+    {"records", "N", "Number of records to consume (default: all records in the topic)."},
+    {"group", "GROUP", "Consumer group to join and commit offsets to (default: a new group)."},
     kPropertyOption,
     kOutputOption,
     kBootstrapServerOption,
@@ -181,12 +183,14 @@ constexpr OptionSpec kPerfConsumeOptions[] = {
 };
 
 constexpr Verb kPerfVerbs[] = {
-    {"produce", "TOPIC", "Write random records; show throughput and latency.",
-     "The records stay in the topic: take one that nobody needs.\n\n"
-     "example:\n  penstock perf produce scratch --records 1000000 --size 100 -X linger.ms=20",
+    {"produce", "TOPIC", "Produce random records and report throughput and latency.",
+     "The records remain in the topic, so use a topic that no application consumes.\n\n"
+     "example:\n"
+     "  penstock perf produce scratch --records 1000000 --size 100 -X linger.ms=20",
      kPerfProduceOptions, run_perf_produce},
-    {"consume", "TOPIC", "Read records; show throughput.", "The time to join the group is not counted in.",
-     kPerfConsumeOptions, run_perf_consume},
+    {"consume", "TOPIC", "Consume records and report throughput.",
+     "The throughput excludes the time taken to join the consumer group.", kPerfConsumeOptions,
+     run_perf_consume},
 };
 
 }  // namespace
@@ -194,7 +198,7 @@ constexpr Verb kPerfVerbs[] = {
 extern const Command perf_command;
 const Command perf_command = {
     .name = "perf",
-    .summary = "Measure how fast a cluster takes and gives records.",
+    .summary = "Measure producer and consumer performance.",
     .verbs = kPerfVerbs,
 };
 

@@ -23,10 +23,12 @@ using base::Result;
 using kube::Json;
 
 constexpr OptionSpec kPlanOptions[] = {
-    {"filename", "PATH", "A file, a directory of manifests, or '-'; may be given again.", 'f', true},
-    {"prune", "", "Also what 'apply --prune' would delete."},
+    {"filename", "PATH", "Manifest file, directory of manifests, or '-' for standard input. Repeatable.", 'f',
+     true},
+    {"prune", "", "Also show what 'apply --prune' would delete."},
     kOutputOption,
-    {"namespace", "NS", "For objects that name none.", 'n'},
+    {"namespace", "NS",
+     "Namespace for resources that do not specify one (default: that of the kubeconfig context).", 'n'},
     kKubeconfigOption,
     kContextOption,
     kBootstrapServerOption,
@@ -158,7 +160,7 @@ void add_kafkas(const Options& options, Gatherer& found) {
 Result<int> run_plan(const Options& options) {
   const auto& paths = options.values("filename");
   if (paths.empty() || !options.positional().empty())
-    return fail(Errc::kInvalidArgument, "say what would be applied: -f FILE or -f DIRECTORY");
+    return fail(Errc::kInvalidArgument, "no manifests specified; use -f FILE or -f DIRECTORY");
   TRY_ASSIGN(const Format format, format_of(options));
   TRY_ASSIGN(const Manifests manifests, load_manifests(paths, options.has("prune")));
   for (const std::string& warning : manifests.warnings) fmt::print(stderr, "warning: {}\n", warning);
@@ -171,7 +173,7 @@ Result<int> run_plan(const Options& options) {
       pruned.insert(std::filesystem::weakly_canonical(path, ignored));
   }
   if (options.has("prune") && pruned.empty())
-    return fail(Errc::kInvalidArgument, "--prune needs -f DIRECTORY");
+    return fail(Errc::kInvalidArgument, "--prune requires -f DIRECTORY");
   Gatherer found;
   {
     Progress progress("reading Kubernetes");
@@ -184,7 +186,9 @@ Result<int> run_plan(const Options& options) {
   (void)flush_output();
   for (const auto& [key, live] : found.clusters) {
     if (!live.why_no_kafka.empty())
-      fmt::print(stderr, "The Kafka of {} was not asked, so topics are as their resources' status says: {}\n",
+      fmt::print(stderr,
+                 "warning: could not query the brokers of {}, so the plan for topics is based on KafkaTopic "
+                 "status: {}\n",
                  key, live.why_no_kafka);
   }
   return plan::exit_status(items);
@@ -196,14 +200,15 @@ extern const Command plan_command;
 const Command plan_command = {
     .name = "plan",
     .tool_name = "",
-    .summary = "Show what applying manifests would change, restart, move and delete.",
+    .summary = "Preview the changes, restarts, reassignments and deletions that manifests would cause.",
     .synopsis = "-f PATH [--prune] [options]",
     .details =
-        "It changes nothing, and ends with\n"
-        "  0  when nothing would change,\n"
-        "  2  when something would,\n"
-        "  3  when brokers would restart, data would move or be deleted, or that cannot be ruled out,\n"
-        "  1  when something is wrong or would be refused.",
+        "This command changes nothing.\n\n"
+        "exit status:\n"
+        "  0  Nothing would change.\n"
+        "  1  An error occurred, or a change would be rejected.\n"
+        "  2  Something would change.\n"
+        "  3  Brokers would restart, or data would be moved or deleted, or this cannot be ruled out.",
     .options = kPlanOptions,
     .run = run_plan,
 };

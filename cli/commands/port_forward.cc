@@ -24,7 +24,7 @@ Task<Result<>> forward_ports(InKube kube, const Options& options) {
     co_return base::fail(base::Errc::kConflict,
                          fmt::format("KafkaCluster {}: {}", name, started.error().what()));
   for (const auto& [port, open] : forwarder.ports()) print_out("localhost:{}  {}\n", port, open.pod);
-  print_out("Bootstrap from any of them. Ctrl-C ends it.\n");
+  print_out("Use any of these addresses as the bootstrap server. Press Ctrl-C to stop.\n");
   (void)flush_output();
   catch_interrupts();
   const auto tell = [last = std::string()](const std::string& words) mutable {
@@ -44,13 +44,14 @@ extern const Command port_forward_command;
 const Command port_forward_command = {
     .name = "port-forward",
     .tool_name = "",
-    .summary = "Open a port of localhost for each broker of a cluster.",
+    .summary = "Forward a local port to each broker of a KafkaCluster.",
     .synopsis = "[CLUSTER] [-n NAMESPACE]",
     .details =
-        "Broker N is at localhost:9092 + N, as it tells clients that come this way. kubectl carries the\n"
-        "connections; a forward that ends with its pod is started again. On the local runtime there is no "
-        "need\n"
-        "of it: brokers have addresses of this machine. Nor for 'kubectl penstock', which finds its own way.",
+        "Broker N is forwarded to localhost at port 9092 + N, which it advertises to clients that connect "
+        "this way.\n"
+        "The connections go through kubectl, and forwarding resumes after a pod restarts. You do not need "
+        "this command\n"
+        "for a local cluster, or for 'kubectl penstock', which forwards ports automatically.",
     .options = kPortForwardOptions,
     .run = run_port_forward,
     .arguments = "[CLUSTER]",

@@ -29,25 +29,31 @@ using base::Properties;
 using base::Result;
 
 constexpr OptionSpec kProduceOptions[] = {
-    {"topic", "TOPIC", "The topic to write to, if it is not the argument."},
-    {"key-separator", "TEXT", "What is before it in a line is the key.", 'K'},
-    {"bootstrap-server", "HOST:PORT", "Brokers to ask first, comma separated [localhost:9092]."},
-    {"broker-list", "HOST:PORT", "The same."},
-    {"reader-property", "NAME=VALUE", "How lines become records, see below; may be given again.", 0, true},
-    {"property", "NAME=VALUE", "The same.", 0, true},
-    {"reader-config", "FILE", "The same, from a file."},
-    {"command-property", "NAME=VALUE", "A property of the producer; may be given again.", 0, true},
-    {"producer-property", "NAME=VALUE", "The same.", 0, true},
-    {"command-config", "FILE", "Properties of the producer."},
-    {"producer.config", "FILE", "The same."},
-    {"request-required-acks", "ACKS", "Replicas that must have a record: 0, 1, or -1 (all) [-1]."},
-    {"compression-codec", "CODEC", "none, gzip, snappy, lz4 or zstd.", 0, false, "gzip"},
-    {"sync", "", "Wait for each record before reading the next line."},
-    {"batch-size", "BYTES", "Largest batch for one partition."},
-    {"timeout", "MS", "How long a record may wait for others [5]."},
-    {"request-timeout-ms", "MS", "How long a request may take."},
-    {"message-send-max-retries", "N", "How often a request is tried again."},
-    {"retry-backoff-ms", "MS", "Pause before it is tried again."},
+    {"topic", "TOPIC", "Topic to produce to, as an alternative to the TOPIC argument."},
+    {"key-separator", "TEXT", "Split each line into a key and a value at the first occurrence of this text.",
+     'K'},
+    {"bootstrap-server", "HOST:PORT",
+     "Comma-separated list of brokers to connect to (default localhost:9092)."},
+    {"broker-list", "HOST:PORT", "Alias for --bootstrap-server."},
+    {"reader-property", "NAME=VALUE",
+     "Reader property that controls how lines are parsed, such as parse.key=true. Repeatable.", 0, true},
+    {"property", "NAME=VALUE", "Alias for --reader-property.", 0, true},
+    {"reader-config", "FILE", "File of reader properties."},
+    {"command-property", "NAME=VALUE", "Producer property that overrides --command-config. Repeatable.", 0,
+     true},
+    {"producer-property", "NAME=VALUE", "Alias for --command-property.", 0, true},
+    {"command-config", "FILE", "Properties file for the producer, such as TLS and SASL settings."},
+    {"producer.config", "FILE", "Alias for --command-config."},
+    {"request-required-acks", "ACKS",
+     "Acknowledgments required (acks): 0, 1, or -1 for all in-sync replicas (default -1)."},
+    {"compression-codec", "CODEC",
+     "Compression codec: none, gzip, snappy, lz4 or zstd. Without a value, gzip is used.", 0, false, "gzip"},
+    {"sync", "", "Wait for each record to be acknowledged before sending the next."},
+    {"batch-size", "BYTES", "Maximum size of a batch for one partition (batch.size)."},
+    {"timeout", "MS", "Time to wait for more records to fill a batch, as linger.ms (default 5)."},
+    {"request-timeout-ms", "MS", "Timeout of each produce request (request.timeout.ms)."},
+    {"message-send-max-retries", "N", "Number of times to retry a failed request (retries)."},
+    {"retry-backoff-ms", "MS", "Time to wait before retrying a failed request (retry.backoff.ms)."},
     {"metadata-expiry-ms", "MS", ""},
     {"max-block-ms", "MS", ""},
     {"max-memory-bytes", "BYTES", ""},
@@ -113,7 +119,7 @@ void on_delivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
       static_cast<std::int64_t>(reinterpret_cast<std::intptr_t>(message->_private)),
       rd_kafka_topic_name(message->rkt), size(message->key, message->key_len),
       size(message->payload, message->len),
-      is_stopped ? "stopped before a broker had it" : rd_kafka_err2str(message->err));
+      is_stopped ? "interrupted before a broker acknowledged the record" : rd_kafka_err2str(message->err));
 }
 
 Result<Properties> read_producer_properties(const Options& options) {
@@ -190,10 +196,11 @@ Result<> send(rd_kafka_t* producer, const std::string& topic, const InputRecord&
     if (rd_kafka_outq_len(producer) == 0)
       return fail(Errc::kLimitExceeded, "the record is larger than buffer.memory");
     if (block_ms && std::chrono::steady_clock::now() - start >= std::chrono::milliseconds(*block_ms))
-      return fail(Errc::kTimedOut, fmt::format("the buffer was full for {} ms, max.block.ms", *block_ms));
+      return fail(Errc::kTimedOut,
+                  fmt::format("the producer buffer was still full after {} ms (max.block.ms)", *block_ms));
     rd_kafka_poll(producer, 100);
   }
-  return fail(Errc::kCancelled, "stopped before a broker had it");
+  return fail(Errc::kCancelled, "interrupted before a broker acknowledged the record");
 }
 
 struct Sender {
@@ -217,7 +224,7 @@ struct Sender {
     if (line.size > line_bytes_max) {
       reader.skip();
       delivery.fail(reader.line_number(), topic, std::nullopt, line.size,
-                    fmt::format("more than {} bytes, max.request.size", line_bytes_max));
+                    fmt::format("the line is longer than {} bytes (max.request.size)", line_bytes_max));
       return {};
     }
     TRY_ASSIGN(const InputRecord record, reader.read(line.text));
@@ -245,7 +252,7 @@ Result<> read_and_send(Sender& sender) {
     }
     const ssize_t size = ::read(STDIN_FILENO, buffer.data(), buffer.size());
     if (size < 0 && errno == EINTR) continue;
-    if (size < 0) return fail(base::Error::from_errno(errno, "read standard input"));
+    if (size < 0) return fail(base::Error::from_errno(errno, "Failed to read standard input"));
     is_end = size == 0;
     lines.add(std::string_view(buffer).substr(0, static_cast<std::size_t>(size)));
     while (const auto line = lines.next(is_end)) TRY(sender.take(*line));
@@ -262,7 +269,8 @@ void wait_for_brokers(rd_kafka_t* producer) {
   int stopped_ms = 0;
   Progress progress("waiting for the brokers");
   while (rd_kafka_flush(producer, kWaitMs) == RD_KAFKA_RESP_ERR__TIMED_OUT) {
-    progress.set(fmt::format("waiting for the brokers to take {} records", rd_kafka_outq_len(producer)));
+    progress.set(
+        fmt::format("waiting for the brokers to acknowledge {} records", rd_kafka_outq_len(producer)));
     if (!is_interrupted()) continue;
     stopped_ms += kWaitMs;
     if (stopped_ms >= kWaitStoppedMs)
@@ -307,12 +315,13 @@ extern const Command produce_command;
 const Command produce_command = {
     .name = "produce",
     .tool_name = "kafka-console-producer",
-    .summary = "Write lines of standard input to a topic.",
+    .summary = "Produce each line of standard input as a record.",
     .synopsis = "TOPIC | --topic TOPIC  [options]",
     .details =
-        "reader properties: parse.key, key.separator [tab], parse.headers, headers.delimiter [tab],\n"
-        "headers.separator [,], headers.key.separator [:], null.marker, ignore.error.\n"
-        "With both, a line is h1:v1,h2:v2<tab>key<tab>value.\n\n"
+        "reader properties: parse.key, key.separator (default tab), parse.headers, headers.delimiter "
+        "(default tab),\n"
+        "headers.separator (default ','), headers.key.separator (default ':'), null.marker, ignore.error.\n"
+        "With parse.headers=true and parse.key=true, a line has the form h1:v1,h2:v2<tab>key<tab>value.\n\n"
         "examples:\n"
         "  echo 'id7:hello' | penstock produce test -K :\n"
         "  echo 'id7:hello' | kafka-console-producer.sh --topic test --property parse.key=true \\\n"

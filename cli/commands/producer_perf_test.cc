@@ -25,23 +25,27 @@ using base::fail;
 using base::Result;
 
 constexpr OptionSpec kProducerPerfTestOptions[] = {
-    {"topic", "TOPIC", "The topic to write to."},
-    {"num-records", "N", "How many records."},
-    {"throughput", "N", "Records a second at most; -1 for as many as can be."},
-    {"record-size", "BYTES", "Values are so many random letters."},
-    {"payload-file", "FILE", "Values are lines of this file, picked by chance."},
-    {"payload-delimiter", "REGEX", "What parts them instead of the ends of lines."},
-    {"payload-monotonic", "", "Values are 0, 1, 2 and so on."},
-    {"key-distribution", "none|range|random", "Keys are numbers, in turn or by chance [none]."},
-    {"record-key-range", "N", "Keys are below this."},
-    {"random-seed", "N", "The same seed makes the same records [0]."},
-    {"warmup-records", "N", "A second summary is without the first so many."},
-    {"reporting-interval", "MS", "Time between lines of progress [5000]."},
-    {"transactional-id", "ID", "Write in transactions."},
-    {"transaction-duration-ms", "MS", "Write in transactions, each so long [3000]."},
-    {"print-metrics", "", "Show the client's counters at the end."},
+    {"topic", "TOPIC", "Topic to produce to."},
+    {"num-records", "N", "Number of records to produce."},
+    {"throughput", "N", "Maximum records per second, or -1 for no limit."},
+    {"record-size", "BYTES", "Use random values of this size."},
+    {"payload-file", "FILE", "Use randomly chosen lines of this file as values."},
+    {"payload-delimiter", "REGEX", "Delimiter between the values in --payload-file (default: newline)."},
+    {"payload-monotonic", "", "Use increasing integers, starting at 0, as values."},
+    {"key-distribution", "none|range|random",
+     "Record keys: none, sequential integers (range) or random integers (default none)."},
+    {"record-key-range", "N", "Number of distinct keys for --key-distribution, from 0 to N-1."},
+    {"random-seed", "N",
+     "Seed for random keys and values. The same seed produces the same records (default 0)."},
+    {"warmup-records", "N", "Also print a steady-state summary that excludes the first N records."},
+    {"reporting-interval", "MS", "Milliseconds between progress lines (default 5000)."},
+    {"transactional-id", "ID", "Produce in transactions with this transactional ID."},
+    {"transaction-duration-ms", "MS",
+     "Produce in transactions, and commit each after this many milliseconds (default 3000)."},
+    {"print-metrics", "", "Print client metrics at the end of the test."},
     kBootstrapServerOption,
-    {"command-property", "NAME=VALUE", "Properties of the producer, one or more.", 0, true},
+    {"command-property", "NAME=VALUE", "One or more producer properties that override --command-config.", 0,
+     true},
     {"producer-props", "NAME=VALUE", "", 0, true},
     kCommandConfigOption,
     {"producer.config", "FILE", ""},
@@ -73,7 +77,8 @@ Result<> read_amounts(const Options& options, perf::ProduceLoad& load) {
   const std::string rate = *options.value("throughput");
   const auto [end, error] = std::from_chars(rate.data(), rate.data() + rate.size(), load.records_per_second);
   if (error != std::errc() || end != rate.data() + rate.size() || std::isnan(load.records_per_second))
-    return fail(Errc::kInvalidArgument, fmt::format("'{}' of --throughput is not a number", rate));
+    return fail(Errc::kInvalidArgument,
+                fmt::format("invalid value '{}' for --throughput: expected a number", rate));
   return {};
 }
 
@@ -85,8 +90,9 @@ Result<perf::Keys> read_keys(const Options& options) {
                 "--key-distribution must be 'range' or 'random' when --record-key-range is specified.");
   }
   if (keys != "range" && keys != "random")
-    return fail(Errc::kInvalidArgument,
-                fmt::format("--key-distribution {}: not none, range or random", keys));
+    return fail(
+        Errc::kInvalidArgument,
+        fmt::format("invalid value '{}' for --key-distribution: expected none, range or random", keys));
   if (options.has("record-key-range")) return keys == "range" ? perf::Keys::kInTurn : perf::Keys::kRandom;
   return fail(Errc::kInvalidArgument,
               "--record-key-range is required when --key-distribution is 'range' or 'random'.");
@@ -98,7 +104,9 @@ Result<std::vector<std::string>> read_payloads(const std::string& path, const st
   print_out("Reading payloads from: {}\n", std::filesystem::absolute(path, ignored).string());
   const RE2 pattern(delimiter, RE2::Quiet);
   if (!pattern.ok() || RE2::FullMatch("", pattern))
-    return fail(Errc::kInvalidArgument, fmt::format("--payload-delimiter '{}' parts nothing", delimiter));
+    return fail(Errc::kInvalidArgument, fmt::format("invalid value '{}' for --payload-delimiter: expected a "
+                                                    "regular expression that does not match the empty string",
+                                                    delimiter));
   TRY_ASSIGN(const std::string text, read_file(path));
   std::vector<std::string> payloads;
   for (std::size_t at = 0; at < text.size();) {
@@ -204,11 +212,12 @@ extern const Command producer_perf_test_command;
 const Command producer_perf_test_command = {
     .name = "kafka-producer-perf-test",
     .tool_name = "kafka-producer-perf-test",
-    .summary = "Measure how fast records are written, and how long each takes.",
+    .summary = "Measure producer throughput and latency.",
     .synopsis = "--topic TOPIC --num-records N --throughput N --record-size BYTES [options]",
     .details =
-        "Ctrl-C ends it early, with the summary so far. With PENSTOCK_STRICT_TOOLS=1 it exits with 1\n"
-        "when a record was not sent.",
+        "Press Ctrl-C to stop early and print the summary. With PENSTOCK_STRICT_TOOLS=1, the exit status is "
+        "1\n"
+        "if any record was not sent.",
     .options = kProducerPerfTestOptions,
     .run = run_producer_perf_test,
 };

@@ -26,22 +26,27 @@ using reassign::Settings;
 using Ids = std::set<std::int32_t>;
 
 constexpr OptionSpec kReassignPartitionsOptions[] = {
-    {"generate", "", "Propose where the partitions of topics should be."},
-    {"execute", "", "Begin to move partitions."},
-    {"verify", "", "Show whether they have arrived; then take throttles away."},
-    {"cancel", "", "End their moves."},
-    {"list", "", "Show all moves."},
-    {"topics-to-move-json-file", "FILE", R"(For --generate: {"topics": [{"topic": "t"}]}.)"},
-    {"broker-list", "ID,ID", "For --generate: the brokers that are to have them."},
-    {"disable-rack-aware", "", "For --generate: pay no heed to racks."},
+    {"generate", "", "Propose a partition reassignment, without starting it."},
+    {"execute", "", "Start the reassignment in --reassignment-json-file."},
+    {"verify", "", "Check whether a reassignment has completed, and if so remove its throttles."},
+    {"cancel", "", "Cancel the active reassignments in --reassignment-json-file."},
+    {"list", "", "List all active partition reassignments."},
+    {"topics-to-move-json-file", "FILE", "With --generate, the JSON file that lists the topics to reassign."},
+    {"broker-list", "ID,ID",
+     "With --generate, the comma-separated IDs of the brokers to assign replicas to."},
+    {"disable-rack-aware", "", "With --generate, ignore racks when assigning replicas."},
     {"reassignment-json-file", "FILE",
-     R"({"partitions": [{"topic": "t", "partition": 0, "replicas": [1, 2]}]})"},
-    {"throttle", "BYTES", "A second, for each broker, of what moves."},
-    {"replica-alter-log-dirs-throttle", "BYTES", "The same between the directories of a broker."},
-    {"additional", "", "Also while others move; or to change the throttle."},
-    {"disallow-replication-factor-change", "", "Refuse another number of replicas."},
-    {"preserve-throttles", "", "For --verify and --cancel: leave them."},
-    {"timeout", "MS", "How long a move between directories may take to begin [10000]."},
+     "JSON file with the reassignment for --execute, --verify or --cancel."},
+    {"throttle", "BYTES",
+     "With --execute, limit reassignment traffic to this many bytes per second per broker."},
+    {"replica-alter-log-dirs-throttle", "BYTES",
+     "With --execute, limit moves between a broker's log directories to this many bytes per second."},
+    {"additional", "",
+     "With --execute, proceed even if reassignments are active. Also use it to change the throttle."},
+    {"disallow-replication-factor-change", "",
+     "With --execute, reject a reassignment that changes the replication factor."},
+    {"preserve-throttles", "", "With --verify or --cancel, do not remove throttles."},
+    {"timeout", "MS", "Milliseconds to wait for moves between log directories to start (default 10000)."},
     kBootstrapServerOption,
     kBootstrapControllerOption,
     kCommandConfigOption,
@@ -126,7 +131,8 @@ Result<> generate(const Options& options, BlockingAdmin& admin) {
                 "replica assignment without rack information.");
   }
   for (const std::int32_t id : wanted) {
-    if (!live.contains(id)) fmt::print(stderr, "WARN broker {} is not in the cluster and is left out\n", id);
+    if (!live.contains(id))
+      fmt::print(stderr, "WARN Skipping broker {}, which is not a live broker of the cluster\n", id);
   }
   TRY_ASSIGN(const reassign::Moves moves, reassign::read_moves(admin));
   TRY_ASSIGN(const Replicas proposed, reassign::propose(reassign::after(moves, current), std::move(hosts)));
@@ -168,7 +174,10 @@ Ids brokers_of(const Replicas& replicas) {
 Result<> clear_throttles(BlockingAdmin& admin, const Replicas& wanted, const Ids& brokers) {
   for (const std::int32_t id : brokers_of(wanted)) {
     if (!brokers.contains(id))
-      fmt::print(stderr, "WARN broker {} is not in the cluster: run --verify again when it is back\n", id);
+      fmt::print(stderr,
+                 "WARN Cannot clear the throttles of broker {}, which is not a live broker of the cluster; "
+                 "run --verify again when it is back\n",
+                 id);
   }
   print_out("Clearing broker-level throttles on broker{} {}\n", plural(brokers.size()),
             fmt::join(brokers, ","));
@@ -281,7 +290,8 @@ Result<> cancel(const Options& options, BlockingAdmin& admin) {
   TRY_ASSIGN(const auto timeout_ms, options.number("timeout", 0, INT32_MAX));
   if (admin.is_at_controllers() && !wanted.directories.empty())
     return fail(Errc::kInvalidArgument,
-                "Only brokers know of log_dirs: use --bootstrap-server, or write \"any\".");
+                "log_dirs cannot be used with --bootstrap-controller. Use --bootstrap-server, or set each "
+                "entry to \"any\".");
   TRY_ASSIGN(const reassign::Moves moves, reassign::read_moves(admin));
   Replicas active;
   for (const auto& [where, move] : moves) {
@@ -357,9 +367,12 @@ extern const Command reassign_partitions_command;
 const Command reassign_partitions_command = {
     .name = "kafka-reassign-partitions",
     .tool_name = "kafka-reassign-partitions",
-    .summary = "Move the replicas of partitions between brokers.",
+    .summary = "Reassign partition replicas to other brokers.",
     .synopsis = "--generate | --execute | --verify | --cancel | --list [options]",
-    .details = "",
+    .details =
+        "Format of --topics-to-move-json-file: {\"topics\": [{\"topic\": \"t\"}]}\n"
+        "Format of --reassignment-json-file: {\"partitions\": [{\"topic\": \"t\", \"partition\": 0, "
+        "\"replicas\": [1, 2]}]}",
     .options = kReassignPartitionsOptions,
     .run = run_reassign_partitions,
 };

@@ -22,8 +22,9 @@ using kube::Json;
 using resources::kRestartedAtAnnotation;
 
 constexpr OptionSpec kRestartOptions[] = {
-    {"no-wait", "", "Only ask for it."},
-    {"timeout", "SECONDS", "How long to wait; the restart goes on after that [without end]."},
+    {"no-wait", "", "Request the restart and return without waiting for it."},
+    {"timeout", "SECONDS",
+     "Maximum time to wait. The restart continues after a timeout (default: no limit)."},
     kNamespaceOption,
     kKubeconfigOption,
     kContextOption,
@@ -71,7 +72,7 @@ Task<Result<std::string>> look(InKube kube, std::string name, std::string time) 
   if (why.empty())
     why = is_ready ? "waiting for the operator"
                    : kube::text_at(kube::find_condition(object, "Ready"), "/message");
-  co_return fmt::format("{} of {} have restarted: {}", done, total, why);
+  co_return fmt::format("{} of {} pods restarted: {}", done, total, why);
 }
 
 Task<Result<>> wait_until_done(InKube kube, std::string name, std::string time,
@@ -82,7 +83,8 @@ Task<Result<>> wait_until_done(InKube kube, std::string name, std::string time,
     if (state.empty()) co_return Result<>{};
     progress.tell(state);
     if (timeout_s && kube.reactor.now() - start >= base::seconds(*timeout_s))
-      co_return fail(Errc::kTimedOut, fmt::format("not done in time: {}\nIt goes on; {} shows how far it is.",
+      co_return fail(Errc::kTimedOut, fmt::format("timed out waiting for the restart: {}\n"
+                                                  "The restart continues. Run {} to see its progress.",
                                                   state, command_line("status")));
     CO_TRY(co_await aio::sleep_for(kube.reactor, base::milliseconds(500)));
   }
@@ -94,31 +96,29 @@ Task<Result<>> restart(InKube kube, const Options& options, std::optional<std::i
   CO_TRY_ASSIGN(const auto cluster, resources::KafkaCluster::parse(object));
   // It would be done at some later time, when nobody thinks of it.
   if (cluster.is_suspended || cluster.is_hibernated) {
-    co_return fail(
-        Errc::kConflict,
-        fmt::format(
-            "KafkaCluster {} is {}, so the operator restarts nothing.\nChange that in its spec first.", name,
-            cluster.is_suspended ? "suspended" : "hibernated"));
+    co_return fail(Errc::kConflict, fmt::format("cannot restart KafkaCluster {} because it is {}.\n"
+                                                "Resume it in its spec first.",
+                                                name, cluster.is_suspended ? "suspended" : "hibernated"));
   }
   CO_TRY_ASSIGN(const std::vector<Json> pods, co_await pods_of(kube, cluster));
   const std::string time = next_time(object, pods);
   Json patch;
   patch["metadata"]["annotations"][kRestartedAtAnnotation] = time;
   CO_TRY(co_await kube.client.merge_patch(kube::kKafkaClusterKind, kube.ns, name, std::move(patch), ""));
-  print_out("The operator restarts {} of {}, {}.\n", counted(std::ssize(pods), "pod"), name,
-            cluster.brokers() == 1 ? "whose only broker serves nobody meanwhile" : "one at a time");
+  print_out("Restarting {} of {}, {}.\n", counted(std::ssize(pods), "pod"), name,
+            cluster.brokers() == 1 ? "which is unavailable while its only broker restarts" : "one at a time");
   (void)flush_output();
   if (options.has("no-wait")) co_return Result<>{};
   CO_TRY(co_await wait_until_done(kube, name, time, timeout_s));
-  print_out("All have restarted, and {} is ready.\n", name);
+  print_out("All pods have restarted, and {} is ready.\n", name);
   co_return Result<>{};
 }
 
 Result<int> run_restart(const Options& options) {
   TRY_ASSIGN(const auto timeout_s, options.number("timeout", 0, INT32_MAX));
-  if (options.positional().front().empty()) return fail(Errc::kInvalidArgument, "CLUSTER is empty");
+  if (options.positional().front().empty()) return fail(Errc::kInvalidArgument, "CLUSTER must not be empty");
   if (timeout_s && options.has("no-wait"))
-    return fail(Errc::kInvalidArgument, "--no-wait has no use for --timeout");
+    return fail(Errc::kInvalidArgument, "--timeout cannot be used with --no-wait");
   return run_in_kube(options, [&](InKube kube) { return restart(kube, options, timeout_s); }) ? 0 : 1;
 }
 
@@ -128,9 +128,12 @@ extern const Command restart_command;
 const Command restart_command = {
     .name = "restart",
     .tool_name = "",
-    .summary = "Restart the brokers of a cluster, each when the others can spare it.",
+    .summary = "Perform a rolling restart of a KafkaCluster.",
     .synopsis = "CLUSTER [options]",
-    .details = "The operator does it, as for any other change: Ctrl-C ends only the waiting.",
+    .details =
+        "The operator restarts each broker when it is safe to stop it. Ctrl-C stops waiting, but does not "
+        "cancel\n"
+        "the restart.",
     .options = kRestartOptions,
     .run = run_restart,
     .arguments = "CLUSTER",

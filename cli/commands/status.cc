@@ -20,10 +20,10 @@ using base::Result;
 using kube::HttpKubeClient;
 
 constexpr OptionSpec kStatusOptions[] = {
-    {"output", "FORMAT", "text or json [text].", 'o'},
-    {"namespace", "NS", "Only this namespace; all if left out.", 'n'},
-    {"all-namespaces", "", "All of them, even with -n, as in kubectl.", 'A'},
-    {"check", "", "End with 2 when something is not ready, with 3 when a cluster is only degraded."},
+    {"output", "FORMAT", "Output format: text or json (default text).", 'o'},
+    {"namespace", "NS", "Show only this namespace (default: all namespaces).", 'n'},
+    {"all-namespaces", "", "Show all namespaces, even if -n is given.", 'A'},
+    {"check", "", "Exit with status 2 if anything is not ready, or 3 if a cluster is ready but degraded."},
     kKubeconfigOption,
     kContextOption,
 };
@@ -69,8 +69,8 @@ aio::Task<int> status_main(HttpKubeClient& client, std::string ns, View view) {
     fmt::print(stderr, "penstock status: {}: {}\n", client.credentials().server, report.error().what());
     if (report.error().code() == Errc::kUnavailable) {
       fmt::print(stderr,
-                 "Is it running? `penstock up` starts a cluster on this machine; --kubeconfig "
-                 "FILE names another.\n");
+                 "Check that the cluster is running. Start a local cluster with `penstock up`, or select "
+                 "another with --kubeconfig FILE.\n");
     }
     co_return 1;
   }
@@ -81,12 +81,12 @@ aio::Task<int> status_main(HttpKubeClient& client, std::string ns, View view) {
 Result<int> run_status(const Options& options) {
   if (!options.positional().empty()) {
     return base::fail(Errc::kInvalidArgument,
-                      fmt::format("unexpected argument '{}'; it shows everything, or with -n a namespace",
+                      fmt::format("unexpected argument '{}'; to show only one namespace, use -n NAMESPACE",
                                   options.positional().front()));
   }
   const std::string format = options.value_or("output", "text");
   if (format != "text" && format != "json") {
-    return base::fail(Errc::kInvalidArgument, fmt::format("--output is text or json, not '{}'", format));
+    return base::fail(Errc::kInvalidArgument, fmt::format("--output must be text or json, not '{}'", format));
   }
   auto credentials = credentials_of(options);
   if (!credentials) {
@@ -105,19 +105,23 @@ extern const Command status_command;
 const Command status_command = {
     .name = "status",
     .tool_name = "",
-    .summary = "Show clusters, their brokers, and topics.",
+    .summary = "Show the status of KafkaClusters, their brokers, and KafkaTopics.",
     .synopsis = "[-o json] [-n NAMESPACE] [--check]",
     .details =
-        "The JSON has clusters[] (namespace, name, clusterId, ready, bootstrapServers, replicas, "
-        "readyReplicas,\n"
-        "generation, observedGeneration, conditions[], controllerId, voters[], fencedBrokers,\n"
-        "underReplicatedPartitions, underMinISRPartitions, offlinePartitions, lastFailover, rollout,\n"
-        "brokers[] of id, pod, pid, address, phase, ready, fenced, restarts, mendedSegments,\n"
-        "damagedSegments, damage[], throttled[], controllers[] of id, pod, pid, phase, ready, restarts,\n"
-        "deletedTopics[] of topicName, resource, deletionTime) and topics[]\n"
-        "(namespace, name, topicName, topicId, cluster, ready, partitions, replicationFactor, reassignment,\n"
-        "generation, observedGeneration, conditions[]); and refusedManifests[], where the local runtime has\n"
-        "some. What is not known is null.",
+        "JSON fields (unknown values are null):\n"
+        "  clusters[]: namespace, name, clusterId, ready, bootstrapServers, replicas, readyReplicas, "
+        "generation,\n"
+        "    observedGeneration, conditions[], controllerId, voters[], fencedBrokers, "
+        "underReplicatedPartitions,\n"
+        "    underMinISRPartitions, offlinePartitions, lastFailover, rollout\n"
+        "  clusters[].brokers[]: id, pod, pid, address, phase, ready, fenced, restarts, mendedSegments "
+        "(repaired),\n"
+        "    damagedSegments (corrupt), damage[], throttled[]\n"
+        "  clusters[].controllers[]: id, pod, pid, phase, ready, restarts\n"
+        "  clusters[].deletedTopics[]: topicName, resource, deletionTime\n"
+        "  topics[]: namespace, name, topicName, topicId, cluster, ready, partitions, replicationFactor,\n"
+        "    reassignment, generation, observedGeneration, conditions[]\n"
+        "  refusedManifests[]: manifests that a local cluster rejected, present only if there are any",
     .options = kStatusOptions,
     .run = run_status,
 };

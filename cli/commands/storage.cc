@@ -24,16 +24,20 @@ using base::fail;
 using base::Result;
 
 constexpr OptionSpec kStorageOptions[] = {
-    {"config", "FILE", "The node's server.properties.", 'c'},
-    {"cluster-id", "ID", "The same for all nodes; random-uuid makes one.", 't'},
-    {"standalone", "", "This node is the only first voter.", 's'},
-    {"initial-controllers", "ID@HOST:PORT:DIRECTORY,...", "The first voters, the same for each of them.",
-     'I'},
-    {"no-initial-controllers", "", "This node joins a quorum that others begin.", 'N'},
-    {"add-scram", "'SCRAM-SHA-512=[name=N,password=P]'", "A first user; may be given again.", 'S', true},
-    {"release-version", "VERSION", "The release of Kafka whose metadata.version it has.", 'r'},
-    {"feature", "NAME=LEVEL", "May be given again.", 'f', true},
-    {"ignore-formatted", "", "Leave a directory that is formatted as it is.", 'g'},
+    {"config", "FILE", "Path of the node's server.properties file.", 'c'},
+    {"cluster-id", "ID", "Cluster ID, which must be the same on all nodes. Generate one with random-uuid.",
+     't'},
+    {"standalone", "", "Format this node as the only initial voter of a dynamic quorum.", 's'},
+    {"initial-controllers", "ID@HOST:PORT:DIRECTORY,...",
+     "Initial voters of a dynamic quorum. Use the same list on each of them.", 'I'},
+    {"no-initial-controllers", "", "Format this node to join an existing dynamic quorum.", 'N'},
+    {"add-scram", "'SCRAM-SHA-512=[name=N,password=P]'",
+     "SCRAM credential to create when the cluster first starts. Repeatable.", 'S', true},
+    {"release-version", "VERSION", "Kafka release that sets the initial metadata.version and feature levels.",
+     'r'},
+    {"feature", "NAME=LEVEL", "Feature and its level, for format or feature-dependencies. Repeatable.", 'f',
+     true},
+    {"ignore-formatted", "", "Skip directories that are already formatted.", 'g'},
 };
 
 // What a directory must hold is for the broker to know, so this becomes the program that lies beside it.
@@ -51,7 +55,8 @@ Result<> format(const Options& options) {
   ::execv(pointers.front(), pointers.data());
   pointers.front() = const_cast<char*>("penstock-broker");
   ::execvp(pointers.front(), pointers.data());
-  return fail(base::Error::from_errno(errno, "run penstock-broker, beside this program or on the PATH"));
+  return fail(base::Error::from_errno(
+      errno, "Failed to run penstock-broker from this program's directory or the PATH"));
 }
 
 struct Inspection {
@@ -77,7 +82,7 @@ std::optional<std::string> inspect(const std::string& directory, Inspection& see
   }
   for (const char* name : {"cluster.id", "node.id"}) {
     if (!identity->contains(name))
-      return fmt::format("Error loading {}/meta.properties: no {}", directory, name);
+      return fmt::format("Error loading {}/meta.properties: {} is missing", directory, name);
   }
   if (!seen.identity) seen.identity = *identity;
   if (identity->at("cluster.id") != seen.identity->at("cluster.id"))
@@ -136,9 +141,9 @@ extern const Command storage_command;
 const Command storage_command = {
     .name = "kafka-storage",
     .tool_name = "kafka-storage",
-    .summary = "Format a node's directories, and show what they are.",
+    .summary = "Format and inspect a node's log directories.",
     .synopsis = "format | info | random-uuid | version-mapping | feature-dependencies [options]",
-    .details = "format runs `penstock-broker format`.",
+    .details = "The format subcommand runs `penstock-broker format`.",
     .options = kStorageOptions,
     .run = run_storage,
 };

@@ -39,7 +39,7 @@ extern const Command topics_command;
 const Command topics_command = {
     .name = "topics",
     .tool_name = "kafka-topics",
-    .summary = "Create, list, describe, grow and delete topics.",
+    .summary = "Create, list, describe and delete topics, or add partitions.",
     .synopsis = "--create | --list | --describe | --alter | --delete  [options]",
     .details =
         "examples:\n"

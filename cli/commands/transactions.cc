@@ -29,22 +29,30 @@ extern const Command transactions_command;
 const Command transactions_command = {
     .name = "transactions",
     .tool_name = "kafka-transactions",
-    .summary = "Show who holds readers of committed records back, and end transactions.",
+    .summary = "Find and abort transactions that block read_committed consumers.",
     .synopsis =
         "[hanging | list | describe | describe-producers | find-hanging | abort | forceTerminateTransaction] "
         " "
         "[options]",
     .details =
-        "hanging, or nothing: the open transaction that readers of committed records wait for, by "
-        "partition,\n"
-        "  and what to do.\n"
-        "list: transactional ids. describe --transactional-id ID: one of them.\n"
-        "describe-producers --topic TOPIC --partition N: who writes there.\n"
-        "find-hanging --topic TOPIC | --broker-id N: transactions that no coordinator will end.\n"
-        "abort --topic TOPIC --partition N --start-offset OFFSET: ends one of those. Not for others: what "
-        "their\n"
-        "  producers commit later would lack these records.\n"
-        "forceTerminateTransaction --transactional-id ID: aborts any other, and fences its producer.",
+        "subcommands:\n"
+        "  hanging (the default)\n"
+        "      Show the open transaction that blocks read_committed consumers in each partition, and how to "
+        "resolve it.\n"
+        "  list\n"
+        "      List transactional IDs and their states.\n"
+        "  describe --transactional-id ID\n"
+        "      Show the state of one transactional ID.\n"
+        "  describe-producers --topic TOPIC --partition N\n"
+        "      Show the active producers of a partition.\n"
+        "  find-hanging --topic TOPIC | --broker-id N\n"
+        "      Find hanging transactions, which no coordinator will complete.\n"
+        "  abort --topic TOPIC --partition N --start-offset OFFSET\n"
+        "      Abort a hanging transaction in one partition. Do not abort other transactions this way, "
+        "because they\n"
+        "      could still commit without these records.\n"
+        "  forceTerminateTransaction --transactional-id ID\n"
+        "      Abort the open transaction of a transactional ID, and fence its producer.",
     .options = transaction_options(),
     .run = run_transactions,
 };

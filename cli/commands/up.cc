@@ -7,15 +7,16 @@ namespace {
 
 constexpr OptionSpec kUpOptions[] = {
     {"detach", "", "Return when the cluster is ready, and keep it running in the background.", 'd'},
-    {"secure", "", "Use TLS, SCRAM and ACLs, at localhost:9094."},
-    {"manifests", "PATH", "A file or directory of manifests to keep applied, instead of the default."},
+    {"secure", "", "Enable TLS, SCRAM authentication and ACLs, on localhost:9094."},
+    {"manifests", "PATH",
+     "File or directory of manifests to keep applied, instead of the default manifests."},
     {"quickstart", "", ""},
 };
 
 base::Result<int> run_up(const Options& options) {
   if (!options.positional().empty()) {
     return base::fail(base::Errc::kInvalidArgument, "unexpected argument '" + options.positional().front() +
-                                                        "'; name manifests with --manifests");
+                                                        "'; specify manifests with --manifests");
   }
   return local_cluster_up({.is_detached = options.has("detach"),
                            .is_secure = options.has("secure"),

@@ -56,7 +56,7 @@ Answer users_overview(const view::Users& found) {
   }
   answer.text = table.text();
   if (!found.has_authorizer)
-    answer.hint = "The cluster has no authorizer: whoever gets in may do everything.";
+    answer.hint = "The cluster has no authorizer, so every client that can connect has full access.";
   return answer;
 }
 
@@ -103,23 +103,23 @@ Task<Result<Answer>> set_password(Asked asked, std::string password, bool is_new
   if (!found.gaps.empty() && found.gaps.front().what == "passwords") co_return fail(found.gaps.front().why);
   Names mechanisms = found.users.empty() ? Names() : mechanisms_of(found.users[0]);
   if (is_new != mechanisms.empty()) {
-    co_return fail(
-        Errc::kConflict,
-        fmt::format("user '{}' has {}.\nSee {}.", name, is_new ? "a password already" : "no password",
-                    command_line((is_new ? "users password " : "users create ") + shell_word(name))));
+    co_return fail(Errc::kConflict, fmt::format("user '{}' {}.\nUse {} instead.", name,
+                                                is_new ? "already has a password" : "has no password",
+                                                command_line((is_new ? "users password " : "users create ") +
+                                                             shell_word(name))));
   }
   if (is_new) mechanisms = {kMechanism};
   for (const std::string& mechanism : mechanisms)
     CO_TRY(co_await alter(asked, {{mechanism, "password=" + password}}, {}));
-  Answer answer{fmt::format("User {} logs in by {}.\n", name, fmt::join(mechanisms, " or ")),
+  Answer answer{fmt::format("User {} can authenticate with {}.\n", name, fmt::join(mechanisms, " or ")),
                 {{"name", name}, {"passwords", mechanisms}}};
   if (!asked.options.has("password-file")) {
-    answer.text += fmt::format("Password, shown only now: {}\n", password);
+    answer.text += fmt::format("Password (shown only once): {}\n", password);
     answer.json["password"] = password;
   }
   if (is_new && found.has_authorizer) {
     answer.hint =
-        fmt::format("It may do what ACLs allow: {}.",
+        fmt::format("To grant the user access, add ACLs. For example: {}.",
                     command_line(fmt::format("acls --add --allow-principal {} --producer --topic TOPIC",
                                              shell_word("User:" + name))));
   }
@@ -129,7 +129,7 @@ Task<Result<Answer>> set_password(Asked asked, std::string password, bool is_new
 Task<Result<Answer>> limit(Asked asked, base::Properties to_set, Names to_delete) {
   const std::string& name = asked.options.positional().front();
   CO_TRY(co_await alter(asked, to_set, to_delete));
-  co_return Answer{fmt::format("The quotas of user {} are changed.\n", name),
+  co_return Answer{fmt::format("Updated the quotas of user {}.\n", name),
                    {{"name", name}, {"set", to_set}, {"unset", to_delete}}};
 }
 
@@ -152,13 +152,15 @@ Task<Result<Answer>> erase(Asked asked) {
                             counted(std::ssize(allowing), "ACL"), counted(std::ssize(quotas), "quota")),
                 {{"deleted", Names{user.name}}}};
   if (denying > 0)
-    answer.hint = fmt::format("ACLs that deny stay; {} takes them away.", command_line("acls --remove"));
+    answer.hint =
+        fmt::format("The user's deny ACLs were kept. To remove them, run {}.", command_line("acls --remove"));
   co_return answer;
 }
 
 // An empty name would be the default of all users.
 Result<> check_name(const Options& options) {
-  if (options.positional().front().empty()) return fail(Errc::kInvalidArgument, "the user's name is empty");
+  if (options.positional().front().empty())
+    return fail(Errc::kInvalidArgument, "the user name must not be empty");
   return {};
 }
 
@@ -169,7 +171,7 @@ Result<int> run_password(const Options& options, bool is_new) {
     TRY_ASSIGN(password, read_file(*file == "-" ? "/dev/stdin" : *file));
     while (password.ends_with('\n') || password.ends_with('\r')) password.pop_back();
     if (password.empty() || password.contains('\n'))
-      return fail(Errc::kInvalidArgument, *file + " must have one line, the password");
+      return fail(Errc::kInvalidArgument, *file + " must contain the password on a single line");
   } else {
     base::SystemRandom random;
     for (int i = 0; i < 24; ++i) password += static_cast<char>(random.below(256));
@@ -187,7 +189,8 @@ Result<int> run_limit(const Options& options) {
     const std::size_t equals = word.find('=');
     const std::string key = word.substr(0, equals);
     if (equals == std::string::npos || kafka::scram_mechanism(key))
-      return fail(Errc::kInvalidArgument, fmt::format("'{}' is not QUOTA=NUMBER or QUOTA=none", key));
+      return fail(Errc::kInvalidArgument,
+                  fmt::format("invalid quota '{}': expected QUOTA=NUMBER or QUOTA=none", key));
     if (word.substr(equals + 1) == "none") {
       to_delete.push_back(key);
     } else {
@@ -200,25 +203,26 @@ Result<int> run_limit(const Options& options) {
 constexpr OptionSpec kShowOptions[] = {PENSTOCK_SHOW_OPTIONS};
 constexpr OptionSpec kChangeOptions[] = {PENSTOCK_CHANGE_OPTIONS};
 constexpr OptionSpec kPasswordOptions[] = {
-    {"password-file", "FILE", "Has the password; '-' is standard input. Else one is made, and shown once."},
+    {"password-file", "FILE",
+     "File that contains the password, or '-' for standard input (default: generate and print one)."},
     PENSTOCK_CHANGE_OPTIONS,
 };
 
 constexpr Verb kUsersVerbs[] = {
-    {"list", "", "Show who has a password, quotas or ACLs.", "", kShowOptions,
+    {"list", "", "List users that have a password, quotas or ACLs.", "", kShowOptions,
      [](const Options& options) { return run_answer(options, "reading users", list_users); }},
-    {"describe", "USER", "Show one with the ACLs that name it.", "Those of the user * count for everybody.",
-     kShowOptions,
+    {"describe", "USER", "Show a user's SCRAM mechanisms, quotas and ACLs.",
+     "ACLs for the wildcard user * also apply to every user.", kShowOptions,
      [](const Options& options) { return run_answer(options, "reading users", describe_users); }},
-    {"create", "NAME", "Give somebody a password, for SCRAM-SHA-512.", "", kPasswordOptions,
+    {"create", "NAME", "Create a user with a SCRAM-SHA-512 password.", "", kPasswordOptions,
      [](const Options& options) { return run_password(options, true); }},
-    {"password", "USER", "Give a user another password.", "", kPasswordOptions,
+    {"password", "USER", "Change a user's password.", "", kPasswordOptions,
      [](const Options& options) { return run_password(options, false); }},
-    {"limit", "USER QUOTA=NUMBER...", "Set quotas, or with QUOTA=none take them away.",
+    {"limit", "USER QUOTA=NUMBER...", "Set a user's quotas, or remove one with QUOTA=none.",
      "quotas: producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate.",
      kChangeOptions, run_limit},
-    {"delete", "USER", "Delete a user's passwords, quotas, and the ACLs that allow it something.", "",
-     kChangeOptions, [](const Options& options) { return run_answer(options, "deleting", erase); }},
+    {"delete", "USER", "Delete a user's passwords, quotas and allow ACLs.", "", kChangeOptions,
+     [](const Options& options) { return run_answer(options, "deleting", erase); }},
 };
 
 }  // namespace
@@ -226,8 +230,10 @@ constexpr Verb kUsersVerbs[] = {
 extern const Command users_command;
 const Command users_command = {
     .name = "users",
-    .summary = "Show, create, limit and delete users.",
-    .details = "A user that a KafkaUser asks for is put back by the operator: change that resource instead.",
+    .summary = "Manage users, their passwords and their quotas.",
+    .details =
+        "If a KafkaUser manages the user, the operator reverts changes made here. Edit the KafkaUser "
+        "instead.",
     .verbs = kUsersVerbs,
 };
 

@@ -43,7 +43,7 @@ Result<> BatchFile::load(std::int64_t position, std::size_t bytes) {
       std::fread(batch_.data(), 1, bytes, file_.get()) == bytes) {
     return {};
   }
-  if (std::feof(file_.get()) != 0) return fail(Errc::kIo, path_ + " was cut while it was read");
+  if (std::feof(file_.get()) != 0) return fail(Errc::kIo, path_ + " was truncated while it was being read");
   return fail(Error::from_errno(errno, "read " + path_));
 }
 
@@ -66,12 +66,15 @@ Result<std::optional<RecordBatchView>> BatchFile::read(std::int64_t position) {
   const std::int64_t bytes = *kafka::claimed_batch_bytes(batch_);
   if (bytes > size_ - position) return std::nullopt;
   if (bytes < static_cast<std::int64_t>(kUpToMagicBytes))
-    return fail(Errc::kCorrupt, fmt::format("{}: no batch has {} bytes", place(), bytes));
+    return fail(Errc::kCorrupt, fmt::format("{}: invalid batch size of {} bytes", place(), bytes));
   if (bytes > kUncheckedBytesMax) {
     TRY_ASSIGN(const bool is_right, has_right_checksum(position, bytes));
     if (!is_right)
-      return fail(Errc::kCorrupt,
-                  fmt::format("{}: a batch claims {} bytes, and its checksum is not theirs", place(), bytes));
+      return fail(
+          Errc::kCorrupt,
+          fmt::format(
+              "{}: corrupt batch: its size field says {} bytes, but the CRC of those bytes does not match",
+              place(), bytes));
   }
   TRY(load(position, static_cast<std::size_t>(bytes)));
   const auto batch = RecordBatchView::parse(batch_);

@@ -27,7 +27,8 @@ std::string as_string(ByteSpan bytes) { return std::string(base::as_text(bytes))
 
 template <typename Number>
 std::string as_number(ByteSpan bytes) {
-  if (bytes.size() < sizeof(Number)) return fmt::format("<{} bytes are no such number>", bytes.size());
+  if (bytes.size() < sizeof(Number))
+    return fmt::format("<{} bytes are too few for this decoder>", bytes.size());
   return std::to_string(base::load_be<Number>(bytes.data()));
 }
 
@@ -36,8 +37,8 @@ Result<BytesText> find_class(std::string_view name) {
   if (name == "org.apache.kafka.tools.api.IntegerDecoder") return &as_number<std::int32_t>;
   if (name == "org.apache.kafka.tools.api.LongDecoder") return &as_number<std::int64_t>;
   return fail(Errc::kUnsupported,
-              fmt::format("Failed to load decoder class {}: there are StringDecoder, IntegerDecoder and "
-                          "LongDecoder of org.apache.kafka.tools.api",
+              fmt::format("Failed to load decoder class {}: only StringDecoder, IntegerDecoder and "
+                          "LongDecoder in org.apache.kafka.tools.api are supported",
                           name));
 }
 
@@ -73,7 +74,7 @@ Result<std::string> versioned_json(const MessageDescriptor& type, ByteSpan bytes
                                    const FieldText& special = {}) {
   ByteReader reader(bytes);
   const std::int16_t version = reader.read_int16();
-  if (reader.failed()) return fail(Errc::kCorrupt, "it has no version");
+  if (reader.failed()) return fail(Errc::kCorrupt, "The value is too short to contain a version.");
   return message_json(type, version, reader.rest(), special);
 }
 
@@ -83,7 +84,7 @@ Result<std::string> metadata_json(const Record& record) {
   const std::uint32_t key = reader.read_unsigned_varint();
   const std::uint32_t version = reader.read_unsigned_varint();
   if (reader.failed() || frame != 1 || version > INT16_MAX)
-    return fail(Errc::kCorrupt, "It is no metadata record.");
+    return fail(Errc::kCorrupt, "The value is not a valid metadata record.");
   const MessageDescriptor* type = find_type(MessageKind::kMetadataRecord, key);
   if (type == nullptr) return fail(Errc::kUnsupported, fmt::format("Unknown metadata id {}", key));
   TRY_ASSIGN(const std::string data, message_json(*type, static_cast<std::int16_t>(version), reader.rest()));
@@ -121,7 +122,7 @@ struct CoordinatorFields {
 Result<Decoded> coordinator_json(const Record& record, Coordinator owner) {
   ByteReader reader(record.key.value_or(ByteSpan()));
   const std::int16_t number = reader.read_int16();
-  if (reader.failed()) return fail(Errc::kCorrupt, "Its key is missing.");
+  if (reader.failed()) return fail(Errc::kCorrupt, "The record key is missing or too short.");
   const MessageDescriptor* key_type = find_type(MessageKind::kCoordinatorKey, number, owner);
   const MessageDescriptor* value_type = find_type(MessageKind::kCoordinatorValue, number, owner);
   if (key_type == nullptr || value_type == nullptr)

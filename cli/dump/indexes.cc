@@ -40,11 +40,13 @@ std::string beside(const std::string& path, const char* suffix) {
 
 Result<Index> read_index(const std::string& path, std::size_t entry_bytes) {
   TRY_ASSIGN(const std::int64_t base_offset, base_offset_of(path));
-  if (base_offset > INT64_MAX - INT32_MAX) return fail(Errc::kCorrupt, path + ": no segment begins so late");
+  if (base_offset > INT64_MAX - INT32_MAX)
+    return fail(Errc::kCorrupt, path + ": the base offset in the file name is too large");
   TRY_ASSIGN(const std::string bytes, cli::read_file(path));
   Index index;
   if (bytes.size() % entry_bytes != 0)
-    index.flaw = fmt::format("its {} bytes are not a multiple of {}", bytes.size(), entry_bytes);
+    index.flaw = fmt::format("the file size of {} bytes is not a multiple of the entry size {}", bytes.size(),
+                             entry_bytes);
   const bool has_times = entry_bytes == kTimeEntryBytes;
   for (base::ByteReader reader(base::as_bytes(bytes)); reader.remaining() >= entry_bytes;) {
     const std::int64_t time = has_times ? reader.read_int64() : 0;
@@ -52,7 +54,8 @@ Result<Index> read_index(const std::string& path, std::size_t entry_bytes) {
     const Entry entry{base_offset + relative, has_times ? time : reader.read_int32()};
     if (relative == 0 && !index.entries.empty()) break;
     if (relative < 0 || (!index.entries.empty() && entry.value < index.entries.front().value))
-      index.flaw = fmt::format("entry {} lies before the first", index.entries.size());
+      index.flaw =
+          fmt::format("entry {} is lower than the base offset or the first entry", index.entries.size());
     index.entries.push_back(entry);
   }
   return index;
@@ -97,10 +100,9 @@ Result<> print_offset_index(const std::string& path, const Wishes& wishes, Oddit
   for (const auto& [offset, position] : index.entries) {
     TRY_ASSIGN(const auto batch, log.read(position));
     if (!batch || static_cast<std::int64_t>(batch->size_bytes()) > wishes.batch_bytes_max) {
-      return fail(Errc::kCorrupt,
-                  fmt::format("{}: the log has no whole batch of at most --max-message-size at "
-                              "position {}, where offset {} should be",
-                              path, position, offset));
+      return fail(Errc::kCorrupt, fmt::format("{}: the log has no complete batch within --max-message-size "
+                                              "at position {}, which the index gives for offset {}",
+                                              path, position, offset));
     }
     if (const std::int64_t found = batch->last_offset().value(); found != offset)
       oddities.add("Mismatches in :" + path,

@@ -100,7 +100,7 @@ Result<std::int64_t> base_offset_of(const std::string& path) {
   std::int64_t offset = 0;
   const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), offset);
   if (error == std::errc() && offset >= 0 && (*end == '.' || *end == '-')) return offset;
-  return fail(Errc::kInvalidArgument, fmt::format("{}: the name of such a file is an offset", path));
+  return fail(Errc::kInvalidArgument, fmt::format("{}: the file name must start with an offset", path));
 }
 
 Result<> print_log(const std::string& path, const Wishes& wishes, Oddities& oddities) {

@@ -110,7 +110,8 @@ Result<> Run::connect() {
   rd_kafka_conf_set_opaque(config.raw(), this);
   TRY_ASSIGN(producer_, config.make(RD_KAFKA_PRODUCER));
   topic_.reset(rd_kafka_topic_new(producer_.get(), load_.topic.c_str(), nullptr));
-  if (!topic_) return fail(Errc::kInvalidArgument, fmt::format("'{}' is no name of a topic", load_.topic));
+  if (!topic_)
+    return fail(Errc::kInvalidArgument, fmt::format("'{}' is not a valid topic name", load_.topic));
   return {};
 }
 
@@ -176,7 +177,7 @@ Result<> Run::send(std::int64_t number) {
                           reinterpret_cast<void*>(static_cast<std::intptr_t>(made_us))) != 0) {
     const rd_kafka_resp_err_t error = rd_kafka_last_error();
     if (error == RD_KAFKA_RESP_ERR__FATAL || error == RD_KAFKA_RESP_ERR__STATE)
-      return fail(Errc::kUnavailable, fmt::format("the producer cannot go on: {}", rd_kafka_err2str(error)));
+      return fail(Errc::kUnavailable, fmt::format("Fatal producer error: {}", rd_kafka_err2str(error)));
     if (is_interrupted()) break;
     // A buffer that is full and empty is smaller than the record.
     const bool is_waiting = error == RD_KAFKA_RESP_ERR__QUEUE_FULL && rd_kafka_outq_len(producer_.get()) > 0;
@@ -203,20 +204,20 @@ void Run::flush() {
 
 Result<> Run::commit() {
   flush();
-  return checked(rd_kafka_commit_transaction(producer_.get(), block_ms_), "commit the transaction");
+  return checked(rd_kafka_commit_transaction(producer_.get(), block_ms_), "Failed to commit the transaction");
 }
 
 Result<> Run::send_all() {
   const bool has_transactions = load_.properties.contains("transactional.id") && !is_interrupted();
   if (has_transactions)
-    TRY(checked(rd_kafka_init_transactions(producer_.get(), block_ms_), "begin to use transactions"));
+    TRY(checked(rd_kafka_init_transactions(producer_.get(), block_ms_), "Failed to initialize transactions"));
   start_us_ = interval_start_us_ = now_us();
   std::optional<std::int64_t> begun_us;
   for (std::int64_t number = 0; number < load_.records; ++number) {
     wait_for_turn(number);
     if (is_interrupted()) break;
     if (has_transactions && !begun_us) {
-      TRY(checked(rd_kafka_begin_transaction(producer_.get()), "begin a transaction"));
+      TRY(checked(rd_kafka_begin_transaction(producer_.get()), "Failed to begin a transaction"));
       begun_us = now_us();
     }
     TRY(send(number));

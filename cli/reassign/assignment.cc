@@ -22,7 +22,7 @@ Result<Brokers> replicas_of(const cli::PartitionEntry& entry) {
   const auto is_id = [](const json& id) { return id.is_number_unsigned() && id <= INT32_MAX; };
   if (list == entry.fields.end() || !list->is_array() || !std::all_of(list->begin(), list->end(), is_id)) {
     return fail(Errc::kInvalidArgument,
-                fmt::format("{} has no 'replicas' that is a list of brokers", entry.where.to_string()));
+                fmt::format("'replicas' of {} must be a list of broker IDs", entry.where.to_string()));
   }
   Brokers brokers;
   std::set<std::int32_t> seen;
@@ -111,9 +111,11 @@ Result<Replicas> propose(const Replicas& current, std::vector<resources::Replica
   Replicas proposed;
   for (const auto& [where, brokers] : current) {
     if (brokers.empty() || brokers.size() > host_count) {
-      return fail(Errc::kInvalidArgument,
-                  fmt::format("{} has {} replicas, and {} of --broker-list are in the cluster",
-                              where.to_string(), brokers.size(), host_count));
+      return fail(
+          Errc::kInvalidArgument,
+          fmt::format(
+              "Cannot assign {}: its replication factor is {}, but --broker-list contains {} live broker(s)",
+              where.to_string(), brokers.size(), host_count));
     }
     plan.count({});
     proposed[where] = plan.place({.index = where.partition}, brokers.size());

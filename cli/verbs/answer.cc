@@ -42,11 +42,13 @@ struct Run {
 std::string error_text(const base::Error& error) {
   std::string text = "error: " + error.what() + "\n";
   if (error.code() == Errc::kPermissionDenied) {
-    text += fmt::format("Log in with --command-config FILE; {} shows an administrator what a user may do.\n",
-                        command_line("users describe USER"));
+    text += fmt::format(
+        "Pass credentials with --command-config FILE. An administrator can check a user's ACLs with {}.\n",
+        command_line("users describe USER"));
   } else if (error.code() == Errc::kTimedOut) {
-    text +=
-        fmt::format("--timeout SECONDS waits longer; {} shows who is down.\n", command_line("brokers list"));
+    text += fmt::format(
+        "Increase the timeout with --timeout SECONDS, or run {} to check for unavailable brokers.\n",
+        command_line("brokers list"));
   }
   return text;
 }
@@ -58,11 +60,11 @@ Task<Result<>> knock(kafka::AdminClient& admin, const Run& run) {
   if (answer || !view::is_silence(answer.error())) co_return Result<>{};
   co_return base::fail(
       Errc::kUnavailable,
-      fmt::format(
-          "no broker answers at {}: {}\nName one with --bootstrap-server HOST:PORT "
-          "or ${}; give TLS and a login with "
-          "--command-config FILE.\nOn Kubernetes, -n NAMESPACE and --kafka CLUSTER name a KafkaCluster.",
-          run.bootstrap, answer.error().what(), kBootstrapVariable));
+      fmt::format("no broker is reachable at {}: {}\n"
+                  "Set the address with --bootstrap-server HOST:PORT or ${}, and TLS and SASL settings with "
+                  "--command-config FILE.\n"
+                  "On Kubernetes, select a KafkaCluster with -n NAMESPACE and --kafka CLUSTER.",
+                  run.bootstrap, answer.error().what(), kBootstrapVariable));
 }
 
 // What is written of one answer.
@@ -83,7 +85,7 @@ Task<Page> make_page(kafka::AdminClient& admin, aio::Reactor& reactor, const Run
   }
   const view::Gaps& gaps = answer->gaps;
   for (std::size_t i = 0; i < std::min(gaps.size(), kGapsShownMax); ++i)
-    page.err += fmt::format("not known: {}\n", printable(gaps[i].to_string()));
+    page.err += fmt::format("warning: could not read {}\n", printable(gaps[i].to_string()));
   if (gaps.size() > kGapsShownMax) page.err += fmt::format("and {} more\n", gaps.size() - kGapsShownMax);
   for (const base::Error& failure : answer->failures) page.err += error_text(failure);
   if (run.format == Format::kTable && !answer->hint.empty()) page.err += answer->hint + "\n";
@@ -142,7 +144,8 @@ Result<Format> format_of(const Options& options) {
   if (name == "table" || name == "text") return Format::kTable;
   if (name == "json") return Format::kJson;
   if (name == "yaml") return Format::kYaml;
-  return base::fail(Errc::kInvalidArgument, fmt::format("--output is table, json or yaml, not '{}'", name));
+  return base::fail(Errc::kInvalidArgument,
+                    fmt::format("--output must be table, json or yaml, not '{}'", name));
 }
 
 std::string formatted(const nlohmann::json& json, Format format, bool is_one_of_many) {
@@ -159,7 +162,7 @@ Result<int> run_answer(const Options& options, std::string_view doing, const Ans
   TRY_ASSIGN(const auto timeout_s, options.number("timeout", 1, 86'400));
   TRY_ASSIGN(const auto interval_s, options.number("interval", 1, 86'400));
   if (interval_s && !options.has("watch"))
-    return base::fail(Errc::kInvalidArgument, "--interval needs --watch");
+    return base::fail(Errc::kInvalidArgument, "--interval requires --watch");
   TRY_ASSIGN(AdminOptions client, admin_options_of(options));
   // Unless the file of --command-config says it.
   if (client.call_timeout == AdminOptions().call_timeout) client.call_timeout = kTimeout;

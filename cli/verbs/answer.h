@@ -16,10 +16,14 @@
 
 namespace penstock::cli {
 
-inline constexpr OptionSpec kOutputOption = {"output", "table|json|yaml", "How it is written [table].", 'o'};
-inline constexpr OptionSpec kWatchOption = {"watch", "", "Show it again when it changes, until Ctrl-C.", 'w'};
-inline constexpr OptionSpec kIntervalOption = {"interval", "SECONDS", "How often --watch looks [2]."};
-inline constexpr OptionSpec kTimeoutOption = {"timeout", "SECONDS", "How long a call may take [15]."};
+inline constexpr OptionSpec kOutputOption = {"output", "table|json|yaml", "Output format (default table).",
+                                             'o'};
+inline constexpr OptionSpec kWatchOption = {
+    "watch", "", "Print the output again whenever it changes, until you press Ctrl-C.", 'w'};
+inline constexpr OptionSpec kIntervalOption = {"interval", "SECONDS",
+                                               "Seconds between refreshes for --watch (default 2)."};
+inline constexpr OptionSpec kTimeoutOption = {"timeout", "SECONDS",
+                                              "Timeout of each admin operation (default 15)."};
 
 // The last options of a verb that changes something, and of one that shows something.
 #define PENSTOCK_CHANGE_OPTIONS kOutputOption, kBootstrapServerOption, kCommandConfigOption, kTimeoutOption

@@ -44,7 +44,7 @@ Result<Owner> read_owner(const std::string& text) {
   if (!name.empty() && kind == "broker" && is_id)
     return Owner{ConfigOwner::kBroker, ConfigSource::kBroker, name};
   return fail(Errc::kInvalidArgument,
-              fmt::format("say whose: topic/NAME, broker/ID, group/NAME or cluster, not '{}'", text));
+              fmt::format("invalid OWNER '{}': expected topic/NAME, broker/ID, group/NAME or cluster", text));
 }
 
 std::string value_text(const view::Config& config) {
@@ -121,7 +121,7 @@ Task<Result<Answer>> describe_configs(Asked asked, Owner owner) {
     std::erase_if(configs.configs,
                   [](const view::Config& one) { return one.source == ConfigSource::kDefault; });
   }
-  if (configs.configs.empty()) answer.hint = "Nothing is set; --all shows the defaults.";
+  if (configs.configs.empty()) answer.hint = "No configs are overridden. Use --all to show the defaults.";
   if (!configs.configs.empty()) answer.text = config_section(configs).substr(1);
   answer.json = {{"owner", owner.title()}, {"configs", configs_json(configs)}};
   co_return answer;
@@ -170,8 +170,8 @@ Result<int> run_change(const Options& options, bool sets) {
   for (const std::string& word : std::span(options.positional()).subspan(1)) {
     const std::size_t equals = word.find('=');
     if (sets != (equals != std::string::npos) || equals == 0)
-      return fail(Errc::kInvalidArgument,
-                  fmt::format("'{}' is not {}", word, sets ? "KEY=VALUE" : "a key alone"));
+      return fail(Errc::kInvalidArgument, fmt::format("invalid argument '{}': expected {}", word,
+                                                      sets ? "KEY=VALUE" : "a key without a value"));
     if (sets) request.to_set[word.substr(0, equals)] = word.substr(equals + 1);
     if (!sets) request.to_delete.push_back(word);
   }
@@ -179,23 +179,25 @@ Result<int> run_change(const Options& options, bool sets) {
 }
 
 constexpr OptionSpec kListConfigsOptions[] = {PENSTOCK_SHOW_OPTIONS};
-constexpr OptionSpec kDescribeOptions[] = {{"all", "", "Also the defaults.", 'a'}, PENSTOCK_SHOW_OPTIONS};
+constexpr OptionSpec kDescribeOptions[] = {
+    {"all", "", "Also show configs that have their default value.", 'a'}, PENSTOCK_SHOW_OPTIONS};
 constexpr OptionSpec kChangeOptions[] = {PENSTOCK_CHANGE_OPTIONS};
 
 constexpr Verb kConfigVerbs[] = {
-    {"list", "", "Show what was set for the cluster, brokers and topics while they ran.", "",
-     kListConfigsOptions,
+    {"list", "", "List the dynamic configs of the cluster, brokers and topics.", "", kListConfigsOptions,
      [](const Options& options) { return run_answer(options, "reading configs", list_configs); }},
-    {"describe", "OWNER [KEY...]", "Show values, and where each comes from.",
-     "OWNER is topic/NAME, broker/ID, group/NAME, or cluster for what all brokers have that have no other.\n"
-     "SOURCE is one of these, file for server.properties, or default.",
+    {"describe", "OWNER [KEY...]", "Show config values and their sources.",
+     "OWNER is topic/NAME, broker/ID, group/NAME, or cluster for the cluster-wide broker defaults.\n"
+     "SOURCE is where the value is set: topic, broker, group, cluster, file (server.properties) or default.",
      kDescribeOptions, run_describe},
-    {"set", "OWNER KEY=VALUE...", "Change values.",
-     "OWNER is topic/NAME, broker/ID, group/NAME or cluster. What a KafkaTopic or KafkaCluster names is put\n"
-     "back by the operator: change it there.\n\n"
-     "example:\n  penstock configs set topic/orders retention.ms=3600000 cleanup.policy=compact,delete",
+    {"set", "OWNER KEY=VALUE...", "Set dynamic configs.",
+     "OWNER is topic/NAME, broker/ID, group/NAME or cluster. If a KafkaTopic or KafkaCluster sets the "
+     "config,\n"
+     "the operator reverts changes made here. Edit that resource instead.\n\n"
+     "example:\n"
+     "  penstock configs set topic/orders retention.ms=3600000 cleanup.policy=compact,delete",
      kChangeOptions, [](const Options& options) { return run_change(options, true); }},
-    {"unset", "OWNER KEY...", "Take values back, so that the next source counts.",
+    {"unset", "OWNER KEY...", "Remove dynamic configs, so that the inherited or default values apply.",
      "OWNER is topic/NAME, broker/ID, group/NAME or cluster.", kChangeOptions,
      [](const Options& options) { return run_change(options, false); }},
 };

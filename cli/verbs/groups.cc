@@ -49,8 +49,10 @@ Task<Result<view::Groups>> read_named_groups(Asked asked) {
     if (found.group(id) != nullptr) continue;
     const auto gap = std::ranges::find(found.gaps, "groups", &view::Gap::what);
     if (gap == found.gaps.end()) co_return fail(co_await no_such(asked.admin, "GROUP", id));
-    co_return fail(gap->why.code(),
-                   fmt::format("group '{}' was not found; not known: {}", printable(id), gap->to_string()));
+    co_return fail(
+        gap->why.code(),
+        fmt::format("group '{}' was not found, but the list of groups is incomplete: could not read {}",
+                    printable(id), gap->to_string()));
   }
   co_return found;
 }
@@ -74,8 +76,9 @@ Task<Result<Answer>> list_groups(Asked asked) {
   }
   answer.text = table.text();
   if (found.groups.empty() && answer.gaps.empty())
-    answer.hint = fmt::format("There is no group that you may see; {} makes one.",
-                              command_line("consume TOPIC --group NAME"));
+    answer.hint =
+        fmt::format("No consumer groups found that you are authorized to see. To create one, run {}.",
+                    command_line("consume TOPIC --group NAME"));
   co_return answer;
 }
 
@@ -116,7 +119,8 @@ Task<Result<Answer>> describe_groups(Asked asked) {
 
 Result<> check_empty(const view::DescribedGroup& group) {
   if (group.members.empty()) return {};
-  return fail(Errc::kConflict, fmt::format("group '{}' has {}.\nStop them first; {} shows where they run.",
+  return fail(Errc::kConflict, fmt::format("group '{}' is not empty: it has {}.\n"
+                                           "Stop its consumers first. Run {} to see their hosts.",
                                            printable(group.id), counted(std::ssize(group.members), "member"),
                                            command_line("groups describe " + shell_word(group.id))));
 }
@@ -143,7 +147,9 @@ Task<Result<Answer>> reset(Asked asked, GroupRequest request) {
   }
   CO_TRY_ASSIGN(const Offsets after, co_await new_offsets(asked.admin, id, request, {}));
   if (after.empty())
-    co_return fail(Errc::kNotFound, "the group has no offsets yet.\nSay of which topic: --topic TOPIC.");
+    co_return fail(Errc::kNotFound,
+                   "the group has no committed offsets.\n"
+                   "Specify the topic to reset with --topic TOPIC.");
   if (request.executes) CO_TRY(co_await commit_offsets(asked.admin, id, after));
   Answer answer{.json = {{"group", id}, {"executed", request.executes}}};
   Columns table({"TOPIC", "PARTITION", "FROM", "TO", "EFFECT"});
@@ -161,8 +167,9 @@ Task<Result<Answer>> reset(Asked asked, GroupRequest request) {
                                          {"to", to}});
   }
   answer.text = table.text();
-  if (is_new) answer.hint = "There was no such group. ";
-  answer.hint += request.executes ? "The offsets are set." : "Nothing was changed; --execute does it.";
+  if (is_new) answer.hint = "The group did not exist. ";
+  answer.hint += request.executes ? "The new offsets were committed."
+                                  : "Nothing was changed. Add --execute to commit these offsets.";
   co_return answer;
 }
 
@@ -197,9 +204,9 @@ Result<> read_target(std::string text, GroupRequest& request) {
     return set(has_sign ? ResetTo::kShifted : ResetTo::kOffset, text.starts_with('-') ? -number : number);
   if (const auto ago = resources::parse_duration_ms(rest); ago && text.starts_with('-'))
     return set(ResetTo::kTime, std::max<std::int64_t>(base::SystemClock().wall_ms() - *ago, 0));
-  return fail(
-      Errc::kInvalidArgument,
-      "say where: --to earliest, latest, an offset, +N or -N records, -2h30m, or 2024-02-29T13:00:00Z");
+  return fail(Errc::kInvalidArgument,
+              "--to must be earliest, latest, an offset, a shift (+N or -N), a time ago (-2h30m) or a "
+              "timestamp (2024-02-29T13:00:00Z)");
 }
 
 Result<int> run_reset(const Options& options) {
@@ -213,30 +220,35 @@ Result<int> run_reset(const Options& options) {
   return run_answer(options, "finding offsets", [&](Asked asked) { return reset(asked, request); });
 }
 
-constexpr OptionSpec kListGroupsOptions[] = {{"topic", "TOPIC", "Only those that read it.", 't'},
-                                             PENSTOCK_SHOW_OPTIONS};
+constexpr OptionSpec kListGroupsOptions[] = {
+    {"topic", "TOPIC", "Show only groups that consume this topic.", 't'}, PENSTOCK_SHOW_OPTIONS};
 constexpr OptionSpec kShowGroupsOptions[] = {PENSTOCK_SHOW_OPTIONS};
 constexpr OptionSpec kResetOptions[] = {
-    {"to", "WHERE", "earliest, latest, an offset, +N or -N records, -2h30m, or 2024-02-29T13:00:00Z."},
-    {"topic", "TOPIC", "Only this, or TOPIC:0,1; may be given again [all that it has offsets of].", 't',
+    {"to", "WHERE",
+     "New position: earliest, latest, an offset, +N or -N records, -2h30m, or 2024-02-29T13:00:00Z."},
+    {"topic", "TOPIC",
+     "Topic, or TOPIC:0,1 for partitions, to reset. Repeatable (default: all with committed offsets).", 't',
      true},
-    {"execute", "", "Do it; else it is only shown."},
+    {"execute", "", "Commit the new offsets. Without this option, they are only shown."},
     PENSTOCK_CHANGE_OPTIONS,
 };
 constexpr OptionSpec kDeleteGroupsOptions[] = {PENSTOCK_CHANGE_OPTIONS};
 
 constexpr Verb kGroupVerbs[] = {
-    {"list", "[GROUP...]", "Show groups with their state and lag.",
-     "A name may have * and ? in it. LAG is in records, over the partitions that have a committed offset.\n"
-     "BEHIND is the age of the oldest of them; with > it may be more, since some are deleted or not known.",
+    {"list", "[GROUP...]", "List consumer groups with their state and lag.",
+     "GROUP may contain the wildcards * and ?. LAG is the number of unconsumed records in the partitions "
+     "that have a\n"
+     "committed offset. BEHIND is the age of the oldest unconsumed record. A leading > marks a lower bound, "
+     "because\n"
+     "some records were deleted or could not be read.",
      kListGroupsOptions,
      [](const Options& options) { return run_answer(options, "reading groups", list_groups); }},
-    {"describe", "GROUP...", "Show offsets, lag, and who holds what.", "", kShowGroupsOptions,
+    {"describe", "GROUP...", "Show a group's offsets, lag, members and assignments.", "", kShowGroupsOptions,
      [](const Options& options) { return run_answer(options, "reading groups", describe_groups); }},
-    {"reset", "GROUP", "Set where a group without members reads on.",
+    {"reset", "GROUP", "Reset the offsets of a group that has no active members.",
      "example:\n  penstock groups reset billing --to -1h --execute", kResetOptions, run_reset},
-    {"delete", "GROUP...", "Delete groups with their offsets.",
-     "If one is not there or has members, nothing is deleted.", kDeleteGroupsOptions,
+    {"delete", "GROUP...", "Delete groups and their committed offsets.",
+     "If any of the groups does not exist or has active members, nothing is deleted.", kDeleteGroupsOptions,
      [](const Options& options) { return run_answer(options, "deleting", erase_groups); }},
 };
 

@@ -95,7 +95,7 @@ Task<base::Error> no_such(kafka::AdminClient& admin, std::string_view kind, std:
   for (const char c : kind) noun += static_cast<char>(std::tolower(c));
   const std::string near = kind == "BROKER" ? "" : did_you_mean(name, co_await names_in(admin, kind));
   co_return base::Error(base::Errc::kNotFound,
-                        fmt::format("there is no {0} '{1}'.{2}\nSee {3}.", noun, printable(name), near,
+                        fmt::format("{0} '{1}' does not exist.{2}\nSee {3}.", noun, printable(name), near,
                                     command_line(noun + "s list")));
 }
 

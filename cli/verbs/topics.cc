@@ -70,8 +70,8 @@ Task<Result<Answer>> list_topics(Asked asked) {
   }
   answer.text = table.text();
   if (!has_any && patterns.empty() && !only_unhealthy)
-    answer.hint =
-        fmt::format("There is no topic that you may see; {} makes one.", command_line("topics create NAME"));
+    answer.hint = fmt::format("No topics found that you are authorized to see. To create one, run {}.",
+                              command_line("topics create NAME"));
   co_return answer;
 }
 
@@ -79,7 +79,7 @@ std::string topic_text(const view::Topic& topic, const view::Configs& configs) {
   std::string text = fmt::format("Topic {} ({}): {}, {}", topic.name, topic.id.to_string(),
                                  counted(std::ssize(topic.partitions), "partition"),
                                  counted(static_cast<std::int64_t>(topic.replication_factor()), "replica"));
-  if (topic.min_isr) text += fmt::format(", at least {} in sync", *topic.min_isr);
+  if (topic.min_isr) text += fmt::format(", min.insync.replicas={}", *topic.min_isr);
   Columns table({"PARTITION", "LEADER", "REPLICAS", "IN-SYNC", "START", "END", "SIZE", "HEALTH"});
   for (const view::Partition& one : topic.partitions) {
     std::string health(view::health_name(topic.health_of(one)));
@@ -107,7 +107,7 @@ Task<Result<Answer>> describe_topics(Asked asked) {
     one["configs"] = configs_json(configs[i]);
     answer.json["topics"].push_back(std::move(one));
     if (topic.health() >= view::Health::kUnderReplicated)
-      answer.hint = fmt::format("{} shows who is down.", command_line("brokers list"));
+      answer.hint = fmt::format("Run {} to check for unavailable brokers.", command_line("brokers list"));
   }
   co_return answer;
 }
@@ -136,20 +136,22 @@ Task<Result<Answer>> create(Asked asked, TopicRequest request) {
     if (!is_new && is_new.error().code() == Errc::kAlreadyExists) {
       answer.failures.emplace_back(
           Errc::kAlreadyExists,
-          fmt::format("topic '{}' is there already.\nSee {}; with --if-not-exists that is no error.", name,
-                      command_line("topics describe " + name)));
+          fmt::format("topic '{}' already exists.\n"
+                      "Run {} to inspect it, or add --if-not-exists to ignore this error.",
+                      name, command_line("topics describe " + name)));
     } else if (!is_new) {
       answer.failures.push_back(is_new.error().context("topic " + name));
     } else if (!*is_new) {
-      answer.text += fmt::format("Topic {} is there already, and stays as it is.\n", name);
+      answer.text += fmt::format("Topic {} already exists and was not changed.\n", name);
     } else {
       answer.json["created"].push_back(name);
       const auto topic = co_await wait_until_served(asked, name, 1);
       answer.text +=
-          !topic ? fmt::format("Created topic {}; that it serves was not seen.\n", name)
-                 : fmt::format("Created topic {}: {}, {}.\n", name,
-                               counted(std::ssize(topic->partitions), "partition"),
-                               counted(static_cast<std::int64_t>(topic->replication_factor()), "replica"));
+          !topic
+              ? fmt::format("Created topic {}, but could not confirm that its partitions are online.\n", name)
+              : fmt::format("Created topic {}: {}, {}.\n", name,
+                            counted(std::ssize(topic->partitions), "partition"),
+                            counted(static_cast<std::int64_t>(topic->replication_factor()), "replica"));
     }
   }
   co_return answer;
@@ -165,16 +167,16 @@ Task<Result<Answer>> grow(Asked asked, TopicRequest request) {
   if (after < before) {
     co_return fail(
         Errc::kInvalidArgument,
-        fmt::format(
-            "topic {} has {} partitions, and cannot have fewer.\nMake another with {}, and copy the records.",
-            name, before, command_line(fmt::format("topics create NAME --partitions {}", after))));
+        fmt::format("topic {} has {} partitions, and the partition count cannot be reduced.\n"
+                    "Create a new topic with {}, and copy the records to it.",
+                    name, before, command_line(fmt::format("topics create NAME --partitions {}", after))));
   }
   Answer answer{fmt::format("Topic {} has {}.\n", name, counted(after, "partition")),
                 {{"name", name}, {"partitionsBefore", before}, {"partitionCount", after}}};
   if (after == before) co_return answer;
   CO_TRY(co_await grow_topics(asked.admin, {{name, topic.id, before}}, std::move(request)));
   (void)co_await wait_until_served(asked, name, after);
-  answer.hint = "From now on records may go to another partition than earlier ones of the same key.";
+  answer.hint = "New records may now go to a different partition than earlier records with the same key.";
   co_return answer;
 }
 
@@ -187,7 +189,9 @@ Task<Result<Answer>> erase_topics(Asked asked) {
     if (topic.is_internal)
       co_return fail(
           Errc::kInvalidArgument,
-          fmt::format("{} is Kafka's own: groups or transactions would be lost with it", topic.name));
+          fmt::format(
+              "cannot delete the internal topic {}: consumer group or transaction state would be lost",
+              topic.name));
   }
   Answer answer{.json = {{"deleted", json::array()}}};
   for (const view::Topic& topic : cluster.topics) {
@@ -219,42 +223,47 @@ Result<int> run_create(const Options& options) {
 
 Result<int> run_grow(const Options& options) {
   TRY_ASSIGN(const TopicRequest request, read_request(options));
-  if (!request.partitions) return fail(Errc::kInvalidArgument, "say how many it is to have: --partitions N");
+  if (!request.partitions)
+    return fail(Errc::kInvalidArgument,
+                "--partitions N is required: specify the new total number of partitions");
   return run_answer(options, "adding partitions", [&](Asked asked) { return grow(asked, request); });
 }
 
 constexpr OptionSpec kListTopicsOptions[] = {
-    {"internal", "", "Also Kafka's own."},
-    {"unhealthy", "", "Only those that lack a leader or replicas in sync."},
+    {"internal", "", "Include internal topics."},
+    {"unhealthy", "", "Show only topics that have offline or under-replicated partitions."},
     PENSTOCK_SHOW_OPTIONS,
 };
 constexpr OptionSpec kShowTopicsOptions[] = {PENSTOCK_SHOW_OPTIONS};
 constexpr OptionSpec kCreateOptions[] = {
-    {"partitions", "N", "How many [the cluster's default].", 'p'},
-    {"replication-factor", "N", "How many brokers have each [the cluster's default].", 'r'},
-    {"config", "KEY=VALUE", "Of the topic; may be given again.", 'c', true},
-    {"if-not-exists", "", "One that is there already is no error."},
+    {"partitions", "N", "Number of partitions (default: the cluster's num.partitions).", 'p'},
+    {"replication-factor", "N",
+     "Number of replicas of each partition (default: the cluster's default.replication.factor).", 'r'},
+    {"config", "KEY=VALUE", "Topic config to set. Repeatable.", 'c', true},
+    {"if-not-exists", "", "Succeed if a topic already exists."},
     PENSTOCK_CHANGE_OPTIONS,
 };
-constexpr OptionSpec kGrowOptions[] = {{"partitions", "N", "How many it is to have.", 'p'},
+constexpr OptionSpec kGrowOptions[] = {{"partitions", "N", "New total number of partitions.", 'p'},
                                        PENSTOCK_CHANGE_OPTIONS};
 constexpr OptionSpec kDeleteTopicsOptions[] = {PENSTOCK_CHANGE_OPTIONS};
 
 constexpr Verb kTopicVerbs[] = {
-    {"list", "[TOPIC...]", "Show topics with their size and health.",
-     "A name may have * and ? in it. RECORDS is the end less the start of each log; SIZE is that of one "
-     "copy.",
+    {"list", "[TOPIC...]", "List topics with their size and health.",
+     "TOPIC may contain the wildcards * and ?. RECORDS is the end offset minus the start offset, summed over "
+     "all\n"
+     "partitions. SIZE counts one replica of each partition.",
      kListTopicsOptions,
      [](const Options& options) { return run_answer(options, "reading topics", list_topics); }},
-    {"describe", "TOPIC...", "Show partitions, replicas, offsets and configs.", "", kShowTopicsOptions,
+    {"describe", "TOPIC...", "Show a topic's partitions, replicas, offsets and configs.", "",
+     kShowTopicsOptions,
      [](const Options& options) { return run_answer(options, "reading topics", describe_topics); }},
-    {"create", "NAME...", "Make topics, and wait until they serve.",
+    {"create", "NAME...", "Create topics and wait until their partitions are online.",
      "example:\n  penstock topics create orders -p 6 -c retention.ms=86400000", kCreateOptions, run_create},
-    {"grow", "TOPIC", "Add partitions.", "", kGrowOptions, run_grow},
-    {"delete", "TOPIC...", "Delete topics with all their records, for good.",
-     "Names are taken as they are written; if one is not there, nothing is deleted. A topic that a "
-     "KafkaTopic\n"
-     "asks for is made again, empty: delete that resource instead.",
+    {"grow", "TOPIC", "Add partitions to a topic.", "", kGrowOptions, run_grow},
+    {"delete", "TOPIC...", "Permanently delete topics and all their records.",
+     "Names are matched exactly. If any of the topics does not exist, nothing is deleted. If a KafkaTopic "
+     "manages\n"
+     "the topic, the operator recreates it empty. Delete the KafkaTopic instead.",
      kDeleteTopicsOptions,
      [](const Options& options) { return run_answer(options, "deleting", erase_topics); }},
 };

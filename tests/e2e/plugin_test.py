@@ -53,7 +53,7 @@ class PluginTest(NamespaceTest):
         self.start_cluster(manifest=CLUSTER)
         stranger = self.stranger()
         self.assertIn("local port 9092 is in use", self.do("port-forward", status=1).stderr)
-        self.assertIn("has demo", self.do("topics", "--kafka", "dem", status=1).stderr)
+        self.assertIn(f"namespace {self.namespace}: demo", self.do("topics", "--kafka", "dem", status=1).stderr)
         self.assertIn("cannot be combined with a bootstrap address", self.do("topics", "--bootstrap-server", "localhost:9092", status=1).stderr)
         self.do("topics", "create", "made", "--partitions", 3)
         self.assertIn("made", self.topics_tool("--list"))
@@ -99,7 +99,7 @@ class PluginTest(NamespaceTest):
         self.start("console", "--listen", f"127.0.0.1:{port}")
         with self.port_forward(3):
             before = self.uids()
-            self.assertIn("2 of 3 have restarted", self.do("restart", "demo").stderr)
+            self.assertIn("2 of 3 pods restarted", self.do("restart", "demo").stderr)
             self.assertEqual([name for name, uid in self.uids().items() if uid == before[name]], [])
             # The port is closed until its forward is started again. Then the first connection is as good as any.
             def connected():

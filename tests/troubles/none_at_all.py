@@ -3,7 +3,7 @@ from penstock import wait_until
 from ward import SECONDS, Member, Ward, ask, records
 
 SPREAD = "1:2:3,2:3:1,3:1:2"
-KUBERNETES = "pods, and what the operator says"
+KUBERNETES = "pods and KafkaCluster status"
 
 
 class Healthy(Ward):

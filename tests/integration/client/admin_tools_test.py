@@ -115,8 +115,8 @@ class AdminTools(ToolComparison):
                                                             "--broker", "3").stdout, 60, "broker 3 has it")
         self.assertIn("node.id=1", self.alike(*configs, "--describe", "--broker", 1, "--all"))
         self.assertIn("Default configs", self.alike(*configs, "--describe", "--entity-type", "brokers"))
-        self.assertIn("no node 2", self.ours(*configs, "--describe", "--broker-logger", "2", check=False).stderr)
-        self.alike(*configs, "--describe", "--entity-type", "topics", said="use --bootstrap-server")
+        self.assertIn("Node 2 does not exist", self.ours(*configs, "--describe", "--broker-logger", "2", check=False).stderr)
+        self.alike(*configs, "--describe", "--entity-type", "topics", said="Use --bootstrap-server")
 
     def test_leader_election(self):
         self.topic("e", 0, "1:2,2:1")
@@ -134,7 +134,7 @@ class AdminTools(ToolComparison):
         for wrong in [["--all-topic-partitions"], preferred, [*preferred, "--topic", "e"],
                       [*preferred, "--all-topic-partitions", "--partition", "1"]]:
             self.same(elect, *wrong)
-        self.same(elect, "--election-type", "any", "--all-topic-partitions", said="neither preferred nor unclean")
+        self.same(elect, "--election-type", "any", "--all-topic-partitions", said="expected preferred or unclean")
 
     def test_no_broker_there(self):
         nobody = f"127.0.0.1:{penstock.free_port()}"

@@ -110,7 +110,7 @@ class ClusterTools(ToolComparison):
         self.ours(FEATURES, *self.server, "downgrade", "--feature", "transaction.version=1")
         told = self.ours(FEATURES, *self.server, "upgrade", "--release-version", "4.4")
         self.assertIn("transaction.version was upgraded to 2.\n", told.stdout)
-        self.assertEqual(re.findall(r"WARN (\w+)\S+ is left out", told.stderr), ["group", "share", "streams"])
+        self.assertEqual(re.findall(r"WARN Skipping (\w+)\S+: the cluster", told.stderr), ["group", "share", "streams"])
         self.until("FinalizedVersionLevel: 2 ", FEATURES, "describe")
         self.assertEqual(self.ours(FEATURES, *self.server, "upgrade", "--release-version", "4.5-IV0", check=False).returncode, 1)
 
@@ -212,7 +212,7 @@ class ClusterTools(ToolComparison):
         self.refused("n-0: ", "--execute", *self.plan("n", [1]), "--disallow-replication-factor-change")
         self.refused("not a valid JSON", "--execute", "--reassignment-json-file", self.file("broken.json", "{"))
         topics = ["--topics-to-move-json-file", self.file("n.json", '{"topics": [{"topic": "n"}]}')]
-        self.refused("n-0 has 2 replicas", "--generate", *topics, "--broker-list", "1")
+        self.refused("n-0: its replication factor is 2", "--generate", *topics, "--broker-list", "1")
         self.refused("duplicate entries", "--generate", *topics, "--broker-list", "1,1")
         self.same(REASSIGN, "--execute")
         self.same(REASSIGN, "--list", "--verify", said="together")
@@ -256,7 +256,7 @@ class ClusterTools(ToolComparison):
         log.write_bytes(bytes(100))
         self.alike(DUMP, "--files", log, said="at position 0")
         log.write_bytes(struct.pack(">qiib", 0, 20 << 20, 0, 2) + bytes(21 << 20))
-        self.assertIn("its checksum is not theirs", self.ours(DUMP, "--files", log, check=False).stderr)
+        self.assertIn("the CRC of those bytes does not match", self.ours(DUMP, "--files", log, check=False).stderr)
         self.alike(DUMP, "--files", f"{copy}/7.log", said="No such file")
         self.alike(DUMP, "--files", log, "--value-decoder-class", "my.Own", said="my.Own", varying="Dumping .*\n")
         self.alike(DUMP, "--deep-iteration")
@@ -269,7 +269,7 @@ class ClusterTools(ToolComparison):
         for path in (endless, sparse):
             done = self.ours(DUMP, "--files", path, check=False)
             self.assertEqual(done.returncode, 1)
-            self.assertIn("has more than", done.stderr)
+            self.assertIn("is larger than the limit", done.stderr)
 
     def test_dumping_a_large_batch(self):
         self.topic("large", 0, "1")

@@ -115,7 +115,7 @@ class InputFiles(penstock.BrokerTest):
         warnings = topics(self.file(properties + "client.id=café\nmetadata.max.age.ms=1\n")).stderr
         self.assertIn("line 4: 'client.id' is read as UTF-8", warnings)
         self.assertIn("'metadata.max.age.ms'", warnings)
-        self.assert_rejected(topics("/dev/zero"), "/dev/zero has more than 4194304 bytes")
+        self.assert_rejected(topics("/dev/zero"), "/dev/zero is larger than the limit of 4194304 bytes")
 
     def test_partition_files(self):
         self.produce(6 * "v\n", f"partitioner.class={CLIENTS}.producer.RoundRobinPartitioner\n")
@@ -133,7 +133,7 @@ class InputFiles(penstock.BrokerTest):
         self.assertIn("low_watermark: 1", done.stdout)
         self.assertIn("line 2: Ignoring the text after", done.stderr)
         self.assert_rejected(delete(document.replace("1}", '"1"}')), "input: line 2: 'offset' must be an integer")
-        self.assert_rejected(self.tool("delete-records", "--offset-json-file", "/dev/zero", check=False), "more than 33554432 bytes")
+        self.assert_rejected(self.tool("delete-records", "--offset-json-file", "/dev/zero", check=False), "limit of 33554432 bytes")
 
     def on_terminal(self, name, *arguments):
         """Returns what the tool writes to a terminal, through stdout and stderr."""

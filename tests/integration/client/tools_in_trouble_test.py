@@ -63,7 +63,7 @@ class ToolsInTrouble(unittest.TestCase):
         target.stop()
         penstock.wait_until(lambda: str(target.port) not in self.tool("kafka-cluster", "list-endpoints").stdout, 60, "3 is gone")
         self.file("plan.json", {"partitions": [{**move, "log_dirs": [str(target.data)]}]})
-        self.assertIn("broker 3 is not in the cluster", self.tool(REASSIGN, "--cancel", *plan).stderr)
+        self.assertIn("broker 3, which is not a live broker", self.tool(REASSIGN, "--cancel", *plan).stderr)
         self.until_throttled(False)
 
     def test_the_active_controller_is_removed_and_unregistered(self):

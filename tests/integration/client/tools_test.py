@@ -110,7 +110,7 @@ class Tools(penstock.BrokerTest):
         lines = ["first", "x" * 2_000_000, "second", "y" * 2_000, "third"]
         sent = self.ours("kafka-console-producer.sh", "--topic", "lines", "--sync", input_text="\n".join(lines), check=False)
         self.assertEqual(sent.returncode, 1)
-        self.assertRegex(sent.stderr, "line 2: .* value: 2000000 bytes .* more than 1048576 bytes")
+        self.assertRegex(sent.stderr, "line 2: .* value: 2000000 bytes .* longer than 1048576 bytes")
         self.assertRegex(sent.stderr, "line 4: .* value: 2000 bytes .*too large")
         shown = self.ours("kafka-console-consumer.sh", "--topic", "lines", "--from-beginning", "--max-messages", "3")
         self.assertEqual(shown.stdout.split(), ["first", "second", "third"])
@@ -167,7 +167,7 @@ class Tools(penstock.BrokerTest):
                 producer.kill()
             said = producer.stderr.read()
             self.assertIn("line 1: ", said)
-            self.assertIn("stopped before a broker had it", said)
+            self.assertIn("interrupted before a broker acknowledged the record", said)
 
     def test_output_that_cannot_be_written_is_an_error(self):
         self.ours("kafka-topics.sh", "--create", "--topic", "full", "--partitions", "1")
@@ -195,7 +195,7 @@ class Tools(penstock.BrokerTest):
         with Liar(self.broker, {"DescribeConfigs": lambda answer: answer["Results"].clear()}) as liar:
             done = penstock.run([penstock.BIN / "kafka-topics.sh", "--bootstrap-server", liar.bootstrap, "--describe"], check=False)
         self.assertEqual(done.returncode, 1)
-        self.assertIn("says nothing of the configs of topic t", done.stdout + done.stderr)
+        self.assertIn("DescribeConfigs response has no result for topic t", done.stdout + done.stderr)
 
     def test_every_topic_that_matches(self):
         for topic in ("match-1", "match-2", "other"):
@@ -215,7 +215,7 @@ class Tools(penstock.BrokerTest):
         sent = penstock.run([penstock.BIN / "kafka-console-producer.sh", *http, "--topic", "t", "--producer-property",
                              "message.timeout.ms=1000"], input_text="x\n", check=False)
         for said in (listed.stdout, sent.stderr):
-            self.assertIn(f"127.0.0.1:{self.broker.admin_port} does not answer as a Kafka broker", said)
+            self.assertIn(f"127.0.0.1:{self.broker.admin_port} did not send a Kafka response", said)
 
     def test_help_and_mistakes(self):
         for name in ("kafka-topics", "kafka-topics.sh", "kafka-console-producer.sh", "kafka-console-consumer.sh",

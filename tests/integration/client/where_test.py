@@ -128,7 +128,7 @@ class Where(unittest.TestCase):
         self.do("apply", "-f", "all")
         self.file("all/two.yaml", "")
         for command in ("apply", "plan"):
-            self.assertIn("two.yaml: has no document", self.do(command, "-f", "all", "--prune", status=1))
+            self.assertIn("two.yaml: the file has no documents", self.do(command, "-f", "all", "--prune", status=1))
         self.file("all/two.yaml", TOPIC % "two")
         self.do("apply", "-f", "all", "-n", "staging", "--prune")
         self.assertEqual(sorted(key[1:] for key in self.current.objects), [("prod", "one"), ("prod", "two"), ("staging", "two")])
@@ -156,7 +156,7 @@ class Where(unittest.TestCase):
         self.assertIn('no entry named "othr"', self.do("doctor", "--context", "othr", status=1))
         self.assertIn("one", self.do("--context=other", "-n", "default", "status"))
         for name in ("--context", "--namespace", "--kafka", "--kubeconfig"):
-            self.assertIn(f"{name} is empty", self.do("topics", "delete", "a", name, "", status=1))
+            self.assertIn(f"{name} must not be empty", self.do("topics", "delete", "a", name, "", status=1))
         self.assertEqual(self.current.asked, [])
 
     def test_kubectl_is_told_the_context(self):
@@ -177,13 +177,14 @@ class Where(unittest.TestCase):
                       + self.do("topics", "describe", "none", "--context", "other", status=1))
         self.assertIn("target cluster is ambiguous", self.do("topics", "delete", "theirs", status=1, PENSTOCK_BOOTSTRAP_SERVERS=stranger))
         self.assertIn("theirs", self.do("topics", "--command-config", "/dev/stdin", stdin=f"bootstrap.servers={stranger}\n"))
-        self.assertIn("is meant too", self.do("kafka-producer-perf-test", "--topic", "theirs", "--num-records", 1, "--throughput", 1,
+        self.assertIn("is also selected", self.do("kafka-producer-perf-test", "--topic", "theirs", "--num-records", 1, "--throughput", 1,
                                               "--record-size", 1, "--producer-props", "acks=1", f"bootstrap.servers={stranger}", status=1))
-        self.assertIn("is meant too", self.do("kafka-cluster", "unregister", "--id", 7, "--config",
+        self.assertIn("is also selected", self.do("kafka-cluster", "unregister", "--id", 7, "--config",
                                               self.file("theirs", f"bootstrap.servers={stranger}\n"), status=1))
         self.assertIn("cannot be combined with a bootstrap address", self.do("produce", "theirs", "--broker-list", "elsewhere", "-n", "default", status=1))
         self.assertIn("metadata.version", self.do("kafka-features", "describe", "-n", "default"))
-        self.assertIn("no KafkaCluster in namespace typo", self.do("doctor", "-n", "typo", status=1, PENSTOCK_BOOTSTRAP_SERVERS=stranger))
+        self.assertIn("no KafkaCluster found in namespace typo",
+                      self.do("doctor", "-n", "typo", status=1, PENSTOCK_BOOTSTRAP_SERVERS=stranger))
 
     def test_the_doctor_that_gets_to_no_broker_says_so(self):
         self.add_cluster(self.current)

@@ -53,7 +53,7 @@ class HttpsTest(unittest.TestCase):
 
     def test_it_does_not_start_with_what_is_no_pair(self):
         one, other = self.identity("one"), self.identity("other")
-        for options, told in ((("--tls-cert", one.certificate), "each need a file"), (("--allow-tokens",), "needs a sasl.mechanism"),
+        for options, told in ((("--tls-cert", one.certificate), "each with a file"), (("--allow-tokens",), "that enable SASL"),
                               (("--tls-cert", one.certificate, "--tls-key", other.key), "--tls-cert and --tls-key: "),
                               (("--tls-cert", one.certificate, "--tls-key", "missing.key"), "missing.key")):
             refused = run([BIN / "penstock", "console", "--listen", "127.0.0.1:0", *options], check=False)

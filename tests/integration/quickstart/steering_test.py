@@ -86,7 +86,7 @@ class Steering(LocalClusterTest):
         (self.home / "next" / "all.yaml").write_text(topic.replace("partitions: 3", "partitions: 6"))
         done = self.do("plan", "-f", self.home / "next", "--bootstrap-server", "127.0.0.1:1", status=2)
         self.assertIn("3 -> 6 partitions", done.stdout)
-        self.assertIn("was not asked", done.stderr)
+        self.assertIn("could not query the brokers", done.stderr)
 
         (self.home / "next" / "all.yaml").write_text(adopting.replace("Factor: 3", "Factor: 1").replace("Replicas: 2", "Replicas: 1")
                                                      + "  deletionPolicy: Delete\n")
@@ -100,11 +100,11 @@ class Steering(LocalClusterTest):
         self.assertIn("resources", self.plan(cluster + "  resources: {requests: {cpu: 1}}\n", status=3)[0]["restart"])
         self.assertEqual(self.check_restarts(cluster, status=3), ALL)
 
-        self.assertIn("has demo", self.do("restart", "dem", status=1).stderr)
+        self.assertIn("namespace default: demo", self.do("restart", "dem", status=1).stderr)
         before = self.pods()
         done = self.do("restart", "demo")
         self.assertEqual([name for name, uid in sorted(self.pods().items()) if uid != before[name]], ALL)
-        self.assertIn("2 of 3 have restarted", done.stderr)
+        self.assertIn("2 of 3 pods restarted", done.stderr)
         self.assertTrue(self.is_ready())
         self.plan(cluster, status=0)
 
@@ -115,7 +115,7 @@ class Steering(LocalClusterTest):
         self.assertIn("test", topics().stdout)
         self.assertIn("test", topics("--kafka", "demo", PENSTOCK_BOOTSTRAP_SERVERS="127.0.0.1:1").stdout)
         self.assertIn("target cluster is ambiguous", topics(PENSTOCK_BOOTSTRAP_SERVERS="127.0.0.1:1").stderr)
-        self.assertIn("namespace other has none", topics("-n", "other").stderr)
+        self.assertIn("namespace other: none", topics("-n", "other").stderr)
         # Not to whichever Kafka is at localhost.
         self.assertEqual(topics(KUBECONFIG="/none").returncode, 1)
 
@@ -184,7 +184,7 @@ class Steering(LocalClusterTest):
         self.assertTrue(local["logs/demo-0.log"])
         self.assertIn("last line", fronted["logs/demo-0.log"])
         self.assertEqual([path for path in asked if "secrets" in path], [])
-        self.assertIn("there already", self.do("bundle", "-f", self.home / "local.tar.gz", status=1).stderr)
+        self.assertIn("already exists", self.do("bundle", "-f", self.home / "local.tar.gz", status=1).stderr)
 
 
 if __name__ == "__main__":

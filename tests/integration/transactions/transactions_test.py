@@ -12,7 +12,7 @@ import penstock  # noqa: E402
 
 JAVAS = "org.apache.kafka.tools.TransactionsCommand"
 SOURCE = pathlib.Path(__file__).parent / "OpenTransaction.java"
-NOBODY = "No transaction holds readers of committed records back.\n"
+NOBODY = "No transaction is blocking read_committed consumers.\n"
 OPEN, HUNG = "open", "hung"  # Topics.
 DURATION = "TransactionDurationMs"
 
@@ -106,7 +106,7 @@ class Transactions(penstock.BrokerTest):
         look = lambda *arguments: penstock.run([*holders, *arguments]).stdout  # noqa: E731
         self.assertEqual(look(), NOBODY)
         producer = self.open_transaction("copier-1")
-        self.assertIn("wait for one that has begun just now", look())
+        self.assertIn("Recently started transactions are open", look())
         self.hang()
         self.assertEqual(self.committed(HUNG), "")
         said = look("--duration-filter", "0")
@@ -132,7 +132,7 @@ class Transactions(penstock.BrokerTest):
         where = ["--topic", OPEN, "--partition", "0"]
         refused = self.tool("kafka-transactions.sh", "abort", *where, "--start-offset", "0", check=False)
         self.assertEqual(refused.returncode, 1)
-        self.assertIn("does not hang: it is open at the coordinator of `copier-1`", refused.stderr)
+        self.assertIn("is not hanging: its coordinator still tracks it under transactional ID `copier-1`", refused.stderr)
         self.assertEqual(self.commit(producer), "committed")
         self.assertEqual(self.committed(OPEN), "of copier-1\n")
 

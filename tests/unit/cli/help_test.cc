@@ -7,15 +7,15 @@ namespace {
 
 TEST(Help, ListsTheCommands) {
   const std::string help = general_help();
-  EXPECT_TRUE(help.starts_with(R"(Kafka for Kubernetes, and for a laptop without it.
+  EXPECT_TRUE(help.starts_with(R"(Run and manage Kafka clusters on Kubernetes or on this machine.
 
 usage: penstock COMMAND [options]
 
-  acls          Show and change who may do what.
+  acls          List, add and remove ACLs.
                 (also called kafka-acls)
-  apply         Make clusters and topics what manifests say.
+  apply         Create or update resources from manifests.
 )"));
-  EXPECT_TRUE(help.contains("Kafka's tools:\n\n  kafka-broker-api-versions  Show which versions"));
+  EXPECT_TRUE(help.contains("Kafka's tools:\n\n  kafka-broker-api-versions  Show the API versions"));
   for (const Command* command : all_commands()) {
     EXPECT_TRUE(help.contains("\n  " + std::string(command->name) + " ")) << command->name;
     EXPECT_TRUE(help.contains(command->summary)) << command->name;
@@ -23,28 +23,31 @@ usage: penstock COMMAND [options]
 }
 
 TEST(Help, OfStatus) {
-  EXPECT_EQ(help_of(*find_command("status"), "penstock status"), R"(Show clusters, their brokers, and topics.
+  EXPECT_EQ(help_of(*find_command("status"), "penstock status"),
+            R"(Show the status of KafkaClusters, their brokers, and KafkaTopics.
 
 usage: penstock status [-o json] [-n NAMESPACE] [--check]
 
 options:
-  -o, --output FORMAT             text or json [text].
-  -n, --namespace NS              Only this namespace; all if left out.
-  -A, --all-namespaces            All of them, even with -n, as in kubectl.
-      --check                     End with 2 when something is not ready, with 3 when a cluster is only degraded.
-      --kubeconfig FILE           Where Kubernetes is [$KUBECONFIG, the quickstart's, ~/.kube/config].
-      --context NAME              Of the kubeconfig [its current one].
-  -h, --help                      This text.
+  -o, --output FORMAT             Output format: text or json (default text).
+  -n, --namespace NS              Show only this namespace (default: all namespaces).
+  -A, --all-namespaces            Show all namespaces, even if -n is given.
+      --check                     Exit with status 2 if anything is not ready, or 3 if a cluster is ready but degraded.
+      --kubeconfig FILE           Kubeconfig file (default: $KUBECONFIG, then the local cluster's, then ~/.kube/config).
+      --context NAME              Kubeconfig context to use (default: the current context).
+  -h, --help                      Show this help.
 
-The JSON has clusters[] (namespace, name, clusterId, ready, bootstrapServers, replicas, readyReplicas,
-generation, observedGeneration, conditions[], controllerId, voters[], fencedBrokers,
-underReplicatedPartitions, underMinISRPartitions, offlinePartitions, lastFailover, rollout,
-brokers[] of id, pod, pid, address, phase, ready, fenced, restarts, mendedSegments,
-damagedSegments, damage[], throttled[], controllers[] of id, pod, pid, phase, ready, restarts,
-deletedTopics[] of topicName, resource, deletionTime) and topics[]
-(namespace, name, topicName, topicId, cluster, ready, partitions, replicationFactor, reassignment,
-generation, observedGeneration, conditions[]); and refusedManifests[], where the local runtime has
-some. What is not known is null.
+JSON fields (unknown values are null):
+  clusters[]: namespace, name, clusterId, ready, bootstrapServers, replicas, readyReplicas, generation,
+    observedGeneration, conditions[], controllerId, voters[], fencedBrokers, underReplicatedPartitions,
+    underMinISRPartitions, offlinePartitions, lastFailover, rollout
+  clusters[].brokers[]: id, pod, pid, address, phase, ready, fenced, restarts, mendedSegments (repaired),
+    damagedSegments (corrupt), damage[], throttled[]
+  clusters[].controllers[]: id, pod, pid, phase, ready, restarts
+  clusters[].deletedTopics[]: topicName, resource, deletionTime
+  topics[]: namespace, name, topicName, topicId, cluster, ready, partitions, replicationFactor,
+    reassignment, generation, observedGeneration, conditions[]
+  refusedManifests[]: manifests that a local cluster rejected, present only if there are any
 )");
 }
 

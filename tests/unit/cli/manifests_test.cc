@@ -41,14 +41,14 @@ TEST(Manifests, AnErrorNamesFileDocumentLineAndField) {
 TEST(Manifests, AnUnknownFieldIsAnError) {
   const Manifests manifests = load(std::string(kTopic) + "  partitons: 3\n");
   ASSERT_EQ(manifests.errors.size(), 1u);
-  EXPECT_EQ(manifests.errors[0], "topics.yaml: document 1, line 9, spec.partitons: there is no such field");
+  EXPECT_EQ(manifests.errors[0], "topics.yaml: document 1, line 9, spec.partitons: unknown field");
 }
 
 TEST(Manifests, AStrangeKindIsAnError) {
   const Manifests manifests = load("apiVersion: v1\nkind: Node\nmetadata:\n  name: x\n");
   ASSERT_EQ(manifests.errors.size(), 1u);
   EXPECT_EQ(manifests.errors[0],
-            "topics.yaml: document 1, line 2, kind: v1 Node is not a kind that penstock applies");
+            "topics.yaml: document 1, line 2, kind: v1 Node is not a kind that penstock can apply");
   EXPECT_EQ(load("apiVersion: v1\nkind: ConfigMap\n").errors[0],
             "topics.yaml: document 1, line 1, metadata.name: is missing");
 }

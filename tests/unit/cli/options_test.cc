@@ -29,7 +29,8 @@ TEST(Options, BothFormsAndShortOnes) {
 
 TEST(Options, RepeatsOnlyWhatMayBe) {
   EXPECT_EQ(parse({"--config", "a=1", "--config", "b=2"})->values("config").size(), 2u);
-  EXPECT_EQ(parse({"--topic", "a", "--topic", "b"}).error().what(), "option --topic is given twice");
+  EXPECT_EQ(parse({"--topic", "a", "--topic", "b"}).error().what(),
+            "option --topic was specified more than once");
 }
 
 TEST(Options, ABareValueHasItsMeaning) {
@@ -42,7 +43,7 @@ TEST(Options, ErrorsNameTheOption) {
   EXPECT_EQ(parse({"--foo"}).error().what(), "unknown option --foo");
   EXPECT_EQ(parse({"--foo=1"}).error().what(), "unknown option --foo");
   EXPECT_EQ(parse({"-x"}).error().what(), "unknown option -x");
-  EXPECT_EQ(parse({"--topic"}).error().what(), "option --topic needs a value");
+  EXPECT_EQ(parse({"--topic"}).error().what(), "option --topic requires a value");
   EXPECT_EQ(parse({"--list=yes"}).error().what(), "option --list takes no value");
 }
 
@@ -55,8 +56,10 @@ TEST(Options, NumbersAreChecked) {
   const Options options = parse({"--topic", "12", "--codec", "x"}).value();
   EXPECT_EQ(options.number("topic", 0, 100).value(), 12);
   EXPECT_FALSE(options.number("config", 0, 100)->has_value());
-  EXPECT_EQ(options.number("topic", 0, 11).error().what(), "12 of --topic is not between 0 and 11");
-  EXPECT_EQ(options.number("codec", 0, 11).error().what(), "'x' of --codec is not a number");
+  EXPECT_EQ(options.number("topic", 0, 11).error().what(),
+            "invalid value 12 for --topic: must be between 0 and 11");
+  EXPECT_EQ(options.number("codec", 0, 11).error().what(),
+            "invalid value 'x' for --codec: expected an integer");
 }
 
 }  // namespace

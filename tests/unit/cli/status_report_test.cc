@@ -89,7 +89,7 @@ TEST(StatusReport, KnowsEachBrokersProcess) {
 
 TEST(StatusReport, TellsWhatDisksHaveLostAndNobodyCouldMend) {
   Json clusters = one_cluster();
-  EXPECT_EQ(status_text(status_report(clusters, {}, {}, {})).find("damage"), std::string::npos);
+  EXPECT_EQ(status_text(status_report(clusters, {}, {}, {})).find("corrupt"), std::string::npos);
   Json& broker = clusters["items"][0]["status"]["brokers"][0];
   broker["mendedSegments"] = 2;
   broker["damagedSegments"] = 1;
@@ -98,9 +98,8 @@ TEST(StatusReport, TellsWhatDisksHaveLostAndNobodyCouldMend) {
                        {"lastOffset", 139},
                        {"reason", "there is no other replica in service"}}};
   const std::string text = status_text(status_report(clusters, {}, {}, {}));
-  EXPECT_NE(text.find("broker 0: its disk had damaged 2 segments, which are mended\n"), std::string::npos)
-      << text;
-  EXPECT_NE(text.find("broker 0: its disk has damaged 1 segments, which are not mended\n"
+  EXPECT_NE(text.find("broker 0: corrupt segments repaired: 2\n"), std::string::npos) << text;
+  EXPECT_NE(text.find("broker 0: corrupt segments not repaired: 1\n"
                       "    orders-3, offsets 120 to 139: there is no other replica in service\n"),
             std::string::npos)
       << text;
@@ -111,7 +110,7 @@ TEST(StatusReport, TellsWhoIsThrottled) {
   clusters["items"][0]["status"]["brokers"][0]["throttled"] = {
       {{"quota", "producer_byte_rate"}, {"user", "ann"}, {"client", ""}}};
   const std::string text = status_text(status_report(clusters, {}, {}, {}));
-  EXPECT_TRUE(text.contains("  broker 0: throttles user 'ann' by producer_byte_rate\n")) << text;
+  EXPECT_TRUE(text.contains("  broker 0: throttling user 'ann' for exceeding producer_byte_rate\n")) << text;
 }
 
 TEST(StatusReport, TellsWhichTopicsWillBeDeleted) {
@@ -135,7 +134,7 @@ TEST(StatusReport, TellsWhichTopicsWillBeDeleted) {
                       "default/orders again to keep it\n"),
             std::string::npos)
       << text(Json::array({mark}));
-  EXPECT_NE(text(Json(13, mark)).find("  and so will 3 more\n"), std::string::npos);
+  EXPECT_NE(text(Json(13, mark)).find("  and 3 more pending deletion\n"), std::string::npos);
   mark["data"]["state"] = "TakenBack";
   EXPECT_EQ(text(Json::array({mark})).find("will be deleted"), std::string::npos);
 }
@@ -174,7 +173,7 @@ TEST(StatusReport, SaysWhatAClusterLacks) {
       {ready("False", "NoActiveController", "a majority"), degraded("NoActiveController", "a majority")});
   clusters["items"][0]["status"]["controllerId"] = -1;
   EXPECT_FALSE(text().contains("  degraded: ")) << text();
-  EXPECT_TRUE(text().contains("\n  no active controller; partitions, as last known: 2 under-replicated"));
+  EXPECT_TRUE(text().contains("\n  no active controller; last known partition counts: 2 under-replicated"));
 }
 
 // What the operator has seen is in its own words.
@@ -270,9 +269,8 @@ TEST(StatusReport, ABrokerWhosePodIsNotReadyIsNotReadyWhateverTheOperatorSaidLas
   const Json report = status_report(one_cluster(), one_topic(), pods, one_service());
   EXPECT_EQ(report.at("clusters").at(0).at("brokers").at(0).at("ready"), false);
   const std::string text = status_text(report);
-  EXPECT_TRUE(
-      text.starts_with("KafkaCluster default/demo: 0 of 1 brokers are ready, which the operator has "
-                       "not seen yet\n"))
+  EXPECT_TRUE(text.starts_with(
+      "KafkaCluster default/demo: 0 of 1 brokers are ready; the operator has not updated the status yet\n"))
       << text;
 }
 

@@ -15,29 +15,29 @@ Holder ongoing(std::string topic, std::int64_t age_ms) {
 }
 
 TEST(TransactionHolders, NobodyWaits) {
-  EXPECT_EQ(holders_text({}, kNowMs), "No transaction holds readers of committed records back.\n");
-  EXPECT_TRUE(holders_text({{}, 0, 1}, kNowMs)
-                  .ends_with("Readers of 1 partition wait for one that has begun just now.\n"));
+  EXPECT_EQ(holders_text({}, kNowMs), "No transaction is blocking read_committed consumers.\n");
   EXPECT_TRUE(
-      holders_text({{}, 3, 0}, kNowMs).starts_with("Not looked at, for they have no leader: 3 partitions."));
+      holders_text({{}, 0, 1}, kNowMs).ends_with("Recently started transactions are open in 1 partition.\n"));
+  EXPECT_TRUE(
+      holders_text({{}, 3, 0}, kNowMs).starts_with("Skipped 3 partition(s) without an available leader."));
 }
 
 TEST(TransactionHolders, TheOldestFirstAndEachKindExplainedOnce) {
   const Holder hanging{{"t", 4}, 5, 1, kNowMs - 7'260'000, 2000, {}};
   const std::string text =
       holders_text({{ongoing("a", 65'000), ongoing("b", 65'000), hanging}, 0, 0}, kNowMs);
-  EXPECT_EQ(text, R"(Readers of committed records wait at 3 partitions:
+  EXPECT_EQ(text, R"(Open transactions are blocking read_committed consumers in 3 partitions:
 
 PARTITION  AT OFFSET  RECORDS  SINCE                 FOR   PRODUCER ID  TRANSACTIONAL ID  STATE
 t-4        5          1        2025-12-31T21:59:00Z  2h1m  2000         -                 Hanging
 a-0        17         40       2025-12-31T23:58:55Z  1m5s  1000         copier 1          Ongoing
 b-0        17         40       2025-12-31T23:58:55Z  1m5s  1000         copier 1          Ongoing
 
-Hanging: no coordinator knows it, so nobody will end it. Abort it, which gives up what it wrote there:
+Hanging: no coordinator tracks this transaction, so it will never complete. To abort it and discard its records in this partition, run:
   penstock transactions abort --topic t --partition 4 --start-offset 5
 
-Ongoing: its producer is at work, or gone. The coordinator aborts copier 1 at 2026-01-01T00:13:55Z, when its time-out is over.
-Sooner, and giving up what it wrote: start its application again with the same transactional.id, or
+Ongoing: the producer is still running or has crashed. The coordinator will abort copier 1 at 2026-01-01T00:13:55Z, when the transaction times out.
+To abort it now and discard its records, restart the application with the same transactional.id, or run:
   penstock transactions forceTerminateTransaction --transactional-id 'copier 1'
 )");
 }
@@ -46,9 +46,9 @@ TEST(TransactionHolders, OneThatIsBeingEnded) {
   Holder holder = ongoing("a", 65'000);
   holder.transaction->state = "PrepareCommit";
   const std::string text = holders_text({{holder}, 0, 0}, kNowMs, " --bootstrap-server b:1");
-  EXPECT_TRUE(text.starts_with("Readers of committed records wait at 1 partition:\n"));
+  EXPECT_TRUE(text.starts_with("Open transactions are blocking read_committed consumers in 1 partition:\n"));
   EXPECT_NE(text.find("--unavailable-partitions --bootstrap-server b:1"), std::string::npos);
-  EXPECT_NE(text.find("PrepareCommit: its coordinator is ending it"), std::string::npos);
+  EXPECT_NE(text.find("PrepareCommit: the coordinator is completing the transaction"), std::string::npos);
   EXPECT_EQ(text.find("forceTerminate"), std::string::npos);
 }
 

@@ -71,21 +71,21 @@ TEST(TransactionRequest, RefusesWhatKafkasToolRefuses) {
   EXPECT_TRUE(error_of({"find-hanging"}).starts_with("The `find-hanging` command requires either --topic"));
   EXPECT_EQ(error_of({"find-hanging", "--broker-id", "1", "--partition", "0"}),
             "The --partition argument requires --topic to be provided");
-  EXPECT_EQ(error_of({"describe"}), "describe needs --transactional-id");
-  EXPECT_EQ(error_of({"forceTerminateTransaction"}), "forceTerminateTransaction needs --transactional-id");
+  EXPECT_EQ(error_of({"describe"}), "describe requires --transactional-id");
+  EXPECT_EQ(error_of({"forceTerminateTransaction"}), "forceTerminateTransaction requires --transactional-id");
 }
 
 // What would be ignored could be the word that was to spare a transaction.
 TEST(TransactionRequest, RefusesWhatTheActionDoesNotKnow) {
-  EXPECT_EQ(error_of({"list", "--topic", "t"}), "list knows no option --topic");
+  EXPECT_EQ(error_of({"list", "--topic", "t"}), "list does not accept --topic");
   EXPECT_EQ(error_of({"abort", "--topic", "t", "--partition", "0", "--start-offset", "7",
                       "--transactional-id", "x"}),
-            "abort knows no option --transactional-id");
+            "abort does not accept --transactional-id");
   EXPECT_EQ(
       error_of({"abort", "--topic", "t", "--partition", "0", "--start-offset", "7", "--producer-id", "1"}),
-      "--start-offset says which transaction; leave the producer out");
+      "--start-offset cannot be combined with --producer-id, --producer-epoch or --coordinator-epoch");
   EXPECT_EQ(error_of({"list", "now"}), "unexpected argument 'now'");
-  EXPECT_TRUE(error_of({"liste"}).starts_with("there is no 'liste', but hanging, list,"));
+  EXPECT_TRUE(error_of({"liste"}).starts_with("unknown subcommand 'liste': choose from hanging, list,"));
 }
 
 }  // namespace

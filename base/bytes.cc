@@ -57,7 +57,7 @@ std::int64_t ByteReader::read_varlong() {
 
 ByteSpan ByteReader::read_span(std::size_t length) {
   if (length > remaining()) {
-    fail("length exceeds the bytes left");
+    fail("length exceeds the remaining bytes");
     return {};
   }
   ByteSpan span(at_, length);

@@ -82,7 +82,7 @@ class ByteReader {
   template <typename T>
   T read_fixed() {
     if (remaining() < sizeof(T)) {
-      fail("integer ends past the bytes left");
+      fail("unexpected end of data in an integer");
       return T{};
     }
     T value = load_be<T>(at_);

@@ -137,7 +137,7 @@ class DirectFile final : public PosixFile {
     const std::size_t blocks = (skip_first + bytes.size() + kBlockBytes - 1) / kBlockBytes;
     const std::size_t room = std::min(blocks * kBlockBytes, kDirectBytesMax);
     const Blocks buffer = allocate_blocks(room);
-    if (!buffer) return fail(Errc::kLimitExceeded, "no memory to read " + path());
+    if (!buffer) return fail(Errc::kLimitExceeded, "failed to allocate a buffer to read " + path());
     std::size_t done = 0;
     while (done < bytes.size()) {
       const std::int64_t at = position + static_cast<std::int64_t>(done);
@@ -270,7 +270,9 @@ Result<Bytes> read_file(Disk& disk, const std::string& path, std::int64_t size_m
   TRY_ASSIGN(auto file, disk.open(path, OpenMode::kRead));
   TRY_ASSIGN(const std::int64_t size, file->size());
   if (size > size_max)
-    return fail(Errc::kLimitExceeded, fmt::format("read {}: {} bytes is over {}", path, size, size_max));
+    return fail(
+        Errc::kLimitExceeded,
+        fmt::format("read {}: the file has {} bytes, which exceeds the limit of {}", path, size, size_max));
   Bytes content(static_cast<std::size_t>(size));
   TRY_ASSIGN(const std::size_t got, file->read_at(0, content));
   content.resize(got);

@@ -103,7 +103,7 @@ bool admit(LogLevel level, std::string_view module, std::string_view text) {
   }
   for (const auto& [of, beginning, lines] : limit.take_left_out(module, text, now)) {
     write_log_always(level, of,
-                     fmt::format("{} more lines were left out that begin with: {}", lines, beginning));
+                     fmt::format("Suppressed {} similar log lines that begin with: {}", lines, beginning));
   }
   return true;
 }

@@ -26,7 +26,7 @@ class Cursor {
   template <typename T>
   T read() {
     if (remaining() < sizeof(T)) {
-      fail("integer ends past the bytes left");
+      fail("unexpected end of data in an integer");
       return T{};
     }
     const T value = base::load_be<T>(at_);
@@ -41,7 +41,7 @@ class Cursor {
 
   base::ByteSpan read_span(std::size_t length) {
     if (length > remaining()) {
-      fail("length exceeds the bytes left");
+      fail("length exceeds the remaining bytes");
       return {};
     }
     const base::ByteSpan span{at_, length};

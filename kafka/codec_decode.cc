@@ -70,7 +70,7 @@ class Decoder {
       if (reader_.failed()) return;
       if (tag <= previous) return reader_.fail("tags are not in ascending order");
       previous = tag;
-      if (size > reader_.remaining()) return reader_.fail("tagged field ends past the bytes left");
+      if (size > reader_.remaining()) return reader_.fail("tagged field size exceeds the remaining bytes");
       const std::size_t left = reader_.remaining() - size;
       const FieldDescriptor* field = tag < type.tagged.size() ? type.tagged[tag] : nullptr;
       if (field == nullptr || !field->tagged.contains(version_) || !field->versions.contains(version_)) {
@@ -79,7 +79,7 @@ class Decoder {
       }
       decode_field(*field, object);
       if (!reader_.failed() && reader_.remaining() != left)
-        reader_.fail("tagged field has another size than announced");
+        reader_.fail("tagged field does not match its declared size");
       if (reader_.failed()) return note(*field);
     }
   }
@@ -149,7 +149,7 @@ class Decoder {
       return 0;
     }
     if (static_cast<std::uint64_t>(length) > reader_.remaining()) {
-      reader_.fail("length exceeds the bytes left");
+      reader_.fail("length exceeds the remaining bytes");
       return 0;
     }
     return length;
@@ -197,7 +197,7 @@ class Decoder {
       const std::int8_t marker = reader_.read<std::int8_t>();
       if (reader_.failed()) return;
       if (marker == (is_tagged ? 0 : -1)) return field.ops->reset(member);
-      if (marker != 1) return reader_.fail("a nullable struct begins with another mark");
+      if (marker != 1) return reader_.fail("invalid presence marker of a nullable struct");
     }
     decode_struct(*field.element, field.ops->emplace(member));
   }
@@ -207,7 +207,7 @@ class Decoder {
     auto* numbers = place<std::vector<T>>(field, member, count >= 0);
     if (numbers == nullptr) return;
     if (static_cast<std::uint64_t>(count) * sizeof(T) > reader_.remaining()) {
-      return reader_.fail("array count exceeds the bytes left");
+      return reader_.fail("array length exceeds the remaining bytes");
     }
     const base::ByteSpan span = reader_.read_span(static_cast<std::size_t>(count) * sizeof(T));
     numbers->resize(static_cast<std::size_t>(count));
@@ -237,7 +237,7 @@ class Decoder {
     if (count < 0) return field.ops->reset(member);
     const std::size_t size_min = field.element->encoded_size_min[version_index_];
     if (static_cast<std::uint64_t>(count) * size_min > reader_.remaining()) {
-      return reader_.fail("array count exceeds the bytes left");
+      return reader_.fail("array length exceeds the remaining bytes");
     }
     void* elements = field.ops->emplace(member);
     field.ops->reserve(elements, std::min<std::size_t>(static_cast<std::size_t>(count), kReserveCountMax));
@@ -252,7 +252,7 @@ class Decoder {
   bool spend(std::size_t size) {
     if (reader_.failed()) return false;
     if (size > memory_left_) {
-      reader_.fail("message takes too much memory for its size");
+      reader_.fail("decoded message would use too much memory for its encoded size");
       return false;
     }
     memory_left_ -= size;
@@ -279,7 +279,7 @@ class Decoder {
       case FieldType::kStruct:
         return decode_structs(field, member, count);
       default:
-        return reader_.fail("the generator makes no arrays of this type");
+        return reader_.fail("unsupported array element type");
     }
   }
 
@@ -298,7 +298,7 @@ base::Result<> decode_message(const MessageDescriptor& descriptor, void* message
                               base::ByteReader& reader, const std::shared_ptr<const void>& owner) {
   if (!descriptor.versions.contains(version)) {
     return base::fail(base::Errc::kUnsupported,
-                      fmt::format("{} has no version {}", descriptor.name, version));
+                      fmt::format("{} does not support version {}", descriptor.name, version));
   }
   const std::size_t size = reader.remaining();
   Decoder decoder(descriptor, version, reader.rest(), owner);

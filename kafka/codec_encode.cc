@@ -33,7 +33,7 @@ class Encoder {
     for (const FieldDescriptor& field : type.fields) {
       if (!field.versions.contains(version_)) {
         if (!field.ignorable && !is_default(field, object)) {
-          fail(base::Errc::kUnsupported, "is set, but not in this version");
+          fail(base::Errc::kUnsupported, "is set, but this version does not support it");
         }
       } else if (!field.tagged.contains(version_)) {
         encode_field(field, object);
@@ -168,7 +168,7 @@ class Encoder {
     if (pieces_ != nullptr) {
       if (records->size() > 0) pieces_->push_back({writer_.size(), *records});
     } else if (records->is_file()) {
-      fail(base::Errc::kInvalidArgument, "is a range of a file, which cannot be copied here");
+      fail(base::Errc::kInvalidArgument, "refers to a file range, which cannot be encoded into a buffer");
     } else {
       writer_.write_bytes(records->bytes);
     }
@@ -234,7 +234,7 @@ class Encoder {
       case FieldType::kStruct:
         return encode_structs(field, field.ops->get(member));
       default:
-        return fail(base::Errc::kInternal, "is an array that the generator does not make");
+        return fail(base::Errc::kInternal, "has an unsupported array element type");
     }
   }
 
@@ -254,7 +254,7 @@ base::Result<> encode_message(const MessageDescriptor& descriptor, const void* m
                               base::ByteWriter& writer, std::vector<RecordsPiece>* pieces) {
   if (!descriptor.versions.contains(version)) {
     return base::fail(base::Errc::kUnsupported,
-                      fmt::format("{} has no version {}", descriptor.name, version));
+                      fmt::format("{} does not support version {}", descriptor.name, version));
   }
   const std::size_t start = writer.size();
   const std::size_t pieces_before = pieces != nullptr ? pieces->size() : 0;

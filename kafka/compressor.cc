@@ -16,7 +16,8 @@ Compressor::~Compressor() = default;
 base::Result<> Compressor::compress(Compression codec, base::ByteSpan in, base::Bytes& out) {
   if (codec != Compression::kZstd) return kafka::compress(codec, in, out);
   if (zstd_ == nullptr) zstd_ = std::make_unique<Zstd>();
-  if (zstd_->context == nullptr) return base::fail(base::Errc::kInternal, "zstd: no compression context");
+  if (zstd_->context == nullptr)
+    return base::fail(base::Errc::kInternal, "zstd: failed to allocate a compression context");
   const std::size_t start = out.size();
   out.resize(start + ZSTD_compressBound(in.size()));
   const std::size_t written = ZSTD_compressCCtx(zstd_->context, out.data() + start, out.size() - start,

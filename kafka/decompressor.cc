@@ -71,7 +71,7 @@ Result<> snappy_block(ByteSpan block, Inflated& out) {
   std::size_t length = 0;
   // No element of the format makes more than 64 bytes out of three, so a larger claim is a lie.
   if (!snappy::GetUncompressedLength(data, block.size(), &length) || length > block.size() * 32) {
-    return fail(Errc::kCorrupt, "snappy: bad length of a block");
+    return fail(Errc::kCorrupt, "snappy: invalid uncompressed block length");
   }
   TRY(out.reserve(length));
   if (!snappy::RawUncompress(data, block.size(), reinterpret_cast<char*>(out.at()))) {
@@ -96,9 +96,9 @@ Result<> snappy_stream(ByteSpan in, Inflated& out) {
       continue;
     }
     const std::int32_t length = reader.read_int32();
-    if (length <= 0) return fail(Errc::kCorrupt, "snappy: bad size of a block");
+    if (length <= 0) return fail(Errc::kCorrupt, "snappy: invalid compressed block size");
     const ByteSpan block = reader.read_span(static_cast<std::size_t>(length));
-    if (reader.failed()) return fail(Errc::kCorrupt, "snappy: a block ends past the data");
+    if (reader.failed()) return fail(Errc::kCorrupt, "snappy: truncated block");
     TRY(snappy_block(block, out));
   }
   return {};
@@ -172,7 +172,7 @@ Result<> Decompressor::Contexts::read_gzip(ByteSpan in, Inflated& out) {
 Result<> Decompressor::Contexts::read_lz4(ByteSpan in, Inflated& out) {
   if (lz4 == nullptr) {
     if (LZ4F_isError(LZ4F_createDecompressionContext(&lz4, LZ4F_VERSION))) {
-      return fail(Errc::kInternal, "lz4: no decompression context");
+      return fail(Errc::kInternal, "lz4: failed to allocate a decompression context");
     }
   } else {
     LZ4F_resetDecompressionContext(lz4);
@@ -197,7 +197,7 @@ Result<> Decompressor::Contexts::read_lz4(ByteSpan in, Inflated& out) {
 Result<> Decompressor::Contexts::read_zstd(ByteSpan in, Inflated& out, std::size_t bytes_max) {
   if (zstd == nullptr) {
     zstd = ZSTD_createDCtx();
-    if (zstd == nullptr) return fail(Errc::kInternal, "zstd: no decompression context");
+    if (zstd == nullptr) return fail(Errc::kInternal, "zstd: failed to allocate a decompression context");
   } else {
     ZSTD_DCtx_reset(zstd, ZSTD_reset_session_only);
   }

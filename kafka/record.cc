@@ -67,9 +67,9 @@ inline bool read_nullable(const std::uint8_t*& at, const std::uint8_t* end, std:
 // One header; nullptr when well formed, else why not.
 const char* read_header(const std::uint8_t*& at, const std::uint8_t* end, RecordHeader& header) {
   std::optional<ByteSpan> key;
-  if (!read_nullable(at, end, key)) return "a header key ends past the record";
+  if (!read_nullable(at, end, key)) return "header key length exceeds the record size";
   if (!key) return "a header key is null";
-  if (!read_nullable(at, end, header.value)) return "a header value ends past the record";
+  if (!read_nullable(at, end, header.value)) return "header value length exceeds the record size";
   header.key = base::as_text(*key);
   return nullptr;
 }
@@ -112,12 +112,12 @@ bool RecordCursor::next(Record& record) {
   if (failure_ != nullptr) return false;
   if (left_ <= 0) {
     if (at_ == end_) return false;
-    return fail("bytes are left behind the last record");
+    return fail("unexpected bytes after the last record");
   }
   const std::uint8_t* at = at_;  // A local, which stays in a register.
   std::int32_t length;
-  if (!read_varint(at, end_, length)) return fail("fewer records than the batch counts");
-  if (length < 0 || length > end_ - at) return fail("a record ends past the batch");
+  if (!read_varint(at, end_, length)) return fail("the batch has fewer records than its record count");
+  if (length < 0 || length > end_ - at) return fail("record length exceeds the batch size");
   const std::uint8_t* const end = at + length;
   record.size_bytes = static_cast<std::size_t>(end - at_);
   at_ = end;
@@ -127,24 +127,24 @@ bool RecordCursor::next(Record& record) {
 }
 
 bool RecordCursor::read_body(const std::uint8_t* at, const std::uint8_t* end, Record& record) {
-  if (at == end) return fail("an empty record");
+  if (at == end) return fail("record has zero length");
   ++at;  // Attributes: none is defined.
   std::int64_t timestamp_delta;
   std::int32_t offset_delta;
   std::int32_t header_count;
-  if (!read_varlong(at, end, timestamp_delta)) return fail("a bad timestamp delta");
-  if (!read_varint(at, end, offset_delta)) return fail("a bad offset delta");
-  if (!read_nullable(at, end, record.key)) return fail("a key ends past the record");
-  if (!read_nullable(at, end, record.value)) return fail("a value ends past the record");
-  if (!read_varint(at, end, header_count)) return fail("a bad header count");
-  if (header_count < 0) return fail("a negative header count");
-  if (header_count > end - at) return fail("a header count exceeds the bytes left");
+  if (!read_varlong(at, end, timestamp_delta)) return fail("invalid timestamp delta");
+  if (!read_varint(at, end, offset_delta)) return fail("invalid offset delta");
+  if (!read_nullable(at, end, record.key)) return fail("key length exceeds the record size");
+  if (!read_nullable(at, end, record.value)) return fail("value length exceeds the record size");
+  if (!read_varint(at, end, header_count)) return fail("invalid header count");
+  if (header_count < 0) return fail("negative header count");
+  if (header_count > end - at) return fail("header count exceeds the remaining bytes");
   const std::uint8_t* const headers = at;
   for (std::int32_t i = 0; i < header_count; ++i) {
     RecordHeader header;
     if (const char* why = read_header(at, end, header)) return fail(why);
   }
-  if (at != end) return fail("bytes are left inside a record");
+  if (at != end) return fail("unexpected bytes at the end of a record");
   record.offset_delta = offset_delta;
   record.offset = Offset(wrapping_add(base_offset_.value(), offset_delta));
   record.timestamp = is_log_append_time_ ? append_timestamp_ : wrapping_add(base_timestamp_, timestamp_delta);

@@ -20,15 +20,16 @@ std::optional<std::int64_t> claimed_batch_bytes(ByteSpan bytes) {
 
 Result<RecordBatchView> RecordBatchView::parse_header(ByteSpan bytes) {
   if (bytes.size() > kBatchMagicAt && static_cast<std::int8_t>(bytes[kBatchMagicAt]) != kBatchMagic) {
-    return fail(Errc::kUnsupported,
-                fmt::format("record batch with magic {}", static_cast<std::int8_t>(bytes[kBatchMagicAt])));
+    return fail(Errc::kUnsupported, fmt::format("unsupported record batch magic {}",
+                                                static_cast<std::int8_t>(bytes[kBatchMagicAt])));
   }
   if (const auto size = claimed_batch_bytes(bytes);
       size && *size < static_cast<std::int64_t>(kBatchHeaderBytes)) {
     return fail(Errc::kCorrupt, fmt::format("record batch of {} bytes is smaller than its header", *size));
   }
   if (bytes.size() < kBatchHeaderBytes) {
-    return fail(Errc::kOutOfRange, fmt::format("{} bytes are too few for a record batch", bytes.size()));
+    return fail(Errc::kOutOfRange,
+                fmt::format("truncated record batch: {} bytes is less than a batch header", bytes.size()));
   }
   return RecordBatchView(bytes.data());
 }
@@ -37,7 +38,8 @@ Result<RecordBatchView> RecordBatchView::parse(ByteSpan bytes) {
   TRY_ASSIGN(RecordBatchView view, parse_header(bytes));
   if (view.size_bytes() > bytes.size()) {
     return fail(Errc::kOutOfRange,
-                fmt::format("record batch of {} bytes in a buffer of {}", view.size_bytes(), bytes.size()));
+                fmt::format("truncated record batch: its size is {} bytes, but only {} are available",
+                            view.size_bytes(), bytes.size()));
   }
   return view;
 }

@@ -65,7 +65,7 @@ class RecordWalk {
       has_wrong_deltas_ |= record.offset_delta != index;
       if (record.size_bytes > record_bytes_max) {
         return reject(ErrorCode::kInvalidRecord,
-                      fmt::format("Record {} of the batch unpacks to {} bytes, more than the {} of "
+                      fmt::format("Record {} of the batch decompresses to {} bytes, more than the {} of "
                                   "max.decompressed.message.bytes, in topic partition {}",
                                   index, record.size_bytes, body_bytes_max, subject_));
       }
@@ -395,7 +395,7 @@ Result<> check_batch(const RecordBatchView& batch) {
           std::numeric_limits<std::int64_t>::max() - batch.last_offset_delta() - 1) {
     return fail(
         Errc::kCorrupt,
-        fmt::format("record batch at offset {} has an impossible range (last offset delta {}, count {})",
+        fmt::format("record batch at offset {} has an invalid offset range (last offset delta {}, count {})",
                     batch.base_offset(), batch.last_offset_delta(), batch.count()));
   }
   return {};

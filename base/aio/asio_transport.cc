@@ -115,7 +115,7 @@ Task<base::Result<std::unique_ptr<Stream>>> AsioTransport::connect(std::string h
   const std::string peer = fmt::format("{}:{}", host, port);
   auto addresses = co_await resolve(host);
   if (!addresses) co_return base::fail(addresses.error().context("connect to " + peer));
-  base::Error last(Errc::kUnavailable, "connect to " + peer + ": no address");
+  base::Error last(Errc::kUnavailable, "connect to " + peer + ": the host name resolved to no address");
   bool is_refused = true;  // By all so far.
   for (const std::string& address : *addresses) {
     boost::system::error_code code;
@@ -137,7 +137,9 @@ Task<base::Result<std::unique_ptr<Stream>>> AsioTransport::connect(std::string h
     is_refused = is_refused && code == asio::error::connection_refused;
     last = is_refused ? refusal_by(peer) : error_of(code, "connect to " + peer);
     // Another address was silent: somebody may yet be there.
-    if (!is_refused && is_refusal(last)) last = base::Error(last.code(), last.what() + " by one address");
+    if (!is_refused && is_refusal(last))
+      last = base::Error(last.code(),
+                         last.what() + " by one address of the host, while another failed differently");
     if (reactor_.now() >= deadline) break;
   }
   co_return base::fail(std::move(last));

@@ -189,8 +189,7 @@ void TurnWatch::see_again(Seat& seat, steady_clock::time_point now) {
 void TurnWatch::tell(Seat& seat, bool has_ended) {
   const int frames = seat.frames_.load(std::memory_order_acquire);
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(seat.sight_.held).count();
-  log.warn("{} {} for {} ms and served nobody else, in {}", seat.name_,
-           has_ended ? "worked" : "has been at work", ms,
+  log.warn("Reactor \"{}\" {} for {} ms in {}", seat.name_, has_ended ? "stalled" : "has been stalled", ms,
            place_of(std::span(seat.stack_).first(static_cast<std::size_t>(frames))));
 }
 

@@ -43,7 +43,7 @@ aio::Task<base::Result<GetResponse>> ask(aio::Stream& stream, const HttpUrl& url
   while (!parser.is_done()) {
     CO_TRY_ASSIGN(const std::size_t count, co_await stream.read_some(buffer));
     if (count == 0 && !parser.is_header_done())
-      co_return fail(Errc::kUnavailable, "closed without an answer");
+      co_return fail(Errc::kUnavailable, "the server closed the connection without a response");
     unread += base::as_text(buffer).substr(0, count);
     auto code = feed(parser, unread);
     if (!code && count == 0) parser.put_eof(code);
@@ -63,7 +63,8 @@ aio::Task<base::Result<GetResponse>> get_response(aio::Reactor& reactor, aio::Tr
   auto response = co_await ask(*stream, url, bytes_max);
   reactor.cancel(timer);
   stream->close();
-  if (!response && reactor.now() >= deadline) co_return fail(Errc::kTimedOut, "no answer in time");
+  if (!response && reactor.now() >= deadline)
+    co_return fail(Errc::kTimedOut, "timed out waiting for a response");
   co_return response;
 }
 

@@ -127,7 +127,8 @@ class Session final : public std::enable_shared_from_this<Session<Server>>, publ
       if (!self->place_) return;
       std::array<std::uint8_t, kUnreadBytesMax> bytes;
       const auto got = self->channel_->try_read(bytes);
-      if (!got) log.info("closing a connection from {}: {}", self->channel_->peer_host(), got.error().what());
+      if (!got)
+        log.info("Closing HTTP connection from {}: {}", self->channel_->peer_host(), got.error().what());
       if (!got || got->is_closed) return self->drop();
       self->unread_ += base::as_text(bytes).substr(0, got->bytes);
       self->read_on();
@@ -141,7 +142,8 @@ class Session final : public std::enable_shared_from_this<Session<Server>>, publ
     if (code) return write({.status = 400, .body = "bad request\n"}, false);
     const auto& request = parser_->get();
     if (!is_served(request.method())) {
-      return write({.status = 405, .body = "only GET, POST and DELETE\n"}, request.keep_alive());
+      return write({.status = 405, .body = "method not allowed; use GET, POST or DELETE\n"},
+                   request.keep_alive());
     }
     aio::spawn(server_->gate, "HTTP request", serve(this->shared_from_this()));
   }
@@ -260,7 +262,7 @@ base::Result<> HttpServer::start(const std::string& host, std::uint16_t port) {
   if (!code) impl_->acceptor.listen(asio::socket_base::max_listen_connections, code);
   if (code) return base::fail(base::Error::from_errno(code.value(), where));
   impl_->accept_next();
-  log.info("serving HTTP on {}:{}", host, this->port());
+  log.info("Serving HTTP on {}:{}", host, this->port());
   return {};
 }
 

@@ -57,7 +57,8 @@ base::Result<IoStatus> SocketChannel::try_send_file(int descriptor, std::int64_t
   off_t offset = position;
   const ssize_t sent = ::sendfile(socket_.native_handle(), descriptor, &offset, length);
   if (sent == 0 && length > 0) {
-    return base::fail(base::Errc::kIo, fmt::format("send to {}: the file ends at {}", peer_host_, position));
+    return base::fail(base::Errc::kIo,
+                      fmt::format("send to {}: unexpected end of file at position {}", peer_host_, position));
   }
   return status_of(sent, "send to", peer_host_);
 }

@@ -7,8 +7,8 @@ namespace penstock::replication {
 aio::Task<base::Result<>> ReadPlaces::enter(aio::Reactor& here, base::MonoTime until,
                                             aio::CancelToken given_up) {
   const auto fail = [](Turn turn) {
-    return turn == Turn::kClosed ? base::fail(base::Errc::kUnavailable, "the broker stops")
-                                 : base::fail(base::Errc::kTimedOut, "others wait for the disk");
+    return turn == Turn::kClosed ? base::fail(base::Errc::kUnavailable, "the broker is shutting down")
+                                 : base::fail(base::Errc::kTimedOut, "timed out in the queue for disk reads");
   };
   const aio::Completion<Turn> turn;
   std::uint64_t id = 0;

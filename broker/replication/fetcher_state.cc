@@ -124,7 +124,7 @@ void FetcherState::on_response(const kafka::FetchResponse& response, base::MonoT
                                std::int64_t wall_ms) {
   if (!session_.on_response(response)) {
     const auto error = static_cast<ErrorCode>(response.error_code);
-    logger.debug("a fetch session ended: {}", kafka::error_name(error));
+    logger.debug("Fetch session was reset: {}", kafka::error_name(error));
     const bool is_session_over = error == ErrorCode::kFetchSessionIdNotFound ||
                                  error == ErrorCode::kInvalidFetchSessionEpoch ||
                                  error == ErrorCode::kFetchSessionTopicIdError;
@@ -176,7 +176,8 @@ void FetcherState::take(const PartitionKey& key, const Answer& answer, base::Mon
       followed.is_out_of_range = true;
       break;
     default:
-      logger.debug("{}: the leader answers {}", partition->name(), kafka::error_name(error));
+      logger.debug("Fetch for partition {} failed: the leader returned {}", partition->name(),
+                   kafka::error_name(error));
       back_off(followed, now);
   }
 }
@@ -231,9 +232,9 @@ bool FetcherState::check_gaps(Partition& partition, Followed& followed, const Le
   const GapGuard::Verdict verdict = followed.gaps.check(response);
   if (verdict == GapGuard::Verdict::kAppendSlowCopy) {
     logger.warn(
-        "Copying {} from broker {} takes longer than half of delete.retention.ms ({}). If that broker runs "
-        "Apache "
-        "Kafka or the copy was interrupted, this replica can miss tombstones; raise delete.retention.ms",
+        "Copying {} from broker {} is taking longer than half of delete.retention.ms ({}). If that broker "
+        "runs Apache Kafka or the copy was interrupted, this replica can miss tombstones; raise "
+        "delete.retention.ms.",
         partition.name(), partition.leader(), response.delete_retention_ms);
   }
   if (verdict != GapGuard::Verdict::kRefetch) return true;
@@ -285,7 +286,7 @@ void FetcherState::finish_refetch(const Partition& partition, Followed& followed
   const base::seconds pause(1 << std::min(followed.refetch_failures++, kRefetchPauseDoublings));
   followed.not_before = now + pause;
   logger.warn(
-      "Failed to refetch {} from broker {}: {}; the replica keeps its log and stays out of sync; next try in "
+      "Failed to refetch {} from broker {}: {}; the replica keeps its log and stays out of sync; retrying in "
       "{} s",
       partition.name(), partition.leader(), outcome.error().what(), pause.count());
 }
@@ -338,7 +339,10 @@ void FetcherState::truncate(Partition& partition, Followed& followed, const Answ
   if (!truncated) return refuse(partition, followed, truncated.error(), now);
   const FollowerPosition after = partition.position();
   if (after.fetch_offset == before.fetch_offset && after.last_epoch == before.last_epoch) {
-    refuse(partition, followed, base::Error(base::Errc::kCorrupt, "logs that part nowhere"), now);
+    refuse(partition, followed,
+           base::Error(base::Errc::kCorrupt,
+                       "the leader reported a diverging epoch, but there is nothing to truncate"),
+           now);
   }
 }
 
@@ -351,8 +355,9 @@ void FetcherState::refuse(const Partition& partition, Followed& followed, const 
                           base::MonoTime now) {
   back_off(followed, now);
   followed.has_stopped = ++followed.refusals >= kRefusalsMax;
-  logger.error("{}: what the leader {} sent is refused: {}{}", partition.name(), partition.leader(),
-               error.what(), followed.has_stopped ? "; this replica stops until the next leader epoch" : "");
+  logger.error("Failed to replicate partition {} from leader {}: {}{}", partition.name(), partition.leader(),
+               error.what(),
+               followed.has_stopped ? "; this replica stops fetching until the next leader epoch" : "");
 }
 
 bool FetcherState::has_lookups() const {

@@ -89,7 +89,8 @@ kafka::AlterPartitionRequest IsrMailbox::request_of(const Batch& batch) const {
 
 bool IsrMailbox::settle(Batch batch, const kafka::AlterPartitionResponse& response) {
   if (response.error_code != 0) {
-    logger.debug("AlterPartition: {}", kafka::error_name(static_cast<ErrorCode>(response.error_code)));
+    logger.debug("AlterPartition request failed: {}",
+                 kafka::error_name(static_cast<ErrorCode>(response.error_code)));
     return put_back(std::move(batch));
   }
   for (const auto& topic : response.topics) {

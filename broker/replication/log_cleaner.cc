@@ -51,8 +51,8 @@ base::Result<> finish_cleaning(Partition& partition, const CleaningRun& run) {
     return {};
   }
   runs.add();
-  cleaner_log.info("{} is clean up to {}: {} bytes read, {} written", partition.name(), run.cleaned_until(),
-                   run.stats().bytes_read, run.stats().bytes_written);
+  cleaner_log.info("Cleaned log {} up to offset {}: {} bytes read, {} bytes written", partition.name(),
+                   run.cleaned_until(), run.stats().bytes_read, run.stats().bytes_written);
   return {};
 }
 
@@ -165,7 +165,7 @@ void LogCleaner::note_outcome(const PartitionKey& key, const base::Result<>& out
   failure.pause = may_end_soon ? kFirstPause : std::clamp(2 * failure.pause, kFirstPause, kPauseMax);
   failure.retry_at = home_.now() + failure.pause;
   failures_total.add();
-  cleaner_log.warn("Log cleaning {}: {}; the log keeps growing; next try in {} s",
+  cleaner_log.warn("Log cleaning {}: {}; the log keeps growing; retrying in {} s",
                    is_passing(error) ? "makes no progress because it is interrupted repeatedly" : "failed",
                    error.what(), std::chrono::duration_cast<std::chrono::seconds>(failure.pause).count());
   if (error.code() == Errc::kCorrupt) hooks_.on_damage(key);
@@ -275,7 +275,9 @@ aio::Task<base::Result<>> LogCleaner::run_cleaning(const Assignment& assignment,
     if (partition == nullptr || partition->log().generation() != generation) return nullptr;
     return partition->log().config().is_compacted ? partition : nullptr;
   };
-  const auto gone = [] { return base::fail(Errc::kConflict, "the log has changed"); };
+  const auto gone = [] {
+    return base::fail(Errc::kConflict, "the log was truncated, replaced or removed in the meantime");
+  };
   while (!run.is_done()) {
     if (is_stopping_) co_return base::fail(Errc::kUnavailable, "interrupted");
     const base::MonoTime since = set.reactor().now();

@@ -18,7 +18,9 @@ constexpr double kBytesPerSecond = 32 << 20;
 // For others, who end with the broker when they find none.
 constexpr std::int64_t kRoomLeft = 256 << 20;
 
-std::unexpected<base::Error> changed() { return base::fail(Errc::kConflict, "the log has changed"); }
+std::unexpected<base::Error> changed() {
+  return base::fail(Errc::kConflict, "the log was truncated, replaced or removed in the meantime");
+}
 
 }  // namespace
 
@@ -45,7 +47,7 @@ aio::Task<base::Result<kafka::NodeId>> LogMender::mend(PartitionSet& set, Partit
   if (!turn) co_return base::fail(Errc::kUnavailable, "the log is being cleaned");
   CO_TRY_ASSIGN(const storage::MendPlan plan,
                 storage::plan_mend(partition->log(), segment, std::move(damage)));
-  base::Error failure(Errc::kNotFound, "there is no other replica in service");
+  base::Error failure(Errc::kNotFound, "no other in-sync replica is available");
   for (const ReplicaAddress& address : others(*partition, set.peers())) {
     auto source = co_await open_(set.reactor(), address);
     base::Result<> outcome;
@@ -56,7 +58,7 @@ aio::Task<base::Result<kafka::NodeId>> LogMender::mend(PartitionSet& set, Partit
       outcome = base::fail(source.error());
     }
     if (outcome) co_return address.node;
-    failure = outcome.error().context(fmt::format("with what broker {} has", address.node));
+    failure = outcome.error().context(fmt::format("repair from broker {}", address.node));
     if (is_stopping_ || failure.code() == Errc::kConflict) break;
   }
   co_return base::fail(std::move(failure));
@@ -89,7 +91,8 @@ aio::Task<base::Result<>> LogMender::write(PartitionSet& set, storage::SegmentMe
     const std::int64_t before = mend.bytes();
     const std::int64_t room = kRoomLeft + std::max<std::int64_t>(size - before, 0);
     const bool has_room = co_await aio::run_blocking(reactor, [&] { return free_bytes_() >= room; });
-    if (!has_room) co_return base::fail(Errc::kUnavailable, "the disk has no room for what is written anew");
+    if (!has_room)
+      co_return base::fail(Errc::kUnavailable, "not enough free disk space for the repaired segment");
     if (const auto wanted = mend.wanted()) {
       CO_TRY_ASSIGN(const ReplicaRecords got, co_await source.read(*wanted));
       CO_TRY(co_await aio::run_blocking(reactor,
@@ -116,7 +119,8 @@ aio::Task<base::Result<>> LogMender::put_in_place(PartitionSet& set, PartitionKe
     // tombstones would go before what they delete. An offset would say that all behind it still has its
     // tombstones.
     partition->log().set_cleaned_until(std::nullopt);
-    if (!co_await set.save_offsets()) co_return base::fail(Errc::kUnavailable, "no checkpoint is written");
+    if (!co_await set.save_offsets())
+      co_return base::fail(Errc::kUnavailable, "failed to write the offset checkpoint files");
     partition = find();
     if (partition == nullptr) co_return changed();
   }

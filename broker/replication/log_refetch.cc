@@ -151,7 +151,7 @@ aio::Task<base::Result<>> LogRefetch::write_all(storage::LogCopy& copy, const Ho
     auto write = [&]() -> base::Result<> {
       // A broker whose disk fills up exits, so the copy gives up first.
       if (hooks.has_disk_space()) return copy.append(batches);
-      return base::fail(base::Errc::kNoSpace, "the disk has no space for a second copy of the log");
+      return base::fail(base::Errc::kNoSpace, "not enough free disk space for a second copy of the log");
     };
     CO_TRY(co_await aio::run_blocking(set_.reactor(), write));
   }

@@ -42,7 +42,7 @@ base::Gauge damaged_segments(
     "penstock_damaged_segments",
     "Number of corrupt sealed segments that could not be repaired from another replica.");
 
-// "offsets 120 to 139 (a checksum is ...), 150 to 151 (...) and 3 stretches more"
+// "offsets 120 to 139 (CRC mismatch: ...), 150 to 151 (...) and 3 more ranges"
 std::string describe(const std::vector<Damage>& damage) {
   std::string text = "offsets ";
   for (std::size_t i = 0; i < std::min(damage.size(), kStretchesNamedMax); ++i) {
@@ -50,11 +50,13 @@ std::string describe(const std::vector<Damage>& damage) {
                         damage[i].reason);
   }
   if (damage.size() > kStretchesNamedMax)
-    text += fmt::format(" and {} stretches more", damage.size() - kStretchesNamedMax);
+    text += fmt::format(" and {} more ranges", damage.size() - kStretchesNamedMax);
   return text;
 }
 
-std::unexpected<base::Error> gone() { return base::fail(Errc::kConflict, "the log has changed"); }
+std::unexpected<base::Error> gone() {
+  return base::fail(Errc::kConflict, "the log was truncated, replaced or removed in the meantime");
+}
 
 std::optional<std::size_t> find_sealed(const storage::LogView& view, kafka::Offset base) {
   const std::size_t count = view.sealed_segments.count_until(base);
@@ -188,7 +190,10 @@ aio::Task<> LogScrubber::look() {
                                        base::as_bytes(storage::encode_sound(all.sound)));
   };
   const base::Result<> written = co_await aio::run_blocking(home_, write);
-  if (!written) scrubber_log.warn("{}; a restart reads more again", written.error().what());
+  if (!written)
+    scrubber_log.warn(
+        "Failed to write the scrubber checkpoint: {}; some segments will be verified again after a restart",
+        written.error().what());
 }
 
 // False when there is more to do.
@@ -246,16 +251,17 @@ base::Result<> LogScrubber::note(const SegmentId& id, const base::Result<Finding
   damaged_segments.set(static_cast<std::int64_t>(damaged_.size()));
   if (!is_damaged) return {};
   if (!found) {
-    scrubber_log.error("a segment cannot be read again: {}", found.error().what());
+    scrubber_log.error("Failed to verify a segment: {}", found.error().what());
   } else if (found->mended) {
     mended_total.add();
     ++mended_;
-    scrubber_log.warn("{} was damaged at {}; it is mended with what broker {} has", found->path,
+    scrubber_log.warn("Repaired corrupt segment {} at {} from the replica on broker {}", found->path,
                       describe(found->damage), *found->mended);
   } else {
     scrubber_log.error(
-        "{} is damaged at {}, and is not mended: {}; next try in {} s. If no replica or backup has these "
-        "records, skip them with kafka-delete-records.sh and offset {}.",
+        "Failed to repair corrupt segment {} at {}: {}; retrying in {} s. If no replica or backup has these "
+        "records, you can skip them with kafka-delete-records.sh and offset {}, which also deletes all "
+        "earlier records of the partition.",
         found->path, describe(found->damage), found->mended.error().what(),
         std::chrono::duration_cast<std::chrono::seconds>(damaged_[id].pause).count(),
         found->damage.back().to);
@@ -293,7 +299,8 @@ aio::Task<LogScrubber::Survey> LogScrubber::survey(PartitionSet& set) const {
 bool LogScrubber::close_active(PartitionSet& set, Partition& partition) {
   if (partition.log().is_truncating()) return false;
   if (const auto closed = partition.log().roll(set.reactor().wall_ms()); !closed) {
-    scrubber_log.warn("{} cannot be closed to be looked at: {}", partition.name(), closed.error().what());
+    scrubber_log.warn("Failed to roll the active segment of {} to check it for corruption: {}",
+                      partition.name(), closed.error().what());
     return false;
   }
   set.start_background_work(partition);
@@ -371,7 +378,7 @@ aio::Task<base::Result<LogScrubber::Finding>> LogScrubber::check(PartitionSet& s
     verdict.damage.clear();
   if (verdict.are_indexes_damaged || verdict.aborted) {
     indexes_total.add();
-    scrubber_log.warn("the indexes of {} were damaged, and are written anew", segment->path());
+    scrubber_log.warn("Rebuilt the corrupt indexes of {}", segment->path());
   }
   Finding finding{.path = segment->path(), .partition = place->partition, .damage = verdict.damage};
   if (finding.damage.empty()) {

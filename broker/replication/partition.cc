@@ -70,7 +70,8 @@ void Partition::become_leader(const LocalReplica& replica, base::MonoTime now) {
     // An append of the epoch before may be lost with it; whoever waits asks again.
     if (was_leader) fail_commit_waiters(ErrorCode::kNotLeaderOrFollower);
     notify_all();
-    logger.info("{} is led here from offset {} in epoch {}", name_, epoch_start_offset_, leader_epoch_);
+    logger.debug("Became leader of partition {} at offset {} in leader epoch {}", name_, epoch_start_offset_,
+                 leader_epoch_);
   } else {
     isr_.update(self_, replica);
     isr_proposal_.reset();
@@ -257,7 +258,7 @@ bool Partition::look_after_idle(bool are_files_scarce) {
 
 void Partition::fail(const base::Error& error) {
   if (has_failed_) return;
-  logger.error("{} goes offline: {}", name_, error.what());
+  logger.error("Taking partition {} offline on this broker after a storage error: {}", name_, error.what());
   has_failed_ = true;
   log_->fail(error);
   resign(Role::kOffline, leader_, leader_epoch_);

@@ -29,8 +29,9 @@ std::optional<AppendOutcome> Partition::refuse_append(const AppendRequest& reque
   }
   if (request.acks == -1 && !isr_.has_enough(config_.min_insync_replicas)) {
     return refused(ErrorCode::kNotEnoughReplicas,
-                   fmt::format("The ISR of {} has {} replicas, min.insync.replicas asks for {}.", name_,
-                               isr_.isr_size(), isr_.effective_min_isr(config_.min_insync_replicas)));
+                   fmt::format("The size of the current ISR ({}) is insufficient to satisfy the min.isr "
+                               "requirement of {} for partition {} (min.insync.replicas).",
+                               isr_.isr_size(), isr_.effective_min_isr(config_.min_insync_replicas), name_));
   }
   return std::nullopt;
 }
@@ -71,7 +72,8 @@ AppendOutcome Partition::append_checked(const AppendRequest& request, kafka::Rec
   }
   if (!request.transaction && kafka::is_transactional(request.records)) {
     // There is no transaction coordinator, so no producer id belongs to a transactional id.
-    return refused(ErrorCode::kInvalidProducerIdMapping, "The producer's transaction is not known here.");
+    return refused(ErrorCode::kInvalidProducerIdMapping,
+                   "The batch is transactional, but its producer ID is not mapped to a transactional ID.");
   }
   const std::span<std::uint8_t> batch =
       verdict.converted.empty() ? request.records : std::span<std::uint8_t>(verdict.converted);
@@ -123,7 +125,7 @@ AppendOutcome Partition::append_validated(std::span<std::uint8_t> batch, const A
       return refused(ErrorCode::kKafkaStorageError);
     }
     // With too many files open the log is as before, and the client tries again. A coordinator would end.
-    logger.warn("{}: an append is refused: {}", name_, appended.error().what());
+    logger.warn("Failed to append to partition {}: {}", name_, appended.error().what());
     const bool is_client = request.origin == storage::AppendOrigin::kClient;
     return refused(is_client ? ErrorCode::kKafkaStorageError : ErrorCode::kNotEnoughReplicas);
   }

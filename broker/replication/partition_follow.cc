@@ -77,8 +77,10 @@ base::Result<> Partition::check_leader_batches(base::ByteSpan records) const {
     if (!batch) return {};
     const LeaderEpoch epoch = batch->leader_epoch();
     if (epoch > leader_epoch_ || (epoch != kafka::kNoLeaderEpoch && epoch < last)) {
-      return base::fail(Errc::kCorrupt, fmt::format("batch at {} has epoch {}, after {} and in epoch {}",
-                                                    batch->base_offset(), epoch, last, leader_epoch_));
+      return base::fail(Errc::kCorrupt,
+                        fmt::format("batch at offset {} has leader epoch {}, which is not between the "
+                                    "previous batch's epoch {} and the current leader epoch {}",
+                                    batch->base_offset(), epoch, last, leader_epoch_));
     }
     last = std::max(last, epoch);
   }
@@ -94,7 +96,8 @@ base::Result<bool> Partition::drop_last_batch_above(LeaderEpoch epoch) {
   const Offset start = log_->end_offset_for_epoch(LeaderEpoch(last.value() - 1)).end_offset;
   if (start != log_->recovery().last_batch) return false;
   logger.warn(
-      "{}: the last batch, at {}, says epoch {}, but the leader {} has {} at most; it is fetched again",
+      "Truncating partition {} to offset {} to fetch its last batch again: the batch has leader epoch {}, "
+      "but the log of leader {} has at most epoch {} there",
       name_, start, last, leader_, epoch);
   end_on_trust_ = kafka::kNoOffset;
   TRY(truncate_log(start));
@@ -176,12 +179,14 @@ base::Result<> Partition::truncate_to_agreement(const storage::EpochEndOffset& l
   target = std::max(target, log_->log_start_offset());
   if (target < log_->high_watermark()) {
     logger.warn(
-        "{}: the leader {} of epoch {} parts from this log at {}, below the high watermark {}: what "
-        "was committed from there to {} is dropped here",
-        name_, leader_, leader_epoch_, target, log_->high_watermark(), end);
+        "Truncating partition {} to offset {}, below the high watermark {}: the log of leader {} (epoch {}) "
+        "diverges there. This replica loses its records up to offset {}, including committed ones.",
+        name_, target, log_->high_watermark(), leader_, leader_epoch_, end);
   } else {
-    logger.info("{}: dropping [{}, {}), which the leader {} of epoch {} does not have", name_, target, end,
-                leader_, leader_epoch_);
+    logger.info(
+        "Truncating partition {} to offset {} from log end offset {}: leader {} (epoch {}) does not have "
+        "these uncommitted records",
+        name_, target, end, leader_, leader_epoch_);
   }
   TRY(truncate_log(target));
   forget_announced();
@@ -200,14 +205,16 @@ base::Result<> Partition::restart_within(Offset leader_start, Offset leader_end)
   const Offset end = log_->log_end_offset();
   if (leader_end < end) {
     logger.warn(
-        "{}: the leader {} of epoch {} ends at {}, before this log's {} (high watermark {}): the rest "
-        "is dropped here",
+        "Truncating partition {}: the log of leader {} (epoch {}) ends at offset {}, before this replica's "
+        "log end offset {} (high watermark {})",
         name_, leader_, leader_epoch_, leader_end, end, log_->high_watermark());
     TRY(leader_end < log_->log_start_offset() ? begin_log_anew(leader_start, DeletionReason::kDivergence)
                                               : truncate_log(leader_end));
   } else if (leader_start > end) {
-    logger.warn("{}: the leader {} begins at {}, behind the end {} of this log, which begins anew there",
-                name_, leader_, leader_start, end);
+    logger.warn(
+        "Resetting the log of partition {}: the log start offset of leader {} is {}, past this replica's log "
+        "end offset {}. Fetching resumes at the leader's log start offset.",
+        name_, leader_, leader_start, end);
     TRY(begin_log_anew(leader_start, DeletionReason::kLeaderLogStart));
   } else {
     // It has our end, so what it does not know is our last epoch.

@@ -39,7 +39,8 @@ void Partition::on_follower_fetch(const FollowerFetch& fetch, base::MonoTime now
   if (now >= isr_growth_at_) {
     const IsrState::JoinAt at{.high_watermark = log_->high_watermark(), .epoch_start = epoch_start_offset_};
     if (auto isr = isr_.grow(fetch.node, at, peers_.get())) {
-      logger.debug("{}: {} has caught up and joins the ISR {}", name_, fetch.node, to_text(isr_.isr()));
+      logger.debug("Expanding ISR of partition {}: replica {} has caught up (current ISR {})", name_,
+                   fetch.node, to_text(isr_.isr()));
       offer_isr(std::move(*isr));
     }
   }
@@ -55,9 +56,11 @@ void Partition::check_isr(base::MonoTime now) {
   if (!isr) return;
   std::vector<NodeId> ids;
   for (const IsrMember& member : *isr) ids.push_back(member.id);
-  logger.info("{}: the ISR shrinks from {} to {}: the others have not caught up for {} ms", name_,
-              to_text(isr_.isr()), to_text(ids),
-              std::chrono::duration_cast<base::milliseconds>(config_.replica_lag_max).count());
+  logger.info(
+      "Shrinking ISR of partition {} from {} to {}: the removed replicas have not caught up for {} ms "
+      "(replica.lag.time.max.ms)",
+      name_, to_text(isr_.isr()), to_text(ids),
+      std::chrono::duration_cast<base::milliseconds>(config_.replica_lag_max).count());
   offer_isr(std::move(*isr));
 }
 
@@ -74,7 +77,8 @@ void Partition::on_isr_answer(const IsrAnswer& answer, base::MonoTime now) {
                          answer.proposed_on == partition_epoch_ && isr_.is_change_under_way();
   if (!is_of_now) return;  // An image was quicker.
   if (answer.error != ErrorCode::kNone) {
-    logger.info("{}: the controller refuses an ISR: {}", name_, kafka::error_name(answer.error));
+    logger.info("Failed to update the ISR of partition {}: AlterPartition returned {}", name_,
+                kafka::error_name(answer.error));
     if (is_decided_by_image(answer.error)) return;
     isr_growth_at_ = now + kRefusedWait;
     isr_.withdraw();
@@ -84,7 +88,7 @@ void Partition::on_isr_answer(const IsrAnswer& answer, base::MonoTime now) {
   if (answer.leader_epoch != leader_epoch_ || answer.partition_epoch < partition_epoch_) return;
   partition_epoch_ = answer.partition_epoch;
   isr_.settle(answer.isr);
-  logger.info("{}: the ISR is {}", name_, to_text(isr_.isr()));
+  logger.info("ISR updated to {} for partition {}", to_text(isr_.isr()), name_);
   advance_high_watermark(now);
 }
 

@@ -26,7 +26,8 @@ aio::Task<std::invoke_result_t<Read&, const storage::LogView&>> read_beside(
   constexpr int kTriesMax = 5;
   for (int i = 0; i < kTriesMax; ++i) {
     Partition* partition = set.find(key);
-    if (partition == nullptr) co_return base::fail(base::Errc::kNotFound, "no such partition here");
+    if (partition == nullptr)
+      co_return base::fail(base::Errc::kNotFound, "this broker does not host the partition");
     const LogStamp stamp = partition->stamp();
     auto work = [&read, view = partition->log().view()]() mutable {
       const storage::LogView held = std::move(view);  // Let go of there.
@@ -34,14 +35,15 @@ aio::Task<std::invoke_result_t<Read&, const storage::LogView&>> read_beside(
     };
     auto found = co_await run_read(set.disk_reads(), kind, set.reactor(), std::move(work), until);
     partition = set.find(key);
-    if (partition == nullptr) co_return base::fail(base::Errc::kNotFound, "no such partition here");
+    if (partition == nullptr)
+      co_return base::fail(base::Errc::kNotFound, "this broker does not host the partition");
     if (partition->stamp() != stamp) continue;
     if (!found && found.error().code() == base::Errc::kConflict) continue;
     if (!found && found.error().code() == base::Errc::kIo) partition->fail(found.error());
     if (!found && found.error().code() == base::Errc::kCorrupt) set.report_damage(key);
     co_return found;
   }
-  co_return base::fail(base::Errc::kUnavailable, "the log changes faster than it is read");
+  co_return base::fail(base::Errc::kUnavailable, "the log changed during every attempt to read it");
 }
 
 }  // namespace penstock::replication

@@ -24,7 +24,7 @@ void ReplicaFetcher::start() { aio::spawn(parts_.gate, "replica fetcher", run(sh
 void ReplicaFetcher::stop() {
   is_stopped_ = true;
   state_.cancel_refetches();
-  disconnect(base::Errc::kShuttingDown, "the follower stops fetching");
+  disconnect(base::Errc::kShuttingDown, "the replica fetcher is shutting down");
   wake();
 }
 
@@ -56,7 +56,7 @@ void ReplicaFetcher::interrupt_soon() {
     const auto self = weak.lock();
     if (!self || !self->is_in_flight_ || self->requests_ != request) return;
     self->is_interrupted_ = true;
-    self->disconnect(base::Errc::kCancelled, "other partitions are to be fetched");
+    self->disconnect(base::Errc::kCancelled, "the fetch was interrupted to add partitions");
   });
 }
 
@@ -93,7 +93,7 @@ aio::Task<> ReplicaFetcher::run(std::shared_ptr<ReplicaFetcher> self) {
       co_await self->wait_until(now + base::milliseconds(1));
     }
   }
-  self->disconnect(base::Errc::kShuttingDown, "the follower stops fetching");
+  self->disconnect(base::Errc::kShuttingDown, "the replica fetcher is shutting down");
 }
 
 aio::Task<> ReplicaFetcher::wait_until(base::MonoTime due) {
@@ -111,7 +111,7 @@ aio::Task<std::shared_ptr<kafka::Connection>> ReplicaFetcher::connect() {
   if (connection_ && connection_->is_open() && where && connection_->endpoint() == *where) {
     co_return connection_;
   }
-  disconnect(base::Errc::kUnavailable, "the leader listens elsewhere");
+  disconnect(base::Errc::kUnavailable, "the leader's address changed or the connection was closed");
   if (!where) co_return nullptr;
   kafka::ConnectionOptions options;
   options.client_id = fmt::format("broker-{}-fetcher", parts_.options.self);
@@ -121,11 +121,11 @@ aio::Task<std::shared_ptr<kafka::Connection>> ReplicaFetcher::connect() {
   auto opened = co_await kafka::Connection::open(reactor(), parts_.transport, parts_.gate, *where, options,
                                                  reactor().now() + kLeaderConnectWait);
   if (!opened) {
-    logger.debug("no connection to broker {}: {}", parts_.leader, opened.error().what());
+    logger.debug("Replica fetcher failed to connect to broker {}: {}", parts_.leader, opened.error().what());
     co_return nullptr;
   }
   if (is_stopped_) {
-    (*opened)->close(base::Error(base::Errc::kShuttingDown, "the follower stops fetching"));
+    (*opened)->close(base::Error(base::Errc::kShuttingDown, "the replica fetcher is shutting down"));
     co_return nullptr;
   }
   connection_ = *opened;
@@ -150,7 +150,8 @@ aio::Task<> ReplicaFetcher::fetch(kafka::FetchRequest request) {
     state_.on_response(*response, reactor().now(), reactor().wall_ms());
     co_return;
   }
-  if (!is_interrupted_) logger.info("fetching from broker {}: {}", parts_.leader, response.error().what());
+  if (!is_interrupted_)
+    logger.info("Error sending fetch request to broker {}: {}", parts_.leader, response.error().what());
   disconnect(base::Errc::kUnavailable, "a fetch failed");
   state_.on_no_response(reactor().now(), !is_interrupted_);
 }

@@ -14,7 +14,7 @@ namespace penstock::replication {
 namespace {
 
 std::string text_of(const std::optional<base::Uuid>& topic_id) {
-  return topic_id ? "topic " + topic_id->to_string()
+  return topic_id ? "topic ID " + topic_id->to_string()
                   : "an unknown topic (partition.metadata is missing or malformed)";
 }
 
@@ -103,20 +103,22 @@ aio::Task<base::Result<>> ReplicaManager::let_go(aio::Reactor& home, storage::To
   };
   const base::Result<std::string> moved = co_await aio::run_blocking(home, std::move(move));
   if (!moved) {
-    logger.error("{} is not assigned here, but its directory stays: {}", name.to_string(),
-                 moved.error().what());
+    logger.error("Failed to remove the log directory of {}, which is no longer assigned to this broker: {}",
+                 name.to_string(), moved.error().what());
     co_return base::fail(moved.error());
   }
   on_disk_.erase(name);
   if (removal) {
-    logger.info("{} was deleted", name.to_string());
+    logger.info("Deleted the log of partition {}: its topic was deleted or the replica was reassigned",
+                name.to_string());
     aio::spawn(gate_, "remove log", remove_files(home, std::move(*removal)));
     co_return base::Result<>{};
   }
   logger.warn(
-      "{}/{} has records of {}, which this cluster has not given to this broker{}; they are kept in {}",
+      "Found stray log {}/{}: it belongs to {}, and the cluster metadata does not assign it to this "
+      "broker{}. Its records are kept in {}.",
       logs_.path(), name.to_string(), text_of(directory.topic_id),
-      successor ? ": the name is now that of topic " + successor->to_string() : "", *moved);
+      successor ? "; the topic of that name now has ID " + successor->to_string() : "", *moved);
   co_return base::Result<>{};
 }
 

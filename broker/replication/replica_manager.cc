@@ -17,6 +17,13 @@
 
 namespace penstock::replication {
 
+// A partition that this broker has started to lead in a new leader epoch.
+struct NewLeader {
+  std::string name;
+  kafka::LeaderEpoch epoch;
+  kafka::Offset log_end;
+};
+
 namespace {
 
 // How many logs are opened at the same time.
@@ -46,8 +53,30 @@ void assume_role(Partition& partition, const LocalReplica& replica, kafka::NodeI
 
 void report_recovery(const std::string& name, const storage::RecoveryReport& report) {
   if (report.reason.empty()) return;
-  logger.warn("{}: {} bytes were dropped at {}:{}: {}{}", name, report.dropped_bytes, report.bad_file,
-              report.bad_position, report.reason, report.is_mid_log ? " (whole batches lie behind it)" : "");
+  logger.warn("Log recovery of partition {} discarded {} bytes, starting in {} at position {}: {}{}", name,
+              report.dropped_bytes, report.bad_file, report.bad_position, report.reason,
+              report.is_mid_log ? " (valid batches after this position were also discarded)" : "");
+}
+
+// Logs one line for a whole metadata change. Partitions with records come first and get a longer list,
+// because their leadership changes are the ones that people search for.
+void report_new_leaders(std::vector<NewLeader> leaders) {
+  constexpr std::size_t kListedMin = 3;
+  constexpr std::size_t kListedMax = 50;
+  if (leaders.empty()) return;
+  const auto has_records = [](const NewLeader& leader) { return leader.log_end > kafka::Offset{0}; };
+  std::ranges::sort(leaders, {}, [&](const NewLeader& leader) {
+    return std::pair(!has_records(leader), std::string_view(leader.name));
+  });
+  const auto with_records = static_cast<std::size_t>(std::ranges::count_if(leaders, has_records));
+  const std::size_t listed = std::min(leaders.size(), std::clamp(with_records, kListedMin, kListedMax));
+  std::string list;
+  for (const NewLeader& leader : std::span(leaders).first(listed)) {
+    list += fmt::format("{}{} (epoch {}, offset {})", list.empty() ? "" : ", ", leader.name, leader.epoch,
+                        leader.log_end);
+  }
+  if (listed < leaders.size()) list += fmt::format(" and {} more", leaders.size() - listed);
+  logger.info("Became leader of {} partition(s): {}", leaders.size(), list);
 }
 
 }  // namespace
@@ -56,6 +85,7 @@ struct ReplicaManager::HostQueue {
   std::vector<LocalChanges::Hosted> hosted;
   std::size_t next = 0;
   internal::Countdown workers;
+  std::vector<NewLeader> new_leaders{};
 };
 
 ReplicaManager::ReplicaManager(kafka::NodeId self, const ReplicationConfig& config,
@@ -86,7 +116,7 @@ void ReplicaManager::fail(const base::Error& error) {
   // Too many open files say nothing of the disk.
   if (error.code() == base::Errc::kLimitExceeded || is_of_this_log(error)) return;
   if (!has_failed_.exchange(true))
-    logger.error("the log directory {} has failed: {}", logs_.path(), error.what());
+    logger.error("Log directory {} has failed: {}", logs_.path(), error.what());
 }
 
 void ReplicaManager::on_damage(const Partition::DamageListener& call) {
@@ -149,8 +179,10 @@ aio::Task<> ReplicaManager::apply(aio::Reactor& home, LocalChanges changes) {
 aio::Task<> ReplicaManager::try_again(aio::Reactor& home) {
   for (base::Duration pause = kRoomPauseMin; !without_room_.empty();
        pause = std::min(2 * pause, kRoomPauseMax)) {
-    logger.warn("{} replicas are offline for want of room or open files; next try in {} s",
-                without_room_.size(), std::chrono::duration_cast<std::chrono::seconds>(pause).count());
+    logger.warn(
+        "Failed to open {} replica(s), which stay offline: not enough disk space or file descriptors; "
+        "retrying in {} s",
+        without_room_.size(), std::chrono::duration_cast<std::chrono::seconds>(pause).count());
     if (!co_await aio::sleep_for(home, pause, stopping_.token())) break;
     co_await apply(home, {});
   }
@@ -188,17 +220,18 @@ aio::Task<> ReplicaManager::host_all(aio::Reactor& home, std::vector<LocalChange
   HostQueue queue{.hosted = std::move(hosted), .workers = {.left = workers, .done = {}}};
   for (std::size_t i = 0; i < workers; ++i) aio::start_detached(host_from(home, queue));
   co_await queue.workers.done.wait();
+  report_new_leaders(std::move(queue.new_leaders));
 }
 
 aio::Task<> ReplicaManager::host_from(aio::Reactor& home, HostQueue& queue) {
   while (queue.next < queue.hosted.size()) {
     const std::size_t mine = queue.next++;
-    co_await host(home, std::move(queue.hosted[mine]));
+    co_await host(home, std::move(queue.hosted[mine]), queue);
   }
   if (--queue.workers.left == 0) queue.workers.done.set(true);
 }
 
-aio::Task<> ReplicaManager::host(aio::Reactor& home, LocalChanges::Hosted hosted) {
+aio::Task<> ReplicaManager::host(aio::Reactor& home, LocalChanges::Hosted hosted, HostQueue& queue) {
   const PartitionKey key = hosted.replica.key;
   Shard& shard = shard_of(key);
   const storage::TopicPartition name{.topic = hosted.replica.topic, .partition = key.partition};
@@ -210,7 +243,9 @@ aio::Task<> ReplicaManager::host(aio::Reactor& home, LocalChanges::Hosted hosted
     const bool is_known = may_pass && !without_room_.insert_or_assign(key, hosted).second;
     if (!may_pass) without_room_.erase(key);
     if (!opened) {
-      if (!is_known) logger.error("{} is offline: {}", name.to_string(), opened.error().what());
+      if (!is_known)
+        logger.error("Partition {} is offline on this broker because its log could not be opened: {}",
+                     name.to_string(), opened.error().what());
       fail(opened.error());
       co_return;
     }
@@ -219,13 +254,18 @@ aio::Task<> ReplicaManager::host(aio::Reactor& home, LocalChanges::Hosted hosted
                                           hosted.settings.partition);
     hosted_.emplace(key, name);
   }
+  std::optional<NewLeader> new_leader;
   auto install = [&] {
     if (created) shard.set.add(std::move(created));
     Partition* partition = shard.set.find(key);
     if (partition == nullptr) return true;
     // A leader appends at once, which a truncated log must not do before that is saved.
     if (hosted.replica.leader == self_ && partition->is_truncation_unsaved()) return false;
+    const bool was_leader = partition->role() == Role::kLeader;
+    const kafka::LeaderEpoch epoch_before = partition->leader_epoch();
     assume_role(*partition, hosted.replica, self_, shard.reactor->now());
+    if (partition->role() == Role::kLeader && (!was_leader || partition->leader_epoch() != epoch_before))
+      new_leader = NewLeader{partition->name(), partition->leader_epoch(), partition->log_end_offset()};
     if (shard.fetchers) shard.fetchers->update(*partition, name.topic);
     shard.set.start_background_work(*partition);
     return true;
@@ -234,6 +274,7 @@ aio::Task<> ReplicaManager::host(aio::Reactor& home, LocalChanges::Hosted hosted
     auto finish = [&shard, &key] { return shard.set.finish_truncation(key); };
     if (!co_await aio::call_on(home, *shard.reactor, finish)) co_return;
   }
+  if (new_leader) queue.new_leaders.push_back(std::move(*new_leader));
 }
 
 aio::Task<base::Result<std::unique_ptr<storage::Log>>> ReplicaManager::open_log(
@@ -265,7 +306,7 @@ aio::Task<base::Result<std::unique_ptr<storage::Log>>> ReplicaManager::open_log(
     // With the last of it gone the broker could not even start again, and no replica of the topic's either.
     auto create = [&, logs = hosted_.size()]() -> base::Result<> {
       if (has_room_(logs)) return logs_.create_log(name, topic_id);
-      return base::fail(base::Errc::kLimitExceeded, "the disk has no room for another log");
+      return base::fail(base::Errc::kLimitExceeded, "not enough free disk space to create another log");
     };
     CO_TRY(co_await aio::run_blocking(home, std::move(create)));
     // Also when it cannot be opened now.

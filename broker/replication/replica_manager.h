@@ -184,7 +184,7 @@ class ReplicaManager {
   struct HostQueue;
   aio::Task<> host_all(aio::Reactor& home, std::vector<LocalChanges::Hosted> hosted, bool may_create);
   aio::Task<> host_from(aio::Reactor& home, HostQueue& queue);
-  aio::Task<> host(aio::Reactor& home, LocalChanges::Hosted hosted);
+  aio::Task<> host(aio::Reactor& home, LocalChanges::Hosted hosted, HostQueue& queue);
   aio::Task<base::Result<std::unique_ptr<storage::Log>>> open_log(aio::Reactor& home,
                                                                   const LocalChanges::Hosted& hosted);
   aio::Task<> add_those_without_room(aio::Reactor& home, LocalChanges& changes);

@@ -51,7 +51,7 @@ class PeerReplica final : public ReplicaSource {
     if (is_one) error = static_cast<ErrorCode>(response->responses[0].partitions[0].error_code);
     if (error != ErrorCode::kNone || !is_one) {
       co_return base::fail(kind_of(error),
-                           fmt::format("broker {} answers {}", address_.node, kafka::error_name(error)));
+                           fmt::format("broker {} returned {}", address_.node, kafka::error_name(error)));
     }
     const auto& data = response->responses[0].partitions[0];
     co_return ReplicaRecords{.records = data.records.value_or(kafka::RecordsRef{}),
@@ -59,7 +59,7 @@ class PeerReplica final : public ReplicaSource {
   }
 
   aio::Task<> close() override {
-    if (connection_) connection_->close(base::Error(Errc::kShuttingDown, "all is read"));
+    if (connection_) connection_->close(base::Error(Errc::kShuttingDown, "the repair has finished reading"));
     co_await gate_.close();
   }
 

@@ -46,15 +46,17 @@ void drop_old_segments(Partition& partition, PartitionSet& set) {
   const auto dropped = partition.apply_retention(set.reactor().wall_ms());
   if (dropped) {
     if (*dropped > 0) {
-      logger.info("{}: {} old segments were dropped; the log begins at {}", partition.name(), *dropped,
-                  partition.log_start_offset());
+      logger.info(
+          "Retention deleted old segments of partition {}: {} segment(s); the log start offset is now {}",
+          partition.name(), *dropped, partition.log_start_offset());
     }
     return;
   }
   // Only a failed disk ends a replica. Whatever else keeps old segments is looked at again at the next check.
   const base::Errc code = dropped.error().code();
   if (code == base::Errc::kIo || code == base::Errc::kNoSpace) return partition.fail(dropped.error());
-  logger.warn("{}: old segments stay for now: {}", partition.name(), dropped.error().what());
+  logger.warn("Failed to apply retention to {}: {}; retrying at the next retention check", partition.name(),
+              dropped.error().what());
 }
 
 void expire_producers(Partition& partition, PartitionSet& set) {
@@ -211,8 +213,9 @@ aio::Task<> ReplicaManager::watch_transactions(Shard& shard) {
       if (oldest == kafka::kNoTimestamp || begun < oldest) oldest = begun;
       if (begun > now_ms - kLateMs || begun <= told_until_ms) continue;
       logger.warn(
-          "{}: who reads committed records waits at offset {}: the transaction of producer {} (epoch {}) has "
-          "been open for {} minutes",
+          "Possible hanging transaction on partition {}: read_committed consumers are blocked at offset {}, "
+          "because the transaction of producer {} (epoch {}) has been open for {} minutes. Check with "
+          "kafka-transactions.sh find-hanging.",
           partition->name(), transaction->first_offset, transaction->producer_id, transaction->producer_epoch,
           kLateMs / 60'000);
     }

@@ -33,7 +33,7 @@ base::Result<ThrottledReplicas> parse_throttled_replicas(const std::vector<std::
     const auto second = has_colon ? std::from_chars(first.ptr + 1, end, broker) : first;
     if (!has_colon || second.ec != std::errc() || second.ptr != end || partition < 0 || broker < 0) {
       return base::fail(base::Errc::kInvalidArgument,
-                        fmt::format("'{}' is no partition:broker of a throttled replica", entry));
+                        fmt::format("invalid throttled replica '{}': expected partitionId:brokerId", entry));
     }
     throttled.replicas.emplace_back(partition, broker);
   }

@@ -36,7 +36,7 @@ AppendOutcome refusal_of(ErrorCode error, std::int16_t produce_version) {
   const auto is_tried_again = [&] {
     return not_verified(
         ErrorCode::kNotEnoughReplicas,
-        fmt::format("The transaction's coordinator could not be asked about the partition: {}.",
+        fmt::format("Unable to verify the partition has been added to the transaction. Underlying error: {}",
                     kafka::error_name(error)));
   };
   switch (error) {
@@ -47,7 +47,7 @@ AppendOutcome refusal_of(ErrorCode error, std::int16_t produce_version) {
       [[fallthrough]];
     case ErrorCode::kInvalidTxnState:
     case ErrorCode::kClusterAuthorizationFailed:
-      return not_verified(ErrorCode::kInvalidTxnState, "The partition was not added to the transaction.");
+      return not_verified(ErrorCode::kInvalidTxnState, "Partition was not added to the transaction");
     case ErrorCode::kConcurrentTransactions:
       return produce_version >= kFirstThatAdds ? not_verified(error) : is_tried_again();
     case ErrorCode::kNetworkException:

@@ -46,7 +46,10 @@ base::Result<base::File*> ActiveFile::get(Bound bound) {
   if (all_ && bound == Bound::kIgnore) {
     all_->take_anyway();
   } else if (all_ && !all_->take()) {
-    return base::fail(Errc::kLimitExceeded, fmt::format("open {}: too many logs are appended to", path_));
+    return base::fail(
+        Errc::kLimitExceeded,
+        fmt::format("open {}: too many active segments are open; raise the open file limit (ulimit -n)",
+                    path_));
   }
   auto file = disk_.open(path_, base::OpenMode::kReadWrite);
   const bool is_stale = (segment_ && segment_->is_gone) || (!file && file.error().code() == Errc::kNotFound);
@@ -56,7 +59,7 @@ base::Result<base::File*> ActiveFile::get(Bound bound) {
     return file_.get();
   }
   if (all_) all_->give();
-  if (is_stale) return base::fail(Errc::kConflict, fmt::format("{} is no longer that of its log", path_));
+  if (is_stale) return base::fail(Errc::kConflict, fmt::format("segment {} was deleted or replaced", path_));
   return base::fail(file.error());
 }
 
@@ -69,7 +72,7 @@ base::Result<std::size_t> ActiveFile::read_at(std::int64_t position, std::span<s
   // For this read alone: a consumer of all logs would have all their files open.
   const auto once = disk_.open(path_, base::OpenMode::kRead);
   if (segment_ && segment_->is_gone)
-    return base::fail(Errc::kConflict, fmt::format("{} is no longer that of its log", path_));
+    return base::fail(Errc::kConflict, fmt::format("segment {} was deleted or replaced", path_));
   if (!once) return base::fail(once.error());
   return (*once)->read_at(position, bytes);
 }

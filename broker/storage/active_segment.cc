@@ -50,7 +50,7 @@ base::Result<std::optional<AbortedList>> readable_aborted(const Segment& segment
   auto found = segment.aborted();
   if (found) return std::move(*found);
   if (found.error().code() != base::Errc::kCorrupt) return base::fail(found.error());
-  logger.warn("{}, and is made anew", found.error().what());
+  logger.warn("Rebuilding a transaction index from the log: {}", found.error().what());
   return std::nullopt;
 }
 
@@ -201,7 +201,7 @@ std::optional<BackgroundJob> ActiveSegment::preallocate(const LogConfig& config)
     // What it had too much was given back.
     if (log_files->is_log_gone || files->is_gone || files->is_sealed) return {};
     if (auto done = file->preallocate(from, until - from); !done)
-      logger.debug("no preallocation: {}", done.error().what());
+      logger.debug("Failed to preallocate segment space: {}", done.error().what());
     return {};
   };
   return BackgroundJob{fmt::format("preallocate {}", file_->path()), std::move(reserve)};
@@ -215,7 +215,7 @@ std::optional<BackgroundJob> ActiveSegment::give_back_blocks() const {
     files->is_sealed = true;
     return file->truncate(size);
   };
-  return BackgroundJob{fmt::format("give back blocks of {}", file_->path()), std::move(cut)};
+  return BackgroundJob{fmt::format("release the preallocated space of {}", file_->path()), std::move(cut)};
 }
 
 base::Result<> ActiveSegment::trim() {
@@ -240,7 +240,7 @@ BackgroundJob ActiveSegment::save_aborted() const {
   auto write = [log_files = log_, files = files_, base = base_, aborted = aborted_] {
     return log_files->write_aborted(*files, base, aborted);
   };
-  return {fmt::format("write aborted transactions of {}", file_->path()), std::move(write)};
+  return {fmt::format("write the transaction index of {}", file_->path()), std::move(write)};
 }
 
 // --- Recovery and truncation
@@ -270,7 +270,8 @@ base::Result<ActiveSegment> ActiveSegment::open(const Segment& segment, bool is_
     BatchScanner probe(*active.file_, active.offsets_.last_position(), size, BatchScanner::kLookupBytes);
     const auto batch = probe.next();
     if (!batch || !*batch || (*batch)->last_offset() != active.offsets_.last_offset()) {
-      logger.warn("{}: the index does not fit the log; rebuilding it", segment.path());
+      logger.warn("Rebuilding the indexes of {}: its offset index does not match the segment",
+                  segment.path());
       active.offsets_ = OffsetIndex(segment.base());
       active.are_indexes_closed_ = false;
     } else if ((*batch)->max_timestamp() > active.times_.last_timestamp()) {

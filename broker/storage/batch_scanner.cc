@@ -37,8 +37,9 @@ base::Result<base::ByteSpan> BatchScanner::bytes_at(std::int64_t position, std::
     TRY_ASSIGN(const std::size_t got, read);
     if (got < window_.size()) {
       window_.clear();
-      return base::fail(base::Errc::kConflict, fmt::format("{} was cut at {} while it was read", file_.path(),
-                                                           position + static_cast<std::int64_t>(got)));
+      return base::fail(base::Errc::kConflict,
+                        fmt::format("{} was truncated at position {} during a read", file_.path(),
+                                    position + static_cast<std::int64_t>(got)));
     }
   }
   const auto skip = static_cast<std::size_t>(position - window_at_);
@@ -52,15 +53,16 @@ base::Result<std::optional<kafka::RecordBatchView>> BatchScanner::next() {
   auto header = kafka::RecordBatchView::parse_header(bytes);
   if (!header) {
     return base::fail(base::Errc::kCorrupt,
-                      fmt::format("{} at {}: {}", file_.path(), position_, header.error().what()));
+                      fmt::format("{} at position {}: {}", file_.path(), position_, header.error().what()));
   }
   const auto size = static_cast<std::int64_t>(header->size_bytes());
   // The base offset is not under the batch's CRC.
   if (size > end_ - position_ || header->last_offset_delta() < 0 ||
       header->base_offset() < kafka::Offset{0} ||
       header->base_offset().value() > INT64_MAX - header->last_offset_delta() - 1) {
-    return base::fail(base::Errc::kCorrupt, fmt::format("{} at {}: batch of {} bytes is cut off or malformed",
-                                                        file_.path(), position_, size));
+    return base::fail(base::Errc::kCorrupt,
+                      fmt::format("{} at position {}: batch of {} bytes is truncated or malformed",
+                                  file_.path(), position_, size));
   }
   next_ = position_ + size;
   return *header;

@@ -46,20 +46,22 @@ base::Result<std::int64_t> parse_number(std::string_view text) {
 base::Result<std::vector<std::vector<std::string>>> parse_checkpoint(std::string_view text,
                                                                      std::size_t fields) {
   const auto lines = lines_of(text);
-  if (lines.size() < 2) return base::fail(Errc::kCorrupt, "checkpoint without version and count");
+  if (lines.size() < 2) return base::fail(Errc::kCorrupt, "checkpoint file has no version or entry count");
   TRY_ASSIGN(const std::int64_t version, parse_number(lines[0]));
-  if (version != 0) return base::fail(Errc::kUnsupported, fmt::format("checkpoint version {}", version));
+  if (version != 0)
+    return base::fail(Errc::kUnsupported, fmt::format("unsupported checkpoint file version {}", version));
   TRY_ASSIGN(const std::int64_t count, parse_number(lines[1]));
   if (count < 0 || static_cast<std::size_t>(count) != lines.size() - 2) {
-    return base::fail(Errc::kCorrupt,
-                      fmt::format("checkpoint says {} entries and has {}", count, lines.size() - 2));
+    return base::fail(Errc::kCorrupt, fmt::format("checkpoint file declares {} entries but contains {}",
+                                                  count, lines.size() - 2));
   }
   std::vector<std::vector<std::string>> entries;
   entries.reserve(lines.size() - 2);
   for (std::size_t i = 2; i < lines.size(); ++i) {
     entries.push_back(words_of(lines[i]));
     if (entries.back().size() != fields)
-      return base::fail(Errc::kCorrupt, fmt::format("checkpoint line {}: '{}'", i + 1, lines[i]));
+      return base::fail(Errc::kCorrupt,
+                        fmt::format("malformed line {} in checkpoint file: '{}'", i + 1, lines[i]));
   }
   return entries;
 }

@@ -17,7 +17,8 @@ base::Result<bool> EpochHistory::load() {
   auto decoded = LeaderEpochCache::decode(base::as_text(content));
   if (!decoded) {
     // It is written atomically, so this is damage; the batches say the same.
-    logger.warn("{}: {}; rebuilding it from the log", name, decoded.error().what());
+    logger.warn("Rebuilding the unreadable leader epoch checkpoint {} from the log: {}", name,
+                decoded.error().what());
     ++version_;
     return false;
   }

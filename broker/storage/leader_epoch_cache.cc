@@ -17,7 +17,8 @@ base::Result<LeaderEpochCache> LeaderEpochCache::decode(std::string_view text) {
     const Entry entry{LeaderEpoch(static_cast<std::int32_t>(epoch)), Offset(start)};
     if (!cache.entries_.empty() &&
         (entry.epoch <= cache.entries_.back().epoch || entry.start <= cache.entries_.back().start)) {
-      return base::fail(base::Errc::kCorrupt, fmt::format("leader epoch {} at {} goes back", epoch, start));
+      return base::fail(base::Errc::kCorrupt,
+                        fmt::format("leader epoch {} with start offset {} is out of order", epoch, start));
     }
     cache.entries_.push_back(entry);
   }

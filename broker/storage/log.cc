@@ -134,7 +134,7 @@ BackgroundJob Log::wake() const {
     std::ignore = file->read_at(size - 1, {&last, 1});
     return {};
   };
-  return {"wake " + directory(), std::move(warm)};
+  return {"reopen the idle log " + directory(), std::move(warm)};
 }
 
 void Log::finish_wake(std::int64_t now_ms) { state_->active.note_warm(now_ms); }

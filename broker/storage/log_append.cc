@@ -66,7 +66,7 @@ base::Result<> assign_offsets(std::span<std::uint8_t> batches, Offset next, Lead
     next = batch->next_offset();
   }
   if (batches.empty() || cursor.remaining() != 0)
-    return base::fail(Errc::kCorrupt, "append: not a run of whole batches");
+    return base::fail(Errc::kCorrupt, "append: the data is empty or ends with a partial batch");
   return {};
 }
 
@@ -86,8 +86,9 @@ base::Result<Replicated> check_replicated(base::ByteSpan batches, Offset log_end
     if (!batch) return found;
     TRY(kafka::check_batch(*batch));
     if (batch->base_offset() < next) {
-      return base::fail(Errc::kOutOfRange, fmt::format("batch at {} does not follow the log's end {}",
-                                                       batch->base_offset(), next));
+      return base::fail(Errc::kOutOfRange,
+                        fmt::format("out-of-order append: batch at offset {} is below the expected offset {}",
+                                    batch->base_offset(), next));
     }
     found.has_gap |= batch->base_offset() > next;
     next = batch->next_offset();
@@ -108,8 +109,10 @@ base::Result<AppendInfo> Log::append_as_leader(std::span<std::uint8_t> batches, 
   TRY(s.check_usable());
   if (s.truncation) TRY(finish_truncation());
   if (static_cast<std::int64_t>(batches.size()) > s.config.segment_bytes) {
-    return refusal(ErrorCode::kRecordListTooLarge, fmt::format("{} bytes do not fit in a segment of {}",
-                                                               batches.size(), s.config.segment_bytes));
+    return refusal(
+        ErrorCode::kRecordListTooLarge,
+        fmt::format("Message batch size is {} bytes, which exceeds the maximum configured segment size of {}",
+                    batches.size(), s.config.segment_bytes));
   }
   TRY(assign_offsets(batches, s.log_end, how.epoch));
   AppendInfo info;

@@ -52,7 +52,8 @@ base::Result<TopicPartition> parse_partition_name(std::string_view name) {
       if (partition.to_string() == name) return partition;
     }
   }
-  return base::fail(Errc::kCorrupt, fmt::format("directory '{}' is no partition's", name));
+  return base::fail(Errc::kCorrupt,
+                    fmt::format("directory '{}' is not in the form of topic-partition", name));
 }
 
 // Another process must not write here. Kafka takes a POSIX lock on the same file; ours conflicts with it.
@@ -109,14 +110,14 @@ base::Result<> load_offsets(base::Disk& disk, const std::string& path, const Off
   auto entries = parse_checkpoint(base::as_text(content), 3);
   if (!entries) {
     // Without it more is scanned and less is known, but nothing is lost.
-    logger.warn("{}: {}; going on without it", name, entries.error().what());
+    logger.warn("Ignoring the unreadable checkpoint file {}: {}", name, entries.error().what());
     return {};
   }
   for (const auto& entry : *entries) {
     const auto partition = parse_partition_name(entry[0] + "-" + entry[1]);
     const auto offset = parse_number(entry[2]);
     if (!partition || !offset || *offset < 0) {
-      logger.warn("{}: '{} {} {}' is no partition's offset; going on without it", name, entry[0], entry[1],
+      logger.warn("Ignoring a malformed entry in checkpoint file {}: '{} {} {}'", name, entry[0], entry[1],
                   entry[2]);
       continue;
     }
@@ -155,7 +156,11 @@ base::Result<std::vector<PartitionDirectory>> LogDirectory::partitions() {
   std::vector<PartitionDirectory> found;
   const auto strays_now = std::ranges::count_if(entries, is_stray);
   strays.set(strays_now);
-  if (strays_now > 0) logger.warn("{} has {} logs that no topic has, *{}", path_, strays_now, kStraySuffix);
+  if (strays_now > 0)
+    logger.warn(
+        "Log directory {} contains {} stray partition log(s), named *{}. They use disk space until you "
+        "delete them.",
+        path_, strays_now, kStraySuffix);
   for (const auto& entry : entries) {
     const std::string_view name = entry.name;
     if (!entry.is_directory || name == kMetadataPartitionDirectory || name == "lost+found" ||
@@ -275,7 +280,8 @@ base::Result<> LogDirectory::create_log(const TopicPartition& partition, const b
     TRY(move(stray, directory));
   }
   strays.add(-1);
-  logger.info("{} is {} again", stray, partition.to_string());
+  logger.info("Restored stray log {} as partition {}, which is assigned to this broker again", stray,
+              partition.to_string());
   return {};
 }
 

@@ -23,7 +23,7 @@ std::string segment_file_name(Offset base, std::string_view suffix) {
 base::Result<Offset> parse_segment_file_name(std::string_view stem) {
   TRY_ASSIGN(const std::int64_t offset, parse_number(stem));
   if (stem.size() != kNameDigits || offset < 0)
-    return base::fail(base::Errc::kCorrupt, fmt::format("'{}' is no segment's name", stem));
+    return base::fail(base::Errc::kCorrupt, fmt::format("'{}' is not a valid segment file name", stem));
   return Offset(offset);
 }
 

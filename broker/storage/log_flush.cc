@@ -82,7 +82,9 @@ base::Result<> Log::run_jobs() {
 }
 
 void Log::fail(const base::Error& error) {
-  if (!state_->poison) logger.error("{} takes no more appends: {}", state_->options.directory, error.what());
+  if (!state_->poison)
+    logger.error("Log {} has failed and rejects further appends: {}", state_->options.directory,
+                 error.what());
   (void)state_->poisoned_by(error);
 }
 

@@ -33,7 +33,7 @@ base::Result<std::optional<ReadResult>> read_sealed(const LogState& s, std::size
                                                     const ReadRequest& request, Offset end) {
   const SegmentPtr& segment = s.sealed[i];
   const OpenSegmentPtr open = segment->if_open();
-  if (!open) return base::fail(Errc::kUnavailable, "not open");
+  if (!open) return base::fail(Errc::kUnavailable, "the segment is not open");
   return read_segment({.file = open->file,
                        .offsets = open->offsets,
                        .base = segment->base(),
@@ -110,8 +110,9 @@ base::Result<std::optional<ReadResult>> Log::read_cached(const ReadRequest& requ
   LogState& s = *state_;
   TRY(s.check_whole());
   if (request.from < s.log_start || request.from > s.log_end) {
-    return base::fail(Errc::kOutOfRange, fmt::format("offset {} is outside of {} [{}, {}]", request.from,
-                                                     s.options.directory, s.log_start, s.log_end));
+    return base::fail(Errc::kOutOfRange,
+                      fmt::format("offset {} is out of range for log {}, which has offsets [{}, {}]",
+                                  request.from, s.options.directory, s.log_start, s.log_end));
   }
   const Offset end = std::min(request.end, s.log_end);
   if (request.from >= end) {

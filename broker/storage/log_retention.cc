@@ -29,12 +29,14 @@ BackgroundJob look_up_job(const std::string& directory, std::vector<SegmentPtr> 
     for (const SegmentPtr& segment : segments) {
       const auto newest = segment->newest_ms();
       if (!newest && newest.error().code() == Errc::kIo) return base::fail(newest.error());
-      if (!newest) logger.warn("{} stays for now: {}", segment->path(), newest.error().what());
+      if (!newest)
+        logger.warn("Retention is keeping segment {} because its largest timestamp could not be read: {}",
+                    segment->path(), newest.error().what());
       if (!newest || *newest >= kept_from) break;
     }
     return {};
   };
-  return {fmt::format("look how old the segments of {} are", directory), std::move(look)};
+  return {fmt::format("read the segment timestamps of {}", directory), std::move(look)};
 }
 
 // Up to the high watermark. What lies behind it may have to be dropped again, and with it counted this

@@ -76,7 +76,7 @@ void LogState::drop_front(std::size_t count) {
   flushed.forget(dropped);
   std::vector<Offset> bases = bases_of(dropped);
   changes->remove(std::move(dropped));
-  queue(apply_changes(fmt::format("drop old segments of {}", options.directory), std::move(bases)));
+  queue(apply_changes(fmt::format("delete old segments of {}", options.directory), std::move(bases)));
 }
 
 base::Result<> LogState::remove_now(std::vector<SegmentPtr> segments) {
@@ -114,7 +114,7 @@ base::Result<BackgroundJob> Log::replace(std::span<const SegmentPtr> old, std::s
   TRY(s.check_whole());
   const auto stale = [&] {
     return base::fail(Errc::kConflict,
-                      fmt::format("{}: the segments to be replaced by {} are no longer there",
+                      fmt::format("{}: the segments to replace at base offset {} no longer exist",
                                   s.options.directory, by.front()->base()));
   };
   BASE_ASSERT(!old.empty() && !by.empty() && by.front()->base() == old.front()->base(),
@@ -132,7 +132,7 @@ base::Result<BackgroundJob> Log::replace(std::span<const SegmentPtr> old, std::s
   s.changes->swap(s.sealed.replace(count - 1, old.size(), by), {by.begin(), by.end()});
   // What is superseded nobody wants back, and a cleaning would need room for all that it writes anew.
   return BackgroundJob{
-      fmt::format("put {} in place", by.front()->path()),
+      fmt::format("swap in the rewritten segment {}", by.front()->path()),
       [pending = s.changes, bases = bases_of(old)] { return pending->remove_deleted(bases); }};
 }
 

@@ -54,8 +54,9 @@ base::Result<> LogState::check_usable() const {
   if (!poison) return {};
   // Damage says nothing of the disk, and must not look as if it did.
   const bool is_damage = poison->code() == base::Errc::kCorrupt;
-  return base::fail(is_damage ? base::Errc::kCorrupt : base::Errc::kIo,
-                    fmt::format("{} failed before: {}", options.directory, poison->what()));
+  return base::fail(
+      is_damage ? base::Errc::kCorrupt : base::Errc::kIo,
+      fmt::format("log {} is unusable after an earlier error: {}", options.directory, poison->what()));
 }
 
 base::Result<> LogState::admit(DeletionReason reason, DeletionKind kind, Offset from, Offset to) const {

@@ -99,7 +99,8 @@ base::Result<> Log::begin_anew(Offset offset, DeletionReason reason, const LogCo
   TRY(finish_truncation());
   TRY(s.check_usable());
   if (s.log_start < s.log_end) TRY(s.admit(reason, DeletionKind::kAll, s.log_start, s.log_end));
-  logger.info("Log {} continues at offset {}", s.options.directory, offset);
+  logger.info("Discarding the contents of log {} and restarting it at offset {}", s.options.directory,
+              offset);
   if (copy != nullptr) {
     replace_with_copy(s, *copy);
     return {};
@@ -140,8 +141,8 @@ base::Result<> Log::finish_truncation() {
   s.active = std::move(outcome.active);
   s.flushed.note_names();
   if (!outcome.dropped.empty())
-    s.queue(
-        s.apply_changes(fmt::format("remove what {} had", s.options.directory), std::move(outcome.dropped)));
+    s.queue(s.apply_changes(fmt::format("remove the truncated segments of {}", s.options.directory),
+                            std::move(outcome.dropped)));
   if (outcome.producers) s.take_producers(std::move(*outcome.producers));
   s.producers.on_log_start(s.log_start);
   return {};

@@ -19,7 +19,8 @@ template <typename Match>
 base::Result<std::optional<TimestampOffset>> first_record(const kafka::RecordBatchView& batch,
                                                           Match is_match) {
   if (batch.compression_id() > 4)
-    return base::fail(base::Errc::kCorrupt, fmt::format("batch at {}: no such codec", batch.base_offset()));
+    return base::fail(base::Errc::kCorrupt,
+                      fmt::format("batch at offset {}: unknown compression type", batch.base_offset()));
   kafka::Decompressor decompressor;
   TRY_ASSIGN(const base::ByteSpan records, batch.records(decompressor, kDecompressedBytesMax));
   kafka::RecordCursor cursor(batch, records);
@@ -29,7 +30,7 @@ base::Result<std::optional<TimestampOffset>> first_record(const kafka::RecordBat
   }
   if (cursor.failed()) {
     return base::fail(base::Errc::kCorrupt,
-                      fmt::format("batch at {}: {}", batch.base_offset(), cursor.failure()));
+                      fmt::format("batch at offset {}: {}", batch.base_offset(), cursor.failure()));
   }
   return std::nullopt;
 }
@@ -56,14 +57,15 @@ base::Result<std::optional<TimestampOffset>> search(const Segment& segment, Offs
 
 base::Result<> check_gap_at_end(const Segment& segment, Offset offset, bool is_gapless) {
   if (!is_gapless && !segment.is_incomplete()) return {};
-  return base::fail(base::Errc::kCorrupt, fmt::format("the batches of {} from offset {} on are missing",
-                                                      segment.path(), std::max(offset, segment.base())));
+  return base::fail(base::Errc::kCorrupt,
+                    fmt::format("segment {} is missing its batches starting at offset {}", segment.path(),
+                                std::max(offset, segment.base())));
 }
 
 base::Error classify_read_error(const Segment& segment, const base::Error& error) {
   if (error.code() != base::Errc::kConflict || segment.files()->is_gone) return error;
-  return {base::Errc::kCorrupt,
-          fmt::format("{} is shorter than its {} bytes", segment.path(), segment.size_bytes())};
+  return {base::Errc::kCorrupt, fmt::format("{} is shorter than its expected size of {} bytes",
+                                            segment.path(), segment.size_bytes())};
 }
 
 std::size_t LogView::index_of(Offset offset) const {
@@ -114,7 +116,7 @@ base::Result<std::optional<TimestampOffset>> LogView::offset_of_max_timestamp() 
 base::Result<ReadResult> LogView::read(const ReadRequest& request) const {
   if (request.from < log_start || request.from > log_end) {
     return base::fail(base::Errc::kOutOfRange,
-                      fmt::format("offset {} is outside of [{}, {}]", request.from, log_start, log_end));
+                      fmt::format("offset {} is out of range [{}, {}]", request.from, log_start, log_end));
   }
   const Offset stop = std::min(request.end, log_end);
   for (std::size_t i = index_of(request.from); i < size() && segment(i)->base() < stop; ++i) {

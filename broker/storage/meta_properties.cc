@@ -35,7 +35,7 @@ base::Result<MetaProperties> read_meta_properties(base::Disk& disk, const std::s
   base::Properties& properties = *parsed;
   if (properties["version"] != "1") {
     return base::fail(Errc::kUnsupported,
-                      fmt::format("{}: version '{}' is not 1", path, properties["version"]));
+                      fmt::format("{}: unsupported version '{}', expected 1", path, properties["version"]));
   }
   MetaProperties meta;
   meta.cluster_id = properties["cluster.id"];
@@ -43,7 +43,7 @@ base::Result<MetaProperties> read_meta_properties(base::Disk& disk, const std::s
   auto id = base::Uuid::parse(properties["directory.id"]);
   if (meta.cluster_id.empty() || !node || !id) {
     return base::fail(Errc::kCorrupt,
-                      fmt::format("{}: cluster.id, node.id or directory.id is missing or bad", path));
+                      fmt::format("{}: cluster.id, node.id or directory.id is missing or invalid", path));
   }
   meta.node_id = kafka::NodeId(static_cast<std::int32_t>(*node));
   meta.directory_id = *id;

@@ -107,10 +107,17 @@ base::Result<RebuiltProducers> rebuild_producers(const LogView& view, std::vecto
         }
         // Without it a repeated batch may be refused, but nothing is lost: no reason to keep the log closed.
         if (auto recalled = recall(view, newest, result.state); !recalled)
-          logger.warn("{}: batches below it are not known: {}", name, recalled.error().what());
+          logger.warn(
+              "Failed to read the batches before producer snapshot {}, so a producer's retry of one of them "
+              "may be rejected: {}",
+              name, recalled.error().what());
         break;
       }
-      if (content) logger.warn("{}: {}; using an older one", name, loaded.error().what());
+      if (content)
+        logger.warn(
+            "Failed to load producer snapshot {}: {}; rebuilding producer state from an older snapshot or "
+            "the log",
+            name, loaded.error().what());
     }
     TRY(files.disk.remove(name));
     result.has_removed_snapshots = true;

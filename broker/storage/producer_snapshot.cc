@@ -60,14 +60,17 @@ base::Result<> ProducerState::load_snapshot(base::ByteSpan file, Offset end_offs
   base::ByteReader in(file);
   const std::int16_t version = in.read_int16();
   const std::uint32_t crc = in.read_uint32();
-  if (in.failed()) return base::fail(Errc::kCorrupt, "producer snapshot is cut off");
+  if (in.failed()) return base::fail(Errc::kCorrupt, "producer snapshot is truncated");
   if (version != kSnapshotVersion)
-    return base::fail(Errc::kUnsupported, fmt::format("producer snapshot version {}", version));
-  if (base::crc32c(in.rest()) != crc) return base::fail(Errc::kCorrupt, "producer snapshot: bad checksum");
+    return base::fail(Errc::kUnsupported, fmt::format("unsupported producer snapshot version {}", version));
+  if (base::crc32c(in.rest()) != crc)
+    return base::fail(Errc::kCorrupt, "producer snapshot is corrupt: CRC mismatch");
   const std::int32_t count = in.read_int32();
   if (count < 0 || static_cast<std::size_t>(count) != in.remaining() / kEntryBytes ||
       in.remaining() % kEntryBytes != 0) {
-    return base::fail(Errc::kCorrupt, fmt::format("producer snapshot: {} entries do not fit", count));
+    return base::fail(
+        Errc::kCorrupt,
+        fmt::format("producer snapshot is corrupt: its entry count {} does not match its size", count));
   }
   for (std::int32_t i = 0; i < count; ++i) {
     const kafka::ProducerId id(in.read_int64());

@@ -54,22 +54,25 @@ ProducerVerdict check_sequence(const kafka::RecordBatchView& batch, const Produc
   const std::int32_t first = batch.base_sequence();
   if (entry == nullptr || entry->epoch == kafka::kNoProducerEpoch) {
     if (entry == nullptr && is_first_zero_required && first != 0) {
-      return refuse(ErrorCode::kOutOfOrderSequenceNumber,
-                    fmt::format("producer {} is not known here and begins at sequence {}, not 0",
-                                batch.producer_id(), first));
+      return refuse(
+          ErrorCode::kOutOfOrderSequenceNumber,
+          fmt::format("Invalid sequence number for new producer {}: {} (incoming seq. number), expected 0",
+                      batch.producer_id(), first));
     }
     return {};
   }
   if (batch.producer_epoch() != entry->epoch) {
     if (first == 0) return {};
     return refuse(ErrorCode::kOutOfOrderSequenceNumber,
-                  fmt::format("producer {} begins epoch {} at sequence {}, not 0", batch.producer_id(),
-                              batch.producer_epoch(), first));
+                  fmt::format("Invalid sequence number for new epoch of producer {}: {} (request epoch), {} "
+                              "(seq. number), expected 0",
+                              batch.producer_id(), batch.producer_epoch(), first));
   }
   if (is_next_sequence(entry->last_sequence(), first)) return {};
   return refuse(ErrorCode::kOutOfOrderSequenceNumber,
-                fmt::format("producer {} epoch {}: sequence {} does not follow {}", batch.producer_id(),
-                            batch.producer_epoch(), first, entry->last_sequence()));
+                fmt::format("Out of order sequence number for producer {} with epoch {}: {} (incoming seq. "
+                            "number), {} (current end sequence number)",
+                            batch.producer_id(), batch.producer_epoch(), first, entry->last_sequence()));
 }
 
 }  // namespace
@@ -97,8 +100,8 @@ ProducerVerdict ProducerState::validate(const kafka::RecordBatchView& batch, con
   }
   if (entry != nullptr && batch.producer_epoch() < entry->epoch) {
     return refuse(ErrorCode::kInvalidProducerEpoch,
-                  fmt::format("producer {} epoch {} is older than {}", batch.producer_id(),
-                              batch.producer_epoch(), entry->epoch));
+                  fmt::format("Epoch of producer {} is {}, which is smaller than the last seen epoch {}",
+                              batch.producer_id(), batch.producer_epoch(), entry->epoch));
   }
   if (batch.is_control()) return validate_marker(batch, entry, how);
   const bool is_open = entry != nullptr && entry->transaction_first_offset >= Offset{0};
@@ -113,9 +116,10 @@ ProducerVerdict ProducerState::validate(const kafka::RecordBatchView& batch, con
     if (verdict.error != ErrorCode::kNone) return verdict;
   }
   if (is_open && !batch.is_transactional()) {
-    return refuse(ErrorCode::kInvalidTxnState,
-                  fmt::format("producer {} has an open transaction and sent a batch outside of it",
-                              batch.producer_id()));
+    return refuse(
+        ErrorCode::kInvalidTxnState,
+        fmt::format("Expected transactional write from producer {}, which has an ongoing transaction",
+                    batch.producer_id()));
   }
   return {};
 }
@@ -126,16 +130,16 @@ ProducerVerdict ProducerState::validate_beginning(const kafka::RecordBatchView& 
   const TransactionGuards::Guard* guard = guards_.find(batch.producer_id());
   if (how.transaction.is_guard_required && (guard == nullptr || guard->id != how.transaction.guard)) {
     return refuse(ErrorCode::kInvalidTxnState,
-                  fmt::format("producer {} epoch {}: the batch is not part of an ongoing transaction",
+                  fmt::format("Record was not part of an ongoing transaction of producer {} with epoch {}",
                               batch.producer_id(), batch.producer_epoch()));
   }
   if (how.origin == AppendOrigin::kClient && guard != nullptr && guard->epoch >= batch.producer_epoch() &&
       batch.base_sequence() > guard->lowest_sequence) {
-    return refuse(
-        ErrorCode::kOutOfOrderSequenceNumber,
-        fmt::format("producer {} epoch {}: sequence {} came before {}, which begins the transaction",
-                    batch.producer_id(), batch.producer_epoch(), batch.base_sequence(),
-                    guard->lowest_sequence));
+    return refuse(ErrorCode::kOutOfOrderSequenceNumber,
+                  fmt::format("Out of order sequence number for producer {} with epoch {}: {} (incoming seq. "
+                              "number), {} (earliest seen sequence)",
+                              batch.producer_id(), batch.producer_epoch(), batch.base_sequence(),
+                              guard->lowest_sequence));
   }
   return {};
 }
@@ -150,13 +154,15 @@ ProducerVerdict ProducerState::validate_marker(const kafka::RecordBatchView& bat
                        entry->transaction_first_offset >= Offset{0} &&
                        entry->epoch != kafka::ProducerEpoch(INT16_MAX);
   if (is_late) {
-    return refuse(ErrorCode::kInvalidProducerEpoch,
-                  fmt::format("marker for producer {}: epoch {} has begun another transaction",
-                              batch.producer_id(), batch.producer_epoch()));
+    return refuse(
+        ErrorCode::kInvalidProducerEpoch,
+        fmt::format(
+            "Late transaction marker for producer {}: epoch {} has already started another transaction",
+            batch.producer_id(), batch.producer_epoch()));
   }
   if (entry->coordinator_epoch <= marker->coordinator_epoch) return {};
   return refuse(ErrorCode::kTransactionCoordinatorFenced,
-                fmt::format("marker for producer {} from coordinator epoch {}, newest is {}",
+                fmt::format("Invalid coordinator epoch for producerId {}: {} (zombie), {} (current)",
                             batch.producer_id(), marker->coordinator_epoch, entry->coordinator_epoch));
 }
 

@@ -59,8 +59,8 @@ base::Result<> LogState::load() {
   }
   log_start = std::max(log_start, first_base());
   if (log_end < log_start) {
-    logger.warn("{} ends at {}, before its log start {}: what it has is deleted", options.directory, log_end,
-                log_start);
+    logger.warn("Deleting all segments of {}: the log end offset {} is smaller than the log start offset {}",
+                options.directory, log_end, log_start);
     TRY(admit(DeletionReason::kRecovery, DeletionKind::kAll, first_base(), log_end));
     std::vector<SegmentPtr> all = sealed.replace(0, sealed.size());
     all.push_back(active.snapshot());
@@ -187,8 +187,10 @@ base::Result<> LogState::recover_segments() {
     report.dropped_bytes += segment->size_bytes();
     report.is_mid_log |= segment->size_bytes() > 0;
   }
-  logger.error("{}: segments from {} on are dropped: they come after a bad batch", options.directory,
-               dropped.front()->base());
+  logger.error(
+      "Log recovery of {} is deleting the segments from offset {} onward, because they follow corrupt or "
+      "missing batches",
+      options.directory, dropped.front()->base());
   TRY(admit(DeletionReason::kRecovery, DeletionKind::kTail, dropped.front()->base(), kafka::kNoOffset));
   TRY(remove_now(std::move(dropped)));
   // A second crash must not bring them back behind what is appended from now on.
@@ -201,7 +203,8 @@ void LogState::check_gap(Offset next_base) {
   if (log_end >= next_base || next_base <= options.recovery_point || may_have_gaps()) return;
   report.bad_file = active.file()->path();
   report.bad_position = active.size_bytes();
-  report.reason = fmt::format("the segment ends at offset {} and the next begins at {}", log_end, next_base);
+  report.reason = fmt::format("the segment ends at offset {}, but the next segment starts at offset {}",
+                              log_end, next_base);
 }
 
 // The active segment and the log's end, from the files of its last segment so far.
@@ -235,9 +238,11 @@ base::Result<> LogState::recover_active(const Segment& segment, Offset limit) {
       BatchScanner behind(*active.file(), scanner.next_position(), segment.size_bytes(),
                           BatchScanner::kLookupBytes);
       if (!is_known && is_misplaced(batch, std::move(behind), expected, epoch, may_have_gaps())) {
-        return cut_active(segment.size_bytes(),
-                          fmt::format("offset {} of epoch {} follows {} of epoch {}", batch.base_offset(),
-                                      batch.leader_epoch(), expected - 1, epoch));
+        return cut_active(
+            segment.size_bytes(),
+            fmt::format(
+                "unexpected batch at offset {} with leader epoch {} after offset {} with leader epoch {}",
+                batch.base_offset(), batch.leader_epoch(), expected - 1, epoch));
       }
       epoch = batch.leader_epoch();
       report.scanned_bytes += static_cast<std::int64_t>(batch.size_bytes());
@@ -265,11 +270,15 @@ base::Result<> LogState::cut_active(std::int64_t file_bytes, const std::string& 
   TRY_ASSIGN(const auto next, find_valid_batch(*active.file(), position + 1, file_bytes));
   report.is_mid_log |= next.has_value();
   if (report.is_mid_log) {
-    logger.error("{} at {}: {}; valid batches lie behind it and are dropped with it ({} bytes)",
-                 report.bad_file, position, reason, report.dropped_bytes);
+    logger.error(
+        "Corruption found in segment {} at position {}: {}. Truncating the log there, which also discards "
+        "the valid batches after it ({} bytes).",
+        report.bad_file, position, reason, report.dropped_bytes);
   } else {
-    logger.warn("{} at {}: {}; dropping the torn tail of {} bytes", report.bad_file, position, reason,
-                report.dropped_bytes);
+    logger.warn(
+        "Found an incomplete or invalid write at the end of segment {} at position {}: {}. Truncating {} "
+        "bytes.",
+        report.bad_file, position, reason, report.dropped_bytes);
   }
   TRY(admit(DeletionReason::kRecovery, DeletionKind::kTail, log_end, kafka::kNoOffset));
   TRY(active.drop_rest());

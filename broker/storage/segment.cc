@@ -91,7 +91,7 @@ OpenSegmentPtr Segment::if_open() const {
 // To be asked after a file was found by its name.
 base::Result<> Segment::check_current() const {
   if (!files_->is_gone) return {};
-  return base::fail(Errc::kConflict, fmt::format("{} is no longer that of its log", path()));
+  return base::fail(Errc::kConflict, fmt::format("segment {} was deleted or replaced", path()));
 }
 
 base::Result<std::shared_ptr<base::File>> Segment::open_file() const {
@@ -104,7 +104,7 @@ base::Result<std::shared_ptr<base::File>> Segment::open_file() const {
 }
 
 base::Result<std::unique_ptr<base::File>> Segment::open_uncached() const {
-  if (log_->swaps_pending > 0) return base::fail(Errc::kUnavailable, path() + " is being put in place");
+  if (log_->swaps_pending > 0) return base::fail(Errc::kUnavailable, path() + " is being swapped in");
   auto file = log_->disk.open_uncached(path());
   TRY(check_current());
   return file;
@@ -132,7 +132,7 @@ base::Result<std::optional<Place>> Segment::find(Offset offset) const {
 }
 
 base::Result<SegmentContents> Segment::rebuild_indexes(std::shared_ptr<base::File> file) const {
-  logger.info("rebuilding the indexes of {}", file->path());
+  logger.info("Rebuilding the indexes of {}", file->path());
   OffsetIndex offsets(base_);
   SegmentContents contents;
   contents.times = TimeIndex(base_);
@@ -286,7 +286,7 @@ base::Result<AbortedList> Segment::aborted() const {
   bool is_intact = false;  // The file existed when the log was opened.
   if (content) found = decode_aborted(*content, base_, &is_intact);
   // Half of it would tell readers that the others were committed.
-  if (!is_intact) return base::fail(Errc::kCorrupt, log_->path(base_, ".txnindex") + " is damaged");
+  if (!is_intact) return base::fail(Errc::kCorrupt, log_->path(base_, ".txnindex") + " is corrupt");
   remember(&Memory::aborted, found);
   return found;
 }

@@ -96,7 +96,8 @@ class TransactionIndexRebuild {
       if (batch.is_control()) {
         TRY_ASSIGN(batch, scanner.whole());
         if (!batch.is_crc_valid())
-          return base::fail(base::Errc::kCorrupt, fmt::format("the marker at {} is corrupt", next - 1));
+          return base::fail(base::Errc::kCorrupt,
+                            fmt::format("the transaction marker at offset {} is corrupt", next - 1));
       } else if (!batch.is_transactional()) {
         continue;
       }

@@ -240,7 +240,9 @@ base::Result<> complete_swaps(base::Disk& disk, const std::string& directory) {
     TRY_ASSIGN(Offset end, end_of_segment(disk, stem, kSwapSuffix, base));
     // There is one change at a time: what lies between its segments is old.
     if (std::next(swap) != found.swaps.end()) end = std::next(swap)->first;
-    logger.info("{}: what was cleaned takes the place of the segments from {} to {}", directory, base, end);
+    logger.info(
+        "Completing an interrupted segment swap in {}: the rewritten segment replaces offsets [{}, {})",
+        directory, base, end);
     for (auto old = found.others.lower_bound(base);
          old != found.others.end() && (old->first == base || old->first < end); ++old) {
       TRY(manifest.forget(std::array{old->first}));

@@ -170,7 +170,7 @@ base::Result<base::ByteSpan> SegmentCheck::bytes_at(std::int64_t position, std::
   window_.resize(got.value_or(0));
   TRY(got);
   if (window_.size() < least && segment_->files()->is_gone)
-    return base::fail(Errc::kConflict, segment_->path() + " is no longer that of its log");
+    return base::fail(Errc::kConflict, segment_->path() + " was deleted or replaced");
   return at_hand();
 }
 
@@ -199,8 +199,8 @@ std::string SegmentCheck::fault_of_header(base::ByteSpan header, std::int64_t po
   const auto view = kafka::RecordBatchView::parse_header(header);
   if (!view) return view.error().what();
   const auto size = static_cast<std::int64_t>(view->size_bytes());
-  if (size > segment_->size_bytes() - position) return fmt::format("a batch of {} bytes is cut off", size);
-  if (view->last_offset_delta() < 0) return "a batch ends before it begins";
+  if (size > segment_->size_bytes() - position) return fmt::format("batch of {} bytes is truncated", size);
+  if (view->last_offset_delta() < 0) return "batch has a negative last offset delta";
   return {};
 }
 
@@ -226,7 +226,7 @@ base::Result<> SegmentCheck::sum_up() {
   sum_ = base::crc32c(bytes.first(static_cast<std::size_t>(taken)), sum_);
   summed_to_ += taken;
   if (taken == 0) {  // The file is shorter than it was.
-    note_damage({position_, next_}, "the file ends early");
+    note_damage({position_, next_}, "unexpected end of file");
     position_ = segment_->size_bytes();
     return {};
   }
@@ -237,14 +237,15 @@ std::string SegmentCheck::fault_of_epoch() const {
   if (expected_.digest) return {};  // That knows more.
   const auto epoch = expected_.epochs.epoch_at(batch().base_offset());
   if (!epoch || *epoch == batch().leader_epoch()) return {};
-  return fmt::format("a batch has epoch {} instead of {}", batch().leader_epoch(), *epoch);
+  return fmt::format("batch has leader epoch {}, expected {}", batch().leader_epoch(), *epoch);
 }
 
 base::Result<> SegmentCheck::end_batch() {
   summed_to_ = -1;
   const kafka::RecordBatchView view = batch();
   if (view.crc() != sum_) {
-    note_damage({position_, next_}, fmt::format("a checksum is {:08x} instead of {:08x}", sum_, view.crc()));
+    note_damage({position_, next_},
+                fmt::format("CRC mismatch: computed {:08x}, stored {:08x}", sum_, view.crc()));
     return skip_damaged_batch();
   }
   const std::int64_t end = position_ + static_cast<std::int64_t>(view.size_bytes());
@@ -356,7 +357,7 @@ void SegmentCheck::finish() {
                      .to = expected_.end,
                      .position = 0,
                      .end_position = segment_->size_bytes(),
-                     .reason = "the offset or the epoch of a batch has changed"});
+                     .reason = "a batch's offset or leader epoch has changed since the last check"});
   }
   if (!found.empty()) return;
   verdict_.are_indexes_damaged = !indexes_.are_sound();

@@ -47,7 +47,7 @@ base::Result<MendPlan> plan_mend(const Log& log, const SegmentPtr& damaged, std:
   LogView view = log.view();
   const auto sealed = view.sealed();
   const auto found = std::ranges::find(sealed, damaged);
-  if (found == sealed.end()) return base::fail(Errc::kConflict, damaged->path() + " is no longer the log's");
+  if (found == sealed.end()) return base::fail(Errc::kConflict, damaged->path() + " was deleted or replaced");
   auto last = static_cast<std::size_t>(found - sealed.begin());
   MendPlan plan{.old = {damaged}, .missing = std::move(damage), .config = log.config()};
   plan.is_compacted = log.config().may_be_compacted() || log.cleaned_until().has_value();
@@ -62,7 +62,7 @@ base::Result<MendPlan> plan_mend(const Log& log, const SegmentPtr& damaged, std:
   plan.end = view.end_of(last);
   plan.epochs = SegmentCheck::epochs_of(log, plan.old.front()->base(), plan.end);
   if (plan.end > view.high_watermark)
-    return base::fail(Errc::kUnavailable, damaged->path() + " is not committed yet");
+    return base::fail(Errc::kUnavailable, damaged->path() + " has records above the high watermark");
   plan.first = plan.is_compacted ? 0 : last;
   plan.view = std::move(view);
   return plan;
@@ -135,14 +135,15 @@ base::Result<> SegmentMend::advance(std::int64_t bytes) {
 
 base::Result<> SegmentMend::keep(const RecordBatchView& batch) {
   const auto refuse = [&](std::string_view why) {
-    return base::fail(Errc::kCorrupt, fmt::format("the batch at {}: {}", batch.base_offset(), why));
+    return base::fail(Errc::kCorrupt, fmt::format("batch at offset {}: {}", batch.base_offset(), why));
   };
-  if (!batch.is_crc_valid()) return refuse("its checksum is wrong");
+  if (!batch.is_crc_valid()) return refuse("CRC mismatch");
   const std::int64_t offsets = std::int64_t{batch.last_offset_delta()} + 1;
   if (offsets < 1 || batch.base_offset() < next_ || batch.base_offset() > plan_.end - offsets)
-    return refuse("it does not fit there");
+    return refuse("its offsets are out of order or outside the segment");
   const auto epoch = plan_.epochs.epoch_at(batch.base_offset());
-  if (epoch && *epoch != batch.leader_epoch()) return refuse("it is of another epoch");
+  if (epoch && *epoch != batch.leader_epoch())
+    return refuse("its leader epoch does not match this replica's leader epoch history");
   if (writer_->size_bytes() + std::ssize(kept_) + std::ssize(batch.bytes()) > INT32_MAX &&
       !plan_.is_compacted)
     return refuse("the segment would be larger than 2 GiB");
@@ -177,7 +178,9 @@ base::Result<> SegmentMend::flush(std::size_t bytes_max) {
 
 base::Result<> SegmentMend::take(base::ByteSpan batches, Offset high_watermark) {
   const Offset end = plan_.missing[stretch_].to;
-  if (high_watermark < end) return base::fail(Errc::kUnavailable, "the other replica is not as far");
+  if (high_watermark < end)
+    return base::fail(Errc::kUnavailable,
+                      "the other replica's high watermark is below the end of the corrupt range");
   const Offset before = *wanted_;
   kafka::BatchCursor cursor(batches);
   while (*wanted_ < end) {
@@ -185,8 +188,9 @@ base::Result<> SegmentMend::take(base::ByteSpan batches, Offset high_watermark) 
     if (batch && batch->base_offset() < end) {
       if (batch->last_offset() < *wanted_) continue;
       if (!plan_.is_compacted && (batch->base_offset() > *wanted_ || batch->next_offset() > end))
-        return base::fail(Errc::kOutOfRange,
-                          fmt::format("the other replica has other batches at {}", *wanted_));
+        return base::fail(
+            Errc::kOutOfRange,
+            fmt::format("the other replica's batches do not line up with this log at offset {}", *wanted_));
       TRY(keep(*batch));
       wanted_ = next_;
       continue;
@@ -196,7 +200,7 @@ base::Result<> SegmentMend::take(base::ByteSpan batches, Offset high_watermark) 
       TRY(mark_end(end));  // It has compacted the rest away.
     } else if (*wanted_ == before) {
       return base::fail(Errc::kUnavailable,
-                        fmt::format("the other replica has nothing of use at {}", before));
+                        fmt::format("the other replica returned no usable batch at offset {}", before));
     } else {
       return {};  // It is asked again from there.
     }

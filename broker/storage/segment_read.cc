@@ -31,8 +31,8 @@ base::Result<> warm_up(base::File& file, std::int64_t position, std::int64_t len
   for (std::int64_t done = 0; done < length;) {
     TRY_ASSIGN(const std::size_t got, file.read_at(position + done, window));
     if (got == 0) {
-      return base::fail(Errc::kConflict,
-                        fmt::format("{} was cut at {} while it was read", file.path(), position + done));
+      return base::fail(Errc::kConflict, fmt::format("{} was truncated at position {} during a read",
+                                                     file.path(), position + done));
     }
     done += static_cast<std::int64_t>(got);
   }
@@ -61,8 +61,8 @@ base::Result<kafka::RecordsRef> read_range(const std::shared_ptr<base::File>& fi
   TRY_ASSIGN(const std::size_t got, may_wait == MayWait::kYes ? file->read_at(position, content)
                                                               : file->read_cached(position, content));
   if (got != content.size()) {
-    return base::fail(Errc::kConflict, fmt::format("{} was cut at {} while it was read", file->path(),
-                                                   position + static_cast<std::int64_t>(got)));
+    return base::fail(Errc::kConflict, fmt::format("{} was truncated at position {} during a read",
+                                                   file->path(), position + static_cast<std::int64_t>(got)));
   }
   return kafka::RecordsRef::shared(is_memory_required ? whole_batches(std::move(content))
                                                       : std::move(content));

@@ -49,7 +49,7 @@ base::Result<SegmentWriter> SegmentWriter::create(const Segment& first, const Lo
   if (log->is_log_gone) return base::fail(Errc::kConflict, log->directory + " is closed");
   // The files of that one must not be taken for those of an unused one.
   if (log->swaps_pending > 0)
-    return base::fail(Errc::kUnavailable, log->directory + ": a segment is still being put in place");
+    return base::fail(Errc::kUnavailable, log->directory + ": an earlier segment swap is still in progress");
   // A restart would take all that lie behind one of them for unfinished.
   TRY(remove_cleaned(*log));
   return open(log, first.base(), config);
@@ -81,12 +81,16 @@ base::Result<> SegmentWriter::append(base::ByteSpan batches) {
     TRY_ASSIGN(const auto batch, cursor.next());
     if (!batch) break;
     if (batch->base_offset() < next_ || batch->last_offset() - segment_.base() > INT32_MAX)
-      return base::fail(Errc::kOutOfRange, fmt::format("batch at {} does not fit behind {} in the segment {}",
-                                                       batch->base_offset(), next_, segment_.base()));
+      return base::fail(
+          Errc::kOutOfRange,
+          fmt::format(
+              "batch at offset {} is below the next offset {}, or too far above the segment's base offset {}",
+              batch->base_offset(), next_, segment_.base()));
     segment_.add(*batch);
     next_ = batch->next_offset();
   }
-  if (cursor.remaining() != 0) return base::fail(Errc::kCorrupt, "append: not a run of whole batches");
+  if (cursor.remaining() != 0)
+    return base::fail(Errc::kCorrupt, "append: the data is empty or ends with a partial batch");
   TRY(segment_.file()->write_at(position, batches));
   if (auto job = segment_.write_back()) TRY(job->run());
   return {};

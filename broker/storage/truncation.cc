@@ -21,7 +21,7 @@ base::Result<Truncation::Outcome> Truncation::cut() {
   {
     // Jobs made before write nothing of what is cut off. One that had begun has ended now.
     const std::lock_guard lock(plan_.files->mutex);
-    if (plan_.files->is_log_gone) return base::fail(base::Errc::kConflict, "the log is gone");
+    if (plan_.files->is_log_gone) return base::fail(base::Errc::kConflict, "the log was closed or deleted");
     plan_.files->snapshot_saved.reset();
   }
   for (const SegmentPtr& segment : plan_.dropped) outcome.dropped.push_back(segment->base());

@@ -80,7 +80,7 @@ aio::Task<base::Result<typename Request::Response>> AdminClient::call_until(Wher
 template <typename Where, typename Request>
 aio::Task<base::Result<typename Request::Response>> AdminClient::call(Where where, Request request) {
   const GateHold hold(gate_);
-  if (!hold.is_inside()) co_return base::fail(base::Errc::kShuttingDown, "kafka client is stopping");
+  if (!hold.is_inside()) co_return base::fail(base::Errc::kShuttingDown, "the Kafka client is shutting down");
   if (auto silence = rest()) co_return base::fail(std::move(*silence));
   bool is_any = false;
   if constexpr (std::is_same_v<Where, NodeId>) is_any = where == kNoNode;
@@ -93,7 +93,8 @@ template <typename Request>
 aio::Task<base::Result<typename Request::Response>> AdminClient::ask_broker(NodeId broker, Request request) {
   if constexpr (requires { request.patience; }) {  // A Once.
     const GateHold hold(gate_);
-    if (!hold.is_inside()) co_return base::fail(base::Errc::kShuttingDown, "kafka client is stopping");
+    if (!hold.is_inside())
+      co_return base::fail(base::Errc::kShuttingDown, "the Kafka client is shutting down");
     const base::MonoTime deadline = reactor_.now() + request.patience;
     co_return co_await try_once(broker, std::move(request), deadline);
   } else {

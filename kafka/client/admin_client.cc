@@ -46,7 +46,7 @@ AdminClient::~AdminClient() = default;
 
 Task<> AdminClient::stop() {
   stopping_.cancel();
-  const Error reason(Errc::kShuttingDown, "kafka client is stopping");
+  const Error reason(Errc::kShuttingDown, "the Kafka client is shutting down");
   for (const auto& [endpoint, connection] : connections_) connection->close(reason);
   connections_.clear();
   co_await gate_.close();
@@ -81,10 +81,10 @@ Task<Result<>> AdminClient::back_off(std::uint32_t tries, base::MonoTime deadlin
   // Four fifths to six fifths, so that clients that failed together do not come back together.
   delay =
       delay * 4 / 5 + base::Duration(random_.below(static_cast<std::uint64_t>(delay.count() * 2 / 5) + 1));
-  if (stopping_.is_cancelled()) co_return fail(Errc::kShuttingDown, "kafka client is stopping");
+  if (stopping_.is_cancelled()) co_return fail(Errc::kShuttingDown, "the Kafka client is shutting down");
   if (reactor_.now() + delay >= deadline) co_return fail(std::move(cause));
   const auto slept = co_await aio::sleep_for(reactor_, delay, stopping_.token());
-  if (!slept) co_return fail(Errc::kShuttingDown, "kafka client is stopping");
+  if (!slept) co_return fail(Errc::kShuttingDown, "the Kafka client is shutting down");
   co_return Result<>{};
 }
 
@@ -97,14 +97,14 @@ Task<ConnectionResult> AdminClient::connection_at(Endpoint endpoint, base::MonoT
   auto opened = co_await Connection::open(reactor_, transport_, gate_, endpoint, std::move(options), until);
   if (!opened) co_return opened;
   if (stopping_.is_cancelled()) {
-    const Error reason(Errc::kShuttingDown, "kafka client is stopping");
+    const Error reason(Errc::kShuttingDown, "the Kafka client is shutting down");
     (*opened)->close(reason);
     co_return fail(reason);
   }
   // Another call may have connected meanwhile; one connection per broker is enough.
   const auto [kept, is_new] = connections_.emplace(endpoint, *opened);
   if (!is_new && kept->second->is_open()) {
-    (*opened)->close(Error(Errc::kCancelled, "one connection is enough"));
+    (*opened)->close(Error(Errc::kCancelled, "closed a duplicate connection"));
     co_return kept->second;
   }
   kept->second = *opened;

@@ -46,14 +46,14 @@ Task<Result<std::shared_ptr<Connection>>> AdminClient::connection_to(Coordinator
   const auto response = co_await try_once(kNoNode, std::move(request), deadline);
   if (!response) co_return fail(response.error());
   if (response->coordinators.size() != 1) {
-    co_return fail(Errc::kCorrupt, fmt::format("{} coordinators in the answer about {}",
+    co_return fail(Errc::kCorrupt, fmt::format("FindCoordinator returned {} coordinators for {}, expected 1",
                                                response->coordinators.size(), name));
   }
   const auto& found = response->coordinators.front();
   if (found.error_code != 0) {
     const auto code = static_cast<ErrorCode>(found.error_code);
     co_return fail(is_asked_again(found.error_code) ? Errc::kUnavailable : Errc::kConflict,
-                   fmt::format("coordinator of {}: {}", name, error_message(code)));
+                   fmt::format("failed to find the coordinator of {}: {}", name, error_message(code)));
   }
   co_return co_await connection_at({found.host, static_cast<std::uint16_t>(found.port)}, deadline);
 }

@@ -128,7 +128,7 @@ class Round {
 
 Task<Result<ListOffsetsResponse>> AdminClient::list_offsets(ListOffsetsRequest request) {
   const GateHold hold(gate_);
-  if (!hold.is_inside()) co_return fail(Errc::kShuttingDown, "kafka client is stopping");
+  if (!hold.is_inside()) co_return fail(Errc::kShuttingDown, "the Kafka client is shutting down");
   const base::MonoTime deadline = call_deadline();
   ListOffsetsResponse done;
   for (std::uint32_t tries = 0;; ++tries) {
@@ -145,8 +145,9 @@ Task<Result<ListOffsetsResponse>> AdminClient::list_offsets(ListOffsetsRequest r
       round.take(part, response ? &*response : nullptr);
     }
     if (round.again.topics.empty()) co_return done;
-    const auto slept =
-        co_await back_off(tries, deadline, base::Error(Errc::kTimedOut, "ListOffsets: no leader in time"));
+    const auto slept = co_await back_off(
+        tries, deadline,
+        base::Error(Errc::kTimedOut, "ListOffsets timed out waiting for a partition leader"));
     if (!slept && slept.error().code() == Errc::kShuttingDown) co_return fail(slept.error());
     if (!slept) {
       for (auto& topic : round.failed.topics) {

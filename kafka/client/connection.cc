@@ -42,7 +42,7 @@ Task<Result<std::shared_ptr<Connection>>> Connection::open(aio::Reactor& reactor
   if (!stream) co_return fail(std::move(stream).error());
   std::shared_ptr<Connection> connection(
       new Connection(reactor, std::move(*stream), std::move(endpoint), std::move(options)));
-  if (gate.is_closed()) co_return fail(Errc::kShuttingDown, "kafka client is stopping");
+  if (gate.is_closed()) co_return fail(Errc::kShuttingDown, "the Kafka client is shutting down");
   connection->gate_ = &gate;
   aio::spawn(gate, "kafka client reader", read_loop(connection));
   const auto negotiated = co_await connection->negotiate(deadline);
@@ -50,8 +50,8 @@ Task<Result<std::shared_ptr<Connection>>> Connection::open(aio::Reactor& reactor
     connection->close(negotiated.error());
     if (negotiated.error().code() == Errc::kCorrupt) {
       co_return fail(Errc::kCorrupt,
-                     fmt::format("{} does not answer as a Kafka broker: another program listens "
-                                 "there, or the port wants TLS ({})",
+                     fmt::format("{} did not send a Kafka response: check that it is a Kafka listener, and "
+                                 "whether it requires TLS ({})",
                                  connection->endpoint_.to_string(), negotiated.error().what()));
     }
     co_return fail(negotiated.error().context(connection->endpoint_.to_string()));
@@ -85,8 +85,9 @@ std::optional<std::int16_t> Connection::common_version(ApiKey key, std::int16_t 
 }
 
 Error Connection::no_common_version(ApiKey key) const {
-  return Error(Errc::kUnsupported, fmt::format("broker {} has no version of {} that we have",
-                                               endpoint_.to_string(), api_name(key)));
+  return Error(Errc::kUnsupported,
+               fmt::format("broker {} does not support any version of {} that this client supports",
+                           endpoint_.to_string(), api_name(key)));
 }
 
 Result<> Connection::begin_frame(ApiKey key, std::int16_t version, base::ByteWriter& frame) {
@@ -104,10 +105,10 @@ Task<Connection::Answer> Connection::exchange(ApiKey key, Bytes frame, base::Mon
   if (!is_open_) {
     co_return fail(Errc::kUnavailable, fmt::format("connection to {} is closed", endpoint_.to_string()));
   }
-  if (gate_->is_closed()) co_return fail(Errc::kShuttingDown, "kafka client is stopping");
+  if (gate_->is_closed()) co_return fail(Errc::kShuttingDown, "the Kafka client is shutting down");
   if (waiting_.size() >= options_.in_flight_max) {
-    co_return fail(Errc::kLimitExceeded,
-                   fmt::format("{} requests to {} are in flight", waiting_.size(), endpoint_.to_string()));
+    co_return fail(Errc::kLimitExceeded, fmt::format("too many in-flight requests ({}) to {}",
+                                                     waiting_.size(), endpoint_.to_string()));
   }
   const std::int32_t correlation_id = next_correlation_id_++;
   if (next_correlation_id_ < 0) next_correlation_id_ = 1;
@@ -117,7 +118,7 @@ Task<Connection::Answer> Connection::exchange(ApiKey key, Bytes frame, base::Mon
   aio::Completion<Answer> answer;
   waiting_.emplace(correlation_id, answer);
   outgoing_.push_back(std::move(frame));
-  std::string late = fmt::format("{} to {}: no answer in time", api_name(key), endpoint_.to_string());
+  std::string late = fmt::format("{} request to {} timed out", api_name(key), endpoint_.to_string());
   const aio::TimerId timer = reactor_.call_at(
       deadline, [answer, late = std::move(late)] { answer.set(fail(Errc::kTimedOut, late)); });
   if (!is_writing_) aio::spawn(*gate_, "kafka client writer", write_loop(shared_from_this()));
@@ -144,7 +145,7 @@ Task<Result<Bytes>> Connection::read_frame() {
   CO_TRY(co_await aio::read_exactly(*stream_, size_bytes));
   const auto size = base::load_be<std::int32_t>(size_bytes);
   if (size < 4 || size > options_.response_bytes_max) {
-    co_return fail(Errc::kCorrupt, fmt::format("a response of {} bytes", size));
+    co_return fail(Errc::kCorrupt, fmt::format("invalid response size of {} bytes", size));
   }
   // A size alone takes no memory: a large frame grows as its bytes come.
   const auto whole = static_cast<std::size_t>(size);
@@ -207,7 +208,7 @@ Task<Result<>> Connection::negotiate(base::MonoTime deadline) {
           Errc::kUnsupported,
           fmt::format("ApiVersions: {}", error_name(static_cast<ErrorCode>(response->error_code))));
     }
-    if (versions_.empty()) co_return fail(Errc::kUnsupported, "the broker names no API versions");
+    if (versions_.empty()) co_return fail(Errc::kUnsupported, "the ApiVersions response lists no APIs");
     co_return Result<>{};
   }
   co_return fail(no_common_version(kKey));

@@ -32,7 +32,7 @@ Result<Endpoint> parse_one(std::string_view text, std::uint16_t default_port) {
   if (text.starts_with('[')) {
     const std::size_t close = text.find(']');
     if (close == std::string_view::npos)
-      return fail(Errc::kInvalidArgument, fmt::format("no ']' in '{}'", text));
+      return fail(Errc::kInvalidArgument, fmt::format("missing ']' in address '{}'", text));
     endpoint.host = text.substr(1, close - 1);
     port = text.substr(close + 1);
   } else {
@@ -42,10 +42,11 @@ Result<Endpoint> parse_one(std::string_view text, std::uint16_t default_port) {
   }
   if (!port.empty()) {
     const auto number = port.starts_with(':') ? parse_port(port.substr(1)) : std::nullopt;
-    if (!number) return fail(Errc::kInvalidArgument, fmt::format("bad port in '{}'", text));
+    if (!number) return fail(Errc::kInvalidArgument, fmt::format("invalid port in address '{}'", text));
     endpoint.port = *number;
   }
-  if (endpoint.host.empty()) return fail(Errc::kInvalidArgument, fmt::format("no host in '{}'", text));
+  if (endpoint.host.empty())
+    return fail(Errc::kInvalidArgument, fmt::format("missing host in address '{}'", text));
   return endpoint;
 }
 

@@ -8,7 +8,7 @@ namespace penstock::kafka {
 
 aio::Task<Link::Opened> Link::connection(base::MonoTime deadline) {
   const auto self = shared_from_this();
-  if (is_closed_) co_return base::fail(base::Errc::kShuttingDown, "kafka client is stopping");
+  if (is_closed_) co_return base::fail(base::Errc::kShuttingDown, "the Kafka client is shutting down");
   if (connection_ != nullptr && connection_->is_open()) co_return connection_;
   if (is_opening_) {
     const aio::Completion<Opened> opened;
@@ -19,7 +19,7 @@ aio::Task<Link::Opened> Link::connection(base::MonoTime deadline) {
   Opened opened = co_await Connection::open(reactor_, transport_, gate_, endpoint_, options_, deadline);
   is_opening_ = false;
   if (opened && is_closed_) {
-    const base::Error reason(base::Errc::kShuttingDown, "kafka client is stopping");
+    const base::Error reason(base::Errc::kShuttingDown, "the Kafka client is shutting down");
     (*opened)->close(reason);
     opened = base::fail(reason);
   }

@@ -45,7 +45,8 @@ class TlsStream final : public aio::Stream {
       if (!sent || *is_done) co_return sent;
       CO_TRY(co_await receive());
       if (unread_.empty())
-        co_return fail(Errc::kUnavailable, "closed during the TLS handshake; is it a port for TLS?");
+        co_return fail(Errc::kUnavailable,
+                       "connection closed during the TLS handshake; check that the listener uses TLS");
     }
   }
 
@@ -108,7 +109,8 @@ Task<Result<typename Request::Response>> ask(aio::Stream& stream, Request reques
   CO_TRY(co_await aio::read_exactly(stream, answer));
   const auto size = base::load_be<std::uint32_t>(answer.data());
   if (size > kLoginAnswerBytesMax)
-    co_return fail(Errc::kCorrupt, "it is no Kafka broker, or the port wants TLS");
+    co_return fail(Errc::kCorrupt,
+                   "invalid SASL response: check that it is a Kafka listener, and whether it requires TLS");
   answer.resize(size);
   CO_TRY(co_await aio::read_exactly(stream, answer));
   base::ByteReader reader(answer);
@@ -119,10 +121,11 @@ Task<Result<typename Request::Response>> ask(aio::Stream& stream, Request reques
 Task<Result<>> log_in(aio::Reactor& reactor, aio::Stream& stream, SaslLogin login, std::string nonce) {
   CO_TRY_ASSIGN(const auto offer, co_await ask(stream, SaslHandshakeRequest{.mechanism = login.mechanism}));
   if (offer.error_code == to_wire(ErrorCode::kIllegalSaslState))
-    co_return fail(Errc::kPermissionDenied, "nobody logs in by SASL there");
+    co_return fail(Errc::kPermissionDenied, "the listener does not use SASL; check security.protocol");
   if (offer.error_code != 0) {
-    co_return fail(Errc::kPermissionDenied, fmt::format("SASL mechanism {} is not enabled there, only {}",
-                                                        login.mechanism, fmt::join(offer.mechanisms, ", ")));
+    co_return fail(Errc::kPermissionDenied,
+                   fmt::format("SASL mechanism {} is not enabled on the listener; enabled mechanisms are {}",
+                               login.mechanism, fmt::join(offer.mechanisms, ", ")));
   }
   SaslClient client(std::move(login), std::move(nonce));
   for (std::optional<std::string> message = client.first(); message;) {
@@ -191,7 +194,7 @@ Task<Result<std::unique_ptr<aio::Stream>>> SecureTransport::connect(std::string 
   if (done && security.login)
     done = co_await log_in(reactor_, *stream, *security.login, scram_nonce(random_));
   reactor_.cancel(timer);
-  if (is_late) done = fail(Errc::kTimedOut, "not let in in time");
+  if (is_late) done = fail(Errc::kTimedOut, "timed out while authenticating the connection");
   if (done) co_return stream;
   stream->close();
   co_return fail(done.error().context(fmt::format("connect to {}:{}", host, port)));

@@ -242,7 +242,8 @@ class JaasParser {
 
 base::Result<> check_jaas_size(std::string_view text) {
   if (text.size() <= kJaasBytesMax) return {};
-  return fail(Errc::kLimitExceeded, fmt::format("it is larger than {} bytes", kJaasBytesMax));
+  return fail(Errc::kLimitExceeded,
+              fmt::format("the JAAS configuration is larger than {} bytes", kJaasBytesMax));
 }
 
 // Returns the -D options of KAFKA_OPTS, and those properties that a JVM sets itself and that paths often use.

@@ -20,7 +20,7 @@ namespace penstock::kafka {
 
 inline constexpr std::size_t kJaasBytesMax = 4 << 20;
 inline constexpr std::string_view kNoJaasConfig =
-    "config sasl.jaas.config: is missing, and KAFKA_OPTS names no JAAS file";
+    "config sasl.jaas.config: is not set, and KAFKA_OPTS does not set java.security.auth.login.config";
 
 struct JaasModule {
   std::string name;

@@ -34,7 +34,8 @@ base::Result<JaasOptions> client_jaas_options(std::string_view mechanism, std::s
 base::Result<> check_client_mechanism(std::string_view mechanism) {
   if (mechanism == "PLAIN" || scram_mechanism(mechanism)) return {};
   return fail(Errc::kUnsupported,
-              fmt::format("cannot log in by {}, only by PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512", mechanism));
+              fmt::format("SASL mechanism {} is not supported; use PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512",
+                          mechanism));
 }
 
 base::Result<SaslLogin> sasl_login(std::string_view mechanism, JaasOptions jaas) {
@@ -59,14 +60,14 @@ base::Result<std::optional<std::string>> SaslClient::next(std::string_view heard
   // Whatever the server says is a refusal; it ends the login when it has been answered.
   if (login_.mechanism == kOAuthBearer && !(heard.empty() && awaited_.empty())) {
     if (std::exchange(awaited_, "its refusal").empty()) return "\1";
-    return fail(Errc::kPermissionDenied, "OAUTHBEARER: the token is refused");
+    return fail(Errc::kPermissionDenied, "OAUTHBEARER authentication failed: the server rejected the token");
   }
   const auto mechanism = scram_mechanism(login_.mechanism);
   if (!mechanism) return std::nullopt;
   const auto fields = sasl_fields(heard, ',');
   if (!awaited_.empty()) {
     if (is_same_secret(fields[0], awaited_)) return std::nullopt;
-    return fail(Errc::kPermissionDenied, "SCRAM: the server does not know the password");
+    return fail(Errc::kPermissionDenied, "SCRAM authentication failed: invalid server signature");
   }
   std::int32_t iterations = 0;
   if (fields.size() >= 3 && fields[0].starts_with("r=" + nonce_) && fields[1].starts_with("s=") &&
@@ -74,7 +75,7 @@ base::Result<std::optional<std::string>> SaslClient::next(std::string_view heard
     std::from_chars(fields[2].data() + 2, fields[2].data() + fields[2].size(), iterations);
   }
   if (iterations < kScramIterationsMin || iterations > kScramIterationsMax)
-    return fail(Errc::kPermissionDenied, "SCRAM: the server's first message is not valid");
+    return fail(Errc::kPermissionDenied, "SCRAM authentication failed: invalid server-first message");
   const std::string salt = base::decode_base64(fields[1].substr(2));
   const base::Bytes salted =
       salt_password(*mechanism, login_.password.text, base::as_bytes(salt), iterations);

@@ -111,9 +111,9 @@ base::Result<std::vector<KeyEntry>> read_keys(const SslConfig& config, const Tls
     if (!store) return fail(bad(key_source(config), store.error().what()));
     keys = std::move(store->keys);
   }
-  if (keys.empty()) return fail(bad(key_source(config), "there is no private key"));
+  if (keys.empty()) return fail(bad(key_source(config), "no private key found"));
   std::erase_if(keys, [](const KeyEntry& entry) { return entry.chain.empty(); });
-  if (keys.empty()) return fail(bad(key_source(config), "there is no certificate"));
+  if (keys.empty()) return fail(bad(key_source(config), "no certificate found"));
   sort_as_java(keys);
   return keys;
 }
@@ -136,7 +136,7 @@ base::Result<std::vector<Certificate>> read_trusted(const SslConfig& config, con
     if (!store) return fail(bad(source, store.error().what()));
     trusted = std::move(store->trusted);
   }
-  if (trusted.empty()) return fail(bad(source, "there is no certificate"));
+  if (trusted.empty()) return fail(bad(source, "no certificate found"));
   return trusted;
 }
 
@@ -176,18 +176,21 @@ base::Result<> check_keystore(const SslConfig& config) {
   const bool has_password = !config.keystore_password().text.empty();
   if (has_key != has_chain) {
     return fail(bad(has_key ? "ssl.keystore.certificate.chain" : "ssl.keystore.key",
-                    "is missing: a private key and its certificates go together"));
+                    "is missing: ssl.keystore.key and ssl.keystore.certificate.chain must be set together"));
   }
-  if (has_key && !is_pem) return fail(bad("ssl.keystore.type", "must be PEM for ssl.keystore.key"));
-  if (has_key && has_file) return fail(bad("ssl.keystore.location", "goes not with ssl.keystore.key"));
+  if (has_key && !is_pem) return fail(bad("ssl.keystore.type", "must be PEM when ssl.keystore.key is set"));
+  if (has_key && has_file)
+    return fail(bad("ssl.keystore.location", "cannot be set together with ssl.keystore.key"));
   if (!config.key_location().empty() && !(is_pem && has_file)) {
     return fail(bad("penstock.ssl.key.location", "needs ssl.keystore.type=PEM and ssl.keystore.location"));
   }
   if (is_pem && has_password) {
-    return fail(bad("ssl.keystore.password", "is not for PEM; the key's is ssl.key.password"));
+    return fail(bad("ssl.keystore.password",
+                    "is not supported for PEM; use ssl.key.password for an encrypted private key"));
   }
   if (!is_pem && has_file && !config.keystore_password.is_set()) {
-    return fail(bad("ssl.keystore.password", "is missing for ssl.keystore.location"));
+    return fail(bad("ssl.keystore.password",
+                    "is missing: the JKS or PKCS12 key store in ssl.keystore.location needs a password"));
   }
   return {};
 }
@@ -197,13 +200,13 @@ base::Result<> check_truststore(const SslConfig& config) {
   const bool is_pem = has_value(config.truststore_type, "PEM");
   const bool is_inline = !config.truststore_certificates().text.empty();
   if (is_inline && !is_pem) {
-    return fail(bad("ssl.truststore.type", "must be PEM for ssl.truststore.certificates"));
+    return fail(bad("ssl.truststore.type", "must be PEM when ssl.truststore.certificates is set"));
   }
   if (is_inline && !config.truststore_location().empty()) {
-    return fail(bad("ssl.truststore.location", "goes not with ssl.truststore.certificates"));
+    return fail(bad("ssl.truststore.location", "cannot be set together with ssl.truststore.certificates"));
   }
   if (is_pem && !config.truststore_password().text.empty()) {
-    return fail(bad("ssl.truststore.password", "is not for PEM"));
+    return fail(bad("ssl.truststore.password", "is not supported for a PEM trust store"));
   }
   return {};
 }
@@ -286,7 +289,7 @@ base::Result<> TlsContext::use_key(const SslConfig& config, const Files& files) 
       continue;
     }
     const std::string error = fmt::format(
-        "{}the private key and the first certificate do not go together, or are too weak: {}",
+        "{}the private key and the first certificate do not match, or a key or signature is too weak: {}",
         entry.alias.empty() ? "" : fmt::format("alias \"{}\": ", entry.alias), take_openssl_error());
     warnings_.push_back(fmt::format("Ignoring a key of {}: {}", key_source(config), error));
     if (first_error.empty()) first_error = error;
@@ -350,7 +353,8 @@ base::Result<> TlsContext::limit(const SslConfig& config) {
   const bool has_12 = is_enabled("TLSv1.2") && ciphers.first;
   const bool has_13 = is_enabled("TLSv1.3") && ciphers.second;
   if (!has_12 && !has_13) {
-    return fail(bad("ssl.cipher.suites", "none of them belongs to a version of ssl.enabled.protocols"));
+    return fail(bad("ssl.cipher.suites",
+                    "none of the cipher suites can be used with the TLS versions in ssl.enabled.protocols"));
   }
   SSL_CTX_set_min_proto_version(context_, has_12 ? TLS1_2_VERSION : TLS1_3_VERSION);
   SSL_CTX_set_max_proto_version(context_, has_13 ? TLS1_3_VERSION : TLS1_2_VERSION);
@@ -375,7 +379,7 @@ base::Result<std::shared_ptr<const TlsContext>> TlsContext::for_server(const Ssl
   if (peer == PeerCertificate::kNone) return made;
   if (!is_anybody_trusted) {
     return fail(bad("ssl.truststore.location",
-                    "is missing: ssl.client.auth needs the certificates that clients' may come from"));
+                    "is missing: ssl.client.auth needs the CA certificates that verify client certificates"));
   }
   SSL_CTX_set_verify(
       made->context_,

@@ -90,7 +90,7 @@ base::Error TlsEngine::error_of(int result, std::string_view what) const {
   const unsigned long code = ERR_peek_last_error();
   const bool is_refusal = ERR_GET_REASON(code) == SSL_R_CERTIFICATE_VERIFY_FAILED && verified != X509_V_OK;
   std::string why = take_openssl_error();
-  if (kind == SSL_ERROR_SYSCALL) why = "the connection has failed before";
+  if (kind == SSL_ERROR_SYSCALL) why = "the connection has already failed";
   if (is_refusal) why = fmt::format("{}: {}", why, X509_verify_cert_error_string(verified));
   return {SSL_is_init_finished(ssl_) != 0 ? base::Errc::kCorrupt : base::Errc::kPermissionDenied,
           fmt::format("{}: {}", what, why)};

@@ -59,7 +59,8 @@ base::Result<std::vector<PemBlock>> pem_blocks(std::string_view text) {
     const std::size_t body_at = label_end == text.npos ? text.size() : label_end + kDashes.size();
     const std::size_t body_end = text.find(end, body_at);
     if (body_end == text.npos)
-      return fail(Errc::kInvalidArgument, fmt::format("line {}: it is cut off: a BEGIN has no END", line));
+      return fail(Errc::kInvalidArgument,
+                  fmt::format("line {}: truncated PEM block: BEGIN has no matching END", line));
     const std::string body = with_lines(text.substr(body_at, body_end - body_at));
     blocks.push_back({label, fmt::format("{}{}{}\n{}{}\n", kBegin, label, kDashes, body, end), line});
     begin = text.find(kBegin, body_end + end.size());
@@ -88,7 +89,7 @@ std::string take_openssl_error() {
   const unsigned long code = ERR_peek_last_error();
   const char* reason = ERR_reason_error_string(code);
   ERR_clear_error();
-  return reason == nullptr ? "no reason given" : reason;
+  return reason == nullptr ? "unknown OpenSSL error" : reason;
 }
 
 Certificate share_certificate(X509* certificate) {
@@ -105,7 +106,7 @@ base::Result<PrivateKey> private_key_of(const PKCS8_PRIV_KEY_INFO* info) {
 }
 
 base::Result<KeyMaterial> parse_pem(std::string_view text, const std::string& password) {
-  if (text.size() > INT_MAX / 2) return fail(Errc::kInvalidArgument, "too long");
+  if (text.size() > INT_MAX / 2) return fail(Errc::kInvalidArgument, "the PEM data is too large");
   TRY_ASSIGN(const std::vector<PemBlock> blocks, pem_blocks(text));
   KeyMaterial found;
   ERR_clear_error();

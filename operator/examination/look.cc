@@ -15,10 +15,10 @@ Contact::Outcome outcome_of(const base::Error& error) {
   const std::string& words = error.what();
   if (words.contains("certificate has expired")) return Contact::kCertificateExpired;
   if (words.contains("certificate") || words.contains("unknown ca")) return Contact::kCertificateRefused;
-  if (words.contains("TLS") || words.contains("nobody logs in")) return Contact::kOtherProtocol;
+  if (words.contains("TLS") || words.contains("does not use SASL")) return Contact::kOtherProtocol;
   if (error.code() == Errc::kPermissionDenied) return Contact::kLoginRefused;
   if (error.code() == Errc::kCorrupt || error.code() == Errc::kUnsupported) return Contact::kOtherProtocol;
-  const bool is_connected = !words.starts_with("connect to") || words.contains("not let in in time");
+  const bool is_connected = !words.starts_with("connect to") || words.contains("while authenticating");
   return is_connected && error.code() == Errc::kTimedOut ? Contact::kSilent : Contact::kUnreached;
 }
 

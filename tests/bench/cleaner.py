@@ -43,7 +43,7 @@ BESIDE = "beside"
 LATENCY_RECORDS = 3000
 OVERRIDES = {"log.cleaner.backoff.ms": "100", "offsets.topic.replication.factor": "1", "log.retention.ms": "-1"}
 # A line for each partition that is clean, by Kafka and by us.
-CLEANED = r"cleaned log {topic}-(\d+) |{topic}-(\d+) is clean up to"
+CLEANED = r"cleaned log {topic}-(\d+) |Cleaned log {topic}-(\d+) up to offset"
 
 
 def write_lines(path, megabytes):

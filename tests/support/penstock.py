@@ -110,7 +110,7 @@ class Broker:
     def check_turns(self):
         """No turn of a reactor may have kept everybody else waiting; the log names the place."""
         log = self.log_path.read_text(errors="replace")
-        for line in re.findall(r".*(?:worked|at work) for \d+ ms and served nobody else.*", log):
+        for line in re.findall(r".*Reactor .* stalled for \d+ ms in .*", log):
             limit = WRITE_MS_MAX if re.search(r" in \S*(?: \S+)?::write_at\(\)", line) else TURN_MS_MAX
             if int(re.search(r"for (\d+) ms", line)[1]) > limit:
                 raise AssertionError(f"a turn of more than {limit} ms: {line}")

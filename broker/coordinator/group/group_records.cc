@@ -63,7 +63,9 @@ base::Result<CoordinatorRecord> offset_tombstone(const OffsetKey& key) {
 base::Result<ParsedRecord> parse_record(base::ByteSpan key, std::optional<base::ByteSpan> value) {
   base::ByteReader reader(key);
   const std::int16_t type = reader.read_int16();
-  if (reader.failed()) return base::fail(base::Errc::kCorrupt, "coordinator record: key without type");
+  if (reader.failed())
+    return base::fail(base::Errc::kCorrupt,
+                      "the coordinator record's key is too short to contain a record type");
   if (type == kLegacyOffsetKeyType || type == kafka::OffsetCommitKey::kRecordKey) {
     TRY_ASSIGN(auto parsed, kafka::decode<kafka::OffsetCommitKey>(reader, kKeyVersion));
     TRY_ASSIGN(auto parsed_value, decode_value<kafka::OffsetCommitValue>(value));

@@ -73,7 +73,7 @@ class LogReplay {
   // The bytes of `batch` stay where they are until flush().
   base::Result<> replay(const kafka::RecordBatchView& batch) {
     if (!batch.is_crc_valid() || batch.compression_id() > kHighestCompressionId)
-      return base::fail(base::Errc::kCorrupt, fmt::format("offset {}: damaged batch", batch.base_offset()));
+      return base::fail(base::Errc::kCorrupt, fmt::format("corrupt batch at offset {}", batch.base_offset()));
     // What a transaction wrote counts from its end on, so the order matters. And compressed records lie in
     // memory that the next batch needs.
     const bool is_ordered = batch.is_control() || batch.is_transactional();
@@ -106,8 +106,10 @@ class LogReplay {
       const auto done = shard_.replay(entry.at, transaction, entry.key, entry.value, wall_ms_);
       // Its batch is sound, so no coordinator has written it: a client may write to these topics, too.
       if (!done && done.error().code() == base::Errc::kCorrupt) {
-        logger.error("offset {}: passed over a record that no coordinator can read: {}", entry.at,
-                     done.error().what());
+        logger.error(
+            "Skipped a malformed record at offset {} of __consumer_offsets or __transaction_state, which a "
+            "client may have produced: {}",
+            entry.at, done.error().what());
       } else if (!done) {
         return base::fail(done.error().context(fmt::format("offset {}", entry.at)));
       }
@@ -162,8 +164,10 @@ bool ShardLoader::is_continued(const CoordinatorLog::Bounds& log, std::int64_t w
 
 aio::Task<> ShardLoader::begin_anew(const CoordinatorLog::Bounds& log, std::int64_t wall_ms) {
   if (shard_) {
-    logger.warn("{}: what was replayed up to offset {} is no longer how the log begins: it is loaded anew",
-                parts_.log.name(), position_);
+    logger.warn(
+        "Reloading coordinator state from the start of {}: the log was truncated, repaired or compacted "
+        "since it was replayed up to offset {}",
+        parts_.log.name(), position_);
     co_await aio::run_blocking(parts_.reactor, [this] {
       forget();
       return true;
@@ -228,9 +232,10 @@ std::int64_t ShardLoader::lag() const {
 LoadReport::~LoadReport() {
   if (partitions_ == 0) return;
   const auto took = std::chrono::duration_cast<base::milliseconds>(ended_ - begun_);
-  logger.info("coordinates the {} of {} more partitions: {} {}, from {} records in {} ms", entries_,
-              partitions_, entry_count_, entries_, records_, took.count());
-  if (foreign_ > 0) logger.warn("passed over {} records of kinds that this broker does not have", foreign_);
+  logger.info("Finished loading {} {} from {} coordinator partition(s): {} records in {} ms", entry_count_,
+              entries_, partitions_, records_, took.count());
+  if (foreign_ > 0)
+    logger.warn("Skipped {} coordinator records of types that this broker does not support", foreign_);
 }
 
 void LoadReport::add(const Shard& shard, std::uint64_t records, base::MonoTime now) {

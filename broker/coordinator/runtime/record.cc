@@ -21,7 +21,8 @@ base::Result<base::Bytes> encode_batch(const std::vector<CoordinatorRecord>& rec
   for (const CoordinatorRecord& record : records)
     bytes += record.key.size() + (record.value ? record.value->size() : 0);
   if (bytes > kBatchBytesMax)
-    return base::fail(base::Errc::kLimitExceeded, fmt::format("coordinator records: {} bytes", bytes));
+    return base::fail(base::Errc::kLimitExceeded,
+                      fmt::format("a batch of {} bytes of coordinator records is too large", bytes));
   kafka::RecordBatchOptions options;
   if (producer.id != kafka::kNoProducerId) {
     options.producer_id = producer.id;

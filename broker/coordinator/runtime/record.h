@@ -61,7 +61,9 @@ base::Result<std::optional<Value>> decode_value(std::optional<base::ByteSpan> by
   if (!bytes) return std::nullopt;
   base::ByteReader reader(*bytes);
   const std::int16_t version = reader.read_int16();
-  if (reader.failed()) return base::fail(base::Errc::kCorrupt, "coordinator record: value without version");
+  if (reader.failed())
+    return base::fail(base::Errc::kCorrupt,
+                      "the coordinator record's value is too short to contain a version");
   TRY_ASSIGN(Value value, kafka::decode<Value>(reader, version));
   return value;
 }

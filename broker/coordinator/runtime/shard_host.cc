@@ -92,7 +92,7 @@ aio::Task<> ShardHost::load(std::shared_ptr<LoadReport> report) {
   for (base::Duration pause = kLoadPauseMin; !is_stopped_ && !loaded && may_pass(loaded.error());
        pause = std::min(2 * pause, kLoadPauseMax)) {
     if (!std::exchange(has_failed_to_load_, true)) {
-      logger.error("cannot load a partition of {} yet, and tries again: {}", parts_.kind.topic,
+      logger.error("Failed to load coordinator state from {}: {}; retrying", parts_.log->name(),
                    loaded.error().what());
       // The others do not wait for this one.
       if (report) report = std::make_shared<LoadReport>(parts_.kind.entries, begun);
@@ -107,7 +107,8 @@ aio::Task<> ShardHost::load(std::shared_ptr<LoadReport> report) {
   }
   if (is_stopped_) co_return;
   if (!loaded) {
-    logger.error("cannot load a partition of {}: {}", parts_.kind.topic, loaded.error().what());
+    logger.error("Failed to load coordinator state from {}: {}; this broker will not act as its coordinator",
+                 parts_.log->name(), loaded.error().what());
     end_term();
     co_return;
   }
@@ -128,9 +129,11 @@ aio::Task<base::Result<>> ShardHost::load_once() {
   }
   CO_TRY_ASSIGN(const CoordinatorLog::Bounds log, parts_.log->bounds(Reader::kLeader));
   // The next term's shard is about to take over. Two of one epoch could both end a transaction.
-  if (log.epoch != *term_) co_return base::fail(base::Errc::kConflict, "a new term has begun");
+  if (log.epoch != *term_)
+    co_return base::fail(base::Errc::kConflict, "the leader epoch changed during loading");
   // Damage was mended with another replica's records meanwhile.
-  if (log.history != begun.history) co_return base::fail(base::Errc::kConflict, "the log is another one");
+  if (log.history != begun.history)
+    co_return base::fail(base::Errc::kConflict, "the log was repaired or replaced during loading");
   shard()->finish_loading({.end = log.end, .high_watermark = log.high_watermark, .epoch = log.epoch}, now());
   co_return base::Result<>();
 }
@@ -169,7 +172,8 @@ aio::Task<> ShardHost::watch_commits() {
     const auto committed = co_await parts_.log->wait_committed(*awaited);
     if (is_stopped_) break;
     if (!committed) {
-      logger.warn("a partition of {} is lost: {}", parts_.kind.topic, committed.error().what());
+      logger.warn("Resigned as the coordinator for {} because a write could not be committed: {}",
+                  parts_.log->name(), committed.error().what());
       end_term();
       break;
     }

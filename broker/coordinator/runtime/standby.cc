@@ -47,11 +47,13 @@ aio::Task<> Standby::follow_on() {
     if (!has_more) {
       if (retry == kRetryToldOf)
         logger.warn(
-            "{} cannot be followed, and is tried again; elected now, this broker would load it for long: {}",
+            "Standby coordinator failed to replay {}: {}; retrying. Until it succeeds, a failover to this "
+            "broker takes longer.",
             name_, has_more.error().what());
       pause = std::exchange(retry, std::min(2 * retry, kRetryMax));
     } else {
-      if (std::exchange(retry, kRetryMin) > kRetryToldOf) logger.info("{} is followed again", name_);
+      if (std::exchange(retry, kRetryMin) > kRetryToldOf)
+        logger.info("Standby coordinator resumed replaying {}", name_);
       if (*has_more) pause = std::min(reactor_.now() - begun, kPause);  // Half of the time is for others.
       is_warm_ |= !*has_more;
       if (!*has_more) co_await loader_.wait_for_more(ended_.token());

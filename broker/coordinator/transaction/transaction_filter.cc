@@ -21,14 +21,14 @@ base::Result<std::shared_ptr<const TransactionFilter>> TransactionFilter::make(
   if (pattern.empty()) return filter;
   if (pattern.size() > kPatternBytesMax)
     return base::fail(base::Errc::kInvalidArgument,
-                      fmt::format("transactional id pattern: {} bytes", pattern.size()));
+                      fmt::format("transactional ID pattern of {} bytes is too long", pattern.size()));
   RE2::Options options;
   options.set_log_errors(false);
   options.set_max_mem(kPatternMemoryMax);
   filter->pattern_ = std::make_unique<const RE2>(pattern, options);
   if (!filter->pattern_->ok())
-    return base::fail(base::Errc::kInvalidArgument,
-                      fmt::format("transactional id pattern '{}': {}", pattern, filter->pattern_->error()));
+    return base::fail(base::Errc::kInvalidArgument, fmt::format("invalid transactional ID pattern '{}': {}",
+                                                                pattern, filter->pattern_->error()));
   return filter;
 }
 

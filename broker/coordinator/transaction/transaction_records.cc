@@ -23,8 +23,9 @@ base::Result<base::Bytes> key_of(const std::string& transactional_id) {
 base::Result<Transaction> from_value(const std::string& transactional_id, kafka::TransactionLogValue value) {
   if (value.transaction_status < 0 ||
       value.transaction_status > static_cast<std::int8_t>(TransactionStatus::kCompleteAbort))
-    return base::fail(base::Errc::kCorrupt, fmt::format("transactional id '{}': status {}", transactional_id,
-                                                        value.transaction_status));
+    return base::fail(base::Errc::kCorrupt,
+                      fmt::format("transactional ID '{}' has unknown transaction status {}", transactional_id,
+                                  value.transaction_status));
   Transaction transaction;
   transaction.producer_id = kafka::ProducerId(value.producer_id);
   transaction.previous_producer_id = kafka::ProducerId(value.previous_producer_id);
@@ -81,7 +82,9 @@ base::Result<std::optional<TransactionRecord>> parse_transaction(base::ByteSpan 
                                                                  std::optional<base::ByteSpan> value) {
   base::ByteReader reader(key);
   const std::int16_t type = reader.read_int16();
-  if (reader.failed()) return base::fail(base::Errc::kCorrupt, "coordinator record: key without type");
+  if (reader.failed())
+    return base::fail(base::Errc::kCorrupt,
+                      "the coordinator record's key is too short to contain a record type");
   if (type != kafka::TransactionLogKey::kRecordKey) return std::nullopt;
   TRY_ASSIGN(auto parsed, kafka::decode<kafka::TransactionLogKey>(reader, kKeyVersion));
   TRY_ASSIGN(auto stored, decode_value<kafka::TransactionLogValue>(value));

@@ -129,8 +129,9 @@ void TransactionShard::on_time(Now now) {
 
 void TransactionShard::abort_timed_out(const std::string& transactional_id, Now now) {
   const Entry* entry = find(transactional_id);
-  log_.info("aborts the transaction of {}, which is open for longer than its time-out of {} ms",
-            transactional_id, entry->state.timeout_ms);
+  log_.info(
+      "Aborting the ongoing transaction of transactionalId {} due to timeout (transaction.timeout.ms={})",
+      transactional_id, entry->state.timeout_ms);
   if (store(transactional_id, fence(entry->state, cluster_version_, now.wall_ms), now) != ErrorCode::kNone)
     timers_.set({TimerKind::kTimeout, transactional_id}, now.mono + kAbortRetry);
 }

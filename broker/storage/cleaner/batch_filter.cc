@@ -29,7 +29,8 @@ std::optional<std::int64_t> horizon_of(const RecordBatchView& batch) {
 // Damage must not become the truth by getting a new checksum.
 base::Result<> check(const RecordBatchView& batch) {
   if (batch.is_crc_valid()) return {};
-  return base::fail(Errc::kCorrupt, fmt::format("batch at offset {}: bad checksum", batch.base_offset()));
+  return base::fail(Errc::kCorrupt,
+                    fmt::format("batch at offset {} is corrupt: CRC mismatch", batch.base_offset()));
 }
 
 base::Result<> check(const RecordBatchView& batch, const RecordCursor& records) {

@@ -78,7 +78,8 @@ void CleaningRun::close_replaced() {
 
 base::Result<> CleaningRun::open_source(std::int64_t from) {
   // A rewritten segment would look complete, and would no longer be repaired.
-  if (source()->is_incomplete()) return base::fail(Errc::kCorrupt, source()->path() + " has lost batches");
+  if (source()->is_incomplete())
+    return base::fail(Errc::kCorrupt, source()->path() + " is missing batches and must be repaired first");
   TRY_ASSIGN(open_, source()->open());
   scanner_.emplace(*open_->file, from, source()->size_bytes(), BatchScanner::kScanBytes);
   next_offset_ = source()->base();
@@ -89,12 +90,14 @@ base::Result<std::optional<RecordBatchView>> CleaningRun::next_batch() {
   TRY_ASSIGN(const auto header, scanner_->next());
   if (!header) return std::nullopt;
   const auto failure = [this](Errc code, std::string_view why) {
-    return base::fail(code, fmt::format("{} at {}: {}", open_->file->path(), scanner_->position(), why));
+    return base::fail(code,
+                      fmt::format("{} at position {}: {}", open_->file->path(), scanner_->position(), why));
   };
-  if (header->size_bytes() > kBatchBytesMax) return failure(Errc::kLimitExceeded, "a batch is too large");
+  if (header->size_bytes() > kBatchBytesMax)
+    return failure(Errc::kLimitExceeded, "the batch is too large for the log cleaner");
   // Offsets are not under the checksum.
   if (header->base_offset() < next_offset_ || header->next_offset() > view_.end_of(source_))
-    return failure(Errc::kCorrupt, "a batch has offsets that do not belong there");
+    return failure(Errc::kCorrupt, "the batch's offsets are out of order or outside the segment");
   next_offset_ = header->next_offset();
   auto batch = scanner_->whole();
   if (!batch) return base::fail(batch.error().context(open_->file->path()));

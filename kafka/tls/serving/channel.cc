@@ -66,9 +66,10 @@ class TlsChannel final : public Channel {
     if (state_ == State::kPlain) return inner_->try_send_file(descriptor, position, length);
     if (taken_ == 0 && length > 0) {
       const ssize_t count = ::pread(descriptor, scratch().data(), std::min(length, kChunkBytes), position);
-      if (count < 0) return fail(base::Error::from_errno(errno, "read a file for " + peer_host()));
+      if (count < 0) return fail(base::Error::from_errno(errno, "read a file to send to " + peer_host()));
       if (count == 0)
-        return fail(Errc::kIo, fmt::format("send to {}: the file ends at {}", peer_host(), position));
+        return fail(Errc::kIo,
+                    fmt::format("send to {}: unexpected end of file at position {}", peer_host(), position));
       TRY(encrypt(scratch().first(static_cast<std::size_t>(count))));
     }
     return send_taken();
@@ -108,7 +109,10 @@ class TlsChannel final : public Channel {
  private:
   enum class State { kNew, kPlain, kHandshake, kBeside, kOpen };
 
-  static Result<IoStatus> refuse_plain() { return fail(Errc::kPermissionDenied, "this port wants TLS"); }
+  static Result<IoStatus> refuse_plain() {
+    return fail(Errc::kPermissionDenied,
+                "TLS handshake failed: the listener requires TLS, but the client sent plaintext");
+  }
 
   Result<IoStatus> begin(std::span<std::uint8_t> into) {
     TRY_ASSIGN(const IoStatus got, inner_->try_read(into.first(std::min(into.size(), kRecordBytes))));
@@ -125,7 +129,9 @@ class TlsChannel final : public Channel {
       return refuse_plain();
     }
     auto context = port_->context();
-    if (!context) return fail(Errc::kPermissionDenied, "this port speaks no TLS now");
+    if (!context)
+      return fail(Errc::kPermissionDenied,
+                  "TLS handshake failed: TLS is not currently enabled on this listener");
     engine_ = kafka::TlsEngine::accept(std::move(context));
     return step_beside(into.first(got.bytes));
   }
@@ -138,7 +144,7 @@ class TlsChannel final : public Channel {
   // The engine goes along, and comes back unless the channel has gone.
   Result<IoStatus> step_beside(base::ByteSpan heard) {
     if (handshake_bytes_ > kHandshakeBytesMax)
-      return fail(Errc::kLimitExceeded, "the TLS handshake is too long");
+      return fail(Errc::kLimitExceeded, "the TLS handshake exceeds the size limit");
     handshake_bytes_ += heard.size();
     state_ = State::kBeside;
     port_->beside([weak = std::weak_ptr(self_), &reactor = reactor_, engine = std::move(engine_),
@@ -172,7 +178,7 @@ class TlsChannel final : public Channel {
 
   Result<IoStatus> decrypt(std::span<std::uint8_t> into) {
     if (engine_->out().size() > 2 * kChunkBytes)
-      return fail(Errc::kLimitExceeded, "TLS: alerts are not read");
+      return fail(Errc::kLimitExceeded, "the peer is not reading the TLS messages sent to it");
     const base::Bytes kept = std::exchange(unread_, {});
     base::ByteSpan input(kept);
     std::size_t done = 0;

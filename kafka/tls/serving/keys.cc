@@ -53,12 +53,12 @@ base::Result<> TlsKeys::refresh(base::Disk& disk) {
     if (files_ && !has_expired(current().server))
       return base::fail(base::Errc::kInvalidArgument,
                         config_.keystore_location() + ": the certificate has expired");
-    log.warn("{}: the certificate has expired; clients will refuse it", whose_);
+    log.warn("TLS certificate has expired ({}); clients will reject it until you replace it", whose_);
   }
   if (const auto& context = next.server ? next.server : next.client) {
     for (const std::string& warning : context->warnings()) log.warn("{}: {}", whose_, warning);
   }
-  if (files_) log.info("{}: new certificates are in use", whose_);
+  if (files_) log.info("Reloaded TLS certificates ({})", whose_);
   files_ = std::move(files);
   const std::lock_guard lock(mutex_);
   std::swap(current_, next);

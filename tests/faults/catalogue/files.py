@@ -11,8 +11,8 @@ SIDE_FILES = ("*.index", "*.timeindex", "*.snapshot", "leader-epoch-checkpoint",
 ROOT_FILES = ("recovery-point-offset-checkpoint", "replication-offset-checkpoint", "log-start-offset-checkpoint")
 
 # What a broker's log says of a log that it has mended.
-NOTICED = {"bytes were dropped at": "noticed at the start and mended from the leader",
-           "it is mended with what": "met by the cleaner and mended from another replica"}
+NOTICED = {"Log recovery of partition": "noticed at the start and mended from the leader",
+           "Repaired corrupt segment": "met by the cleaner and mended from another replica"}
 MENDED_SECONDS = 20
 
 

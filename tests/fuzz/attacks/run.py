@@ -110,8 +110,8 @@ def long_turns(nodes, since):
     """The places that held a reactor, with how often and how long at most."""
     places = collections.defaultdict(list)
     for node in nodes:
-        for line in log_lines(node, since[node], r"for \d+ ms and served nobody else"):
-            places[line.partition("served nobody else")[2]].append(int(re.search(r"for (\d+) ms", line)[1]))
+        for line in log_lines(node, since[node], r"stalled for \d+ ms in "):
+            places[line.partition(" ms in ")[2]].append(int(re.search(r"for (\d+) ms", line)[1]))
     return sorted(((max(waits), len(waits), place) for place, waits in places.items()), reverse=True)
 
 

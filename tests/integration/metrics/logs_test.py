@@ -120,5 +120,22 @@ class LogsTest(BrokerTest):
                    self.lines("requests")[-1] == "Request logging disabled", PATIENCE, "it ends by itself")
 
 
+class ManyPartitionsTest(BrokerTest):
+    overrides = {"penstock.log.format": "json", "offsets.topic.num.partitions": "50"}  # noqa: RUF012
+
+    def info_lines(self):
+        lines = [json.loads(line) for line in self.broker.log_path.read_text().split("\n")[:-1]]
+        return [line["message"] for line in lines if line["level"] == "info"]
+
+    def test_creating_the_offsets_topic_logs_a_summary(self):
+        before = len(self.info_lines())
+        call(self.broker, "FindCoordinator", 3, Key="group", KeyType=0)
+        wait_until(lambda: any("from 50 coordinator partition(s)" in line for line in self.info_lines()),
+                   PATIENCE, "the groups are loaded")
+        lines = self.info_lines()[before:]
+        self.assertLessEqual(len(lines), 6, lines)
+        self.assertIn("Became leader of 50 partition(s): __consumer_offsets-0 (epoch 0, offset 0)", "\n".join(lines))
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -152,7 +152,7 @@ class KeyStores(unittest.TestCase):
                 (key_store(self.rc2, key_password="wrong"), 'alias "app": the key password is wrong'),
                 (wrong_pem, "cannot read the private key at line 1: the key password is wrong"),
                 (key_store(truncated), "the JKS file is truncated"),
-                (key_store(self.trust_jks), "there is no private key"),
+                (key_store(self.trust_jks), "no private key found"),
                 (key_store(self.app.both), "the file is PEM"),
                 (trust_store(changed, password=STORE_PASSWORD), "the store password is wrong, or the file was modified"),
                 (trust_store(self.trust_p12), "the certificates are encrypted")):

@@ -78,7 +78,7 @@ class Logins(unittest.TestCase):
         with Client(self.broker.ports["SASL"]) as plain:
             self.assertFalse(plain.is_served())
         self.assertRaises(OSError, self.connect, "PLAINTEXT")
-        self.assertRegex(self.broker.log_path.read_text(), "(?s)this port wants TLS.*the client speaks TLS")
+        self.assertRegex(self.broker.log_path.read_text(), "(?s)the listener requires TLS.*the client speaks TLS")
 
     def test_a_login_ends_and_only_the_same_user_renews_it(self):
         self.start({"listener.name.sasl.plain.connections.max.reauth.ms": 2000})
@@ -113,7 +113,7 @@ class Logins(unittest.TestCase):
         before = self.connect()
         before.log_in()
         expired = Identity(self.directory, "old", self.broker.authority, days=-1).both.read_text()
-        for text, why in ((expired, "has expired"), (self.broker.identity.both.read_text() + "-----BEGIN CERTIFICATE-----\nMII", "is cut off")):
+        for text, why in ((expired, "has expired"), (self.broker.identity.both.read_text() + "-----BEGIN CERTIFICATE-----\nMII", "truncated PEM block")):
             secure.replace(self.broker.identity.both, text)
             wait_until(lambda: why in self.broker.log_path.read_text(), 30, why)
         self.assertEqual(penstock.metrics(self.broker)["penstock_certificate_files_unusable"], 1)

@@ -57,7 +57,7 @@ TEST(TurnWatchTest, ATurnThatHoldsItsThreadIsCountedAndItsPlaceTold) {
   }
   const std::string told = ::testing::internal::GetCapturedStderr();
   EXPECT_NE(told.find("slow::hold()"), std::string::npos) << told;
-  EXPECT_NE(told.find("held worked for"), std::string::npos) << told;
+  EXPECT_NE(told.find("Reactor \"held\" stalled for"), std::string::npos) << told;
 }
 
 }  // namespace

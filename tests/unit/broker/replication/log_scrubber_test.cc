@@ -250,7 +250,7 @@ TEST_P(LogScrubberTest, WhatNobodyElseHasIsToldAndTriedAgain) {
   EXPECT_EQ(loss.partition, "orders-0");
   EXPECT_GE(loss.from, log(0).view().segment(1)->base());
   EXPECT_LT(loss.to, log(0).view().end_of(1));
-  EXPECT_EQ(loss.reason, "there is no other replica in service");
+  EXPECT_EQ(loss.reason, "no other in-sync replica is available");
   EXPECT_TRUE(asked_.empty());
   EXPECT_FALSE(manager_->has_failed());
   disk_.corrupt(segment(0, 1), 100, 0x08);

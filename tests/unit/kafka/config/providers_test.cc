@@ -89,7 +89,7 @@ TEST_F(ConfigProviders, ErrorsNameTheConfigAndTheCause) {
   const std::vector<std::pair<std::string, std::string>> cases = {
       {resolve("${file:" + root + "/absent:key}"), root + "/absent"},
       {resolve("${file:" + root + ":key}"), "config x: " + root + " is not a regular file"},
-      {resolve("${dir:" + root + ":large}"), "is over 1048576"},
+      {resolve("${dir:" + root + ":large}"), "exceeds the limit of 1048576"},
       {resolve(many), "config x: config providers supply more than"},
       {resolve("${env:path:PROVIDED}"), "config x: EnvVarConfigProvider does not take a path"},
       {resolve("", {{"config.providers.env.class", "com.example.Vault"}}),

@@ -43,7 +43,7 @@ TEST(JaasFile, ErrorsNameTheLineAndTheCauseButNoText) {
       {"S {};\n/*\n*/ S {};", "line 3: an earlier section"},
       {"# canary", "line 1: expected a section name such as KafkaServer; comments start with //"},
       {"\xff\xfeS", "line 1: the file is encoded as UTF-16"},
-      {std::string(kJaasBytesMax + 1, ' '), "it is larger than"},
+      {std::string(kJaasBytesMax + 1, ' '), "the JAAS configuration is larger than"},
       {"S { M required a=\"${big}${big}\"; };", "line 1: ${...} expands to more than"}};
   for (const auto& [text, expected] : cases) {
     const auto parsed = parse_jaas_file(text, {{"big", std::string(kJaasBytesMax, 'x')}});

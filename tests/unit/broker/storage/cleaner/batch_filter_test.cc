@@ -228,7 +228,7 @@ TEST_F(OneSegment, DamageIsNotCleanedAway) {
   append({"a"});
   const base::Bytes before = log_;
   log_[kafka::kBatchHeaderBytes + 8] ^= 1;
-  EXPECT_EQ(clean(0), "batch at offset 0: bad checksum");
+  EXPECT_EQ(clean(0), "batch at offset 0 is corrupt: CRC mismatch");
   log_ = before;
   EXPECT_EQ(clean(0), "");
 }

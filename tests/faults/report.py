@@ -1,5 +1,4 @@
-"""Runs accumulate in docs/faults.tsv; the table in docs/internals/faults.md is made from it."""
-import collections
+"""docs/faults.tsv holds the latest run of each fault. The table in docs/internals/faults.md is generated from it."""
 import dataclasses
 import subprocess
 
@@ -8,9 +7,9 @@ from world import ROOT
 
 TSV = ROOT / "docs" / "faults.tsv"
 PAGE = ROOT / "docs/internals/faults.md"
-# Behind a fault's name, when it was asked for; and what the table says of it.
-BESIDES = {"compacted": ("+cleaner", "while the cleaner is at work on all topics"),
-           "transactions": ("+copies", "while clients copy records in transactions")}
+# For each option of a run: the suffix of the fault's name, and its description in the table.
+BESIDES = {"compacted": ("+cleaner", "with compaction"),
+           "transactions": ("+copies", "with transactions")}
 BEGIN, END = "<!-- runs -->", "<!-- end of runs -->"
 
 
@@ -51,41 +50,38 @@ def suffix(needs, own):
     return "".join(text for name, (text, _) in BESIDES.items() if getattr(needs, name) and not getattr(own, name))
 
 
+def read_results():
+    """Returns the recorded row of each fault, by the fault's name."""
+    lines = TSV.read_text().splitlines()[1:] if TSV.exists() else []
+    rows = (dict(zip(COLUMNS, line.split("\t"))) for line in lines)
+    return {row["fault"]: row for row in rows}
+
+
 def record(run):
-    if not TSV.exists():
-        TSV.write_text("\t".join(COLUMNS) + "\n")
+    """Replaces the recorded result of this run's fault."""
     values = [f"{value:.1f}" if isinstance(value, float) else str(value) for value in dataclasses.astuple(run)]
-    with open(TSV, "a") as file:
-        file.write("\t".join([commit(), *values]) + "\n")
-    write_table()
+    write_results({**read_results(), run.fault: dict(zip(COLUMNS, [commit(), *values]))})
 
 
-def write_table():
-    """One line for each fault: the sums of its runs."""
-    rows = collections.defaultdict(list)
-    header, *lines = TSV.read_text().splitlines()
-    for line in lines:
-        row = dict(zip(header.split("\t"), line.split("\t")))
-        rows[row["fault"]].append(row)
-    table = ["| fault | what | runs, episodes | acknowledged | lost | doubled | failed | recovered, at most "
-             "| longest pause: median, at most |", "|---|---|---|---|---|---|---|---|---|"]
-    for name, fault in sorted(CATALOGUE.items(), key=lambda item: order(item[0])):
-        same = "the same" if name in rows else fault.what
-        for row, what in ((name, fault.what), *((name + text, f"{same}, {what}") for text, what in BESIDES.values())):
+def write_results(rows):
+    lines = [COLUMNS, *(rows[name].values() for name in sorted(rows, key=order))]
+    TSV.write_text("".join("\t".join(line) + "\n" for line in lines))
+    table = ["| Fault | Description | Episodes | Acknowledged | Lost | Duplicated | Failed | Recovery, max "
+             "| Pause: median, max |", "|---|---|---|---|---|---|---|---|---|"]
+    for name in sorted(CATALOGUE, key=order):
+        what = CATALOGUE[name].what
+        same = "The same" if name in rows else what
+        for row, text in ((name, what), *((name + end, f"{same}, {option}") for end, option in BESIDES.values())):
             if row in rows:
-                table.append(f"| {row} | {what} | {line_of(rows[row])} |")
+                table.append(f"| {row} | {text} | {cells_of(rows[row])} |")
     before, rest = PAGE.read_text().split(BEGIN)
-    PAGE.write_text(before + "\n".join([BEGIN, *table, END]) + rest.split(END)[1])
+    PAGE.write_text(before + "\n".join([BEGIN, "", *table, "", END]) + rest.split(END)[1])
 
 
 def order(name):
     return int("".join(c for c in name if c.isdigit())), name
 
 
-def line_of(runs):
-    total = {key: sum(int(run[key]) for run in runs) for key in ("episodes", "acked", "lost", "doubled", "failed")}
-    most = {key: max(float(run[key]) for run in runs) for key in ("recovered_max", "pause_max")}
-    medians = sorted(float(run["pause_median"]) for run in runs)
-    return (f"{len(runs)}, {total['episodes']} | {total['acked']:,} | {total['lost']} | {total['doubled']} "
-            f"| {total['failed']} | {most['recovered_max']:.1f} s | {medians[len(medians) // 2]:.1f} s, "
-            f"{most['pause_max']:.1f} s")
+def cells_of(row):
+    return (f"{row['episodes']} | {int(row['acked']):,} | {row['lost']} | {row['doubled']} | {row['failed']} "
+            f"| {row['recovered_max']} s | {row['pause_median']} s, {row['pause_max']} s")

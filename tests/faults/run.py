@@ -6,7 +6,7 @@
 
 An episode does harm and takes it back; then records must be acknowledged again and every replica be in sync within
 60 seconds. At the end of a run each acknowledged record must be where its producer was told, once, and the replicas
-be equal byte by byte. --record adds the run to docs/faults.tsv and writes the table in docs/internals/faults.md anew.
+be equal byte by byte. --record replaces the fault's result in docs/faults.tsv and docs/internals/faults.md.
 
 Writers are Java's VerifiableProducer and a franz-go producer (needs Go), each with a topic of its own: three replicas,
 min.insync.replicas=2, acks=all, idempotent. With --compacted the cleaner never leaves the topics alone, and of each key

@@ -31,7 +31,7 @@ def fill(directory):
     return path
 
 
-@fault("F14", "a broker's disk is full, or its files may not grow: it ends by itself; started again when there is space",
+@fault("F14", "A broker's disk fills up, or its files hit a size limit; it exits and restarts when there is space",
        tmpfs=True)
 def full(world):
     victim = world.chance.choice((world.leader, world.follower))()
@@ -53,8 +53,8 @@ def full(world):
     victim.start(wait=False)
 
 
-@fault("F16", "fsync fails, once or from now on, for a partition, a checkpoint or the metadata log: the broker ends by "
-       "itself; started again", shim=True, topic_config={"flush.messages": "50"})
+@fault("F16", "fsync fails for a partition, a checkpoint or the metadata log; the broker exits and restarts",
+       shim=True, topic_config={"flush.messages": "50"})
 def failing_fsync(world):
     victim = world.chance.choice((world.leader, world.follower))()
     what = world.chance.choice((f"/{world.chance.choice(world.topics)}-", "-checkpoint", "/__cluster_metadata-0/"))
@@ -91,7 +91,7 @@ def lose_unsynced(node):
     return lost
 
 
-@fault("F17", "a power cut: kill -9, and of each file only what was flushed remains", shim=True)
+@fault("F17", "Power loss: kill -9, and every file loses what was not flushed", shim=True)
 def power_cut(world):
     lose_power(world, world.chance.choice((world.leader, world.follower, world.cluster.leader))())
 
@@ -104,7 +104,7 @@ def lose_power(world, victim):
     victim.start(wait=False)
 
 
-@fault("F34", "kill -9, or a power cut, while the cleaner puts a segment in place of others", shim=True, compacted=True)
+@fault("F34", "kill -9 or power loss while the log cleaner swaps segments", shim=True, compacted=True)
 def cut_while_cleaning(world):
     victim = world.any_node()
     # One of them is there for some milliseconds, a few times in a second.

@@ -24,7 +24,7 @@ def content_size(path):
     return len(path.read_bytes().rstrip(b"\0"))
 
 
-@fault("F18", "kill -9, and the end of a segment, an index or a checkpoint is torn off")
+@fault("F18", "kill -9, and a segment, an index or a checkpoint is truncated")
 def torn(world):
     victim = world.any_node()
     victim.kill()
@@ -47,7 +47,7 @@ def torn(world):
     victim.start(wait=False)
 
 
-@fault("F19", "kill -9, and the end of a segment is zeros")
+@fault("F19", "kill -9, and the end of a segment is zeroed")
 def zeros(world):
     victim = world.any_node()
     victim.kill()
@@ -70,8 +70,7 @@ def flip_bits(world, path, least, most):
             file.write(bytes([byte ^ 1 << world.chance.randrange(8)]))
 
 
-@fault("F20", "bits of a segment flip while its broker is away, after kill -9 or a clean stop; where nobody can notice "
-       "before it is read, the replica is thrown away and copied anew")
+@fault("F20", "Bits flip in a segment while its broker is down")
 def flipped(world):
     victim = world.any_node()
     is_clean = world.chance.random() < 0.5
@@ -119,8 +118,7 @@ def comes_true(condition, seconds):
         return False
 
 
-@fault("F21", "kill -9, and a file beside the segments, or a checkpoint of the directory, is garbage, empty or gone; or "
-       "quorum-state is, which the broker refuses until it is put back")
+@fault("F21", "kill -9, and an index, a checkpoint or another small file is corrupted, emptied or removed")
 def damaged_side_file(world):
     victim = world.any_node()
     victim.kill()

@@ -28,7 +28,7 @@ def grudge(world):
     ])
 
 
-@fault("F6", "a partition of the network for 2 to 20 s: whole, one-way, of clients alone, of two nodes, of all",
+@fault("F6", "A network partition of 2 to 20 s: full, one-way, from clients, between two nodes or between all",
        network=True)
 def partition(world):
     what, rules = grudge(world)
@@ -40,7 +40,7 @@ def partition(world):
         world.network.heal()
 
 
-@fault("F7", "1 to 30 % of all packets are lost for 3 to 15 s, or all connections of one node reset again and again",
+@fault("F7", "1 to 30% packet loss for 3 to 15 s, or repeated resets of one node's connections",
        network=True)
 def loss(world):
     if world.chance.random() < 0.5:
@@ -63,7 +63,7 @@ def loss(world):
         world.sleep(0, 2)
 
 
-@fault("F8", "every packet comes 50 to 100 ms late, with up to 50 ms of jitter, for 3 to 15 s", network=True)
+@fault("F8", "50 to 100 ms of delay with up to 50 ms of jitter, for 3 to 15 s", network=True)
 def delay(world):
     rule = Rule(delay_ms=world.chance.uniform(50, 100), jitter_ms=world.chance.uniform(0, 50))
     world.network.rules({pair: rule for pair in itertools.permutations((0, 1, 2, 3), 2)})

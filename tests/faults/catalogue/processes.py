@@ -5,7 +5,7 @@ import time
 from . import fault
 
 
-@fault("F1", "kill -9 of a leader, a follower or the active controller; started again after up to 5 s")
+@fault("F1", "kill -9 of a leader, a follower or the active controller, which restarts within 5 s")
 def crash(world):
     role = world.chance.choice(("leader", "follower", "controller"))
     victim = {"leader": world.leader, "follower": world.follower, "controller": world.cluster.leader}[role]()
@@ -15,7 +15,7 @@ def crash(world):
     victim.start(wait=False)
 
 
-@fault("F2", "kill -9 of all brokers at once, started again in any order; or of each new leader in turn, without pause")
+@fault("F2", "kill -9 of all brokers at once, or of each new leader in turn")
 def crash_all(world):
     if world.chance.random() < 0.5:
         world.count("all at once")
@@ -36,7 +36,7 @@ def crash_all(world):
         victim.start(wait=False)
 
 
-@fault("F2A", "kill -9 of all brokers at once, started again in any order")
+@fault("F2A", "kill -9 of all brokers at once, which restart in any order")
 def crash_all_at_once(world):
     for node in world.nodes:
         node.kill()
@@ -47,7 +47,7 @@ def crash_all_at_once(world):
         world.sleep(0, 3)
 
 
-@fault("F3", "a clean stop of one broker within 30 s; started again")
+@fault("F3", "A clean shutdown and restart of one broker")
 def stop(world):
     victim = world.any_node()
     victim.stop()  # Fails if it takes longer, or does not end with 0.
@@ -55,7 +55,7 @@ def stop(world):
     victim.start(wait=False)
 
 
-@fault("F4", "SIGSTOP of a leader for 1 to 15 s, which then wakes up as a leader of the past")
+@fault("F4", "SIGSTOP of a leader for 1 to 15 s, which resumes as a stale leader")
 def pause(world):
     victim = world.leader()
     victim.process.send_signal(signal.SIGSTOP)
@@ -65,7 +65,7 @@ def pause(world):
         victim.process.send_signal(signal.SIGCONT)
 
 
-@fault("F5", "SIGSTOP of both writers for 1 to 15 s, in half of the cases with a leader killed meanwhile")
+@fault("F5", "SIGSTOP of both producers for 1 to 15 s; in half of the episodes a leader is killed meanwhile")
 def pause_clients(world):
     victim = world.leader() if world.chance.random() < 0.5 else None
     for writer in world.writers.values():

@@ -23,8 +23,8 @@ def of_group(world):
     return coordinator(world, r"^\S+-by-\S+\s+\S+\s+\((\d+)\)", "groups", "--describe", "--all-groups", "--state")
 
 
-@fault("F31", "kill -9 of the coordinator of a client's transactions or of its group, in half of the cases of the next one too; "
-       "started again after up to 3 s", transactions=True)
+@fault("F31", "kill -9 of a transaction or group coordinator, and in half of the episodes of its successor",
+       transactions=True)
 def kill_coordinators(world):
     what, find = world.chance.choice((("of transactions", of_transactions), ("of a group", of_group)))
     for _ in range(world.chance.randrange(1, 3)):
@@ -35,8 +35,8 @@ def kill_coordinators(world):
         victim.start()
 
 
-@fault("F32", "SIGSTOP of one to all clients that copy, for longer than their transactions may take: another takes over, and what "
-       "they do when they wake up is refused", transactions=True, spares_brokers=True)
+@fault("F32", "SIGSTOP of transactional clients past their transaction timeout, so that they are fenced",
+       transactions=True, spares_brokers=True)
 def pause_copiers(world):
     clients = world.transactions.clients
     clients = world.chance.sample(clients, world.chance.randrange(1, len(clients) + 1))
@@ -49,7 +49,7 @@ def pause_copiers(world):
             client.send_signal(signal.SIGCONT)
 
 
-@fault("F3R", "a roll: a clean stop of each broker in turn, when all replicas are in sync")
+@fault("F3R", "A rolling restart")
 def roll(world):
     order = world.nodes
     world.chance.shuffle(order)
@@ -59,7 +59,7 @@ def roll(world):
         world.wait_in_sync()
 
 
-@fault("F29", "scale-down: all replicas of a broker are moved off it, it stops, comes back, and is given them again",
+@fault("F29", "All replicas are reassigned off a broker, which restarts and gets them back",
        transactions=True)
 def move_off(world):
     victim = world.any_node()

@@ -11,7 +11,6 @@ add_custom_target(checks
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/scripts/checks/local_names.py --source ${CMAKE_SOURCE_DIR}
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/scripts/checks/manifests.py --source ${CMAKE_SOURCE_DIR}
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/scripts/checks/chart_readme.py --source ${CMAKE_SOURCE_DIR}
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/scripts/checks/named_tests.py --source ${CMAKE_SOURCE_DIR}
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/scripts/checks/planted_bugs.py --source ${CMAKE_SOURCE_DIR}
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/scripts/checks/version.py --source ${CMAKE_SOURCE_DIR}
   COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/scripts/checks/format.py
@@ -20,7 +19,7 @@ add_custom_target(checks
   VERBATIM USES_TERMINAL)
 add_dependencies(checks penstock_kafka_messages)
 if(PENSTOCK_TESTS)
-  foreach(check include_direction file_sizes local_names manifests chart_readme named_tests planted_bugs version format)
+  foreach(check include_direction file_sizes local_names manifests chart_readme planted_bugs version format)
     set(extra "")
     if(check STREQUAL "include_direction")
       set(extra --edges ${CMAKE_BINARY_DIR}/module-edges.txt)

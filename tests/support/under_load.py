@@ -18,7 +18,7 @@ from leader_mover import LeaderMover
 
 SECONDS = 240
 PARTITIONS = 3
-# A JVM keeps the address of a name for 30 s (docs/failover.md).
+# A JVM keeps the address of a name for 30 s (docs/concepts/failover.md).
 ADDRESS_SECONDS = 35
 # A pause that the client's own log is to explain.
 TOLD_PAUSE_SECONDS = 2

@@ -72,7 +72,7 @@ def run_mkdocs(source, pages, nav, output):
             (copy / name).write_text(text)
         config.write_text(json.dumps({**CONFIG, "site_dir": str(output), "nav": nav}))
         done = subprocess.run([sys.executable, "-m", "mkdocs", "build", "--strict", "-f", config], capture_output=True, text=True)
-    return [] if done.returncode == 0 else [f"mkdocs failed (if it is missing, run scripts/install-deps --test):\n{done.stdout}{done.stderr}"]
+    return [] if done.returncode == 0 else [f"mkdocs failed (scripts/install-deps --test installs it):\n{done.stdout}{done.stderr}"]
 
 
 def build(source, programs, output):

@@ -54,7 +54,8 @@ class PluginTest(NamespaceTest):
         stranger = self.stranger()
         self.assertIn("local port 9092 is in use", self.do("port-forward", status=1).stderr)
         self.assertIn(f"namespace {self.namespace}: demo", self.do("topics", "--kafka", "dem", status=1).stderr)
-        self.assertIn("cannot be combined with a bootstrap address", self.do("topics", "--bootstrap-server", "localhost:9092", status=1).stderr)
+        self.assertIn("cannot be combined with a bootstrap address",
+                      self.do("topics", "--bootstrap-server", "localhost:9092", status=1).stderr)
         self.do("topics", "create", "made", "--partitions", 3)
         self.assertIn("made", self.topics_tool("--list"))
         self.do("produce", "made", "-K", ":", stdin="".join(f"{i}:{i}\n" for i in range(30)))

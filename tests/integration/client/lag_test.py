@@ -71,7 +71,8 @@ class LagTest(unittest.TestCase):
         for name in names:
             commit(self.broker, name, "wide", {**dict.fromkeys(range(19), 1), 19: 0})
         self.addCleanup(self.groups, "delete", *names)
-        self.assertEqual(self.hours("describe", *names), (dict.fromkeys(names, (9, True)), ["only the 1000 committed offsets with the largest lag were queried"]))
+        self.assertEqual(self.hours("describe", *names),
+                         (dict.fromkeys(names, (9, True)), ["only the 1000 committed offsets with the largest lag were queried"]))
 
     def test_of_more_than_a_thousand_groups_those_that_lag_most_are_asked(self):
         self.fill("crowded", 9, 5)

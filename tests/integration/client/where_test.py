@@ -181,7 +181,8 @@ class Where(unittest.TestCase):
                                               "--record-size", 1, "--producer-props", "acks=1", f"bootstrap.servers={stranger}", status=1))
         self.assertIn("is also selected", self.do("kafka-cluster", "unregister", "--id", 7, "--config",
                                               self.file("theirs", f"bootstrap.servers={stranger}\n"), status=1))
-        self.assertIn("cannot be combined with a bootstrap address", self.do("produce", "theirs", "--broker-list", "elsewhere", "-n", "default", status=1))
+        self.assertIn("cannot be combined with a bootstrap address",
+                      self.do("produce", "theirs", "--broker-list", "elsewhere", "-n", "default", status=1))
         self.assertIn("metadata.version", self.do("kafka-features", "describe", "-n", "default"))
         self.assertIn("no KafkaCluster found in namespace typo",
                       self.do("doctor", "-n", "typo", status=1, PENSTOCK_BOOTSTRAP_SERVERS=stranger))

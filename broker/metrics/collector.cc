@@ -95,8 +95,9 @@ aio::Task<base::Result<Collector::Texts>> Collector::scrape(std::string query) {
   const std::set<std::string_view> names = parts_in(query);
   for (const std::string_view name : names) {
     if (std::ranges::find(entries_, name, &Entry::asked_as) == entries_.end())
-      co_return base::fail(base::Errc::kInvalidArgument,
-                           "parts: there are node, requests, topics, partitions and groups");
+      co_return base::fail(
+          base::Errc::kInvalidArgument,
+          "parts: expected a comma-separated list of node, requests, topics, partitions and groups");
   }
   std::vector<const Entry*> wanted;
   for (const Entry& entry : entries_)

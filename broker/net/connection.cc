@@ -39,7 +39,7 @@ void Connection::await_login() {
   if (is_closed_ || !is_stranger() || manners_.login != aio::TimerId::kNone) return;
   manners_.login = reactor_.call_after(kLoginMax, [weak = weak_from_this()] {
     if (const auto self = weak.lock())
-      self->fail({base::Errc::kTimedOut, "it has not shown who it is in time"});
+      self->fail({base::Errc::kTimedOut, "authentication did not complete in time"});
   });
 }
 
@@ -91,7 +91,7 @@ void Connection::close() {
 }
 
 void Connection::fail(const base::Error& error) {
-  log.info("closing connection {} from {} on {}: {}", session_.id, session_.peer_host, session_.listener_name,
+  log.info("Closing connection {} from {} on {}: {}", session_.id, session_.peer_host, session_.listener_name,
            error.what());
   close();
 }
@@ -153,7 +153,7 @@ bool Connection::has_memory_to_read(bool is_readable) {
     // A usual login fits into the first block, which is always to be had.
     if (in_.pending_bytes() == 0 || in_.next_block_bytes() == 0 || !limits_.strangers_memory->is_spent())
       return true;
-    fail({base::Errc::kLimitExceeded, "those who have not logged in hold too much memory"});
+    fail({base::Errc::kLimitExceeded, "the memory limit for unauthenticated connections is exhausted"});
     return false;
   }
   if (!limits_.memory || pass_.is_to_read()) return true;

@@ -81,12 +81,14 @@ base::Result<std::optional<Frame>> FrameBuffer::next_frame() {
   wanted_ = 0;
   if (pending_bytes() < kLengthBytes) return std::nullopt;
   const std::int32_t length = base::load_be<std::int32_t>(block_->bytes() + begin_);
-  if (length < 0) return base::fail(base::Errc::kCorrupt, fmt::format("frame of {} bytes", length));
+  if (length < 0) return base::fail(base::Errc::kCorrupt, fmt::format("invalid request size {}", length));
   if (length > frame_bytes_max_) {
     if (length >> 16 == kTlsHello)
-      return base::fail(base::Errc::kLimitExceeded, "the client speaks TLS, and this port does not");
-    return base::fail(base::Errc::kLimitExceeded,
-                      fmt::format("frame of {} bytes is over {} {}", length, limit_name_, frame_bytes_max_));
+      return base::fail(base::Errc::kLimitExceeded,
+                        "received a TLS handshake, but this listener does not use TLS; check the client's "
+                        "security.protocol");
+    return base::fail(base::Errc::kLimitExceeded, fmt::format("request size {} is larger than {} ({})",
+                                                              length, limit_name_, frame_bytes_max_));
   }
   wanted_ = kLengthBytes + static_cast<std::size_t>(length);
   if (pending_bytes() < wanted_) return std::nullopt;

@@ -91,8 +91,8 @@ struct Listener::Impl : std::enable_shared_from_this<Listener::Impl> {
     if (now < lane.quiet_until) return;
     lane.quiet_until = now + kLogFullEvery;
     log.warn(
-        "listener {}: {} connections are open, refusing clients (max.connections, or the limit of open "
-        "files)",
+        "Listener {} is rejecting new connections: the limit of {} connections is reached. Raise "
+        "max.connections or the open file limit.",
         options.name, connections_max());
   }
 
@@ -117,7 +117,8 @@ struct Listener::Impl : std::enable_shared_from_this<Listener::Impl> {
 
   // Out of descriptors, most likely: go on when some have been given back.
   void accept_failed(const base::Error& error) {
-    log.warn("listener {}: {}; trying again in {} ms", options.name, error.what(), kAcceptBackOff.count());
+    log.warn("Failed to accept a connection on listener {}: {}; retrying in {} ms", options.name,
+             error.what(), kAcceptBackOff.count());
     lanes.front()->reactor->call_after(kAcceptBackOff, [self = shared_from_this()] { self->accept_next(); });
   }
 
@@ -153,8 +154,10 @@ struct Listener::Impl : std::enable_shared_from_this<Listener::Impl> {
       if (connection->is_idle() && connection->last_active() < oldest) {
         idle.push_back(connection);
       } else if (is_memory_short && connection->is_in_the_way()) {
-        log.warn("closing connection {} from {}: it comes to no end, and others wait for its memory", id,
-                 connection->session().peer_host);
+        log.warn(
+            "Closing connection {} from {}: the client is too slow to send its request or read its response, "
+            "and other connections are waiting for request memory (queued.max.request.bytes)",
+            id, connection->session().peer_host);
         idle.push_back(connection);
       }
     }

@@ -50,7 +50,9 @@ class SocketAcceptor final : public Acceptor {
     if (code == asio::error::address_in_use) {
       return base::fail(
           base::Errc::kAlreadyExists,
-          fmt::format("{}: the port is taken; stop the other program or change `listeners`", where));
+          fmt::format(
+              "{}: Address already in use; stop the process that uses the port, or configure another port",
+              where));
     }
     if (code) return base::fail(base::Error::from_errno(code.value(), where));
     return {};

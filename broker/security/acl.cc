@@ -39,20 +39,20 @@ bool AclFilter::matches(const Acl& acl) const {
 
 std::string fault_of(const Acl& acl) {
   if (!is_between(acl.kind, ResourceKind::kTopic, ResourceKind::kUser))
-    return "No ACL has this resource type.";
+    return "Invalid resource type for an ACL.";
   if (!is_between(acl.pattern, Pattern::kLiteral, Pattern::kPrefixed))
     return "The pattern type must be LITERAL or PREFIXED.";
   if (!is_between(acl.operation, Operation::kAll, Operation::kTwoPhaseCommit))
-    return "No ACL has this operation.";
+    return "Invalid operation for an ACL.";
   if (!is_between(acl.permission, Permission::kDeny, Permission::kAllow))
     return "The permission type must be ALLOW or DENY.";
   if (acl.kind == ResourceKind::kCluster && acl.name != kClusterResource)
-    return "The cluster's resource name is kafka-cluster.";
+    return "The resource name of the CLUSTER resource must be kafka-cluster.";
   if (acl.name.empty()) return "The resource name is empty.";
   if (!acl.principal.contains(':')) return "The principal must have a type, as in User:alice.";
-  if (acl.host.empty()) return "The host is empty; * is any host.";
+  if (acl.host.empty()) return "The host is empty. Use * to match any host.";
   if (acl.host.contains('/') && !AddressRange::parse(acl.host))
-    return "The host is no range of addresses, as 10.0.0.0/8 or 2001:db8::/32 are.";
+    return "The host is not a valid CIDR range, such as 10.0.0.0/8 or 2001:db8::/32.";
   return {};
 }
 

@@ -144,7 +144,7 @@ base::Result<ConnectionQuotas::Limits> ConnectionQuotas::read_limits(const Quota
   }
   if (limits.per_address_max > 0 || !limits.overrides.empty()) return limits;
   return base::fail(base::Errc::kInvalidArgument,
-                    fmt::format("config max.connections.per.ip: 0 lets nobody in without {}", key));
+                    fmt::format("config max.connections.per.ip: can be 0 only if {} is set", key));
 }
 
 base::Result<> ConnectionQuotas::validate(const QuotaConfig& config) {
@@ -162,14 +162,16 @@ base::Result<> ConnectionQuotas::reconfigure(const QuotaConfig& config) {
 base::Result<std::shared_ptr<const void>> ConnectionQuotas::enter(const std::string& host,
                                                                   base::MonoTime now) {
   if (quotas_.take(Rate::kConnections, {.id = host}, 1, now) > base::Duration::zero())
-    return base::fail(base::Errc::kLimitExceeded, "it is over its connection_creation_rate");
+    return base::fail(base::Errc::kLimitExceeded, "the address exceeded its connection_creation_rate quota");
   const auto address = address_of(host);
   const std::lock_guard lock(counts_->mutex);
   const Limits& limits = counts_->limits;
   const auto own = limits.overrides.find(address);
   const std::int32_t max = own == limits.overrides.end() ? limits.per_address_max : own->second;
   if (max == 0 || counts_->by_host[host] >= max)
-    return base::fail(base::Errc::kLimitExceeded, fmt::format("max.connections.per.ip allows it {}", max));
+    return base::fail(
+        base::Errc::kLimitExceeded,
+        fmt::format("the address has reached its limit of {} connections (max.connections.per.ip)", max));
   ++counts_->by_host[host];
   return std::shared_ptr<const void>(counts_.get(), [counts = counts_, host](const void*) {
     const std::lock_guard leaving(counts->mutex);

@@ -64,8 +64,8 @@ bool DecisionLog::admit(const Access& access, base::MonoTime now) {
 }
 
 std::string describe_refusal(const Access& access) {
-  return fmt::format("{} at {} may not {} {}", shown(access.principal), access.host,
-                     operation_text(access.operation),
+  return fmt::format("Principal = {} is Denied operation = {} from host = {} on resource = {}",
+                     shown(access.principal), operation_text(access.operation), access.host,
                      access.is_any_name ? fmt::format("any {}", operation_text(access.kind))
                                         : resource(access.kind, access.name));
 }

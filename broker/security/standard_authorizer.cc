@@ -30,7 +30,7 @@ class StandardAuthorizer final : public Authorizer {
     const auto acls = acls_();
     if (acls == nullptr) {
       if (is_told(access))
-        log.info("{}: until the ACLs are loaded only super.users are served", describe_refusal(access));
+        log.info("{}: only super.users are authorized until the ACLs are loaded", describe_refusal(access));
       return false;
     }
     Access named = access;
@@ -40,7 +40,7 @@ class StandardAuthorizer final : public Authorizer {
       return true;
     if (access.is_any_name && acls->grants_any(access)) return true;
     if (is_told(access)) {
-      log.info("{}: {}; see kafka-acls {}", describe_refusal(access),
+      log.info("{}: {}. To change this, run kafka-acls {}", describe_refusal(access),
                verdict.denial == nullptr ? "no ACL allows it" : "an ACL denies it",
                describe_remedy(access, verdict.denial));
     }
@@ -77,7 +77,7 @@ Principals parse_super_users(std::string_view text) {
 void warn_without_authorizer(const AuthorizerConfig& config) {
   const bool is_closed = config.is_open_without_acls.is_set() && !config.is_open_without_acls();
   if (config.super_users().empty() && !is_closed) return;
-  log.warn("Config {} has no effect: without authorizer.class.name, every client may do everything",
+  log.warn("Config {} has no effect: without authorizer.class.name, every request is authorized",
            is_closed ? config.is_open_without_acls.name() : config.super_users.name());
 }
 
@@ -89,9 +89,10 @@ base::Result<std::unique_ptr<Authorizer>> make_authorizer(const AuthorizerConfig
     return std::make_unique<AllowAll>();
   }
   if (config.class_name() != kStandardAuthorizer) {
-    return base::fail(base::Errc::kUnsupported,
-                      fmt::format("config authorizer.class.name: {} is not supported; there is only {}",
-                                  config.class_name(), kStandardAuthorizer));
+    return base::fail(
+        base::Errc::kUnsupported,
+        fmt::format("config authorizer.class.name: {} is not supported; the only supported authorizer is {}",
+                    config.class_name(), kStandardAuthorizer));
   }
   Principals super_users = parse_super_users(config.super_users());
   return std::make_unique<StandardAuthorizer>(std::move(super_users), config.is_open_without_acls(),

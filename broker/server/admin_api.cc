@@ -44,7 +44,7 @@ bool is_same(std::string_view a, std::string_view b) {
 base::Result<kafka::NodeId> read_broker(const std::map<std::string, std::string>& object) {
   TRY_ASSIGN(const std::int64_t id, json_integer(object, "brokerId"));
   if (id < 0 || id > INT32_MAX)
-    return base::fail(base::Errc::kInvalidArgument, "brokerId: not the id of a broker");
+    return base::fail(base::Errc::kInvalidArgument, "brokerId: expected a broker ID from 0 to 2147483647");
   return kafka::NodeId(static_cast<std::int32_t>(id));
 }
 
@@ -112,16 +112,23 @@ std::string throttled_text(const std::vector<security::ClientQuotas::Throttled>&
 }  // namespace
 
 std::optional<net::HttpReply> AdminAccess::refuse(const net::HttpRequest& request) const {
-  if (request.has_origin) return refusal(403, "not for pages in a browser");
+  if (request.has_origin)
+    return refusal(403, "Requests from web browsers (with an Origin header) are not allowed");
   if (token.empty()) {
     // A website whose name it has made lead to this machine sends no Origin with a GET, but that name.
     if (is_loopback && !request.host.empty() && !net::is_loopback_host(request.host))
-      return refusal(403, "without a token, ask for localhost or a loopback address");
+      return refusal(403,
+                     "The Host header must be localhost or a loopback address, because "
+                     "penstock.admin.token.file is not set");
     if (is_loopback) return std::nullopt;
-    return refusal(403, "set penstock.admin.token.file, or listen on a loopback address");
+    return refusal(403,
+                   "The admin API is disabled: set penstock.admin.token.file, or bind "
+                   "penstock.admin.listener to a loopback address");
   }
   if (is_same(request.authorization, "Bearer " + token)) return std::nullopt;
-  return refusal(401, "the header 'Authorization: Bearer TOKEN' is needed");
+  return refusal(401,
+                 "Missing or invalid admin token: send the header 'Authorization: Bearer TOKEN' with the "
+                 "token from penstock.admin.token.file");
 }
 
 const metadata::PartitionHealth& AdminApi::health() {
@@ -151,9 +158,10 @@ aio::Task<net::HttpReply> AdminApi::answer(net::HttpRequest request) {
     if (const auto broker = id_in(target, kReservations)) co_return release_stop(*broker);
     if (const auto broker = id_in(target, kResting)) co_return wake_leaders(*broker);
   }
-  co_return refusal(404,
-                    "there are /v1/broker, /v1/cluster, /v1/rack, /v1/stop-reservations, "
-                    "/v1/resting-brokers, /v1/dead-brokers, /v1/log-levels and /v1/request-log");
+  co_return refusal(
+      404,
+      "Unknown route or method. The routes are /v1/broker, /v1/cluster, /v1/rack, /v1/stop-reservations, "
+      "/v1/resting-brokers, /v1/dead-brokers, /v1/log-levels and /v1/request-log");
 }
 
 net::HttpReply AdminApi::describe_broker() const {
@@ -208,7 +216,7 @@ net::HttpReply AdminApi::reserve_stop(const std::string& body) {
   const auto holder = object->find("holder");
   if (holder == object->end() || holder->second.empty() || holder->second.size() > kHolderBytesMax ||
       !is_printable(holder->second)) {
-    return refusal(400, "holder: 1 to 256 printable characters are needed");
+    return refusal(400, "holder: expected 1 to 256 printable characters");
   }
   const auto answer = parts_.metadata.reserve_stop(*broker, holder->second);
   if (!answer) return not_controller();
@@ -248,7 +256,7 @@ aio::Task<net::HttpReply> AdminApi::set_rack(std::string body) {
   if (!object) co_return refusal(400, object.error().what());
   const auto rack = object->find("rack");
   if (rack == object->end() || rack->second.size() > kRackBytesMax || !is_printable(rack->second))
-    co_return refusal(400, "rack: up to 256 printable characters are needed");
+    co_return refusal(400, "rack: expected up to 256 printable characters");
   const auto done = co_await parts_.set_rack(rack->second);
   if (done) co_return json(200, fmt::format(R"({{"rack":{}}})", json_string(rack->second)));
   co_return refusal(done.error().code() == base::Errc::kConflict ? 409 : 500, done.error().what());

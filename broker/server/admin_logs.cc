@@ -22,7 +22,7 @@ std::optional<std::string> take(Object& object, const std::string& name) {
 
 base::Result<> check_all_taken(const Object& object) {
   if (object.empty()) return {};
-  return base::fail(base::Errc::kInvalidArgument, fmt::format("{}: no such member", object.begin()->first));
+  return base::fail(base::Errc::kInvalidArgument, fmt::format("{}: unknown field", object.begin()->first));
 }
 
 base::Result<handlers::LoggerChange> read_change(const std::string& body) {
@@ -42,7 +42,8 @@ base::Result<RequestLog::Filter> read_filter(const std::string& body, base::Mono
   TRY_ASSIGN(const std::int64_t seconds, json_integer(object, "seconds"));
   constexpr std::int64_t kSecondsMax = RequestLog::kTimeMax / base::seconds(1);
   if (seconds < 1 || seconds > kSecondsMax)
-    return base::fail(base::Errc::kInvalidArgument, fmt::format("seconds: 1 to {}", kSecondsMax));
+    return base::fail(base::Errc::kInvalidArgument,
+                      fmt::format("seconds: must be between 1 and {}", kSecondsMax));
   object.erase("seconds");
   RequestLog::Filter filter{.client = take(object, "client"),
                             .user = take(object, "user"),

@@ -87,9 +87,11 @@ std::string_view Broker::Parts::state() const {
 }
 
 aio::Task<base::Result<>> Broker::Parts::set_rack(std::string rack) {
-  if (!is_broker) co_return base::fail(base::Errc::kConflict, "this node is no broker");
+  if (!is_broker)
+    co_return base::fail(base::Errc::kConflict,
+                         "Cannot set the rack: this node does not have the broker role");
   if (!metadata_config.rack().empty())
-    co_return base::fail(base::Errc::kConflict, "config broker.rack says where this broker runs");
+    co_return base::fail(base::Errc::kConflict, "Cannot set the rack: it is fixed by the config broker.rack");
   auto keep = [this, rack] { return write_rack(environment->disk(), directory, rack); };
   CO_TRY(co_await aio::run_blocking(environment->control(), std::move(keep)));
   co_await lifecycle->set_rack(std::move(rack));
@@ -106,7 +108,8 @@ aio::Task<net::HttpReply> Broker::Parts::answer_admin(net::HttpRequest request) 
 }
 
 aio::Task<net::HttpReply> Broker::Parts::answer_monitor(net::HttpRequest request) {
-  if (request.method != "GET") co_return net::HttpReply{.status = 405, .body = "only GET\n"};
+  if (request.method != "GET")
+    co_return net::HttpReply{.status = 405, .body = "Method not allowed: use GET\n"};
   if (request.target == "/healthz") co_return co_await answer_health();
   const std::size_t path_end = std::min(request.target.find('?'), request.target.size());
   if (request.target.substr(0, path_end) == "/metrics")
@@ -116,19 +119,21 @@ aio::Task<net::HttpReply> Broker::Parts::answer_monitor(net::HttpRequest request
 
 aio::Task<net::HttpReply> Broker::Parts::answer_health() {
   if (has_failed())
-    co_return net::HttpReply{.status = 500, .body = "the disk has failed; see this broker's log\n"};
+    co_return net::HttpReply{.status = 500,
+                             .body = "Log directory failure; see this node's log for the cause\n"};
   const std::string silent = co_await pulse->ask();
   if (silent.empty()) co_return net::HttpReply{.body = "ok\n"};
-  co_return net::HttpReply{.status = 500,
-                           .body = fmt::format("{} did not answer in time; see this broker's log\n", silent)};
+  co_return net::HttpReply{
+      .status = 500, .body = fmt::format("Unresponsive reactor threads: {}; see this node's log\n", silent)};
 }
 
 std::string Broker::Parts::why_not_ready() const {
   if (!is_broker) {
     const bool has_leader = metadata->raft().leader() != kafka::kNoNode;
-    return is_ready && has_leader ? "" : "the quorum has no leader yet";
+    return is_ready && has_leader ? "" : "the metadata quorum has no leader yet";
   }
-  return is_ready ? readiness->why_not(*metadata->images().current()) : "not registered and unfenced yet";
+  return is_ready ? readiness->why_not(*metadata->images().current())
+                  : "the broker is not registered and unfenced yet";
 }
 
 net::HttpReply Broker::Parts::answer_open(std::string_view path) const {
@@ -138,7 +143,9 @@ net::HttpReply Broker::Parts::answer_open(std::string_view path) const {
     return {.status = 503, .body = why + "\n"};
   }
   if (path == "/tls") return {.content_type = "application/json", .body = doors.nodes_json()};
-  return {.status = 404, .body = "there are /healthz, /readyz, /metrics, /tls and, on the admin port, /v1\n"};
+  return {
+      .status = 404,
+      .body = "Not found. The routes are /healthz, /readyz, /metrics, /tls and, on the admin port, /v1\n"};
 }
 
 }  // namespace penstock::server

@@ -66,20 +66,24 @@ base::Result<> Broker::Parts::load() {
       listeners.bound, [this](const ListenerAddress& at) { return is_controller_listener(at.name); });
   if (!is_broker && !is_controller) {
     return base::fail(base::Errc::kInvalidArgument,
-                      "config process.roles: must name broker, controller or both");
+                      "config process.roles: must contain broker, controller or both");
   }
   if (metadata_config.controller_listener_names().empty()) {
-    return base::fail(base::Errc::kInvalidArgument, "config controller.listener.names: must name a listener");
+    return base::fail(base::Errc::kInvalidArgument,
+                      "config controller.listener.names: must contain at least one listener name");
   }
   if (is_controller != (of_controllers > 0)) {
     return base::fail(base::Errc::kInvalidArgument,
                       is_controller
-                          ? "config listeners: a controller needs a listener of controller.listener.names"
-                          : "config listeners: a broker has no listener of controller.listener.names");
+                          ? "config listeners: must include a listener from controller.listener.names, "
+                            "because this node has the controller role"
+                          : "config listeners: must not include a listener from controller.listener.names, "
+                            "because this node does not have the controller role");
   }
   if (!is_broker && of_controllers < static_cast<std::ptrdiff_t>(listeners.bound.size())) {
     return base::fail(base::Errc::kInvalidArgument,
-                      "config listeners: a controller has only listeners of controller.listener.names");
+                      "config listeners: must include only listeners from controller.listener.names, because "
+                      "this node does not have the broker role");
   }
   if (server.queued_bytes_max() > 0 && server.queued_bytes_max() < server.request_bytes_max()) {
     return base::fail(base::Errc::kInvalidArgument,
@@ -110,8 +114,9 @@ void Broker::Parts::warn_unserved() const {
   if (!of_zookeeper.empty())
     log.warn("Ignoring ZooKeeper configs, because this node runs in KRaft mode: {}",
              fmt::join(of_zookeeper, ", "));
-  if (!unknown.empty()) log.warn("unknown configs are ignored: {}", fmt::join(unknown, ", "));
-  if (!without_effect.empty()) log.warn("configs without effect here: {}", fmt::join(without_effect, ", "));
+  if (!unknown.empty()) log.warn("Ignoring unknown configs: {}", fmt::join(unknown, ", "));
+  if (!without_effect.empty())
+    log.warn("Ignoring configs that have no effect in Penstock: {}", fmt::join(without_effect, ", "));
 }
 
 bool Broker::Parts::has_failed() const {
@@ -146,10 +151,12 @@ base::Result<> open_directory(Broker::Parts& parts, const std::function<bool()>&
     auto opened = parts.open_directory();
     const bool is_locked = !opened && opened.error().code() == base::Errc::kUnavailable;
     if (!is_locked || waited >= kLockedMax) return opened;
-    if (waited == base::Duration::zero()) log.warn("{}; waiting for its end", opened.error().what());
+    if (waited == base::Duration::zero())
+      log.warn("Waiting for the data directory lock to be released: {}", opened.error().what());
     std::this_thread::sleep_for(kBrokerLookEvery);
   }
-  return base::fail(base::Errc::kShuttingDown, "asked to stop while another process has the data directory");
+  return base::fail(base::Errc::kShuttingDown,
+                    "shutdown was requested while waiting for the data directory lock");
 }
 
 }  // namespace
@@ -177,8 +184,10 @@ base::Result<> Broker::start(const std::function<bool()>& is_stop_wanted) {
   }
   auto started = starting.get();
   if (!started && parts.has_failed()) {
-    started = base::fail(base::Errc::kIo,
-                         fmt::format("{} cannot be used; the log says what has failed", parts.directory));
+    started = base::fail(
+        base::Errc::kIo,
+        fmt::format("log directory {} failed during startup; see the preceding log lines for the cause",
+                    parts.directory));
   }
   // What did start is stopped in order; why it failed is what the caller wants to know.
   if (!started) (void)stop();

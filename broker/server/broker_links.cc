@@ -9,12 +9,17 @@ base::Result<std::shared_ptr<kafka::Link>> BrokerLinks::find(kafka::NodeId node)
   const metadata::BrokerRegistration* broker = image->broker(node);
   const metadata::Endpoint* at = broker == nullptr ? nullptr : broker->endpoint(parts_.listener);
   if (at == nullptr && broker != nullptr && !broker->listeners.empty()) at = &broker->listeners.front();
-  if (at == nullptr) return base::fail(base::Errc::kUnavailable, fmt::format("broker {} is not known", node));
-  if (is_stopping_) return base::fail(base::Errc::kShuttingDown, "links to other brokers");
+  if (at == nullptr)
+    return base::fail(base::Errc::kUnavailable,
+                      fmt::format("broker {} is not registered or has no listeners", node));
+  if (is_stopping_)
+    return base::fail(base::Errc::kShuttingDown,
+                      "connections to other brokers are closed because this broker is shutting down");
   const kafka::Endpoint endpoint{.host = at->host, .port = at->port};
   std::shared_ptr<kafka::Link>& link = links_[node];
   if (link && link->endpoint() != endpoint) {
-    link->close(base::Error(base::Errc::kUnavailable, fmt::format("broker {} has moved", node)));
+    link->close(
+        base::Error(base::Errc::kUnavailable, fmt::format("the address of broker {} has changed", node)));
     link.reset();
   }
   if (!link) {
@@ -27,7 +32,8 @@ base::Result<std::shared_ptr<kafka::Link>> BrokerLinks::find(kafka::NodeId node)
 aio::Task<> BrokerLinks::stop() {
   is_stopping_ = true;  // Who hears of the end here may ask again at once.
   for (const auto& [node, link] : links_)
-    link->close(base::Error(base::Errc::kShuttingDown, "links to other brokers"));
+    link->close(base::Error(base::Errc::kShuttingDown,
+                            "connections to other brokers are closed because this broker is shutting down"));
   co_await gate_.close();
 }
 

@@ -22,7 +22,7 @@ net::Admission admit(security::ConnectionQuotas& quotas, const std::string& host
   auto place = quotas.enter(host, now);
   if (place) return {.place = std::move(*place), .pause = quotas.pause(now)};
   over_limit.add();
-  log.info("refusing a connection from {}: {}", host, place.error().what());
+  log.info("Rejected connection from {}: {}", host, place.error().what());
   return {};
 }
 
@@ -104,7 +104,7 @@ base::Result<> Broker::Parts::start_listeners(bool of_controllers,
     auto socket = std::make_unique<net::Listener>(
         std::move(options), environment->acceptor(address.host, address.port, reactors), reactors, sink);
     TRY(of_controllers ? socket->start() : socket->listen());
-    log.info("listening on {}://{}:{}", address.name, address.host.empty() ? "*" : address.host,
+    log.info("Listening on {}://{}:{}", address.name, address.host.empty() ? "*" : address.host,
              socket->port());
     (of_controllers ? controller_sockets : sockets).push_back(std::move(socket));
   }

@@ -81,8 +81,9 @@ base::Result<> Broker::Parts::open() {
   const kafka::NodeId node(metadata_config.node_id());
   if (meta.node_id != node) {
     return base::fail(base::Errc::kInvalidArgument,
-                      fmt::format("config node.id: {} is not the {} that {} was formatted for", node.value(),
-                                  meta.node_id.value(), directory));
+                      fmt::format("config node.id: {} does not match the stored node ID {} in "
+                                  "{}/meta.properties. Check node.id and that the right volume is mounted.",
+                                  node.value(), meta.node_id.value(), directory));
   }
   incarnation_id = base::Uuid::random(environment->random());
   if (server.queued_bytes_max() > 0) {
@@ -143,7 +144,7 @@ base::Result<> Broker::Parts::open_metadata() {
     options.bootstrap.push_back({at.host, at.port});
   }
   options.on_fatal = [](const base::Error& error) {
-    log.error("the metadata log cannot go on: {}", error.what());
+    log.error("Fatal error in the metadata log: {}", error.what());
   };
   options.is_topic_deletion_enabled = handler_config.delete_topics();
   TRY_ASSIGN(metadata, metadata::MetadataNode::open(std::move(options)));
@@ -280,7 +281,8 @@ metadata::LifecycleOptions Broker::Parts::lifecycle_options(std::string rack) {
 }
 
 base::Result<> Broker::Parts::check_start_wanted() const {
-  if (is_start_given_up) return base::fail(base::Errc::kShuttingDown, "told to stop while starting");
+  if (is_start_given_up)
+    return base::fail(base::Errc::kShuttingDown, "shutdown was requested during startup");
   return {};
 }
 
@@ -305,7 +307,7 @@ aio::Task<base::Result<>> Broker::Parts::start_parts() {
   if (is_controller) CO_TRY(start_listeners(true, {&environment->control()}));
   if (is_broker) CO_TRY(co_await start_broker());
   is_ready = true;
-  log.info("node {} of cluster {} is ready", metadata_config.node_id(), logs->meta().cluster_id);
+  log.info("Node {} of cluster {} is ready", metadata_config.node_id(), logs->meta().cluster_id);
   co_return base::Result<>{};
 }
 
@@ -352,7 +354,7 @@ aio::Task<base::Result<>> Broker::Parts::stop_broker() {
   if (replicas->has_failed()) lifecycle->set_lost_directories({logs->meta().directory_id});
   if (metadata_config.controlled_shutdown() && !metadata->has_failed()) {
     const bool is_granted = co_await lifecycle->controlled_shutdown(kControlledShutdownMax);
-    if (!is_granted) log.warn("stopping without the controller's leave");
+    if (!is_granted) log.warn("Controlled shutdown did not complete; shutting down anyway");
   }
   const kafka::BrokerEpoch epoch = lifecycle->epoch();
   replicas->disk_reads().stop_serving();
@@ -387,7 +389,7 @@ aio::Task<base::Result<>> Broker::Parts::stop_parts() {
   if (admin) co_await admin->stop();
   if (monitor) co_await monitor->stop();
   co_await doors.stop();
-  if (stopped) log.info("stopped cleanly");
+  if (stopped) log.info("Shutdown completed cleanly");
   co_return stopped;
 }
 

@@ -56,8 +56,9 @@ base::Result<std::map<std::string, SecurityProtocol>> protocols(
     if (is_all_plain && std::ranges::count(controller_names, name) > 0)
       map.emplace(name, SecurityProtocol::kPlaintext);
     if (map.contains(name)) continue;
-    return fail(Errc::kInvalidArgument,
-                fmt::format("config listeners: no protocol for {} in listener.security.protocol.map", name));
+    return fail(Errc::kInvalidArgument, fmt::format("config listeners: no security protocol is defined for "
+                                                    "listener {}; add it to listener.security.protocol.map",
+                                                    name));
   }
   return map;
 }
@@ -69,8 +70,11 @@ base::Result<std::vector<ListenerAddress>> parse_all(std::string_view key,
     TRY_ASSIGN(ListenerAddress address, parse_listener(key, entry));
     if (std::ranges::count(parsed, address) > 0) continue;  // Kafka drops exact repetitions.
     if (std::ranges::any_of(parsed, [&](const auto& other) { return other.name == address.name; })) {
-      return fail(Errc::kInvalidArgument,
-                  fmt::format("config {}: the name {} is there twice", key, address.name));
+      return fail(
+          Errc::kInvalidArgument,
+          fmt::format(
+              "config {}: listener name {} is used more than once; each listener must have a different name",
+              key, address.name));
     }
     parsed.push_back(std::move(address));
   }
@@ -89,15 +93,16 @@ base::Result<> check_inter_broker_listener(const ServerConfig& config,
   }
   const bool is_by_protocol = config.inter_broker_protocol() != "PLAINTEXT";
   if (is_by_protocol && !config.inter_broker_listener().empty()) {
-    return fail(Errc::kInvalidArgument,
-                "config security.inter.broker.protocol: give this or inter.broker.listener.name, not both");
+    return fail(
+        Errc::kInvalidArgument,
+        "config security.inter.broker.protocol: cannot be set together with inter.broker.listener.name");
   }
   const bool is_said = is_by_protocol || !config.inter_broker_listener().empty();
   const std::string wanted = inter_broker_listener(config);
   if (names.size() < (is_said ? 1 : 2) || std::ranges::find(names, wanted) != names.end()) return {};
   return fail(Errc::kInvalidArgument,
-              fmt::format("config inter.broker.listener.name: {} is not in listeners{}; there are {}", wanted,
-                          is_said ? "" : ", and it is the default", fmt::join(names, ", ")));
+              fmt::format("config inter.broker.listener.name: {}{} is not in listeners; set it to one of {}",
+                          wanted, is_said ? "" : " (the default)", fmt::join(names, ", ")));
 }
 
 }  // namespace
@@ -110,8 +115,11 @@ base::Result<> settle_node_id(base::Properties& properties) {
     return base::parse_config_integer(base::ConfigType::kInt, entry->second);
   };
   if (old != end && node != end && id(old) != id(node)) {
-    return fail(Errc::kInvalidArgument, fmt::format("config broker.id: {} is another node than node.id, {}",
-                                                    old->second, node->second));
+    return fail(
+        Errc::kInvalidArgument,
+        fmt::format(
+            "config broker.id: {} does not match node.id {}; remove broker.id or set both to the same value",
+            old->second, node->second));
   }
   if (old != end) properties.emplace("node.id", old->second);
   if (node != end) properties.emplace("broker.id", node->second);
@@ -185,7 +193,8 @@ base::Result<Listeners> resolve_listeners(const ServerConfig& config,
     if (told.host.empty() || (may_be_wildcard && is_wildcard_host(told.host))) told.host = host_name;
     if (is_wildcard_host(told.host)) {
       return fail(Errc::kInvalidArgument,
-                  fmt::format("config advertised.listeners: {}: clients cannot connect to {}; name a host",
+                  fmt::format("config advertised.listeners: {}: clients cannot connect to the nonroutable "
+                              "address {}; use a routable host name or IP address",
                               told.name, told.host));
     }
     result.advertised.push_back(std::move(told));
@@ -233,8 +242,10 @@ std::string inter_broker_listener(const ServerConfig& config) {
 base::Result<std::string> data_directory(const ServerConfig& config) {
   const std::vector<std::string>& dirs = config.log_dirs().empty() ? config.log_dir() : config.log_dirs();
   if (dirs.empty() || std::ranges::count(dirs, dirs.front()) != std::ssize(dirs)) {
-    return fail(Errc::kUnsupported,
-                fmt::format("config log.dirs: {} directories; this version serves one", dirs.size()));
+    return fail(
+        Errc::kUnsupported,
+        fmt::format("config log.dirs: {} directories are listed, but Penstock supports exactly one (no JBOD)",
+                    dirs.size()));
   }
   return dirs.front();
 }

@@ -58,8 +58,9 @@ aio::Task<> DirectoryAssigner::run() {
     request.broker_epoch = parts_.epoch().value();
     const auto response = co_await parts_.controller.ask(parts_.reactor, std::move(request));
     if (response.error_code != 0) {
-      directories_log.info("the controller does not take where replicas live: {}",
-                           kafka::error_name(static_cast<kafka::ErrorCode>(response.error_code)));
+      directories_log.info(
+          "Failed to assign replicas to this broker's log directory (AssignReplicasToDirs); retrying: {}",
+          kafka::error_name(static_cast<kafka::ErrorCode>(response.error_code)));
     }
     (void)co_await aio::sleep_for(parts_.reactor, pause, stopping_.token());
   }

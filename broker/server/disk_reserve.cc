@@ -83,13 +83,16 @@ aio::Task<bool> DiskReserve::take() {
   const auto taken = co_await aio::run_blocking(*options_.reactor, std::move(work));
   if (taken) co_return *taken;
   // What else is wrong with the disk is for those to find who write what matters.
-  log.warn("no blocks are held for a start on a full disk: {}", taken.error().what());
+  log.warn(
+      "Failed to reserve disk space (penstock.disk.reserve.bytes); the broker may be unable to start if the "
+      "disk fills up: {}",
+      taken.error().what());
   co_return true;
 }
 
 aio::Task<> DiskReserve::start() {
   if (co_await take()) co_return;
-  log.error("the disk is full: no records are taken until {} bytes are free",
+  log.error("Disk is full: rejecting writes until {} bytes are free. Expand the volume or reduce retention.",
             base::saturating_mul(options_.bytes, 2));
   full.set(1);
   is_full_ = true;
@@ -101,7 +104,7 @@ aio::Task<> DiskReserve::wait_for_room() {
   do {
     co_await options_.make_room();
     if (!co_await take()) continue;
-    log.info("the disk has room again");
+    log.info("Disk space is available again; accepting writes");
     full.set(0);
     is_full_ = false;
     co_await options_.on_change(false);

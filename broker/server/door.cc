@@ -55,7 +55,7 @@ base::Result<kafka::JaasOptions> server_jaas_options(const std::string& listener
   }
   if (section && !section->options.empty()) return std::move(*section);
   if (config == properties.end() || config->second.empty())
-    return section.value_or(kafka::JaasOptions{fmt::format("config {}: is missing", own_key), {}});
+    return section.value_or(kafka::JaasOptions{fmt::format("config {}: not set", own_key), {}});
   auto options = kafka::parse_jaas(config->second);
   if (!options) return fail(options.error().context("mechanism " + mechanism));
   return kafka::JaasOptions{"config " + own_key, std::move(*options)};
@@ -71,9 +71,10 @@ base::Result<kafka::SaslLogin> own_credentials(const std::string& listener, cons
 base::Result<Door::Mechanism> make_mechanism(const std::string& listener, const std::string& name,
                                              const Properties& properties) {
   if (std::ranges::count(kMechanisms, name) == 0) {
-    return fail(Errc::kUnsupported,
-                fmt::format("config sasl.enabled.mechanisms: there is no {} here; name some of {}", name,
-                            fmt::join(kMechanisms, ", ")));
+    return fail(
+        Errc::kUnsupported,
+        fmt::format("config sasl.enabled.mechanisms: {} is not supported; the supported mechanisms are {}",
+                    name, fmt::join(kMechanisms, ", ")));
   }
   security::LoginConfig config;
   TRY(config.load(with_prefix(properties, prefix_of(listener, name))));
@@ -83,7 +84,8 @@ base::Result<Door::Mechanism> make_mechanism(const std::string& listener, const 
   mechanism.options = std::move(jaas.options);
   const auto is_user = [](const auto& option) { return option.first.starts_with("user_"); };
   if (name == "PLAIN" && std::ranges::none_of(mechanism.options, is_user)) {
-    const std::string problem = fmt::format("{}: PLAIN needs users, as user_NAME=\"password\"", jaas.source);
+    const std::string problem =
+        fmt::format("{}: PLAIN needs at least one user, defined as user_NAME=\"password\"", jaas.source);
     if (config.mechanisms().size() == 1) return fail(Errc::kInvalidArgument, problem);
     security_log.warn("Listener {} rejects every PLAIN client: {}", listener, problem);
   }
@@ -118,7 +120,8 @@ base::Result<> add_sasl(Door& door, const std::string& listener, const DoorUse& 
       TRY_ASSIGN(door.mechanisms[name], make_mechanism(listener, name, properties));
     }
     if (door.mechanisms.empty())
-      return fail(Errc::kInvalidArgument, "config sasl.enabled.mechanisms: names none");
+      return fail(Errc::kInvalidArgument,
+                  "config sasl.enabled.mechanisms: must contain at least one mechanism");
   }
   if (use.own_mechanism == nullptr) return {};
   const std::string& name = (*use.own_mechanism)();
@@ -151,8 +154,10 @@ base::Result<std::unique_ptr<Door>> make_door(const std::string& listener, const
   }
   if (!has_sasl(use.protocol)) return door;
   if (door->tls && !door->config.client_auth.is_set() && all.contains("ssl.client.auth")) {
-    security_log.warn("listener {} asks for no certificate: with SASL only {}ssl.client.auth counts",
-                      listener, prefix_of(listener));
+    security_log.warn(
+        "Listener {} does not request client certificates: a SASL_SSL listener ignores ssl.client.auth. Set "
+        "{}ssl.client.auth instead.",
+        listener, prefix_of(listener));
   }
   if (door->config.or_certificate() && (!door->tls || asked == "none")) {
     return fail(

@@ -36,8 +36,8 @@ constexpr std::int64_t kLifetimeMsMax =
 std::string shown(std::string_view name) { return quoted_name(name.substr(0, kNameShownMax)); }
 
 void tell(const net::Session& session, std::string_view why) {
-  security_log.info("a client is not let in, at {} from {}: {}", session.listener_name, session.peer_host,
-                    why);
+  security_log.info("Failed authentication with {} on listener {}: {}", session.peer_host,
+                    session.listener_name, why);
 }
 
 net::Response turn_away(const net::Session& session, std::string_view why) {
@@ -90,8 +90,9 @@ base::Result<> Doorkeeper::greet(net::Session& session, const std::string& certi
   if (!door_.mechanisms.empty() && (certificate.empty() || !door_.config.or_certificate())) return {};
   const std::string name = certificate.empty() ? "ANONYMOUS" : door_.names.name_of(certificate).value_or("");
   if (name.empty()) {
-    return base::fail(base::Errc::kPermissionDenied,
-                      "ssl.principal.mapping.rules give no name to " + shown(certificate));
+    return base::fail(
+        base::Errc::kPermissionDenied,
+        "no rule in ssl.principal.mapping.rules yields a principal name for " + shown(certificate));
   }
   session.principal = "User:" + name;
   return {};
@@ -115,7 +116,8 @@ aio::Task<net::Response> Doorkeeper::log_in(net::Session& session, aio::Reactor&
                                             aio::CancelToken disconnected, net::Frame frame) {
   net::Response response;
   if (frame.bytes.size() > static_cast<std::size_t>(door_.config.frame_bytes_max())) {
-    response = turn_away(session, "it must log in, and sends more than sasl.server.max.receive.size");
+    response = turn_away(
+        session, "the request of an unauthenticated client is larger than sasl.server.max.receive.size");
   } else if (!session.exchange) {
     response = shake_hands(session, reactor, frame.bytes);
   } else if (session.is_exchange_bare) {
@@ -135,22 +137,26 @@ aio::Task<net::Response> Doorkeeper::log_in(net::Session& session, aio::Reactor&
 net::Response Doorkeeper::shake_hands(net::Session& session, aio::Reactor& reactor, base::ByteSpan frame) {
   const auto asked = read_as<kafka::SaslHandshakeRequest>(frame);
   if (!asked && session.expires)
-    return turn_away(session, fmt::format("the login of {} has ended", shown(session.principal)));
-  if (!asked)
     return turn_away(session,
-                     fmt::format("it asks for {} without a login", kafka::api_name(ApiKey{key_of(frame)})));
+                     fmt::format("the SASL session of {} expired and the client did not re-authenticate",
+                                 shown(session.principal)));
+  if (!asked)
+    return turn_away(
+        session,
+        fmt::format("unexpected {} request before the SASL handshake; check the client's security.protocol",
+                    kafka::api_name(ApiKey{key_of(frame)})));
   const std::string& name = asked->second.mechanism;
   kafka::SaslHandshakeResponse response{.mechanisms = door_.config.mechanisms()};
   std::erase_if(response.mechanisms,
                 [this](const std::string& one) { return !door_.mechanisms.contains(one); });
   const auto mechanism = door_.mechanisms.find(name);
   if (mechanism == door_.mechanisms.end()) {
-    tell(session, fmt::format("the mechanism {} is not enabled", shown(name)));
+    tell(session, fmt::format("SASL mechanism {} is not enabled", shown(name)));
     response.error_code = kafka::to_wire(ErrorCode::kUnsupportedSaslMechanism);
     return answer(asked->first, response);
   }
   if (!session.mechanism.empty() && session.mechanism != name)
-    return turn_away(session, "it changes its mechanism");
+    return turn_away(session, "the client changed its SASL mechanism during re-authentication");
   session.mechanism = name;
   session.is_exchange_bare = asked->first.request_api_version == 0;
   if (const auto scram = kafka::scram_mechanism(name)) {
@@ -166,12 +172,12 @@ net::Response Doorkeeper::shake_hands(net::Session& session, aio::Reactor& react
 
 net::Response Doorkeeper::authenticate(net::Session& session, aio::Reactor& reactor, base::ByteSpan frame) {
   if (const auto again = read_as<kafka::SaslHandshakeRequest>(frame)) {
-    tell(session, "it begins its login twice");
+    tell(session, "unexpected second SaslHandshake request during authentication");
     return answer(again->first,
                   kafka::SaslHandshakeResponse{.error_code = kafka::to_wire(ErrorCode::kIllegalSaslState)});
   }
   const auto asked = read_as<kafka::SaslAuthenticateRequest>(frame);
-  if (!asked) return turn_away(session, "it does not go on with its login");
+  if (!asked) return turn_away(session, "expected a SaslAuthenticate request after the SASL handshake");
   const security::SaslStep done = step(session, reactor, asked->second.auth_bytes);
   kafka::SaslAuthenticateResponse response;
   if (done.outcome == Outcome::kRefused) {
@@ -193,20 +199,20 @@ security::SaslStep Doorkeeper::step(net::Session& session, aio::Reactor& reactor
   if (done.outcome == Outcome::kDone && session.has_been_served && session.principal != principal) {
     done.outcome = Outcome::kRefused;
     done.answer = "Cannot change principals during re-authentication";
-    done.why = "the connection is that of " + shown(session.principal);
+    done.why = "cannot change principals during re-authentication from " + shown(session.principal);
   }
   if (done.outcome == Outcome::kDone && done.user == "ANONYMOUS") {
     done.outcome = Outcome::kRefused;
     done.answer = "Authentication failed";
-    done.why = "that name has the rights of those who do not log in";
+    done.why = "the user name ANONYMOUS is reserved for unauthenticated clients";
   }
   if (!done.why.empty())
     tell(session, fmt::format("{}{}: {}", session.mechanism,
                               done.user.empty() ? "" : " as " + shown(done.user), done.why));
   if (done.outcome != Outcome::kDone) return done;
   accepted.add();
-  security_log.debug("{} is let in at {} from {}", shown(principal), session.listener_name,
-                     session.peer_host);
+  security_log.debug("Successfully authenticated {} on listener {} from {}", shown(principal),
+                     session.listener_name, session.peer_host);
   session.principal = principal;
   session.has_been_served = true;
   session.exchange = nullptr;

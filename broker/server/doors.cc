@@ -51,8 +51,8 @@ base::Result<> Doors::load(const base::Properties& properties, const ServerConfi
     const bool is_for_nodes = nodes_ && (name == of_brokers || is_of_controllers(name));
     if (is_for_nodes && use.protocol != SecurityProtocol::kPlaintext) {
       return fail(Errc::kInvalidArgument,
-                  fmt::format("config penstock.nodes.tls.dir: it brings TLS to {}, which must be PLAINTEXT "
-                              "in listener.security.protocol.map",
+                  fmt::format("config penstock.nodes.tls.dir: listener {} must be PLAINTEXT in "
+                              "listener.security.protocol.map, because this config adds TLS to it",
                               name));
     }
     auto door = make_door(name, use, properties);
@@ -74,9 +74,10 @@ base::Result<> Doors::load(const base::Properties& properties, const ServerConfi
   }
   const auto is_for_nodes = [](const auto& entry) { return entry.second->is_for_nodes; };
   if (!of_brokers.empty() && std::ranges::all_of(doors_, is_for_nodes)) {
-    return fail(Errc::kInvalidArgument, fmt::format("config penstock.nodes.tls.dir: whoever gets into {} may "
-                                                    "do everything, so clients need a listener of their own",
-                                                    of_brokers));
+    return fail(Errc::kInvalidArgument,
+                fmt::format("config penstock.nodes.tls.dir: every connection to the inter-broker listener {} "
+                            "has full access, so add a separate listener for clients",
+                            of_brokers));
   }
   warn_about_unused(properties, listeners);
   return {};
@@ -150,7 +151,8 @@ aio::Task<> Doors::keep_fresh() {
     const auto done = co_await aio::run_blocking(reactor, std::move(read));
     unusable.set(done ? 0 : 1);
     if (!done && told != done.error().what())
-      security_log.warn("what was read before stays in use: {}", done.error().what());
+      security_log.warn("Failed to reload TLS keys or certificates; keeping the previous ones: {}",
+                        done.error().what());
     told = done ? "" : done.error().what();
   }
 }

@@ -28,13 +28,30 @@ using base::fail;
 
 namespace {
 
-constexpr const char* kUsage =
-    "penstock-broker format --config FILE --cluster-id ID\n"
-    "    [--standalone | --initial-controllers ID@HOST:PORT:DIRECTORY,... | --no-initial-controllers]\n"
-    "    [--directory-id ID] [--feature NAME=LEVEL]... [--release-version VERSION] [--ignore-formatted]\n"
-    "    [--add-scram 'SCRAM-SHA-512=[name=NAME,password=PASSWORD]']... [--override KEY=VALUE]...\n"
-    "penstock-broker format --random-uuid\n"
-    "Omit --standalone and --initial-controllers if controller.quorum.voters is set (a static quorum).\n";
+constexpr const char* kUsage = R"(penstock-broker format --config FILE --cluster-id ID
+    [--standalone | --initial-controllers ID@HOST:PORT:DIRECTORY,... | --no-initial-controllers] [OPTION]...
+penstock-broker format --random-uuid
+
+Format a node's data directory before its first start.
+
+Options:
+  --config FILE                Read the node's configuration from this server.properties file.
+  --cluster-id ID              Set the cluster ID. Use the same ID on every node of the cluster.
+  --standalone                 Bootstrap a dynamic quorum with this controller as its only voter.
+  --initial-controllers LIST   Bootstrap a dynamic quorum with these voters. Each is ID@HOST:PORT:DIRECTORY,
+                               where DIRECTORY is the voter's directory ID.
+  --no-initial-controllers     Format a node that joins an existing dynamic quorum.
+  --directory-id ID            Set the directory ID (default: this node's entry in the voter list, or random).
+  --feature NAME=LEVEL         Set the initial level of a feature. Can be repeated.
+  --release-version VERSION    Set the initial metadata.version to that of this Kafka release.
+  --ignore-formatted           Skip directories that are already formatted instead of failing.
+  --add-scram CREDENTIAL       Add a SCRAM credential, written as 'SCRAM-SHA-512=[name=NAME,password=PASSWORD]'.
+                               Can be repeated.
+  --override KEY=VALUE         Override a config. Can be repeated.
+  --random-uuid                Print a random UUID to use as a cluster ID or directory ID, and exit.
+
+Omit --standalone and --initial-controllers if controller.quorum.voters is set (a static quorum).
+)";
 
 struct Arguments {
   std::string config;
@@ -108,9 +125,9 @@ base::Result<std::map<std::string, std::int16_t>> parse_features(const Arguments
     const std::string name = text.substr(0, equals);
     if (name == metadata::kMetadataVersion && !arguments.release_version.empty())
       return fail(Errc::kInvalidArgument,
-                  fmt::format("give one of --release-version and --feature {}", text));
+                  fmt::format("--release-version cannot be combined with --feature {}", text));
     if (!metadata::is_known_feature(name)) {
-      return fail(Errc::kInvalidArgument, fmt::format("--feature {}: Kafka has no feature {}", text, name));
+      return fail(Errc::kInvalidArgument, fmt::format("--feature {}: unknown feature {}", text, name));
     }
     TRY_ASSIGN(const auto level, base::ConfigValue<std::int16_t>::parse("--feature " + name,
                                                                         text.substr(equals + 1), {.min = 0}));
@@ -147,7 +164,7 @@ base::Result<> plan_quorum(const Arguments& arguments, const ServerConfig& serve
                    (arguments.initial_controllers.empty() ? 0 : 1);
   if (ways > 1) {
     return fail(Errc::kInvalidArgument,
-                "give one of --standalone, --initial-controllers and --no-initial-controllers");
+                "use only one of --standalone, --initial-controllers and --no-initial-controllers");
   }
   TRY_ASSIGN(const raft::VoterSet static_voters, metadata::static_voters(config));
   TRY(check_quorum_kind(arguments, plan, !static_voters.empty()));
@@ -155,7 +172,8 @@ base::Result<> plan_quorum(const Arguments& arguments, const ServerConfig& serve
   if (!static_voters.empty()) return {};
   if (!is_controller) {
     if (ways == 1 && !arguments.is_without_controllers) {
-      return fail(Errc::kInvalidArgument, "this node has no controller role: it cannot begin a quorum");
+      return fail(Errc::kInvalidArgument,
+                  "--standalone and --initial-controllers require the controller role in process.roles");
     }
     return {};
   }
@@ -165,7 +183,8 @@ base::Result<> plan_quorum(const Arguments& arguments, const ServerConfig& serve
                 "unless controller.quorum.voters is set");
   }
   if (config.controller_listener_names().empty()) {
-    return fail(Errc::kInvalidArgument, "config controller.listener.names: must name a listener");
+    return fail(Errc::kInvalidArgument,
+                "config controller.listener.names: must contain at least one listener name");
   }
   const std::string listener = config.controller_listener_names().front();
   if (!arguments.initial_controllers.empty()) {
@@ -187,8 +206,9 @@ base::Result<FormatPlan> make_plan(const Arguments& arguments, const base::Prope
   TRY(server.load(properties));
   TRY(config.load(properties));
   if (config.node_id() < 0) return fail(Errc::kInvalidArgument, "config node.id: must be set");
-  if (arguments.cluster_id.empty()) return fail(Errc::kInvalidArgument, "--cluster-id must be given");
-  if (arguments.cluster_id.size() > 250) return fail(Errc::kInvalidArgument, "--cluster-id is too long");
+  if (arguments.cluster_id.empty()) return fail(Errc::kInvalidArgument, "--cluster-id is required");
+  if (arguments.cluster_id.size() > 250)
+    return fail(Errc::kInvalidArgument, "--cluster-id is longer than 250 characters");
   plan.cluster_id = arguments.cluster_id;
   plan.node = kafka::NodeId(config.node_id());
   plan.is_ignoring_formatted = arguments.is_ignoring_formatted;
@@ -210,7 +230,7 @@ base::Result<FormatPlan> make_plan(const Arguments& arguments, const base::Prope
 }
 
 base::Result<base::Properties> load_properties(const Arguments& arguments) {
-  if (arguments.config.empty()) return fail(Errc::kInvalidArgument, "--config must be given");
+  if (arguments.config.empty()) return fail(Errc::kInvalidArgument, "--config is required");
   base::PosixDisk disk;
   TRY_ASSIGN(const auto bytes, base::read_file(disk, arguments.config, 16 << 20));
   auto properties = base::parse_properties(base::as_text(bytes));

@@ -50,7 +50,7 @@ replication::GivenUp given_up(const metadata::ImageUpdate& update, kafka::NodeId
 void warn_unserved(const metadata::MetadataImage& image, const metadata::Resource& topic) {
   for (const auto& [name, value] : image.configs(topic)) {
     if (const auto* unserved = metadata::find_unserved_of_topic(name)) {
-      log.warn("topic {}: config {} has no effect here: {}", topic.name, name, unserved->why);
+      log.warn("Topic {}: config {} has no effect: {}", topic.name, name, unserved->why);
     }
   }
 }

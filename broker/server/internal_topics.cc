@@ -174,9 +174,10 @@ aio::Task<bool> InternalTopics::ask(std::string_view name,
   }
   const bool is_taken = refusal == kafka::ErrorCode::kNone;
   if (is_taken) {
-    internal_topics_log.info("{} partitions of {} get more replicas", count, name);
+    internal_topics_log.info(
+        "Adding replicas to {} partitions of {} to reach the configured replication factor", count, name);
   } else if (refusal != told_[name]) {
-    internal_topics_log.info("the controller gives {} no more replicas now: {}", name,
+    internal_topics_log.info("Failed to add replicas to {}; will retry: {}", name,
                              kafka::error_name(refusal));
   }
   told_[name] = refusal;

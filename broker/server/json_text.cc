@@ -10,7 +10,8 @@ namespace penstock::server {
 
 base::Result<std::map<std::string, std::string>> read_json_object(const std::string& text) {
   const auto bad = [](std::string_view why) {
-    return base::fail(base::Errc::kInvalidArgument, fmt::format("the body is no JSON object: {}", why));
+    return base::fail(base::Errc::kInvalidArgument,
+                      fmt::format("Invalid JSON object in the request body: {}", why));
   };
   boost::property_tree::ptree tree;
   try {
@@ -21,7 +22,7 @@ base::Result<std::map<std::string, std::string>> read_json_object(const std::str
   }
   std::map<std::string, std::string> object;
   for (const auto& [name, value] : tree) {
-    if (name.empty() || !value.empty()) return bad("members are numbers and strings");
+    if (name.empty() || !value.empty()) return bad("expected an object whose values are numbers or strings");
     object.insert_or_assign(name, value.data());
   }
   return object;
@@ -36,7 +37,7 @@ base::Result<std::int64_t> json_integer(const std::map<std::string, std::string>
     const auto [end, code] = std::from_chars(text.data(), text.data() + text.size(), value);
     if (code == std::errc{} && end == text.data() + text.size()) return value;
   }
-  return base::fail(base::Errc::kInvalidArgument, fmt::format("{}: an integer is needed", name));
+  return base::fail(base::Errc::kInvalidArgument, fmt::format("{}: expected an integer", name));
 }
 
 }  // namespace penstock::server

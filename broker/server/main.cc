@@ -74,11 +74,12 @@ int run(penstock::server::Broker& broker, const sigset_t& signals) {
   if (auto started = broker.start(is_stop_wanted); !started) {
     if (signal == 0 || started.error().code() != penstock::base::Errc::kShuttingDown)
       return refuse(started.error(), nullptr);
-    log.info("stopped on a signal before it was ready");
+    log.info("Received a shutdown signal during startup; exiting");
     return 0;
   }
   if (signal == 0) signal = wait_for_end(signals, broker);
-  log.info("{}", signal == 0 ? "stopping after a failure" : "stopping on a signal");
+  log.info("{}",
+           signal == 0 ? "Shutting down after a fatal error" : "Received a shutdown signal; shutting down");
   const auto stopped = broker.stop();
   if (!stopped) return refuse(stopped.error(), nullptr);
   return signal == 0 ? 1 : 0;

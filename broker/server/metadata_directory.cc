@@ -19,18 +19,17 @@ base::Result<> check_metadata_directory(base::Disk& disk, const std::string& dat
   if (!found && found.error().code() == Errc::kNotFound) {
     return base::fail(
         Errc::kInvalidArgument,
-        fmt::format(
-            "config metadata.log.dir: {} is not formatted. Look whether its volume is mounted and its "
-            "name is right. If its content is lost, or it is to be new, run: penstock-broker format "
-            "--config FILE --cluster-id {} --no-initial-controllers --ignore-formatted",
-            metadata, node->cluster_id));
+        fmt::format("config metadata.log.dir: {} is not formatted. Check the path and that its volume is "
+                    "mounted. If the directory is new or its data is lost, run: penstock-broker format "
+                    "--config FILE --cluster-id {} --no-initial-controllers --ignore-formatted",
+                    metadata, node->cluster_id));
   }
   if (!found) return base::fail(found.error());
   if (found->node_id != node->node_id || found->cluster_id != node->cluster_id) {
     return base::fail(
         Errc::kInvalidArgument,
-        fmt::format("config metadata.log.dir: {} was formatted for node {} of cluster {}, and {} for node {} "
-                    "of cluster {}",
+        fmt::format("config metadata.log.dir: {} was formatted for node {} of cluster {}, but {} was "
+                    "formatted for node {} of cluster {}. Check that the right volumes are mounted.",
                     metadata, found->node_id, found->cluster_id, data, node->node_id, node->cluster_id));
   }
   const std::string other = fmt::format("{}/{}", data, storage::kMetadataPartitionDirectory);
@@ -38,8 +37,8 @@ base::Result<> check_metadata_directory(base::Disk& disk, const std::string& dat
   if (found->directory_id == node->directory_id || !disk.exists(other)) return {};
   return base::fail(
       Errc::kInvalidArgument,
-      fmt::format("config metadata.log.dir: the metadata log would be in {}, and there is one in "
-                  "{} too. Leave the key out to go on with that one; or move it away",
+      fmt::format("config metadata.log.dir: set to {}, but another metadata log exists in {}. Remove "
+                  "metadata.log.dir to use that log, or move that log out of the data directory.",
                   metadata, other));
 }
 

@@ -152,7 +152,8 @@ void MetadataPublisher::apply_broker_configs(const ImageUpdate& update) const {
   for (base::ConfigSection* section :
        {static_cast<base::ConfigSection*>(&config), static_cast<base::ConfigSection*>(&cleaner)}) {
     if (const auto loaded = section->load(properties); !loaded) {
-      log.error("{}; what was set before stays", loaded.error().what());
+      log.error("Failed to apply dynamic broker configs; keeping the previous values: {}",
+                loaded.error().what());
       return;
     }
   }

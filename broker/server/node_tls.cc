@@ -41,7 +41,7 @@ base::Result<> NodeTls::refresh(base::Disk& disk) {
   const auto next = static_cast<Phase>(found - kPhases.begin());
   const auto refreshed = keys_->refresh(disk);
   if (!refreshed && next != Phase::kPlain) return refreshed;
-  if (phase_.exchange(next) != next) node_tls_log.info("TLS between nodes is in phase {}", *found);
+  if (phase_.exchange(next) != next) node_tls_log.info("TLS between nodes changed to phase {}", *found);
   return {};
 }
 

@@ -72,7 +72,7 @@ base::Result<> check_combination(const Options& options) {
   }
   if (!options.format_arguments.empty() && !options.format_if_empty) {
     return fail(Errc::kInvalidArgument,
-                fmt::format("option {} goes with --format-if-empty", options.format_arguments.front()));
+                fmt::format("option {} requires --format-if-empty", options.format_arguments.front()));
   }
   return {};
 }
@@ -143,27 +143,34 @@ Usage:
   penstock-broker --config server.properties [--override key=value]...
   penstock-broker --from-environment [--override key=value]...
   penstock-broker format --config server.properties --cluster-id ID --standalone
-  penstock-broker configs        every config there is, in Markdown
-  penstock-broker metrics        every metric there is, in Markdown
+  penstock-broker configs        Print the config reference as Markdown.
+  penstock-broker metrics        Print the metric reference as Markdown.
 
 Options:
-  --config FILE                  Kafka's server.properties
-  --from-environment             read KAFKA_* and KAFKA_CFG_* variables, as the images apache/kafka,
-                                 confluentinc/cp-kafka and bitnami/kafka do, and format an empty data directory
-  --override KEY=VALUE           goes over what the file says; may be repeated
-  --node-id-from-pod-name NAME   node.id is the ordinal at the end of NAME plus --node-id-base
-  --node-id-base N               default 0
-  --controllers N                pods with an ordinal below N are controllers too, the others brokers only
-  --port-by-ordinal LISTENER     its advertised port is raised by the ordinal; may be repeated
-  --addresses FILE               properties whose values replace each {KEY} in advertised.listeners
-  --format-if-empty              format an empty data directory first; takes the options of `format`
-  --first-start FILE             with it: initial.controllers, a list as for `format`, and `formatted`, the ids of
-                                 those that have begun. Others in the list begin the quorum; all else joins it.
-  --former-cluster-id ID         with --first-start, in a restored copy: a data directory with this cluster ID gets
-                                 the current one; may be repeated
-  --version, --help
+  --config FILE                  Read the configuration from this Kafka server.properties file.
+  --from-environment             Read the configuration from KAFKA_* and KAFKA_CFG_* variables, as the images
+                                 apache/kafka, confluentinc/cp-kafka and bitnami/kafka do, and format the data
+                                 directory if it is empty.
+  --override KEY=VALUE           Override a config. Can be repeated.
+  --node-id-from-pod-name NAME   Set node.id to the ordinal at the end of this pod name plus --node-id-base.
+  --node-id-base N               Add N to the pod ordinal to get node.id (default 0).
+  --controllers N                Run pods with an ordinal below N as both broker and controller, and the other
+                                 pods as brokers only.
+  --port-by-ordinal LISTENER     Add the pod ordinal to this listener's advertised port. Can be repeated.
+  --addresses FILE               Replace each {KEY} in advertised.listeners with the value of KEY in this
+                                 properties file.
+  --format-if-empty              Format the data directory before starting if it is empty. Accepts the options
+                                 of `penstock-broker format`.
+  --first-start FILE             With --format-if-empty, decide from this properties file whether the node
+                                 bootstraps the quorum or joins it. The node bootstraps it if it is listed in
+                                 `initial.controllers` (ID@HOST:PORT:DIRECTORY,...), its ID is not listed in
+                                 `formatted`, and the file has no `cluster.id`.
+  --former-cluster-id ID         With --first-start, in a cluster restored from a copy, change a data directory
+                                 that has this cluster ID to the current cluster ID. Can be repeated.
+  --version                      Print the version.
+  --help                         Print this help.
 
-Before the first start, a data directory is formatted: `penstock-broker format --help`.
+Format the data directory before the first start. See `penstock-broker format --help`.
 )";
 }
 

@@ -73,7 +73,8 @@ base::Result<> check_offsets(base::ByteSpan batches, kafka::Offset end) {
     if (!batch) return {};
     if (batch->base_offset() < next || batch->next_offset() > end)
       return fail(Errc::kCorrupt,
-                  fmt::format("a batch at {} lies between {} and {}", batch->base_offset(), next, end));
+                  fmt::format("the batch at offset {} is outside the expected offset range {} to {}",
+                              batch->base_offset(), next, end));
     next = batch->next_offset();
   }
 }
@@ -130,7 +131,8 @@ aio::Task<base::Result<>> PartitionCoordinatorLog::wait_committed(kafka::Offset 
 base::Result<replication::Partition*> PartitionCoordinatorLog::find(std::string_view what) const {
   replication::Partition* partition = set_.find(key_);
   if (partition == nullptr)
-    return fail(Errc::kConflict, fmt::format("{}: {}: its log is not open here", name_, what));
+    return fail(Errc::kConflict,
+                fmt::format("{}: {}: the partition's log is not open on this broker", name_, what));
   return partition;
 }
 
@@ -199,7 +201,8 @@ aio::Task<base::Result<>> PartitionCoordinatorLog::read_in_place(storage::ReadRe
                                                                  const Consumer& consume) {
   CO_TRY_ASSIGN(replication::Partition * partition, find("follow"));
   // A view would have holes.
-  if (partition->log().is_truncating()) co_return fail(Errc::kUnavailable, name_ + ": its end is being cut");
+  if (partition->log().is_truncating())
+    co_return fail(Errc::kUnavailable, name_ + ": the log is being truncated");
   const replication::LogStamp stamp = partition->stamp();
   wanted.end = partition->high_watermark();
   auto read = [&wanted, view = partition->log().view()]() mutable {
@@ -208,7 +211,8 @@ aio::Task<base::Result<>> PartitionCoordinatorLog::read_in_place(storage::ReadRe
   };
   const auto found = co_await aio::run_blocking(set_.reactor(), std::move(read));
   CO_TRY_ASSIGN(partition, find("follow"));
-  if (partition->stamp() != stamp) co_return fail(Errc::kConflict, name_ + ": changed while it was read");
+  if (partition->stamp() != stamp)
+    co_return fail(Errc::kConflict, name_ + ": the log changed during the read");
   if (!found && found.error().code() == Errc::kIo) partition->fail(found.error());
   if (!found && found.error().code() == Errc::kCorrupt) set_.report_damage(key_);
   if (!found) co_return fail(found.error().context(name_ + ": follow"));

@@ -102,7 +102,10 @@ base::Result<> fill_addresses(const base::Properties& addresses, base::Propertie
       const std::string key = entry.substr(open + 1, entry.find('}', open) - open - 1);
       const auto found = addresses.find(key);
       if (found == addresses.end())
-        return fail(Errc::kInvalidArgument, fmt::format("option --addresses: the file has no {}", key));
+        return fail(
+            Errc::kInvalidArgument,
+            fmt::format("option --addresses: the file has no key {}, which advertised.listeners refers to",
+                        key));
       entry.replace(open, key.size() + 2, found->second);
       open += found->second.size();
     }

@@ -144,7 +144,8 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
   const handlers::Handler* handler = handlers::find_handler(key, services_.listener_kind);
   if (handler == nullptr || frame.bytes.size() < kKeyAndVersionBytes + sizeof(std::int32_t)) {
     requests_refused.add();
-    log.debug("connection {} from {}: api key {} is not served", session.id, session.peer_host, key);
+    log.debug("Closing connection {} from {}: API key {} is not supported on this listener", session.id,
+              session.peer_host, key);
     co_return closing();
   }
   const auto version = base::load_be<std::int16_t>(frame.bytes.data() + 2);
@@ -153,7 +154,7 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
       co_return answer_unknown_api_versions(base::load_be<std::int32_t>(frame.bytes.data() + 4), *handler);
     }
     requests_refused.add();
-    log.debug("connection {} from {}: {} version {} is not served", session.id, session.peer_host,
+    log.debug("Closing connection {} from {}: {} version {} is not supported", session.id, session.peer_host,
               kafka::api_name(handler->key), version);
     co_return closing();
   }
@@ -189,8 +190,9 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
     requests_refused.add();
     (void)handlers::malformed_reply(
         context,
-        base::Error(base::Errc::kLimitExceeded, fmt::format("{} bytes; a controller is asked for {} at most",
-                                                            frame.bytes.size(), kControllerRequestBytesMax)));
+        base::Error(base::Errc::kLimitExceeded,
+                    fmt::format("the request has {} bytes, but the limit for controller requests is {}",
+                                frame.bytes.size(), kControllerRequestBytesMax)));
     co_return closing();
   }
   if (frame.bytes.size() > kLongRequestBytes && handler->key != kafka::ApiKey::kProduce) {

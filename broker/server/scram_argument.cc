@@ -25,7 +25,8 @@ base::Result<Fields> read_fields(std::string_view text) {
     const std::size_t equals = field.find('=');
     const auto known = fields.find(field.substr(0, equals));
     if (equals == std::string_view::npos || known == fields.end())
-      return refuse("expected name=, password=, saltedpassword=, salt= or iterations= between the commas");
+      return refuse(
+          "expected comma-separated name=, password=, saltedpassword=, salt= or iterations= fields");
     const std::string_view value = field.substr(equals + 1);
     const bool is_quoted = value.size() >= 2 && value.starts_with('"') && value.ends_with('"');
     known->second = is_quoted ? value.substr(1, value.size() - 2) : value;
@@ -49,7 +50,7 @@ base::Result<kafka::UserScramCredentialRecord> parse_scram_argument(std::string_
   if (!mechanism || !text.ends_with(']'))
     return refuse("expected SCRAM-SHA-256=[...] or SCRAM-SHA-512=[...]");
   TRY_ASSIGN(const Fields fields, read_fields(text.substr(open + 2, text.size() - open - 3)));
-  if (fields.at("name").empty()) return refuse("name must be given");
+  if (fields.at("name").empty()) return refuse("name is required");
   std::int32_t iterations = 0;
   const std::string_view number = fields.at("iterations");
   const char* end = number.data() + number.size();
@@ -61,9 +62,9 @@ base::Result<kafka::UserScramCredentialRecord> parse_scram_argument(std::string_
   TRY_ASSIGN(base::Bytes salt, read_base64(fields, "salt"));
   TRY_ASSIGN(base::Bytes salted, read_base64(fields, "saltedpassword"));
   if (salted.empty() == fields.at("password").empty())
-    return refuse("give one of password and saltedpassword");
+    return refuse("exactly one of password and saltedpassword is required");
   if (salt.empty()) {
-    if (!salted.empty()) return refuse("saltedpassword needs its salt");
+    if (!salted.empty()) return refuse("saltedpassword requires salt");
     const std::string made = kafka::scram_nonce(random);
     salt.assign(made.begin(), made.end());
   }

@@ -61,11 +61,13 @@ base::Result<base::Uuid> choose_directory_id(const FormatPlan& plan, base::Rando
   const auto self =
       std::ranges::find(*plan.voters, plan.node, [](const raft::Voter& voter) { return voter.key.id; });
   if (self == plan.voters->end()) {
-    return base::fail(base::Errc::kInvalidArgument,
-                      fmt::format("--initial-controllers does not name node {}", plan.node.value()));
+    return base::fail(
+        base::Errc::kInvalidArgument,
+        fmt::format("--initial-controllers does not include this node (node.id {})", plan.node.value()));
   }
   if (plan.directory_id && *plan.directory_id != self->key.directory) {
-    return base::fail(base::Errc::kInvalidArgument, "--directory-id differs from --initial-controllers");
+    return base::fail(base::Errc::kInvalidArgument,
+                      "--directory-id does not match this node's directory ID in --initial-controllers");
   }
   return self->key.directory;
 }

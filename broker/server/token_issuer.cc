@@ -20,7 +20,7 @@ constexpr std::int64_t kFileBytesMax = 1 << 20;
 constexpr int kJwksRedirectsMax = 20;  // Java has the same limit.
 
 auto missing(const base::ConfigKey& key, std::string_view why) {
-  return base::fail(base::Errc::kInvalidArgument, fmt::format("config {}: is missing: {}", key.name(), why));
+  return base::fail(base::Errc::kInvalidArgument, fmt::format("config {}: must be set: {}", key.name(), why));
 }
 
 }  // namespace
@@ -28,11 +28,11 @@ auto missing(const base::ConfigKey& key, std::string_view why) {
 base::Result<std::unique_ptr<TokenIssuer>> TokenIssuer::make(const security::LoginConfig& config,
                                                              const base::Properties& options) {
   const std::string& url = config.jwks_url();
-  if (url.empty()) return missing(config.jwks_url, "OAUTHBEARER takes only signed tokens");
+  if (url.empty()) return missing(config.jwks_url, "OAUTHBEARER accepts only signed tokens");
   if (config.issuer().empty() && !config.any_issuer())
-    return missing(config.issuer, "tokens of any issuer would count");
+    return missing(config.issuer, "otherwise tokens from any issuer would be accepted");
   if (config.audiences().empty() && !config.any_audience())
-    return missing(config.audiences, "tokens for any other service would count");
+    return missing(config.audiences, "otherwise tokens issued for other services would be accepted");
   auto issuer = std::make_unique<TokenIssuer>();
   issuer->rules_ = {config.issuer(), config.audiences(), config.user_claim(),
                     std::int64_t{1000} * config.clock_skew_seconds()};

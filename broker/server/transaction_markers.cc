@@ -89,7 +89,8 @@ aio::Task<> TransactionMarkers::carry_out(MarkerOrder order) {
     if (!is_told && parts_.reactor.now() - begun >= kSlow) {
       is_told = true;
       transactions_log.warn(
-          "the transaction of {} is over, and {} partitions cannot be told, {}-{} among them",
+          "Transaction markers for transactional ID {} are still not written to {} partitions, including "
+          "{}-{}; retrying. Check that these partitions have a leader and enough in-sync replicas.",
           order.transactional_id, count(order.partitions), order.partitions.begin()->first,
           *order.partitions.begin()->second.begin());
     }
@@ -154,7 +155,8 @@ auto TransactionMarkers::write_to(kafka::NodeId node, std::vector<Marker> marker
   const auto response = co_await parts_.write(node, std::move(request));
   if (!response) {
     if (!stopping_.is_cancelled())
-      transactions_log.debug("markers for broker {} are tried again: {}", node, response.error().what());
+      transactions_log.debug("Failed to send transaction markers to broker {}; retrying: {}", node,
+                             response.error().what());
     co_return std::nullopt;
   }
   for (const auto& marker : response->markers) {

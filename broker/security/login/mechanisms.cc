@@ -33,7 +33,7 @@ SaslStep refuse_as_another(std::string_view user) {
   return {
       .answer = "Authentication failed: Client requested an authorization id that is different from username",
       .user = std::string(user),
-      .why = "it asks to act as another user"};
+      .why = "the authorization ID differs from the user name"};
 }
 
 // `field` is the second of a GS2 header.
@@ -47,7 +47,7 @@ class Scram {
       : mechanism_(mechanism), users_(users), nonce_(std::move(nonce)) {}
 
   SaslStep operator()(std::string_view message) {
-    if (message.size() > kScramBytesMax) return refused("the message is too long");
+    if (message.size() > kScramBytesMax) return refused("the SCRAM message is too long");
     return said_.empty() ? first(message) : last(message);
   }
 
@@ -71,8 +71,9 @@ class Scram {
     const bool is_whole =
         fields.size() >= 4 && fields[0] == "n" && fields[2].starts_with("n=") && fields[3].starts_with("r=");
     if (is_whole) user_ = kafka::from_sasl_name(fields[2].substr(2)).value_or("");
-    if (user_.empty() || fields[3] == "r=") return refused("the first message is not valid");
-    if (std::ranges::count(fields, "tokenauth=true") > 0) return refused("there are no delegation tokens");
+    if (user_.empty() || fields[3] == "r=") return refused("invalid SCRAM client-first message");
+    if (std::ranges::count(fields, "tokenauth=true") > 0)
+      return refused("delegation tokens are not supported");
     if (!acts_as_itself(fields[1], user_)) return refuse_as_another(user_);
     const auto found = users_.find(user_, mechanism_);
     is_known_ = found.has_value();
@@ -90,17 +91,18 @@ class Scram {
   SaslStep last(std::string_view message) {
     const auto fields = sasl_fields(message, ',');
     if (fields.size() < 3 || fields[0] != binding_ || !fields.back().starts_with("p="))
-      return refused("the last message is not valid");
+      return refused("invalid SCRAM client-final message");
     // librdkafka before 2.6.1 sends its own part twice.
     const std::string whole = client_nonce_ + nonce_;
     if (fields[1] != "r=" + whole && fields[1] != "r=" + client_nonce_ + whole)
-      return refused("the nonce is another");
+      return refused("the SCRAM nonce does not match");
     said_ += message.substr(0, message.size() - fields.back().size() - 1);
     const std::string proof = base::decode_base64(fields.back().substr(2));
     const bool is_proved = kafka::is_scram_proof(mechanism_, credential_, said_, base::as_bytes(proof));
-    if (!is_known_) return refused("no such user has a password for this mechanism");
-    if (!is_proved) return refused("the password is wrong");
-    if (users_.find(user_, mechanism_) != credential_) return refused("the password has changed meanwhile");
+    if (!is_known_) return refused("the user has no SCRAM credential for this mechanism");
+    if (!is_proved) return refused("invalid password");
+    if (users_.find(user_, mechanism_) != credential_)
+      return refused("the credential changed during authentication");
     const base::Bytes signature = kafka::scram_hmac(mechanism_, credential_.server_key, said_);
     return {.outcome = kDone, .answer = "v=" + base::encode_base64(base::as_text(signature)), .user = user_};
   }
@@ -122,12 +124,12 @@ SaslExchange plain_exchange(const base::Properties& options) {
   return [&options](std::string_view message) -> SaslStep {
     const auto fields = sasl_fields(message, '\0');
     if (fields.size() != 3 || fields[1].empty() || fields[2].empty())
-      return refuse("PLAIN", "", "the message is not valid");
+      return refuse("PLAIN", "", "malformed SASL message");
     const std::string user(fields[1]);
     const auto found = options.find("user_" + user);
     const bool is_known = found != options.end();
     if (!kafka::is_same_secret(fields[2], is_known ? std::string_view(found->second) : ""))
-      return refuse("PLAIN", user, is_known ? "the password is wrong" : "there is no such user");
+      return refuse("PLAIN", user, is_known ? "invalid password" : "unknown user");
     if (!fields[0].empty() && fields[0] != user) return refuse_as_another(user);
     return {.outcome = kDone, .user = user};
   };
@@ -149,7 +151,7 @@ SaslExchange bearer_exchange(std::function<base::Result<TokenHolder>(std::string
              ::strncasecmp(field.data(), kBearer.data(), kBearer.size()) == 0;
     });
     if (header.size() != 3 || header[0] != "n" || auth == fields.end() || !message.ends_with("\1\1"))
-      return refuse("OAUTHBEARER", "", "the message is not valid");
+      return refuse("OAUTHBEARER", "", "malformed SASL message");
     const auto holder = check(auth->substr(kBearer.size()));
     // The client is told first, and refused when it has answered.
     is_refused = !holder;

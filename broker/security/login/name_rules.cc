@@ -66,7 +66,8 @@ base::Result<NameRules> NameRules::parse(std::string_view text) {
       return bad("expected DEFAULT or RULE:pattern/replacement/[LU]");
     if (word.empty()) rule.pattern = std::make_shared<RE2>(pattern, RE2::Quiet);
     if (rule.pattern && !rule.pattern->ok()) return bad(rule.pattern->error());
-    if (rule.replacement.contains("${")) return bad("groups go by their numbers, as $1");
+    if (rule.replacement.contains("${"))
+      return bad("named groups are not supported in the replacement; use numbered groups such as $1");
     parsed.rules_.push_back(std::move(rule));
   } while (!rest.empty());
   return parsed;

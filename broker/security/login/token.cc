@@ -181,19 +181,19 @@ auto refuse_token(const std::string& why) { return fail(Errc::kPermissionDenied,
 
 base::Result<TokenHolder> check_claims(const Json& claims, const TokenRules& rules, std::int64_t now_ms) {
   const auto end_ms = time_ms_at(claims, "exp");
-  if (!end_ms) return refuse_token("has no end");
+  if (!end_ms) return refuse_token("has no valid exp claim");
   if (now_ms >= *end_ms + rules.clock_skew_ms) return refuse_token("has expired");
   if (claims.contains("nbf") && now_ms + rules.clock_skew_ms < time_ms_at(claims, "nbf").value_or(INT64_MAX))
     return refuse_token("is not valid yet");
   if (!rules.issuer.empty() && text_at(claims, "iss") != rules.issuer)
-    return refuse_token("is not from " + rules.issuer);
+    return refuse_token("was not issued by the expected issuer " + rules.issuer);
   const Json audience = claims.value("aud", Json());
   const auto is_named = [&](const Json& us) {
     return audience.is_array() ? std::find(audience.begin(), audience.end(), us) != audience.end()
                                : audience == us;
   };
   if (!rules.audiences.empty() && std::ranges::none_of(rules.audiences, is_named))
-    return refuse_token("is for another audience");
+    return refuse_token("does not have an expected audience (sasl.oauthbearer.expected.audience)");
   std::string user = text_at(claims, rules.user_claim);
   if (user.empty()) return refuse_token("lacks the claim " + rules.user_claim);
   return TokenHolder{std::move(user), *end_ms + rules.clock_skew_ms};
@@ -203,7 +203,8 @@ base::Result<TokenHolder> check_claims(const Json& claims, const TokenRules& rul
 
 base::Result<std::vector<TokenKey>> parse_token_keys(std::string_view json) {
   const Json all = object_of(json).value("keys", Json());
-  if (!all.is_array()) return fail(Errc::kCorrupt, "it is no JSON with a list `keys`");
+  if (!all.is_array())
+    return fail(Errc::kCorrupt, "invalid JWKS: expected a JSON object with a `keys` array");
   std::vector<TokenKey> keys;
   for (const Json& jwk : all) {
     if (keys.size() == kKeysMax || (jwk.contains("use") && text_at(jwk, "use") != "sig")) continue;
@@ -217,9 +218,9 @@ base::Result<TokenHolder> check_token(std::string_view token, const std::vector<
                                       const TokenRules& rules, std::int64_t now_ms) {
   const auto parts = kafka::sasl_fields(token, '.');
   if (token.size() > kTokenBytesMax || parts.size() != 3)
-    return refuse_token("is no signed JWT of up to 64 KB");
+    return refuse_token("is not a signed JWT, or is larger than 64 KB");
   const Json header = object_of(decode(parts[0]));
-  if (header.contains("crit")) return refuse_token("needs an extension");
+  if (header.contains("crit")) return refuse_token("has a crit header, which is not supported");
   const TokenKey* key = select_key(keys, header);
   if (key == nullptr)
     return fail(Errc::kNotFound, "the JWKS has no key for the token's key id and algorithm");

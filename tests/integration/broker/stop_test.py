@@ -36,7 +36,7 @@ class Stop(unittest.TestCase):
 
         penstock.wait_until(is_waiting, penstock.READY_SECONDS, "it says that it is not ready")
         broker.stop()
-        self.assertIn("before it was ready", broker.log_tail())
+        self.assertIn("shutdown signal during startup", broker.log_tail())
 
     def second(self):
         """A broker that runs, and another process on its directory that says that it waits."""
@@ -48,7 +48,8 @@ class Stop(unittest.TestCase):
 
         def is_waiting():
             second.check_running()
-            return "is locked by another broker; waiting for its end" in second.log_tail()
+            log = second.log_tail()
+            return "Waiting for the data directory lock" in log and "is locked by another broker" in log
         penstock.wait_until(is_waiting, penstock.READY_SECONDS, "it says that the directory is locked")
         return first, second
 

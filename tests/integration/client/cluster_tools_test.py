@@ -143,7 +143,7 @@ class ClusterTools(ToolComparison):
         self.alike(STORAGE, *format_, "-s", "--ignore-formatted")
         self.alike(STORAGE, "format", *config, "-t", cluster.directory_id(), "-s", "-g", said="is formatted for node 7 of",
                    varying=anew["varying"])
-        self.alike(STORAGE, *format_, "-s", "-g", "-r", "4.3", "-f", "metadata.version=31", said="give one of")
+        self.alike(STORAGE, *format_, "-s", "-g", "-r", "4.3", "-f", "metadata.version=31", said="--release-version cannot be combined with")
         self.alike(STORAGE, *format_, "-s", "-g", "-r", "", said="needs a value")
         self.alike(STORAGE, "format", *config, said="[cluster-id]")
         files = ",".join(map(str, node.data.rglob("*.checkpoint")))

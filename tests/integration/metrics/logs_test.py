@@ -42,7 +42,7 @@ class LogsTest(BrokerTest):
         with kafka_wire.Connection(self.broker.port) as connection:
             connection.send(kafka_wire.request(999, 0, b""))
             connection.ends()
-        return any("api key 999 is not served" in line for line in self.lines("server")[before:])
+        return any("API key 999 is not supported" in line for line in self.lines("server")[before:])
 
     def test_kafkas_tool_sets_levels(self):
         tool = JavaTool("org.apache.kafka.tools.ConfigCommand")

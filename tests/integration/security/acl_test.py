@@ -55,7 +55,8 @@ class Access(unittest.TestCase):
         for why in ("an ACL denies it", "no ACL allows it"):
             self.assertEqual(refusals(), {"TOPIC_AUTHORIZATION_FAILED"})
             self.assertEqual(metrics(node)["penstock_authorization_refusals_total"], 1)
-            line = f"'User:ANONYMOUS' at {GUEST} may not Read topic 'orders': {why}; see kafka-acls (.*)"
+            line = (f"Principal = 'User:ANONYMOUS' is Denied operation = Read from host = {GUEST} on resource = topic 'orders': "
+                    rf"{why}\. To change this, run kafka-acls (.*)")
             advice = re.search(line, node.log_path.read_text())[1]
             self.tool(node, "org.apache.kafka.tools.AclCommand", "--force", *shlex.split(advice))
             node.stop()

@@ -45,7 +45,7 @@ class Logins(unittest.TestCase):
             self.assertEqual(refusal["ErrorCode"], FAILED)
             self.assertEqual(name.log_in(mechanism, user="mallory\nforged"), refusal)
             self.assertEqual([one.is_served() for one in (right, password, name)], [True, False, False])
-        self.assertRegex(self.broker.log_path.read_text(), 'SCRAM-SHA-512 as "alice": the password is wrong')
+        self.assertRegex(self.broker.log_path.read_text(), 'SCRAM-SHA-512 as "alice": invalid password')
         self.assertNotIn("\nforged", self.broker.log_path.read_text())
         configs = right.call("DescribeConfigs", 4, IncludeSynonyms=True,
                              Resources=[{"ResourceType": 4, "ResourceName": "1", "ConfigurationKeys": None}])
@@ -78,7 +78,7 @@ class Logins(unittest.TestCase):
         with Client(self.broker.ports["SASL"]) as plain:
             self.assertFalse(plain.is_served())
         self.assertRaises(OSError, self.connect, "PLAINTEXT")
-        self.assertRegex(self.broker.log_path.read_text(), "(?s)the listener requires TLS.*the client speaks TLS")
+        self.assertRegex(self.broker.log_path.read_text(), "(?s)the listener requires TLS.*received a TLS handshake, but this listener does not use TLS")
 
     def test_a_login_ends_and_only_the_same_user_renews_it(self):
         self.start({"listener.name.sasl.plain.connections.max.reauth.ms": 2000})

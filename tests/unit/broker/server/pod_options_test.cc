@@ -25,7 +25,7 @@ base::Result<base::Properties> of_pod(const std::string& name, std::int32_t cont
 TEST(PodOptions, AddressesComeFromTheirFile) {
   base::Properties properties = {{"advertised.listeners", "A://a:1,VPC://{vpc.host}:{vpc.port}"}};
   EXPECT_EQ(fill_addresses({{"vpc.host", "lb"}}, properties).error().what(),
-            "option --addresses: the file has no vpc.port");
+            "option --addresses: the file has no key vpc.port, which advertised.listeners refers to");
   ASSERT_TRUE(fill_addresses({{"vpc.host", "lb"}, {"vpc.port", "9095"}}, properties));
   EXPECT_EQ(properties["advertised.listeners"], "A://a:1,VPC://lb:9095");
 }

@@ -9,26 +9,23 @@ namespace {
 using base::Family;
 
 const Family state(Family::kGauge, "kafka_server_raftmetrics_current_state", "current_state",
-                   "Always 1. The label gives this node's state in the metadata quorum.");
+                   "1 for what this node is in the metadata quorum.");
 const Family leader(Family::kGauge, "kafka_server_raftmetrics_current_leader", "",
-                    "Node ID of the metadata quorum's leader, or -1 if it is unknown.");
+                    "Who leads the metadata quorum; -1 when that is not known.");
 const Family vote(Family::kGauge, "kafka_server_raftmetrics_current_vote", "",
-                  "ID of the node that this node voted for in the current epoch, or -1 if it has not voted.");
+                  "Whom this node has voted for in this epoch; -1 for nobody.");
 const Family epoch(Family::kGauge, "kafka_server_raftmetrics_current_epoch", "",
-                   "Current epoch of the metadata quorum.");
+                   "The epoch of the metadata quorum.");
 const Family high_watermark(Family::kGauge, "kafka_server_raftmetrics_high_watermark", "",
-                            "High watermark of the metadata log.");
+                            "Up to where the metadata log is committed.");
 const Family end_offset(Family::kGauge, "kafka_server_raftmetrics_log_end_offset", "",
-                        "Log end offset of this node's metadata log.");
-const Family append_rate(
-    Family::kGauge, "kafka_server_raftmetrics_append_records_rate", "",
-    "Recent rate of metadata records per second that this node appended as the quorum leader.");
-const Family fetch_rate(
-    Family::kGauge, "kafka_server_raftmetrics_fetch_records_rate", "",
-    "Recent rate of metadata records per second that this node fetched from the quorum leader.");
+                        "The end of this node's metadata log.");
+const Family append_rate(Family::kGauge, "kafka_server_raftmetrics_append_records_rate", "",
+                         "Metadata records a second that this node has appended as the leader, lately.");
+const Family fetch_rate(Family::kGauge, "kafka_server_raftmetrics_fetch_records_rate", "",
+                        "Metadata records a second that this node has fetched from the leader, lately.");
 const Family commit_latency(Family::kGauge, "kafka_server_raftmetrics_commit_latency_avg", "",
-                            "Recent average time in milliseconds from a metadata append to its commit. NaN "
-                            "if nothing was committed.");
+                            "Milliseconds from an append to its commit, lately; NaN when there was none.");
 
 std::string_view state_of(const raft::RaftNode& raft) {
   if (!raft.is_self_voter() && !raft.is_leader()) return "observer";

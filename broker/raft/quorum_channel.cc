@@ -20,13 +20,13 @@ constexpr std::size_t kLinksMax = 256;
 constexpr base::Duration kGoodbyeMax = base::milliseconds(500);
 
 base::Counter bytes_in("kafka_server_raftchannelmetrics_incoming_byte_total",
-                       "Bytes of responses received from other quorum nodes.");
+                       "Bytes of answers from other nodes of the quorum.");
 base::Counter bytes_out("kafka_server_raftchannelmetrics_outgoing_byte_total",
-                        "Bytes of requests sent to other quorum nodes.");
+                        "Bytes of requests to other nodes of the quorum.");
 base::Counter requests("kafka_server_raftchannelmetrics_request_total",
-                       "Requests sent to other quorum nodes.");
+                       "Requests to other nodes of the quorum.");
 base::Counter responses("kafka_server_raftchannelmetrics_response_total",
-                        "Responses received from other quorum nodes.");
+                        "Answers from other nodes of the quorum.");
 
 kafka::Endpoint address_of_node(const NodeEndpoint& at) { return {at.host, at.port}; }
 

@@ -2,7 +2,8 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: kafkaclusters.penstock.dev
-  # Deleting a CRD deletes every resource of its kind. The deletion protection, Argo CD and Flux honor these.
+  # Deleting a CRD deletes every resource of its kind. This label and these annotations protect the CRD
+  # from deletion by kubectl (with the deletion protection policy) and from pruning by Argo CD and Flux.
   labels:
     penstock.dev/deletion-protection: "true"
   annotations:
@@ -32,47 +33,47 @@ spec:
     - name: Ready
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].status
-      description: Whether the cluster is as its resource asks.
+      description: Whether the cluster matches its spec and is serving clients.
     - name: Brokers
       type: integer
       jsonPath: .status.readyReplicas
-      description: Brokers that serve clients.
+      description: Number of ready brokers.
     - name: Desired
       type: integer
       jsonPath: .spec.replicas
-      description: Brokers that are asked for.
+      description: Number of brokers requested by spec.replicas.
     - name: Version
       type: string
       jsonPath: .status.version
-      description: The release of Penstock that the brokers run.
+      description: Penstock version that the brokers run.
     - name: Status
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].reason
-      description: Why the cluster is ready or not.
+      description: Reason of the Ready condition.
     - name: UnderMinISR
       type: integer
       jsonPath: .status.underMinISRPartitions
-      description: Partitions with fewer replicas in sync than min.insync.replicas.
+      description: Number of partitions with fewer in-sync replicas than min.insync.replicas.
     - name: UnderReplicated
       type: integer
       jsonPath: .status.underReplicatedPartitions
       priority: 1
-      description: Partitions with replicas that are not in sync.
+      description: Number of partitions with at least one replica out of sync.
     - name: Controller
       type: integer
       jsonPath: .status.controllerId
       priority: 1
-      description: The node that is the active controller.
+      description: Node ID of the active controller.
     - name: Bootstrap
       type: string
       jsonPath: .status.bootstrapServers
       priority: 1
-      description: The address that clients start from.
+      description: Bootstrap address for clients.
     - name: ClusterID
       type: string
       jsonPath: .status.clusterId
       priority: 1
-      description: The id of the Kafka cluster.
+      description: Kafka cluster ID.
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
@@ -80,11 +81,11 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: A Kafka cluster that the Penstock operator runs and keeps as it is written here.
+        description: A Kafka cluster that is managed by the Penstock operator.
         required: [spec]
         x-kubernetes-validations:
         - rule: '!isQuantity(self.spec.storage.size) || !isQuantity(oldSelf.spec.storage.size) || quantity(self.spec.storage.size).compareTo(quantity(oldSelf.spec.storage.size)) >= 0 || (has(oldSelf.status) && has(oldSelf.status.volumeSize) && isQuantity(oldSelf.status.volumeSize) && quantity(self.spec.storage.size).compareTo(quantity(oldSelf.status.volumeSize)) >= 0)'
-          message: 'spec.storage.size: a volume cannot shrink; the least that can be asked for is what all volumes have (status.volumeSize)'
+          message: 'spec.storage.size: a volume cannot shrink; the size must be at least the current volume size (status.volumeSize)'
         properties:
           apiVersion:
             type: string
@@ -99,10 +100,10 @@ spec:
                 type: string
                 maxLength: 40
                 pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
-                description: The name of the cluster. The names of pods, Services and hosts are made from it.
+                description: Name of the cluster. The names of its pods, Services and hosts are derived from it.
           spec:
             type: object
-            description: What is wanted.
+            description: Desired state of the cluster.
             required: [storage]
             properties:
               replicas:
@@ -111,43 +112,43 @@ spec:
                 minimum: 1
                 maximum: 100
                 default: 3
-                description: How many brokers run. The three lowest are the metadata quorum, or the lowest alone where there are fewer than three. It may be raised, and lowered as long as no topic has more replicas. Where a pool of brokers says no number of its own, this is that pool's.
+                description: Number of brokers. Without a controller pool, the brokers with the lowest node IDs also form the metadata quorum (see voters). When you scale down, the operator first reassigns partitions off the removed brokers, and refuses if a topic's replication factor exceeds the new number of brokers. If a broker pool omits its own replicas, this field sets the size of that pool.
               voters:
                 type: integer
                 format: int32
                 enum: [3, 5]
                 default: 3
-                description: How many brokers are the metadata quorum, where there are that many. With fewer than five brokers it is three, and with fewer than three one. It has no effect where a pool of controllers is.
+                description: Number of brokers that are voters of the KRaft metadata quorum. A cluster with fewer than five brokers has three voters, and a cluster with fewer than three has one. Ignored if the cluster has a controller pool.
               version:
                 type: string
                 minLength: 1
                 maxLength: 63
                 pattern: ^[A-Za-z0-9]([-_.A-Za-z0-9]*[A-Za-z0-9])?$
-                description: The release of Penstock that the brokers run, such as 0.2.0, from where the operator's own image comes. If it is not given, brokers keep the release that they run, at first the operator's; a newer operator restarts none. It has no effect where image is given.
+                description: Penstock version for the brokers, such as 0.2.0. The image is pulled from the same repository as the operator's image. If omitted, a new cluster uses the operator's version and keeps it, so upgrading the operator restarts no broker. Ignored if image is set.
               image:
-                description: The container image of the brokers with its tag or digest, such as registry.example.com/penstock:0.2.0, when it is to come from elsewhere. An object with reference and pullPolicy is deprecated but still accepted.
+                description: Broker container image with a tag or digest, such as registry.example.com/penstock:0.2.0. Overrides version. The object form with reference and pullPolicy is deprecated but still accepted.
                 minLength: 1
                 maxLength: 512
                 pattern: ^[^\s]+$
                 x-kubernetes-preserve-unknown-fields: true
               storage:
                 type: object
-                description: The volume of each broker.
+                description: Persistent storage of each broker.
                 required: [size]
                 properties:
                   size:
                     type: string
                     minLength: 1
                     maxLength: 32
-                    description: The size of the volume as a quantity, such as 10Gi. It may grow if the storage class allows it, never shrink; what the volumes did not grow to can be taken back.
+                    description: Size of each broker's PVC, such as 10Gi. You can increase it if the storage class allows volume expansion. Volumes cannot shrink, but after a failed expansion you can set it back to status.volumeSize.
                     x-kubernetes-validations:
                     - rule: isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))
-                      message: must be a quantity above zero such as 10Gi
+                      message: must be a positive quantity, such as 10Gi
                   storageClassName:
                     type: string
                     minLength: 1
                     maxLength: 253
-                    description: The storage class of the volume. The cluster's default class if it is not given. It cannot be changed.
+                    description: Storage class of the PVCs. Defaults to the default storage class of the Kubernetes cluster. Immutable.
                     x-kubernetes-validations:
                     - rule: self == oldSelf
                       message: the storage class cannot be changed after creation
@@ -155,138 +156,138 @@ spec:
                     type: string
                     enum: [Retain, Delete]
                     default: Retain
-                    description: What becomes of the volumes when the cluster is deleted. With Retain, a cluster of the same name takes its data up again.
+                    description: What happens to the PVCs when the KafkaCluster is deleted. Retain keeps them, and a new KafkaCluster with the same name adopts their data. Delete deletes them with all their data.
               pools:
                 type: array
-                description: Groups of nodes beside the brokers that spec.replicas counts, or in their place. A pool whose replicas become 0 is emptied, and then its line may go. Without this there are only those brokers.
+                description: Node pools, in addition to or instead of the default brokers that spec.replicas counts. To remove a pool, set its replicas to 0, wait until its partitions are reassigned and its pods are gone, then delete its entry.
                 maxItems: 20
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [name]
                 items:
                   type: object
-                  description: Nodes that are alike.
+                  description: A group of nodes with the same role and storage.
                   required: [name, roles]
                   properties:
                     name:
                       type: string
                       maxLength: 11
                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
-                      description: The name of the pool. The pod main-fast-1000 is node 1000 of the cluster main, in the pool fast.
+                      description: Name of the pool, which is part of its pod names. For example, pod main-fast-1000 is node 1000 in pool fast of cluster main.
                     roles:
                       type: array
                       minItems: 1
                       maxItems: 1
                       x-kubernetes-list-type: set
-                      description: What its nodes are, Broker or Controller. Controllers are the metadata quorum, which is then on no broker. It cannot be changed.
+                      description: Role of the pool's nodes, either Broker or Controller. A controller pool hosts the metadata quorum instead of the brokers. Immutable.
                       items:
                         type: string
                         enum: [Broker, Controller]
-                        description: The role, Broker or Controller.
+                        description: Node role, either Broker or Controller.
                     replicas:
                       type: integer
                       format: int32
                       minimum: 0
                       maximum: 100
-                      description: How many nodes it has. Without it a pool of brokers has spec.replicas, and no brokers are outside of pools. Controllers are 1, 3 or 5.
+                      description: Number of nodes in the pool. A controller pool must have 1, 3 or 5, or 0 while it is being removed. A broker pool that omits this field follows spec.replicas and replaces the default brokers.
                     storage:
                       type: object
-                      description: The volume of each node, as far as it is not as in spec.storage.
+                      description: Persistent storage of each node in the pool. Omitted fields default to those of spec.storage.
                       properties:
                         size:
                           type: string
                           minLength: 1
                           maxLength: 32
-                          description: The size of the volume as a quantity, such as 10Gi. It may grow if the storage class allows it, never shrink.
+                          description: Size of each node's PVC, such as 10Gi. You can increase it if the storage class allows volume expansion. Volumes cannot shrink.
                         storageClassName:
                           type: string
                           minLength: 1
                           maxLength: 253
-                          description: The storage class of the volume. It cannot be changed; move to another pool instead.
+                          description: Storage class of the pool's PVCs. Immutable. To change the storage class, add a new pool and remove this one.
                 x-kubernetes-validations:
                 - rule: 'self.all(p, ''Broker'' in p.roles || (has(p.replicas) && p.replicas in [0, 1, 3, 5]))'
-                  message: 'a pool of controllers needs replicas: 1, 3 or 5, or 0 when it is to go'
+                  message: a controller pool must set replicas to 1, 3 or 5, or to 0 to remove the pool
                 - rule: 'self.filter(p, ''Controller'' in p.roles && has(p.replicas) && p.replicas > 0).size() <= 1'
-                  message: only one pool of controllers can have replicas; 0 moves the metadata quorum off one
+                  message: only one controller pool can have replicas above 0; to move the metadata quorum, set the old pool's replicas to 0
                 - rule: 'self.filter(p, ''Broker'' in p.roles && !has(p.replicas)).size() <= 1'
-                  message: only one pool of brokers can follow spec.replicas; give the others replicas of their own
+                  message: only one broker pool can omit replicas and follow spec.replicas; set replicas on the others
                 - rule: '!self.exists(p, ''Broker'' in p.roles && !has(p.replicas)) || self.exists(p, ''Controller'' in p.roles && has(p.replicas) && p.replicas > 0)'
-                  message: 'a pool that follows spec.replicas takes the place of the brokers that are the metadata quorum; add a pool with roles: [Controller]'
+                  message: 'a broker pool without replicas replaces the default brokers, which host the metadata quorum; add a pool with roles: [Controller]'
                 - rule: 'self.all(p, !has(p.storage) || !has(p.storage.size) || (isQuantity(p.storage.size) && quantity(p.storage.size).isGreaterThan(quantity(''0''))))'
-                  message: storage.size must be a quantity above zero such as 10Gi
+                  message: storage.size must be a positive quantity, such as 10Gi
               topicDefaults:
                 type: object
-                description: What a topic gets that does not say it itself.
+                description: Defaults for topics that do not specify these settings.
                 properties:
                   partitions:
                     type: integer
                     format: int32
                     minimum: 1
                     maximum: 10000
-                    description: The number of partitions.
+                    description: Default number of partitions (num.partitions).
                   replicationFactor:
                     type: integer
                     format: int32
                     minimum: 1
                     maximum: 32767
-                    description: The number of replicas of each partition, at most the number of brokers. By default as many as there are brokers, up to 3.
+                    description: Default replication factor (default.replication.factor). Must not exceed the number of brokers. Defaults to the number of brokers, up to 3.
                   minInSyncReplicas:
                     type: integer
                     format: int32
                     minimum: 1
                     maximum: 32767
-                    description: How many replicas must have a record before it is acknowledged with acks=all. By default 2 with a replicationFactor of 3 or more, else 1.
+                    description: Default for min.insync.replicas, the number of in-sync replicas that a produce request with acks=all requires. Defaults to 2 if replicationFactor is at least 3, otherwise 1.
               config:
                 type: object
-                description: Broker properties by Kafka's names, such as log.retention.hours, and penstock.log.level and penstock.log.format. Those that the operator sets itself are refused. What Kafka can change while it runs is changed so; for the rest the brokers restart, one at a time.
+                description: Broker configs by their Kafka names, such as log.retention.hours, plus penstock.log.level and penstock.log.format. Configs that the operator manages are rejected. Dynamic configs are applied without a restart. Changing any other config triggers a rolling restart.
                 maxProperties: 200
                 additionalProperties:
                   x-kubernetes-preserve-unknown-fields: true
                   maxLength: 4096
                   pattern: '^[^\n\r]*$'
-                  description: The value as text, number, true or false.
+                  description: Config value, as a string, number or boolean.
               resources:
                 type: object
-                description: CPU and memory of each broker, as a container in a pod has them.
+                description: CPU and memory requests and limits of the broker container.
                 properties:
                   requests:
                     type: object
-                    description: What is reserved, such as cpu and memory.
+                    description: Resource requests, such as cpu and memory.
                     maxProperties: 16
                     additionalProperties:
                       x-kubernetes-int-or-string: true
                       maxLength: 32
-                      description: A quantity.
+                      description: A quantity, such as 500m or 1Gi.
                   limits:
                     type: object
-                    description: What cannot be exceeded, such as memory.
+                    description: Resource limits, such as cpu and memory.
                     maxProperties: 16
                     additionalProperties:
                       x-kubernetes-int-or-string: true
                       maxLength: 32
-                      description: A quantity.
+                      description: A quantity, such as 500m or 1Gi.
               podTemplate:
                 type: object
-                description: What is different in the brokers' pods, as a part of a PodTemplateSpec. A change restarts the brokers, one at a time.
+                description: A partial PodTemplateSpec that is merged into the broker pods. Changing it triggers a rolling restart.
                 properties:
                   metadata:
                     type: object
-                    description: More labels and annotations of the pods.
+                    description: Additional labels and annotations for the pods.
                     properties:
                       labels:
                         type: object
-                        description: More labels. Those that start with penstock.dev/ or app.kubernetes.io/ are the operator's.
+                        description: Additional pod labels. The prefixes penstock.dev/ and app.kubernetes.io/ are reserved for the operator.
                         additionalProperties:
                           type: string
                           description: The value of the label.
                       annotations:
                         type: object
-                        description: More annotations. Those that start with penstock.dev/ are the operator's.
+                        description: Additional pod annotations. The prefix penstock.dev/ is reserved for the operator.
                         additionalProperties:
                           type: string
                           description: The value of the annotation.
                   spec:
                     type: object
-                    description: A part of a pod's spec, such as tolerations, affinity, imagePullSecrets, priorityClassName and volumes. Containers merge by name, and the broker's is named broker; an object in which $patch is replace takes the place of what the operator has set. Kubernetes checks it when the StatefulSet is applied, and the condition Ready says what it refuses.
+                    description: 'A partial PodSpec, with fields such as tolerations, affinity, imagePullSecrets, priorityClassName and volumes. Containers are merged by name, and the broker''s container is named broker. An object that contains "$patch: replace" replaces the operator''s value instead of being merged. The API server validates the result when the operator applies the StatefulSet, and the Ready condition reports any error.'
                     x-kubernetes-preserve-unknown-fields: true
                   resources:
                     type: object
@@ -294,30 +295,30 @@ spec:
                     properties:
                       requests:
                         type: object
-                        description: What is reserved, such as cpu and memory.
+                        description: Resource requests, such as cpu and memory.
                         maxProperties: 16
                         additionalProperties:
                           x-kubernetes-int-or-string: true
                           maxLength: 32
-                          description: A quantity.
+                          description: A quantity, such as 500m or 1Gi.
                       limits:
                         type: object
-                        description: What cannot be exceeded, such as memory.
+                        description: Resource limits, such as cpu and memory.
                         maxProperties: 16
                         additionalProperties:
                           x-kubernetes-int-or-string: true
                           maxLength: 32
-                          description: A quantity.
+                          description: A quantity, such as 500m or 1Gi.
               listeners:
                 type: array
-                description: Where clients come in. Without this there is one plain listener on port 9092; list that too, by name and port alone, to keep it. Naming listeners, authorization or certificates turns on mutual TLS between the nodes.
+                description: Client listeners. If omitted, the cluster has one plaintext listener on port 9092. To keep that listener when you add others, list it with only a name and port 9092. Setting listeners, authorization or certificates enables mutual TLS between the nodes.
                 minItems: 1
                 maxItems: 10
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [name]
                 items:
                   type: object
-                  description: One listener.
+                  description: A client listener.
                   required: [name, port]
                   properties:
                     name:
@@ -325,26 +326,26 @@ spec:
                       minLength: 1
                       maxLength: 11
                       pattern: '^[a-z][a-z0-9]*$'
-                      description: The name of the listener. The names of its Services are made from it.
+                      description: Name of the listener. The names of its Services are derived from it.
                     port:
                       type: integer
                       format: int32
                       minimum: 1024
                       maximum: 65535
-                      description: Its port on the pods and Services. 9092 is for the plain listener alone.
+                      description: Port of the listener on the pods and Services. Port 9092 is reserved for the plaintext listener.
                     type:
                       type: string
                       maxLength: 16
                       enum: [Internal, NodePort, LoadBalancer, TLSRoute]
                       default: Internal
-                      description: How clients reach it. Internal is for those in the Kubernetes cluster; NodePort and LoadBalancer make such a Service for each broker; TLSRoute has one address of a Gateway for all brokers, told apart by their names.
+                      description: How the listener is exposed. Internal serves clients inside the Kubernetes cluster. NodePort and LoadBalancer create a Service of that type for bootstrap and for each broker. TLSRoute exposes all brokers through one Gateway address and routes by SNI hostname.
                     tls:
                       type: object
-                      description: Where its certificate comes from; from the clients' CA if this is empty. A renewed one is taken without a restart.
+                      description: Source of the listener's TLS certificate. With an empty object, the operator issues one from the clients CA. Brokers load a renewed certificate without a restart.
                       properties:
                         certificateRef:
                           type: object
-                          description: A Secret with tls.crt and tls.key, and with ca.crt if clients are to be told whom to trust.
+                          description: A Secret that contains tls.crt and tls.key. If it also contains ca.crt, the operator publishes that to clients in the status and in KafkaUser Secrets.
                           required: [name]
                           properties:
                             name:
@@ -352,96 +353,96 @@ spec:
                               minLength: 1
                               maxLength: 253
                               pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
-                              description: The name of the Secret, in the namespace of the cluster.
+                              description: Name of the Secret, in the namespace of the KafkaCluster.
                         issuerRef:
                           type: object
-                          description: An issuer of cert-manager, which is asked for a certificate with the names of this listener.
+                          description: A cert-manager issuer. The operator requests a Certificate from it for the listener's hostnames.
                           required: [name]
                           properties:
                             name:
                               type: string
                               minLength: 1
                               maxLength: 253
-                              description: The name of the issuer.
+                              description: Name of the issuer.
                             kind:
                               type: string
                               minLength: 1
                               maxLength: 63
-                              description: Issuer if it is not given, or ClusterIssuer.
+                              description: Kind of the issuer, such as Issuer or ClusterIssuer. Defaults to Issuer.
                             group:
                               type: string
                               minLength: 1
                               maxLength: 253
-                              description: The API group of an issuer that is not cert-manager's own.
+                              description: API group of the issuer. Required only for an external issuer.
                     authentication:
                       type: array
-                      description: How clients prove who they are; any one of these will do.
+                      description: Authentication methods that the listener accepts. A client can use any one of them.
                       minItems: 1
                       maxItems: 3
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys: [type]
                       items:
                         type: object
-                        description: One way to prove it.
+                        description: An authentication method.
                         required: [type]
                         properties:
                           type:
                             type: string
                             maxLength: 16
                             enum: [ScramSha512, MutualTLS, OAuthBearer]
-                            description: ScramSha512 takes passwords, by SCRAM-SHA-256 too; MutualTLS certificates of the clients' CA; OAuthBearer signed tokens.
+                            description: ScramSha512 accepts passwords over SASL SCRAM-SHA-512 and SCRAM-SHA-256. MutualTLS accepts client certificates signed by the clients CA. OAuthBearer accepts signed JWTs over SASL OAUTHBEARER.
                           issuer:
                             type: string
                             minLength: 1
                             maxLength: 1024
                             pattern: '^[^\s]+$'
-                            description: Who a token must be from.
+                            description: Expected issuer (iss claim) of tokens. Required for OAuthBearer.
                           audience:
                             type: string
                             minLength: 1
                             maxLength: 1024
                             pattern: '^[^\s,]+$'
-                            description: Whom a token must be for.
+                            description: Expected audience (aud claim) of tokens. Required for OAuthBearer.
                           jwksUri:
                             type: string
                             minLength: 1
                             maxLength: 1024
                             pattern: '^https?://[^\s]+$'
-                            description: Where the issuer has its public keys.
+                            description: URL of the JWKS with the public keys that verify tokens. Required for OAuthBearer.
                     networkPolicyPeers:
                       type: array
-                      description: Who may connect. The nodes always may. Without this everybody may, and to the plain listener those who may when it is not listed, which is the cluster's own namespace for a new cluster.
+                      description: Peers that the NetworkPolicy allows to connect to this listener. The cluster's own pods are always allowed. If omitted, a TLS listener is open to all sources, and the plaintext listener keeps its default, which for a new cluster is the cluster's own namespace.
                       minItems: 1
                       maxItems: 50
                       items:
                         type: object
-                        description: A peer as a NetworkPolicy has it, with namespaceSelector, podSelector or ipBlock.
+                        description: A NetworkPolicyPeer, with namespaceSelector, podSelector or ipBlock.
                         x-kubernetes-preserve-unknown-fields: true
                     bootstrap:
                       type: object
-                      description: Where clients from outside begin.
+                      description: Bootstrap address of an external listener.
                       properties:
                         host:
                           type: string
                           minLength: 1
                           maxLength: 253
                           pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
-                          description: The name that they use for it. It is put into the certificate.
+                          description: Hostname that clients use to bootstrap. It is added to the listener's certificate. Required for type TLSRoute.
                         nodePort:
                           type: integer
                           format: int32
                           minimum: 1
                           maximum: 65535
-                          description: The node port, if Kubernetes is not to choose it.
+                          description: Node port of the bootstrap Service, for type NodePort. If omitted, Kubernetes assigns one.
                     advertisedHostTemplate:
                       type: string
                       minLength: 1
                       maxLength: 253
                       pattern: '^[-a-z0-9.]*[{]nodeId[}][-a-z0-9.]*$'
-                      description: The name of each broker for clients, such as n{nodeId}.example.com, in place of its machine's or load balancer's address.
+                      description: Template for each broker's advertised hostname, such as n{nodeId}.example.com, for types NodePort and LoadBalancer. If omitted, a broker advertises the address of its Kubernetes node or load balancer.
                     annotations:
                       type: object
-                      description: Annotations of its Services, or of its TLSRoutes.
+                      description: Annotations for the listener's Services, or for its TLSRoutes if the type is TLSRoute.
                       maxProperties: 50
                       additionalProperties:
                         type: string
@@ -449,7 +450,7 @@ spec:
                         description: The value of the annotation.
                     loadBalancerSourceRanges:
                       type: array
-                      description: The addresses that its load balancers let in.
+                      description: Client CIDR ranges that the load balancers accept, for type LoadBalancer.
                       minItems: 1
                       maxItems: 100
                       items:
@@ -457,76 +458,76 @@ spec:
                         minLength: 1
                         maxLength: 49
                         pattern: '^[0-9a-fA-F:.]+/[0-9]{1,3}$'
-                        description: A range such as 10.0.0.0/8.
+                        description: A CIDR range, such as 10.0.0.0/8.
                     parentRefs:
                       type: array
-                      description: The Gateways of its TLSRoutes. They have to pass TLS through.
+                      description: Gateways that the listener's TLSRoutes attach to. They must use TLS passthrough. Required for type TLSRoute.
                       minItems: 1
                       maxItems: 8
                       items:
                         type: object
-                        description: One Gateway.
+                        description: A reference to a Gateway.
                         required: [name]
                         properties:
                           name:
                             type: string
                             minLength: 1
                             maxLength: 253
-                            description: The name of the Gateway.
+                            description: Name of the Gateway.
                           namespace:
                             type: string
                             minLength: 1
                             maxLength: 63
-                            description: Its namespace, if that is not the cluster's.
+                            description: Namespace of the Gateway. Defaults to the namespace of the KafkaCluster.
                           sectionName:
                             type: string
                             minLength: 1
                             maxLength: 253
-                            description: The name of its listener.
+                            description: Name of the Gateway listener to attach to.
                     hostTemplate:
                       type: string
                       minLength: 1
                       maxLength: 253
                       pattern: '^[-a-z0-9.]*[{]nodeId[}][-a-z0-9.]*$'
-                      description: The name of each broker at the Gateway, such as b{nodeId}.kafka.example.com.
+                      description: Template for each broker's hostname at the Gateway, such as b{nodeId}.kafka.example.com. Required for type TLSRoute.
                     advertisedPort:
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 65535
-                      description: The port of the Gateway; 443 if it is not given.
+                      description: Port of the Gateway that brokers advertise, for type TLSRoute. Defaults to 443.
                 x-kubernetes-validations:
                 - rule: 'self.all(l, l.port == 9092 ? !has(l.tls) && !has(l.authentication) && l.type == ''Internal'' : has(l.tls) && has(l.authentication))'
-                  message: the listener on port 9092 is the plain one, of type Internal; every other needs tls and authentication
+                  message: port 9092 is reserved for the plaintext listener, which must be of type Internal without tls or authentication; every other listener requires tls and authentication
                 - rule: 'self.all(l, !(l.port in [9091, 9093, 9404, 9644]) && self.exists_one(o, o.port == l.port))'
-                  message: each listener needs a port of its own; 9091, 9093, 9404 and 9644 are those of the nodes
+                  message: each listener must have a unique port; 9091, 9093, 9404 and 9644 are reserved
                 - rule: 'self.all(l, !has(l.tls) || !(l.name in [''plaintext'', ''controller'', ''replication'', ''loopback'']))'
-                  message: the names plaintext, controller, replication and loopback are taken
+                  message: the listener names plaintext, controller, replication and loopback are reserved
                 - rule: 'self.all(l, !has(l.tls) || !has(l.tls.certificateRef) || !has(l.tls.issuerRef))'
-                  message: tls takes certificateRef or issuerRef, not both
+                  message: tls.certificateRef and tls.issuerRef are mutually exclusive
                 - rule: 'self.all(l, !has(l.authentication) || l.authentication.all(a, [has(a.issuer), has(a.audience), has(a.jwksUri)].all(h, h == (a.type == ''OAuthBearer''))))'
-                  message: OAuthBearer needs issuer, audience and jwksUri, and no other type takes them
+                  message: OAuthBearer requires issuer, audience and jwksUri; other authentication types must not set them
                 - rule: 'self.all(l, l.type == ''TLSRoute'' ? has(l.parentRefs) && has(l.hostTemplate) && has(l.bootstrap) && has(l.bootstrap.host) : !has(l.parentRefs) && !has(l.hostTemplate) && !has(l.advertisedPort))'
-                  message: type TLSRoute needs parentRefs, hostTemplate and bootstrap.host; no other takes parentRefs, hostTemplate or advertisedPort
+                  message: type TLSRoute requires parentRefs, hostTemplate and bootstrap.host; other types must not set parentRefs, hostTemplate or advertisedPort
                 - rule: 'self.all(l, l.type != ''Internal'' || (!has(l.bootstrap) && !has(l.annotations)))'
-                  message: type Internal takes neither bootstrap nor annotations
+                  message: type Internal must not set bootstrap or annotations
                 - rule: 'self.all(l, (l.type == ''NodePort'' || !has(l.bootstrap) || !has(l.bootstrap.nodePort)) && (l.type == ''LoadBalancer'' || !has(l.loadBalancerSourceRanges)) && (l.type in [''NodePort'', ''LoadBalancer''] || !has(l.advertisedHostTemplate)))'
-                  message: bootstrap.nodePort is for type NodePort, loadBalancerSourceRanges for LoadBalancer, advertisedHostTemplate for these two
+                  message: bootstrap.nodePort requires type NodePort, loadBalancerSourceRanges requires type LoadBalancer, and advertisedHostTemplate requires one of these two types
                 - rule: 'self.all(l, l.type != ''NodePort'' || !has(l.tls) || !has(l.tls.issuerRef) || has(l.advertisedHostTemplate))'
-                  message: type NodePort with issuerRef needs advertisedHostTemplate, since the certificate is ordered before the brokers have machines
+                  message: type NodePort with issuerRef requires advertisedHostTemplate, because the certificate is requested before the brokers' node addresses are known
               authorization:
                 type: object
-                description: With this, clients may do only what an ACL allows them. Those of the plain listener are User:ANONYMOUS.
+                description: Enables authorization, so that clients can do only what an ACL allows. Clients of the plaintext listener have the principal User:ANONYMOUS.
                 required: [type]
                 properties:
                   type:
                     type: string
                     maxLength: 16
                     enum: [Simple]
-                    description: Simple stands for Kafka's ACLs.
+                    description: Type of authorization. Simple uses Kafka ACLs.
                   superUsers:
                     type: array
-                    description: Who may do everything that a client can.
+                    description: Principals that bypass ACL checks for all client operations.
                     minItems: 1
                     maxItems: 100
                     items:
@@ -534,14 +535,14 @@ spec:
                       minLength: 1
                       maxLength: 512
                       pattern: '^User:[^;\n\r]+$'
-                      description: A principal such as User:admin, or User:CN=admin for a certificate.
+                      description: A principal, such as User:admin, or User:CN=admin for a client certificate.
               certificates:
                 type: object
-                description: The certificates that the operator issues to nodes, listeners and users.
+                description: Settings for the certificates that the operator issues to nodes, listeners and users.
                 properties:
                   caSecretRef:
                     type: object
-                    description: A Secret with tls.crt and tls.key of a CA of yours, to sign for listeners and users in place of the operator's. MutualTLS lets in all that it has signed, or one in its ca.crt that is not above it. The nodes keep a CA of their own.
+                    description: A Secret with the tls.crt and tls.key of your own CA, which signs listener and user certificates instead of the generated clients CA. MutualTLS listeners accept every certificate signed by this CA or by another CA in the Secret's ca.crt, except this CA's own parent CAs. TLS between the nodes always uses a separate, generated CA.
                     required: [name]
                     properties:
                       name:
@@ -549,33 +550,33 @@ spec:
                         minLength: 1
                         maxLength: 253
                         pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
-                        description: The name of the Secret, in the namespace of the cluster.
+                        description: Name of the Secret, in the namespace of the KafkaCluster.
                   duration:
                     type: string
                     minLength: 1
                     maxLength: 20
                     pattern: '^([0-9]{1,6}[hms]){1,3}$'
                     default: 8760h
-                    description: How long a certificate lasts. The operator's CAs last ten times as long.
+                    description: Validity period of issued certificates. Generated CAs are valid ten times as long.
                   renewBefore:
                     type: string
                     minLength: 1
                     maxLength: 20
                     pattern: '^([0-9]{1,6}[hms]){1,3}$'
                     default: 720h
-                    description: How long before its end a certificate is replaced.
+                    description: How long before its expiry a certificate is renewed.
                 x-kubernetes-validations:
                 - rule: 'duration(self.duration) <= duration(''87600h'') && duration(self.renewBefore) >= duration(''10m'') && duration(self.renewBefore) + duration(self.renewBefore) <= duration(self.duration)'
-                  message: duration is at most 87600h; renewBefore (720h if not given) is at least 10m and at most half of it
+                  message: duration must be at most 87600h; renewBefore (default 720h) must be at least 10m and at most half of duration
               allowedNamespaces:
                 type: array
-                description: Other namespaces whose KafkaTopics may be about topics of this cluster, and which names these topics may have. That counts for topics that are there already too, and for KafkaUsers and the resources in their ACLs. The cluster's own namespace may have them all.
+                description: Other namespaces whose KafkaTopics and KafkaUsers can refer to this cluster, with the name prefixes that each can use. The prefixes apply to new and existing topics, to user names, and to the resources in ACLs. The cluster's own namespace can use any name.
                 maxItems: 1000
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [name]
                 items:
                   type: object
-                  description: One namespace.
+                  description: A namespace and its allowed prefixes.
                   required: [name, prefixes]
                   properties:
                     name:
@@ -583,10 +584,10 @@ spec:
                       minLength: 1
                       maxLength: 63
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
-                      description: The name of the namespace.
+                      description: Name of the namespace.
                     prefixes:
                       type: array
-                      description: How the names of its topics begin, such as shop. with the dot. An asterisk alone stands for every name.
+                      description: Name prefixes that the namespace can use, such as "shop.". The prefix "*" allows any name.
                       minItems: 1
                       maxItems: 100
                       x-kubernetes-list-type: set
@@ -595,17 +596,17 @@ spec:
                         minLength: 1
                         maxLength: 249
                         pattern: ^([a-zA-Z0-9._-]+|[*])$
-                        description: The beginning of a name.
+                        description: A name prefix, or "*" for any name.
               undeleteWindow:
                 type: string
                 minLength: 2
                 maxLength: 20
                 pattern: ^([0-9]{1,6}[hms]){1,3}$
                 default: 24h
-                description: How long a topic can be taken back whose KafkaTopic was deleted with deletionPolicy Delete, such as 24h or 30m. Apply the KafkaTopic again for that. With 0s the topic is deleted at once.
+                description: How long a topic is kept after its KafkaTopic is deleted with deletionPolicy Delete, such as 24h or 30m. To cancel the deletion, apply the KafkaTopic again within this window. With 0s, the topic is deleted immediately. If a broker's volume is 80% full, topics that are pending deletion can be deleted early.
               rack:
                 type: object
-                description: Where the brokers run. Replicas of a partition are spread over racks, and consumers can read from the replica in theirs. It may be changed at any time and restarts nothing.
+                description: Enables rack awareness. The replicas of new partitions are spread across racks, and consumers can fetch from a replica in their own rack. Changing it restarts no broker.
                 required: [topologyKey]
                 properties:
                   topologyKey:
@@ -613,61 +614,61 @@ spec:
                     minLength: 1
                     maxLength: 317
                     pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
-                    description: The label of the nodes that has the rack, such as topology.kubernetes.io/zone.
+                    description: Node label whose value becomes each broker's rack, such as topology.kubernetes.io/zone.
               lostBrokers:
                 type: object
-                description: What becomes of a broker that cannot run again since its volume is lost with its node, or alone. That is never guessed from silence.
+                description: What to do with a broker that cannot restart because its volume no longer exists, or is local to a node that was deleted or tainted as out of service. A broker that is only unreachable is never treated as lost.
                 properties:
                   policy:
                     type: string
                     enum: [Report, Replace]
                     default: Report
-                    description: With Report the status and an event say what to do. With Replace the volume claim is deleted and the broker begins again on a new volume, if other replicas have all that it had.
+                    description: Report describes the problem and the remedy in the status and in an event. Replace also deletes the PVC so that the broker restarts on a new volume, but only if other brokers have in-sync replicas of all its partitions.
                   after:
                     type: string
                     minLength: 2
                     maxLength: 20
                     pattern: ^([0-9]{1,6}[hms]){1,3}$
                     default: 15m
-                    description: How long the broker must have been without a node before it is replaced, such as 15m.
+                    description: How long the volume must have been lost before policy Replace replaces the broker, such as 15m.
               deletionProtection:
                 type: boolean
                 default: false
-                description: Whether a deletion of this resource is refused. Set it to false before you delete it.
+                description: If true, requests to delete this KafkaCluster or its PVCs are rejected. Set it to false before you delete the cluster. On Kubernetes, this requires the operator's ValidatingAdmissionPolicy.
               state:
                 type: string
                 enum: [Running, Hibernated]
                 default: Running
-                description: Hibernated stops all brokers and keeps volumes and Services. With Running they go on where they were; what was changed meanwhile has effect then.
+                description: Hibernated stops all brokers and keeps their PVCs and Services. Running starts them again with their data, and applies any spec changes that were made during hibernation.
               nodeTLS:
                 type: string
                 enum: [Required, Disabled]
-                description: Whether the nodes and the operator reach each other by mutual TLS, under a CA of the cluster's own. Left out, it is as when the cluster was made, which is Required on Kubernetes. Naming listeners, authorization or certificates requires it too. A change restarts each broker twice.
+                description: Whether traffic between the nodes, and from the operator to the nodes, uses mutual TLS with a per-cluster CA. If omitted, the cluster keeps the default from when it was created, which is Required for new clusters on Kubernetes. Setting listeners, authorization or certificates implies Required. Changing it restarts each broker twice.
               console:
                 type: object
-                description: Runs the console, a page in the browser, behind the Service NAME-console at port 9640. Where a listener takes ScramSha512 or OAuthBearer, people log in as Kafka users and see what their ACLs allow. The condition ConsoleReady says whether it runs. No broker restarts for it.
+                description: Runs the web console behind the Service NAME-console on port 9640. If an Internal listener accepts ScramSha512 or OAuthBearer, you sign in as a Kafka user and see what that user's ACLs allow. The ConsoleReady condition reports its state. Changing it restarts no broker.
                 properties:
                   access:
                     type: string
                     enum: [ReadOnly, ReadWrite]
                     default: ReadOnly
-                    description: With ReadWrite it also produces single records, for those whose ACLs allow it.
+                    description: ReadOnly allows only viewing. ReadWrite also allows producing single records, subject to the user's ACLs.
                   hosts:
                     type: array
                     maxItems: 16
-                    description: Names by which browsers may ask for it, such as that of an Ingress. Localhost and the names of its Service need not be given.
+                    description: Additional hostnames that the console accepts in requests, such as the host of an Ingress. The names of its Service and localhost are always accepted.
                     items:
                       type: string
                       maxLength: 253
                       pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
-                      description: A host name, without a port.
+                      description: A hostname, without a port.
                   tls:
                     type: object
-                    description: With it the console speaks HTTPS alone. Its certificate is from the clients' CA if this is empty, for localhost, the names of its Service and hosts. A renewed one is taken without a restart.
+                    description: Serves the console over HTTPS only. With an empty object, the operator issues a certificate from the clients CA for localhost, the names of the Service, and hosts. The console loads a renewed certificate without a restart.
                     properties:
                       certificateRef:
                         type: object
-                        description: A Secret with tls.crt and tls.key, such as one that cert-manager fills.
+                        description: A Secret that contains tls.crt and tls.key, such as one that cert-manager maintains.
                         required: [name]
                         properties:
                           name:
@@ -675,33 +676,33 @@ spec:
                             minLength: 1
                             maxLength: 253
                             pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
-                            description: The name of the Secret, in the namespace of the cluster.
+                            description: Name of the Secret, in the namespace of the KafkaCluster.
               networkPolicy:
                 type: string
                 enum: [Managed, None]
-                description: With Managed a NetworkPolicy opens each port to those whom it is for, and the plain listener to the cluster's own namespace. That is so for clusters that are made with this release or later; those from before have none unless it is asked for.
+                description: Managed creates a NetworkPolicy that restricts the internal ports to the nodes, the operator and metrics collectors, and, for a new cluster, the plaintext listener to the cluster's own namespace. None creates no policy. If omitted, a new cluster gets a policy, and an existing cluster without one gets it only when a listener sets networkPolicyPeers.
               suspend:
                 type: boolean
                 default: false
-                description: Stops the operator from changing anything of this cluster, as long as it is true. The brokers run on.
+                description: If true, the operator pauses reconciliation of this cluster and only updates its status. The brokers keep running.
             x-kubernetes-validations:
             - rule: '!has(self.topicDefaults) || !has(self.topicDefaults.replicationFactor) || self.topicDefaults.replicationFactor <= self.replicas + (has(self.pools) ? self.pools.filter(p, ''Broker'' in p.roles && has(p.replicas)).map(p, p.replicas).sum() : 0)'
-              message: topicDefaults.replicationFactor is larger than replicas
+              message: topicDefaults.replicationFactor must not exceed the number of brokers
             - rule: '!has(self.topicDefaults) || !has(self.topicDefaults.minInSyncReplicas) || [self.replicas + (has(self.pools) ? self.pools.filter(p, ''Broker'' in p.roles && has(p.replicas)).map(p, p.replicas).sum() : 0)].all(n, self.topicDefaults.minInSyncReplicas <= (has(self.topicDefaults.replicationFactor) ? self.topicDefaults.replicationFactor : (n < 3 ? n : 3)))'
-              message: topicDefaults.minInSyncReplicas is larger than replicationFactor (the number of brokers and at most 3 if not given), so that no produce with acks=all could succeed
+              message: topicDefaults.minInSyncReplicas must not exceed replicationFactor (by default the number of brokers, up to 3), or every produce request with acks=all would fail
             - rule: '!has(self.resources) || !has(self.podTemplate) || !has(self.podTemplate.resources)'
-              message: 'podTemplate.resources is the former name of resources: leave it out where resources is given'
+              message: podTemplate.resources is deprecated and cannot be combined with resources; remove podTemplate.resources
             - rule: '!has(self.networkPolicy) || self.networkPolicy != ''None'' || !has(self.listeners) || self.listeners.all(l, !has(l.networkPolicyPeers))'
-              message: networkPolicyPeers have no effect where networkPolicy is None
+              message: networkPolicyPeers cannot be set when networkPolicy is None
             - rule: '!has(self.nodeTLS) || self.nodeTLS != ''Disabled'' || !(has(self.listeners) || has(self.authorization) || has(self.certificates))'
-              message: nodeTLS cannot be Disabled beside listeners, authorization or certificates, since anybody could act as a node
+              message: nodeTLS cannot be Disabled when listeners, authorization or certificates is set, because any client could then impersonate a broker
             - rule: has(self.storage.storageClassName) == has(oldSelf.storage.storageClassName)
               message: storage.storageClassName cannot be added or removed after creation
             - rule: "has(self.authorization) || !has(oldSelf.authorization) || !has(self.listeners) || self.listeners.all(l, !has(l.authentication) || l.authentication.all(a, a.type != 'MutualTLS'))"
-              message: "authorization cannot be removed while a listener takes MutualTLS: every certificate that was ever issued could do everything"
+              message: authorization cannot be removed while a listener accepts MutualTLS, because every certificate ever issued, including those of deleted users, would have full access
           status:
             type: object
-            description: What the operator has seen. Written by the operator only.
+            description: Observed state of the cluster. Only the operator writes it.
             default:
               conditions:
               - {type: Ready, status: Unknown, reason: Pending, message: Waiting for the operator, lastTransitionTime: "1970-01-01T00:00:00Z"}
@@ -710,266 +711,266 @@ spec:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The generation of the resource that this status is about.
+                description: The metadata.generation that this status reflects.
               clusterId:
                 type: string
-                description: The id of the Kafka cluster, made once and kept with its volumes.
+                description: Kafka cluster ID. It is generated once and stored with the volumes.
               replicas:
                 type: integer
                 format: int32
-                description: Broker pods that exist.
+                description: Number of existing broker pods among those that spec.replicas counts.
               readyReplicas:
                 type: integer
                 format: int32
-                description: Brokers that serve clients.
+                description: Number of ready brokers in all pools.
               version:
                 type: string
-                description: The release of Penstock that all brokers run, by the tag of their image. While they are replaced it is the former one.
+                description: Penstock version that all brokers run, taken from their image tag. During a rolling upgrade, this is the previous version.
               volumeSize:
                 type: string
                 maxLength: 32
-                description: The size that the volume of each broker has at least. It is less than spec.storage.size while they grow, or where the storage class does not let them.
+                description: Size of the smallest volume that spec.storage.size applies to. It is less than spec.storage.size during an expansion, or if the storage class does not allow expansion.
               selector:
                 type: string
-                description: The label selector of the broker pods, for the scale subresource.
+                description: Label selector of the broker pods, for the scale subresource.
               bootstrapServers:
                 type: string
-                description: The address that clients in the Kubernetes cluster start from.
+                description: Bootstrap address for clients inside the Kubernetes cluster.
               listeners:
                 type: array
-                description: The addresses of each listener.
+                description: Connection details of each listener.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [name]
                 items:
                   type: object
-                  description: One listener.
+                  description: Connection details of one listener.
                   required: [name]
                   properties:
                     name:
                       type: string
-                      description: The name of the listener.
+                      description: Name of the listener.
                     bootstrapServers:
                       type: string
-                      description: The address that clients of this listener start from.
+                      description: Bootstrap address for clients of this listener.
                     type:
                       type: string
-                      description: How clients reach a listener with TLS.
+                      description: How the listener is exposed, as in spec.listeners. Set only for TLS listeners.
                     tls:
                       type: boolean
-                      description: Whether it speaks TLS.
+                      description: Whether the listener uses TLS.
                     authentication:
                       type: array
-                      description: How its clients prove who they are.
+                      description: Authentication methods that the listener accepts.
                       items:
                         type: string
-                        description: A type, as in spec.listeners.
+                        description: An authentication type, as in spec.listeners.
                     caCertificate:
                       type: string
-                      description: The certificates that its clients have to trust, in PEM, where they are known.
+                      description: PEM-encoded CA certificates that clients of this listener must trust, if the operator knows them.
               nodeTLS:
                 type: string
-                description: How far all nodes have come with TLS between them, on the way plain, accept, dial, require, or back.
+                description: Phase of TLS between the nodes that all nodes have reached. Enabling TLS goes through plain (no TLS yet), accept (nodes accept both TLS and plaintext), dial (nodes connect with TLS) and require (nodes accept only TLS). Disabling it reverses this order.
               certificates:
                 type: object
-                description: The certificates that are in use.
+                description: Certificates that the cluster uses.
                 properties:
                   clientsCASecret:
                     type: string
-                    description: The Secret with the CA that signs for listeners and users.
+                    description: Name of the Secret with the CA that signs listener and user certificates.
                   notAfter:
                     type: object
-                    description: When each certificate ends, by the name of its Secret.
+                    description: Expiry time of each certificate, by the name of its Secret.
                     additionalProperties:
                       type: string
                       format: date-time
-                      description: The end of the certificate.
+                      description: Expiry time of the certificate.
               brokers:
                 type: array
-                description: The brokers by node id.
+                description: State of each broker.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [id]
                 items:
                   type: object
-                  description: One broker.
+                  description: State of one broker.
                   required: [id]
                   properties:
                     id:
                       type: integer
                       format: int32
-                      description: The broker's node id.
+                      description: Node ID of the broker.
                     pod:
                       type: string
-                      description: The name of its pod.
+                      description: Name of the broker's pod.
                     ready:
                       type: boolean
-                      description: Whether its pod is ready.
+                      description: Whether the broker's pod is ready.
                     address:
                       type: string
-                      description: The address of its client listener, as its pod has it.
+                      description: Pod IP address and port of the broker's client listener.
                     fenced:
                       type: boolean
-                      description: Whether the controller keeps it out of service.
+                      description: Whether the broker is fenced or not registered. A fenced broker leads no partitions.
                     rack:
                       type: string
-                      description: Its rack, as it is registered with it.
+                      description: Rack that the broker is registered with.
                     lost:
                       type: string
-                      description: Why it cannot run again, and what is done about it or can be.
+                      description: Set if the broker's volume is lost. Explains why the broker cannot restart, and what the operator is doing or what you should do.
                     restarts:
                       type: integer
                       format: int32
-                      description: How often its container was started again.
+                      description: Restart count of the broker's container.
                     diskFull:
                       type: boolean
-                      description: Whether it takes no records, since its disk has no room.
+                      description: Whether the broker rejects writes because its disk is full.
                     refusedPartitions:
                       type: integer
                       format: int64
-                      description: Partitions that it leads, and that cannot be written for that.
+                      description: Number of partitions that the broker leads and that reject writes because its disk is full.
                     throttled:
                       type: array
-                      description: Whom its quotas held back in the 30 seconds before throttledTime, the first few.
+                      description: Clients that the broker throttled for exceeding a quota in the 30 seconds before throttledTime. Only the first few are listed.
                       items:
                         type: object
-                        description: One client and one quota.
+                        description: A throttled client and the quota that it exceeded.
                         properties:
                           quota:
                             type: string
-                            description: The quota, such as producer_byte_rate.
+                            description: Name of the quota, such as producer_byte_rate.
                           user:
                             type: string
-                            description: The user, if the quota is for one.
+                            description: User name, if the quota applies to a user.
                           client:
                             type: string
-                            description: The client id, if the quota is for one.
+                            description: Client ID, if the quota applies to a client ID.
                     throttledTime:
                       type: string
                       format: date-time
-                      description: When it told that.
+                      description: Time at which the broker reported the throttled clients.
                     mendedSegments:
                       type: integer
                       format: int64
-                      description: Segments that its disk had damaged, mended with what another replica has since the broker started.
+                      description: Number of corrupt segments that the broker has repaired from another replica since it started.
                     damagedSegments:
                       type: integer
                       format: int64
-                      description: Segments that its disk has damaged, and that no other replica could mend.
+                      description: Number of corrupt segments that the broker could not repair from another replica.
                     damage:
                       type: array
-                      description: What is damaged in those, the first few stretches.
+                      description: Corrupt offset ranges in the unrepaired segments. Only the first few are listed.
                       items:
                         type: object
-                        description: Offsets of one partition.
+                        description: A corrupt offset range in one partition.
                         required: [partition, firstOffset, lastOffset]
                         properties:
                           partition:
                             type: string
-                            description: Topic and partition, as in orders-3.
+                            description: Topic and partition, such as orders-3.
                           firstOffset:
                             type: integer
                             format: int64
-                            description: The first offset that is damaged.
+                            description: First corrupt offset.
                           lastOffset:
                             type: integer
                             format: int64
-                            description: The last one.
+                            description: Last corrupt offset.
                           reason:
                             type: string
-                            description: Why it is not mended.
+                            description: Why the range has not been repaired.
               controllerId:
                 type: integer
                 format: int32
-                description: The node that is the active controller; -1 when there is none.
+                description: Node ID of the active controller, or -1 if there is none.
               voters:
                 type: array
-                description: The nodes that vote on the metadata, as a broker knows them.
+                description: Node IDs of the voters of the metadata quorum, as reported by a broker.
                 items:
                   type: integer
                   format: int32
-                  description: The id of a node.
+                  description: Node ID of a voter.
               fencedBrokers:
                 type: integer
                 format: int32
-                description: Registered brokers that the controller keeps out of service.
+                description: Number of registered brokers that are fenced.
               underReplicatedPartitions:
                 type: integer
                 format: int64
-                description: Partitions with replicas that are not in sync.
+                description: Number of partitions with at least one replica out of sync.
               underMinISRPartitions:
                 type: integer
                 format: int64
-                description: Partitions with fewer replicas in sync than min.insync.replicas.
+                description: Number of partitions with fewer in-sync replicas than min.insync.replicas.
               offlinePartitions:
                 type: integer
                 format: int64
-                description: Partitions without a leader.
+                description: Number of partitions without a leader.
               lastFailover:
                 type: object
-                description: The last time that brokers took over from one that failed, as far as the active controller knows.
+                description: The most recent failover of partition leadership from a failed broker, as reported by the active controller.
                 properties:
                   milliseconds:
                     type: integer
                     format: int64
-                    description: From the word of the failure to the last new leader.
+                    description: Milliseconds from the detection of the failure to the election of the last new leader.
                   brokerId:
                     type: integer
                     format: int32
-                    description: The broker that failed.
+                    description: Node ID of the broker that failed.
                   time:
                     type: string
                     format: date-time
-                    description: When that was.
+                    description: Time of the failover.
               rollout:
                 type: object
-                description: How far a change of configuration or image is, as long as there is one.
+                description: Progress of a rolling restart. Present only while one is in progress.
                 properties:
                   podsTotal:
                     type: integer
                     format: int32
-                    description: Broker pods.
+                    description: Total number of broker and controller pods.
                   podsUpdated:
                     type: integer
                     format: int32
-                    description: Broker pods that have the change.
+                    description: Number of pods that run the latest configuration and image.
                   brokerId:
                     type: integer
                     format: int32
-                    description: The broker whose stop is reserved at the active controller.
+                    description: Node ID of the broker whose restart the active controller has approved.
                   message:
                     type: string
                     maxLength: 32768
-                    description: What the next restart waits for.
+                    description: What the rolling restart is doing or waiting for.
               conditions:
                 type: array
-                description: The state of the cluster, one entry for each type.
+                description: Conditions of the cluster, one for each type.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
                   type: object
-                  description: One condition, as Kubernetes' API conventions have them.
+                  description: A standard Kubernetes status condition.
                   required: [type, status, lastTransitionTime, reason]
                   properties:
                     type:
                       type: string
-                      description: What the condition is about. Ready is the summary.
+                      description: Type of the condition. Ready summarizes the state of the resource.
                     status:
                       type: string
                       enum: ["True", "False", Unknown]
-                      description: Whether it holds.
+                      description: Status of the condition.
                     observedGeneration:
                       type: integer
                       format: int64
-                      description: The generation of the resource that the condition is about.
+                      description: The metadata.generation that this condition reflects.
                     lastTransitionTime:
                       type: string
                       format: date-time
-                      description: When the status of the condition last changed.
+                      description: Time at which the status of the condition last changed.
                     reason:
                       type: string
                       minLength: 1
                       maxLength: 1024
-                      description: Why, as one word for programs.
+                      description: Machine-readable reason for the status, in CamelCase.
                     message:
                       type: string
                       maxLength: 32768
-                      description: Why, for people.
+                      description: Human-readable explanation of the status.

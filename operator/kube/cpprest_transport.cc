@@ -47,7 +47,7 @@ struct Exchange : std::enable_shared_from_this<Exchange> {
     } catch (const std::exception& exception) {
       reply.error = exception.what();
     } catch (...) {
-      reply.error = "unknown error of the HTTP library";
+      reply.error = "unknown HTTP client error";
     }
     if (std::string cause = connect_failure->get(); !has_response && !cause.empty())
       reply.error = std::move(cause);
@@ -88,7 +88,7 @@ struct Exchange : std::enable_shared_from_this<Exchange> {
       chunk = {};
     } else if (reply.body.size() + chunk.size() > CppRestTransport::kBodyBytesMax) {
       reply.status = 0;
-      reply.error = "the reply is larger than 64 MiB";
+      reply.error = "the response is larger than the limit of 64 MiB";
       cancel.cancel();
       return finish();
     } else {
@@ -110,8 +110,9 @@ struct CppRestTransport::Impl {
 
   // Creates the client on first use, so that the library's exceptions fail a request and not the process.
   http_client& client(bool is_stream) {
-    if (!route) throw std::invalid_argument("the server is not a valid URL");
-    if (relay && relay->address().empty()) throw std::runtime_error("the relay is not listening");
+    if (!route) throw std::invalid_argument("the API server address is not a valid URL");
+    if (relay && relay->address().empty())
+      throw std::runtime_error("the local relay for API server connections is not listening");
     std::optional<http_client>& slot = is_stream ? streams : calls;
     if (slot) return *slot;
     const Url& server = route->server;

@@ -107,7 +107,8 @@ aio::Task<HttpReply> HttpKubeClient::send_once(HttpCall call) {
   on_stop.reset();
   if (*is_late && reply.status == 0) {
     reply.is_timed_out = true;
-    reply.error = "no whole answer within " + std::to_string(whole_seconds(options_.call_timeout)) + " s";
+    reply.error = "timed out waiting for the response after " +
+                  std::to_string(whole_seconds(options_.call_timeout)) + " s";
   }
   ++requests_[{call.method, reply.status}];
   co_return reply;
@@ -126,7 +127,8 @@ aio::Task<Result<HttpReply>> HttpKubeClient::send(HttpCall call) {
   std::uint64_t rejected_serial = 0;
   for (int attempt = 1;;) {
     if (call.method != "GET" && options_.may_write && !options_.may_write())
-      co_return fail(Errc::kUnavailable, call.method + " " + call.target + ": not the leader");
+      co_return fail(Errc::kUnavailable, call.method + " " + call.target +
+                                             ": not sent because this operator replica is not the leader");
     CO_TRY_ASSIGN(const std::uint64_t serial, authorize(call, rejected_serial));
     if (!gate_.enter()) co_return fail(Errc::kShuttingDown, "the Kubernetes client is stopped");
     HttpReply reply = co_await send_once(call);
@@ -138,7 +140,7 @@ aio::Task<Result<HttpReply>> HttpKubeClient::send(HttpCall call) {
       continue;
     }
     if (!is_retriable(reply) || attempt >= options_.attempts_max) co_return reply;
-    log.debug("{}; trying again", to_error(call, reply).what());
+    log.debug("Kubernetes API request failed, retrying: {}", to_error(call, reply).what());
     CO_TRY(co_await aio::sleep_for(reactor_, retry_delay(reply, attempt++), stopping_.token()));
   }
 }
@@ -148,7 +150,7 @@ aio::Task<Result<Json>> HttpKubeClient::call_json(HttpCall call) {
   if (reply.status < 200 || reply.status >= 300) co_return fail(to_error(call, reply));
   Json value = parse_reply(reply.body);
   if (value.is_discarded() || !value.is_object()) {
-    co_return fail(Errc::kCorrupt, call.method + " " + call.target + ": the reply is not a JSON object");
+    co_return fail(Errc::kCorrupt, call.method + " " + call.target + ": the response is not a JSON object");
   }
   co_return value;
 }
@@ -196,7 +198,8 @@ aio::Task<Result<std::string>> HttpKubeClient::list_pages(Kind kind, Selection s
     if (!page) co_return fail(page.error());
     std::string following = text_at(*page, "/metadata/continue");
     if (!following.empty() && following == next)
-      co_return fail(Errc::kCorrupt, kind.path(selection.ns) + ": the list goes round in a circle");
+      co_return fail(Errc::kCorrupt,
+                     kind.path(selection.ns) + ": the API server returned the same continue token twice");
     Json items = Json::array();
     if (page->contains("items") && (*page)["items"].is_array()) items = std::move((*page)["items"]);
     // A server leaves them out of the items of its own kinds; an object got by itself or watched has them.
@@ -237,7 +240,7 @@ aio::Task<Result<>> HttpKubeClient::watch(Kind kind, Selection selection, std::s
   gate_.leave();
   ++requests_[{"WATCH", reply.status}];
   if (cancel.is_cancelled() || stopping_.is_cancelled())
-    co_return fail(Errc::kCancelled, "the watch is cancelled");
+    co_return fail(Errc::kCancelled, "the watch was cancelled");
   if (lines->error()) co_return fail(*lines->error());
   if (reply.status == 0) {
     reset_connections();

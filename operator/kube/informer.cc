@@ -58,7 +58,7 @@ base::Duration Informer::on_error(const base::Error& error) {
   const base::Duration delay =
       jittered(std::min<base::Duration>(kBackOffMin * (1 << std::min(failures_++, 8)), kWatchBackOffMax));
   if (error.code() != Errc::kNotFound) {
-    if (problem_ != error.what()) log.warn("{}; trying again", error.what());
+    if (problem_ != error.what()) log.warn("Failed to list or watch resources, retrying: {}", error.what());
     problem_ = error.what();
     // A right that is not there is not given soon.
     return error.code() == Errc::kPermissionDenied && failures_ > kRefusedQuicklyMax
@@ -67,7 +67,9 @@ base::Duration Informer::on_error(const base::Error& error) {
   }
   // An optional kind, or a CRD that is not there yet.
   if (++times_unserved_ < kUnservedAfter) return delay;
-  if (is_served_) log.info("the server has no {}; looking again", kind_.plural);
+  if (is_served_)
+    log.info("The API server does not serve the resource type {}; retrying until it is available",
+             kind_.plural);
   is_served_ = false;
   has_synced_ = true;
   cache_.replace(Json::array(), selection_.ns);
@@ -89,7 +91,7 @@ aio::Task<Result<>> Informer::list_and_watch() {
   CO_TRY_ASSIGN(resource_version_, co_await client_.list_pages(kind_, selection_, take));
   cache_.keep_only(listed, selection_.ns);
   cache_.set_told(selection_.ns, resource_version_);
-  if (!problem_.empty()) log.info("{}: listed again", kind_.path(selection_.ns));
+  if (!problem_.empty()) log.info("Resumed watching {} after an error", kind_.path(selection_.ns));
   has_synced_ = true;
   is_served_ = true;
   times_unserved_ = 0;

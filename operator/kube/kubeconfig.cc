@@ -118,7 +118,8 @@ struct Section {
     std::erase_if(encoded, [](char c) { return c == '\n' || c == '\r' || c == ' '; });
     if (encoded.empty()) return file_content(field);
     std::string decoded = base::decode_base64(encoded);
-    if (base::encode_base64(decoded).size() != encoded.size()) return error(field + "-data", "is not base64");
+    if (base::encode_base64(decoded).size() != encoded.size())
+      return error(field + "-data", "is not valid base64");
     return decoded;
   }
 
@@ -155,7 +156,7 @@ Result<> read_cluster_tls(const Section& cluster, Credentials& credentials) {
     TRY_ASSIGN(credentials.ca_file, cluster.path(ca_field));
   }
   if (credentials.ca_pem.empty()) return {};
-  if (!has_certificate(credentials.ca_pem)) return cluster.error(ca_field, "holds no PEM certificate");
+  if (!has_certificate(credentials.ca_pem)) return cluster.error(ca_field, "contains no PEM certificate");
   if (credentials.skip_tls_verify)
     return cluster.error("insecure-skip-tls-verify", "cannot be combined with " + ca_field);
   return {};
@@ -334,7 +335,7 @@ Result<Credentials> parse_kubeconfig(std::string_view text, const std::string& d
 
 Result<Credentials> load_kubeconfigs(const std::vector<std::string>& files, const std::string& context) {
   MergedKubeconfig config;
-  base::Error missing(Errc::kNotFound, "no kubeconfig file is named");
+  base::Error missing(Errc::kNotFound, "no kubeconfig file is specified");
   bool has_file = false;
   for (const std::string& file : files) {
     const auto text = read_text(file);
@@ -364,7 +365,8 @@ Result<Credentials> in_cluster_credentials(const std::string& directory) {
   const char* host = std::getenv("KUBERNETES_SERVICE_HOST");
   const char* port = std::getenv("KUBERNETES_SERVICE_PORT");
   if (!host || !*host || !port || !*port)
-    return fail(Errc::kNotFound, "this is no pod: KUBERNETES_SERVICE_HOST and _PORT are not set");
+    return fail(Errc::kNotFound,
+                "not running in a pod: KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set");
   // The service's name leads to the same server, and avoids the relay that an IPv6 address needs.
   const bool is_ipv6 = std::string_view(host).contains(':');
   Credentials credentials;
@@ -373,7 +375,7 @@ Result<Credentials> in_cluster_credentials(const std::string& directory) {
   credentials.ca_file = directory + "/ca.crt";
   TRY_ASSIGN(credentials.ca_pem, read_text(credentials.ca_file));
   if (!has_certificate(credentials.ca_pem))
-    return fail(Errc::kInvalidArgument, credentials.ca_file + " holds no certificate");
+    return fail(Errc::kInvalidArgument, credentials.ca_file + " contains no PEM certificate");
   TRY_ASSIGN(const std::string token, read_text(credentials.token_file));
   credentials.token = trimmed(token);
   if (auto ns = read_text(directory + "/namespace"); ns && !trimmed(*ns).empty())

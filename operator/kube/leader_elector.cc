@@ -45,9 +45,10 @@ aio::Task<> LeaderElector::stop() {
   if (!released) co_return;
   const auto done = co_await write(std::move(*released));
   if (done) {
-    election_log.info("gave the lease {}/{} back", lease_.ns, lease_.name);
+    election_log.info("Released leader lease {}/{}", lease_.ns, lease_.name);
   } else {
-    election_log.warn("the lease is not given back, and expires: {}", done.error().what());
+    election_log.warn("Failed to release the leader lease, so the next leader must wait for it to expire: {}",
+                      done.error().what());
   }
 }
 
@@ -87,7 +88,8 @@ aio::Task<> LeaderElector::attempt() {
       step = election_.on_refused();
     } else if (code != Errc::kAlreadyExists && code != Errc::kConflict && problem_ != done.error().what()) {
       problem_ = done.error().what();
-      election_log.warn("lease {}/{}: {}", lease_.ns, lease_.name, problem_);
+      election_log.warn("Failed to acquire or renew leader lease {}/{}: {}", lease_.ns, lease_.name,
+                        problem_);
     }
   }
 }
@@ -101,7 +103,8 @@ aio::Task<Result<Json>> LeaderElector::write(LeaseRecord record) {
 void LeaderElector::tell() {
   if (last_holder_ != election_.holder()) {
     last_holder_ = election_.holder();
-    election_log.info("the leader is {}", last_holder_.empty() ? "nobody" : last_holder_);
+    election_log.info("Leader election: the current leader is {}",
+                      last_holder_.empty() ? "(none)" : last_holder_);
   }
   const base::MonoTime now = reactor_.now();
   reactor_.cancel(std::exchange(alarm_, aio::TimerId::kNone));

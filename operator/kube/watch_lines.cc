@@ -14,7 +14,7 @@ void WatchLines::feed(std::string_view chunk) {
     const std::size_t end = chunk.find('\n');
     if (end == std::string_view::npos) {
       if (partial_.size() + chunk.size() > kLineBytesMax) {
-        error_ = Error(Errc::kLimitExceeded, "a watch event is larger than 16 MiB");
+        error_ = Error(Errc::kLimitExceeded, "a watch event is larger than the limit of 16 MiB");
         return;
       }
       partial_ += chunk;
@@ -36,7 +36,7 @@ void WatchLines::handle_line(std::string_view line) {
   const Json event = parse_reply(line);
   if (!event.is_object() || !event.contains("type") || !event["type"].is_string() ||
       !event.contains("object") || !event["object"].is_object()) {
-    error_ = Error(Errc::kCorrupt, "a watch event is not what the API defines");
+    error_ = Error(Errc::kCorrupt, "received a malformed watch event");
     return;
   }
   const auto& type = event["type"].get_ref<const std::string&>();
@@ -44,9 +44,9 @@ void WatchLines::handle_line(std::string_view line) {
   if (type == "ERROR") {
     const bool is_expired = object.contains("code") && object["code"] == 410;
     const bool has_message = object.contains("message") && object["message"].is_string();
-    error_ = Error(
-        is_expired ? Errc::kOutOfRange : Errc::kUnavailable,
-        "watch: " + (has_message ? object["message"].get<std::string>() : "the server reports an error"));
+    error_ = Error(is_expired ? Errc::kOutOfRange : Errc::kUnavailable,
+                   "watch failed: " + (has_message ? object["message"].get<std::string>()
+                                                   : "the API server returned an error without a message"));
     return;
   }
   has_events_ = true;

@@ -22,9 +22,9 @@ base::Result<Authority> read_authority(const kube::Json& secret) {
   const std::string title = "Secret " + kube::read_meta(secret).key();
   Authority authority{pair_of(secret), ""};
   const auto signer = check_pair(authority.signer);
-  if (!signer) return base::fail(signer.error().context(title + ": tls.crt and tls.key"));
+  if (!signer) return base::fail(signer.error().context(title + " has an invalid tls.crt or tls.key"));
   if (!signer->is_authority)
-    return base::fail(base::Errc::kInvalidArgument, title + ": tls.crt may not sign other certificates");
+    return base::fail(base::Errc::kInvalidArgument, title + ": tls.crt is not a CA certificate");
   for (const char* name : {kTrustedEntry, kCertificateEntry}) {
     for (const std::string& one : split(entry_of(secret, name)))
       if (!authority.trusted.contains(one)) authority.trusted += one;

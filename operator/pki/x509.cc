@@ -53,13 +53,13 @@ std::int64_t ms_of(const ASN1_TIME* time) {
 
 Result<Certificate> read_first(const std::string& pem) {
   TRY_ASSIGN(KeyMaterial read, kafka::parse_pem(pem, ""));
-  if (read.certificates.empty()) return base::fail(Errc::kInvalidArgument, "there is no certificate");
+  if (read.certificates.empty()) return base::fail(Errc::kInvalidArgument, "no PEM certificate found");
   return std::move(read.certificates.front());
 }
 
 Result<PrivateKey> read_key(const std::string& pem) {
   TRY_ASSIGN(KeyMaterial read, kafka::parse_pem(pem, ""));
-  if (!read.key) return base::fail(Errc::kInvalidArgument, "there is no private key");
+  if (!read.key) return base::fail(Errc::kInvalidArgument, "no PEM private key found");
   return std::move(read.key);
 }
 
@@ -86,9 +86,11 @@ Result<> add_hosts(X509* certificate, const std::set<std::string>& hosts) {
   for (const std::string& host : hosts) {
     const int type = is_address(host) ? GEN_IPADD : GEN_DNS;
     GENERAL_NAME* name = a2i_GENERAL_NAME(nullptr, nullptr, nullptr, type, host.c_str(), 0);
-    TRY(check(name != nullptr && sk_GENERAL_NAME_push(names.get(), name) > 0, "host " + host));
+    TRY(check(name != nullptr && sk_GENERAL_NAME_push(names.get(), name) > 0,
+              "invalid subject alternative name " + host));
   }
-  return check(X509_add1_ext_i2d(certificate, NID_subject_alt_name, names.get(), 0, 0) == 1, "hosts");
+  return check(X509_add1_ext_i2d(certificate, NID_subject_alt_name, names.get(), 0, 0) == 1,
+               "failed to set the subject alternative names");
 }
 
 // Without an issuer it is an authority.
@@ -117,27 +119,29 @@ Result<KeyPair> make(const Request& request, X509* issuer, EVP_PKEY* issuer_key)
              request.key.empty() ? Result<PrivateKey>(EVP_EC_gen("P-256")) : read_key(request.key));
   const Certificate made(X509_new());
   X509* const it = made.get();
-  TRY(check(key && made && X509_set_version(it, X509_VERSION_3) && X509_set_pubkey(it, key.get()), "key"));
+  TRY(check(key && made && X509_set_version(it, X509_VERSION_3) && X509_set_pubkey(it, key.get()),
+            "failed to generate or set the key"));
   const Owned<BIGNUM, BN_free> serial(BN_new());
   TRY(check(BN_rand(serial.get(), 127, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) &&
                 BN_to_ASN1_INTEGER(serial.get(), X509_get_serialNumber(it)),
-            "serial number"));
+            "failed to generate a serial number"));
   const std::int64_t last_ms = issuer == nullptr ? INT64_MAX : ms_of(X509_get0_notAfter(issuer));
-  if (last_ms <= request.now_ms) return base::fail(Errc::kInvalidArgument, "the authority has expired");
+  if (last_ms <= request.now_ms) return base::fail(Errc::kInvalidArgument, "the CA certificate has expired");
   const std::int64_t ends_ms = std::min(request.now_ms + request.duration_ms, last_ms);
   TRY(check(ASN1_TIME_set(X509_getm_notBefore(it), (request.now_ms - kClockSkewMs) / 1000) &&
                 ASN1_TIME_set(X509_getm_notAfter(it), ends_ms / 1000),
-            "validity"));
+            "failed to set the validity period"));
   const std::string& name = request.common_name;
   TRY(check(X509_NAME_add_entry_by_NID(X509_get_subject_name(it), NID_commonName, MBSTRING_UTF8,
                                        reinterpret_cast<const unsigned char*>(name.data()),
                                        static_cast<int>(name.size()), -1, 0) &&
                 X509_set_issuer_name(it, X509_get_subject_name(issuer == nullptr ? it : issuer)),
-            "common name '" + name + "' (1 to 64 characters)"));
+            "invalid common name '" + name + "' (must be 1 to 64 characters)"));
   TRY(add_uses(it, issuer, request));
   TRY(add_hosts(it, request.hosts));
   // With the digest that goes with the key.
-  TRY(check(X509_sign(it, issuer == nullptr ? key.get() : issuer_key, nullptr) > 0, "signature"));
+  TRY(check(X509_sign(it, issuer == nullptr ? key.get() : issuer_key, nullptr) > 0,
+            "failed to sign the certificate"));
   const auto write_key = [&](BIO* to) {
     PEM_write_bio_PKCS8PrivateKey(to, key.get(), nullptr, nullptr, 0, nullptr, nullptr);
   };
@@ -173,7 +177,8 @@ Result<Description> describe(const std::string& pem) {
 Result<Description> check_pair(const KeyPair& pair) {
   TRY_ASSIGN(const Certificate certificate, read_first(pair.certificate));
   TRY_ASSIGN(const PrivateKey key, read_key(pair.key));
-  TRY(check(X509_check_private_key(certificate.get(), key.get()) == 1, "the key is not the certificate's"));
+  TRY(check(X509_check_private_key(certificate.get(), key.get()) == 1,
+            "the private key does not match the certificate"));
   return describe(pair.certificate);
 }
 

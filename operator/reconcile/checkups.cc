@@ -107,7 +107,8 @@ aio::Task<Checkups::Outcome> Checkups::check(Deps& deps, std::string ns, std::st
                                                  diagnosis::condition_message(findings);
   // The condition has no evidence.
   for (std::size_t i = 0; !is_same && i < findings.size(); ++i)
-    log.warn("KafkaCluster {}: {}: {}", key, findings[i].summary, fmt::join(findings[i].evidence, "; "));
+    log.warn("KafkaCluster {} needs attention: {}. Evidence: {}", key, findings[i].summary,
+             fmt::join(findings[i].evidence, "; "));
   patient->attention = std::move(findings);
   co_return Outcome{.has_news = !is_same, .next_in = kTroubleInterval};
 }

@@ -56,20 +56,21 @@ aio::Task<Result<bool>> write_status_as_seen(Deps& deps, kube::Kind kind, Seen& 
 
 std::optional<Finding> why_unwatched(const Deps& deps, const resources::ClusterRef& cluster) {
   if (deps.is_watched(cluster.ns)) return std::nullopt;
-  return blocked("NamespaceNotWatched", "spec.clusterRef.namespace: this operator does not watch namespace " +
-                                            cluster.ns + "; whoever runs it can add that to its --namespace");
+  return blocked("NamespaceNotWatched", "spec.clusterRef.namespace: the operator does not watch namespace " +
+                                            cluster.ns + ". Add it to the operator's --namespace option.");
 }
 
 StepOutcome reach(Deps& deps, const resources::ClusterRef& cluster, std::shared_ptr<TopicAdmin>& admin) {
   const Json& live = deps.store.clusters.find(cluster.ns, cluster.name);
   if (!live.is_object() || kube::is_being_deleted(live))
-    return StepOutcome::stop().with(waiting("ClusterNotFound", "there is no KafkaCluster " + cluster.key()));
+    return StepOutcome::stop().with(
+        waiting("ClusterNotFound", "KafkaCluster " + cluster.key() + " not found"));
   const std::string endpoints = ready_endpoints(deps, cluster.ns, cluster.name);
   if (endpoints.empty()) {
     const std::string name = "KafkaCluster " + cluster.name;
     const bool is_hibernated = kube::text_at(live, "/spec/state") == "Hibernated";
     return StepOutcome::stop().with(waiting(
-        "ClusterNotReady", is_hibernated ? name + " is hibernated" : "no broker of " + name + " is ready"));
+        "ClusterNotReady", is_hibernated ? name + " is hibernated" : "No broker of " + name + " is ready"));
   }
   admin = deps.admins.of(cluster.key(), endpoints);
   return StepOutcome::go_on();
@@ -82,7 +83,7 @@ Result<StepOutcome> refused_or_failed(const resources::ClusterRef& cluster, cons
   if (!is_silence(error)) return base::fail(error);
   // The same words as long as it lasts, whichever call it was that failed: status does not churn.
   return StepOutcome::fail(error, {Severity::kFailing, "ClusterUnreachable",
-                                   "no broker of KafkaCluster " + cluster.name + " answers"});
+                                   "Failed to reach any broker of KafkaCluster " + cluster.name});
 }
 
 }  // namespace penstock::reconcile

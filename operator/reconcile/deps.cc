@@ -54,15 +54,17 @@ Result<> check_owner(kube::Kind kind, const Json& desired, const Json& live) {
   const bool is_ours =
       owner.is_object() ? kube::text_at(owner, "/uid") == kube::text_at(own, "/uid") : has_our_name;
   if (is_ours ? kube::is_being_deleted(live) : has_our_name)
-    return base::fail(Errc::kConflict, title(kind, live) + " is from before and is being removed");
+    return base::fail(
+        Errc::kConflict,
+        title(kind, live) + " is left over from a previous owner; waiting for its deletion to complete");
   if (is_ours) return {};
   if (!cluster.empty()) {
-    return base::fail(Errc::kConflict, title(kind, live) + " belongs to the KafkaCluster " + cluster +
-                                           "; give the pool or the KafkaCluster another name");
+    return base::fail(Errc::kConflict, title(kind, live) + " already belongs to KafkaCluster " + cluster +
+                                           ". Use a different name for the pool or the KafkaCluster.");
   }
   return base::fail(Errc::kConflict, title(kind, live) +
-                                         " is there already and belongs to somebody else; remove it, or give "
-                                         "the KafkaCluster another name");
+                                         " already exists and is not owned by this KafkaCluster. Delete it, "
+                                         "or use a different name for the KafkaCluster.");
 }
 
 aio::Task<Result<>> apply_if_needed(Deps& deps, kube::Kind kind, Json desired) {
@@ -80,7 +82,7 @@ aio::Task<Result<>> apply_if_needed(Deps& deps, kube::Kind kind, Json desired) {
     if (resources::is_covered(desired, live)) co_return Result<>();
     CO_TRY(co_await check_owner_is_there(deps, desired, live));
   }
-  log.info("{} {} {}/{}", live.is_object() ? "update" : "create", kind.kind, ns, name);
+  log.info("{} {} {}/{}", live.is_object() ? "Updating" : "Creating", kind.kind, ns, name);
   auto applied = co_await deps.kube.apply(kind, std::move(desired), {});
   if (!applied) co_return base::fail(applied.error());
   deps.store.of(kind).put_answer(*applied);

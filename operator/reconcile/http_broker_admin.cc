@@ -36,7 +36,7 @@ Result<Json> object_of(int status, const std::string& body, const std::string& w
   Json object = base::is_json_deeper_than(body) ? Json() : Json::parse(body, nullptr, false);
   if (status == 200 || status == 409) {
     if (object.is_object()) return object;
-    return fail(Errc::kCorrupt, what + ": the answer is no JSON object");
+    return fail(Errc::kCorrupt, what + ": the response is not a JSON object");
   }
   if (!object.is_object()) object = Json::object();
   const auto error = object.find("error");
@@ -164,12 +164,12 @@ aio::Task<Result<HttpBrokerAdmin::Reply>> HttpBrokerAdmin::call(AdminPort port, 
   }
   reactor_.cancel(timer);
   stream->close();
-  if (*is_late) co_return fail(Errc::kTimedOut, where + ": no answer in time");
+  if (*is_late) co_return fail(Errc::kTimedOut, where + ": timed out waiting for the response");
   if (!done) co_return fail(Errc::kUnavailable, where + ": " + done.error().what());
   const std::size_t end = reply.find(kHeaderEnd);
   const int status = status_of(reply);
   if (status == 0 || end == std::string::npos || reply.size() > kReplyBytesMax) {
-    co_return fail(Errc::kCorrupt, where + ": no HTTP answer of at most 1 MiB");
+    co_return fail(Errc::kCorrupt, where + ": the response is not valid HTTP or is larger than 1 MiB");
   }
   co_return Reply{status, reply.substr(end + kHeaderEnd.size())};
 }

@@ -43,7 +43,8 @@ Result<> check_answer(std::int16_t number, const std::optional<std::string>& mes
 }
 
 base::Error no_answer(std::string_view call) {
-  return base::Error(Errc::kCorrupt, std::string(call) + ": the answer has no row for what was asked");
+  return base::Error(Errc::kCorrupt,
+                     std::string(call) + ": the broker's response has no result for the requested resource");
 }
 
 }  // namespace penstock::reconcile

@@ -21,7 +21,7 @@ using resources::build_key_secret;
 aio::Task<Result<Json>> write(ClusterContext& context, const KeySecret& secret, Json wanted) {
   const auto& meta = context.cluster.meta;
   CO_TRY(co_await check_is_as_asked(context.deps, *context.object));
-  log.info("{} Secret {}/{}", secret.version.empty() ? "create" : "update", meta.ns, secret.name);
+  log.info("{} Secret {}/{}", secret.version.empty() ? "Creating" : "Updating", meta.ns, secret.name);
   if (secret.is_authority) {
     wanted["metadata"].erase("ownerReferences");
     // Argo CD would prune what has it and no owner.
@@ -45,7 +45,10 @@ aio::Task<Result<KeySecret>> read_keys(ClusterContext& context, std::string name
   if (!live) co_return base::fail(live.error());
   CO_TRY(check_owner(kube::kSecretKind, build_key_secret(context.cluster, name, {}), *live));
   if (is_going(*live, meta.uid))
-    co_return base::fail(Errc::kConflict, "Secret " + name + " of the former cluster is being removed");
+    co_return base::fail(
+        Errc::kConflict,
+        "Secret " + name +
+            " is left over from a previous KafkaCluster; waiting for its deletion to complete");
   co_return KeySecret{name, kube::text_at(*live, "/metadata/resourceVersion"), pki::entries_of(*live)};
 }
 
@@ -67,10 +70,12 @@ aio::Task<Result<pki::Authority>> keep_authority(ClusterContext& context, std::s
   secret.is_authority = true;
   const auto entries = renew(secret.entries, terms_of(context, role));
   if (!entries)
-    co_return base::fail(entries.error().context("Secret " + name + " (put it back, or delete it)"));
+    co_return base::fail(entries.error().context("failed to load or renew the CA in Secret " + name +
+                                                 " (restore the Secret, or delete it to generate a new CA)"));
   CO_TRY(co_await write_keys(context, secret, *entries));
   if (*entries != secret.entries) {
-    const char* what = secret.entries.empty() ? " has a new " : " is a step further in the renewal of the ";
+    const char* what = secret.entries.empty() ? " contains a newly generated "
+                                              : " was updated for the next stage of renewing the ";
     outcome.findings.push_back(
         {Severity::kNote, "AuthorityChanged", "Secret " + name + what + role, pki::digest_of(*entries)});
   }
@@ -89,8 +94,9 @@ aio::Task<Result<pki::Authority>> find_clients_authority(ClusterContext& context
   const auto secret = co_await context.deps.kube.get(kube::kSecretKind, meta.ns, given);
   if (!secret) co_return base::fail(secret.error().context(kField));
   if (given == resources::nodes_ca_name(kube::label_of(*secret, resources::kClusterLabel))) {
-    co_return base::fail(Errc::kInvalidArgument,
-                         std::string(kField) + ": under " + given + " every client would count as a node");
+    co_return base::fail(Errc::kInvalidArgument, std::string(kField) + ": Secret " + given +
+                                                     " contains a nodes CA, so every client certificate "
+                                                     "would authenticate as a broker. Use a different CA.");
   }
   const auto authority = pki::read_authority(*secret);
   if (!authority) co_return base::fail(authority.error().context(kField));
@@ -108,7 +114,7 @@ void tell_of_end(const ClusterContext& context, const std::string& name, StepOut
   if (ends_ms - context.wall_ms > (is_issued ? 0 : context.cluster.security.renew_before_ms / 2)) return;
   outcome.findings.push_back(
       {Severity::kDegraded, ends_ms <= context.wall_ms ? "CertificateExpired" : "CertificateExpires",
-       "the certificate in Secret " + name + " is not valid after " + kube::rfc3339(ends_ms)});
+       "The certificate in Secret " + name + " is not valid after " + kube::rfc3339(ends_ms)});
 }
 
 void note_lack(ClusterContext& context, const Result<>& done) {

@@ -38,10 +38,12 @@ std::optional<std::vector<std::string>> machines_of(const Json& volume) {
 
 aio::Task<base::Result<std::string>> why_lost(Deps& deps, Json claim) {
   const std::string name = kube::text_at(claim, "/spec/volumeName");
-  if (kube::text_at(claim, "/status/phase") == "Lost") co_return "its volume " + name + " is gone";
+  if (kube::text_at(claim, "/status/phase") == "Lost")
+    co_return "its PersistentVolume " + name + " no longer exists";
   if (name.empty()) co_return std::string();
   const auto volume = co_await deps.kube.get(kube::kPersistentVolumeKind, "", name);
-  if (!volume && volume.error().code() == base::Errc::kNotFound) co_return "its volume " + name + " is gone";
+  if (!volume && volume.error().code() == base::Errc::kNotFound)
+    co_return "its PersistentVolume " + name + " no longer exists";
   if (!volume) co_return base::fail(volume.error());
   const auto machines = machines_of(*volume);
   if (!machines) co_return std::string();
@@ -51,9 +53,10 @@ aio::Task<base::Result<std::string>> why_lost(Deps& deps, Json claim) {
                                         kube::kNodeKind, {"", std::string(kHostnameLabel) + "=" + machine}));
     const Json& items = kube::list_at(nodes, "/items");
     if (!std::all_of(items.begin(), items.end(), is_out_of_service)) co_return std::string();
-    fate = "on node " + machine + ", which is " + (items.empty() ? "gone" : "out of service");
+    fate = "on node " + machine + ", which " +
+           (items.empty() ? "no longer exists" : "is tainted as out of service");
   }
-  co_return "its volume " + name + " is " + fate;
+  co_return "its PersistentVolume " + name + " is " + fate;
 }
 
 }  // namespace penstock::reconcile

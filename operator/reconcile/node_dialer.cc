@@ -51,8 +51,8 @@ aio::Task<Result<NodeDialer::Keys>> NodeDialer::keys_of(const std::string& clust
   const Result<Keys> keys = secret ? context_of(*secret) : base::fail(secret.error());
   if (keys) known_[cluster_key] = {*keys, reactor_.now()};
   if (known_.contains(cluster_key)) co_return known_[cluster_key].keys;
-  co_return base::fail(Errc::kUnavailable,
-                       "keys of the nodes of " + cluster_key + ": " + keys.error().what());
+  co_return base::fail(Errc::kUnavailable, "failed to load the node TLS credentials of KafkaCluster " +
+                                               cluster_key + ": " + keys.error().what());
 }
 
 Connected NodeDialer::connect(std::string cluster_key, std::string host, std::uint16_t port,

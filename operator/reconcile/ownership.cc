@@ -62,7 +62,7 @@ aio::Task<Result<>> put_labels_back(Deps& deps, std::string cluster_uid, std::st
   patch["metadata"]["labels"] = lost_labels(set);
   if (patch["metadata"]["labels"].empty() || kube::text_at(controller_of(set), "/uid") != cluster_uid)
     co_return Result<>();
-  log.info("StatefulSet {}/{} gets the labels back that it has lost", ns, name);
+  log.info("Restoring missing labels on StatefulSet {}/{}", ns, name);
   CO_TRY_ASSIGN(const Json changed,
                 co_await deps.kube.merge_patch(kube::kStatefulSetKind, ns, name, std::move(patch), ""));
   deps.store.stateful_sets.put_answer(changed);
@@ -88,7 +88,7 @@ aio::Task<Result<>> check_owner_is_there(Deps& deps, const Json& desired, const 
   if (!found && found.error().code() != Errc::kNotFound) co_return base::fail(found.error());
   if (found && kube::uid_of(*found) == kube::text_at(owner, "/uid") && !kube::is_being_deleted(*found))
     co_return Result<>();
-  co_return base::fail(Errc::kConflict, "KafkaCluster " + name + " is being removed");
+  co_return base::fail(Errc::kConflict, "KafkaCluster " + name + " is being deleted");
 }
 
 aio::Task<Result<Json>> find_or_make(Deps& deps, kube::Kind kind, Json wanted) {
@@ -124,7 +124,9 @@ aio::Task<Result<Json>> apply_unwatched(Deps& deps, kube::Kind kind, Json desire
 aio::Task<Result<>> check_is_as_asked(Deps& deps, const Json& cluster) {
   CO_TRY_ASSIGN(const bool is_same, co_await is_still_there(deps, kube::kKafkaClusterKind, cluster));
   if (is_same) co_return Result<>();
-  co_return base::fail(Errc::kConflict, "KafkaCluster " + kube::name_of(cluster) + " has just changed");
+  co_return base::fail(Errc::kConflict,
+                       "KafkaCluster " + kube::name_of(cluster) +
+                           " changed during the reconcile; retrying with the latest version");
 }
 
 aio::Task<> keep_sets_in_sight(Deps& deps, kube::ObjectMeta cluster) {
@@ -133,7 +135,9 @@ aio::Task<> keep_sets_in_sight(Deps& deps, kube::ObjectMeta cluster) {
     if (seen.is_object() && lost_labels(seen).empty()) continue;
     const auto done = co_await put_labels_back(deps, cluster.uid, cluster.ns, name);
     // The pass does without, as far as it can, and says what it meets.
-    if (!done) log.warn("StatefulSet {}/{}: {}", cluster.ns, name, done.error().what());
+    if (!done)
+      log.warn("Failed to restore the labels of StatefulSet {}/{}: {}", cluster.ns, name,
+               done.error().what());
   }
 }
 

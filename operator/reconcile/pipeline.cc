@@ -18,8 +18,8 @@ using base::Result;
 
 constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     // However wrong the resource is: what keeps the data must not wait.
-    {"claims", reconcile_claim_owners},
-    {"authority owners", reconcile_authority_owners},
+    {"PVC owners", reconcile_claim_owners},
+    {"CA owners", reconcile_authority_owners},
     // Nothing that runs is touched for the sake of a resource that is wrong.
     {"validate", validate_cluster},
     // Before anything that adopts restored objects, starts a pod or dials one.
@@ -27,7 +27,7 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     {"pools", reconcile_pools},
     // Before everything that carries the ids, so that a second identity is never made.
     {"identity", reconcile_identity},
-    {"end of console", end_console},
+    {"console removal", end_console},
     // Without brokers there is nothing else to do.
     {"hibernation", reconcile_hibernation},
     {"admin secret", reconcile_admin_secret},
@@ -41,7 +41,7 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     // Before all that may end the pass: nobody keeps a right for that.
     {"orphaned users", remove_orphaned_users},
     // Before everything that is made for as many brokers as there are.
-    {"scale down", reconcile_scale_down},
+    {"scale-down", reconcile_scale_down},
     {"quorum voters", reconcile_quorum_voters},
     {"service account", reconcile_service_account},
     {"services", reconcile_services},
@@ -49,7 +49,7 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     {"network policy", reconcile_network_policy},
     {"listeners", reconcile_listeners},
     // After them, whose addresses the certificates name.
-    {"listener keys", reconcile_listener_keys},
+    {"listener certificates", reconcile_listener_keys},
     // Before the roll, which may wait for long: that is when people look.
     {"console", reconcile_console},
     {"config check", check_config},
@@ -57,18 +57,18 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     {"config", reconcile_config},
     {"first start", reconcile_first_start},
     {"new brokers", tell_of_empty_brokers},
-    {"stateful sets", reconcile_stateful_sets},
+    {"StatefulSets", reconcile_stateful_sets},
     // After them, which have written down what is the operator's to set.
-    {"live config", apply_live_config},
+    {"dynamic config", apply_live_config},
     {"volumes", reconcile_volumes},
     {"pods", explain_pods},
-    {"roll", roll_pods},
+    {"rolling restart", roll_pods},
     {"lost brokers", replace_lost_brokers},
     // After the roll: old pods need their old config until they are gone.
     {"old configs", remove_old_configs},
     // The rest needs brokers that answer.
-    {"gone brokers", unregister_brokers},
-    {"marked topics", delete_marked_topics},
+    {"unregister brokers", unregister_brokers},
+    {"pending topic deletions", delete_marked_topics},
     // After it: whoever is marked still has neither been taken back nor gone.
     {"full volumes", make_room},
     {"internal topics", raise_internal_topics},
@@ -81,7 +81,7 @@ constexpr auto kCarePipeline = std::to_array<StepRow<ClusterContext>>({
     {"console", reconcile_console},
     {"volumes", reconcile_volumes},
     {"lost brokers", replace_lost_brokers},
-    {"marked topics", delete_marked_topics},
+    {"pending topic deletions", delete_marked_topics},
     {"full volumes", make_room},
 });
 
@@ -95,11 +95,11 @@ constexpr auto kLookPipeline = std::to_array<StepRow<ClusterContext>>({
 
 constexpr auto kDeathPipeline = std::to_array<StepRow<ClusterContext>>({
     // Most changes of pods are no news: nobody is asked then.
-    {"news", look_for_deaths},
+    {"pod changes", look_for_deaths},
     {"identity", find_identity},
     {"admin secret", reconcile_admin_secret},
     {"brokers", observe_brokers},
-    {"deaths", report_deaths},
+    {"report exits", report_deaths},
 });
 
 constexpr auto kTopicPipeline = std::to_array<StepRow<TopicContext>>({
@@ -110,11 +110,11 @@ constexpr auto kTopicPipeline = std::to_array<StepRow<TopicContext>>({
     {"permission", check_permission},
     {"conflicts", check_conflicts},
     {"cluster", reach_cluster},
-    {"hold", hold_topic},
+    {"finalizer", hold_topic},
     {"observe", observe_topic},
     // Before anything of it is changed, for it may be on its way out.
-    {"take back", take_back_topic},
-    {"moves", observe_moves},
+    {"undelete", take_back_topic},
+    {"reassignments", observe_moves},
     {"min ISR", check_min_isr},
     {"create", create_topic},
     // Before partitions: these cannot be taken back if the configs are then refused.
@@ -128,14 +128,14 @@ constexpr auto kUserPipeline = std::to_array<StepRow<UserContext>>({
     // These three however wrong the spec is: that must be no way to keep a right, or a finalizer.
     {"delete", delete_user},
     {"finalizer", replace_finalizer_by_grant},
-    {"withdraw", withdraw_from_user},
+    {"revoke disallowed access", withdraw_from_user},
     {"validate", validate_user},
     {"permission", check_user_permission},
     {"conflicts", check_user_conflicts},
     {"cluster", reach_user_cluster},
     {"authorizer", wait_for_authorizer},
     {"revocation", wait_for_revocation},
-    {"hold", hold_user},
+    {"claim principal", hold_user},
     {"grant", record_grant},
     // Before anybody can log in: the principal may have rights from before.
     {"ACLs", reconcile_acls},
@@ -154,18 +154,20 @@ void look_again_in(PassOutcome& outcome, base::Duration delay) {
   outcome.requeue_after = is_first ? delay : std::min(outcome.requeue_after, delay);
 }
 
+std::string step_failed(std::string_view step) { return "Reconcile step '" + std::string(step) + "' failed"; }
+
 template <typename Context>
 aio::Task<Result<PassOutcome>> run_steps(std::span<const StepRow<Context>> rows, Context& context) {
   PassOutcome outcome;
   for (const StepRow<Context>& row : rows) {
     auto done = co_await row.run(context);
     if (!done) {
-      base::Error error = done.error().context(row.name);
+      base::Error error = done.error().context(step_failed(row.name));
       context.findings.push_back({Severity::kFailing, reason_of(error), error.what()});
       co_return base::fail(std::move(error));
     }
     for (Finding& finding : done->findings) context.findings.push_back(std::move(finding));
-    if (done->error) co_return base::fail(done->error->context(row.name));
+    if (done->error) co_return base::fail(done->error->context(step_failed(row.name)));
     look_again_in(outcome, done->look_again);
     if (done->is_last) break;
   }

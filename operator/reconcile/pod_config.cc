@@ -37,7 +37,7 @@ std::string what_restart_changes(const ClusterContext& context, const Json& pod)
   const Json& made_now = kube::value_at(context.live_set(context.node_of(pod).pool), "/spec/template");
   for (std::string& name : resources::changed_fields(made_now, pod)) names.push_back(std::move(name));
   // What is there no more.
-  if (names.empty()) return "its template";
+  if (names.empty()) return "the pod template";
   std::string text;
   for (std::size_t i = 0; i < std::min(names.size(), kNamedMax); ++i) text += (i == 0 ? "" : ", ") + names[i];
   if (names.size() > kNamedMax) text += " and " + std::to_string(names.size() - kNamedMax) + " more";

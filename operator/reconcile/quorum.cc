@@ -18,9 +18,9 @@ std::string why_not_ready(const QuorumState& quorum, const std::set<std::int32_t
   if (quorum.leader < 0) return "the metadata quorum has no leader";
   for (const std::int32_t id : staying) {
     const QuorumReplica* voter = find(quorum.voters, id);
-    if (voter == nullptr) return name_of(id) + " is no voter of the metadata quorum yet";
+    if (voter == nullptr) return name_of(id) + " has not joined the metadata quorum as a voter yet";
     if (voter->end_offset < quorum.high_watermark)
-      return name_of(id) + " is behind in the metadata log, and no voter leaves before it has caught up";
+      return name_of(id) + " has not caught up with the metadata log yet";
   }
   return {};
 }
@@ -71,8 +71,8 @@ std::string why_needed(const QuorumState& quorum, std::int32_t id) {
   const std::size_t needed = std::min(voters / 2 + 1, voters - 1);
   const std::size_t caught_up = caught_up_without(quorum, id);
   if (caught_up >= needed) return {};
-  return "only " + std::to_string(caught_up) + " of the other voters are caught up, and " +
-         std::to_string(needed) + " are needed";
+  return "only " + std::to_string(caught_up) +
+         " of the other voters are caught up, but the metadata quorum needs " + std::to_string(needed);
 }
 
 VoterStep next_voter_step(const QuorumState& quorum, const std::set<std::int32_t>& staying,
@@ -80,14 +80,16 @@ VoterStep next_voter_step(const QuorumState& quorum, const std::set<std::int32_t
   if (std::string reason = why_not_ready(quorum, staying); !reason.empty()) return {{}, std::move(reason)};
   if (const QuorumReplica* next = find_next(quorum, leaving, running)) {
     if (has_majority_without(quorum, *next)) return {*next, {}};
-    return {{}, "without " + name_of(next->id) + " no majority of the metadata quorum would be caught up"};
+    return {{},
+            "removing " + name_of(next->id) +
+                " would leave the metadata quorum without a majority of caught-up voters"};
   }
   const QuorumReplica* leader = find(quorum.voters, quorum.leader);
-  if (leader == nullptr) return {{}, "the metadata quorum changes its leader"};
+  if (leader == nullptr) return {{}, "the metadata quorum is electing a new leader"};
   for (const std::int32_t id : leaving) {
     const QuorumReplica* replica = find(quorum.observers, id);
     if (!running.contains(id) || (replica != nullptr && replica->end_offset >= leader->end_offset)) continue;
-    return {{}, name_of(id) + " does not know yet that it has left the metadata quorum"};
+    return {{}, name_of(id) + " has not yet replicated its removal from the metadata quorum"};
   }
   return {};
 }

@@ -214,7 +214,7 @@ aio::Task<Result<>> move_throttled(TopicAdmin& admin, const ClusterLayout& layou
     }
   }
   if (moves.empty()) co_return Result<>();
-  log.info("move {} partitions of {} topics", moves.size(), topics.size());
+  log.info("Starting reassignment of {} partitions in {} topics", moves.size(), topics.size());
   co_return co_await admin.move(std::move(moves));
 }
 
@@ -247,7 +247,7 @@ aio::Task<Result<>> remove_throttles(TopicAdmin& admin, std::vector<std::int32_t
   }
   for (auto& [broker, changes] : ours)
     CO_TRY(co_await admin.alter_broker_configs(broker, std::move(changes)));
-  log.info("no replicas are moved any more: the throttle is removed");
+  log.info("Removed the replication throttle because no partition reassignment is in progress");
   co_return Result<>();
 }
 

@@ -32,7 +32,7 @@ aio::Task<> repeat_event(Deps& deps, Json event, std::int64_t wall_ms) {
   patch["lastTimestamp"] = event["lastTimestamp"];
   patch["message"] = event["message"];
   const auto counted = co_await deps.kube.merge_patch(kube::kEventKind, ns, name, std::move(patch), "");
-  if (!counted) log.debug("event: {}", counted.error().what());
+  if (!counted) log.debug("Failed to update an event: {}", counted.error().what());
 }
 
 // Of a cluster that does not answer its own events tell; those of a thousand topics would tell nothing new.
@@ -134,7 +134,7 @@ aio::Task<> tell(Deps& deps, const Json& object, Finding finding, std::int64_t w
   if (created.error().code() == Errc::kAlreadyExists) {
     co_await repeat_event(deps, std::move(event), wall_ms);
   } else {
-    log.debug("event: {}", created.error().what());
+    log.debug("Failed to create an event: {}", created.error().what());
   }
 }
 

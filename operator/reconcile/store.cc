@@ -85,7 +85,7 @@ kube::ObjectCache& Store::of(kube::Kind kind) {
   if (kind == kube::kServiceAccountKind) return service_accounts;
   if (kind == kube::kPersistentVolumeClaimKind) return claims;
   if (kind == kube::kNodeKind) return nodes;
-  BASE_ASSERT(kind == kube::kPodDisruptionBudgetKind, "a kind that the store does not keep");
+  BASE_ASSERT(kind == kube::kPodDisruptionBudgetKind, "the store does not cache this kind");
   return disruption_budgets;
 }
 

@@ -45,7 +45,7 @@ class Together {
     next_.reset();
     is_busy_ = true;
     std::vector<Answer> answers = co_await send_(std::move(batch->questions));
-    BASE_ASSERT(answers.size() == 1 + batch->others.size(), "one answer for each question");
+    BASE_ASSERT(answers.size() == 1 + batch->others.size(), "a batch must return one response per request");
     is_busy_ = false;
     if (next_) next_->may_go.set(true);
     for (std::size_t i = 0; i < batch->others.size(); ++i) batch->others[i].set(std::move(answers[i + 1]));

@@ -73,7 +73,8 @@ aio::Task<> WorkQueue::run(std::string key, std::string group) {
     const base::Errc code = outcome.error().code();
     const bool is_stopping = code == base::Errc::kShuttingDown || code == base::Errc::kCancelled;
     if (!is_stopping)
-      log.warn("{}: {}; trying again in {} ms", key, outcome.error().what(), delay.count() / 1'000'000);
+      log.warn("Reconciler error for {}: {} (retrying in {} ms)", key, outcome.error().what(),
+               delay.count() / 1'000'000);
     if (!item.is_queued) schedule(key, delay);
   } else {
     item.failures = 0;

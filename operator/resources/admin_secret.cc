@@ -19,8 +19,9 @@ Json build_admin_secret(const KafkaCluster& cluster, const std::string& token) {
 base::Result<std::string> read_admin_token(const Json& secret) {
   std::string token = base::decode_base64(kube::member_text(kube::value_at(secret, "/data"), kAdminTokenKey));
   if (token.empty()) {
-    return base::fail(base::Errc::kCorrupt, "Secret " + kube::read_meta(secret).key() + " has no " +
-                                                kAdminTokenKey + "; delete it, and another is made");
+    return base::fail(base::Errc::kCorrupt, "Secret " + kube::read_meta(secret).key() + " has no key " +
+                                                kAdminTokenKey +
+                                                ". Delete the Secret, and the operator generates a new one.");
   }
   return token;
 }

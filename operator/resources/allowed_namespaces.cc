@@ -36,8 +36,8 @@ bool may_have_topic(const Json& cluster, const std::string& ns, std::string_view
 
 std::string allowed_names(const Json& cluster, const std::string& ns) {
   const std::vector<std::string> prefixes = prefixes_of(cluster, ns);
-  if (prefixes.empty()) return "nor any other";
-  std::string text = "only names that begin with ";
+  if (prefixes.empty()) return "because that namespace has no allowed prefixes";
+  std::string text = "because the name must start with ";
   for (std::size_t i = 0; i < prefixes.size(); ++i) {
     const bool is_last = i + 1 == prefixes.size();
     text += (i == 0 ? "" : is_last ? " or " : ", ") + prefixes[i];

@@ -13,7 +13,7 @@ const std::vector<Json>& embedded_crds() {
     std::vector<Json> crds;
     for (const CrdText& text : crd_texts()) {
       auto crd = yaml_to_json(text.yaml);
-      BASE_ASSERT(crd.has_value(), "a file in crds/ is not YAML");
+      BASE_ASSERT(crd.has_value(), "an embedded CRD is not valid YAML");
       crds.push_back(std::move(*crd));
     }
     return crds;

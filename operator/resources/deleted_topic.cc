@@ -25,7 +25,7 @@ Json build_deleted_topic(const KafkaCluster& cluster, const DeletedTopic& topic)
 base::Result<DeletedTopic> read_deleted_topic(const Json& config_map) {
   const auto missing = [&](const char* field) {
     return base::fail(base::Errc::kCorrupt,
-                      "ConfigMap " + kube::read_meta(config_map).key() + " has no " + field);
+                      "ConfigMap " + kube::read_meta(config_map).key() + " has no valid " + field);
   };
   DeletedTopic topic;
   topic.topic_name = kube::text_at(config_map, "/data/topicName");

@@ -16,9 +16,9 @@ struct DeprecatedRow {
 
 constexpr auto kRows = std::to_array<DeprecatedRow>({
     {"/spec/podTemplate/resources", "spec.podTemplate.resources", "spec.resources"},
-    {"/spec/image/reference", "spec.image.reference", "spec.image as text"},
+    {"/spec/image/reference", "spec.image.reference", "spec.image with a string value"},
     {"/spec/image/pullPolicy", "spec.image.pullPolicy",
-     "imagePullPolicy of the container broker in spec.podTemplate.spec"},
+     "imagePullPolicy on the container named broker in spec.podTemplate.spec"},
 });
 
 }  // namespace

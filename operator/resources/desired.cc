@@ -145,7 +145,7 @@ base::Result<ClusterIdentity> read_identity_fields(const Json& from, const char*
   const std::string base_text = kube::member_text(from, node_id_base, "0");
   const auto parsed =
       std::from_chars(base_text.data(), base_text.data() + base_text.size(), identity.node_id_base);
-  if (parsed.ec != std::errc()) return fail(Errc::kCorrupt, std::string(node_id_base) + " is no number");
+  if (parsed.ec != std::errc()) return fail(Errc::kCorrupt, std::string(node_id_base) + " is not a number");
   std::string rest = kube::member_text(from, directory_ids);
   while (!rest.empty()) {
     const std::size_t comma = rest.find(',');
@@ -159,7 +159,7 @@ base::Result<ClusterIdentity> read_identity_fields(const Json& from, const char*
     const char* end = voter.data() + voter.size();
     const char* digits = std::min(voter.data() + dash + 1, end);
     if (std::from_chars(digits, end, identity.first_voter).ec != std::errc())
-      return fail(Errc::kCorrupt, std::string(first_voter) + " names no pod");
+      return fail(Errc::kCorrupt, std::string(first_voter) + " is not of the form POOL-ORDINAL");
   }
   return identity;
 }

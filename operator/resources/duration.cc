@@ -8,7 +8,7 @@ namespace penstock::resources {
 base::Result<std::int64_t> parse_duration_ms(std::string_view text) {
   const auto wrong = [text] {
     return base::fail(base::Errc::kInvalidArgument,
-                      "\"" + std::string(text) + "\" is no duration such as 24h");
+                      "\"" + std::string(text) + "\" is not a valid duration, such as 24h");
   };
   if (text.empty()) return wrong();
   std::int64_t total = 0;

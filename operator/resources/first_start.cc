@@ -55,7 +55,7 @@ base::Result<NodeIds> read_formatted(const Json& config_map) {
   if (!properties) return fail(properties.error().context(kFirstStartFile));
   const auto found = properties->find("formatted");
   if (found == properties->end())
-    return fail(Errc::kCorrupt, std::string(kFirstStartFile) + " does not say who is formatted");
+    return fail(Errc::kCorrupt, std::string(kFirstStartFile) + " has no property 'formatted'");
   NodeIds ids;
   std::string_view rest = found->second;
   while (!rest.empty()) {
@@ -64,7 +64,7 @@ base::Result<NodeIds> read_formatted(const Json& config_map) {
     const auto parsed = std::from_chars(one.data(), one.data() + one.size(), id);
     if (parsed.ec != std::errc() || parsed.ptr != one.data() + one.size())
       return fail(Errc::kCorrupt,
-                  std::string(kFirstStartFile) + ": '" + std::string(one) + "' is no node id");
+                  std::string(kFirstStartFile) + ": '" + std::string(one) + "' is not a valid node ID");
     ids.insert(id);
     rest.remove_prefix(std::min(rest.size(), one.size() + 1));
   }

@@ -47,15 +47,15 @@ Result<kafka::AclBindings> read_acls(const Json& spec, const std::string& princi
 
 Result<> refuse(const Json& cluster, const std::string& ns, const std::string& what) {
   return base::fail(Errc::kPermissionDenied, "KafkaCluster " + kube::read_meta(cluster).key() +
-                                                 " does not let namespace " + ns + " have " + what);
+                                                 " does not allow namespace " + ns + " to use " + what);
 }
 
 Result<> check_prefix(const Json& cluster, const std::string& ns, const std::string& what,
                       const std::string& name) {
   if (may_have_topic(cluster, ns, name)) return {};
-  return refuse(cluster, ns,
-                what + name + ", " + allowed_names(cluster, ns) +
-                    "; whoever may change that KafkaCluster can add a prefix to its spec.allowedNamespaces");
+  return refuse(
+      cluster, ns,
+      what + name + ", " + allowed_names(cluster, ns) + " (see spec.allowedNamespaces of the KafkaCluster)");
 }
 
 }  // namespace
@@ -96,18 +96,21 @@ Result<> check_user_name(const Json& cluster, const std::string& ns, const UserI
   // Of a certificate its common name counts, or the prefix C would give them all away.
   TRY(check_prefix(cluster, ns, "user ", user.name.starts_with("CN=") ? user.name.substr(3) : user.name));
   if (!has_authorization(cluster))
-    return refuse(cluster, ns, "users: it has no spec.authorization, so each could do everything");
+    return refuse(
+        cluster, ns,
+        "KafkaUsers, because the cluster has no spec.authorization and every user would have full access");
   if (user.name == "ANONYMOUS")
-    return refuse(cluster, ns, "user ANONYMOUS, who is everybody without a login");
+    return refuse(cluster, ns, "user ANONYMOUS, which is the principal of all unauthenticated clients");
   const Json& supers = kube::list_at(cluster, "/spec/authorization/superUsers");
   if (std::find(supers.begin(), supers.end(), user.principal()) == supers.end()) return {};
-  return refuse(cluster, ns, user.principal() + ", who is a super user");
+  return refuse(cluster, ns, user.principal() + ", which is a super user");
 }
 
 Result<> check_acl(const Json& cluster, const std::string& ns, const kafka::AclBinding& acl) {
   if (kube::namespace_of(cluster) == ns) return {};
   // Who may alter the cluster gives itself the rest.
-  if (acl.resource == kafka::AclResource::kCluster) return refuse(cluster, ns, "an ACL for the Cluster");
+  if (acl.resource == kafka::AclResource::kCluster)
+    return refuse(cluster, ns, "an ACL for the Cluster resource");
   return check_prefix(cluster, ns, "an ACL for ", acl.name.value_or(""));
 }
 

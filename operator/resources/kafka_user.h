@@ -35,8 +35,8 @@ inline constexpr const char* kUserFinalizer = "penstock.dev/user";
 // Each new value asks for a new password or certificate.
 inline constexpr const char* kRotateAnnotation = "penstock.dev/rotate";
 inline constexpr const char* kUserIsFixed =
-    "spec.clusterRef, userName and authentication.type cannot be changed once the user is in its cluster; "
-    "make another KafkaUser";
+    "spec.clusterRef, userName and authentication.type cannot be changed after the user is created in Kafka; "
+    "create a new KafkaUser instead";
 
 // These read the KafkaCluster as it stands, however wrong the rest of it may be.
 bool has_authorization(const Json& cluster);

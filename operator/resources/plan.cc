@@ -52,7 +52,7 @@ const PoolPlan* Plan::find(const std::string& pool) const {
 
 const PoolPlan& Plan::at(const std::string& pool) const {
   const PoolPlan* found = find(pool);
-  BASE_ASSERT(found != nullptr, "a pool that is planned");
+  BASE_ASSERT(found != nullptr, "the pool must be in the plan");
   return *found;
 }
 

@@ -29,7 +29,7 @@ constexpr std::string_view kOurs = "is set by the operator";
 // As in Kubernetes' own patches: the object that has it is taken instead of what was there.
 constexpr const char* kDirective = "$patch";
 constexpr const char* kReplace = "replace";
-constexpr std::string_view kNotHere = "is for the objects in it, not for the whole";
+constexpr std::string_view kNotHere = "is allowed only in nested objects, not at this level";
 constexpr auto kOfPod = std::to_array<Row>({{kDirective, kNotHere},
                                             {"hostname", "is set by the StatefulSet"},
                                             {"subdomain", "is set by the StatefulSet"}});
@@ -84,11 +84,12 @@ class Checker {
     refuse(kOfPod, spec, path);
     const std::int64_t grace = kube::number_at(spec, "/terminationGracePeriodSeconds", kGraceSecondsMin);
     if (grace < kGraceSecondsMin)
-      add(path + ".terminationGracePeriodSeconds", "must be at least 45: a broker hands its partitions over");
+      add(path + ".terminationGracePeriodSeconds",
+          "must be at least 45, to allow time for controlled shutdown");
     for (const Json& volume : items(spec, "volumes", path)) {
       const std::string name = kube::text_at(volume, "/name");
       if (has(kVolumes, name) || name.starts_with(kSecurityVolumePrefix))
-        add(path + ".volumes." + name, "is the operator's; give yours another name");
+        add(path + ".volumes." + name, "this volume name is reserved for the operator; use a different name");
     }
     items(spec, "topologySpreadConstraints", path);
     for (const Json& container : items(spec, "containers", path)) check_container(container, path);
@@ -109,7 +110,9 @@ class Checker {
   // In what `kubectl apply` sends for an object that is there, null means that the field goes.
   void refuse_null(const Json& value, const std::string& path) {
     if (value.is_null())
-      add(path, "must not be null, which gets lost; use `$patch: replace` in the object around it");
+      add(path,
+          "must not be null, because kubectl apply drops null values; use `$patch: replace` in the enclosing "
+          "object");
     if (!value.is_structured()) return;
     for (const auto& [name, inner] : value.items()) refuse_null(inner, path + "." + name);
   }
@@ -127,7 +130,7 @@ class Checker {
       const std::string value = kube::member_text((*found)[i], key);
       const std::string item = path + "." + name + "[" + std::to_string(i) + "]";
       if (value.empty()) add(item + "." + key, "is required");
-      if (!value.empty() && !seen.insert(value).second) add(item, "is there twice: " + value);
+      if (!value.empty() && !seen.insert(value).second) add(item, "is a duplicate: " + value);
       is_right = !value.empty();
     }
     return is_right ? *found : kNone;
@@ -138,7 +141,8 @@ class Checker {
     const std::string path = pod + ".containers." + name;
     if (name != kBrokerContainer) {
       if (kube::text_at(container, "/image").empty())
-        add(path + ".image", "is required; the broker's container is named broker");
+        add(path + ".image",
+            "is required for an additional container; to change the broker's container, use the name broker");
       return;
     }
     refuse(kOfBroker, container, path);
@@ -150,7 +154,7 @@ class Checker {
     for (const Json& mount : items(container, "volumeMounts", path)) {
       const std::string where = kube::text_at(mount, "/mountPath");
       if (std::ranges::any_of(kDirectories, [&](std::string_view own) { return overlap(own, where); }))
-        add(path + ".volumeMounts", where + " would hide what the operator mounts");
+        add(path + ".volumeMounts", where + " overlaps a directory that the operator mounts");
     }
   }
 
@@ -214,11 +218,11 @@ void merge_pod_template(const Json& addition, Json& pod_template) { merge(additi
 
 std::string explain_refusal(const std::string& message) {
   const std::size_t field = message.find("spec.template.");
-  if (field == std::string::npos) return "spec.podTemplate: Kubernetes refuses it: " + message;
+  if (field == std::string::npos) return "spec.podTemplate: rejected by the API server: " + message;
   std::string text = message.substr(field);
   if (field > 0 && message[field - 1] == '[' && text.ends_with(']')) text.pop_back();
   replace_all(text, "spec.template.", "spec.podTemplate.");
-  replace_all(text, "field not declared in schema", "Kubernetes has no such field; is it misspelt?");
+  replace_all(text, "field not declared in schema", "unknown field. Check the spelling.");
   return text;
 }
 

@@ -38,11 +38,13 @@ base::Result<PoolIds> read_pool_ids(const Json& config_map) {
   const auto bases = kube::parse_json(kube::text_at(config_map, "/data/nodeIdBases"));
   const auto next = kube::parse_json(kube::text_at(config_map, "/data/nextNodeIdBase"));
   if (!bases || !bases->is_object() || !next || !next->is_number_integer())
-    return base::fail(base::Errc::kCorrupt, where + " does not say which node ids the pools have");
+    return base::fail(base::Errc::kCorrupt,
+                      where + " has a missing or invalid nodeIdBases or nextNodeIdBase");
   PoolIds ids{.next = next->get<std::int32_t>()};
   for (const auto& [pool, base] : bases->items()) {
     if (!base.is_number_integer())
-      return base::fail(base::Errc::kCorrupt, where + ": the base of " + pool + " is no number");
+      return base::fail(base::Errc::kCorrupt,
+                        where + ": the first node ID of pool " + pool + " is not a number");
     ids.bases[pool] = base.get<std::int32_t>();
   }
   return ids;

@@ -45,7 +45,7 @@ base::Result<double> parse_quantity(std::string_view text) {
     if (is_number && std::isfinite(number) && suffix == name) return number * factor;
   }
   return base::fail(base::Errc::kInvalidArgument,
-                    "\"" + std::string(text) + "\" is no quantity such as 10Gi");
+                    "\"" + std::string(text) + "\" is not a valid quantity, such as 10Gi");
 }
 
 }  // namespace penstock::resources

@@ -75,7 +75,8 @@ void ReplicaPlan::choose_first(std::vector<std::int32_t>& replicas) {
 }
 
 std::vector<std::int32_t> ReplicaPlan::place(const PlacedPartition& partition, std::size_t factor) {
-  BASE_ASSERT(factor >= 1 && factor <= loads_.size(), "there are brokers for the replicas");
+  BASE_ASSERT(factor >= 1 && factor <= loads_.size(),
+              "the replication factor must be between 1 and the number of brokers");
   std::vector<std::int32_t> kept;
   std::copy_if(partition.replicas.begin(), partition.replicas.end(), std::back_inserter(kept),
                [this](std::int32_t id) { return is_host(id); });

@@ -51,7 +51,7 @@ constexpr std::string_view kTopic = "KafkaTopic";
 
 constexpr auto kRules = std::to_array<Rule>({
     {kCluster, "spec.storage.size", "isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))",
-     "must be a quantity above zero such as 10Gi", false,
+     "must be a positive quantity, such as 10Gi", false,
      [](const Json& self, const Json&) { return quantity_or_zero(self) > 0; }},
     // What was asked for and never came can be taken back.
     {kCluster, "",
@@ -59,7 +59,7 @@ constexpr auto kRules = std::to_array<Rule>({
      "quantity(self.spec.storage.size).compareTo(quantity(oldSelf.spec.storage.size)) >= 0 || "
      "(has(oldSelf.status) && has(oldSelf.status.volumeSize) && isQuantity(oldSelf.status.volumeSize) && "
      "quantity(self.spec.storage.size).compareTo(quantity(oldSelf.status.volumeSize)) >= 0)",
-     "spec.storage.size: a volume cannot shrink; the least that can be asked for is what all volumes have "
+     "spec.storage.size: a volume cannot shrink; the size must be at least the current volume size "
      "(status.volumeSize)",
      true,
      [](const Json& self, const Json& old_self) {
@@ -87,7 +87,7 @@ constexpr auto kRules = std::to_array<Rule>({
      }},
     {kCluster, "spec.config", "",
      "properties that start with listener, advertised., controller. or penstock. are set by the operator, "
-     "but for penstock.log.level and penstock.log.format",
+     "except penstock.log.level and penstock.log.format",
      false,
      [](const Json& self, const Json&) {
        return no_key(self, [](std::string_view key) {
@@ -97,7 +97,8 @@ constexpr auto kRules = std::to_array<Rule>({
      }},
     // A broker does not start with another value.
     {kCluster, "spec.config", "",
-     "penstock.log.level is debug, info, warn or error, and penstock.log.format is text or json", false,
+     "penstock.log.level must be debug, info, warn or error, and penstock.log.format must be text or json",
+     false,
      [](const Json& self, const Json&) {
        const auto text = [&self](const char* key, const char* otherwise) {
          return self.contains(key) ? kube::member_text(self, key) : otherwise;
@@ -124,7 +125,7 @@ constexpr auto kRules = std::to_array<Rule>({
      }},
     {kCluster, "spec.pools",
      "self.all(p, 'Broker' in p.roles || (has(p.replicas) && p.replicas in [0, 1, 3, 5]))",
-     "a pool of controllers needs replicas: 1, 3 or 5, or 0 when it is to go", false,
+     "a controller pool must set replicas to 1, 3 or 5, or to 0 to remove the pool", false,
      [](const Json& self, const Json&) {
        return std::ranges::all_of(self, [](const Json& pool) {
          static constexpr std::array kVoters = {0, 1, 3, 5};
@@ -134,15 +135,16 @@ constexpr auto kRules = std::to_array<Rule>({
      }},
     {kCluster, "spec.pools",
      "self.filter(p, 'Controller' in p.roles && has(p.replicas) && p.replicas > 0).size() <= 1",
-     "only one pool of controllers can have replicas; 0 moves the metadata quorum off one", false,
-     [](const Json& self, const Json&) { return std::ranges::count_if(self, has_voters) <= 1; }},
+     "only one controller pool can have replicas above 0; to move the metadata quorum, set the old pool's "
+     "replicas to 0",
+     false, [](const Json& self, const Json&) { return std::ranges::count_if(self, has_voters) <= 1; }},
     {kCluster, "spec.pools", "self.filter(p, 'Broker' in p.roles && !has(p.replicas)).size() <= 1",
-     "only one pool of brokers can follow spec.replicas; give the others replicas of their own", false,
+     "only one broker pool can omit replicas and follow spec.replicas; set replicas on the others", false,
      [](const Json& self, const Json&) { return std::ranges::count_if(self, follows_replicas) <= 1; }},
     {kCluster, "spec.pools",
      "!self.exists(p, 'Broker' in p.roles && !has(p.replicas)) || self.exists(p, 'Controller' in p.roles && "
      "has(p.replicas) && p.replicas > 0)",
-     "a pool that follows spec.replicas takes the place of the brokers that are the metadata quorum; add a "
+     "a broker pool without replicas replaces the default brokers, which host the metadata quorum; add a "
      "pool with roles: [Controller]",
      false,
      [](const Json& self, const Json&) {
@@ -151,7 +153,7 @@ constexpr auto kRules = std::to_array<Rule>({
     {kCluster, "spec.pools",
      "self.all(p, !has(p.storage) || !has(p.storage.size) || (isQuantity(p.storage.size) && "
      "quantity(p.storage.size).isGreaterThan(quantity('0'))))",
-     "storage.size must be a quantity above zero such as 10Gi", false,
+     "storage.size must be a positive quantity, such as 10Gi", false,
      [](const Json& self, const Json&) {
        return std::ranges::all_of(self, [](const Json& pool) {
          return quantity_or_zero(kube::text_at(pool, "/storage/size", "1")) > 0;
@@ -161,7 +163,7 @@ constexpr auto kRules = std::to_array<Rule>({
      "!has(self.topicDefaults) || !has(self.topicDefaults.replicationFactor) || "
      "self.topicDefaults.replicationFactor <= self.replicas + (has(self.pools) ? self.pools.filter(p, "
      "'Broker' in p.roles && has(p.replicas)).map(p, p.replicas).sum() : 0)",
-     "topicDefaults.replicationFactor is larger than replicas", false,
+     "topicDefaults.replicationFactor must not exceed the number of brokers", false,
      [](const Json& self, const Json&) {
        const Json defaults = self.value("topicDefaults", Json::object());
        return !defaults.contains("replicationFactor") ||
@@ -172,15 +174,17 @@ constexpr auto kRules = std::to_array<Rule>({
      "(has(self.pools) ? self.pools.filter(p, 'Broker' in p.roles && has(p.replicas)).map(p, "
      "p.replicas).sum() : 0)].all(n, self.topicDefaults.minInSyncReplicas <= "
      "(has(self.topicDefaults.replicationFactor) ? self.topicDefaults.replicationFactor : (n < 3 ? n : 3)))",
-     "topicDefaults.minInSyncReplicas is larger than replicationFactor (the number of brokers and at most 3 "
-     "if not given), so that no produce with acks=all could succeed",
+     "topicDefaults.minInSyncReplicas must not exceed replicationFactor (by default the number of brokers, "
+     "up to 3), or every produce request with acks=all would fail",
      false,
      [](const Json& self, const Json&) {
        return min_isr_fits(self.value("topicDefaults", Json::object()),
                            static_cast<int>(std::min<std::int64_t>(brokers_of(self), 3)));
      }},
     {kCluster, "spec", "!has(self.resources) || !has(self.podTemplate) || !has(self.podTemplate.resources)",
-     "podTemplate.resources is the former name of resources: leave it out where resources is given", false,
+     "podTemplate.resources is deprecated and cannot be combined with resources; remove "
+     "podTemplate.resources",
+     false,
      [](const Json& self, const Json&) {
        return !self.contains("resources") || !kube::value_at(self, "/podTemplate/resources").is_object();
      }},
@@ -195,7 +199,8 @@ constexpr auto kRules = std::to_array<Rule>({
     {kTopic, "",
      "self.spec.clusterRef == oldSelf.spec.clusterRef || !has(oldSelf.status) || "
      "!has(oldSelf.status.clusterName)",
-     "spec.clusterRef cannot be changed once the topic is in its cluster; make another KafkaTopic", true,
+     "spec.clusterRef cannot be changed after the topic is created in Kafka; create a new KafkaTopic instead",
+     true,
      [](const Json& self, const Json& old_self) {
        return kube::value_at(self, "/spec/clusterRef") == kube::value_at(old_self, "/spec/clusterRef") ||
               kube::text_at(old_self, "/status/clusterName").empty();
@@ -204,12 +209,12 @@ constexpr auto kRules = std::to_array<Rule>({
      [](const Json& self, const Json&) { return self != "." && self != ".."; }},
     {kTopic, "spec.topicName",
      "!(self in ['__consumer_offsets', '__transaction_state', '__share_group_state', '__cluster_metadata'])",
-     "internal topics of Kafka cannot be managed by a KafkaTopic", false,
+     "Kafka's internal topics cannot be managed by a KafkaTopic", false,
      [](const Json& self, const Json&) {
        return !is_one_of(self.get_ref<const std::string&>(), {"__consumer_offsets", "__transaction_state",
                                                               "__share_group_state", "__cluster_metadata"});
      }},
-    {kTopic, "spec.partitions", "self >= oldSelf", "the number of partitions cannot be lowered", true,
+    {kTopic, "spec.partitions", "self >= oldSelf", "the number of partitions cannot be decreased", true,
      [](const Json& self, const Json& old_self) {
        return self.get<std::int64_t>() >= old_self.get<std::int64_t>();
      }},
@@ -218,12 +223,12 @@ constexpr auto kRules = std::to_array<Rule>({
     {kTopic, "spec",
      "!has(self.minInSyncReplicas) || !has(self.replicationFactor) || self.minInSyncReplicas <= "
      "self.replicationFactor",
-     "minInSyncReplicas is larger than replicationFactor, so that no produce with acks=all could succeed",
+     "minInSyncReplicas must not exceed replicationFactor, or every produce request with acks=all would fail",
      false, [](const Json& self, const Json&) { return min_isr_fits(self, 0); }},
     {kTopic, "spec",
      "has(self.topicName) == has(oldSelf.topicName) && (!has(self.topicName) || self.topicName == "
      "oldSelf.topicName)",
-     "topicName cannot be changed; make another KafkaTopic", true,
+     "topicName cannot be changed; create a new KafkaTopic instead", true,
      [](const Json& self, const Json& old_self) {
        return self.value("topicName", Json()) == old_self.value("topicName", Json());
      }},

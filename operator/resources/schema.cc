@@ -52,7 +52,7 @@ class Validator {
   bool check_type(const Json& schema, const Json& value, const std::string& path) {
     if (schema.value("x-kubernetes-int-or-string", false)) {
       if (value.is_string() || value.is_number_integer()) return true;
-      add(path, "must be text or an integer, but is " + type_name(value) +
+      add(path, "must be a string or an integer, but is " + type_name(value) +
                     (value.is_boolean() ? ": put it in quotes" : ""));
       return false;
     }
@@ -104,7 +104,7 @@ class Validator {
     }
     if (schema.value("format", "") == "int32" && (number > std::numeric_limits<std::int32_t>::max() ||
                                                   number < std::numeric_limits<std::int32_t>::min())) {
-      add(path, "does not fit into 32 bits: " + value.dump());
+      add(path, "must fit in a 32-bit integer, but is " + value.dump());
     }
   }
 
@@ -124,7 +124,7 @@ class Validator {
       for (const Json& name : schema["x-kubernetes-list-map-keys"]) {
         key += value[i].value(name.get<std::string>(), Json()).dump() + "/";
       }
-      if (!keys.insert(key).second) add(inner, "is there twice");
+      if (!keys.insert(key).second) add(inner, "is a duplicate");
     }
   }
 

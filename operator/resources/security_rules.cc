@@ -97,59 +97,61 @@ constexpr auto kSecurityRules = std::to_array<Rule>({
     {kSecuredKind, "spec.listeners",
      "self.all(l, l.port == 9092 ? !has(l.tls) && !has(l.authentication) && l.type == 'Internal' : "
      "has(l.tls) && has(l.authentication))",
-     "the listener on port 9092 is the plain one, of type Internal; every other needs tls and authentication",
+     "port 9092 is reserved for the plaintext listener, which must be of type Internal without tls or "
+     "authentication; every other listener requires tls and authentication",
      false, each<is_plain_or_secure>},
     {kSecuredKind, "spec.listeners",
      "self.all(l, !(l.port in [9091, 9093, 9404, 9644]) && self.exists_one(o, o.port == l.port))",
-     "each listener needs a port of its own; 9091, 9093, 9404 and 9644 are those of the nodes", false,
-     have_own_ports},
+     "each listener must have a unique port; 9091, 9093, 9404 and 9644 are reserved", false, have_own_ports},
     {kSecuredKind, "spec.listeners",
      "self.all(l, !has(l.tls) || !(l.name in ['plaintext', 'controller', 'replication', 'loopback']))",
-     "the names plaintext, controller, replication and loopback are taken", false, each<has_free_name>},
+     "the listener names plaintext, controller, replication and loopback are reserved", false,
+     each<has_free_name>},
     {kSecuredKind, "spec.listeners",
      "self.all(l, !has(l.tls) || !has(l.tls.certificateRef) || !has(l.tls.issuerRef))",
-     "tls takes certificateRef or issuerRef, not both", false, each<has_one_certificate>},
+     "tls.certificateRef and tls.issuerRef are mutually exclusive", false, each<has_one_certificate>},
     {kSecuredKind, "spec.listeners",
      "self.all(l, !has(l.authentication) || l.authentication.all(a, [has(a.issuer), has(a.audience), "
      "has(a.jwksUri)].all(h, h == (a.type == 'OAuthBearer'))))",
-     "OAuthBearer needs issuer, audience and jwksUri, and no other type takes them", false,
+     "OAuthBearer requires issuer, audience and jwksUri; other authentication types must not set them", false,
      each<has_whole_oauth>},
     {kSecuredKind, "spec.listeners",
      "self.all(l, l.type == 'TLSRoute' ? has(l.parentRefs) && has(l.hostTemplate) && has(l.bootstrap) && "
      "has(l.bootstrap.host) : !has(l.parentRefs) && !has(l.hostTemplate) && !has(l.advertisedPort))",
-     "type TLSRoute needs parentRefs, hostTemplate and bootstrap.host; no other takes parentRefs, "
-     "hostTemplate or advertisedPort",
+     "type TLSRoute requires parentRefs, hostTemplate and bootstrap.host; other types must not set "
+     "parentRefs, hostTemplate or advertisedPort",
      false, each<has_whole_route>},
     {kSecuredKind, "spec.listeners",
      "self.all(l, l.type != 'Internal' || (!has(l.bootstrap) && !has(l.annotations)))",
-     "type Internal takes neither bootstrap nor annotations", false, each<has_nothing_for_outside>},
+     "type Internal must not set bootstrap or annotations", false, each<has_nothing_for_outside>},
     {kSecuredKind, "spec.listeners",
      "self.all(l, (l.type == 'NodePort' || !has(l.bootstrap) || !has(l.bootstrap.nodePort)) && (l.type == "
      "'LoadBalancer' || !has(l.loadBalancerSourceRanges)) && (l.type in ['NodePort', 'LoadBalancer'] || "
      "!has(l.advertisedHostTemplate)))",
-     "bootstrap.nodePort is for type NodePort, loadBalancerSourceRanges for LoadBalancer, "
-     "advertisedHostTemplate for these two",
+     "bootstrap.nodePort requires type NodePort, loadBalancerSourceRanges requires type LoadBalancer, and "
+     "advertisedHostTemplate requires one of these two types",
      false, each<has_fields_of_its_type>},
     {kSecuredKind, "spec.listeners",
      "self.all(l, l.type != 'NodePort' || !has(l.tls) || !has(l.tls.issuerRef) || "
      "has(l.advertisedHostTemplate))",
-     "type NodePort with issuerRef needs advertisedHostTemplate, since the certificate is ordered before the "
-     "brokers have machines",
+     "type NodePort with issuerRef requires advertisedHostTemplate, because the certificate is requested "
+     "before the brokers' node addresses are known",
      false, each<has_names_to_order>},
     {kSecuredKind, "spec.certificates",
      "duration(self.duration) <= duration('87600h') && duration(self.renewBefore) >= duration('10m') && "
      "duration(self.renewBefore) + duration(self.renewBefore) <= duration(self.duration)",
-     "duration is at most 87600h; renewBefore (720h if not given) is at least 10m and at most half of it",
+     "duration must be at most 87600h; renewBefore (default 720h) must be at least 10m and at most half of "
+     "duration",
      false, has_time_to_renew},
     {kSecuredKind, "spec",
      "!has(self.networkPolicy) || self.networkPolicy != 'None' || !has(self.listeners) || "
      "self.listeners.all(l, !has(l.networkPolicyPeers))",
-     "networkPolicyPeers have no effect where networkPolicy is None", false, has_policy_for_peers},
+     "networkPolicyPeers cannot be set when networkPolicy is None", false, has_policy_for_peers},
     {kSecuredKind, "spec",
      "!has(self.nodeTLS) || self.nodeTLS != 'Disabled' || !(has(self.listeners) || has(self.authorization) "
      "|| has(self.certificates))",
-     "nodeTLS cannot be Disabled beside listeners, authorization or certificates, since anybody could act as "
-     "a node",
+     "nodeTLS cannot be Disabled when listeners, authorization or certificates is set, because any client "
+     "could then impersonate a broker",
      false, has_node_tls_where_needed},
 });
 

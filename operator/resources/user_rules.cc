@@ -29,7 +29,7 @@ constexpr auto kUserRules = std::to_array<Rule>({
      "!has(oldSelf.status) || !has(oldSelf.status.binding) || (has(self.spec.secret) && "
      "has(self.spec.secret.name) ? self.spec.secret.name : self.metadata.name) == "
      "oldSelf.status.binding.name",
-     "spec.secret.name cannot be changed once the Secret is there; make another KafkaUser", true,
+     "spec.secret.name cannot be changed after the Secret is created; create a new KafkaUser instead", true,
      [](const Json& self, const Json& old_self) {
        const std::string name = kube::text_at(self, "/spec/secret/name", kube::name_of(self));
        return name == kube::text_at(old_self, "/status/binding/name", name);
@@ -37,25 +37,27 @@ constexpr auto kUserRules = std::to_array<Rule>({
     {kUser, "",
      "self.spec.authentication.type == 'External' || (has(self.spec.userName) ? self.spec.userName : "
      "self.metadata.name).matches('^[a-zA-Z0-9._@-]{1,64}$')",
-     "spec.userName: but for an External user, a name has at most 64 letters, digits and ._@-", false,
+     "spec.userName: unless authentication.type is External, the name must have at most 64 characters and "
+     "contain only letters, digits and ._@-",
+     false,
      [](const Json& self, const Json&) {
        const UserIdentity user = asked_identity(self);
        return user.authentication == "External" || RE2::FullMatch(user.name, "[a-zA-Z0-9._@-]{1,64}");
      }},
     {kUser, "spec", "self.authentication.type != 'External' || !has(self.secret)",
-     "an External user has no secret", false,
+     "secret cannot be set when authentication.type is External", false,
      [](const Json& self, const Json&) {
        return kube::text_at(self, "/authentication/type") != "External" || !self.contains("secret");
      }},
     {kUser, "spec.authentication",
      "self.type == 'ScramSha512' || (!has(self.passwordSecretRef) && !has(self.rotationOverlap))",
-     "passwordSecretRef and rotationOverlap are for type ScramSha512", false,
+     "passwordSecretRef and rotationOverlap require type ScramSha512", false,
      [](const Json& self, const Json&) {
        return self["type"] == "ScramSha512" ||
               (!self.contains("passwordSecretRef") && !self.contains("rotationOverlap"));
      }},
     {kUser, "spec.authorization.acls", "self.all(a, (a.resource.type == 'Cluster') != has(a.resource.name))",
-     "a resource needs a name, but for the Cluster, which has none", false,
+     "resource.name must be omitted for type Cluster and is required for all other types", false,
      [](const Json& self, const Json&) {
        return std::ranges::all_of(self, [](const Json& acl) {
          return (acl["resource"]["type"] == "Cluster") != acl["resource"].contains("name");
@@ -64,8 +66,8 @@ constexpr auto kUserRules = std::to_array<Rule>({
     {"KafkaCluster", "spec",
      "has(self.authorization) || !has(oldSelf.authorization) || !has(self.listeners) || "
      "self.listeners.all(l, !has(l.authentication) || l.authentication.all(a, a.type != 'MutualTLS'))",
-     "authorization cannot be removed while a listener takes MutualTLS: every certificate that was ever "
-     "issued could do everything",
+     "authorization cannot be removed while a listener accepts MutualTLS, because every certificate ever "
+     "issued, including those of deleted users, would have full access",
      true,
      [](const Json& self, const Json& old_self) {
        if (self.contains("authorization") || !old_self.contains("authorization")) return true;

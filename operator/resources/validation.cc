@@ -37,8 +37,10 @@ void check_name(const Json& object, std::vector<FieldError>& errors) {
   const auto is_alphanumeric = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); };
   if (name.size() > 253 || name.find_first_not_of(kAllowed) != std::string::npos ||
       !is_alphanumeric(name.front()) || !is_alphanumeric(name.back())) {
-    errors.push_back(
-        {"metadata.name", "must be lower case letters, digits, '-' and '.', but is \"" + name + "\""});
+    errors.push_back({"metadata.name",
+                      "must consist of lowercase letters, digits, '-' and '.', and start and end with a "
+                      "letter or digit, but is \"" +
+                          name + "\""});
   }
 }
 
@@ -62,7 +64,7 @@ void check_resources(const Json& object, const std::string& where, std::vector<F
       if (part == std::string_view("limits")) {
         limits[name] = *quantity;
       } else if (limits.contains(name) && *quantity > limits[name]) {
-        errors.push_back({path, "is more than the limit"});
+        errors.push_back({path, "must not exceed the limit"});
       }
     }
   }
@@ -80,9 +82,10 @@ void check_config(const Json& object, std::vector<FieldError>& errors) {
     if (is_name && (value.is_string() || value.is_number() || value.is_boolean())) continue;
     if (is_name) {
       errors.push_back({"spec.config." + key,
-                        std::string("must be text, a number, true or false, but is ") + value.type_name()});
+                        std::string("must be a string, a number or a boolean, but is ") + value.type_name()});
     } else {
-      errors.push_back({"spec.config", "a key has characters that no Kafka property has"});
+      errors.push_back({"spec.config",
+                        "a key is not a valid config name; use 1 to 249 letters, digits, '.', '_' and '-'"});
     }
     return;
   }
@@ -99,7 +102,7 @@ void check_image(const Json& object, std::vector<FieldError>& errors) {
   if (!image->is_object() || !prune_unknown(kFormer, known).empty()) {
     errors.push_back(
         {"spec.image",
-         "must be the image with its tag or digest, such as registry.example.com/penstock:0.2.0"});
+         "must be an image reference with a tag or digest, such as registry.example.com/penstock:0.2.0"});
     return;
   }
   for (FieldError& error : validate_schema(kFormer, *image))

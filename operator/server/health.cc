@@ -42,7 +42,8 @@ HealthServer::~HealthServer() {
 
 Result<> HealthServer::start(const std::string& address) {
   const std::size_t colon = address.rfind(':');
-  if (colon == std::string::npos) return fail(Errc::kInvalidArgument, address + " is not host:port");
+  if (colon == std::string::npos)
+    return fail(Errc::kInvalidArgument, address + " is not of the form HOST:PORT");
   std::string host = address.substr(0, colon);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   addrinfo hints{};
@@ -51,7 +52,7 @@ Result<> HealthServer::start(const std::string& address) {
   addrinfo* found = nullptr;
   if (::getaddrinfo(host.empty() ? nullptr : host.c_str(), address.c_str() + colon + 1, &hints, &found) !=
       0) {
-    return fail(Errc::kInvalidArgument, address + " is not an address with a port");
+    return fail(Errc::kInvalidArgument, address + " is not a valid IP address and port");
   }
   listener_ = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   const int on = 1;
@@ -60,13 +61,13 @@ Result<> HealthServer::start(const std::string& address) {
       ::bind(listener_, found->ai_addr, found->ai_addrlen) == 0 && ::listen(listener_, 64) == 0;
   const int error = errno;
   ::freeaddrinfo(found);
-  if (!is_bound) return fail(Error::from_errno(error, "listen on " + address));
+  if (!is_bound) return fail(Error::from_errno(error, "failed to listen on " + address));
   sockaddr_storage bound{};
   socklen_t size = sizeof bound;
   ::getsockname(listener_, reinterpret_cast<sockaddr*>(&bound), &size);
   // The port is at the same place in IPv4's and IPv6's address.
   port_ = ntohs(reinterpret_cast<const sockaddr_in*>(&bound)->sin_port);
-  if (::pipe(wake_) != 0) return fail(Error::from_errno(errno, "pipe"));
+  if (::pipe(wake_) != 0) return fail(Error::from_errno(errno, "failed to create a pipe"));
   thread_ = std::thread([this] { serve(); });
   return {};
 }

@@ -34,7 +34,7 @@ base::Result<AskedLevels> read_levels(std::string text) {
     const auto module = std::ranges::find(kLoggingModules, item.substr(0, equals));
     if (module == kLoggingModules.end()) {
       return base::fail(base::Errc::kInvalidArgument,
-                        fmt::format("module '{}': expected one of {}", item.substr(0, equals),
+                        fmt::format("unknown module '{}': expected one of {}", item.substr(0, equals),
                                     fmt::join(kLoggingModules, ", ")));
     }
     TRY_ASSIGN(asked.of_modules[static_cast<std::size_t>(module - kLoggingModules.begin())],
@@ -50,14 +50,15 @@ void LogLevels::follow(const std::string& annotation) {
   const auto tell = [](base::LogLevel level, std::string text) {
     std::ranges::replace_if(text, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
     base::write_log_always(level, "operator",
-                           fmt::format("{} of the lease: {:.200}", kLogLevelAnnotation, text));
+                           fmt::format("Lease annotation {} changed: {:.200}", kLogLevelAnnotation, text));
   };
   const auto asked = read_levels(annotation);
-  if (!asked) return tell(base::LogLevel::kWarn, asked.error().what() + "; the levels stay as they are");
+  if (!asked) return tell(base::LogLevel::kWarn, asked.error().what() + "; keeping the current log levels");
   base::set_log_level(asked->common.value_or(usual_));
   for (std::size_t i = 0; i < kLoggingModules.size(); ++i)
     base::set_module_log_level(kLoggingModules[i], asked->of_modules[i]);
-  tell(base::LogLevel::kInfo, annotation.empty() ? "gone; the level is that of the start" : annotation);
+  tell(base::LogLevel::kInfo,
+       annotation.empty() ? "removed; restoring the log level from startup" : annotation);
 }
 
 }  // namespace penstock::server

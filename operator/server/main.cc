@@ -89,7 +89,7 @@ struct Parts {
   }
   // Nothing may be written any more, and to be killed at any moment is what everything here is made for.
   static void on_deposed() {
-    log.error("the lease could not be renewed in time, so another may lead: ending");
+    log.error("Leader election lost: failed to renew the lease in time; exiting");
     std::_Exit(1);
   }
 
@@ -119,11 +119,13 @@ aio::Task<> stop_parts(Parts& parts, aio::AsioReactor& reactor) {
 std::string metrics_of(const Parts& parts) {
   MetricsText text;
   parts.app.add_metrics(text);
-  text.family("leader_election_master_status", "gauge", "1 while this process leads.");
+  text.family("leader_election_master_status", "gauge",
+              "1 if this operator replica is the leader, otherwise 0.");
   text.sample({{"name", "penstock-operator"}},
               !parts.election || parts.election->elector.is_leader() ? 1 : 0);
   text.family("rest_client_requests_total", "counter",
-              "Calls of the Kubernetes API, by status; 0 for those without a whole answer.");
+              "Requests to the Kubernetes API by method and HTTP status code. Code 0 means that no complete "
+              "response was received.");
   for (const auto& [key, count] : parts.client.requests())
     text.sample({{"method", key.first}, {"code", std::to_string(key.second)}}, count);
   return text.take();
@@ -147,18 +149,20 @@ std::optional<HealthServer::Reply> ask(aio::Reactor& reactor, const Parts& parts
 HealthServer::Reply handle(aio::Reactor& reactor, const Parts& parts, const std::string& path) {
   if (path != "/healthz" && path != "/readyz" && path != "/metrics") return {404, "not found\n"};
   return ask(reactor, parts, path)
-      .value_or(HealthServer::Reply{503, "the operator's reactor does not answer\n"});
+      .value_or(HealthServer::Reply{503, "the operator's event loop is not responding\n"});
 }
 
 int run(const Arguments& arguments, const sigset_t& signals) {
   auto credentials = kube::find_credentials(arguments.kubeconfig);
   if (!credentials) {
-    log.error("{}; give a kubeconfig with --kubeconfig FILE, or run as a pod", credentials.error().what());
+    log.error(
+        "Failed to load Kubernetes credentials: {}. Pass --kubeconfig FILE, or run the operator in a pod.",
+        credentials.error().what());
     return 1;
   }
-  log.info("API server {}", credentials->server);
+  log.info("Using Kubernetes API server {}", credentials->server);
   if (credentials->skip_tls_verify)
-    log.warn("the API server's certificate is not checked (insecure-skip-tls-verify)");
+    log.warn("TLS certificate verification of the API server is disabled (insecure-skip-tls-verify)");
   base::SystemClock clock;
   base::SystemRandom random;
   aio::BlockingPool pool(1);
@@ -167,8 +171,10 @@ int run(const Arguments& arguments, const sigset_t& signals) {
   HealthServer health([&](const std::string& path) { return handle(reactor, parts, path); });
   if (!arguments.health.empty()) {
     if (const auto started = health.start(arguments.health); !started) {
-      log.error("{}; choose another address with --health, or none with --health \"\"",
-                started.error().what());
+      log.error(
+          "Failed to start the health and metrics server: {}. Choose another address with --health, or "
+          "disable the server with --health \"\".",
+          started.error().what());
       return 1;
     }
   }
@@ -176,7 +182,7 @@ int run(const Arguments& arguments, const sigset_t& signals) {
   std::thread waiter([&] {
     int signal = 0;
     sigwait(&signals, &signal);
-    log.info("{}: stopping", signal == SIGTERM ? "SIGTERM" : "SIGINT");
+    log.info("Received {}, shutting down", signal == SIGTERM ? "SIGTERM" : "SIGINT");
     reactor.post([&] { aio::spawn(gate, "stop", stop_parts(parts, reactor)); });
   });
   reactor.post([&] { parts.start(); });

@@ -44,7 +44,8 @@ std::string cluster_of(const Json& object) { return kube::label_of(object, resou
 
 void add_certificate_ends(const kube::ObjectCache& clusters, MetricsText& text) {
   text.family("penstock_certificate_expiration_timestamp_seconds", "gauge",
-              "When the certificate in a Secret of a KafkaCluster ends, in seconds since 1970.");
+              "Expiration time of the certificate in each Secret that a KafkaCluster uses, in seconds since "
+              "the Unix epoch.");
   for (const Json* cluster : clusters.all()) {
     const kube::ObjectMeta meta = kube::read_meta(*cluster);
     for (const auto& [secret, time] :
@@ -112,7 +113,7 @@ void Operator::start() {
 
 aio::Task<> Operator::learn_own_image() {
   const std::string& ns = options_.build.operator_namespace;
-  own_image_problem_ = "not read yet";
+  own_image_problem_ = "the operator's image has not been read yet";
   for (bool is_refused = false;;) {
     const auto image = co_await read_own_image(client_, ns, options_.own_pod);
     if (image) {
@@ -169,7 +170,7 @@ aio::Task<> Operator::run() {
     if (!co_await aio::sleep_for(reactor_, kSyncPoll, stopping_.token())) co_return;
   }
   is_synced_ = true;
-  log.info("watching {}: {} KafkaCluster, {} KafkaTopic",
+  log.info("Watching {}: found {} KafkaClusters and {} KafkaTopics",
            options_.namespaces.empty() ? "all namespaces"
                                        : fmt::format("{}", fmt::join(options_.namespaces, ", ")),
            store_.clusters.size(), store_.topics.size());
@@ -201,8 +202,9 @@ std::string Operator::why_not_ready() const {
   if (!own_image_problem_.empty()) why = fmt::format("pod {}: {}\n", options_.own_pod, own_image_problem_);
   for (const auto& informer : informers_) {
     if (informer->has_synced() && informer->problem().empty()) continue;
-    why += fmt::format("{}: {}\n", informer->kind().path(informer->selection().ns),
-                       informer->problem().empty() ? "not listed yet" : informer->problem());
+    why +=
+        fmt::format("{}: {}\n", informer->kind().path(informer->selection().ns),
+                    informer->problem().empty() ? "the initial list has not completed" : informer->problem());
   }
   return why;
 }
@@ -338,7 +340,7 @@ aio::Task<Result<reconcile::PassOutcome>> Operator::look_at_topics(std::string k
   }
   const auto found = co_await reconcile::find_unsettled(deps_, ns, name);
   if (!found) {
-    log.debug("topics of KafkaCluster {}: {}", key, found.error().what());
+    log.debug("Failed to check the topics of KafkaCluster {} for drift: {}", key, found.error().what());
     if (++silent_looks_[key] == kSilentLooks) add_topics_of(key, News::kForAll);
     co_return reconcile::PassOutcome{kDriftInterval};
   }
@@ -348,23 +350,25 @@ aio::Task<Result<reconcile::PassOutcome>> Operator::look_at_topics(std::string k
 }
 
 void Operator::add_metrics(MetricsText& text) const {
-  text.family("controller_runtime_reconcile_total", "counter", "Passes over a resource, by how they ended.");
+  text.family("controller_runtime_reconcile_total", "counter", "Reconciliations by controller and result.");
   for (const PassCounts* counts : {&cluster_passes_, &topic_passes_, &user_passes_}) {
     text.sample({{"controller", counts->controller}, {"result", "success"}}, counts->successes);
     text.sample({{"controller", counts->controller}, {"result", "requeue_after"}}, counts->requeues);
     text.sample({{"controller", counts->controller}, {"result", "error"}}, counts->errors);
   }
-  text.family("controller_runtime_reconcile_errors_total", "counter", "Passes over a resource that failed.");
+  text.family("controller_runtime_reconcile_errors_total", "counter",
+              "Failed reconciliations by controller.");
   for (const PassCounts* counts : {&cluster_passes_, &topic_passes_, &user_passes_})
     text.sample({{"controller", counts->controller}}, counts->errors);
   text.family("penstock_operator_last_success_timestamp_seconds", "gauge",
-              "When a pass went well last, in seconds since 1970; 0 for never.");
+              "Time of each controller's last successful reconciliation, in seconds since the Unix epoch, or "
+              "0 if there was none.");
   for (const PassCounts* counts : {&cluster_passes_, &topic_passes_, &user_passes_})
     text.sample({{"controller", counts->controller}}, counts->last_success_ms / 1000);
   add_certificate_ends(store_.clusters, text);
-  text.family("workqueue_depth", "gauge", "Resources that wait for a pass.");
+  text.family("workqueue_depth", "gauge", "Resources that are queued for reconciliation.");
   text.sample({{"name", "penstock"}}, deaths_.depth() + clusters_.depth() + topics_.depth() + users_.depth());
-  text.family("penstock_operator_resources", "gauge", "Resources that are watched, by kind.");
+  text.family("penstock_operator_resources", "gauge", "Custom resources that the operator watches, by kind.");
   text.sample({{"kind", "KafkaCluster"}}, store_.clusters.size());
   text.sample({{"kind", "KafkaUser"}}, store_.users.size());
   text.sample({{"kind", "KafkaTopic"}}, store_.topics.size());

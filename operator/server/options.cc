@@ -40,17 +40,19 @@ std::vector<std::string> split_names(const std::string& text) {
 Result<std::vector<std::string>> parse_namespaces(const std::string& what, const std::string& text) {
   std::vector<std::string> names = split_names(text);
   for (const std::string& name : names)
-    if (!is_label(name)) return fail(Errc::kInvalidArgument, what + ": " + name + " is no namespace's name");
+    if (!is_label(name))
+      return fail(Errc::kInvalidArgument, what + ": " + name + " is not a valid namespace name");
   // Each namespace is a watch for each kind.
   if (names.size() > kNamespacesMax)
-    return fail(Errc::kInvalidArgument, what + ": more than 100 namespaces; leave it out to watch all");
+    return fail(Errc::kInvalidArgument,
+                what + ": at most 100 namespaces are allowed; omit it to watch all namespaces");
   return names;
 }
 
 Result<bool> parse_bool(const std::string& what, const std::string& text) {
   if (text == "true") return true;
   if (text == "false") return false;
-  return fail(Errc::kInvalidArgument, what + ": must be true or false, and is " + text);
+  return fail(Errc::kInvalidArgument, what + ": must be true or false, but is " + text);
 }
 
 struct Texts {
@@ -89,40 +91,39 @@ void choose_default_image(Arguments& arguments, const Environment& environment) 
 }  // namespace
 
 const char* const kUsage =
-    "penstock-operator runs KafkaCluster, KafkaTopic and KafkaUser resources.\n"
+    "Usage: penstock-operator [OPTIONS]\n"
     "\n"
-    "  --kubeconfig FILE      The cluster to work for (default: $KUBECONFIG, the pod's service account,\n"
-    "                         ~/.kube/config).\n"
-    "  --namespace NS[,NS]    Only these namespaces, for which a Role in each is enough (default:\n"
-    "                         $WATCH_NAMESPACE; empty for all, which needs a ClusterRole).\n"
-    "  --image IMAGE          The brokers' image in new clusters that name none. A cluster that has\n"
-    "                         started keeps its image. Default: $PENSTOCK_IMAGE, else the image of the\n"
-    "                         operator's pod ($POD_NAME in $POD_NAMESPACE), else localhost/penstock:dev.\n"
-    "  --image-pull-secrets NAME[,NAME]  Secrets in the namespaces of the clusters with which nodes pull "
-    "that "
-    "image.\n"
-    "  --guard-new-clusters BOOL  Whether clusters that are made now have TLS between their nodes, and\n"
-    "                         keep other namespaces from their plain listener (default: true).\n"
-    "  --leader-elect[=BOOL]  Work only while holding a Lease, so that several replicas can run: one leads, "
-    "the\n"
-    "                         others are ready to take over (default: false). A leader that cannot renew "
-    "its\n"
-    "                         Lease for 10 s ends with status 1; others begin after 15 s, or at once when "
-    "it\n"
-    "                         was stopped by SIGTERM.\n"
-    "  --lease-name NAME      The Lease (default: penstock-operator).\n"
-    "  --lease-namespace NS   Where it is (default: $POD_NAMESPACE, the namespace of the service account or "
-    "of\n"
-    "                         the kubeconfig's context).\n"
-    "  --health ADDRESS       Where /healthz, /readyz and /metrics are served (default: 127.0.0.1:8081; "
-    ":8081 for\n"
-    "                         every address, \"\" for none).\n"
-    "  --log-level LEVEL      debug, info, warn or error (default: info). With --leader-elect the\n"
-    "                         annotation penstock.dev/log-level of the Lease changes it while it runs.\n"
-    "  --log-format FORMAT    text, or json for an object on each line (default: text).\n"
-    "  --help, --version\n"
+    "Run the Kubernetes operator for KafkaCluster, KafkaTopic and KafkaUser resources.\n"
     "\n"
-    "It ends with status 0 on SIGTERM and SIGINT, 1 when it cannot go on, 2 when an option is wrong.\n";
+    "Options:\n"
+    "  --kubeconfig FILE      Kubeconfig of the Kubernetes cluster to manage (default $KUBECONFIG, then\n"
+    "                         the pod's service account, then ~/.kube/config).\n"
+    "  --namespace NS[,NS]    Namespaces to watch. Each requires a Role. An empty value watches all\n"
+    "                         namespaces and requires a ClusterRole (default $WATCH_NAMESPACE).\n"
+    "  --image IMAGE          Broker image for new clusters that do not set spec.image. Clusters that\n"
+    "                         have started keep their image (default $PENSTOCK_IMAGE, then the image of\n"
+    "                         the pod $POD_NAME in $POD_NAMESPACE, then localhost/penstock:dev).\n"
+    "  --image-pull-secrets NAME[,NAME]\n"
+    "                         Image pull Secrets for broker pods. They must exist in the namespace of\n"
+    "                         each KafkaCluster.\n"
+    "  --guard-new-clusters BOOL\n"
+    "                         Enable TLS between the nodes of new clusters, and restrict their\n"
+    "                         plaintext listener to their own namespace (default true).\n"
+    "  --leader-elect[=BOOL]  Enable leader election, so that several replicas can run. A leader that\n"
+    "                         cannot renew its Lease for 10 s exits with status 1. A standby takes over\n"
+    "                         after 15 s, or at once if the leader received SIGTERM (default false).\n"
+    "  --lease-name NAME      Name of the leader election Lease (default penstock-operator).\n"
+    "  --lease-namespace NS   Namespace of the leader election Lease (default $POD_NAMESPACE, then the\n"
+    "                         namespace of the service account or of the kubeconfig context).\n"
+    "  --health ADDRESS       Address that serves /healthz, /readyz and /metrics. Use :8081 for all\n"
+    "                         interfaces, or \"\" to disable the server (default 127.0.0.1:8081).\n"
+    "  --log-level LEVEL      Log level: debug, info, warn or error. With leader election, the Lease\n"
+    "                         annotation penstock.dev/log-level changes it at run time (default info).\n"
+    "  --log-format FORMAT    Log format: text, or json for one JSON object per line (default text).\n"
+    "  --help                 Print this help and exit.\n"
+    "  --version              Print the version and exit.\n"
+    "\n"
+    "Exit status: 0 after SIGTERM or SIGINT, 1 after a fatal error, 2 for an invalid option.\n";
 
 Result<Arguments> parse_arguments(const std::vector<std::string>& words, const Environment& environment) {
   Arguments arguments;
@@ -154,7 +155,7 @@ Result<Arguments> parse_arguments(const std::vector<std::string>& words, const E
     } else if (++i < words.size()) {
       *found->second = words[i];
     } else {
-      return fail(Errc::kInvalidArgument, name + " needs a value");
+      return fail(Errc::kInvalidArgument, name + " requires a value");
     }
   }
   TRY_ASSIGN(arguments.options.namespaces, parse_namespaces(texts.namespaces_from, texts.namespaces));
@@ -164,12 +165,12 @@ Result<Arguments> parse_arguments(const std::vector<std::string>& words, const E
   TRY_ASSIGN(arguments.leader_elect, parse_bool("--leader-elect", texts.leader_elect));
   TRY_ASSIGN(arguments.log_level, base::parse_log_level(texts.log_level));
   if (texts.log_format != "text" && texts.log_format != "json")
-    return fail(Errc::kInvalidArgument, "--log-format: must be text or json, and is " + texts.log_format);
+    return fail(Errc::kInvalidArgument, "--log-format: must be text or json, but is " + texts.log_format);
   if (texts.log_format == "json") arguments.log_format = base::LogFormat::kJson;
-  if (arguments.lease_name.empty()) return fail(Errc::kInvalidArgument, "--lease-name needs a value");
+  if (arguments.lease_name.empty()) return fail(Errc::kInvalidArgument, "--lease-name requires a value");
   if (!arguments.lease_namespace.empty() && !is_label(arguments.lease_namespace)) {
     return fail(Errc::kInvalidArgument,
-                "--lease-namespace: " + arguments.lease_namespace + " is no namespace's name");
+                "--lease-namespace: " + arguments.lease_namespace + " is not a valid namespace name");
   }
   return arguments;
 }

@@ -41,7 +41,8 @@ class BadResourcesTest(NamespaceTest):
     def refusal(self, kind, name):
         """The Ready condition, or None while Kubernetes still collects the objects of the previous cluster of this name."""
         ready = self.wait_refused(kind, name)
-        return None if ready["message"].endswith("is being removed") else ready
+        is_waiting = ready["message"].endswith(("waiting for its deletion to complete", "to be deleted", "is being deleted"))
+        return None if is_waiting else ready
 
     def test_not_ready_naming_the_field_until_it_is_fixed(self):
         self.start_cluster()

@@ -69,7 +69,7 @@ class ClusterTest(NamespaceTest):
         self.patch("kafkacluster", "demo", {"config": {"log.retention.ms": None, "auto.create.topics.enable": "false"}})
         self.wait_ready("kafkacluster", "demo")
         self.assertNotEqual(self.uids(), before)
-        self.assertIn("pod demo-0 restarts for a change of auto.create.topics.enable", self.events("PodRestarts"))
+        self.assertIn("Restarting pod demo-0 to apply changes to auto.create.topics.enable", self.events("PodRestarts"))
 
     def test_a_size_that_the_storage_class_does_not_grow_can_be_taken_back(self):
         self.start_cluster()

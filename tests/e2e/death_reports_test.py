@@ -63,7 +63,7 @@ class DeathReportsTest(NamespaceTest):
 
     def operator_said(self, node):
         log = kubectl("-n", OPERATOR_NAMESPACE, "logs", "deploy/penstock-operator", "--tail=-1").stdout
-        return f"broker {node} of cluster {self.namespace}/demo has ended and is fenced" in log
+        return f"Fenced broker {node} of KafkaCluster {self.namespace}/demo because its container exited" in log
 
     def check_status_tells(self, node):
         wait_until(lambda: self.get("kafkacluster", "demo")["status"].get("lastFailover", {}).get("brokerId") == node, 30,

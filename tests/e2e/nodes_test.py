@@ -97,7 +97,7 @@ class NodesTest(LoadTest):
 
         def lost():
             return next(one.get("lost") for one in self.get("kafkacluster", "demo")["status"]["brokers"] if one["id"] == 2)
-        self.assertIn("delete claim data-demo-2", wait_until(lost, 60, "it is told"))
+        self.assertIn("delete PVC data-demo-2", wait_until(lost, 60, "it is told"))
         self.assertEqual(self.get("pvc", "data-demo-2")["metadata"]["uid"], claim["metadata"]["uid"])
         self.patch("kafkacluster", "demo", {"lostBrokers": {"policy": "Replace", "after": "1s"}})
         wait_until(lambda: (self.get("pvc", "data-demo-2") or claim)["metadata"]["uid"] != claim["metadata"]["uid"], 60,

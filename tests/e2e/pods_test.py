@@ -27,7 +27,7 @@ class PodsTest(NamespaceTest):
         self.kubectl("annotate", "kafkacluster", "demo", "e2e/touched=1")
         self.produce(10)
         said = kubectl("-n", OPERATOR_NAMESPACE, "logs", "deployment/penstock-operator").stdout
-        self.assertNotIn(f"update StatefulSet {self.namespace}/demo", said)
+        self.assertNotIn(f"Updating StatefulSet {self.namespace}/demo", said)
         pod = self.get("pod", "demo-0")
         self.assertEqual(pod["metadata"]["annotations"]["team"], "data")
         self.assertEqual(pod["spec"]["terminationGracePeriodSeconds"], 45)
@@ -38,7 +38,7 @@ class PodsTest(NamespaceTest):
         self.patch("kafkacluster", "demo", {"podTemplate": {"spec": {"tolerationz": []}}})
         ready = self.wait_refused("kafkacluster", "demo")
         self.assertEqual(ready["reason"], "InvalidSpec")
-        self.assertIn("spec.podTemplate.spec.tolerationz: Kubernetes has no such field", ready["message"])
+        self.assertIn("spec.podTemplate.spec.tolerationz: unknown field", ready["message"])
         self.patch("kafkacluster", "demo", {"podTemplate": {"spec": {"tolerationz": None}}})
         self.wait_ready("kafkacluster", "demo")
         self.assertEqual(self.get("pod", "demo-0")["metadata"]["uid"], pod["metadata"]["uid"])

@@ -121,7 +121,7 @@ base::Result<Json> parse_json(std::string_view text) {
   try {
     return Json::parse(text);
   } catch (const Json::exception& e) {
-    return base::fail(base::Errc::kCorrupt, fmt::format("not JSON: {}", e.what()));
+    return base::fail(base::Errc::kCorrupt, fmt::format("invalid JSON: {}", e.what()));
   }
 }
 

@@ -55,7 +55,7 @@ std::string find_fault(const ClusterContext& context) {
     const auto kind = kinds.find(name);
     if (kind == kinds.end()) {
       if (!is_checked || is_known(name) || live.contains(name)) continue;
-      return "spec.config." + name + ": a broker has no such config; is it misspelt?";
+      return "spec.config." + name + ": unknown broker config. Check the spelling.";
     }
     if (const auto checked = check_value(kind->second.type, name, value); !checked)
       return "spec.config: " + checked.error().what();
@@ -75,7 +75,11 @@ aio::Task<> learn_config_kinds(ClusterContext& context) {
   const auto admin = context.deps.admins.of(meta.key(), ready_endpoints(context.deps, meta.ns, meta.name));
   auto told = co_await admin->describe_kinds(id);
   if (told) context.config_kinds = {std::move(*told), std::move(image)};
-  if (!told) log.warn("cluster {}: its new values are not checked: {}", meta.key(), told.error().what());
+  if (!told)
+    log.warn(
+        "Failed to fetch config types from a broker of KafkaCluster {}, so new spec.config values are not "
+        "validated: {}",
+        meta.key(), told.error().what());
 }
 
 // A value that cannot be read would end the broker at its next start, and what a broker does not know it only

@@ -58,8 +58,9 @@ Json marks_of(const ClusterContext& context, const Json& claim) {
 // Of one that somebody has deleted under a pod that runs. Kubernetes waits for that one to stop.
 Finding doomed(const Json& claim, const std::string& pod) {
   return {Severity::kDegraded, "VolumeIsBeingDeleted",
-          "volume " + kube::name_of(claim) + " was deleted, and goes with all its records when pod " + pod +
-              " stops; the operator does not stop it; to keep them, set the reclaim policy of "
+          "PVC " + kube::name_of(claim) +
+              " is marked for deletion and will be deleted with all its records when pod " + pod +
+              " stops. The operator will not restart this pod. To keep the data, set the reclaim policy of "
               "PersistentVolume " +
               kube::text_at(claim, "/spec/volumeName") + " to Retain"};
 }
@@ -98,8 +99,9 @@ StepResult reconcile_claim_owners(ClusterContext& context) {
     if (changed) continue;
     // Some API servers let only those change owners who may delete. The cluster can do without.
     if (changed.error().code() != base::Errc::kPermissionDenied) co_return base::fail(changed.error());
-    outcome.findings.push_back(
-        {Severity::kWarning, "VolumesNotMarked", "volume " + name + ": " + changed.error().what()});
+    outcome.findings.push_back({Severity::kWarning, "VolumesNotMarked",
+                                "Failed to update the owner references, labels or annotations of PVC " +
+                                    name + ": " + changed.error().what()});
   }
   co_return outcome;
 }
@@ -127,7 +129,8 @@ StepResult reconcile_authority_owners(ClusterContext& context) {
     if (changed) continue;
     if (changed.error().code() != base::Errc::kPermissionDenied) co_return base::fail(changed.error());
     outcome.findings.push_back(
-        {Severity::kWarning, "AuthorityNotMarked", "Secret " + name + ": " + changed.error().what()});
+        {Severity::kWarning, "AuthorityNotMarked",
+         "Failed to update the owner references of CA Secret " + name + ": " + changed.error().what()});
   }
   co_return outcome;
 }
@@ -178,9 +181,11 @@ StepResult reconcile_volumes(ClusterContext& context) {
       co_return base::fail(grown.error());
     }
     refusing.insert(storage_class);
-    outcome.findings.push_back({Severity::kDegraded, "VolumesCannotGrow",
-                                "volume " + name + " has " + live + " and does not grow to " + wanted + "; " +
-                                    field + " can be set back to that: " + grown.error().what()});
+    outcome.findings.push_back(
+        {Severity::kDegraded, "VolumesCannotGrow",
+         "Failed to expand PVC " + name + " from " + live + " to " + wanted +
+             ". Use a storage class that allows volume expansion, or set " + field +
+             " back to the current size. Kubernetes reported: " + grown.error().what()});
   }
   co_return outcome;
 }

@@ -22,8 +22,9 @@ std::string name_overridden(const ClusterContext& context, const Configs& live) 
     text += (text.empty() ? "" : ", ") + name + "=" + found->second;
   }
   if (text.empty()) return {};
-  return "the cluster has dynamic defaults that take the place of spec.config: " + text +
-         "; take them away with kafka-configs.sh --entity-type brokers --entity-default, or write them there";
+  return "Dynamic cluster-wide defaults override spec.config: " + text +
+         ". Delete them with kafka-configs.sh --entity-type brokers --entity-default, or set the same values "
+         "in spec.config";
 }
 
 // Whether some partition could not be written with acks=all if `min_isr` of its replicas had to be in sync.

@@ -19,8 +19,9 @@ std::string foreign_volume(const ClusterContext& context, const resources::PoolP
     const Json& claim = context.deps.store.claims.find(meta.ns, node.claim);
     const std::string owner = kube::label_of(claim, resources::kClusterLabel);
     if (owner.empty() || owner == meta.name) continue;
-    return "volume " + node.claim + " belongs to the KafkaCluster " + owner +
-           "; give the pool or the KafkaCluster another name, or delete the volume if nobody needs it";
+    return "PVC " + node.claim + " already belongs to KafkaCluster " + owner +
+           ". Use a different name for the pool or the KafkaCluster, or delete the PVC if its data is no "
+           "longer needed.";
   }
   return {};
 }
@@ -72,8 +73,8 @@ StepResult reconcile_stateful_sets(ClusterContext& context) {
     const std::int32_t before = context.live_plan(pool.name).replicas;
     const std::int32_t after = context.plan.at(pool.name).replicas;
     if (before > 0 && before != after) {
-      log.info("StatefulSet {}/{}: from {} to {} nodes", context.cluster.meta.ns, kube::name_of(set), before,
-               after);
+      log.info("Scaling StatefulSet {}/{} from {} to {} replicas", context.cluster.meta.ns,
+               kube::name_of(set), before, after);
     }
     const auto applied = co_await apply_if_needed(context.deps, kube::kStatefulSetKind, std::move(set));
     if (applied) continue;

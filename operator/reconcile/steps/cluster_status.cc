@@ -131,12 +131,12 @@ int serving(const ClusterContext& context, int ready) {
 // Partitions that cannot be written, the worst first; empty when there are none.
 std::pair<std::string, std::string> partition_trouble(const ClusterContext& context) {
   const auto& view = context.view;
-  if (view && view->offline > 0) return {"PartitionsOffline", counted(view->offline, "without a leader")};
+  if (view && view->offline > 0) return {"PartitionsOffline", counted(view->offline, "offline (no leader)")};
   if (view && view->under_min_isr > 0)
     return {"PartitionsUnderMinISR", counted(view->under_min_isr, "below min.insync.replicas")};
   const auto& full = context.full_disks;
   if (full.partitions > 0)
-    return {"DiskFull", counted(full.partitions, "kept from writers") + ": " + full.message};
+    return {"DiskFull", counted(full.partitions, "rejecting writes") + ": " + full.message};
   return {};
 }
 
@@ -178,9 +178,9 @@ std::string without_controller(const ClusterContext& context, int ready) {
   std::string voters;
   for (const std::int32_t id : context.view->voters)
     voters += (voters.empty() ? "" : ", ") + std::to_string(id);
-  if (!voters.empty()) voters = "; a majority of the voters " + voters + " has to run";
+  if (!voters.empty()) voters = ". A majority of the voters (" + voters + ") must be running";
   return std::to_string(ready) + " of " + std::to_string(wanted_brokers(context)) +
-         " brokers are ready, and none hears an active controller" + voters;
+         " brokers are ready, but the metadata quorum has no active controller" + voters;
 }
 
 Verdict judge_cluster(const ClusterContext& context, int ready) {
@@ -190,16 +190,18 @@ Verdict judge_cluster(const ClusterContext& context, int ready) {
   const std::string counts = std::to_string(ready) + " of " + std::to_string(wanted) + " brokers are ready";
   // Whether it is as asked is not looked at.
   if (context.cluster.is_suspended) {
-    return {"Unknown", false, "Suspended", "spec.suspend is true: nothing is changed; " + counts};
+    return {"Unknown", false, "Suspended",
+            "Reconciliation is paused because spec.suspend is true; " + counts};
   }
   if (context.is_asleep)
-    return {"True", false, "Hibernated", "no broker runs, as spec.state asks; volumes and Services stay"};
+    return {"True", false, "Hibernated",
+            "All brokers are stopped because spec.state is Hibernated; PVCs and Services are retained"};
   const int count = serving(context, ready);
   const bool lacks_controller = context.lacks_controller();
   if ((count < wanted || controllers < wanted_controllers) && has_all_but_brokers(context, ready)) {
     const bool is_known = context.view && !lacks_controller;
     return {"True", false, "PartitionsServed",
-            counts + (is_known ? ", and every partition can be written" : "")};
+            counts + (is_known ? ", and all partitions are writable" : "")};
   }
   if (ready > 0 && lacks_controller && is_long(context, "Available", "False", kElectionMaxMs))
     return {"False", false, kNoController, without_controller(context, ready)};
@@ -211,7 +213,7 @@ Verdict judge_cluster(const ClusterContext& context, int ready) {
   }
   if (count < wanted) {
     return {"False", false, "BrokersFenced",
-            std::to_string(count) + " of " + std::to_string(wanted) + " brokers are in service"};
+            std::to_string(count) + " of " + std::to_string(wanted) + " brokers are ready and unfenced"};
   }
   if (const auto [reason, message] = partition_trouble(context); !reason.empty())
     return {"False", false, reason, message};
@@ -219,14 +221,14 @@ Verdict judge_cluster(const ClusterContext& context, int ready) {
 }
 
 Condition available(const ClusterContext& context, int ready) {
-  if (ready == 0) return {"Available", "False", "NoBrokerReady", "0 brokers serve clients"};
+  if (ready == 0) return {"Available", "False", "NoBrokerReady", "No broker is ready"};
   // First: what the brokers tell of partitions is from before then. Without a controller no ISR shrinks and
   // no leader moves.
   if (context.lacks_controller())
     return {"Available", "False", kNoController, without_controller(context, ready)};
   if (const auto [reason, message] = partition_trouble(context); !reason.empty())
     return {"Available", "False", reason, message};
-  return {"Available", "True", "BrokersServe", std::to_string(ready) + " brokers serve clients"};
+  return {"Available", "True", "BrokersServe", std::to_string(ready) + " brokers are serving clients"};
 }
 
 Condition degraded_by_brokers(const ClusterContext& context, int ready) {
@@ -241,11 +243,13 @@ Condition degraded_by_brokers(const ClusterContext& context, int ready) {
   const int wanted = wanted_brokers(context);
   if (const int count = serving(context, ready); count < wanted) {
     return {"Degraded", "True", "BrokersMissing",
-            std::to_string(count) + " of " + std::to_string(wanted) + " brokers are in service"};
+            std::to_string(count) + " of " + std::to_string(wanted) + " brokers are ready and unfenced"};
   }
   if (const std::int64_t count = context.view ? context.view->under_replicated : 0; count > 0)
     return {"Degraded", "True", "PartitionsUnderReplicated", counted(count, "under-replicated")};
-  if (!context.view) return {"Degraded", "Unknown", "NotAsked", "no broker told how its partitions are"};
+  if (!context.view)
+    return {"Degraded", "Unknown", "NotAsked",
+            "Partition health is unknown because no broker reported the cluster state"};
   return {"Degraded", "False", "AllInSync", ""};
 }
 
@@ -347,7 +351,7 @@ Json cluster_status(const ClusterContext& context) {
   set(available(context, ready));
   const bool is_suspended = context.cluster.is_suspended;
   set({"Suspended", is_suspended ? "True" : "False", is_suspended ? "Suspended" : "Running",
-       is_suspended ? "spec.suspend is true: nothing is changed" : ""});
+       is_suspended ? "Reconciliation is paused because spec.suspend is true" : ""});
   if (context.is_spec_valid && !context.identity.cluster_id.empty()) {
     status["clusterId"] = cluster_id_of(context);
     status["selector"] = resources::pod_selector_text(context.cluster);

@@ -70,7 +70,9 @@ aio::Task<Result<>> keep_console_keys(ClusterContext& context, StepOutcome& outc
     const auto secret = co_await context.deps.kube.get(kube::kSecretKind, context.cluster.meta.ns, name);
     const auto told = secret ? pki::check_pair(pki::pair_of(*secret)) : base::fail(secret.error());
     // Not kInvalidArgument: Secrets are not watched, so it is looked at again.
-    if (!told) co_return base::fail(Errc::kUnavailable, "Secret " + name + ": " + told.error().what());
+    if (!told)
+      co_return base::fail(Errc::kUnavailable,
+                           "failed to load the certificate from Secret " + name + ": " + told.error().what());
     const bool is_new =
         context.security.ends_ms.emplace(name, told->ends_ms).second;  // Else a listener's too.
     if (told->ends_ms <= context.wall_ms)
@@ -96,7 +98,7 @@ int console_rank(const resources::Listener& listener) {
 
 kube::Condition console_condition(const ClusterContext& context) {
   if (context.cluster.is_hibernated)
-    return {kConsoleReady, "False", "Hibernated", "no console runs, as spec.state asks"};
+    return {kConsoleReady, "False", "Hibernated", "The console is stopped because spec.state is Hibernated"};
   const auto failed = std::ranges::find(context.findings, kNoConsole, &Finding::reason);
   if (failed != context.findings.end()) return {kConsoleReady, "False", kNoConsole, failed->message};
   const std::string& ns = context.cluster.meta.ns;
@@ -112,11 +114,12 @@ kube::Condition console_condition(const ClusterContext& context) {
     const std::string scheme =
         kube::list_at(pod, "/spec/containers").dump().contains("--tls-key") ? "https" : "http";
     return {kConsoleReady, "True", "Serving",
-            "at " + scheme + "://" + name + "." + ns + ".svc:" + std::to_string(resources::kConsolePort)};
+            "The console is available at " + scheme + "://" + name + "." + ns +
+                ".svc:" + std::to_string(resources::kConsolePort)};
   }
   const std::string why = kube::text_at(pod, "/status/containerStatuses/0/state/waiting/reason");
   return {kConsoleReady, "False", "PodNotReady",
-          "pod " + name + "-0 is not ready" + (why.empty() ? "" : ": " + why)};
+          "Console pod " + name + "-0 is not ready" + (why.empty() ? "" : ": " + why)};
 }
 
 // The authorities of a listener. A pass in which something lacks may not have read them; then they are those
@@ -137,9 +140,12 @@ aio::Task<Result<>> keep_console(ClusterContext& context, StepOutcome& outcome) 
   if (listener == nullptr) {
     CO_TRY(co_await remove_console(context));
     if (spec_of(context).is_null()) co_return Result<>();
-    if (has_pool_in_the_way(context)) co_return base::fail(Errc::kInvalidArgument, "a pool is named console");
+    if (has_pool_in_the_way(context))
+      co_return base::fail(Errc::kInvalidArgument,
+                           "the console cannot run because a pool is named console, and their StatefulSets "
+                           "would have the same name");
     co_return base::fail(Errc::kInvalidArgument,
-                         "it needs a listener of type Internal that takes ScramSha512 or OAuthBearer, or has "
+                         "the console requires a listener of type Internal with ScramSha512, OAuthBearer or "
                          "no authentication");
   }
   const resources::ConsoleRoute route{*listener, trusted_by_console(context, listener->name)};
@@ -148,7 +154,8 @@ aio::Task<Result<>> keep_console(ClusterContext& context, StepOutcome& outcome) 
       co_await apply_if_needed(deps, kube::kServiceKind, resources::build_console_service(context.cluster)));
   const Json service =
       deps.store.services.find(context.cluster.meta.ns, resources::console_name(context.cluster));
-  if (!service.is_object()) co_return base::fail(Errc::kUnavailable, "its Service is not in sight yet");
+  if (!service.is_object())
+    co_return base::fail(Errc::kUnavailable, "waiting for the console's Service to be created");
   CO_TRY(co_await keep_policy(context, *listener, service));
   // Without its keys the pod waits for them: one that speaks plain HTTP does not stay in its place.
   const Result<> has_keys = co_await keep_console_keys(context, outcome);

@@ -40,19 +40,20 @@ StepResult relieve_cordoned(ClusterContext& context) {
   }
   for (const std::int32_t id : awake) {
     const auto done = co_await context.deps.brokers.wake_leaders(*controller, id);
-    if (!done) log.debug("leaderships of broker {}: {}", id, done.error().what());
+    if (!done)
+      log.debug("Failed to move partition leadership back to broker {}: {}", id, done.error().what());
   }
   StepOutcome outcome = StepOutcome::go_on();
   for (const Cordoned& one : cordoned) {
     const auto done = co_await context.deps.brokers.rest_leaders(*controller, one.id);
     // Not granted: too many would rest. Then the leaderships move when the broker stops.
     if (!done || !done->is_granted) {
-      log.debug("leaderships of broker {}: {}", one.id, done ? done->reason : done.error().what());
+      log.debug("Failed to move partition leadership off broker {}: {}", one.id,
+                done ? done->reason : done.error().what());
     } else if (one.is_new) {
       outcome.findings.push_back({Severity::kNote, "LeadersMove",
-                                  "broker " + std::to_string(one.id) +
-                                      " leads no partition that others can while node " + one.node +
-                                      " is cordoned"});
+                                  "Moving partition leadership off broker " + std::to_string(one.id) +
+                                      " because node " + one.node + " is cordoned"});
     }
     outcome.look_again = kAskAgain;
   }

@@ -35,7 +35,7 @@ std::string name_lagging(const ClusterLayout& layout) {
 aio::Task<std::string> why_closed(const ClusterContext& context) {
   const auto& meta = context.cluster.meta;
   const std::string endpoints = ready_endpoints(context.deps, meta.ns, meta.name);
-  const std::string why = "no broker may be evicted until all replicas are in sync";
+  const std::string why = "The PodDisruptionBudget blocks broker evictions until all replicas are in sync";
   if (endpoints.empty()) co_return why;
   const auto layout = co_await context.deps.admins.of(meta.key(), endpoints)->describe_layout();
   const std::string names = layout ? name_lagging(*layout) : std::string();
@@ -88,7 +88,9 @@ aio::Task<base::Duration> reconcile_disruption_budget(ClusterContext& context) {
   const auto done = co_await apply_if_needed(context.deps, kube::kPodDisruptionBudgetKind,
                                              resources::build_disruption_budget(context.cluster, is_open));
   // Optional: penstock-local has no evictions, and some clusters do not let us.
-  if (!done) log.debug("cluster {}: disruption budget: {}", meta.key(), done.error().what());
+  if (!done)
+    log.debug("Failed to apply the PodDisruptionBudget of KafkaCluster {}: {}", meta.key(),
+              done.error().what());
   if (done && is_lagging && (was_open || !was_lagging(context)))
     context.findings.push_back({Severity::kNote, "EvictionsWait", co_await why_closed(context)});
   co_return is_open ? base::Duration::zero() : unfound;

@@ -76,7 +76,7 @@ void choose(const VolumeState& volume, const std::vector<Mark>& marks, std::set<
 }
 
 std::string percent_used(const VolumeState& volume) {
-  return std::to_string((volume.total_bytes - volume.usable_bytes) * 100 / volume.total_bytes) + " %";
+  return std::to_string((volume.total_bytes - volume.usable_bytes) * 100 / volume.total_bytes) + "%";
 }
 
 // The volumes that are nearly full, with what the marked topics take there.
@@ -132,7 +132,7 @@ StepResult make_room(ClusterContext& context) {
   const auto full = co_await find_full(context, *admin, marks);
   if (!full) {
     // The rest of the pass does not wait for a broker that does not tell.
-    log.debug("cluster {}: volumes: {}", meta.key(), full.error().what());
+    log.debug("Failed to check the disk usage of KafkaCluster {}: {}", meta.key(), full.error().what());
     co_return StepOutcome::go_on();
   }
   std::set<std::size_t> chosen;
@@ -148,8 +148,10 @@ StepResult make_room(ClusterContext& context) {
   if (count > kFullNamedMax) names += " and " + std::to_string(count - kFullNamedMax) + " more";
   co_return StepOutcome::go_on().again_in(kSoon).with(
       {Severity::kWarning, "TopicsGiveWay",
-       "the volume of broker " + std::to_string(full->front().broker) + " is " + percent_used(full->front()) +
-           " full: topics whose KafkaTopics were deleted go before their time: " + names});
+       "The volume of broker " + std::to_string(full->front().broker) + " is " + percent_used(full->front()) +
+           " full. To free disk space, these topics that are pending deletion are being deleted before "
+           "spec.undeleteWindow ends: " +
+           names});
 }
 
 }  // namespace penstock::reconcile

@@ -58,10 +58,14 @@ StepResult wake(ClusterContext& context) {
     is_any = true;
     std::int32_t replicas = 0;
     std::from_chars(kept.data(), kept.data() + kept.size(), replicas);
-    log.info("cluster {}: {} wakes with {} pods", context.cluster.meta.key(), kube::name_of(set), replicas);
+    log.info("Resuming KafkaCluster {} from hibernation: scaling StatefulSet {} to {} replicas",
+             context.cluster.meta.key(), kube::name_of(set), replicas);
     CO_TRY(co_await resize(context, std::move(set), std::max(replicas, 1), nullptr));
   }
-  if (is_any) co_return StepOutcome::stop().again_in(base::seconds(1)).with(progressing("the brokers start"));
+  if (is_any)
+    co_return StepOutcome::stop()
+        .again_in(base::seconds(1))
+        .with(progressing("Resuming from hibernation: the brokers are starting"));
   co_return StepOutcome::go_on();
 }
 
@@ -83,9 +87,10 @@ StepResult reconcile_hibernation(ClusterContext& context) {
   }
   if (const std::string pod = find_doomed(context); !running.empty() && !pod.empty()) {
     co_return StepOutcome::stop().with(
-        blocked("VolumeIsBeingDeleted", "the brokers run on: the volume of pod " + pod +
-                                            " was deleted, and would go with all its records; delete the pod "
-                                            "first, when other brokers have them"));
+        blocked("VolumeIsBeingDeleted",
+                "Hibernation is blocked: the PVC of pod " + pod +
+                    " is marked for deletion, so stopping the pod would delete its records. Check that other "
+                    "brokers have in-sync replicas of all its partitions, then delete the pod."));
   }
   if (!running.empty()) {
     CO_TRY_ASSIGN(const bool is_real,
@@ -98,11 +103,13 @@ StepResult reconcile_hibernation(ClusterContext& context) {
     // Somebody may have scaled it up in its sleep.
     std::string kept = kube::annotation_of(set, kAwakeAnnotation);
     if (kept.empty()) kept = std::to_string(replicas_of_set(set));
-    log.info("cluster {}: {} is put to sleep", context.cluster.meta.key(), kube::name_of(set));
+    log.info("Hibernating KafkaCluster {}: scaling StatefulSet {} to 0", context.cluster.meta.key(),
+             kube::name_of(set));
     CO_TRY(co_await resize(context, std::move(set), 0, kept));
   }
   if (left > 0)
-    co_return StepOutcome::stop().with(progressing(std::to_string(left) + " pods are still to stop"));
+    co_return StepOutcome::stop().with(
+        progressing(std::to_string(left) + " pods have yet to stop for hibernation"));
   context.is_asleep = true;
   co_return StepOutcome::stop();
 }

@@ -100,11 +100,12 @@ StepResult take_up_or_make(ClusterContext& context) {
   // What is on its way out is nobody's to take up, and its node ids must not count as formatted.
   for (const Json& claim : remains.claims) {
     if (!remains.sets.empty() || !is_going(claim, meta.uid)) continue;
-    co_return StepOutcome::stop().with(
-        progressing("volume " + kube::name_of(claim) + " of the former cluster is being removed"));
+    co_return StepOutcome::stop().with(progressing("Waiting for PVC " + kube::name_of(claim) +
+                                                   " of the previous KafkaCluster to be deleted"));
   }
   if (auto existing = find_existing(remains)) {
-    log.info("cluster {} takes up the identity {} that its volumes have", meta.key(), existing->cluster_id);
+    log.info("KafkaCluster {} adopted cluster ID {} from its existing volumes", meta.key(),
+             existing->cluster_id);
     context.identity = std::move(*existing);
   } else {
     context.identity = plan_voters(context.plan);
@@ -135,7 +136,9 @@ StepResult reconcile_identity(ClusterContext& context) {
   CO_TRY_ASSIGN(const bool is_outdated, co_await is_for_others(context));
   if (!is_outdated) co_return co_await keep(context);
   const Json live = context.deps.store.config_maps.find(meta.ns, resources::identity_name(context.cluster));
-  log.info("cluster {}: its identity is made anew for other controllers", meta.key());
+  log.info(
+      "Recreating the identity of KafkaCluster {} because its controllers changed before the first start",
+      meta.key());
   kube::DeleteOptions only_this;
   only_this.uid = kube::uid_of(live);
   CO_TRY(co_await context.deps.kube.remove(kube::kConfigMapKind, meta.ns, kube::name_of(live), only_this));

@@ -43,8 +43,9 @@ StepResult raise_internal_topics(ClusterContext& context) {
     if (hosts.size() < static_cast<std::size_t>(factor)) co_return StepOutcome::go_on();
     const std::size_t partitions = (*state)->layout.size();
     std::string progress = std::to_string(partitions - count_short((*state)->layout, factor)) + " of " +
-                           std::to_string(partitions) + " partitions of " + topic + " have " +
-                           std::to_string(factor) + " replicas";
+                           std::to_string(partitions) + " partitions of internal topic " + topic + " have " +
+                           std::to_string(factor) +
+                           " replicas; increasing the replication factor of the rest";
     CO_TRY(co_await move_throttled(*admin, layout, {topic},
                                    plan_factor(layout, std::move(hosts), topic, factor)));
     co_return StepOutcome::stop().again_in(kInternalTopicsInterval).with(progressing(std::move(progress)));

@@ -48,7 +48,9 @@ aio::Task<Result<>> keep_own(ClusterContext& context, StepOutcome& outcome) {
   if (shown != secret.entries.end() && (context.security.lacks || !former_ports(context).empty()))
     hosts.merge(pki::describe(shown->second).value_or(pki::Description{}).hosts);
   auto entries = pki::renew_listener_keys(secret.entries, authority, hosts, terms_of(context, "brokers"));
-  if (!entries) co_return base::fail(entries.error().context("Secret " + context.security.clients_ca));
+  if (!entries)
+    co_return base::fail(entries.error().context(
+        "failed to issue the listener certificate with the CA in Secret " + context.security.clients_ca));
   co_return co_await write_keys(context, secret, std::move(*entries));
 }
 
@@ -100,21 +102,24 @@ aio::Task<Result<>> look_at_given(ClusterContext& context, ServedListener& serve
   const auto secret = co_await context.deps.kube.get(kube::kSecretKind, context.cluster.meta.ns, name);
   if (!secret && secret.error().code() != Errc::kNotFound) co_return base::fail(secret.error());
   const auto told =
-      secret ? pki::check_pair(pki::pair_of(*secret)) : base::fail(Errc::kNotFound, "not there");
+      secret ? pki::check_pair(pki::pair_of(*secret)) : base::fail(Errc::kNotFound, "not found");
   if (!told) {
-    context.security.lacks = progressing("listener " + served.listener.name + " waits for Secret " + name +
-                                         ": " + told.error().what());
+    context.security.lacks =
+        progressing("Listener " + served.listener.name + " is waiting for a valid certificate in Secret " +
+                    name + ": " + told.error().what());
     if (served.is_everywhere && !context.pods().empty()) {
-      outcome.findings.push_back(
-          {Severity::kDegraded, "CertificateUnusable",
-           "no broker can start again until Secret " + name + " is mended: " + told.error().what()});
+      outcome.findings.push_back({Severity::kDegraded, "CertificateUnusable",
+                                  "Brokers cannot restart until Secret " + name +
+                                      " contains a valid certificate and key: " + told.error().what()});
     }
     co_return Result<>();
   }
   if (const std::string host = find_unnamed(context, served, told->hosts); !host.empty()) {
     outcome.findings.push_back({Severity::kDegraded, "CertificateLacksName",
-                                "clients of listener " + served.listener.name + " refuse " + host +
-                                    ": the certificate in Secret " + name + " does not name it"});
+                                "Clients of listener " + served.listener.name +
+                                    " will fail hostname verification for " + host +
+                                    ": the certificate in Secret " + name +
+                                    " does not include this name in its subject alternative names"});
   }
   context.security.ends_ms[name] = told->ends_ms;
   // Certificates alone: whatever else somebody has put there must not come into the status.

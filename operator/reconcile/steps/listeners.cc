@@ -43,10 +43,9 @@ std::optional<Finding> find_changed(const ClusterContext& context, const Listene
                        kube::int_at(live, "/spec/ports/0/port") == listener.port;
   if (!live.is_object() || is_same || !advertised_outside(context).contains(listener.name))
     return std::nullopt;
-  return blocked(
-      "InvalidSpec",
-      "spec.listeners." + listener.name +
-          ": a listener for clients from outside keeps its type and port; give the new one another name");
+  return blocked("InvalidSpec", "spec.listeners." + listener.name +
+                                    ": the type and port of an external listener cannot be changed. Add a "
+                                    "listener with a different name instead.");
 }
 
 // A load balancer that is given back does not come again with its address: decided on a live read.
@@ -93,14 +92,15 @@ aio::Task<Result<std::string>> apply_route(ClusterContext& context, Json route) 
         const std::int64_t generation = kube::number_at(*live, "/metadata/generation", 0);
         if (kube::number_at(one, "/observedGeneration", generation) < generation) continue;
         const std::string message = kube::text_at(one, "/message");
-        co_return "TLSRoute " + kube::name_of(route) + " at " + kube::text_at(parent, "/parentRef/name") +
-            ": " + (message.empty() ? kube::text_at(one, "/reason") : message);
+        co_return "TLSRoute " + kube::name_of(route) + " was not accepted by Gateway " +
+            kube::text_at(parent, "/parentRef/name") + ": " +
+            (message.empty() ? kube::text_at(one, "/reason") : message);
       }
     }
     co_return std::string();
   }
   co_return base::fail(Errc::kInvalidArgument,
-                       "this Kubernetes has no kind TLSRoute; install the Gateway API");
+                       "the TLSRoute CRD is not installed. Install the Gateway API CRDs.");
 }
 
 ServedListener within(const ClusterContext& context, const Listener& listener) {
@@ -178,7 +178,7 @@ StepResult reconcile_listeners(ClusterContext& context) {
     }
     auto served = co_await open(context, listener, opened);
     if (!served) {
-      note_lack(context, base::fail(served.error().context("listener " + listener.name)));
+      note_lack(context, base::fail(served.error().context("Failed to set up listener " + listener.name)));
       continue;
     }
     served->is_everywhere = is_everywhere(context, listener);
@@ -188,7 +188,8 @@ StepResult reconcile_listeners(ClusterContext& context) {
   if (!opened.refusal.empty())
     outcome.findings.push_back({Severity::kDegraded, "RouteRefused", opened.refusal});
   if (!lacks && !opened.pending.empty())
-    lacks = progressing("Service " + opened.pending + " has no address yet");
+    lacks = progressing("Waiting for Service " + opened.pending +
+                        " to be assigned an external address or node port");
   if (lacks || opened.addresses.empty()) co_return outcome;
   const Json& live =
       context.deps.store.config_maps.find(context.cluster.meta.ns, addresses_name(context.cluster));

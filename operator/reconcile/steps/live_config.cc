@@ -102,7 +102,7 @@ StepResult plan_live(ClusterContext& context, TopicAdmin& admin, Configs news) {
   if (!news.empty() && context.config_kinds.by_name.empty()) {
     co_return StepOutcome::stop()
         .again_in(base::seconds(2))
-        .with(progressing("no broker tells which properties need a restart"));
+        .with(progressing("Waiting for a broker to report which of the changed configs require a restart"));
   }
   std::erase_if(news, [&context](const auto& one) {
     const auto kind = context.config_kinds.by_name.find(one.first);
@@ -231,17 +231,19 @@ StepResult apply_live_config(ClusterContext& context) {
   CO_TRY_ASSIGN(const bool is_asked,
                 co_await is_still_there(context.deps, kube::kKafkaClusterKind, *context.object));
   if (!is_asked) co_return StepOutcome::stop();
-  log.info("cluster {}: set {} on the running brokers", meta.key(), text);
+  log.info("Updating the dynamic config of KafkaCluster {}: {}", meta.key(), text);
   const auto altered = co_await admin->alter_defaults(std::move(changes));
   if (!altered && is_silence(altered.error()))
-    co_return StepOutcome::go_on().with(progressing("spec.config is not set on the running brokers yet"));
+    co_return StepOutcome::go_on().with(
+        progressing("Waiting to apply spec.config to the running brokers: no broker is reachable"));
   if (!altered) {
     co_return StepOutcome::go_on().with(
-        {Severity::kDegraded, "ConfigRefused", "spec.config: " + altered.error().what()});
+        {Severity::kDegraded, "ConfigRefused",
+         "The brokers rejected a change of spec.config: " + altered.error().what()});
   }
   context.is_config_set = true;
-  co_return StepOutcome::go_on().with(
-      {Severity::kNote, "ConfigChanged", "set on the running brokers, without a restart: " + text});
+  co_return StepOutcome::go_on().with({Severity::kNote, "ConfigChanged",
+                                       "Updated the broker config dynamically, without a restart: " + text});
 }
 
 }  // namespace penstock::reconcile

@@ -48,7 +48,7 @@ std::string why_needed(const ClusterLayout& layout, std::int32_t id) {
       if (std::ranges::find(one.replicas, id) == one.replicas.end()) continue;
       const bool has_other = std::ranges::any_of(one.isr, [id](std::int32_t other) { return other != id; });
       if (one.leader >= 0 && one.leader != id && has_other) continue;
-      return "no other broker has all records of " + topic + "-" + std::to_string(i);
+      return "no other broker has an in-sync replica of " + topic + "-" + std::to_string(i);
     }
   }
   return {};
@@ -57,15 +57,17 @@ std::string why_needed(const ClusterLayout& layout, std::int32_t id) {
 // The same for all that the cluster has.
 aio::Task<base::Result<std::string>> why_not_replaced(ClusterContext& context, std::int32_t id) {
   const auto& meta = context.cluster.meta;
-  if (!context.view || context.lacks_controller()) co_return std::string("no active controller answers");
-  if (context.view->is_serving(id)) co_return std::string("the broker is in service");
+  if (!context.view || context.lacks_controller()) co_return std::string("no active controller is reachable");
+  if (context.view->is_serving(id)) co_return std::string("the broker is still unfenced");
   // One copy elsewhere is not enough: when its disk dies too, this one would have had the records.
   if (context.view->under_min_isr > 0 || context.view->offline > 0)
-    co_return std::string("partitions are below min.insync.replicas, and its disk may have their next copy");
+    co_return std::string(
+        "some partitions are offline or below min.insync.replicas, and this volume may be needed to recover "
+        "them");
   const std::string endpoints = ready_endpoints(context.deps, meta.ns, meta.name);
-  if (endpoints.empty()) co_return std::string("no broker answers");
+  if (endpoints.empty()) co_return std::string("no broker is reachable");
   const auto layout = co_await context.deps.admins.of(meta.key(), endpoints)->describe_layout();
-  if (!layout) co_return "the brokers do not tell of their partitions: " + layout.error().what();
+  if (!layout) co_return "the request for partition state failed: " + layout.error().what();
   co_return why_needed(*layout, id);
 }
 
@@ -81,8 +83,8 @@ aio::Task<base::Result<>> remove(Deps& deps, const Stuck& one, const std::string
 }
 
 std::string advice(const Stuck& one) {
-  return "delete claim " + one.claim +
-         ", and it begins again on a new volume with what the other replicas have";
+  return "delete PVC " + one.claim +
+         ". The broker then starts on a new volume and replicates its partitions from the other brokers";
 }
 
 aio::Task<base::Result<std::int64_t>> lost_since(ClusterContext& context, const Stuck& one,
@@ -112,28 +114,32 @@ aio::Task<base::Result<std::string>> replace_or_advise(ClusterContext& context, 
   if (policy.is_replaced) {
     CO_TRY_ASSIGN(const std::int64_t since_ms, co_await lost_since(context, one, claim));
     if (context.wall_ms < since_ms + policy.after_ms)
-      co_return "it is replaced after " + kube::rfc3339(since_ms + policy.after_ms);
+      co_return "The operator will replace it after " + kube::rfc3339(since_ms + policy.after_ms);
   }
   CO_TRY_ASSIGN(std::string why_not, co_await why_not_replaced(context, one.id));
   // On an empty volume it would begin as its predecessor did, and vote once more.
   if (why_not.empty() && kube::annotation_of(claim, resources::kFormattedAnnotation) != "true")
-    why_not = "it was never seen ready";
+    why_not = "the broker was never observed to be ready, so it cannot safely restart on an empty volume";
   if (!why_not.empty()) {
     co_return policy.is_replaced
-        ? "it is not replaced, since " + why_not
-        : "do not delete claim " + one.claim + " while its disk may come back: " + why_not;
+        ? "The operator is not replacing it, because " + why_not
+        : "Do not delete PVC " + one.claim + " while the volume might be recovered, because " + why_not;
   }
-  if (!policy.is_replaced) co_return "if the volume will not come back, " + advice(one);
+  if (!policy.is_replaced) co_return "If the volume cannot be recovered, " + advice(one);
   CO_TRY_ASSIGN(const bool is_real,
                 co_await is_still_there(context.deps, kube::kKafkaClusterKind, *context.object));
-  if (!is_real) co_return std::string("the KafkaCluster has changed; it is looked at again");
+  if (!is_real) co_return std::string("Replacement is postponed because the KafkaCluster has just changed");
   const std::string claim_uid = kube::uid_of(claim);
   CO_TRY_ASSIGN(const bool is_lost, co_await is_still_lost(context, one, std::move(claim)));
-  if (!is_lost) co_return std::string("its node is back; it is looked at again");
-  log.warn("cluster {}: broker {} is replaced; claim {} goes", context.cluster.meta.key(), one.id, one.claim);
+  if (!is_lost)
+    co_return std::string("Replacement is postponed because its node or volume may be available again");
+  log.warn("Replacing a lost broker of KafkaCluster {}: deleting the pod of broker {} and PVC {}",
+           context.cluster.meta.key(), one.id, one.claim);
   const auto removed = co_await remove(context.deps, one, claim_uid);
-  if (removed) co_return std::string("it begins again on a new volume");
-  co_return "it cannot be replaced (" + removed.error().what() + "): " + advice(one);
+  if (removed)
+    co_return std::string("The operator deleted its PVC, and the broker is starting on a new volume");
+  co_return "Automatic replacement failed (" + removed.error().what() + "). To replace it yourself, " +
+      advice(one);
 }
 
 }  // namespace
@@ -155,7 +161,7 @@ StepResult replace_lost_brokers(ClusterContext& context) {
     if (!lost && lost.error().code() != base::Errc::kPermissionDenied) co_return base::fail(lost.error());
     if (!lost || lost->empty()) continue;
     CO_TRY_ASSIGN(const std::string what, co_await replace_or_advise(context, one, std::move(*claim)));
-    std::string message = "broker " + std::to_string(one.id) + " cannot run again: " + *lost + "; " + what;
+    std::string message = "Broker " + std::to_string(one.id) + " cannot restart: " + *lost + ". " + what;
     context.lost[one.id] = message;
     outcome.findings.push_back({Severity::kDegraded, "BrokerLost", std::move(message)});
   }

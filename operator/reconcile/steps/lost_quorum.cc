@@ -80,16 +80,19 @@ bool is_lost(const Known& known, const IdSet& supposed) {
 std::string describe(const ClusterContext& context, const IdSet& blank) {
   std::string nodes;
   for (const std::int32_t id : blank) nodes += (nodes.empty() ? "" : ", ") + std::to_string(id);
-  const std::string what = "no majority of the voters has the metadata log, and no broker can start: ";
+  const std::string what =
+      "The metadata quorum is lost: a majority of the voters no longer has the metadata log, so no broker "
+      "can start. ";
   const std::string way_back =
-      " were empty when they last answered; put back the former ones, if there are any. ";
+      " were empty when last checked. Restore the original volumes if they still exist. ";
   const std::string way_on =
-      "To begin anew, without what is left on the others, delete the KafkaCluster, then its volumes ";
+      "To start an empty cluster instead and discard all remaining data, delete the KafkaCluster, delete its "
+      "PVCs ";
   const auto& meta = context.cluster.meta;
   // There may be a healthy cluster of that name in the namespace that kubectl would take.
   const std::string command = "(kubectl delete pvc -n " + meta.ns + " -l " + resources::kClusterLabel + "=" +
-                              meta.name + "), and apply it again";
-  return what + "the volumes of nodes " + nodes + way_back + way_on + command;
+                              meta.name + "), and apply the KafkaCluster again.";
+  return what + "The volumes of nodes " + nodes + way_back + way_on + command;
 }
 
 // What was told before this pass. Empty for nothing, and when it may not be so any more: a broker is ready,

@@ -148,14 +148,15 @@ StepResult finish(ClusterContext& context, TopicAdmin& admin, Marked marked) {
     // Also when that is its state already: ours may be an old view of it.
     CO_TRY_ASSIGN(const bool is_ours, co_await set_state(context, marked, DeletedTopic::kDeleting));
     if (!is_ours) co_return StepOutcome::go_on();
-    log.info("delete topic {} ({}) of KafkaCluster {}", topic.topic_name, topic.topic_id,
+    log.info("Deleting topic {} (ID {}) of KafkaCluster {}", topic.topic_name, topic.topic_id,
              context.cluster.meta.key());
     const auto removed = co_await admin.remove(topic.topic_id);
     if (!removed && removed.error().code() == Errc::kPermissionDenied) {
       CO_TRY(co_await set_state(context, marked, DeletedTopic::kRefused));
       co_return StepOutcome::go_on().with(
           {Severity::kWarning, "TopicDeletionRefused",
-           "topic " + topic.topic_name + ", whose KafkaTopic was deleted, stays: " + removed.error().what()});
+           "Failed to delete topic " + topic.topic_name +
+               " after its KafkaTopic was deleted: " + removed.error().what()});
     }
     if (!removed) co_return kafka_failed(removed.error());
   }
@@ -179,11 +180,11 @@ StepResult delete_marked_topics(ClusterContext& context) {
   StepOutcome outcome = StepOutcome::go_on().again_in(base::milliseconds(marks.next_ms));
   if (std::max(marks.due.size(), marks.wanted.size()) > kMarksAtOnce) outcome.look_again = kMarksRetry;
   for (const std::string& ns : marks.out_of_sight) {
-    outcome.findings.push_back(
-        {Severity::kDegraded, "NamespaceNotWatched",
-         "topics whose KafkaTopics were deleted in namespace " + ns +
-             " stay, since this operator does not watch it any more; whoever runs it can add that to its "
-             "--namespace, or delete the topics and the ConfigMaps that mark them"});
+    outcome.findings.push_back({Severity::kDegraded, "NamespaceNotWatched",
+                                "Topics whose KafkaTopics were deleted in namespace " + ns +
+                                    " are not being deleted, because the operator no longer watches that "
+                                    "namespace. Add it to the operator's --namespace option, or delete the "
+                                    "topics and their deleted-topic ConfigMaps yourself"});
   }
   if (!marks.refused.empty()) {
     const std::size_t others = marks.refused.size() - 1;

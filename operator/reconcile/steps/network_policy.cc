@@ -54,7 +54,8 @@ StepResult reconcile_network_policy(ClusterContext& context) {
     if (!context.identity.is_guarded) co_return StepOutcome::go_on();
     co_return StepOutcome::go_on().with(
         {Severity::kDegraded, "NoNetworkPolicy",
-         "the operator has no right to networkpolicies, so every namespace reaches the plain listener"});
+         "The operator lacks RBAC permission for networkpolicies, so it cannot restrict the plaintext "
+         "listener to the cluster's namespace. Update the operator's Role or ClusterRole"});
   }
   if (!live && live.error().code() != base::Errc::kNotFound) co_return base::fail(live.error());
   Json desired = build_policy(context, live.value_or(Json()));
@@ -74,7 +75,8 @@ StepResult reconcile_network_policy(ClusterContext& context) {
   if (applied) co_return StepOutcome::go_on();
   // penstock-local has no networks.
   if (applied.error().code() != base::Errc::kNotFound) co_return base::fail(applied.error());
-  log.debug("cluster {}: no network policy: {}", meta.key(), applied.error().what());
+  log.debug("Skipping the NetworkPolicy of KafkaCluster {} because the API server does not support it: {}",
+            meta.key(), applied.error().what());
   co_return StepOutcome::go_on();
 }
 

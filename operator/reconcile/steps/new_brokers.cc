@@ -44,12 +44,11 @@ StepResult tell_of_empty_brokers(ClusterContext& context) {
   for (const std::int32_t id : joined) {
     // One whose volume was lost has the partitions that it had.
     if (used.empty() || used.contains(id)) continue;
-    outcome.findings.push_back(
-        {Severity::kNote, "BrokerIsEmpty",
-         "broker " + std::to_string(id) +
-             " has no partition yet: topics that are made from now on use it, and Kafka's "
-             "kafka-reassign-partitions.sh moves others there",
-         std::to_string(id)});
+    outcome.findings.push_back({Severity::kNote, "BrokerIsEmpty",
+                                "New broker " + std::to_string(id) +
+                                    " has no partitions yet. New topics will use it. To move existing "
+                                    "partitions to it, use kafka-reassign-partitions.sh.",
+                                std::to_string(id)});
   }
   co_return outcome;
 }

@@ -110,7 +110,7 @@ aio::Task<NodeTls> next_phase(ClusterContext& context, const std::vector<Member>
                               StepOutcome& outcome) {
   const auto wait = [&outcome](const std::string& what) {
     outcome.look_again = kAskInterval;
-    outcome.findings.push_back(progressing("TLS between the nodes: " + what));
+    outcome.findings.push_back(progressing("Changing TLS between nodes: " + what));
   };
   const NodeTls goal = is_node_tls_wanted(context) ? NodeTls::kRequire : NodeTls::kOff;
   if (phase == goal && phase_in_status(context) == goal) co_return phase;
@@ -124,7 +124,7 @@ aio::Task<NodeTls> next_phase(ClusterContext& context, const std::vector<Member>
   context.security.reached = phase;
   if (phase == goal) co_return phase;
   const auto next = static_cast<NodeTls>(static_cast<int>(phase) + (phase < goal ? 1 : -1));
-  wait("they go to phase " + phase_name(next));
+  wait("moving all nodes to phase " + phase_name(next));
   co_return next;
 }
 

@@ -26,8 +26,8 @@ bool is_well(const ClusterView& view) {
 
 base::Result<StepOutcome> kafka_failed(const base::Error& error) {
   if (!is_silence(error)) return base::fail(error);
-  return StepOutcome::fail(
-      error, {Severity::kFailing, "BrokersUnreachable", "no broker answers the operator's Kafka client"});
+  return StepOutcome::fail(error, {Severity::kFailing, "BrokersUnreachable",
+                                   "The operator failed to reach any broker over the Kafka protocol"});
 }
 
 resources::PoolPlan ClusterContext::live_plan(const std::string& pool) const {
@@ -112,7 +112,9 @@ StepResult observe_brokers(ClusterContext& context) {
        port != ports.end() && asked < kBrokersAskedMax && (!context.view || context.view->controller < 0);
        ++port, ++asked) {
     auto view = co_await context.deps.brokers.describe_cluster(port->second);
-    if (!view) log.debug("cluster {}: {}", context.cluster.meta.key(), view.error().what());
+    if (!view)
+      log.debug("Failed to get the state of KafkaCluster {} from a broker: {}", context.cluster.meta.key(),
+                view.error().what());
     if (view && (!context.view || view->controller >= 0)) context.view = std::move(*view);
   }
   const auto controller = context.controller_port();

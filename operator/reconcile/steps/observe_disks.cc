@@ -48,10 +48,10 @@ void find_full_disks(ClusterContext& context) {
   }
   if (count == 0) return;
   if (count > kDisksNamedMax) names += " and " + std::to_string(count - kDisksNamedMax) + " more";
-  const std::string volumes = count == 1 ? "volume " : "volumes ";
-  context.full_disks.message = "there is no room for records on " + volumes + names +
-                               "; shorten the retention of the largest topic, delete one, or enlarge the "
-                               "volume";
+  const std::string volumes = count == 1 ? "PVC " : "PVCs ";
+  context.full_disks.message =
+      "No disk space is left for records on " + volumes + names +
+      ". Expand the volume, reduce the retention of the largest topics, or delete a topic";
 }
 
 }  // namespace

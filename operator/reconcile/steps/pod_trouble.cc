@@ -24,10 +24,11 @@ std::string why_waiting(const Json& status) {
   const std::string name = "container " + kube::text_at(status, "/name");
   const std::string reason = kube::text_at(status, "/state/waiting/reason");
   if (reason == "ErrImagePull" || reason == "ImagePullBackOff" || reason == "InvalidImageName")
-    return name + ": image " + kube::text_at(status, "/image") + " cannot be pulled";
+    return name + ": failed to pull image " + kube::text_at(status, "/image");
   if (reason == "CrashLoopBackOff") {
     const std::int64_t code = kube::number_at(status, "/lastState/terminated/exitCode", 0);
-    return name + " ended again and again, with exit code " + std::to_string(code) + "; its log says why";
+    return name + " is in CrashLoopBackOff with exit code " + std::to_string(code) +
+           ". Check its log with kubectl logs --previous";
   }
   const std::string message = kube::text_at(status, "/state/waiting/message");
   return message.empty() ? "" : name + ": " + reason + ": " + message;
@@ -104,10 +105,10 @@ aio::Task<std::vector<std::pair<std::string, std::string>>> ask_outsiders(Cluste
     // The others may take as long to be silent.
     if (!view && view.error().code() == base::Errc::kTimedOut) break;
     if (!view || view->cluster_id.empty() || view->cluster_id == own) continue;
-    strangers.emplace_back(one.pod, "volume " + one.claim + " is of cluster " + view->cluster_id +
-                                        ", and the others are of " + own +
-                                        "; if nobody needs what is on it, delete it and then the pod, which "
-                                        "gets an empty one");
+    strangers.emplace_back(one.pod, "PVC " + one.claim + " contains data of cluster ID " + view->cluster_id +
+                                        ", but this cluster's ID is " + own +
+                                        ". If that data is not needed, delete the PVC and then the pod, "
+                                        "which restarts on an empty volume");
   }
   co_return strangers;
 }
@@ -119,7 +120,7 @@ StepResult explain_pods(ClusterContext& context) {
   std::size_t count = 0;
   std::string first;
   const auto note = [&](const std::string& pod, const std::string& why) {
-    if (!why.empty() && ++count == 1) first = "pod " + pod + ": " + why;
+    if (!why.empty() && ++count == 1) first = "Pod " + pod + ": " + why;
   };
   for (const Json* pod : context.all_pods())
     if (!is_pod_ready(*pod) && !kube::is_being_deleted(*pod))
@@ -140,7 +141,7 @@ StepResult explain_pods(ClusterContext& context) {
   if (!missing.empty()) note(missing.front().second, co_await why_not_made(context, missing.front().first));
   for (const auto& [pod, why] : co_await ask_outsiders(context)) note(pod, why);
   if (count == 0) co_return StepOutcome::go_on();
-  if (count > 1) first += " (" + std::to_string(count - 1) + " more have trouble too)";
+  if (count > 1) first += " (" + std::to_string(count - 1) + " more not running)";
   co_return StepOutcome::go_on().with({Severity::kDegraded, "PodsDoNotRun", std::move(first)});
 }
 

@@ -47,10 +47,11 @@ StepOutcome keep_unlisted(ClusterContext& context) {
     const bool is_asleep =
         !kube::annotation_of(context.live_set(live.pool), resources::kAwakeAnnotation).empty();
     if (context.plan.find(live.pool) != nullptr || (live.replicas == 0 && !is_asleep)) continue;
-    outcome.findings.push_back(blocked(
-        "PoolNotListed", "pool " + live.pool + " has " + std::to_string(live.replicas) +
-                             " nodes and is not in spec.pools any more; put it back, with replicas: 0 "
-                             "if it is to go"));
+    outcome.findings.push_back(
+        blocked("PoolNotListed", "Pool " + live.pool + " was removed from spec.pools but still has " +
+                                     std::to_string(live.replicas) +
+                                     " nodes. Add it back. To remove the pool, set its replicas to 0 and "
+                                     "wait until its pods are gone."));
     outcome.is_last = outcome.is_last || live.controllers > 0;
     const Json& made_now = kube::value_at(context.live_set(live.pool), "/spec/template");
     context.pod_revisions[{live.pool, mounted_config(kube::value_at(made_now, "/spec"))}] =
@@ -74,11 +75,11 @@ StepResult reconcile_pools(ClusterContext& context) {
       const Json& set = context.live_set(plan.pool);
       if (!set.is_object()) continue;
       if (const std::int32_t first = resources::read_plan(set).first; first != plan.first) {
-        co_return base::fail(base::Errc::kCorrupt, "StatefulSet " + kube::name_of(set) +
-                                                       " begins with node " + std::to_string(first) +
-                                                       ", and ConfigMap " +
-                                                       resources::pool_ids_name(context.cluster) + " says " +
-                                                       std::to_string(plan.first));
+        co_return base::fail(base::Errc::kCorrupt,
+                             "StatefulSet " + kube::name_of(set) + " starts at node ID " +
+                                 std::to_string(first) + ", but ConfigMap " +
+                                 resources::pool_ids_name(context.cluster) + " records a first node ID of " +
+                                 std::to_string(plan.first));
       }
     }
   }

@@ -82,7 +82,7 @@ Leavers look_at_leavers(const ClusterContext& context, const std::set<std::int32
 // No answer says nothing: then all stays as it is, and is looked at again.
 base::Result<std::string> wait_or_fail(const base::Error& error) {
   if (!is_silence(error)) return base::fail(error);
-  return "the leader of the metadata quorum did not answer: " + error.what();
+  return "the quorum leader is unreachable: " + error.what();
 }
 
 // While the new voters join, all is as it was. Then those that leave restart so that they do not join again,
@@ -106,7 +106,7 @@ void plan_leaving(ClusterContext& context, const Change& change, bool may_join) 
 aio::Task<base::Result<std::string>> change_voters(ClusterContext& context, const Change& change) {
   const auto& meta = context.cluster.meta;
   const std::string endpoints = ready_endpoints(context.deps, meta.ns, meta.name);
-  if (endpoints.empty()) co_return std::string("voters leave the metadata quorum when a broker answers");
+  if (endpoints.empty()) co_return std::string("no broker is reachable");
   const auto admin = context.deps.admins.of(meta.key(), endpoints);
   const auto quorum = co_await admin->describe_quorum();
   if (!quorum) co_return wait_or_fail(quorum.error());
@@ -117,13 +117,13 @@ aio::Task<base::Result<std::string>> change_voters(ClusterContext& context, cons
   plan_leaving(context, change, may_join);
   if (may_join) co_return step.waits_for;
   if (!leavers.may_join.empty())
-    co_return "pod " + leavers.may_join + " restarts before it leaves the metadata quorum";
+    co_return "pod " + leavers.may_join + " must restart before it is removed from the voters";
   if (!step.remove) co_return step.waits_for;
   const std::string name = "node " + std::to_string(step.remove->id);
-  log.info("cluster {}: {} leaves the metadata quorum", meta.key(), name);
+  log.info("Changing the metadata quorum of KafkaCluster {}: removing {} from the voters", meta.key(), name);
   const auto removed = co_await admin->remove_voter(*step.remove);
   if (!removed) co_return wait_or_fail(removed.error());
-  co_return name + " leaves the metadata quorum";
+  co_return name + " is being removed from the voters";
 }
 
 // Their volumes stay, and a cluster that is made again over them must not wait for their votes.
@@ -176,11 +176,12 @@ StepResult reconcile_quorum_voters(ClusterContext& context) {
   if (!are_emptied) co_return later;
   // Once they have left nothing tells of them any more.
   if (are_forgotten) CO_TRY(co_await mark_former_voters(context, change.leaving));
-  CO_TRY_ASSIGN(std::string waits_for, co_await change_voters(context, change));
-  if (!waits_for.empty()) co_return std::move(later).with(progressing(std::move(waits_for)));
+  CO_TRY_ASSIGN(const std::string waits_for, co_await change_voters(context, change));
+  if (!waits_for.empty())
+    co_return std::move(later).with(progressing("Changing the metadata quorum voters: " + waits_for));
   CO_TRY(co_await mark_former_voters(context, change.leaving));
-  log.info("cluster {}: {} voters have left the metadata quorum", context.cluster.meta.key(),
-           change.leaving.size());
+  log.info("Finished changing the metadata quorum of KafkaCluster {}: removed {} voters",
+           context.cluster.meta.key(), change.leaving.size());
   context.plan = change.asked;
   co_return later;
 }

@@ -51,10 +51,11 @@ aio::Task<std::string> look_up(ClusterContext& context, std::string node) {
 Finding unknown(const ClusterContext& context, const std::string& node) {
   const std::string& key = context.cluster.rack_topology_key;
   if (context.deps.store.sees_nodes())
-    return {Severity::kDegraded, "RackUnknown", "spec.rack: node " + node + " has no label " + key};
+    return {Severity::kDegraded, "RackUnknown",
+            "spec.rack: cannot determine a broker's rack because node " + node + " has no label " + key};
   return {Severity::kDegraded, "RackUnknown",
-          "spec.rack: the pods have no label " + key +
-              ", and the operator may not look at nodes; manifests/nodes.yaml lets it"};
+          "spec.rack: cannot determine the brokers' racks because their pods have no label " + key +
+              " and the operator lacks RBAC permission to read nodes. Apply manifests/nodes.yaml"};
 }
 
 }  // namespace
@@ -75,16 +76,17 @@ StepResult tell_racks(ClusterContext& context) {
     if (host.rack == host.registered) continue;
     const auto done = co_await context.deps.brokers.set_rack(host.port, host.rack);
     if (done) {
-      log.info("broker {} of cluster {} is in rack '{}'", host.id, context.cluster.meta.key(), host.rack);
+      log.info("Set the rack of broker {} of KafkaCluster {} to '{}'", host.id, context.cluster.meta.key(),
+               host.rack);
       outcome.look_again = kTryAgain;  // Then the status has it.
     } else if (is_silence(done.error())) {
       outcome.look_again = kTryAgain;
       break;  // The others may take as long to be silent.
     } else {
       // One of an older release has no such route.
-      outcome.findings.push_back(
-          {Severity::kDegraded, "RackNotTaken",
-           "spec.rack: broker " + std::to_string(host.id) + ": " + done.error().what()});
+      outcome.findings.push_back({Severity::kDegraded, "RackNotTaken",
+                                  "spec.rack: failed to set the rack of broker " + std::to_string(host.id) +
+                                      ": " + done.error().what()});
     }
   }
   if (!without.empty() && context.deps.store.of_nodes == Store::Sight::kNotYet) {

@@ -24,11 +24,13 @@ aio::Task<bool> tell_controller(ClusterContext& context, BrokerProcess process) 
   if (broker == nullptr || broker->is_fenced || broker->epoch != process.epoch) co_return true;
   const auto fenced = co_await context.deps.brokers.report_dead(*controller, process);
   if (!fenced) {
-    log.debug("death of broker {}: {}", process.id, fenced.error().what());
+    log.debug("Failed to report the exit of broker {} to the active controller: {}", process.id,
+              fenced.error().what());
     co_return false;
   }
   if (*fenced)
-    log.info("broker {} of cluster {} has ended and is fenced", process.id, context.cluster.meta.key());
+    log.info("Fenced broker {} of KafkaCluster {} because its container exited", process.id,
+             context.cluster.meta.key());
   co_return true;
 }
 

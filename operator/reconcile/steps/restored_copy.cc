@@ -370,7 +370,7 @@ StepResult activate_copy(ClusterContext& context, const Inventory& inventory, st
   if (first_start.is_object()) CO_TRY(co_await delete_restored_config_map(context.deps, first_start));
   const std::string message = fmt::format("Activated the copy restored from namespace {} with cluster ID {}",
                                           origin, lineage.cluster_id);
-  log.info("cluster {}: {}", context.cluster.meta.key(), message);
+  log.info("KafkaCluster {}: {}", context.cluster.meta.key(), message);
   co_return StepOutcome::stop()
       .again_in(kActivationRetry)
       .with({Severity::kNote, "CopyActivated", message})

@@ -134,9 +134,9 @@ Pods look_at_pods(const ClusterContext& context) {
 
 StepResult replace(ClusterContext& context, Pod pod) {
   const Json* live = context.pod_of(pod.node_id);
-  const std::string changes = live == nullptr ? "its template" : what_restart_changes(context, *live);
-  log.info("restart pod {} for a change of {}", pod.meta.key(), changes);
-  context.rollout->message = "pod " + pod.meta.name + " restarts with the new configuration";
+  const std::string changes = live == nullptr ? "the pod template" : what_restart_changes(context, *live);
+  log.info("Restarting pod {} to apply changes to {}", pod.meta.key(), changes);
+  context.rollout->message = "Restarting pod " + pod.meta.name + " to apply the new configuration";
   kube::DeleteOptions only_this;
   only_this.uid = pod.meta.uid;
   const auto removed =
@@ -144,18 +144,18 @@ StepResult replace(ClusterContext& context, Pod pod) {
   // A conflict: there is a newer pod of that name already.
   if (!removed && removed.error().code() != base::Errc::kConflict) co_return base::fail(removed.error());
   co_return StepOutcome::go_on().with({Severity::kNote, "PodRestarts",
-                                       "pod " + pod.meta.name + " restarts for a change of " + changes,
+                                       "Restarting pod " + pod.meta.name + " to apply changes to " + changes,
                                        pod.meta.uid});
 }
 
 // A controller that is no broker: nobody but the other voters can miss it.
 aio::Task<base::Result<std::string>> why_not_by_quorum(ClusterContext& context, std::int32_t id) {
   const auto& meta = context.cluster.meta;
-  const std::string what = "controller " + std::to_string(id) + " is not restarted yet: ";
+  const std::string what = "Waiting to restart controller " + std::to_string(id) + ": ";
   const std::string endpoints = ready_endpoints(context.deps, meta.ns, meta.name);
-  if (endpoints.empty()) co_return what + "no broker tells of the metadata quorum";
+  if (endpoints.empty()) co_return what + "no broker is reachable to report the state of the metadata quorum";
   const auto quorum = co_await context.deps.admins.of(meta.key(), endpoints)->describe_quorum();
-  if (!quorum) co_return what + "the leader of the metadata quorum did not answer";
+  if (!quorum) co_return what + "the quorum leader is unreachable";
   const std::string reason = why_needed(*quorum, id);
   co_return reason.empty() ? reason : what + reason;
 }
@@ -166,16 +166,17 @@ aio::Task<base::Result<std::string>> why_not_stop(ClusterContext& context, const
   if (!pod.has_broker) co_return co_await why_not_by_quorum(context, id);
   const auto controller = context.controller_port();
   if (!controller)
-    co_return std::string("no active controller can be asked for the stop of broker ") + std::to_string(id);
+    co_return std::string("No active controller is available to approve the restart of broker ") +
+        std::to_string(id);
   const auto answer = co_await context.deps.brokers.reserve_stop(*controller, id, kHolder);
   if (!answer) {
-    co_return "the active controller did not answer for the stop of broker " + std::to_string(id);
+    co_return "Failed to reach the active controller to approve the restart of broker " + std::to_string(id);
   }
   if (answer->is_granted) {
     context.rollout->broker = id;
     co_return std::string();
   }
-  co_return "broker " + std::to_string(id) + " is not restarted yet: " + answer->reason;
+  co_return "Waiting to restart broker " + std::to_string(id) + ": " + answer->reason;
 }
 
 // A stop that is not wanted any more must not keep others from theirs. It ends by itself too.
@@ -184,7 +185,8 @@ aio::Task<> release_last(ClusterContext& context) {
   const auto controller = context.controller_port();
   if (!broker || !controller) co_return;
   const auto released = co_await context.deps.brokers.release_stop(*controller, *broker);
-  if (!released) log.debug("stop of broker {}: {}", *broker, released.error().what());
+  if (!released)
+    log.debug("Failed to release the stop reservation of broker {}: {}", *broker, released.error().what());
 }
 
 bool is_any_serving(const ClusterContext& context) {
@@ -198,12 +200,13 @@ StepResult roll_next(ClusterContext& context, Pods pods) {
   const Pod& next = pods.outdated.front();
   auto& message = context.rollout->message;
   if (!pods.stopping.empty()) {
-    message = "pod " + pods.stopping + " is stopping";
+    message = "Waiting for pod " + pods.stopping + " to terminate";
     co_return StepOutcome::go_on();
   }
   if (next.is_volume_going) {
-    message = "pod " + next.meta.name + " is not restarted: its volume was deleted, and would go with it; " +
-              "delete the pod when other brokers have all that is on it";
+    message = "The rolling restart is blocked: the PVC of pod " + next.meta.name +
+              " is marked for deletion, so a restart would delete its records. " +
+              "Check that other brokers have in-sync replicas of all its partitions, then delete the pod.";
     co_return StepOutcome::go_on();
   }
   // Nobody else serves: there is nothing to protect, and the change may be what mends it. Nor does a pod
@@ -213,26 +216,27 @@ StepResult roll_next(ClusterContext& context, Pods pods) {
   const bool is_alone = context.plan.nodes() == 1 || (!is_any_ready && pods.not_ready.empty());
   if (is_alone || (!next.is_ready && !next.has_process)) co_return co_await replace(context, next);
   if (!pods.not_ready.empty()) {
-    message = "pod " + pods.not_ready + " has restarted and is not ready yet";
+    message = "Waiting for restarted pod " + pods.not_ready + " to become ready";
     co_return StepOutcome::go_on();
   }
   if (pods.total < static_cast<std::size_t>(context.plan.nodes())) {
-    message = "a pod that was stopped is not back yet";
+    message = "Waiting for a stopped pod to be recreated";
     co_return StepOutcome::go_on();
   }
   // Clients are to find all others while this one is away. They have no business with a controller.
   const auto moved =
       std::ranges::find_if(pods.moved, [&](const std::string& name) { return name != next.meta.name; });
   if (next.has_broker && moved != pods.moved.end()) {
-    message = "pod " + *moved + " has restarted: for " + std::to_string(kFormerAddressMs / 1000) +
-              " s clients may look for it at its former address";
+    message = "Pod " + *moved + " has just restarted. The next restart waits " +
+              std::to_string(kFormerAddressMs / 1000) +
+              " s, because clients may still have its old IP address cached.";
     co_return StepOutcome::go_on();
   }
   CO_TRY_ASSIGN(std::string reason, co_await why_not_stop(context, next));
   if (reason.empty()) co_return co_await replace(context, next);
   // The controller waits for that, but not for ever: a replica may have nobody to catch up with.
   if (!pods.behind.empty())
-    reason = "pod " + pods.behind + " has restarted and not all of its replicas are in sync yet";
+    reason = "Waiting for the replicas on restarted pod " + pods.behind + " to rejoin the ISR";
   message = std::move(reason);
   // For as long as it waits, which may be days, it is told once.
   if (kube::text_at(*context.object, "/status/rollout/message") == message) co_return StepOutcome::go_on();
@@ -260,7 +264,7 @@ StepResult roll_pods(ClusterContext& context) {
   if (pods.outdated.empty()) {
     co_await release_last(context);
     if (pods.unwanted.empty()) co_return StepOutcome::go_on();
-    co_return StepOutcome::go_on().with(progressing("pod " + pods.unwanted + " is stopping"));
+    co_return StepOutcome::go_on().with(progressing("Waiting for pod " + pods.unwanted + " to terminate"));
   }
   context.rollout = {pods.total, pods.total - pods.outdated.size()};
   CO_TRY_ASSIGN(StepOutcome outcome, co_await roll_next(context, std::move(pods)));

@@ -44,8 +44,9 @@ std::string why_not_fewer(const ClusterLayout& layout, std::size_t wanted) {
     if (is_internal_topic(topic)) continue;  // How many replicas it has is ours to choose.
     for (const PartitionState& partition : partitions) {
       if (partition.target().size() <= wanted) continue;
-      return "spec.replicas: topic " + topic + " has " + std::to_string(partition.target().size()) +
-             " replicas, which need as many brokers; lower that first, or keep more brokers";
+      return "spec.replicas: cannot scale down, because topic " + topic + " has replication factor " +
+             std::to_string(partition.target().size()) +
+             " and needs that many brokers. Reduce its replication factor first, or keep more brokers.";
     }
   }
   return {};
@@ -117,15 +118,17 @@ aio::Task<base::Result<std::optional<Finding>>> empty_brokers(ClusterContext& co
                                                               std::size_t wanted) {
   const auto& meta = context.cluster.meta;
   const std::string endpoints = ready_endpoints(context.deps, meta.ns, meta.name);
-  const std::string what = "brokers that go (" + names(going) + ")";
-  if (endpoints.empty()) co_return progressing(what + " are emptied when a broker answers");
+  const std::string what = "Scale-down of brokers (" + names(going) + ")";
+  if (endpoints.empty())
+    co_return progressing(what + " is waiting for cluster state: no broker is reachable");
   const auto admin = context.deps.admins.of(meta.key(), endpoints);
   CO_TRY_ASSIGN(const auto layout, co_await admin->describe_layout());
   std::size_t left = 0;
   auto moves = plan_moves(layout, going, wanted, left);
   const bool is_any_staying = std::ranges::any_of(
       layout.brokers, [&going](const BrokerState& broker) { return !going.contains(broker.id); });
-  if (left == 0 && !is_any_staying) co_return progressing(what + " stop when others serve");
+  if (left == 0 && !is_any_staying)
+    co_return progressing(what + " is waiting for one of the remaining brokers to become available");
   if (left == 0) {
     // While they can still be asked.
     std::vector<std::int32_t> asked;
@@ -136,9 +139,10 @@ aio::Task<base::Result<std::optional<Finding>>> empty_brokers(ClusterContext& co
     co_return std::nullopt;
   }
   if (const std::string pool = needed_pool(context, layout); !pool.empty()) {
-    std::string reason = "the volumes of pool " + pool +
-                         " have partitions that nobody else has; list it in spec.pools as it was, and with "
-                         "replicas: 0 when it serves, if it is to go";
+    std::string reason =
+        "The volumes of pool " + pool +
+        " contain replicas of offline partitions, but the pool is not in spec.pools. Add it back with its "
+        "previous replicas. To remove it, set its replicas to 0 once it is running.";
     if (!was_found_before(context, reason)) co_return progressing(std::move(reason));
     co_return blocked("PoolNotListed", std::move(reason));
   }
@@ -153,8 +157,8 @@ aio::Task<base::Result<std::optional<Finding>>> empty_brokers(ClusterContext& co
     if (std::any_of(partitions.begin(), partitions.end(), is_moving)) topics.insert(name);
   }
   CO_TRY(co_await move_throttled(*admin, layout, std::move(topics), std::move(moves)));
-  co_return progressing(std::to_string(left) + (left == 1 ? " partition is" : " partitions are") +
-                        " still to be moved off " + what);
+  co_return progressing(what + ": " + std::to_string(left) +
+                        (left == 1 ? " partition remains" : " partitions remain") + " to be reassigned");
 }
 
 // The pool is as large as it was, also when somebody else has scaled it down or deleted its StatefulSet: what
@@ -180,7 +184,7 @@ StepResult reconcile_scale_down(ClusterContext& context) {
   for (resources::PoolPlan& pool : context.plan.pools) keep_places(context, going, pool);
   if (!context.view) {
     co_return std::move(later).with(
-        progressing("brokers that go are emptied when a broker tells of the cluster"));
+        progressing("Scale-down is waiting for cluster state: no broker is reachable"));
   }
   CO_TRY_ASSIGN(auto waits_for,
                 co_await empty_brokers(context, going, static_cast<std::size_t>(asked.brokers())));
@@ -188,7 +192,7 @@ StepResult reconcile_scale_down(ClusterContext& context) {
   context.plan = asked;
   // They may have stopped already, and be registered still.
   if (!has_going(context)) co_return StepOutcome::go_on();
-  co_return std::move(later).with(progressing("brokers that are not wanted any more stop"));
+  co_return std::move(later).with(progressing("Scale-down is stopping the removed brokers"));
 }
 
 // Those whose pods are gone are forgotten, when nothing is on them: a topic that was made at the last moment
@@ -213,14 +217,15 @@ StepResult unregister_brokers(ClusterContext& context) {
   const auto& meta = context.cluster.meta;
   const auto admin = context.deps.admins.of(meta.key(), ready_endpoints(context.deps, meta.ns, meta.name));
   for (const std::int32_t id : gone) {
-    log.info("cluster {}: unregister broker {}", meta.key(), id);
+    log.info("Scale-down of KafkaCluster {}: unregistering broker {}", meta.key(), id);
     CO_TRY(co_await admin->unregister(id));
   }
   // By its ids: another time it may be others.
-  co_return std::move(outcome).with({Severity::kNote, "BrokersLeft",
-                                     "brokers that are not wanted any more (" + names(gone) +
-                                         ") were emptied and have stopped; their volumes stay",
-                                     names(gone)});
+  co_return std::move(outcome).with(
+      {Severity::kNote, "BrokersLeft",
+       "Removed brokers (" + names(gone) +
+           ") from the cluster after reassigning their partitions. Their PVCs are retained.",
+       names(gone)});
 }
 
 }  // namespace penstock::reconcile

@@ -40,7 +40,9 @@ StepResult remove_move_throttles(ClusterContext& context) {
   const auto admin = context.deps.admins.of(meta.key(), ready_endpoints(context.deps, meta.ns, meta.name));
   const auto removed = co_await remove_throttles(*admin, std::move(brokers),
                                                  [&context] { return topics_with_own_marks(context); });
-  if (!removed) log.warn("cluster {}: throttle of moves: {}", meta.key(), removed.error().what());
+  if (!removed)
+    log.warn("Failed to remove the replication throttle of KafkaCluster {}: {}", meta.key(),
+             removed.error().what());
   co_return StepOutcome::go_on();
 }
 

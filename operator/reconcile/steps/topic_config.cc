@@ -109,7 +109,7 @@ StepResult reconcile_topic_config(TopicContext& context) {
   Configs pending;
   for (const auto& [name, value] : changes) {
     if (value) pending[name] = *value;
-    log.info("topic {}: {} {}", context.topic_name, value ? "set" : "reset",
+    log.info("Updating the config of topic {}: {} {}", context.topic_name, value ? "set" : "reset",
              value ? name + "=" + *value : name);
   }
   if (changes.empty()) {

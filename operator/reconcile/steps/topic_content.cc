@@ -51,11 +51,11 @@ StepOutcome go_on_and_tell(const TopicContext& context) {
   StepOutcome outcome = StepOutcome::go_on();
   if (!context.state || recorded.empty() || context.state->id.empty() || context.state->id == recorded)
     return outcome;
-  return std::move(outcome).with(
-      {Severity::kWarning, "TopicReplaced",
-       "topic " + context.topic_name + " with the id " + recorded +
-           " was deleted, and not by this KafkaTopic; the one that is there now has the id " +
-           context.state->id + " and none of its records"});
+  return std::move(outcome).with({Severity::kWarning, "TopicReplaced",
+                                  "Topic " + context.topic_name + " with ID " + recorded +
+                                      " was deleted outside this KafkaTopic and has been recreated with ID " +
+                                      context.state->id +
+                                      ". The new topic has none of the previous records."});
 }
 
 }  // namespace
@@ -80,9 +80,9 @@ StepResult check_min_isr(TopicContext& context) {
   const std::int32_t replicas = replicas_of(context);
   if (std::stoi(wanted->second) <= replicas) co_return StepOutcome::go_on();
   co_return StepOutcome::stop().with(
-      blocked("InvalidSpec", "spec.minInSyncReplicas: " + wanted->second + " is more than the " +
-                                 std::to_string(replicas) +
-                                 " replicas of the topic, so that no produce with acks=all could succeed"));
+      blocked("InvalidSpec", "spec.minInSyncReplicas: " + wanted->second +
+                                 " exceeds the topic's replication factor of " + std::to_string(replicas) +
+                                 ", so every produce request with acks=all would fail"));
 }
 
 StepResult create_topic(TopicContext& context) {
@@ -97,12 +97,12 @@ StepResult create_topic(TopicContext& context) {
   wanted.configs = topic.config;
   CO_TRY_ASSIGN(const bool is_wanted, co_await announce_configs(context, {}, wanted.configs));
   if (!is_wanted) co_return StepOutcome::stop();
-  log.info("create topic {} of KafkaCluster {}", wanted.name, topic.cluster.key());
+  log.info("Creating topic {} in KafkaCluster {}", wanted.name, topic.cluster.key());
   auto created = co_await context.admin->create(std::move(wanted));
   if (!created && !is_cluster_whole && std::string_view(created.error().what()).starts_with(kTooFewBrokers)) {
     co_return StepOutcome::stop().with(waiting(
-        "ClusterNotReady",
-        "KafkaCluster " + topic.cluster.name + " has too few brokers yet for the replicas of the topic"));
+        "ClusterNotReady", "KafkaCluster " + topic.cluster.name +
+                               " does not have enough ready brokers yet for the topic's replication factor"));
   }
   if (!created) co_return refused_or_failed(context, created.error(), "RefusedByBroker", "");
   context.state = std::move(*created);
@@ -114,11 +114,12 @@ StepResult reconcile_partitions(TopicContext& context) {
   const std::int32_t live = context.state->partitions;
   if (!wanted || *wanted == live) co_return StepOutcome::go_on();
   if (*wanted < live) {
-    co_return StepOutcome::stop().with(blocked(
-        "NotSupported", "spec.partitions: the topic has " + std::to_string(live) +
-                            " partitions, and Kafka cannot lower that to " + std::to_string(*wanted)));
+    co_return StepOutcome::stop().with(
+        blocked("NotSupported", "spec.partitions: the topic has " + std::to_string(live) +
+                                    " partitions, and Kafka cannot decrease the partition count to " +
+                                    std::to_string(*wanted)));
   }
-  log.info("topic {}: partitions from {} to {}", context.topic_name, live, *wanted);
+  log.info("Increasing the partition count of topic {} from {} to {}", context.topic_name, live, *wanted);
   const auto grown = co_await context.admin->set_partitions(context.topic_name, *wanted);
   if (!grown) co_return refused_or_failed(context, grown.error(), "RefusedByBroker", "spec.partitions: ");
   context.state->partitions = *wanted;

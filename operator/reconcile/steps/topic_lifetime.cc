@@ -61,9 +61,10 @@ aio::Task<> tell_when_it_ends(TopicContext& context, const Json& live) {
   if (!cluster || cluster->undelete_window_ms == 0) co_return;
   co_await tell(context.deps, live,
                 {Severity::kWarning, "TopicWillBeDeleted",
-                 "topic " + context.topic_name + " will be deleted at " +
-                     kube::rfc3339(context.wall_ms + cluster->undelete_window_ms) + ", since KafkaTopic " +
-                     context.topic.meta.key() + " was; apply that again before then to keep the topic",
+                 "Topic " + context.topic_name + " will be deleted at " +
+                     kube::rfc3339(context.wall_ms + cluster->undelete_window_ms) + " because KafkaTopic " +
+                     context.topic.meta.key() +
+                     " was deleted. To keep the topic, apply the KafkaTopic again before then.",
                  kube::uid_of(*context.object)},
                 context.wall_ms);
 }
@@ -82,7 +83,7 @@ aio::Task<Result<>> mark(TopicContext& context, const Json& live) {
   Json wanted = resources::build_deleted_topic(cluster, topic);
   const std::string ns = kube::namespace_of(wanted);
   const std::string name = kube::name_of(wanted);
-  log.info("topic {} of KafkaCluster {} is marked as deleted", topic.topic_name, cluster.meta.key());
+  log.info("Scheduling topic {} of KafkaCluster {} for deletion", topic.topic_name, cluster.meta.key());
   auto stored = co_await context.deps.kube.create(kube::kConfigMapKind, wanted);
   if (!stored && stored.error().code() == Errc::kAlreadyExists) {
     stored = co_await context.deps.kube.get(kube::kConfigMapKind, ns, name);
@@ -110,10 +111,12 @@ aio::Task<Result<>> mark(TopicContext& context, const Json& live) {
 aio::Task<Result<>> wait_or_leave_behind(TopicContext& context, const base::Error& error) {
   const auto deleted_ms = kube::parse_rfc3339(kube::text_at(*context.object, "/metadata/deletionTimestamp"));
   const bool is_over = !deleted_ms || context.wall_ms - *deleted_ms >= kPatienceMs;
-  const std::string message = "topic " + context.topic_name + " cannot be marked as deleted" +
-                              (is_over ? ", and stays: " : "; after two minutes it is left behind: ") +
-                              error.what();
-  log.warn("{}: {}", context.topic.meta.key(), message);
+  const std::string message =
+      "Failed to schedule topic " + context.topic_name + " for deletion" +
+      (is_over ? ", so the topic remains in Kafka without a KafkaTopic: "
+               : " (retrying for up to two minutes, after which the topic remains in Kafka): ") +
+      error.what();
+  log.warn("KafkaTopic {}: {}", context.topic.meta.key(), message);
   // Before the resource is let go: nothing else will tell.
   co_await tell(context.deps, *context.object,
                 {Severity::kWarning, is_over ? "TopicLeftBehind" : "TopicNotMarked", message},
@@ -185,9 +188,9 @@ StepResult take_back_topic(TopicContext& context) {
   StepOutcome later =
       StepOutcome::stop()
           .again_in(kTopicRetry)
-          .with(waiting("TopicBeingDeleted",
-                        "topic " + topic->topic_name +
-                            " is being deleted, since its KafkaTopic was; then it is made anew"));
+          .with(waiting("TopicBeingDeleted", "Topic " + topic->topic_name +
+                                                 " is being deleted because its previous KafkaTopic was "
+                                                 "deleted. It will then be recreated empty."));
   bool is_late = topic->state == DeletedTopic::kDeleting || topic->state == DeletedTopic::kGone;
   if (topic->is_waiting()) {
     const Json patch = {{"data", {{"state", DeletedTopic::kTakenBack}}},
@@ -208,10 +211,11 @@ StepResult take_back_topic(TopicContext& context) {
   only_this.uid = kube::uid_of(seen);
   CO_TRY(co_await context.deps.kube.remove(kube::kConfigMapKind, ns, name, std::move(only_this)));
   context.deps.store.config_maps.remove(seen);
-  log.info("topic {} of KafkaCluster {} is taken back", topic->topic_name, context.topic.cluster.key());
+  log.info("Cancelled the pending deletion of topic {} of KafkaCluster {}", topic->topic_name,
+           context.topic.cluster.key());
   co_return StepOutcome::go_on().with(
       {Severity::kNote, "TopicTakenBack",
-       "topic " + topic->topic_name + " was to be deleted; it is taken back as it was, with its records"});
+       "Cancelled the pending deletion of topic " + topic->topic_name + "; its records are intact"});
 }
 
 }  // namespace penstock::reconcile

@@ -22,8 +22,8 @@ std::string why_not_factor(const TopicContext& context, std::int32_t factor) {
   const auto& state = *context.state;
   if (factor < state.min_isr && std::any_of(state.layout.begin(), state.layout.end(), is_lowered)) {
     return "spec.replicationFactor: " + plural(factor) +
-           " would be less than min.insync.replicas, which is " + std::to_string(state.min_isr) +
-           " for this topic; lower that first";
+           " would be fewer than the topic's min.insync.replicas of " + std::to_string(state.min_isr) +
+           ". Lower spec.minInSyncReplicas first.";
   }
   return {};
 }
@@ -42,12 +42,13 @@ std::optional<Finding> find_fragility(const TopicContext& context) {
   const TopicState& state = *context.state;
   if (context.is_min_isr_unknown || state.replication_factor < 2 || state.min_isr < state.replication_factor)
     return std::nullopt;
-  return Finding{Severity::kWarning, "EveryReplicaNeeded",
-                 "the topic has " + plural(state.replication_factor) + " and min.insync.replicas " +
-                     std::to_string(state.min_isr) +
-                     ": whenever one of their brokers is away, as at each restart, nobody can write with "
-                     "acks=all; ask for another replica, or set spec.minInSyncReplicas to " +
-                     std::to_string(state.replication_factor - 1)};
+  return Finding{
+      Severity::kWarning, "EveryReplicaNeeded",
+      "The topic has " + plural(state.replication_factor) + " and min.insync.replicas " +
+          std::to_string(state.min_isr) +
+          ", so produce requests with acks=all fail whenever one replica is down, including during every "
+          "rolling restart. Increase spec.replicationFactor, or set spec.minInSyncReplicas to " +
+          std::to_string(state.replication_factor - 1)};
 }
 
 }  // namespace
@@ -104,8 +105,9 @@ StepResult reconcile_replication(TopicContext& context) {
   if (static_cast<std::size_t>(*factor) > hosts.size()) {
     context.reassignment.reset();
     std::string message = "spec.replicationFactor: " + plural(*factor) +
-                          " need as many brokers, and there are " + std::to_string(hosts.size()) +
-                          "; raise the KafkaCluster's replicas, or lower this";
+                          " require as many brokers, but the number of available brokers is " +
+                          std::to_string(hosts.size()) +
+                          ". Add brokers to the KafkaCluster, or lower the replication factor.";
     // Brokers that only do not serve at the moment come back.
     const Severity severity = is_too_much(context, *factor) ? Severity::kBlocked : Severity::kWaiting;
     co_return std::move(later).with({severity, "NotEnoughBrokers", std::move(message)});

@@ -16,8 +16,8 @@ using kube::Condition;
 Verdict judge_topic(const TopicContext& context) {
   if (auto verdict = judge(context.findings)) return std::move(*verdict);
   if (context.topic.is_suspended)
-    return {"Unknown", false, "Suspended", "spec.suspend is true: nothing is changed"};
-  return {"True", false, "Synced", "the topic is as asked"};
+    return {"Unknown", false, "Suspended", "Reconciliation is paused because spec.suspend is true"};
+  return {"True", false, "Synced", "The topic matches the spec"};
 }
 
 bool has_finding(const TopicContext& context, const std::function<bool(const Finding&)>& is_meant) {

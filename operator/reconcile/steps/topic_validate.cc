@@ -54,8 +54,8 @@ StepResult validate_topic(TopicContext& context) {
   context.topic = std::move(*parsed);
   const auto changed = [](const char* field, const std::string& recorded) {
     return StepOutcome::stop().with(blocked("InvalidSpec", std::string("spec.") + field + ": " + field +
-                                                               " cannot be changed (it is " + recorded +
-                                                               "); make another KafkaTopic"));
+                                                               " cannot be changed (currently " + recorded +
+                                                               "); create a new KafkaTopic instead"));
   };
   const resources::ClusterRef cluster = cluster_of(*context.object);
   if (cluster != context.topic.cluster) {
@@ -78,11 +78,10 @@ StepResult check_permission(TopicContext& context) {
   if (!cluster.is_object() || resources::may_have_topic(cluster, topic.meta.ns, topic.topic_name))
     co_return StepOutcome::go_on();
   co_return StepOutcome::stop().with(
-      blocked("NotAllowed", "KafkaCluster " + topic.cluster.key() + " does not let namespace " +
-                                topic.meta.ns + " have topic " + topic.topic_name + ", " +
+      blocked("NotAllowed", "KafkaCluster " + topic.cluster.key() + " does not allow namespace " +
+                                topic.meta.ns + " to use topic " + topic.topic_name + ", " +
                                 resources::allowed_names(cluster, topic.meta.ns) +
-                                "; whoever may change that KafkaCluster can add a prefix to its "
-                                "spec.allowedNamespaces"));
+                                " (see spec.allowedNamespaces of the KafkaCluster)"));
 }
 
 // Of two resources for one topic the one that came first to it has it.
@@ -92,12 +91,13 @@ StepResult check_conflicts(TopicContext& context) {
   if (!holder.is_object()) co_return StepOutcome::go_on();
   const std::string name = topic_name_of(holder);
   const std::string what = name == topic.topic_name
-                               ? "topic " + name + " is managed by"
-                               : "Kafka cannot tell " + topic.topic_name + " from topic " + name + " of";
+                               ? "Topic " + name + " is already managed by"
+                               : "Topic " + topic.topic_name + " collides with topic " + name +
+                                     " (Kafka treats '.' and '_' as equal), which is managed by";
   const std::string key = kube::read_meta(holder).key();
   co_return StepOutcome::stop()
       .again_in(kConflictRetry)
-      .with(blocked("Conflict", what + " KafkaTopic " + key + ", which has it"));
+      .with(blocked("Conflict", what + " KafkaTopic " + key));
 }
 
 StepResult reach_cluster(TopicContext& context) {

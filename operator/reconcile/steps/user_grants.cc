@@ -125,7 +125,8 @@ StepResult remove_orphaned_users(ClusterContext& context) {
     const auto done = co_await remove_orphan(deps, former);
     if (done) continue;
     // No fault of the cluster's; its next pass tries again.
-    log.warn("the user of KafkaUser {}: {}", kube::object_key(former), done.error().what());
+    log.warn("Failed to revoke the credentials and ACLs of deleted KafkaUser {}: {}",
+             kube::object_key(former), done.error().what());
     break;
   }
   co_return StepOutcome::go_on();

@@ -133,7 +133,7 @@ StepResult check_user_permission(UserContext& context) {
 StepResult check_user_conflicts(UserContext& context) {
   const std::string holder = holder_of(context);
   if (holder.empty()) co_return StepOutcome::go_on();
-  co_return refuse("Conflict", context.identity.principal() + " is managed by KafkaUser " + holder)
+  co_return refuse("Conflict", context.identity.principal() + " is already managed by KafkaUser " + holder)
       .again_in(kUserRetry);
 }
 
@@ -150,7 +150,7 @@ StepResult wait_for_authorizer(UserContext& context) {
     co_return StepOutcome::stop()
         .again_in(kUserRetry)
         .with(waiting("ClusterNotReady",
-                      "not all brokers of KafkaCluster " + cluster.name + " go by ACLs yet"));
+                      "Waiting for all brokers of KafkaCluster " + cluster.name + " to enforce ACLs"));
   }
   co_return StepOutcome::go_on();
 }

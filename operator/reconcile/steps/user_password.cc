@@ -34,16 +34,18 @@ aio::Task<Result<std::string>> given_password(const UserContext& context) {
   // Or it would be a way to read the admin token, and other users' passwords.
   if (kube::label_of(secret, resources::kManagedByLabel) == resources::kManagedByValue ||
       !kube::annotation_of(secret, resources::kUserAnnotation).empty())
-    co_return base::fail(Errc::kInvalidArgument, "Secret " + user.password_secret + " is the operator's");
+    co_return base::fail(Errc::kInvalidArgument,
+                         "Secret " + user.password_secret +
+                             " is managed by the operator and cannot be used as a password source");
   std::string password = pki::entry_of(secret, user.password_key);
   // Of other characters clients do not agree how a file has them; librdkafka drops a leading blank.
   const bool is_plain = std::ranges::all_of(password, [](char c) { return c >= ' ' && c <= '~'; });
   if (is_plain && !password.empty() && password[0] != ' ' && password.size() <= kPasswordBytesMax)
     co_return password;
-  co_return base::fail(
-      Errc::kInvalidArgument,
-      "key " + user.password_key + " of Secret " + user.password_secret +
-          " must have 1 to 1024 printable ASCII characters, no blank first and no line's end");
+  co_return base::fail(Errc::kInvalidArgument, "key " + user.password_key + " of Secret " +
+                                                   user.password_secret +
+                                                   " must contain 1 to 1024 printable ASCII characters, with "
+                                                   "no leading space and no trailing newline");
 }
 
 std::string given_or_new(UserContext& context, const std::string& given) {
@@ -81,10 +83,10 @@ StepResult rotate(UserContext& context, Credentials held, std::string given) {
   const bool is_due = given.empty() ? held.is_rotation_asked(context.user) : given != held.password;
   if (is_due && held.rotated_ms) {
     outcome.findings.push_back(
-        waiting("RotationWaits",
-                "the password before this one holds until " +
-                    kube::rfc3339(*held.rotated_ms + context.user.overlap_ms) +
-                    ", and Kafka keeps two; a shorter spec.authentication.rotationOverlap ends it sooner"));
+        waiting("RotationWaits", "Password rotation is waiting for the previous password to expire at " +
+                                     kube::rfc3339(*held.rotated_ms + context.user.overlap_ms) +
+                                     ", because Kafka stores only two passwords per user. To rotate sooner, "
+                                     "reduce spec.authentication.rotationOverlap."));
   } else if (is_due && held.next_password.empty()) {
     held.next_password = given_or_new(context, given);
     held.rotation = context.user.rotation;
@@ -97,7 +99,8 @@ StepResult rotate(UserContext& context, Credentials held, std::string given) {
     if (const auto set = co_await set_password(context, held); !set) co_return after_asking(context, set);
     CO_TRY(co_await write_user_secret(context, held));
     outcome.findings.push_back({Severity::kNote, "PasswordRotated",
-                                "Secret " + context.user.secret_name + " has a new password, for " +
+                                "Rotated the password in Secret " + context.user.secret_name +
+                                    "; the new password uses " +
                                     std::string(kafka::scram_name(held.mechanism))});
   }
   if (held.rotated_ms)

@@ -37,12 +37,12 @@ AclBindings permitted(const UserContext& context, AclBindings acls, const AclBin
 
 aio::Task<Result<>> change_acls(UserContext& context, AclBindings live, AclBindings wanted) {
   // Gone since the pass began, which says nothing of what is permitted.
-  if (!context.cluster().is_object()) co_return base::fail(Errc::kConflict, "the KafkaCluster is gone");
+  if (!context.cluster().is_object()) co_return base::fail(Errc::kConflict, "the KafkaCluster was deleted");
   wanted = permitted(context, std::move(wanted), live);
   if (live == wanted) co_return Result<>();
   const AclBindings added = acls_without(wanted, live);
   const AclBindings removed = acls_without(live, wanted);
-  log.info("{} of KafkaCluster {}: add {} ACLs, remove {}", context.identity.principal(),
+  log.info("Updating the ACLs of {} in KafkaCluster {}: adding {}, removing {}", context.identity.principal(),
            context.cluster_ref.key(), added.size(), removed.size());
   // In this order what is allowed before and after is never refused in between.
   if (!added.empty()) CO_TRY(co_await context.admin->access().create_acls(added));
@@ -67,7 +67,8 @@ Result<StepOutcome> after_asking(const UserContext& context, const Result<>& don
     return refused_or_failed(context.cluster_ref, done.error(), "RefusedByBroker", "");
   return StepOutcome::stop()
       .again_in(kAuthorizerRetry)
-      .with(waiting("ClusterNotReady", "the brokers do not take this yet: " + done.error().what()));
+      .with(
+          waiting("ClusterNotReady", "The brokers do not support this request yet: " + done.error().what()));
 }
 
 aio::Task<Result<>> remove_password(UserContext& context, kafka::ScramMechanism mechanism) {
@@ -78,7 +79,7 @@ aio::Task<Result<>> remove_password(UserContext& context, kafka::ScramMechanism 
 
 // Without a look before: the broker that answers may not know yet of what was given a moment ago.
 aio::Task<Result<>> revoke(UserContext& context) {
-  log.info("{} of KafkaCluster {} is removed", context.identity.principal(), context.cluster_ref.key());
+  log.info("Removing {} from KafkaCluster {}", context.identity.principal(), context.cluster_ref.key());
   // A broker that does not have these calls has nothing of the kind either.
   if (context.identity.has_password()) {
     for (const auto mechanism : {kafka::ScramMechanism::kSha512, kafka::ScramMechanism::kSha256})
@@ -104,9 +105,10 @@ StepResult reconcile_acls(UserContext& context) {
   if (resources::has_authorization(context.cluster())) co_return after_asking(context, done);
   CO_TRY_ASSIGN(StepOutcome outcome, after_asking(context, but_for(Errc::kUnsupported, done)));
   if (outcome.is_last || context.user.acls.empty()) co_return outcome;
-  co_return std::move(outcome).with(blocked(
-      "NoAuthorization", "spec.authorization.acls have no effect: KafkaCluster " + context.cluster_ref.key() +
-                             " has no spec.authorization, and lets every user do everything"));
+  co_return std::move(outcome).with(
+      blocked("NoAuthorization", "spec.authorization.acls are not enforced: KafkaCluster " +
+                                     context.cluster_ref.key() +
+                                     " has no spec.authorization, so every user has full access"));
 }
 
 StepResult reconcile_quotas(UserContext& context) {

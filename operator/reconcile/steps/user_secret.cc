@@ -31,9 +31,9 @@ StepResult choose_listener(UserContext& context) {
       context.listener = std::make_shared<const Json>(row);
   }
   if (context.listener) co_return StepOutcome::go_on();
-  co_return StepOutcome::stop().with(waiting("NoListener", "no listener of KafkaCluster " +
-                                                               context.cluster_ref.key() + " takes " + type +
-                                                               "; see its spec.listeners"));
+  co_return StepOutcome::stop().with(
+      waiting("NoListener", "No listener of KafkaCluster " + context.cluster_ref.key() + " accepts " + type +
+                                " authentication. Check spec.listeners of the KafkaCluster."));
 }
 
 StepResult find_user_secret(UserContext& context) {
@@ -53,10 +53,14 @@ StepResult find_user_secret(UserContext& context) {
   if (has_our_name) {
     co_return StepOutcome::stop()
         .again_in(kSecretRetry)
-        .with(waiting("SecretBeingDeleted", title + " is from before and is being removed"));
+        .with(
+            waiting("SecretBeingDeleted",
+                    title + " is left over from a previous KafkaUser; waiting for its deletion to complete"));
   }
-  co_return StepOutcome::stop().with(
-      blocked("SecretTaken", title + " belongs to somebody else; name another in spec.secret.name"));
+  co_return StepOutcome::stop().with(blocked(
+      "SecretTaken",
+      title +
+          " already exists and is not owned by this KafkaUser. Set a different name in spec.secret.name."));
 }
 
 aio::Task<Result<>> write_user_secret(UserContext& context, resources::Credentials credentials) {
@@ -64,7 +68,7 @@ aio::Task<Result<>> write_user_secret(UserContext& context, resources::Credentia
   Json body = resources::build_user_secret(user, *context.listener, credentials);
   if (context.secret) body = resources::user_secret_patch(*context.secret, body);
   if (body.empty()) co_return Result<>();
-  log.info("{} Secret {}/{}", context.secret ? "update" : "create", user.meta.ns, user.secret_name);
+  log.info("{} Secret {}/{}", context.secret ? "Updating" : "Creating", user.meta.ns, user.secret_name);
   auto write = context.secret ? context.deps.kube.merge_patch(kube::kSecretKind, user.meta.ns,
                                                               user.secret_name, body, "")
                               : context.deps.kube.create(kube::kSecretKind, body);
@@ -78,9 +82,9 @@ StepResult reconcile_user_certificate(UserContext& context) {
   const auto cluster = resources::KafkaCluster::parse(context.cluster());
   const std::string name = kube::text_at(context.cluster(), "/status/certificates/clientsCASecret");
   if (!cluster || name.empty()) {
-    co_return StepOutcome::stop().with(
-        waiting("ClusterNotReady",
-                "KafkaCluster " + context.cluster_ref.key() + " cannot issue certificates; see its status"));
+    co_return StepOutcome::stop().with(waiting(
+        "ClusterNotReady", "KafkaCluster " + context.cluster_ref.key() +
+                               " cannot issue client certificates yet. Check its status conditions."));
   }
   CO_TRY_ASSIGN(const Json keys, co_await context.deps.kube.get(kube::kSecretKind, cluster->meta.ns, name));
   CO_TRY_ASSIGN(const pki::Authority authority, pki::read_authority(keys));

@@ -23,7 +23,7 @@ Json user_status(const UserContext& context) {
       status["certificateNotAfter"] = kube::rfc3339(pki::ends_ms(held.certificate));
   }
   Json conditions = kube::list_at(status, "/conditions");
-  const Verdict well{"True", false, "Synced", "the user is as asked"};
+  const Verdict well{"True", false, "Synced", "The user matches the spec"};
   set_verdict(conditions, judge(context.findings).value_or(well), generation, kube::rfc3339(context.wall_ms));
   status["conditions"] = std::move(conditions);
   return status;

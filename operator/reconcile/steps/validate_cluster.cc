@@ -17,7 +17,8 @@ std::string compare_with_running(const ClusterContext& context) {
   for (const resources::Pool& pool : context.cluster.pools) {
     const Json& set = context.live_set(pool.name);
     if (set.is_object() && resources::read_plan(set).has_brokers != pool.has_brokers)
-      return "spec.pools." + pool.name + ".roles: a pool keeps its role; add another one instead";
+      return "spec.pools." + pool.name +
+             ".roles: the role of a pool cannot be changed; add a new pool instead";
     const Json& claim = kube::value_at(set, "/spec/volumeClaimTemplates/0/spec");
     if (!claim.is_object() || pool.replicas == 0) continue;
     // A class that was not named may have been filled in by the server.
@@ -36,9 +37,9 @@ void tell_of_larger_volumes(const ClusterContext& context, StepOutcome& outcome)
     if (resources::parse_quantity(live).value_or(0) <=
         resources::parse_quantity(pool.volume_size).value_or(0))
       continue;
-    outcome.findings.push_back(
-        {Severity::kDegraded, "VolumesAreLarger",
-         pool.storage_field + ".size: the volumes have " + live + ", and do not shrink; write that here"});
+    outcome.findings.push_back({Severity::kDegraded, "VolumesAreLarger",
+                                pool.storage_field + ".size: the PVCs are already " + live +
+                                    " and cannot shrink. Set this field to that size"});
   }
 }
 
@@ -75,17 +76,17 @@ std::string compare_with_volumes(const ClusterContext& context) {
     };
     if (std::ranges::any_of(volumes.controllers, is_there)) return {};
     const auto& [pool, voters] = *volumes.controllers.begin();
-    return "spec.pools: the volumes that are here have their metadata quorum in the pool " + pool +
-           ", with " + std::to_string(voters) + " nodes; list it as it was";
+    return "spec.pools: the existing PVCs have their metadata quorum in pool " + pool + ", with " +
+           std::to_string(voters) + " voters. Add that pool with its previous replicas.";
   }
   if (volumes.brokers > 0 && pools.front().controllers == 0) {
-    return "spec.pools: the volumes that are here are those of brokers that are the metadata quorum too; "
-           "leave "
-           "out spec.pools until they run";
+    return "spec.pools: the existing PVCs belong to brokers that also form the metadata quorum. Omit "
+           "spec.pools until those brokers are running.";
   }
   if (pools.front().replicas >= 3 || volumes.brokers < 3) return {};
-  return "spec.replicas: the volumes that are here are those of " + std::to_string(volumes.brokers) +
-         " brokers with a metadata quorum of three; set it to 3 or more, or delete them";
+  return "spec.replicas: the existing PVCs belong to a cluster of " + std::to_string(volumes.brokers) +
+         " brokers with a metadata quorum of three. Set spec.replicas to 3 or more, or delete the PVCs to "
+         "discard their data.";
 }
 
 // Whether pods cannot have the image of their template, and no broker runs it.
@@ -177,10 +178,10 @@ StepResult validate_cluster(ClusterContext& context) {
   for (const Json& one : kube::list_at(*context.object, "/spec/allowedNamespaces")) {
     const std::string ns = kube::text_at(one, "/name");
     if (context.deps.is_watched(ns)) continue;
-    outcome.findings.push_back(
-        {Severity::kDegraded, "NamespaceNotWatched",
-         "spec.allowedNamespaces: this operator does not watch namespace " + ns +
-             " and sees no KafkaTopic there; whoever runs it can add that to its --namespace"});
+    outcome.findings.push_back({Severity::kDegraded, "NamespaceNotWatched",
+                                "spec.allowedNamespaces: the operator does not watch namespace " + ns +
+                                    ", so it ignores KafkaTopics and KafkaUsers there. Add it to the "
+                                    "operator's --namespace option"});
   }
   co_return outcome;
 }

@@ -109,7 +109,7 @@ class ClientTest(KubeTest):
             self.proxy.on("GET", ONE, fault, times=None)
             answer, seconds = self.timed(client, "get", **GET_A)
             self.assertEqual(answer["error"], "timed_out", fault)
-            self.assertIn("no whole answer within 1 s", answer["what"])
+            self.assertIn("timed out waiting for the response after 1 s", answer["what"])
             self.assertLess(seconds, 10, fault)
 
     def test_connecting_is_bounded_too(self):

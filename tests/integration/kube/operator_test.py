@@ -110,8 +110,8 @@ class OperatorTest(KubeTest):
         first.proxy.set_silent(True)
         self.assertEqual(first.process.wait(timeout=60), 1, first.log())
         wait_until(second.leads, PATIENCE, f"the second leads: {second.log()}")
-        ended = re.search(r"^(\S+) error operator: .* ending$", first.log(), re.M)[1]
-        began = re.findall(r"^(\S+) info  election: the leader is ", second.log(), re.M)[-1]
+        ended = re.search(r"^(\S+) error operator: Leader election lost: .* exiting$", first.log(), re.M)[1]
+        began = re.findall(r"^(\S+) info  election: Leader election: the current leader is ", second.log(), re.M)[-1]
         self.assertLess(ended, began)
 
     def test_a_leader_that_slept_too_long_writes_nothing(self):
@@ -218,11 +218,11 @@ class OperatorTest(KubeTest):
         sources = [path for path in (pathlib.Path(__file__).parents[3] / "operator").rglob("*.cc") if path.parent.name != "local"]
         modules = {name for path in sources for name in re.findall(r'Logger \w+\("(\w+)"', path.read_text())}
         every = ",".join(f"{name}=debug" for name in sorted(modules))
-        annotate(every, f"of the lease: {every}")
-        annotate(None, "that of the start")
+        annotate(every, f"log-level changed: {every}")
+        annotate(None, "restoring the log level from startup")
         annotate("error, operator=info", "error, operator=info")
         annotate("debug,opertor=debug", "module 'opertor': expected one of")
-        self.assertIn(("info", "operator", "SIGTERM: stopping"), lines_at_its_end(second))
+        self.assertIn(("info", "operator", "Received SIGTERM, shutting down"), lines_at_its_end(second))
         self.assertEqual([line for line in lines_at_its_end(first) if line[1] == "election"], [], "it gave the lease back in silence")
 
     def test_help(self):

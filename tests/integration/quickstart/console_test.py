@@ -42,11 +42,13 @@ class PlainTest(LocalClusterTest):
         self.assertEqual((answer("produce", record)[0], answer("session", {}, host)[0]), (403, 403))
         self.ask_for("  console: {access: ReadWrite, hosts: [kafka.example.com]}\n")
         wait_until(lambda: answer("produce", record, host)[0] == 200, 60, "it produces")
-        wait_until(lambda: self.condition() == "True at http://demo-console.default.svc:9640", 60, "the status says so")
+        wait_until(lambda: self.condition() == "True The console is available at http://demo-console.default.svc:9640", 60,
+                   "the status says so")
         self.ask_for("  console: {tls: {certificateRef: {name: missing}}}\n")
-        wait_until(lambda: self.condition().startswith("False spec.console: Secret missing"), 60, "the status says what is missing")
+        wait_until(lambda: self.condition().startswith("False spec.console: failed to load the certificate from Secret missing"), 60,
+                   "the status says what is missing")
         self.ask_for("  console: {tls: {}}\n")
-        wait_until(lambda: self.condition().startswith("True at https://"), 60, "it has a certificate")
+        wait_until(lambda: self.condition().startswith("True The console is available at https://"), 60, "it has a certificate")
         authority = base64.b64decode(self.api("/api/v1/namespaces/default/secrets/demo-console-tls")["data"]["ca.crt"]).decode()
         wait_until(lambda: answer("topics", tls=ssl.create_default_context(cadata=authority))[0] == 200, 60, "it is trusted")
         self.ask_for("")

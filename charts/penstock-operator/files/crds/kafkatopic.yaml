@@ -2,7 +2,8 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: kafkatopics.penstock.dev
-  # Deleting a CRD deletes every resource of its kind. The deletion protection, Argo CD and Flux honor these.
+  # Deleting a CRD deletes every resource of its kind. This label and these annotations protect the CRD
+  # from deletion by kubectl (with the deletion protection policy) and from pruning by Argo CD and Flux.
   labels:
     penstock.dev/deletion-protection: "true"
   annotations:
@@ -28,28 +29,28 @@ spec:
     - name: Cluster
       type: string
       jsonPath: .spec.clusterRef.name
-      description: The KafkaCluster of the topic.
+      description: KafkaCluster that contains the topic.
     - name: ClusterNamespace
       type: string
       jsonPath: .spec.clusterRef.namespace
       priority: 1
-      description: Where the KafkaCluster is, when that is another namespace.
+      description: Namespace of the KafkaCluster, if spec.clusterRef sets one.
     - name: Partitions
       type: integer
       jsonPath: .status.partitions
-      description: Partitions that the topic has.
+      description: Current number of partitions.
     - name: RF
       type: integer
       jsonPath: .status.replicationFactor
-      description: Replicas of each partition.
+      description: Current replication factor.
     - name: Ready
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].status
-      description: Whether the topic is as its resource asks.
+      description: Whether the topic matches its spec.
     - name: Status
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].reason
-      description: Why the topic is ready or not.
+      description: Reason of the Ready condition.
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
@@ -57,11 +58,11 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: A topic of a KafkaCluster that the Penstock operator creates and keeps as it is written here.
+        description: A Kafka topic that is managed by the Penstock operator. The operator creates the topic, or adopts it if it already exists.
         required: [spec]
         x-kubernetes-validations:
         - rule: self.spec.clusterRef == oldSelf.spec.clusterRef || !has(oldSelf.status) || !has(oldSelf.status.clusterName)
-          message: spec.clusterRef cannot be changed once the topic is in its cluster; make another KafkaTopic
+          message: spec.clusterRef cannot be changed after the topic is created in Kafka; create a new KafkaTopic instead
         properties:
           apiVersion:
             type: string
@@ -75,91 +76,91 @@ spec:
               name:
                 type: string
                 maxLength: 249
-                description: The name of the topic, unless spec.topicName is given.
+                description: Name of the resource, which is also the topic name unless spec.topicName is set.
           spec:
             type: object
-            description: What is wanted.
+            description: Desired state of the topic.
             required: [clusterRef]
             properties:
               clusterRef:
                 type: object
-                description: The cluster of the topic. It cannot be changed once the topic is there.
+                description: KafkaCluster that contains the topic. Immutable after the topic is created in Kafka.
                 required: [name]
                 properties:
                   name:
                     type: string
                     minLength: 1
                     maxLength: 253
-                    description: The name of a KafkaCluster.
+                    description: Name of the KafkaCluster.
                   namespace:
                     type: string
                     minLength: 1
                     maxLength: 63
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
-                    description: The namespace of the KafkaCluster, by default that of this resource. The KafkaCluster's allowedNamespaces must name this one, and how the topic's name begins.
+                    description: Namespace of the KafkaCluster. Defaults to the namespace of this resource. If they differ, spec.allowedNamespaces of the KafkaCluster must list this resource's namespace with a prefix of the topic name.
               topicName:
                 type: string
                 minLength: 1
                 maxLength: 249
                 pattern: ^[a-zA-Z0-9._-]+$
-                description: The name of the topic in Kafka, for names that no Kubernetes object can have. It cannot be changed.
+                description: Name of the topic in Kafka. Defaults to metadata.name. Set it for topic names that are not valid Kubernetes names. Immutable.
                 x-kubernetes-validations:
                 - rule: self != '.' && self != '..'
                   message: a topic cannot be named . or ..
                 - rule: "!(self in ['__consumer_offsets', '__transaction_state', '__share_group_state', '__cluster_metadata'])"
-                  message: internal topics of Kafka cannot be managed by a KafkaTopic
+                  message: Kafka's internal topics cannot be managed by a KafkaTopic
               partitions:
                 type: integer
                 format: int32
                 minimum: 1
                 maximum: 10000
-                description: The number of partitions. It can grow, never shrink. The cluster's default if it is not given.
+                description: Number of partitions. It can be increased but not decreased. If omitted, a new topic uses the cluster's default.
                 x-kubernetes-validations:
                 - rule: self >= oldSelf
-                  message: the number of partitions cannot be lowered
+                  message: the number of partitions cannot be decreased
               replicationFactor:
                 type: integer
                 format: int32
                 minimum: 1
                 maximum: 32767
-                description: The number of replicas of each partition. The cluster's default if it is not given. A change moves replicas, a few partitions at a time and throttled.
+                description: Number of replicas of each partition. If omitted, a new topic uses the cluster's default. Changing it starts throttled partition reassignments, a few partitions at a time.
               minInSyncReplicas:
                 type: integer
                 format: int32
                 minimum: 1
                 maximum: 32767
-                description: How many replicas must have a record before it is acknowledged with acks=all.
+                description: The topic's min.insync.replicas, the number of in-sync replicas that a produce request with acks=all requires.
               config:
                 type: object
-                description: Topic properties by Kafka's names, such as retention.ms. One that is not named any more is reset to its default if the operator had set it; configPolicy says what becomes of others.
+                description: Topic configs by their Kafka names, such as retention.ms. If you remove a config that the operator set, the operator resets it to its default. For other configs, see configPolicy.
                 maxProperties: 100
                 additionalProperties:
                   x-kubernetes-preserve-unknown-fields: true
                   maxLength: 4096
                   pattern: '^[^\n\r]*$'
-                  description: The value as text, number, true or false.
+                  description: Config value, as a string, number or boolean.
               configPolicy:
                 type: string
                 enum: [Merge, Exclusive]
                 default: Merge
-                description: What becomes of properties of the topic that config does not name. With Merge those that others set stay as they are; with Exclusive all are reset to their defaults.
+                description: What happens to topic configs that are not listed in config. Merge keeps configs that were set outside the operator. Exclusive resets them to their defaults.
               deletionPolicy:
                 type: string
                 enum: [Retain, Delete]
                 default: Retain
-                description: What becomes of the topic and its records when this resource is deleted. With Retain they stay, and a new KafkaTopic adopts them. With Delete they go when the cluster's undeleteWindow has passed; a KafkaTopic that is made before takes them back.
+                description: What happens to the topic and its records when this resource is deleted. Retain keeps them, and a new KafkaTopic can adopt them. Delete deletes them after the cluster's undeleteWindow, unless you apply the KafkaTopic again before then.
               suspend:
                 type: boolean
                 default: false
-                description: Stops the operator from changing the topic, as long as it is true.
+                description: If true, the operator pauses reconciliation of this topic.
             x-kubernetes-validations:
             - rule: '!has(self.minInSyncReplicas) || !has(self.replicationFactor) || self.minInSyncReplicas <= self.replicationFactor'
-              message: minInSyncReplicas is larger than replicationFactor, so that no produce with acks=all could succeed
+              message: minInSyncReplicas must not exceed replicationFactor, or every produce request with acks=all would fail
             - rule: has(self.topicName) == has(oldSelf.topicName) && (!has(self.topicName) || self.topicName == oldSelf.topicName)
-              message: topicName cannot be changed; make another KafkaTopic
+              message: topicName cannot be changed; create a new KafkaTopic instead
           status:
             type: object
-            description: What the operator has seen. Written by the operator only.
+            description: Observed state of the topic. Only the operator writes it.
             default:
               conditions:
               - {type: Ready, status: Unknown, reason: Pending, message: Waiting for the operator, lastTransitionTime: "1970-01-01T00:00:00Z"}
@@ -168,82 +169,82 @@ spec:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The generation of the resource that this status is about.
+                description: The metadata.generation that this status reflects.
               topicName:
                 type: string
-                description: The name of the topic in Kafka.
+                description: Name of the topic in Kafka.
               clusterName:
                 type: string
-                description: The KafkaCluster that the topic is in.
+                description: Name of the KafkaCluster that contains the topic.
               clusterNamespace:
                 type: string
-                description: Where that is, when it is another namespace.
+                description: Namespace of the KafkaCluster, if it differs from the namespace of this resource.
               topicId:
                 type: string
-                description: The id that Kafka gave the topic.
+                description: Topic ID that Kafka assigned.
               partitions:
                 type: integer
                 format: int32
-                description: Partitions that the topic has.
+                description: Current number of partitions.
               replicationFactor:
                 type: integer
                 format: int32
-                description: Replicas of each partition; the fewest, while that changes.
+                description: Current replication factor. During a reassignment, this is the lowest replica count of any partition.
               config:
                 type: object
-                description: Topic properties that the operator has set, as it set them. Only these are reset when spec.config does not name them any more.
+                description: Topic configs that the operator has set. With configPolicy Merge, only these are reset when they are removed from spec.config.
                 additionalProperties:
                   type: string
-                  description: The value as text.
+                  description: Config value, as a string.
               pendingConfig:
                 type: object
-                description: Topic properties that the operator is about to set, as long as it is.
+                description: Topic configs that the operator is about to set. Present only until the change is confirmed.
                 additionalProperties:
                   type: string
-                  description: The value as text.
+                  description: Config value, as a string.
               reassignment:
                 type: object
-                description: How far a change of the number of replicas is, as long as there is one.
+                description: Progress of a replication factor change. Present only while one is in progress.
                 properties:
                   partitionsTotal:
                     type: integer
                     format: int32
-                    description: Partitions of the topic.
+                    description: Total number of partitions of the topic.
                   partitionsRemaining:
                     type: integer
                     format: int32
-                    description: Partitions that do not have their replicas yet.
+                    description: Number of partitions that have not reached the new replication factor.
               conditions:
                 type: array
-                description: The state of the topic, one entry for each type.
+                description: Conditions of the topic, one for each type.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
                   type: object
-                  description: One condition, as Kubernetes' API conventions have them.
+                  description: A standard Kubernetes status condition.
                   required: [type, status, lastTransitionTime, reason]
                   properties:
                     type:
                       type: string
-                      description: What the condition is about. Ready is the summary.
+                      description: Type of the condition. Ready summarizes the state of the resource.
                     status:
                       type: string
                       enum: ["True", "False", Unknown]
-                      description: Whether it holds.
+                      description: Status of the condition.
                     observedGeneration:
                       type: integer
                       format: int64
-                      description: The generation of the resource that the condition is about.
+                      description: The metadata.generation that this condition reflects.
                     lastTransitionTime:
                       type: string
                       format: date-time
-                      description: When the status of the condition last changed.
+                      description: Time at which the status of the condition last changed.
                     reason:
                       type: string
                       minLength: 1
                       maxLength: 1024
-                      description: Why, as one word for programs.
+                      description: Machine-readable reason for the status, in CamelCase.
                     message:
                       type: string
                       maxLength: 32768
-                      description: Why, for people.
+                      description: Human-readable explanation of the status.

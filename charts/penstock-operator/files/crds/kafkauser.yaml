@@ -2,7 +2,8 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: kafkausers.penstock.dev
-  # Deleting a CRD deletes every resource of its kind. The deletion protection, Argo CD and Flux honor these.
+  # Deleting a CRD deletes every resource of its kind. This label and these annotations protect the CRD
+  # from deletion by kubectl (with the deletion protection policy) and from pruning by Argo CD and Flux.
   labels:
     penstock.dev/deletion-protection: "true"
   annotations:
@@ -28,32 +29,32 @@ spec:
     - name: Cluster
       type: string
       jsonPath: .spec.clusterRef.name
-      description: The KafkaCluster of the user.
+      description: KafkaCluster that the user belongs to.
     - name: ClusterNamespace
       type: string
       jsonPath: .spec.clusterRef.namespace
       priority: 1
-      description: Where the KafkaCluster is, when that is another namespace.
+      description: Namespace of the KafkaCluster, if spec.clusterRef sets one.
     - name: Principal
       type: string
       jsonPath: .status.principal
-      description: Who the user is to Kafka.
+      description: Kafka principal of the user.
     - name: Authentication
       type: string
       jsonPath: .spec.authentication.type
-      description: How the user logs in.
+      description: Authentication type of the user.
     - name: Secret
       type: string
       jsonPath: .status.binding.name
-      description: The Secret with all that a client needs.
+      description: Secret with the user's credentials and connection settings.
     - name: Ready
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].status
-      description: Whether the user is as its resource asks.
+      description: Whether the user matches its spec.
     - name: Status
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].reason
-      description: Why the user is ready or not.
+      description: Reason of the Ready condition.
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
@@ -61,15 +62,15 @@ spec:
     schema:
       openAPIV3Schema:
         type: object
-        description: A user of a KafkaCluster that the Penstock operator creates and keeps as it is written here.
+        description: A Kafka user whose credentials, ACLs and quotas are managed by the Penstock operator.
         required: [spec]
         x-kubernetes-validations:
         - rule: "!has(oldSelf.status) || !has(oldSelf.status.principal) || (self.spec.clusterRef == oldSelf.spec.clusterRef && self.spec.authentication.type == oldSelf.spec.authentication.type && (has(self.spec.userName) ? self.spec.userName : self.metadata.name) == (has(oldSelf.spec.userName) ? oldSelf.spec.userName : self.metadata.name))"
-          message: "spec.clusterRef, userName and authentication.type cannot be changed once the user is in its cluster; make another KafkaUser"
+          message: spec.clusterRef, userName and authentication.type cannot be changed after the user is created in Kafka; create a new KafkaUser instead
         - rule: "!has(oldSelf.status) || !has(oldSelf.status.binding) || (has(self.spec.secret) && has(self.spec.secret.name) ? self.spec.secret.name : self.metadata.name) == oldSelf.status.binding.name"
-          message: "spec.secret.name cannot be changed once the Secret is there; make another KafkaUser"
+          message: spec.secret.name cannot be changed after the Secret is created; create a new KafkaUser instead
         - rule: "self.spec.authentication.type == 'External' || (has(self.spec.userName) ? self.spec.userName : self.metadata.name).matches('^[a-zA-Z0-9._@-]{1,64}$')"
-          message: "spec.userName: but for an External user, a name has at most 64 letters, digits and ._@-"
+          message: 'spec.userName: unless authentication.type is External, the name must have at most 64 characters and contain only letters, digits and ._@-'
         properties:
           apiVersion:
             type: string
@@ -83,172 +84,172 @@ spec:
               name:
                 type: string
                 maxLength: 253
-                description: The name of the user, unless spec.userName is given.
+                description: Name of the resource, which is also the user name unless spec.userName is set.
           spec:
             type: object
-            description: What is wanted.
+            description: Desired state of the user.
             required: [clusterRef]
             properties:
               clusterRef:
                 type: object
-                description: The cluster of the user. It cannot be changed once the user is there.
+                description: KafkaCluster that the user belongs to. Immutable after the user is created in Kafka.
                 required: [name]
                 properties:
                   name:
                     type: string
                     minLength: 1
                     maxLength: 253
-                    description: The name of a KafkaCluster.
+                    description: Name of the KafkaCluster.
                   namespace:
                     type: string
                     minLength: 1
                     maxLength: 63
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
-                    description: The namespace of the KafkaCluster, by default that of this resource. The KafkaCluster's allowedNamespaces must name this one, and how the user's name begins.
+                    description: Namespace of the KafkaCluster. Defaults to the namespace of this resource. If they differ, spec.allowedNamespaces of the KafkaCluster must list this resource's namespace with a prefix of the user name.
               userName:
                 type: string
                 minLength: 1
                 maxLength: 253
                 pattern: ^[a-zA-Z0-9][a-zA-Z0-9._@=,:/|+ -]*$
-                description: The name of the user in Kafka, by default that of this resource. It cannot be changed once the user is there.
+                description: Name of the user in Kafka. Defaults to metadata.name. Immutable after the user is created in Kafka.
               authentication:
                 type: object
-                description: How the user logs in. A new value of the annotation penstock.dev/rotate asks for another of the passwords or certificates that the operator makes.
+                description: How the user authenticates. To rotate a generated password or certificate, set the annotation penstock.dev/rotate to a new value.
                 default: {type: ScramSha512}
                 required: [type]
                 properties:
                   type:
                     type: string
                     enum: [ScramSha512, MutualTLS, External]
-                    description: By a password; by a certificate of the cluster's CA, as User:CN=name; or by what others give out, such as a token, in which case there is no Secret.
+                    description: ScramSha512 uses a password. MutualTLS uses a client certificate signed by the clients CA, with the principal User:CN=NAME. External uses credentials that are issued elsewhere, such as OAuth tokens, and the operator creates no Secret.
                   passwordSecretRef:
                     type: object
-                    description: Where the password is; without this the operator makes one. When it changes there, it is rotated.
+                    description: A Secret that contains the password. If omitted, the operator generates a password. Changing the password in the Secret rotates it.
                     required: [name]
                     properties:
                       name:
                         type: string
                         maxLength: 253
                         pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                        description: A Secret in this namespace.
+                        description: Name of the Secret, in the namespace of this resource.
                       key:
                         type: string
                         minLength: 1
                         maxLength: 253
                         default: password
-                        description: Its key that has the password.
+                        description: Key in the Secret that contains the password.
                   rotationOverlap:
                     type: string
                     maxLength: 20
                     pattern: ^([0-9]{1,6}[hms]){1,3}$
-                    description: How long a password still holds after the Secret got the next, 24h if not given. Passwords take turns with SCRAM-SHA-512 and SCRAM-SHA-256, so clients take sasl.mechanism from the Secret too.
+                    description: How long the previous password stays valid after a rotation. Defaults to 24h. Successive passwords alternate between SCRAM-SHA-512 and SCRAM-SHA-256, so clients must also read sasl.mechanism from the Secret.
                 x-kubernetes-validations:
                 - rule: "self.type == 'ScramSha512' || (!has(self.passwordSecretRef) && !has(self.rotationOverlap))"
-                  message: "passwordSecretRef and rotationOverlap are for type ScramSha512"
+                  message: passwordSecretRef and rotationOverlap require type ScramSha512
               authorization:
                 type: object
-                description: What the user may do, in a cluster that has spec.authorization.
+                description: Permissions of the user. They are enforced only if the KafkaCluster sets spec.authorization.
                 properties:
                   acls:
                     type: array
                     maxItems: 500
-                    description: All ACLs of the user; others of its principal are removed. In another namespace than the cluster's, names must have that namespace's prefixes.
+                    description: Complete list of the user's ACLs. The operator deletes any other ACL of this principal. If the KafkaCluster is in another namespace, resource names must start with a prefix that its spec.allowedNamespaces gives this namespace.
                     items:
                       type: object
-                      description: Operations on a resource.
+                      description: A rule that allows or denies operations on a resource.
                       required: [resource, operations]
                       properties:
                         type:
                           type: string
                           enum: [Allow, Deny]
                           default: Allow
-                          description: What is denied is so whatever else allows it.
+                          description: Whether the rule allows or denies the operations. Deny takes precedence over Allow.
                         resource:
                           type: object
-                          description: What the operations are on.
+                          description: Kafka resource that the rule applies to.
                           required: [type]
                           properties:
                             type:
                               type: string
                               enum: [Topic, Group, TransactionalId, Cluster]
-                              description: The kind of the resource.
+                              description: Type of the resource.
                             name:
                               type: string
                               minLength: 1
                               maxLength: 255
-                              description: Its name. An asterisk alone, as a Literal, stands for every name.
+                              description: Name of the resource. With patternType Literal, "*" matches every name. Omit it for type Cluster.
                             patternType:
                               type: string
                               enum: [Literal, Prefixed]
                               default: Literal
-                              description: Whether that is the whole name or its beginning.
+                              description: Literal matches the exact name. Prefixed matches every name that starts with it.
                         operations:
                           type: array
                           minItems: 1
                           maxItems: 11
-                          description: What is allowed or denied.
+                          description: Operations that the rule allows or denies.
                           items:
                             type: string
                             enum: [All, Read, Write, Create, Delete, Alter, Describe, DescribeConfigs, AlterConfigs, IdempotentWrite, TwoPhaseCommit]
-                            description: One of Kafka's operations.
+                            description: A Kafka ACL operation.
                         host:
                           type: string
                           maxLength: 49
                           pattern: ^([*]|[0-9a-fA-F.:]+(/[0-9]+)?)$
                           default: "*"
-                          description: From which address, or range of addresses.
+                          description: Client IP address or CIDR range that the rule applies to, or "*" for any address.
                     x-kubernetes-validations:
                     - rule: "self.all(a, (a.resource.type == 'Cluster') != has(a.resource.name))"
-                      message: "a resource needs a name, but for the Cluster, which has none"
+                      message: resource.name must be omitted for type Cluster and is required for all other types
               quotas:
                 type: object
-                description: What all clients of the user together may take of each broker. Where none is named, the cluster's default holds.
+                description: Quotas per broker, shared by all clients of the user. An omitted quota falls back to the cluster's default.
                 properties:
                   producerByteRate:
                     x-kubernetes-int-or-string: true
                     minimum: 1
                     maxLength: 20
                     pattern: ^[1-9][0-9]*([.][0-9]+)?(k|M|G|Ki|Mi|Gi)?$
-                    description: Bytes written in a second, such as 10Mi.
+                    description: Maximum bytes per second that the user can produce (producer_byte_rate), such as 10Mi.
                   consumerByteRate:
                     x-kubernetes-int-or-string: true
                     minimum: 1
                     maxLength: 20
                     pattern: ^[1-9][0-9]*([.][0-9]+)?(k|M|G|Ki|Mi|Gi)?$
-                    description: Bytes read in a second, such as 20Mi.
+                    description: Maximum bytes per second that the user can fetch (consumer_byte_rate), such as 20Mi.
                   requestPercentage:
                     type: integer
                     format: int32
                     minimum: 1
-                    description: Time spent on its requests, where 100 is all of one thread.
+                    description: Maximum share of request handling time (request_percentage), where 100 is one full thread.
                   controllerMutationRate:
                     type: integer
                     format: int32
                     minimum: 1
-                    description: Partitions created or deleted in a second.
+                    description: Maximum number of partitions per second that the user can create or delete (controller_mutation_rate).
               secret:
                 type: object
-                description: The Secret that the operator makes in this namespace, with Service Binding keys and a client.properties.
+                description: The Secret that the operator creates in this namespace. It contains the credentials, Service Binding keys and a client.properties file.
                 properties:
                   name:
                     type: string
                     maxLength: 253
                     pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                    description: Its name, by default that of this resource. It cannot be changed once the Secret is there.
+                    description: Name of the Secret. Defaults to metadata.name. Immutable after the Secret is created.
                   labels:
                     type: object
                     maxProperties: 50
-                    description: Labels that it is to have.
+                    description: Additional labels for the Secret.
                     additionalProperties:
                       type: string
                       maxLength: 63
-                      description: The value of a label.
+                      description: The value of the label.
             x-kubernetes-validations:
             - rule: "self.authentication.type != 'External' || !has(self.secret)"
-              message: "an External user has no secret"
+              message: secret cannot be set when authentication.type is External
           status:
             type: object
-            description: What the operator has seen. Written by the operator only.
+            description: Observed state of the user. Only the operator writes it.
             default:
               conditions:
               - {type: Ready, status: Unknown, reason: Pending, message: Waiting for the operator, lastTransitionTime: "1970-01-01T00:00:00Z"}
@@ -256,73 +257,73 @@ spec:
               observedGeneration:
                 type: integer
                 format: int64
-                description: The generation of the resource that this status is about.
+                description: The metadata.generation that this status reflects.
               userName:
                 type: string
-                description: The name of the user in Kafka.
+                description: Name of the user in Kafka.
               clusterName:
                 type: string
-                description: The KafkaCluster that the user is in.
+                description: Name of the KafkaCluster that the user belongs to.
               clusterNamespace:
                 type: string
-                description: The namespace of that KafkaCluster.
+                description: Namespace of the KafkaCluster that the user belongs to.
               principal:
                 type: string
-                description: Who the user is in ACLs, as long as that name is this resource's.
+                description: Kafka principal of the user, as it appears in ACLs. Set only while this resource manages that principal.
               authentication:
                 type: string
-                description: The type of authentication that the user was made with.
+                description: Authentication type that the user was created with.
               binding:
                 type: object
-                description: The Secret with all that a client needs, as Service Binding looks for it.
+                description: Secret with the user's credentials and connection settings, as defined by the Service Binding specification.
                 required: [name]
                 properties:
                   name:
                     type: string
                     maxLength: 253
-                    description: The name of the Secret.
+                    description: Name of the Secret.
               saslMechanism:
                 type: string
-                description: The mechanism that the Secret's password is for.
+                description: SASL mechanism of the current password.
               formerPasswordUntil:
                 type: string
                 format: date-time
-                description: When the password before the Secret's ends, as long as it holds.
+                description: Time at which the previous password expires. Present only while that password is still valid.
               certificateNotAfter:
                 type: string
                 format: date-time
-                description: When the Secret's certificate ends. It is renewed before.
+                description: Expiry time of the client certificate. The operator renews the certificate before then.
               conditions:
                 type: array
-                description: The state of the user, one entry for each type.
+                description: Conditions of the user, one for each type.
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]
                 items:
                   type: object
-                  description: One condition, as Kubernetes' API conventions have them.
+                  description: A standard Kubernetes status condition.
                   required: [type, status, lastTransitionTime, reason]
                   properties:
                     type:
                       type: string
-                      description: What the condition is about. Ready is the summary.
+                      description: Type of the condition. Ready summarizes the state of the resource.
                     status:
                       type: string
                       enum: ["True", "False", Unknown]
-                      description: Whether it holds.
+                      description: Status of the condition.
                     observedGeneration:
                       type: integer
                       format: int64
-                      description: The generation of the resource that the condition is about.
+                      description: The metadata.generation that this condition reflects.
                     lastTransitionTime:
                       type: string
                       format: date-time
-                      description: When the status of the condition last changed.
+                      description: Time at which the status of the condition last changed.
                     reason:
                       type: string
                       minLength: 1
                       maxLength: 1024
-                      description: Why, as one word for programs.
+                      description: Machine-readable reason for the status, in CamelCase.
                     message:
                       type: string
                       maxLength: 32768
-                      description: Why, for people.
+                      description: Human-readable explanation of the status.

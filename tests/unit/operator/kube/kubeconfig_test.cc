@@ -124,9 +124,9 @@ TEST(Kubeconfig, NamesWhatIsMissingOrWrong) {
            {server + "tls-server-name: 1", "tls-server-name must be a string; put it in quotes"},
            {server + "insecure-skip-tls-verify: 'true'",
             "insecure-skip-tls-verify must be true or false, without quotes"},
-           {server + "certificate-authority-data: '***'", "certificate-authority-data is not base64"},
+           {server + "certificate-authority-data: '***'", "certificate-authority-data is not valid base64"},
            {server + "certificate-authority-data: " + base64("no PEM"),
-            "certificate-authority-data holds no PEM certificate"},
+            "certificate-authority-data contains no PEM certificate"},
            {server + "insecure-skip-tls-verify: true, certificate-authority-data: " + base64(me.certificate),
             "insecure-skip-tls-verify cannot be combined with certificate-authority-data"}})
     EXPECT_EQ(error_of(cluster, "").what(), "line 1: cluster \"c1\": " + cause);
@@ -196,7 +196,7 @@ TEST(InClusterCredentials, ComeFromThePodsServiceAccount) {
             "cannot read " + directory.path() + "/ca.crt: No such file or directory");
   write(directory.path() + "/ca.crt", "no PEM");
   EXPECT_EQ(in_cluster_credentials(directory.path()).error().what(),
-            directory.path() + "/ca.crt holds no certificate");
+            directory.path() + "/ca.crt contains no PEM certificate");
   write(directory.path() + "/ca.crt", make_identity().certificate);
   write(directory.path() + "/token", "abc\n");
   write(directory.path() + "/namespace", "kafka-system\n");

@@ -48,8 +48,8 @@ TEST_F(AvailabilityTest, AControllerThatHangsIsSoonMissed) {
   settle_after(16'000);
   EXPECT_EQ(said("Ready"), "False NoActiveController");
   EXPECT_EQ(condition("Ready")["message"],
-            "1 of 3 brokers are ready, and none hears an active controller; a majority of the voters 0, 1, 2 "
-            "has to run");
+            "1 of 3 brokers are ready, but the metadata quorum has no active controller. A majority of the "
+            "voters (0, 1, 2) must be running");
   EXPECT_EQ(warnings("NoActiveController"), 1);
   world_.pods_not_ready.clear();
   world_.settle();
@@ -198,8 +198,8 @@ TEST_F(AvailabilityTest, AFullDiskIsToldWithItsVolume) {
   EXPECT_EQ(said("Degraded"), "True DiskFull");
   const std::string message = condition("Degraded")["message"];
   EXPECT_EQ(message,
-            "there is no room for records on volume data-demo-1; shorten the retention of the largest topic, "
-            "delete one, or enlarge the volume");
+            "No disk space is left for records on PVC data-demo-1. Expand the volume, reduce the retention "
+            "of the largest topics, or delete a topic");
   EXPECT_EQ(world_.cluster()["status"]["brokers"][1]["diskFull"], true);
   EXPECT_EQ(warnings("DiskFull"), 1);
   // Nobody else has these.
@@ -208,9 +208,9 @@ TEST_F(AvailabilityTest, AFullDiskIsToldWithItsVolume) {
   world_.settle();
   for (const char* type : {"Ready", "Available"}) {
     EXPECT_EQ(said(type), "False DiskFull");
-    EXPECT_EQ(condition(type)["message"], "2 partitions are kept from writers: " + message);
+    EXPECT_EQ(condition(type)["message"], "2 partitions are rejecting writes: " + message);
   }
-  EXPECT_EQ(condition("Degraded")["message"], "2 partitions are kept from writers: " + message);
+  EXPECT_EQ(condition("Degraded")["message"], "2 partitions are rejecting writes: " + message);
   // Who does not answer has told it before.
   world_.brokers.is_silent = true;
   world_.settle();

@@ -108,7 +108,7 @@ std::vector<std::string> empty_brokers(const World& world) {
   for (const Json& event : world.kube.all(kube::kEventKind)) {
     if (event["reason"] != "BrokerIsEmpty") continue;
     const std::string message = event["message"];
-    messages.push_back(message.substr(0, message.find(':')));
+    messages.push_back(message.substr(0, message.find('.')));
   }
   std::sort(messages.begin(), messages.end());
   return messages;
@@ -122,8 +122,8 @@ TEST(Brokers, WhoeverScalesUpIsToldThatNothingIsMoved) {
   EXPECT_TRUE(empty_brokers(world).empty());
   world.edit(kube::kKafkaClusterKind, "demo", R"({"replicas":5})");
   world.settle();
-  EXPECT_EQ(empty_brokers(world),
-            (std::vector<std::string>{"broker 3 has no partition yet", "broker 4 has no partition yet"}));
+  EXPECT_EQ(empty_brokers(world), (std::vector<std::string>{"New broker 3 has no partitions yet",
+                                                            "New broker 4 has no partitions yet"}));
   // One whose volume was lost has what it had.
   world.add_topic("more", R"({"clusterRef":{"name":"demo"},"partitions":5,"replicationFactor":3})");
   world.settle();

@@ -106,8 +106,9 @@ TEST(Claims, ThatCannotGrowLeaveTheClusterReadyAndTheSizeCanBeTakenBack) {
   EXPECT_TRUE(kube::is_condition_true(world.cluster(), "Ready"));
   const std::string message = kube::find_condition(world.cluster(), "Degraded")["message"];
   EXPECT_EQ(message,
-            "volume data-demo-0 has 1Gi and does not grow to 2Gi; spec.storage.size can be set back to that: "
-            "only dynamically provisioned pvc can be resized");
+            "Failed to expand PVC data-demo-0 from 1Gi to 2Gi. Use a storage class that allows volume "
+            "expansion, or set spec.storage.size back to the current size. Kubernetes reported: only "
+            "dynamically provisioned pvc can be resized");
   int warnings = 0;
   for (const Json& event : world.kube.all(kube::kEventKind))
     warnings += event["reason"] == "VolumesCannotGrow" && event["message"] == message && event["count"] == 1;
@@ -147,7 +148,7 @@ TEST(Claims, ThatSomebodyEnlargedDoNotEndTheCareForTheCluster) {
   const Json degraded = kube::find_condition(world.cluster(), "Degraded");
   EXPECT_EQ(degraded["reason"], "VolumesAreLarger");
   EXPECT_EQ(degraded["message"],
-            "spec.storage.size: the volumes have 2Gi, and do not shrink; write that here");
+            "spec.storage.size: the PVCs are already 2Gi and cannot shrink. Set this field to that size");
   world.edit(kube::kKafkaClusterKind, "demo", R"({"storage":{"size":"2Gi"}})");
   world.settle();
   EXPECT_EQ(kube::find_condition(world.cluster(), "Degraded")["status"], "False");
@@ -188,7 +189,7 @@ TEST(Claims, ThatSomebodyDeletedKeepTheirPodsFromBeingStopped) {
   world.settle();
   const Json degraded = kube::find_condition(world.cluster(), "Degraded");
   EXPECT_EQ(degraded["reason"], "VolumeIsBeingDeleted");
-  EXPECT_TRUE(degraded["message"].get<std::string>().starts_with("volume data-demo-1 was deleted, and goes"));
+  EXPECT_TRUE(degraded["message"].get<std::string>().starts_with("PVC data-demo-1 is marked for deletion"));
   EXPECT_TRUE(kube::is_condition_true(world.cluster(), "Ready"));
   world.edit(kube::kKafkaClusterKind, "demo", R"({"config":{"log.retention.hours":7}})");
   world.settle();
@@ -224,7 +225,7 @@ TEST(Claims, OnTheirWayOutAreNotTakenUp) {
   world.add_cluster(kDelete);
   world.settle();
   EXPECT_EQ(kube::find_condition(world.cluster(), "Ready")["message"],
-            "volume data-demo-0 of the former cluster is being removed");
+            "Waiting for PVC data-demo-0 of the previous KafkaCluster to be deleted");
   EXPECT_TRUE(world.kube.all(kube::kStatefulSetKind).empty());
   held = claim(world);
   held["metadata"]["finalizers"] = Json::array();

@@ -64,7 +64,7 @@ TEST(Console, HasACertificateOfTheClientsAuthorityThatFollowsItsHostsAndIsRenewe
   for (const char* host : {"localhost", "demo-console.kafka.svc", "kafka.example.com"})
     EXPECT_TRUE(pki::describe(first)->hosts.contains(host)) << host;
   EXPECT_NE(world.status("/certificates/notAfter/demo-console-tls"), "");
-  EXPECT_EQ(world.message("ConsoleReady"), "pod demo-console-0 is not ready");
+  EXPECT_EQ(world.message("ConsoleReady"), "Console pod demo-console-0 is not ready");
   EXPECT_TRUE(world.is_ready()) << "brokers do not wait for it";
   const Json set = found(world, kube::kStatefulSetKind, "demo-console");
   world.now_ms += 350 * kDayMs;
@@ -117,7 +117,7 @@ TEST(Console, WithoutAListenerForItTheClusterSaysSoAndGoesOn) {
   SecureWorld world(
       R"({"console":{},"listeners":[{"name":"tls","port":9094,"tls":{},"authentication":[{"type":"MutualTLS"}]}]})");
   world.come_to_rest();
-  EXPECT_TRUE(world.message("Degraded").contains("spec.console: it needs a listener"));
+  EXPECT_TRUE(world.message("Degraded").contains("spec.console: the console requires a listener"));
   EXPECT_TRUE(found(world, kube::kServiceKind, "demo-console").is_null());
   EXPECT_TRUE(found(world, kube::kPodKind, "demo-0").is_object());
 }

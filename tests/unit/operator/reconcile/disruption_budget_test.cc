@@ -36,7 +36,8 @@ TEST(DisruptionBudget, LetsNobodyGoWhileReplicasCatchUpAndSaysWhich) {
   ASSERT_TRUE(has_event(world, "EvictionsWait"));
   for (const Json& event : world.kube.all(kube::kEventKind)) {
     if (event["reason"] == "EvictionsWait")
-      EXPECT_EQ(event["message"], "no broker may be evicted until all replicas are in sync: orders-1");
+      EXPECT_EQ(event["message"],
+                "The PodDisruptionBudget blocks broker evictions until all replicas are in sync: orders-1");
   }
   // One that is not ready counts by itself, also without an operator, and of two each may have what the other
   // lacks.

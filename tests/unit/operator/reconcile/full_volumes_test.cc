@@ -47,8 +47,8 @@ TEST(FullVolumes, TheOldestMarkedTopicsGiveWayAndNoMoreThanItTakes) {
     if (event["reason"] == "TopicsGiveWay") said = event["message"];
   }
   EXPECT_EQ(said,
-            "the volume of broker 0 is 85 % full: topics whose KafkaTopics were deleted go before their "
-            "time: b, a");
+            "The volume of broker 0 is 85% full. To free disk space, these topics that are pending deletion "
+            "are being deleted before spec.undeleteWindow ends: b, a");
   // Their files are deleted a minute later: until then nobody else goes.
   world.now_ms += 60'000;
   world.restart();

@@ -55,7 +55,8 @@ TEST(Listeners, NoBrokerRestartsUntilLoadBalancersHaveAddresses) {
   SecureWorld world(R"({"certificates":{}})");
   world.come_to_rest();
   world.change(with(R"({"type":"LoadBalancer"})").c_str());
-  EXPECT_EQ(world.message("Ready"), "Service demo-out-2 has no address yet");
+  EXPECT_EQ(world.message("Ready"),
+            "Waiting for Service demo-out-2 to be assigned an external address or node port");
   EXPECT_EQ(world.restarts(), 0);
   constexpr const char* kHost = "/status/loadBalancer/ingress/0/hostname";
   for (const std::string name : {"bootstrap", "0", "1", "2"})
@@ -103,7 +104,7 @@ TEST(Listeners, OneStaysWholeUntilNoBrokerHasItAndItsSuccessorHoldsUpNoCare) {
     if (is_there) EXPECT_TRUE(hosts_of(world).contains("a1"));
   };
   world.change(with(R"({"type":"NodePort"})").c_str());
-  EXPECT_TRUE(world.message("Ready").contains("keeps its type and port"));
+  EXPECT_TRUE(world.message("Ready").contains("the type and port of an external listener cannot be changed"));
   expect_former(true);
 
   world.now_ms += 340 * kDayMs;
@@ -155,7 +156,8 @@ TEST(Listeners, RoutesAndTheirCertificateFollowTheBrokers) {
       "bootstrap":{"host":"kafka.test"},"hostTemplate":"b{nodeId}.test"})")
           .c_str());
   world.come_to_rest();
-  EXPECT_EQ(world.message("Ready"), "listener out waits for Secret demo-out-issued: not there");
+  EXPECT_EQ(world.message("Ready"),
+            "Listener out is waiting for a valid certificate in Secret demo-out-issued: not found");
   give_secret(world, "demo-out-issued", *pki::make_authority("issued", world.now_ms, kDayMs));
   world.come_to_rest();
   world.change(R"({"replicas":4})");
@@ -176,12 +178,12 @@ TEST(Listeners, RoutesAndTheirCertificateFollowTheBrokers) {
     world.come_to_rest();
   };
   give({"kafka.test", "b0.test", "b1.test", "b2.test"});
-  EXPECT_TRUE(world.message("Degraded").contains("refuse b3.test"));
+  EXPECT_TRUE(world.message("Degraded").contains("fail hostname verification for b3.test"));
   give({"*.test"});
   EXPECT_FALSE(kube::is_condition_true(world.cluster(), "Degraded")) << world.message("Degraded");
   give_secret(world, "demo-out-issued", {"no certificate", "no key"});
   world.come_to_rest();
-  EXPECT_TRUE(world.message("Degraded").contains("no broker can start again"));
+  EXPECT_TRUE(world.message("Degraded").contains("Brokers cannot restart until Secret"));
   give({"*.test"});
 
   const auto refuse = [&world](int generation) {
@@ -192,7 +194,8 @@ TEST(Listeners, RoutesAndTheirCertificateFollowTheBrokers) {
     set(world, kRouteKind, "demo-out-3", "/status/parents/0",
         {{"parentRef", {{"name", "edge"}}}, {"conditions", Json::array({condition})}});
     world.come_to_rest();
-    return world.cluster()["status"].dump().contains("demo-out-3 at edge: NoMatchingParent");
+    return world.cluster()["status"].dump().contains(
+        "demo-out-3 was not accepted by Gateway edge: NoMatchingParent");
   };
   EXPECT_TRUE(refuse(100));
   EXPECT_FALSE(refuse(-1));
@@ -208,7 +211,7 @@ TEST(Listeners, AGivenAuthoritySignsAndItsEndIsTold) {
   EXPECT_TRUE(pki::is_signed_by(world.secret("demo-listeners-tls")["tls.crt"], given.certificate));
   EXPECT_TRUE(world.message("Degraded").contains("Secret given is not valid after 2026-01-12"));
   world.change(R"({"certificates":{"caSecretRef":{"name":"demo-nodes-ca"}}})");
-  EXPECT_TRUE(world.message("Ready").contains("every client would count as a node"));
+  EXPECT_TRUE(world.message("Ready").contains("every client certificate would authenticate as a broker"));
   EXPECT_EQ(world.status("/certificates/clientsCASecret"), "given");
 }
 

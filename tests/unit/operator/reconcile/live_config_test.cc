@@ -46,9 +46,9 @@ TEST(LiveConfig, WhatBrokersTakeWhileTheyRunRestartsNobody) {
   const auto before = uids(world);
   set(world, R"({"log.retention.ms":1000})");
   EXPECT_EQ(world.admin.defaults, (Configs{{kMinIsr, "2"}, {"log.retention.ms", "1000"}}));
-  EXPECT_EQ(
-      said(world, "ConfigChanged"),
-      (std::vector<std::string>{"set on the running brokers, without a restart: log.retention.ms=1000"}));
+  EXPECT_EQ(said(world, "ConfigChanged"),
+            (std::vector<std::string>{
+                "Updated the broker config dynamically, without a restart: log.retention.ms=1000"}));
   set(world, R"({"log.retention.ms":2000})");
   EXPECT_EQ(world.admin.defaults.at("log.retention.ms"), "2000");
   // Somebody else's change of what spec.config names is put right.
@@ -70,7 +70,7 @@ TEST(LiveConfig, WhatBrokersTakeWhileTheyRunRestartsNobody) {
   EXPECT_EQ(after.at("demo-0"), before.at("demo-0"));
   EXPECT_EQ(after.at("demo-2"), before.at("demo-2"));
   EXPECT_EQ(said(world, "PodRestarts"),
-            (std::vector<std::string>{"pod demo-1 restarts for a change of log.retention.ms"}));
+            (std::vector<std::string>{"Restarting pod demo-1 to apply changes to log.retention.ms"}));
   EXPECT_EQ(world.kube.all(kube::kConfigMapKind).size(), 4u);
 }
 
@@ -133,15 +133,16 @@ TEST(LiveConfig, TheReasonOfEachRestartIsAnEvent) {
   begin(world);
   set(world, R"({"log.retention.ms":1000,"log.retention.hours":48})");
   EXPECT_EQ(said(world, "PodRestarts"),
-            (std::vector<std::string>{"pod demo-0 restarts for a change of log.retention.hours",
-                                      "pod demo-1 restarts for a change of log.retention.hours",
-                                      "pod demo-2 restarts for a change of log.retention.hours"}));
+            (std::vector<std::string>{"Restarting pod demo-0 to apply changes to log.retention.hours",
+                                      "Restarting pod demo-1 to apply changes to log.retention.hours",
+                                      "Restarting pod demo-2 to apply changes to log.retention.hours"}));
   world.edit(kube::kKafkaClusterKind, "demo",
              R"({"image":{"reference":"other:2"},"podTemplate":{"resources":{"limits":{"memory":"1Gi"}}}})");
   world.settle();
   EXPECT_EQ(said(world, "PodRestarts").size(), 6u);
   int named = 0;
-  for (const std::string& text : said(world, "PodRestarts")) named += text.ends_with("of image, resources");
+  for (const std::string& text : said(world, "PodRestarts"))
+    named += text.ends_with("changes to image, resources");
   EXPECT_EQ(named, 3);
 }
 

@@ -38,9 +38,8 @@ TEST(Namespaces, HaveTheNamesThatTheClusterGivesThem) {
   // Nor does it get what is there already.
   EXPECT_EQ(ready(world, "shop", "billing")["reason"], "NotAllowed");
   EXPECT_EQ(ready(world, "shop", "billing")["message"],
-            "KafkaCluster kafka/demo does not let namespace shop have topic billing, only names that begin "
-            "with shop. or web.; whoever may change that KafkaCluster can add a prefix to its "
-            "spec.allowedNamespaces");
+            "KafkaCluster kafka/demo does not allow namespace shop to use topic billing, because the name "
+            "must start with shop. or web. (see spec.allowedNamespaces of the KafkaCluster)");
   EXPECT_TRUE(world.admin.topics.at("billing").configs.empty());
   EXPECT_EQ(ready(world, "other", "orders")["reason"], "NotAllowed");
   EXPECT_FALSE(world.admin.topics.contains("shop.x"));
@@ -66,8 +65,7 @@ TEST(Namespaces, WhoHasATopicKeepsItFromTheOthersThatMayHaveIt) {
   put(world, "shop", "b", "shop.b", {{"partitions", 9}});
   world.settle();
   EXPECT_TRUE(kube::is_condition_true(topic(world, "shop", "a"), "Ready"));
-  EXPECT_EQ(ready(world, "shop", "b")["message"],
-            "topic shop.b is managed by KafkaTopic kafka/b, which has it");
+  EXPECT_EQ(ready(world, "shop", "b")["message"], "Topic shop.b is already managed by KafkaTopic kafka/b");
   EXPECT_EQ(world.admin.topics.at("shop.b").partitions, 1);
 }
 
@@ -136,7 +134,7 @@ TEST(Namespaces, ThatAreWatchedNoMoreHoldUpNoOthersDeletedTopics) {
   EXPECT_FALSE(world.admin.topics.contains("own"));
   EXPECT_EQ(world.admin.topics.size(), 40u);
   EXPECT_TRUE(kube::find_condition(world.cluster(), "Degraded")["message"].get<std::string>().contains(
-      "topics whose KafkaTopics were deleted in namespace shop stay"));
+      "Topics whose KafkaTopics were deleted in namespace shop are not being deleted"));
   world.namespaces = {};
   world.settle();
   EXPECT_TRUE(world.admin.topics.empty());

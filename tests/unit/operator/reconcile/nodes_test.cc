@@ -79,7 +79,8 @@ TEST_F(NodesTest, BrokersHearTheirRacksOnceAndNoPodRestarts) {
   world_.edit(kube::kKafkaClusterKind, "demo", R"({"rack":{"topologyKey":"example.com/row"}})");
   world_.settle();
   EXPECT_EQ(world_.brokers.racks[1], "7");
-  EXPECT_EQ(condition("Degraded")["message"], "spec.rack: node n2 has no label example.com/row");
+  EXPECT_EQ(condition("Degraded")["message"],
+            "spec.rack: cannot determine a broker's rack because node n2 has no label example.com/row");
   // Each node is asked for once, also one without it.
   const int asked = world_.kube.reads["nodes"];
   world_.pass();
@@ -140,7 +141,7 @@ TEST_F(NodesTest, TheTimeOfALossBeginsWithTheLoss) {
   world_.kube.erase(kube::kNodeKind, "", "n2");
   world_.settle();
   EXPECT_EQ(claim_uid(2), claim);
-  EXPECT_NE(lost(2).find("it is replaced after 2026-01-02T01:10:00Z"), std::string::npos) << lost(2);
+  EXPECT_NE(lost(2).find("will replace it after 2026-01-02T01:10:00Z"), std::string::npos) << lost(2);
 }
 
 TEST_F(NodesTest, WithoutAControllerNobodyKnowsForLongWhetherAllIsWell) {
@@ -162,16 +163,16 @@ TEST_F(NodesTest, ALostBrokerIsToldAndOnlyOnProof) {
   world_.now_ms += 3'600'000;
   world_.settle();
   EXPECT_EQ(lost(2),
-            "broker 2 cannot run again: its volume pv-demo-2 is on node n2, which is gone; if the volume "
-            "will not come "
-            "back, delete claim data-demo-2, and it begins again on a new volume with what the other "
-            "replicas have");
+            "Broker 2 cannot restart: its PersistentVolume pv-demo-2 is on node n2, which no longer exists. "
+            "If the volume cannot be recovered, delete PVC data-demo-2. The broker then starts on a new "
+            "volume and replicates its partitions from the other brokers");
   EXPECT_NE(condition("Degraded")["message"].get<std::string>().find(lost(2)), std::string::npos);
   EXPECT_EQ(claim_uid(2), claim);
   // No advice that could cost the next copy.
   world_.brokers.changed.under_min_isr = 1;
   world_.settle();
-  EXPECT_NE(lost(2).find("do not delete claim data-demo-2 while its disk may come back"), std::string::npos);
+  EXPECT_NE(lost(2).find("Do not delete PVC data-demo-2 while the volume might be recovered"),
+            std::string::npos);
   world_.brokers.changed.under_min_isr = 0;
   // The person does so. The pod is made anew for it.
   const Json pod = world_.kube.find(kube::kPodKind, "kafka", "demo-2")["metadata"]["uid"];
@@ -190,12 +191,16 @@ TEST_F(NodesTest, ALostBrokerIsReplacedWhenOthersHaveAllOfIt) {
   put_node("n2", Json::object(),
            {{"taints", Json::array({Json{{"key", "node.kubernetes.io/out-of-service"}}})}});
   world_.settle();
-  EXPECT_NE(lost(2).find("which is out of service; it is replaced after 2026-01-02T00:10:00Z"),
-            std::string::npos)
+  EXPECT_NE(
+      lost(2).find(
+          "which is tainted as out of service. The operator will replace it after 2026-01-02T00:10:00Z"),
+      std::string::npos)
       << lost(2);
   world_.now_ms += 600'000;
   world_.settle();
-  EXPECT_NE(lost(2).find("since no other broker has all records of orders-0"), std::string::npos) << lost(2);
+  EXPECT_NE(lost(2).find("not replacing it, because no other broker has an in-sync replica of orders-0"),
+            std::string::npos)
+      << lost(2);
   EXPECT_EQ(claim_uid(2), claim);
   world_.admin.topics["orders"].layout = {PartitionState{0, {0, 2}, {0}}};
   world_.brokers.changed.under_min_isr = 1;

@@ -123,7 +123,7 @@ TEST(Ownership, OfAnotherClusterIsNamedThoughItsLabelsAreGone) {
   world.add_cluster(R"({"storage":{"size":"1Gi"}})");
   world.pass();
   const std::string message = kube::find_condition(world.cluster(), "Ready")["message"];
-  EXPECT_TRUE(message.contains("belongs to the KafkaCluster other; give")) << message;
+  EXPECT_TRUE(message.contains("already belongs to KafkaCluster other. Use a different name")) << message;
 }
 
 // "a-b" with the pool "c" has the names of "a" with the pool "b-c". Its brokers would never join.
@@ -138,8 +138,8 @@ TEST(Ownership, OfAVolumeIsAnotherClustersAndNoPodIsMadeOverIt) {
     return kube::int_at(set, "/spec/replicas").value_or(-1);
   };
   const char* expected =
-      "volume data-demo-fast-1001 belongs to the KafkaCluster other; give the pool or the KafkaCluster "
-      "another name, or delete the volume if nobody needs it";
+      "PVC data-demo-fast-1001 already belongs to KafkaCluster other. Use a different name for the pool or "
+      "the KafkaCluster, or delete the PVC if its data is no longer needed.";
   const auto ready = [&world] { return kube::find_condition(world.cluster(), "Ready"); };
   world.add_cluster(R"({"replicas":3,"storage":{"size":"1Gi"},
       "pools":[{"name":"fast","roles":["Broker"],"replicas":2}]})");

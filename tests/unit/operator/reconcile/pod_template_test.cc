@@ -18,8 +18,7 @@ TEST(PodTemplate, AMistypedFieldIsSaidAndChangesNothing) {
   EXPECT_EQ(world.pass(), 1);
   const Json ready = kube::find_condition(world.cluster(), "Ready");
   EXPECT_EQ(ready["reason"], "InvalidSpec");
-  EXPECT_EQ(ready["message"],
-            "spec.podTemplate.spec.tolerationz: Kubernetes has no such field; is it misspelt?");
+  EXPECT_EQ(ready["message"], "spec.podTemplate.spec.tolerationz: unknown field. Check the spelling.");
   EXPECT_TRUE(kube::is_condition_true(world.cluster(), "Stalled"));
   EXPECT_TRUE(kube::is_condition_true(world.cluster(), "Available"));
   EXPECT_EQ(world.kube.find(kube::kStatefulSetKind, "kafka", "demo"), set);

@@ -23,16 +23,17 @@ TEST(PodTrouble, SaysWhatSchedulerAndKubeletSay) {
   for (const Case& one : {
            Case{R"({"conditions":[{"type":"Ready","status":"False"},
                 {"type":"PodScheduled","status":"False","message":"0/1 nodes are available"}]})",
-                "pod demo-1: 0/1 nodes are available"},
+                "Pod demo-1: 0/1 nodes are available"},
            Case{R"({"containerStatuses":[{"name":"broker","image":"r/p:typo",
                 "state":{"waiting":{"reason":"ErrImagePull","message":"rpc error"}}}]})",
-                "pod demo-1: container broker: image r/p:typo cannot be pulled"},
+                "Pod demo-1: container broker: failed to pull image r/p:typo"},
            Case{R"({"containerStatuses":[{"name":"broker","state":{"waiting":{"reason":"CrashLoopBackOff"}},
                 "lastState":{"terminated":{"exitCode":2}}}]})",
-                "pod demo-1: container broker ended again and again, with exit code 2; its log says why"},
+                "Pod demo-1: container broker is in CrashLoopBackOff with exit code 2. Check its log with "
+                "kubectl logs --previous"},
            Case{R"({"initContainerStatuses":[{"name":"a",
                 "state":{"waiting":{"reason":"CreateContainerConfigError","message":"secret \"x\" not found"}}}]})",
-                "pod demo-1: container a: CreateContainerConfigError: secret \"x\" not found"},
+                "Pod demo-1: container a: CreateContainerConfigError: secret \"x\" not found"},
        }) {
     Json pod = world.kube.find(kube::kPodKind, "kafka", "demo-1");
     pod["status"] = {{"podIP", "10.0.0.8"}, {"conditions", {{{"type", "Ready"}, {"status", "False"}}}}};
@@ -72,12 +73,13 @@ TEST(PodTrouble, SaysWhoseVolumeIsOfAnotherCluster) {
   for (const char* others : {"", "theirs"}) {
     world.brokers.changed.cluster_id = others;
     world.settle();
-    EXPECT_FALSE(degraded(world).dump().contains("delete it")) << degraded(world).dump();
+    EXPECT_FALSE(degraded(world).dump().contains("delete the PVC")) << degraded(world).dump();
   }
   world.brokers.changed.cluster_id = ours;
   world.settle();
   EXPECT_TRUE(degraded(world)["message"].get<std::string>().contains(
-      "pod demo-3: volume data-demo-3 is of cluster theirs, and the others are of " + ours + "; "))
+      "Pod demo-3: PVC data-demo-3 contains data of cluster ID theirs, but this cluster's ID is " + ours +
+      ". "))
       << degraded(world).dump();
   // Nor does one that has a quorum of its own change whose the others are.
   world.brokers.changed.cluster_id = "theirs";
@@ -98,7 +100,7 @@ TEST(PodTrouble, SaysWhyNoPodIsMade) {
   world.kube.put(kube::kEventKind, event);
   world.settle();
   EXPECT_TRUE(degraded(world)["message"].get<std::string>().ends_with(
-      "pod demo-0: pods \"demo-0\" is forbidden: no PriorityClass"))
+      "Pod demo-0: pods \"demo-0\" is forbidden: no PriorityClass"))
       << degraded(world).dump();
   // Of a pool with a name too, whose pods begin with another number.
   Json cluster = world.cluster();
@@ -114,7 +116,7 @@ TEST(PodTrouble, SaysWhyNoPodIsMade) {
   world.are_pods_made = false;
   world.kube.erase(kube::kPodKind, "kafka", "demo-fast-1000");
   world.settle();
-  EXPECT_TRUE(degraded(world)["message"].get<std::string>().contains("pod demo-fast-1000: pods"))
+  EXPECT_TRUE(degraded(world)["message"].get<std::string>().contains("Pod demo-fast-1000: pods"))
       << degraded(world).dump();
   // What was said long ago is about something else.
   world.now_ms += 3'600'000;

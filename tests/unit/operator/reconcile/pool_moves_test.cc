@@ -19,7 +19,7 @@ TEST(Pools, NothingIsMovedWithFewerReplicasBecauseNewBrokersDoNotServeYet) {
   run(world);
   EXPECT_EQ(replicas(world, "demo"), 3);
   EXPECT_TRUE(is_anything_on(world, 0));
-  EXPECT_EQ(message(world), "12 partitions are still to be moved off brokers that go (0, 1, 2)");
+  EXPECT_EQ(message(world), "Scale-down of brokers (0, 1, 2): 12 partitions remain to be reassigned");
   world.pods_not_ready = {};
   run(world);
   EXPECT_EQ(replicas(world, "demo"), 0);
@@ -36,7 +36,9 @@ TEST(Pools, BrokersDoNotRestartBeforeTheNewControllersHaveJoined) {
   EXPECT_EQ(live_set(world, "demo")["spec"]["template"], before);
   EXPECT_TRUE(world.brokers.reserved.empty());
   EXPECT_TRUE(world.admin.removed_voters.empty());
-  EXPECT_EQ(message(world), "node 1000 is no voter of the metadata quorum yet");
+  EXPECT_EQ(
+      message(world),
+      "Changing the metadata quorum voters: node 1000 has not joined the metadata quorum as a voter yet");
   // They are told where the quorum is, not where it will be.
   EXPECT_EQ(resources::live_bootstrap(live_set(world, "demo-voters")),
             resources::live_bootstrap(live_set(world, "demo")));

@@ -51,9 +51,9 @@ TEST(Pools, ControllersRestartOneAfterTheOtherWhenTheOthersCanDecide) {
   change(world, R"({"config":{"log.retention.hours":7}})");
   run(world);
   EXPECT_EQ(pod(world, "demo-voters-1000")["metadata"]["uid"], before);
-  EXPECT_EQ(
-      message(world),
-      "controller 1001 is not restarted yet: only 1 of the other voters are caught up, and 2 are needed");
+  EXPECT_EQ(message(world),
+            "Waiting to restart controller 1001: only 1 of the other voters are caught up, but the metadata "
+            "quorum needs 2");
   world.admin.behind = {};
   run(world);
   EXPECT_NE(pod(world, "demo-voters-1000")["metadata"]["uid"], before);
@@ -96,9 +96,9 @@ TEST(Pools, APoolWhoseLineIsGoneRunsOnAndIsReported) {
   change(world, R"({"pools":null})");
   run(world);
   EXPECT_EQ(kube::find_condition(world.cluster(), "Stalled")["reason"], "PoolNotListed");
-  EXPECT_EQ(
-      message(world),
-      "pool old has 2 nodes and is not in spec.pools any more; put it back, with replicas: 0 if it is to go");
+  EXPECT_EQ(message(world),
+            "Pool old was removed from spec.pools but still has 2 nodes. Add it back. To remove the pool, "
+            "set its replicas to 0 and wait until its pods are gone.");
   EXPECT_EQ(replicas(world, "demo-old"), 2);
   EXPECT_TRUE(is_anything_on(world, 1000));
   change(world, R"({"config":{"log.retention.hours":7}})");
@@ -153,7 +153,8 @@ TEST(Pools, KeepTheirRoles) {
   const Json before = live_set(world, "demo-old");
   change(world, R"({"pools":[{"name":"old","roles":["Controller"],"replicas":1}]})");
   run(world);
-  EXPECT_EQ(message(world), "spec.pools.old.roles: a pool keeps its role; add another one instead");
+  EXPECT_EQ(message(world),
+            "spec.pools.old.roles: the role of a pool cannot be changed; add a new pool instead");
   EXPECT_EQ(live_set(world, "demo-old")["spec"], before["spec"]);
   EXPECT_EQ(world.admin.voters, (std::set<std::int32_t>{0, 1, 2}));
 }
@@ -167,16 +168,15 @@ TEST(Pools, AreTheSameWhenTheClusterIsMadeAgainOverItsVolumes) {
   world.pass();
   world.add_cluster(kThree);
   run(world);
-  EXPECT_EQ(
-      message(world),
-      "spec.pools: the volumes that are here have their metadata quorum in the pool voters, with 3 nodes; "
-      "list it as it was");
+  EXPECT_EQ(message(world),
+            "spec.pools: the existing PVCs have their metadata quorum in pool voters, with 3 voters. Add "
+            "that pool with its previous replicas.");
   EXPECT_TRUE(live_set(world, "demo").is_null());
   // One of three decides nothing.
   change(world, R"({"storage":{"size":"9Gi"},"pools":[{"name":"fast","roles":["Broker"]},
                              {"name":"voters","roles":["Controller"],"replicas":1}]})");
   run(world);
-  EXPECT_TRUE(message(world).contains("with 3 nodes; list it as it was")) << message(world);
+  EXPECT_TRUE(message(world).contains("with 3 voters. Add that pool")) << message(world);
   EXPECT_TRUE(live_set(world, "demo-voters").is_null());
   // In another order.
   change(world, R"({"storage":{"size":"9Gi"},"pools":[{"name":"fast","roles":["Broker"]},
@@ -208,9 +208,10 @@ TEST(Pools, WithWhatNobodyElseHasAreAskedForWhenTheClusterIsMadeAgain) {
   world.add_cluster(kThree);
   pass(world);
   EXPECT_EQ(kube::find_condition(world.cluster(), "Stalled")["reason"], "PoolNotListed");
-  EXPECT_EQ(message(world),
-            "the volumes of pool fast have partitions that nobody else has; list it in spec.pools as it was, "
-            "and with replicas: 0 when it serves, if it is to go");
+  EXPECT_EQ(
+      message(world),
+      "The volumes of pool fast contain replicas of offline partitions, but the pool is not in spec.pools. "
+      "Add it back with its previous replicas. To remove it, set its replicas to 0 once it is running.");
   EXPECT_TRUE(world.admin.unregistered.empty());
   change(world, kFast);
   pass(world);

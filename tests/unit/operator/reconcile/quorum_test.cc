@@ -31,14 +31,14 @@ TEST(NextVoterStep, NobodyLeavesBeforeThoseThatStayHaveAllThatIsCommitted) {
   QuorumState quorum = three(0);
   quorum.voters[1].end_offset = 49;
   EXPECT_EQ(next_voter_step(quorum, {0, 1}, {2}, {2}).waits_for,
-            "node 1 is behind in the metadata log, and no voter leaves before it has caught up");
+            "node 1 has not caught up with the metadata log yet");
   EXPECT_EQ(next_voter_step(three(-1), {0}, {1, 2}, {}).waits_for, "the metadata quorum has no leader");
   // Its disk was lost: until it votes with the new one, it takes two others to decide.
   quorum = three(1);
   quorum.observers.push_back({0, "new", 52});
   quorum.voters.erase(quorum.voters.begin());
   EXPECT_EQ(next_voter_step(quorum, {0}, {1, 2}, {1, 2}).waits_for,
-            "node 0 is no voter of the metadata quorum yet");
+            "node 0 has not joined the metadata quorum as a voter yet");
   EXPECT_FALSE(are_voters(quorum, {0}));
   // Its old disk votes still, and what runs has another one.
   quorum.voters.push_back({0, "a", 40});
@@ -54,18 +54,19 @@ TEST(NextVoterStep, TheDeadLeaveFirst) {
   quorum.voters[1].end_offset = 40;
   EXPECT_EQ(next_voter_step(quorum, {0}, {1, 2}, {1, 2}).remove->id, 1);
   EXPECT_EQ(next_voter_step(quorum, {0}, {2}, {1, 2}).waits_for,
-            "without node 2 no majority of the metadata quorum would be caught up");
+            "removing node 2 would leave the metadata quorum without a majority of caught-up voters");
 }
 
 TEST(NextVoterStep, IsDoneWhenThoseThatLeftAndRunKnowIt) {
   QuorumState quorum{0, 50, {{0, "a", 51}}, {{1, "b", 50}, {3, "d", 40}}};
   EXPECT_EQ(next_voter_step(quorum, {0}, {1, 2}, {1}).waits_for,
-            "node 1 does not know yet that it has left the metadata quorum");
+            "node 1 has not yet replicated its removal from the metadata quorum");
   quorum.observers[0].end_offset = 51;
   EXPECT_TRUE(next_voter_step(quorum, {0}, {1, 2}, {1}).is_done());
   EXPECT_FALSE(next_voter_step(quorum, {0}, {1, 2}, {1, 2}).is_done());
   quorum.leader = 1;
-  EXPECT_EQ(next_voter_step(quorum, {0}, {1, 2}, {1}).waits_for, "the metadata quorum changes its leader");
+  EXPECT_EQ(next_voter_step(quorum, {0}, {1, 2}, {1}).waits_for,
+            "the metadata quorum is electing a new leader");
 }
 
 Json live_set(const World& world) { return world.kube.find(kube::kStatefulSetKind, "kafka", "demo"); }
@@ -211,7 +212,7 @@ TEST(QuorumVoters, NobodyLeavesWhileOneThatStaysIsBehind) {
   EXPECT_TRUE(world.admin.removed_voters.empty());
   EXPECT_EQ(set_replicas(world), 3);
   EXPECT_EQ(message(world),
-            "node 0 is behind in the metadata log, and no voter leaves before it has caught up");
+            "Changing the metadata quorum voters: node 0 has not caught up with the metadata log yet");
   world.admin.behind = {};
   pass_until_settled(world);
   EXPECT_EQ(set_replicas(world), 1);

@@ -171,8 +171,7 @@ TEST(ReconcileCluster, LeavesAloneWhatSomebodyElseMadeUnderItsNames) {
   world.settle();
   EXPECT_EQ(world.kube.find(kube::kServiceKind, "kafka", "demo-bootstrap")["spec"], theirs["spec"]);
   EXPECT_EQ(reason(world.cluster()), "Conflicting");
-  EXPECT_NE(message(world.cluster()).find("Service kafka/demo-bootstrap is there already"),
-            std::string::npos);
+  EXPECT_NE(message(world.cluster()).find("Service kafka/demo-bootstrap already exists"), std::string::npos);
   world.kube.erase(kube::kServiceKind, "kafka", "demo-bootstrap");
   world.settle();
   EXPECT_TRUE(kube::is_condition_true(world.cluster(), "Ready"));
@@ -261,8 +260,8 @@ TEST(ReconcileTopic, MinIsrAboveTheClustersReplicasIsRefusedBeforeTheTopicIsMade
   world.settle();
   EXPECT_EQ(reason(world.topic("test")), "InvalidSpec");
   EXPECT_EQ(message(world.topic("test")),
-            "spec.minInSyncReplicas: 2 is more than the 1 replicas of the topic, so that no produce with "
-            "acks=all could succeed");
+            "spec.minInSyncReplicas: 2 exceeds the topic's replication factor of 1, so every produce request "
+            "with acks=all would fail");
   EXPECT_TRUE(world.admin.topics.empty());
   world.edit(kube::kKafkaTopicKind, "test", R"({"minInSyncReplicas":1})");
   world.settle();
@@ -288,16 +287,17 @@ TEST(ReconcileTopic, AdoptsATopicThatIsThereAndNeverShrinksIt) {
   world.settle();
   EXPECT_EQ(world.admin.topics.at("test").partitions, 8);
   EXPECT_EQ(reason(world.topic("test")), "NotSupported");
-  EXPECT_EQ(message(world.topic("test")),
-            "spec.partitions: the topic has 8 partitions, and Kafka cannot lower that to 3");
+  EXPECT_EQ(
+      message(world.topic("test")),
+      "spec.partitions: the topic has 8 partitions, and Kafka cannot decrease the partition count to 3");
   Json topic = world.topic("test");
   topic["spec"]["partitions"] = 8;
   topic["spec"]["replicationFactor"] = 3;
   world.kube.put(kube::kKafkaTopicKind, topic);
   world.settle();
   EXPECT_EQ(message(world.topic("test")),
-            "spec.replicationFactor: 3 replicas need as many brokers, and there are 1; raise the "
-            "KafkaCluster's replicas, or lower this");
+            "spec.replicationFactor: 3 replicas require as many brokers, but the number of available brokers "
+            "is 1. Add brokers to the KafkaCluster, or lower the replication factor.");
 }
 
 TEST(ReconcileTopic, TheBrokersRefusalIsShownAndTheFixRecovers) {
@@ -332,9 +332,10 @@ TEST(ReconcileTopic, OfTwoForOneTopicTheOlderHasIt) {
   world.add_topic("c", R"({"clusterRef":{"name":"demo"},"topicName":"orders_v1"})");
   world.settle();
   EXPECT_TRUE(kube::is_condition_true(world.topic("a"), "Ready"));
-  EXPECT_EQ(message(world.topic("b")), "topic orders.v1 is managed by KafkaTopic kafka/a, which has it");
+  EXPECT_EQ(message(world.topic("b")), "Topic orders.v1 is already managed by KafkaTopic kafka/a");
   EXPECT_EQ(message(world.topic("c")),
-            "Kafka cannot tell orders_v1 from topic orders.v1 of KafkaTopic kafka/a, which has it");
+            "Topic orders_v1 collides with topic orders.v1 (Kafka treats '.' and '_' as equal), which is "
+            "managed by KafkaTopic kafka/a");
   // The one that does not have it takes nothing with it.
   world.kube.erase(kube::kKafkaTopicKind, "kafka", "b");
   world.settle();
@@ -369,7 +370,7 @@ TEST(ReconcileTopic, ARenamedSpecNeverDeletesTheOldTopic) {
   world.kube.put(kube::kKafkaTopicKind, topic);
   world.settle();
   EXPECT_EQ(message(world.topic("test")),
-            "spec.topicName: topicName cannot be changed (it is test); make another KafkaTopic");
+            "spec.topicName: topicName cannot be changed (currently test); create a new KafkaTopic instead");
   EXPECT_TRUE(world.admin.topics.contains("test"));
   EXPECT_FALSE(world.admin.topics.contains("other"));
 }

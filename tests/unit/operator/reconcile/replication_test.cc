@@ -156,10 +156,9 @@ TEST(ReplicationFactor, BelowMinIsrIsRefused) {
   set(world, R"({"replicationFactor":1})");
   world.settle();
   EXPECT_EQ(condition(world, "Ready")["reason"], "InvalidSpec");
-  EXPECT_EQ(
-      condition(world, "Ready")["message"],
-      "spec.replicationFactor: 1 replica would be less than min.insync.replicas, which is 2 for this topic; "
-      "lower that first");
+  EXPECT_EQ(condition(world, "Ready")["message"],
+            "spec.replicationFactor: 1 replica would be fewer than the topic's min.insync.replicas of 2. "
+            "Lower spec.minInSyncReplicas first.");
   expect_replicas(world, 3);
   set(world, R"({"replicationFactor":2})");
   world.settle();

@@ -42,10 +42,11 @@ TEST(Rollout, StopsOneBrokerAfterTheOtherAndTheControllerLast) {
   change(world);
   world.pass();
   EXPECT_EQ(world.brokers.reserved, (std::vector<std::int32_t>{0}));
-  EXPECT_EQ(status(world)["rollout"], (Json{{"podsTotal", 3},
-                                            {"podsUpdated", 0},
-                                            {"brokerId", 0},
-                                            {"message", "pod demo-0 restarts with the new configuration"}}));
+  EXPECT_EQ(status(world)["rollout"],
+            (Json{{"podsTotal", 3},
+                  {"podsUpdated", 0},
+                  {"brokerId", 0},
+                  {"message", "Restarting pod demo-0 to apply the new configuration"}}));
   EXPECT_EQ(condition(world, "Ready")["reason"], "Progressing");
   world.settle();
   EXPECT_EQ(world.brokers.reserved, (std::vector<std::int32_t>{0, 2, 1}));
@@ -81,7 +82,7 @@ TEST(Rollout, WaitsForTheActiveControllersWordAndSaysWhy) {
   change(world);
   world.settle();
   EXPECT_EQ(uids(world), before);
-  const std::string why = "broker 1 is not restarted yet: the replica of test-0 on broker 1 is not in sync";
+  const std::string why = "Waiting to restart broker 1: the replica of test-0 on broker 1 is not in sync";
   EXPECT_EQ(status(world)["rollout"]["message"], why);
   EXPECT_EQ(condition(world, "Ready")["message"], why);
   EXPECT_TRUE(has_event(world, "RolloutWaits"));
@@ -104,7 +105,7 @@ TEST(Rollout, WaitsWhenNobodyCanGrantAStop) {
   world.settle();
   EXPECT_EQ(uids(world), before);
   EXPECT_EQ(status(world)["rollout"]["message"],
-            "no active controller can be asked for the stop of broker 0");
+            "No active controller is available to approve the restart of broker 0");
   world.brokers.controller = 0;
   world.brokers.is_silent = true;
   world.settle();
@@ -121,7 +122,8 @@ TEST(Rollout, WaitsUntilClientsFindTheLastOneAtItsNewAddress) {
   world.settle();
   EXPECT_EQ(world.brokers.reserved, (std::vector<std::int32_t>{1}));
   EXPECT_EQ(status(world)["rollout"]["message"],
-            "pod demo-1 has restarted: for 35 s clients may look for it at its former address");
+            "Pod demo-1 has just restarted. The next restart waits 35 s, because clients may still have its "
+            "old IP address cached.");
   EXPECT_EQ(condition(world, "Ready")["reason"], "Progressing");
   world.now_ms += 35'000;
   world.settle();
@@ -162,7 +164,8 @@ TEST(Rollout, WaitsAlsoForOneThatIsNotReadyYetOrToBeRestartedAgain) {
   world.settle();
   EXPECT_EQ(world.brokers.reserved, (std::vector<std::int32_t>{1}));
   EXPECT_EQ(status(world)["rollout"]["message"],
-            "pod demo-1 has restarted: for 35 s clients may look for it at its former address");
+            "Pod demo-1 has just restarted. The next restart waits 35 s, because clients may still have its "
+            "old IP address cached.");
   world.now_ms += 35'000;
   world.settle();
   EXPECT_EQ(world.brokers.reserved, (std::vector<std::int32_t>{1, 0}));
@@ -186,7 +189,7 @@ TEST(Rollout, WaitsUntilTheLastOneIsBack) {
   world.pods_not_ready = {"demo-1"};
   world.settle();
   EXPECT_EQ(world.brokers.reserved, (std::vector<std::int32_t>{1}));
-  EXPECT_EQ(status(world)["rollout"]["message"], "pod demo-1 has restarted and is not ready yet");
+  EXPECT_EQ(status(world)["rollout"]["message"], "Waiting for restarted pod demo-1 to become ready");
 }
 
 // A pod whose process ends at once, for want of exactly this change.
@@ -293,7 +296,7 @@ TEST(ClusterStatus, IsReadyWhileABrokerIsAwayAndNotWhilePartitionsCannotBeWritte
   world.settle();
   EXPECT_TRUE(kube::is_condition_true(world.cluster(), "Ready"));
   EXPECT_EQ(condition(world, "Ready")["message"],
-            "2 of 3 brokers are ready, and every partition can be written");
+            "2 of 3 brokers are ready, and all partitions are writable");
   EXPECT_EQ(condition(world, "Degraded")["status"], "True");
   // It was the active controller, and the next is not there yet.
   world.brokers.controller = -1;
@@ -308,7 +311,7 @@ TEST(ClusterStatus, IsReadyWhileABrokerIsAwayAndNotWhilePartitionsCannotBeWritte
   world.brokers.fenced = {1};
   world.settle();
   EXPECT_TRUE(kube::is_condition_true(world.cluster(), "Ready"));
-  EXPECT_EQ(condition(world, "Degraded")["message"], "2 of 3 brokers are in service");
+  EXPECT_EQ(condition(world, "Degraded")["message"], "2 of 3 brokers are ready and unfenced");
   EXPECT_EQ(status(world)["brokers"][1]["fenced"], true);
   EXPECT_EQ(status(world)["fencedBrokers"], 1);
   world.brokers.fenced.clear();
@@ -319,7 +322,7 @@ TEST(ClusterStatus, IsReadyWhileABrokerIsAwayAndNotWhilePartitionsCannotBeWritte
   EXPECT_EQ(condition(world, "Available")["message"], "1 partition is below min.insync.replicas");
   world.brokers.changed.offline = 2;
   world.settle();
-  EXPECT_EQ(condition(world, "Ready")["message"], "2 partitions are without a leader");
+  EXPECT_EQ(condition(world, "Ready")["message"], "2 partitions are offline (no leader)");
   world.brokers.changed = {};
   world.settle();
   EXPECT_TRUE(kube::is_condition_true(world.cluster(), "Ready"));

@@ -41,7 +41,7 @@ TEST(ScaleDown, EmptiesTheBrokerThenStopsAndForgetsIt) {
   EXPECT_EQ(set_replicas(world), 4);
   EXPECT_EQ(world.admin.count_moving(), kMovesMax);
   EXPECT_EQ(condition(world, "Ready")["message"],
-            "30 partitions are still to be moved off brokers that go (3)");
+            "Scale-down of brokers (3): 30 partitions remain to be reassigned");
   while (set_replicas(world) == 4) {
     EXPECT_TRUE(world.kube.find(kube::kPodKind, "kafka", "demo-3").is_object());
     world.pass();
@@ -89,10 +89,9 @@ TEST(ScaleDown, IsRefusedWhenReplicasNeedTheBrokers) {
   world.settle();
   EXPECT_EQ(set_replicas(world), 4);
   EXPECT_EQ(condition(world, "Stalled")["reason"], "ScaleDownRefused");
-  EXPECT_EQ(
-      condition(world, "Ready")["message"],
-      "spec.replicas: topic wide has 4 replicas, which need as many brokers; lower that first, or keep more "
-      "brokers");
+  EXPECT_EQ(condition(world, "Ready")["message"],
+            "spec.replicas: cannot scale down, because topic wide has replication factor 4 and needs that "
+            "many brokers. Reduce its replication factor first, or keep more brokers.");
   world.edit(kube::kKafkaTopicKind, "wide", R"({"replicationFactor":3})");
   world.settle();
   EXPECT_EQ(set_replicas(world), 3);
@@ -102,9 +101,11 @@ TEST(ScaleDown, IsRefusedWhenReplicasNeedTheBrokers) {
   for (const Json& event : world.kube.all(kube::kEventKind))
     told[event["reason"]] += event["message"].get<std::string>() + "\n";
   EXPECT_EQ(told["Progressing"].find("topic wide"), std::string::npos) << told["Progressing"];
-  EXPECT_NE(told["Progressing"].find("off brokers that go (3)"), std::string::npos) << told["Progressing"];
-  EXPECT_EQ(told["BrokersLeft"],
-            "brokers that are not wanted any more (3) were emptied and have stopped; their volumes stay\n");
+  EXPECT_NE(told["Progressing"].find("Scale-down of brokers (3): "), std::string::npos)
+      << told["Progressing"];
+  EXPECT_EQ(
+      told["BrokersLeft"],
+      "Removed brokers (3) from the cluster after reassigning their partitions. Their PVCs are retained.\n");
 }
 
 // Replicas that come count beside those that go: with two in sync, the cluster's default, nobody could write.
@@ -141,7 +142,7 @@ TEST(ScaleDown, WaitsWhileNobodyTellsOfTheCluster) {
   world.settle();
   EXPECT_EQ(set_replicas(world), 4);
   EXPECT_EQ(condition(world, "Ready")["message"],
-            "brokers that go are emptied when a broker tells of the cluster");
+            "Scale-down is waiting for cluster state: no broker is reachable");
 }
 
 TEST(ScaleDown, MayBeKilledBetweenAnyTwoWrites) {

@@ -84,9 +84,9 @@ TEST(Undelete, TheClusterTellsWhenATopicWillGo) {
     if (event["reason"] != "TopicWillBeDeleted") continue;
     EXPECT_EQ(event["type"], "Warning");
     EXPECT_EQ(event["involvedObject"]["name"], "demo");
-    EXPECT_EQ(event["message"], "topic test will be deleted at " + end +
-                                    ", since KafkaTopic kafka/test was; apply that again before then to keep "
-                                    "the topic");
+    EXPECT_EQ(event["message"], "Topic test will be deleted at " + end +
+                                    " because KafkaTopic kafka/test was deleted. To keep the topic, apply "
+                                    "the KafkaTopic again before then.");
   }
 }
 

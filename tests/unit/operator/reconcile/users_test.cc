@@ -291,7 +291,7 @@ TEST_F(Users, DoNotGetAwayByDroppingTheirFinalizer) {
 
 TEST_F(Users, CannotCopyTheAdminToken) {
   apply(R"({"authentication":{"type":"ScramSha512","passwordSecretRef":{"name":"demo-admin"}}})", "kafka");
-  EXPECT_TRUE(user("kafka").dump().contains("Secret demo-admin is the operator's"));
+  EXPECT_TRUE(user("kafka").dump().contains("Secret demo-admin is managed by the operator"));
 }
 
 TEST(ManyUsers, AreLookedAtLessOften) {

@@ -17,9 +17,8 @@ TEST(Deprecated, FieldsAreNamedWithWhatTakesTheirPlace) {
   EXPECT_EQ(told(R"({"podTemplate":{"resources":{}}})"),
             "spec.podTemplate.resources is deprecated: use spec.resources");
   EXPECT_EQ(told(R"({"image":{"reference":"r/p:1","pullPolicy":"Never"}})"),
-            "spec.image.reference is deprecated: use spec.image as text; "
-            "spec.image.pullPolicy is deprecated: use imagePullPolicy of the container broker "
-            "in spec.podTemplate.spec");
+            "spec.image.reference is deprecated: use spec.image with a string value; spec.image.pullPolicy "
+            "is deprecated: use imagePullPolicy on the container named broker in spec.podTemplate.spec");
   EXPECT_EQ(describe_deprecated(Json()), "");
 }
 

@@ -105,8 +105,8 @@ TEST(PodTemplate, WithoutAnyThePodsAreAsBefore) {
   EXPECT_NE(pods_of(now), pods_of(plain));
   now["spec"]["podTemplate"] = former["spec"]["podTemplate"];
   EXPECT_EQ(join(validate(now)),
-            "spec: podTemplate.resources is the former name of resources: leave it out where resources is "
-            "given");
+            "spec: podTemplate.resources is deprecated and cannot be combined with resources; remove "
+            "podTemplate.resources");
 }
 
 // As deprecated.cc tells people to write it.
@@ -135,9 +135,9 @@ TEST(PodTemplate, RefusesWhatTheOperatorCannotDoWithout) {
            Case{R"("env":[{"value":"x"}])", "env[0].name: is required"},
            Case{R"("env":{"A":"b"})", "env: must be a list"},
            Case{R"("volumeMounts":[{"name":"x","mountPath":"/etc/penstock/"}])",
-                "volumeMounts: /etc/penstock/ would hide what the operator mounts"},
+                "volumeMounts: /etc/penstock/ overlaps a directory that the operator mounts"},
            Case{R"("volumeMounts":[{"name":"x","mountPath":"/var/lib"}])",
-                "volumeMounts: /var/lib would hide what the operator mounts"},
+                "volumeMounts: /var/lib overlaps a directory that the operator mounts"},
        }) {
     const std::string text = broker + bad.pod_template + "}]}}";
     EXPECT_EQ(join(validate(cluster(text.c_str()))),
@@ -149,22 +149,22 @@ TEST(PodTemplate, RefusesWhatTheOperatorCannotDoWithout) {
            Case{R"({"metadata":{"labels":{"a":1}}})",
                 "metadata.labels.a: must be of type string, but is integer"},
            Case{R"({"spec":{"subdomain":"x"}})", "spec.subdomain: is set by the StatefulSet"},
-           Case{
-               R"({"spec":{"terminationGracePeriodSeconds":0}})",
-               "spec.terminationGracePeriodSeconds: must be at least 45: a broker hands its partitions over"},
+           Case{R"({"spec":{"terminationGracePeriodSeconds":0}})",
+                "spec.terminationGracePeriodSeconds: must be at least 45, to allow time for controlled "
+                "shutdown"},
            Case{R"({"spec":{"volumes":[{"name":"data","emptyDir":{}}]}})",
-                "spec.volumes.data: is the operator's; give yours another name"},
+                "spec.volumes.data: this volume name is reserved for the operator; use a different name"},
            Case{R"({"spec":{"containers":[{"name":"brokr","env":[]}]}})",
-                "spec.containers.brokr.image: is required; the broker's container is named broker"},
+                "spec.containers.brokr.image: is required for an additional container; to change the "
+                "broker's container, use the name broker"},
            Case{R"({"spec":{"containers":[{"name":"a","image":"x"},{"name":"a","image":"x"}]}})",
-                "spec.containers[1]: is there twice: a"},
+                "spec.containers[1]: is a duplicate: a"},
            Case{R"({"spec":{"containers":{}}})", "spec.containers: must be a list"},
            Case{R"({"spec":{"securityContext":{"runAsUser":null}}})",
-                "spec.securityContext.runAsUser: must not be null, which gets lost; use `$patch: replace` in "
-                "the "
-                "object around it"},
+                "spec.securityContext.runAsUser: must not be null, because kubectl apply drops null values; "
+                "use `$patch: replace` in the enclosing object"},
            Case{R"({"spec":{"$patch":"replace"}})",
-                "spec.$patch: is for the objects in it, not for the whole"},
+                "spec.$patch: is allowed only in nested objects, not at this level"},
            Case{R"({"metadata":{"labels":{"$patch":"replace"}}})",
                 "metadata.labels.$patch: is set by the operator"},
        }) {
@@ -180,12 +180,12 @@ TEST(PodTemplate, RefusalsNameTheFieldOfTheCluster) {
   EXPECT_EQ(
       explain_refusal("PATCH /apis/apps/v1/x: failed to create typed patch object (kafka/demo; apps/v1, "
                       "Kind=StatefulSet): .spec.template.spec.tolerationz: field not declared in schema"),
-      "spec.podTemplate.spec.tolerationz: Kubernetes has no such field; is it misspelt?");
+      "spec.podTemplate.spec.tolerationz: unknown field. Check the spelling.");
   EXPECT_EQ(explain_refusal("PATCH /x: StatefulSet.apps \"demo\" is invalid: [spec.template.spec.a: Required "
                             "value, spec.template.spec.b: Required value]"),
             "spec.podTemplate.spec.a: Required value, spec.podTemplate.spec.b: Required value");
   EXPECT_EQ(explain_refusal("quantities must match"),
-            "spec.podTemplate: Kubernetes refuses it: quantities must match");
+            "spec.podTemplate: rejected by the API server: quantities must match");
 }
 
 }  // namespace

@@ -51,48 +51,49 @@ TEST(Validation, RefusesBadResourcesNamingTheField) {
        "spec.replicas: must be of type integer, but is string"},
       {"no size", cluster(R"({"storage":{}})"), "spec.storage.size: is required"},
       {"odd size", cluster(R"({"storage":{"size":"10 apples"}})"),
-       "spec.storage.size: must be a quantity above zero such as 10Gi"},
+       "spec.storage.size: must be a positive quantity, such as 10Gi"},
       {"zero size", cluster(R"({"storage":{"size":"0"}})"),
-       "spec.storage.size: must be a quantity above zero such as 10Gi"},
+       "spec.storage.size: must be a positive quantity, such as 10Gi"},
       {"unknown policy", cluster(R"({"storage":{"size":"1Gi","reclaimPolicy":"Recycle"}})"),
        "spec.storage.reclaimPolicy: must be one of Retain, Delete, but is Recycle"},
       {"min ISR above RF",
        cluster(R"({"replicas":1,"storage":{"size":"1Gi"},"topicDefaults":{"minInSyncReplicas":2}})"),
-       "spec: topicDefaults.minInSyncReplicas is larger than replicationFactor (the number of brokers and at "
-       "most 3 if not given), so that no produce with acks=all could succeed"},
+       "spec: topicDefaults.minInSyncReplicas must not exceed replicationFactor (by default the number of "
+       "brokers, up to 3), or every produce request with acks=all would fail"},
       {"min ISR above the brokers",
        cluster(R"({"replicas":5,"storage":{"size":"1Gi"},"topicDefaults":{"minInSyncReplicas":4}})"),
-       "spec: topicDefaults.minInSyncReplicas is larger than replicationFactor (the number of brokers and at "
-       "most 3 if not given), so that no produce with acks=all could succeed"},
+       "spec: topicDefaults.minInSyncReplicas must not exceed replicationFactor (by default the number of "
+       "brokers, up to 3), or every produce request with acks=all would fail"},
       {"RF above brokers", cluster(R"({"storage":{"size":"1Gi"},"topicDefaults":{"replicationFactor":4}})"),
-       "spec: topicDefaults.replicationFactor is larger than replicas"},
+       "spec: topicDefaults.replicationFactor must not exceed the number of brokers"},
       {"an operator's key", cluster(R"({"storage":{"size":"1Gi"},"config":{"node.id":7}})"),
        "spec.config: node.id, broker.id, process.roles, log.dir, log.dirs, metadata.log.dir and "
        "inter.broker.listener.name are set by the operator"},
       {"listeners", cluster(R"({"storage":{"size":"1Gi"},"config":{"listeners":"PLAINTEXT://:1"}})"),
        "spec.config: properties that start with listener, advertised., controller. or penstock. are set by "
-       "the operator, but for penstock.log.level and penstock.log.format"},
+       "the operator, except penstock.log.level and penstock.log.format"},
       {"a log level", cluster(R"({"storage":{"size":"1Gi"},"config":{"penstock.log.level":3}})"),
-       "spec.config: penstock.log.level is debug, info, warn or error, and penstock.log.format is text or "
-       "json"},
+       "spec.config: penstock.log.level must be debug, info, warn or error, and penstock.log.format must be "
+       "text or json"},
       {"a line break", cluster(R"({"storage":{"size":"1Gi"},"config":{"a":"b\nnode.id=3"}})"),
        "spec.config.a: must match ^[^\\n\\r]*$, but is \"b\nnode.id=3\""},
       {"a line break in a key", cluster(R"({"storage":{"size":"1Gi"},"config":{"a\nb":"c"}})"),
-       "spec.config: a key has characters that no Kafka property has"},
+       "spec.config: a key is not a valid config name; use 1 to 249 letters, digits, '.', '_' and '-'"},
       {"a typed key", cluster(R"({"storage":{"size":"1Gi"},"config":{"num.partitions":3}})"),
        "spec.config: use spec.topicDefaults for num.partitions, default.replication.factor and "
        "min.insync.replicas"},
       {"a list in the config", cluster(R"({"storage":{"size":"1Gi"},"config":{"a":[1]}})"),
-       "spec.config.a: must be text, a number, true or false, but is array"},
+       "spec.config.a: must be a string, a number or a boolean, but is array"},
       {"an object in a topic's config", topic(R"({"clusterRef":{"name":"a"},"config":{"a":{}}})"),
-       "spec.config.a: must be text, a number, true or false, but is object"},
+       "spec.config.a: must be a string, a number or a boolean, but is object"},
       {"an image with a blank", cluster(R"({"storage":{"size":"1Gi"},"image":"a b"})"),
        "spec.image: must match ^[^\\s]+$, but is \"a b\""},
       {"a mistyped image", cluster(R"({"storage":{"size":"1Gi"},"image":{"refrence":"x"}})"),
-       "spec.image: must be the image with its tag or digest, such as registry.example.com/penstock:0.2.0"},
+       "spec.image: must be an image reference with a tag or digest, such as "
+       "registry.example.com/penstock:0.2.0"},
       {"a mistyped pull policy", cluster(R"({"storage":{"size":"1Gi"},"image":{"pullPolicy":"x"}})"),
        "spec.image.pullPolicy: must be one of Always, IfNotPresent, Never, but is x"},
-      {"deep nesting", deep, "spec.config.log.dirs: must be text, a number, true or false, but is array"},
+      {"deep nesting", deep, "spec.config.log.dirs: must be a string, a number or a boolean, but is array"},
       {"no cluster", topic(R"({})"), "spec.clusterRef: is required"},
       {"an empty cluster name", topic(R"({"clusterRef":{"name":""}})"),
        "spec.clusterRef.name: must not be empty"},
@@ -107,11 +108,11 @@ TEST(Validation, RefusesBadResourcesNamingTheField) {
       {"a slash", topic(R"({"clusterRef":{"name":"a"},"topicName":"a/b"})"),
        "spec.topicName: must match ^[a-zA-Z0-9._-]+$, but is \"a/b\""},
       {"an internal topic", topic(R"({"clusterRef":{"name":"a"},"topicName":"__consumer_offsets"})"),
-       "spec.topicName: internal topics of Kafka cannot be managed by a KafkaTopic"},
+       "spec.topicName: Kafka's internal topics cannot be managed by a KafkaTopic"},
       {"topic min ISR above RF",
        topic(R"({"clusterRef":{"name":"a"},"replicationFactor":1,"minInSyncReplicas":2})"),
-       "spec: minInSyncReplicas is larger than replicationFactor, so that no produce with acks=all could "
-       "succeed"},
+       "spec: minInSyncReplicas must not exceed replicationFactor, or every produce request with acks=all "
+       "would fail"},
       {"a typed topic key", topic(R"({"clusterRef":{"name":"a"},"config":{"min.insync.replicas":1}})"),
        "spec.config: use spec.minInSyncReplicas for min.insync.replicas"},
       {"two wrong fields", topic(R"({"clusterRef":{"name":"a"},"partitions":0,"replicationFactor":0})"),
@@ -129,10 +130,11 @@ TEST(Validation, RefusesBadResourcesNamingTheField) {
 TEST(Validation, ComparesWithWhatIsStored) {
   const Json six = topic(R"({"clusterRef":{"name":"a"},"partitions":6})");
   const Json three = topic(R"({"clusterRef":{"name":"a"},"partitions":3})");
-  EXPECT_EQ(join(validate(three, &six)), "spec.partitions: the number of partitions cannot be lowered");
+  EXPECT_EQ(join(validate(three, &six)), "spec.partitions: the number of partitions cannot be decreased");
   EXPECT_EQ(join(validate(six, &three)), "");
   const Json other = topic(R"({"clusterRef":{"name":"b"},"partitions":6,"topicName":"x"})");
-  EXPECT_EQ(join(validate(other, &six)), "spec: topicName cannot be changed; make another KafkaTopic");
+  EXPECT_EQ(join(validate(other, &six)),
+            "spec: topicName cannot be changed; create a new KafkaTopic instead");
   // A mistyped name can be put right, until the topic is in a cluster.
   Json made = three;
   made["status"]["clusterName"] = "a";
@@ -140,17 +142,17 @@ TEST(Validation, ComparesWithWhatIsStored) {
   elsewhere["spec"]["clusterRef"]["name"] = "b";
   EXPECT_EQ(join(validate(elsewhere, &three)), "");
   EXPECT_EQ(join(validate(elsewhere, &made)),
-            "spec.clusterRef cannot be changed once the topic is in its cluster; make another KafkaTopic");
+            "spec.clusterRef cannot be changed after the topic is created in Kafka; create a new KafkaTopic "
+            "instead");
   const Json big = cluster(R"({"storage":{"size":"10Gi","storageClassName":"fast"}})");
   const Json same = cluster(R"({"storage":{"size":"10240Mi","storageClassName":"fast"}})");
   const Json small = cluster(R"({"storage":{"size":"9Gi","storageClassName":"slow"}})");
   const Json none = cluster(R"({"storage":{"size":"10Gi"}})");
   EXPECT_EQ(join(validate(same, &big)), "");
-  EXPECT_EQ(
-      join(validate(small, &big)),
-      "spec.storage.size: a volume cannot shrink; the least that can be asked for is what all volumes have "
-      "(status.volumeSize); spec.storage.storageClassName: the storage class cannot be changed after "
-      "creation");
+  EXPECT_EQ(join(validate(small, &big)),
+            "spec.storage.size: a volume cannot shrink; the size must be at least the current volume size "
+            "(status.volumeSize); spec.storage.storageClassName: the storage class cannot be changed after "
+            "creation");
   EXPECT_EQ(join(validate(none, &big)),
             "spec: storage.storageClassName cannot be added or removed after creation");
 }
@@ -172,7 +174,8 @@ TEST(Validation, RefusesNamesThatCannotBeHostNames) {
   Json topics = topic(R"({"clusterRef":{"name":"a"}})");
   topics["metadata"]["name"] = "Orders";
   EXPECT_EQ(join(validate(topics)),
-            "metadata.name: must be lower case letters, digits, '-' and '.', but is \"Orders\"");
+            "metadata.name: must consist of lowercase letters, digits, '-' and '.', and start and end with a "
+            "letter or digit, but is \"Orders\"");
   topics["metadata"]["name"] = std::string(250, 'a');
   EXPECT_EQ(join(validate(topics)), "metadata.name: must be at most 249 characters, but has 250");
   topics["metadata"].erase("name");
@@ -187,7 +190,7 @@ TEST(Validation, ComparesRequestsWithLimits) {
   };
   EXPECT_EQ(with(R"({"requests":{"cpu":1,"memory":"1Gi"},"limits":{"cpu":"1000m","memory":"1Gi"}})"), "");
   EXPECT_EQ(with(R"({"requests":{"memory":"2Gi"},"limits":{"memory":"1Gi"}})"),
-            "spec.podTemplate.resources.requests.memory: is more than the limit");
+            "spec.podTemplate.resources.requests.memory: must not exceed the limit");
   EXPECT_EQ(
       with(R"({"limits":{"memory":"10 apples"}})"),
       "spec.podTemplate.resources.limits.memory: must be a quantity such as 500m or 1Gi, but is 10 apples");

@@ -62,13 +62,13 @@ TEST(Options, TheImageComesFromTheOwnPodUnlessOneIsSet) {
 TEST(Options, RefuseNamingTheOption) {
   const std::map<std::string, std::string> refused = {
       {"--nope", "unknown option --nope"},
-      {"--kubeconfig", "--kubeconfig needs a value"},
-      {"--leader-elect=yes", "--leader-elect: must be true or false, and is yes"},
-      {"--namespace=A", "--namespace: A is no namespace's name"},
-      {"--namespace=a/b", "--namespace: a/b is no namespace's name"},
-      {"--lease-namespace=-", "--lease-namespace: - is no namespace's name"},
-      {"--log-format=xml", "--log-format: must be text or json, and is xml"},
-      {"--lease-name=", "--lease-name needs a value"}};
+      {"--kubeconfig", "--kubeconfig requires a value"},
+      {"--leader-elect=yes", "--leader-elect: must be true or false, but is yes"},
+      {"--namespace=A", "--namespace: A is not a valid namespace name"},
+      {"--namespace=a/b", "--namespace: a/b is not a valid namespace name"},
+      {"--lease-namespace=-", "--lease-namespace: - is not a valid namespace name"},
+      {"--log-format=xml", "--log-format: must be text or json, but is xml"},
+      {"--lease-name=", "--lease-name requires a value"}};
   for (const auto& [word, why] : refused) {
     const auto read = parse({word});
     ASSERT_FALSE(read) << word;
@@ -76,7 +76,7 @@ TEST(Options, RefuseNamingTheOption) {
     EXPECT_EQ(read.error().code(), base::Errc::kInvalidArgument);
   }
   EXPECT_EQ(parse({}, {{"WATCH_NAMESPACE", "x_y"}}).error().what(),
-            "WATCH_NAMESPACE: x_y is no namespace's name");
+            "WATCH_NAMESPACE: x_y is not a valid namespace name");
   std::string many;
   for (int i = 0; i < 101; ++i) many += "n" + std::to_string(i) + ",";
   EXPECT_FALSE(parse({"--namespace=" + many}));

@@ -1,8 +1,10 @@
-# A Kafka of three brokers: kafka-0:9092 (or -1, -2) for the other services, localhost:9092 for the host, which reaches
-# the brokers by ports 9092, 9093 and 9094.
+# A three-broker Kafka cluster. Other services connect to kafka-0:9092, kafka-1:9092 or kafka-2:9092. Clients on the host
+# bootstrap from localhost:9092 and reach the brokers on ports 9092, 9093 and 9094.
 #
-#   docker compose up -d        (or podman-compose) builds the image if it is missing; --build rebuilds it
-#   docker compose down -v      also deletes the data: all three volumes, or none
+#   docker compose up -d        Start the cluster. Builds the image if it is missing; add --build to rebuild it.
+#   docker compose down -v      Stop the cluster and delete its data. Always delete all three volumes together.
+#
+# You can also use podman-compose.
 x-broker: &broker
   image: localhost/penstock:dev
   pull_policy: never
@@ -13,7 +15,7 @@ x-broker: &broker
   stop_grace_period: 60s
   environment:
     PENSTOCK_BOOTSTRAP_SERVERS: kafka-0:9092,kafka-1:9092,kafka-2:9092
-  # Bash has the container's own name; the rest is the same for all.
+  # The services share this command. Bash expands $HOSTNAME to the name of each container.
   command:
     - bash
     - -c

@@ -1,5 +1,5 @@
-# Penstock's operator for one namespace, its own. An administrator applies crds/ once; this needs rights in the
-# namespace only. For a namespace other than penstock-system:
+# Installs Penstock's operator to watch only its own namespace. A cluster administrator must apply crds/ once. Applying this
+# file requires permissions only in that namespace. To use a namespace other than penstock-system:
 #
 #   sed s/penstock-system/NAMESPACE/ manifests/install-namespaced.yaml | kubectl apply -f -
 #
@@ -12,9 +12,9 @@ metadata:
   labels:
     app.kubernetes.io/name: penstock-operator
 rules:
-# What the operator may do, in each namespace that it works for. Whoever adds a verb says what uses it.
+# The operator's permissions in each namespace that it watches. When you add a verb, state what uses it.
 #
-# Its own resources. It never creates or deletes one and never writes a spec; the patch is for finalizers.
+# The custom resources. The operator never creates or deletes one and never changes a spec. It uses patch for finalizers.
 - apiGroups: [penstock.dev]
   resources: [kafkaclusters]
   verbs: [get, list, watch]
@@ -24,56 +24,56 @@ rules:
 - apiGroups: [penstock.dev]
   resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status]
   verbs: [patch]
-# Owner references that block the owner's deletion, where the API server asks for the right to set them.
+# Required to set blockOwnerDeletion in owner references if the API server enforces owner reference permissions.
 - apiGroups: [penstock.dev]
   resources: [kafkaclusters/finalizers]
   verbs: [update]
-# What a cluster is made of. Kubernetes deletes it with its KafkaCluster.
-# Before one is made, it is looked whether somebody else has the name.
+# The objects of a cluster, which Kubernetes garbage-collects with the KafkaCluster. The operator uses get to check that a name
+# is not taken before it creates an object.
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [get, list, watch, create, patch]
 - apiGroups: [""]
   resources: [services, serviceaccounts]
   verbs: [get, list, watch, create, patch]
-# Listeners for clients from outside have a Service for each broker, which goes with the listener or the broker, and takes
-# its TLSRoute along.
+# An external listener has a Service for each broker. The operator deletes it when the listener or the broker is removed, which
+# also deletes its TLSRoute. It deletes the console's Service in the same way.
 - apiGroups: [""]
   resources: [services]
   verbs: [delete]
 - apiGroups: [gateway.networking.k8s.io]
   resources: [tlsroutes]
   verbs: [get, create, patch]
-# For a listener with tls.issuerRef.
+# Certificates for listeners that set tls.issuerRef.
 - apiGroups: [cert-manager.io]
   resources: [certificates]
   verbs: [get, create, patch, delete]
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [get, list, watch, create, patch]
-# It closes the brokers' controller and admin ports; with spec.networkPolicy: None it goes.
+# The NetworkPolicy that restricts access to the brokers' ports. The operator deletes it if spec.networkPolicy is None.
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [get, create, patch, delete]
-# Configurations of older revisions are removed; the identity is read again when it was made twice at once.
+# Broker configuration, cluster identity and the operator's own records. The operator deletes those that are no longer used.
 - apiGroups: [""]
   resources: [configmaps]
   verbs: [get, list, watch, create, patch, delete]
-# The token of the brokers' admin ports, keys, and the credentials of users: made, renewed, and read by their names.
+# The admin API token, TLS keys and user credentials. The operator reads Secrets only by name, and never lists or watches them.
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get, create, patch]
-# A pod with an older configuration is restarted by deleting it.
+# A rolling restart deletes each outdated pod.
 - apiGroups: [""]
   resources: [pods]
   verbs: [list, watch, delete]
-# Volumes grow, are given to their KafkaCluster, and are marked so that nobody prunes them. They are not the operator's to
-# delete. Where the API server asks for that right to change owners (OpenShift), reclaimPolicy: Delete needs `delete` here;
-# so does lostBrokers: {policy: Replace}.
+# The operator expands PVCs, sets their owner references and annotates them against pruning. It cannot delete them by default.
+# Add `delete` to use lostBrokers.policy: Replace, or to use reclaimPolicy: Delete on an API server that enforces owner reference
+# permissions, such as OpenShift's.
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [get, list, watch, patch]
-# An event that is there already is counted up. Why a pod cannot be made only an event of its StatefulSet tells.
+# The operator patches an event to increase its count, and lists a StatefulSet's events to report why a pod cannot be created.
 - apiGroups: [""]
   resources: [events]
   verbs: [get, list, create, patch]
@@ -102,7 +102,7 @@ metadata:
   labels:
     app.kubernetes.io/name: penstock-operator
 ---
-# The right to be the one operator that acts, when several run.
+# Permissions for leader election.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

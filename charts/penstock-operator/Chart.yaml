@@ -1,6 +1,6 @@
 apiVersion: v2
 name: penstock-operator
-description: The operator that runs Kafka clusters, topics and users from KafkaCluster, KafkaTopic and KafkaUser resources.
+description: A Kubernetes operator that manages Kafka clusters, topics and users as KafkaCluster, KafkaTopic and KafkaUser resources.
 type: application
 version: 0.2.0
 appVersion: 0.2.0

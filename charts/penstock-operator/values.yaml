@@ -1,71 +1,72 @@
-# How many operators run. One acts; the others take over when it is gone.
+# Number of operator replicas. One is elected leader, and the others are standbys.
 replicaCount: 1
 
 global:
-  # The registry of the image, in the place of the one in image.repository: registry.example.com:5000.
+  # Overrides the registry in image.repository, for example registry.example.com:5000.
   imageRegistry: ""
-  # More names of pull secrets, as in imagePullSecrets.
+  # Image pull Secrets to use in addition to imagePullSecrets.
   imagePullSecrets: []
 
 image:
-  # The image without its tag. It is also the brokers' in new clusters that name none; those that run keep theirs.
+  # Image repository of the operator. New clusters that do not set spec.image also use it. Existing clusters keep their image.
   repository: localhost/penstock
-  # The tag; "dev" is what scripts/image builds.
+  # Image tag. scripts/image builds the tag "dev".
   tag: dev
-  # sha256:...; when it is given, it is used instead of the tag.
+  # Image digest, in the form sha256:HEX. If set, it overrides the tag.
   digest: ""
-  # Always, IfNotPresent or Never.
+  # Image pull policy: Always, IfNotPresent or Never.
   pullPolicy: IfNotPresent
 
-# Names of pull secrets: [{name: registry}]. The brokers get them too, by their ServiceAccounts; a Secret of that name must be
-# in the namespace of their KafkaCluster.
+# Image pull Secrets, for example [{name: registry}]. Broker pods also use them, through their ServiceAccount, so a Secret with
+# the same name must exist in the namespace of each KafkaCluster.
 imagePullSecrets: []
 
-# The namespaces that the operator works for, with rights in them alone. Empty: all namespaces.
+# Namespaces that the operator watches. It gets a Role in each and no ClusterRole. If empty, it watches all namespaces.
 watchNamespaces: []
 
-# debug, info, warn or error. An annotation of the operator's Lease changes it without a restart (docs/operations/logging.md).
+# Log level: debug, info, warn or error. To change it without a restart, set the annotation penstock.dev/log-level on the
+# operator's Lease.
 logLevel: info
 
-# text, or json for an object on each line.
+# Log format: text, or json for one JSON object per line.
 logFormat: text
 
-# More arguments of the operator; penstock-operator --help lists them.
+# Additional command-line arguments for the operator. See penstock-operator --help.
 extraArgs: []
 
-# More environment variables of the operator: [{name: TZ, value: UTC}].
+# Additional environment variables for the operator, for example [{name: TZ, value: UTC}].
 extraEnv: []
 
 crds:
-  # Whether this release installs and upgrades the resource definitions. They stay when it is uninstalled.
+  # Install and upgrade the CRDs with this release. Uninstalling the release keeps them.
   create: true
 
 deletionProtection:
-  # Whether the API server is told to refuse the deletion of a KafkaCluster with spec.deletionProtection, and of its
-  # volumes. That is for the whole Kubernetes cluster, so not made with watchNamespaces, nor before Kubernetes 1.30:
-  # there the field has no effect unless an administrator applies manifests/operator/deletion_protection.yaml.
-  # The policy stays when the release is uninstalled or this is set to false; delete it with kubectl.
+  # Create the ValidatingAdmissionPolicy that rejects the deletion of a KafkaCluster with spec.deletionProtection, and of its
+  # PVCs. It requires Kubernetes 1.30 or later. It is cluster-scoped, so it is skipped if watchNamespaces is set; an administrator
+  # can apply manifests/operator/deletion_protection.yaml instead. Without the policy, spec.deletionProtection has no effect. The
+  # policy remains if you uninstall the release or set this to false; delete it with kubectl.
   create: true
 
 rbac:
-  # Whether roles and their bindings are made.
+  # Create the operator's RBAC roles and bindings.
   create: true
-  # Whether those who have the ClusterRoles view, edit and admin may see and change KafkaClusters, KafkaTopics and KafkaUsers. That is
-  # for the whole Kubernetes cluster, so not made with watchNamespaces.
+  # Add KafkaClusters, KafkaTopics and KafkaUsers to the built-in ClusterRoles view, edit and admin. This is cluster-scoped, so it
+  # is skipped if watchNamespaces is set.
   aggregate: true
-  # Whether the operator may look at nodes and volumes: for racks, for drains, and for volumes that are gone with a node.
-  # That is a right in the whole Kubernetes cluster, so not given with watchNamespaces; manifests/nodes.yaml gives it there.
+  # Allow the operator to read nodes and PersistentVolumes, which it uses to assign racks, prepare for drains and detect lost
+  # volumes. This is cluster-scoped, so it is skipped if watchNamespaces is set; apply manifests/nodes.yaml instead.
   nodes: true
 
 serviceAccount:
-  # Whether the operator's service account is made.
+  # Create the operator's ServiceAccount.
   create: true
-  # Its name; by default the release's full name.
+  # Name of the operator's ServiceAccount. Defaults to the full name of the release.
   name: ""
-  # Its annotations.
+  # Annotations for the operator's ServiceAccount.
   annotations: {}
 
-# What the operator's container reserves and may use.
+# Resource requests and limits of the operator container.
 resources:
   requests:
     cpu: 10m
@@ -74,68 +75,70 @@ resources:
     memory: 64Mi
 
 podDisruptionBudget:
-  # Keeps one operator running through node drains. Of use with more than one replica.
+  # Create a PodDisruptionBudget that keeps one operator replica running during node drains. Use it only if replicaCount is above
+  # 1.
   create: false
 
 monitoring:
   podMonitor:
-    # Whether the Prometheus Operator is told to scrape the operator, and all KafkaClusters in the namespaces that it works for.
+    # Create Prometheus Operator PodMonitors for the operator and for all KafkaClusters in the watched namespaces.
     create: false
-    # The time between two scrapes.
+    # Scrape interval of the PodMonitors.
     interval: 30s
-    # Whether the brokers' series also get the labels that Strimzi's dashboards filter by.
+    # Add the labels that Strimzi's dashboards filter by to the brokers' metrics.
     strimziLabels: true
-    # More labels of the PodMonitors, such as the one that your Prometheus selects by: {release: kube-prometheus-stack}.
+    # Additional labels for the PodMonitors, such as the one that your Prometheus selects: {release: kube-prometheus-stack}.
     labels: {}
   rules:
-    # Whether a PrometheusRule with the alerts is made. They count on the labels that the PodMonitors give.
+    # Create a PrometheusRule with the alerts. The alerts depend on the labels that the chart's PodMonitors add.
     create: false
-    # Names of alerts that are left out.
+    # Names of alerts to omit.
     without: []
-    # Whether the kubelet's figures of the brokers' memory and CPU are also recorded as those of a container named kafka, which Strimzi's
-    # dashboards ask for. A query of yours that sums all containers, without choosing a job or an image, then counts the brokers twice.
+    # Also record the kubelet's memory and CPU metrics of the brokers under the container name kafka, which Strimzi's dashboards
+    # query. A query that sums all containers without filtering by job or image then counts the brokers twice.
     strimziPanels: false
-    # More labels of each alert, for routing: {team: data}.
+    # Additional labels for every alert, for routing, for example {team: data}.
     alertLabels: {}
-    # Where you serve the site of docs/. With it each alert has a runbook_url.
+    # Base URL at which you host the documentation site. If set, every alert has a runbook_url.
     docsUrl: ""
-    # More labels of the PrometheusRule.
+    # Additional labels for the PrometheusRule.
     labels: {}
   dashboards:
-    # Whether a ConfigMap with the dashboards is made, for Grafana's sidecar.
+    # Create a ConfigMap with the Grafana dashboards, for Grafana's dashboard sidecar.
     create: false
-    # The namespace in which that looks; by default the release's.
+    # Namespace of the dashboard ConfigMap, which the sidecar must watch. Defaults to the namespace of the release.
     namespace: ""
-    # The labels that it looks for.
+    # Labels by which the sidecar selects the dashboard ConfigMap.
     labels: {grafana_dashboard: "1"}
-    # Annotations of the ConfigMap, such as the one that names a folder.
+    # Annotations for the dashboard ConfigMap, such as the one that sets the Grafana folder.
     annotations: {}
 
-# More labels of everything that the chart makes, the operator's pods included.
+# Additional labels for all objects that the chart creates, including the operator's pods.
 commonLabels: {}
 
-# More labels of the operator's pods.
+# Additional labels for the operator's pods.
 podLabels: {}
 
-# More annotations of the operator's pods.
+# Additional annotations for the operator's pods.
 podAnnotations: {}
 
-# Labels of the nodes that the operator's pods may run on.
+# Node selector of the operator's pods.
 nodeSelector: {}
 
-# Taints that the pods tolerate, as in a pod's spec.
+# Tolerations of the operator's pods.
 tolerations: []
 
-# The pods' affinity, as in a pod's spec.
+# Affinity rules of the operator's pods.
 affinity: {}
 
-# How the pods are spread, as in a pod's spec.
+# Topology spread constraints of the operator's pods.
 topologySpreadConstraints: []
 
-# The pods' priority class.
+# Priority class of the operator's pods.
 priorityClassName: ""
 
-# The pod's security context. The defaults of both are what the `restricted` Pod Security Standard asks.
+# Security context of the operator's pods. Together with securityContext, the default meets the `restricted` Pod Security
+# Standard.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532
@@ -143,15 +146,15 @@ podSecurityContext:
   seccompProfile:
     type: RuntimeDefault
 
-# The container's security context.
+# Security context of the operator container.
 securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
   capabilities:
     drop: [ALL]
 
-# Instead of the chart's name in the names of objects.
+# Replaces the chart name in the names of objects.
 nameOverride: ""
 
-# Instead of the whole of the names of objects.
+# Replaces the full name of the release in the names of objects.
 fullnameOverride: ""

@@ -6,7 +6,7 @@ metadata:
   labels:
     app.kubernetes.io/name: penstock-operator
 ---
-# The right to be the one operator that acts, when several run.
+# Permissions for leader election.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -58,7 +58,7 @@ def read(text):
 
 def table(values):
     rows = [row for value in values for row in value.rows()]
-    lines = ["| value | default | what it is |", "|---|---|---|"]
+    lines = ["| Value | Default | Description |", "|---|---|---|"]
     lines += [f"| `{name}` | `{default}` | {comment.replace('|', chr(92) + '|')} |" for name, default, comment in rows]
     return "\n".join(lines) + "\n"
 

@@ -20,7 +20,7 @@ BASE_HEADER = """\
 # Derived from crds/ and manifests/operator/ by scripts/checks/manifests.py --update.
 """
 INSTALL_HEADER = """\
-# Penstock's operator for all namespaces of a Kubernetes cluster. To install or upgrade it:
+# Penstock's operator, watching all namespaces. To install or upgrade it:
 #
 #   kubectl apply -f manifests/base.yaml -f manifests/install.yaml
 #
@@ -36,15 +36,15 @@ INSTALL_HEADER = """\
 # Derived from manifests/operator/ by scripts/checks/manifests.py --update.
 """
 NAMESPACED_HEADER = """\
-# Penstock's operator for one namespace, its own. An administrator applies crds/ once; this needs rights in the
-# namespace only. For a namespace other than penstock-system:
+# Installs Penstock's operator to watch only its own namespace. A cluster administrator must apply crds/ once. Applying this
+# file requires permissions only in that namespace. To use a namespace other than penstock-system:
 #
 #   sed s/penstock-system/NAMESPACE/ manifests/install-namespaced.yaml | kubectl apply -f -
 #
 # Derived from manifests/operator/ by scripts/checks/manifests.py --update.
 """
 NODES_HEADER = """\
-# What Penstock's operator may see of nodes and volumes, for one that manifests/install-namespaced.yaml has installed. For a
+# Allows an operator that was installed with manifests/install-namespaced.yaml to read nodes and PersistentVolumes. To use a
 # namespace other than penstock-system:
 #
 #   sed s/penstock-system/NAMESPACE/ manifests/nodes.yaml | kubectl apply -f -
@@ -87,7 +87,7 @@ def derive(source):
     crds = {path.name: path.read_text() for path in sorted((source / "crds").glob("*.yaml"))}
     rules = read("manifests/operator/rules.yaml")
     if re.search(r"^[^#]*[*]", rules, re.M):
-        sys.exit("manifests/operator/rules.yaml: each right by its name, no wildcards")
+        sys.exit("manifests/operator/rules.yaml: wildcards are not allowed; list each permission by name")
     operator = read("manifests/operator/operator.yaml")
     if operator.count(ARGUMENTS) != 1:
         sys.exit(f"manifests/operator/operator.yaml must have the line '{ARGUMENTS.strip()}' once")
@@ -130,7 +130,7 @@ def main():
         else:
             stale.append(name)
     if stale:
-        sys.exit("not what crds/ and manifests/operator/ give (scripts/checks/manifests.py --update, or delete it): "
+        sys.exit("Derived files are out of date. Run scripts/checks/manifests.py --update, or delete obsolete ones: "
                  + ", ".join(stale))
     print(f"{len(derived)} derived manifests are up to date")
 

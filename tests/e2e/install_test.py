@@ -183,7 +183,7 @@ class ChartTest(InstallTest):
 class RemovalTest(InstallTest):
     def test_the_crds_can_be_deleted_only_after_the_deletion_protection(self):
         def are_crds_protected():
-            return "set it to false first" in kubectl("delete", "-f", BASE, "--dry-run=server", "--wait=false", check=False).stderr
+            return "is protected from deletion" in kubectl("delete", "-f", BASE, "--dry-run=server", "--wait=false", check=False).stderr
         kubectl("apply", "-f", BASE, "-f", INSTALL, "-f", POLICY)
         kubectl("delete", "-f", INSTALL, "--timeout=60s")
         wait_until(are_crds_protected, 30, "the policy has effect")

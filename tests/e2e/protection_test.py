@@ -39,17 +39,17 @@ class ProtectionTest(NamespaceTest):
         self.apply(CLAIM)
         # An API server takes a new policy up after some seconds.
         wait_until(lambda: self.refusal("kafkacluster/demo"), 30, "the policy has effect")
-        self.assertRegex(self.refusal("kafkacluster/demo"), "forbidden: .*has spec.deletionProtection: set it to false first")
-        self.assertIn("set it to false first", self.refusal("kafkacluster", "--all"))
-        self.assertIn(f"has the label {LABEL}=true: set it to false first", self.refusal("pvc/data-demo-0"))
+        self.assertRegex(self.refusal("kafkacluster/demo"), "forbidden: .*has spec.deletionProtection: is protected from deletion")
+        self.assertIn("is protected from deletion", self.refusal("kafkacluster", "--all"))
+        self.assertIn(f"protected from deletion by the label {LABEL}=true", self.refusal("pvc/data-demo-0"))
         # Deleting a CRD would delete its resources in all namespaces, so the CRDs are installed with the label.
         for kind in ("kafkaclusters", "kafkatopics", "kafkausers"):
-            self.assertIn("set it to false first", self.refusal("crd", f"{kind}.penstock.dev"))
+            self.assertIn("is protected from deletion", self.refusal("crd", f"{kind}.penstock.dev"))
         what = ("namespace", self.namespace)
         self.assertEqual(self.refusal(*what), "")
         kubectl("label", *what, f"{LABEL}=true")
         self.addCleanup(kubectl, "label", *what, f"{LABEL}-")
-        self.assertIn("set it to false first", self.refusal(*what))
+        self.assertIn("is protected from deletion", self.refusal(*what))
         kubectl("label", *what, f"{LABEL}-")
         self.kubectl("label", "pvc/data-demo-0", f"{LABEL}=false", "--overwrite")
         self.assertEqual(self.refusal("pvc/data-demo-0"), "")

@@ -1,5 +1,5 @@
-# A KafkaCluster with spec.deletionProtection cannot be deleted, nor can its volumes, which the operator labels. A
-# namespace has its own label for that: without it the namespace's other objects go, and the volumes stay.
+# This policy rejects the deletion of a KafkaCluster with spec.deletionProtection, and of its PVCs, which the operator labels.
+# Deleting the namespace would still delete its other objects. To protect the namespace too, label it:
 #
 #   kubectl label namespace NAME penstock.dev/deletion-protection=true
 #
@@ -32,10 +32,10 @@ spec:
       resources: [customresourcedefinitions]
   validations:
   - expression: "request.resource.resource != 'kafkaclusters' || !has(oldObject.spec.deletionProtection) || !oldObject.spec.deletionProtection"
-    message: "this KafkaCluster has spec.deletionProtection: set it to false first"
+    message: "This KafkaCluster is protected from deletion by spec.deletionProtection. To delete the cluster, set the field to false first."
     reason: Forbidden
   - expression: "!has(oldObject.metadata.labels) || !('penstock.dev/deletion-protection' in oldObject.metadata.labels) || oldObject.metadata.labels['penstock.dev/deletion-protection'] != 'true'"
-    message: "this has the label penstock.dev/deletion-protection=true: set it to false first; a KafkaCluster with spec.deletionProtection sets it on its volumes"
+    message: "This object is protected from deletion by the label penstock.dev/deletion-protection=true. To delete the object, set the label to false first. The operator adds this label to the PVCs of a KafkaCluster with spec.deletionProtection."
     reason: Forbidden
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -1,10 +1,10 @@
-# What the operator may see of the Kubernetes cluster as a whole. It works without: then racks come from the pods' labels
-# where Kubernetes copies them (1.35), leaderships move when a broker is evicted and not before, and volumes that are
-# gone with their node are not noticed.
+# Optional cluster-scoped read permissions. Without them, racks come only from pod labels (which Kubernetes 1.35 copies from the
+# node), partition leadership moves only when a broker is evicted instead of when its node is cordoned, and the operator does
+# not detect volumes that were lost with their node.
 - apiGroups: [""]
   resources: [nodes]
   verbs: [get, list, watch]
-# Whether a volume can only be mounted where it was.
+# The operator reads a PersistentVolume's node affinity to determine whether the volume was lost with its node.
 - apiGroups: [""]
   resources: [persistentvolumes]
   verbs: [get]

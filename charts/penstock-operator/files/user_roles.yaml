@@ -1,5 +1,5 @@
-# Whoever may see or change the objects of a namespace may do so with KafkaClusters, KafkaTopics and KafkaUsers too: Kubernetes adds these
-# to its ClusterRoles view, edit and admin.
+# Kubernetes aggregates these roles into the built-in ClusterRoles view, edit and admin, so that users with those roles can also
+# view or edit KafkaClusters, KafkaTopics and KafkaUsers.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -23,7 +23,7 @@
 {{- $groups = concat $groups (.Files.Get "monitoring/strimzi.yaml" | fromYaml).groups }}
 {{- end }}
 {{- if $unknown }}
-{{- fail (printf "monitoring.rules.without: there is no alert %s" (join ", " $unknown)) }}
+{{- fail (printf "monitoring.rules.without: unknown alert %s" (join ", " $unknown)) }}
 {{- end }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule

@@ -34,7 +34,7 @@ subjects:
   namespace: {{ $.Release.Namespace }}
 {{- end }}
 ---
-# The right to be the one operator that acts, when several run.
+# Permissions for leader election.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -1,17 +1,17 @@
-# A Kafka and a topic with what keeps GitOps tools from taking them away by mistake. The order does not matter: a topic
-# waits for its cluster, and only the resource definitions have to be there before both.
+# A cluster and a topic that are protected from accidental deletion by GitOps tools. Install the CRDs first. The two resources
+# can be applied in any order, because a KafkaTopic waits for its cluster.
 apiVersion: penstock.dev/v1alpha1
 kind: KafkaCluster
 metadata:
   name: demo
   annotations:
-    # Argo CD asks somebody before it deletes this, and Flux leaves it alone when it is gone from the sources.
+    # Argo CD requires confirmation before it deletes this resource, and Flux does not prune it.
     argocd.argoproj.io/sync-options: Prune=confirm,Delete=confirm
     kustomize.toolkit.fluxcd.io/prune: disabled
-    # Argo CD begins with the lowest wave, and deletes the highest first.
+    # Argo CD applies the lowest wave first and deletes the highest wave first.
     argocd.argoproj.io/sync-wave: "0"
 spec:
-  # Whoever deletes it all the same is refused by the API server.
+  # The API server rejects any request to delete this cluster.
   deletionProtection: true
   storage:
     size: 10Gi
@@ -26,6 +26,6 @@ spec:
   clusterRef:
     name: demo
   partitions: 12
-  # Pruned by mistake, it is taken back with its records when it is applied again within the cluster's undeleteWindow.
-  # With Retain, which is the default, the topic stays until somebody deletes it in Kafka.
+  # If this resource is pruned by mistake, apply it again within the cluster's undeleteWindow to keep the topic and its records.
+  # With Retain, the default, the topic remains until you delete it in Kafka.
   deletionPolicy: Delete

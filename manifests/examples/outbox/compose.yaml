@@ -1,4 +1,4 @@
-# The example beside the brokers of the checkout's compose.yaml. From the root of the checkout:
+# Runs the outbox example with the brokers of the top-level compose.yaml. From the root of the repository, run:
 #
 #   (cd manifests/examples/outbox && CGO_ENABLED=0 go build)
 #   podman-compose -f compose.yaml -f manifests/examples/outbox/compose.yaml up -d --build     (or docker compose)
@@ -29,6 +29,6 @@ services:
   consumer:
     <<: *part
     command: [consumer]
-    hostname: consumer  # By which the group knows it again.
+    hostname: consumer  # A stable hostname, used as the consumer's static group membership ID.
 volumes:
   postgres: {}

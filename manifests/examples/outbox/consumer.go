@@ -11,11 +11,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// consume adds up what each customer has spent. Killed between the database's commit and Kafka's, it gets the same records
-// again, and knows them by its inbox.
+// consume adds up what each customer has spent. If it is killed between the database commit and the offset commit, it
+// receives the same records again and deduplicates them with the inbox table.
 func consume(ctx context.Context, db *pgxpool.Pool) error {
-	// With a name of its own, a consumer that was killed has its partitions back as soon as it is started again. Otherwise they
-	// would wait for 45 s until the group has given it up.
+	// With static membership, a restarted consumer gets its partitions back immediately. Otherwise they would stay
+	// unassigned until its session times out after 45 s.
 	name, err := os.Hostname()
 	if err != nil {
 		return err
@@ -37,7 +37,7 @@ func consume(ctx context.Context, db *pgxpool.Pool) error {
 					return err
 				}
 			}
-			// Longer than the topic keeps its records, so none can come again.
+			// This exceeds the topic's retention, so these records cannot be redelivered.
 			_, err := tx.Exec(ctx, `DELETE FROM inbox WHERE seen_at < now() - interval '30 days'`)
 			return err
 		})
@@ -57,8 +57,8 @@ func handle(ctx context.Context, tx pgx.Tx, record *kgo.Record) error {
 			id = string(header.Value)
 		}
 	}
-	if id == "" { // Typed by hand, maybe. To stop at it would keep all that follow waiting.
-		log.Printf("passed over a record without an id: %s-%d, offset %d", record.Topic, record.Partition, record.Offset)
+	if id == "" { // The relay did not produce this record. Failing on it would block the partition.
+		log.Printf("Skipped a record without an ID: %s-%d, offset %d", record.Topic, record.Partition, record.Offset)
 		return nil
 	}
 	added, err := tx.Exec(ctx, `INSERT INTO inbox (id) VALUES ($1) ON CONFLICT DO NOTHING`, id)

@@ -1,5 +1,5 @@
-# The example beside the Kafka of manifests/examples/cluster.yaml, in the same namespace. The image is built as Dockerfile says,
-# and given to the nodes as Penstock's own.
+# Runs the outbox example in the namespace of the cluster from manifests/examples/cluster.yaml. First build the image as
+# described in the Dockerfile, and load it onto the nodes in the same way as the Penstock image.
 #
 #   kubectl apply -f manifests/examples/outbox/kubernetes.yaml
 #   kubectl port-forward deployment/outbox-service 8080 &
@@ -71,7 +71,7 @@ kind: Deployment
 metadata:
   name: outbox-relay
 spec:
-  # One at a time: two would be safe, but each would shut out the other again and again.
+  # Run one relay. Two would be safe, but they share a transactional ID and would keep fencing each other.
   replicas: 1
   strategy: {type: Recreate}
   selector: {matchLabels: {app: outbox-relay}}
@@ -86,7 +86,7 @@ spec:
         args: [relay]
         envFrom: [{secretRef: {name: outbox}}]
 ---
-# A StatefulSet, for its pods keep their names, by which the consumer group knows them again.
+# A StatefulSet gives the consumers stable names, which they use as static group membership IDs.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -1,4 +1,4 @@
-// Orders that count exactly once, whatever is killed on their way from one database by Kafka to another. It has three parts:
+// This example processes each order exactly once, from one database through Kafka to another, even if processes are killed:
 //
 //	outbox service     takes orders, and writes each with its event in one SQL transaction
 //	outbox relay       publishes the events in Kafka transactions
@@ -42,7 +42,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	// After any error a part begins anew, as it does when it was killed: one way to recover, which is always in use.
+	// After any error, start over as if the process had been killed, so that there is only one recovery path.
 	for ctx.Err() == nil {
 		if err = prepare(ctx, db); err == nil {
 			err = part(ctx, db)
@@ -54,7 +54,7 @@ func main() {
 	}
 }
 
-// prepare makes the tables and topics that are not there yet.
+// prepare creates any missing tables and topics.
 func prepare(ctx context.Context, db *pgxpool.Pool) error {
 	if _, err := db.Exec(ctx, schema); err != nil {
 		return err

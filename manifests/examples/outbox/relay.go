@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// The ids of the events that were published last, written in the transaction that published them. One partition, compacted.
+// This compacted, single-partition topic holds the IDs of the last published events, written in the same transaction.
 const publishedTopic = "outbox.published"
 
 type event struct {
@@ -19,8 +19,8 @@ type event struct {
 	Value          []byte
 }
 
-// relay publishes what is in the outbox and then deletes it. It takes whatever is there, and remembers no "last id": a
-// transaction that commits late may bring a lower one.
+// relay publishes the events in the outbox and then deletes them. It reads all rows instead of tracking a "last ID",
+// because a transaction that commits late can add a lower one.
 func relay(ctx context.Context, db *pgxpool.Pool) error {
 	client, err := kgo.NewClient(brokers(), kgo.TransactionalID("outbox-relay"))
 	if err != nil {
@@ -32,7 +32,7 @@ func relay(ctx context.Context, db *pgxpool.Pool) error {
 		return err
 	}
 	for {
-		// At first, this is what a relay published that was killed before it came to here.
+		// On the first iteration, these are events that a previous relay published but did not get to delete.
 		if len(published) > 0 {
 			if _, err := db.Exec(ctx, `DELETE FROM outbox WHERE id = ANY($1::text[]::uuid[])`, published); err != nil {
 				return err
@@ -61,8 +61,8 @@ func relay(ctx context.Context, db *pgxpool.Pool) error {
 	}
 }
 
-// publish writes all records or none. After an error nobody knows which: lastPublished tells. It is not interrupted, for
-// consumers would wait for the end of the transaction.
+// publish writes all records or none. After an error, lastPublished determines the outcome. It is not cancellable,
+// because an open transaction would block consumers.
 func publish(client *kgo.Client, records ...*kgo.Record) error {
 	if err := client.BeginTransaction(); err != nil {
 		return err
@@ -73,8 +73,8 @@ func publish(client *kgo.Client, records ...*kgo.Record) error {
 	return client.EndTransaction(context.Background(), kgo.TryCommit)
 }
 
-// lastPublished first publishes a mark of its own. From then on Kafka takes nothing from an earlier relay, should one still
-// run, and all that it has published is in front of the mark.
+// lastPublished first publishes a marker. That fences any earlier relay that is still running, so everything that
+// relay published precedes the marker.
 func lastPublished(ctx context.Context, client *kgo.Client) ([]string, error) {
 	mark := rand.Text()
 	if err := publish(client, &kgo.Record{Topic: publishedTopic, Key: []byte("mark"), Value: []byte(mark)}); err != nil {

@@ -1,7 +1,7 @@
--- Every part runs this when it starts, one after the other.
+-- Every process runs this script at startup. The lock serializes them.
 SELECT pg_advisory_xact_lock(1);
 
--- The service's own table, and what it wants others to know.
+-- The service's own table, and the outbox of events to publish.
 CREATE TABLE IF NOT EXISTS orders (
   id       text PRIMARY KEY,
   customer text NOT NULL,
@@ -15,7 +15,7 @@ CREATE TABLE IF NOT EXISTS outbox (
   value jsonb NOT NULL
 );
 
--- What the consumer has seen, and what it makes of it. This may as well be another database.
+-- The IDs of processed events, and the consumer's results. These tables could be in another database.
 CREATE TABLE IF NOT EXISTS inbox (
   id      uuid PRIMARY KEY,
   seen_at timestamptz NOT NULL DEFAULT now()

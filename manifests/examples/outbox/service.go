@@ -17,7 +17,7 @@ type order struct {
 	Amount   int64  `json:"amount"`
 }
 
-// serve takes orders: PUT /orders/ID. The client chooses the id, so it may ask again when it got no answer.
+// serve accepts orders at PUT /orders/ID. The client chooses the ID, so it can safely retry a request.
 func serve(ctx context.Context, db *pgxpool.Pool) error {
 	mux := http.NewServeMux()
 	server := &http.Server{Addr: os.Getenv("LISTEN"), Handler: mux}
@@ -39,8 +39,8 @@ func serve(ctx context.Context, db *pgxpool.Pool) error {
 	return server.ListenAndServe()
 }
 
-// place writes the order and its event, or neither. The table comes first: where an event is about a row that others change
-// too, the lock on that row then puts its events in order.
+// place writes the order and its event, or neither. It writes the table first, so that the row lock orders the events
+// of concurrent changes to the same row.
 func place(ctx context.Context, db *pgxpool.Pool, one order) error {
 	event, err := json.Marshal(one)
 	if err != nil {

@@ -115,7 +115,7 @@ class ChartTest(unittest.TestCase):
                 self.assertIn(part, objects[name])
             self.assertNotIn(not_there, objects[name])
         mistyped = {"monitoring": {"rules": {"create": True, "without": ["PenstockDiskSlo"]}}}
-        self.assertIn("there is no alert PenstockDiskSlo", helm(["template", "x"], mistyped, "--kube-version=1.34.0", check=False).stderr)
+        self.assertIn("unknown alert PenstockDiskSlo", helm(["template", "x"], mistyped, "--kube-version=1.34.0", check=False).stderr)
 
     def test_the_registry_is_replaced_and_the_path_stays(self):
         for repository, wanted in (("localhost/penstock", "r/penstock"), ("penstock", "r/penstock"),

@@ -15,7 +15,7 @@ metadata:
 spec:
   replicas: 1
   {{- if ne $namespace .Release.Namespace }}
-  networkPolicy: None  # Its client is in the release's namespace, where helm looks for its log.
+  networkPolicy: None  # The test client runs in the release's namespace, where Helm reads its log.
   {{- end }}
   storage:
     size: 1Gi

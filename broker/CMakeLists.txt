@@ -1,1 +1,2 @@
-penstock_submodules(storage raft security security/login metadata replication coordinator net handlers metrics server/env server)
+penstock_submodules(storage raft security security/login metadata controller node replication maintenance coordinator net
+                    handlers metrics server/container server)

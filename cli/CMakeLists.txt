@@ -18,7 +18,7 @@ file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/generated/cli/command_list.h" CONTENT
 "// Generated from the file names in cli/commands.
 #pragma once
 
-#include \"cli/command.h\"
+#include \"cli/framework/command.h\"
 
 namespace penstock::cli {
 
@@ -31,25 +31,26 @@ ${pointers}};
 
 # The other folders are parts of this module, but for those that are modules of their own. One that needs more than
 # its .cc files adds it to cli_sources or cli_libs in its sources.cmake.
+set(cli_folders "")
 set(cli_sources "")
 set(cli_libs "")
 set(cli_modules cli/view)
 file(GLOB entries LIST_DIRECTORIES true CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*")
 foreach(folder ${entries})
   if(IS_DIRECTORY "${folder}" AND NOT EXISTS "${folder}/CMakeLists.txt")
-    file(GLOB files CONFIGURE_DEPENDS "${folder}/*.cc")
-    list(APPEND cli_sources ${files})
+    cmake_path(GET folder FILENAME name)
+    list(APPEND cli_folders ${name})
     include("${folder}/sources.cmake" OPTIONAL)
   endif()
 endforeach()
 
-penstock_module(cli SOURCES ${cli_sources}
+penstock_module(cli FOLDERS ${cli_folders} SOURCES ${cli_sources}
                 DEPS ${cli_modules} operator/resources operator/kube operator/kube/object kafka/client kafka/config kafka/sasl kafka/tls
-                     kafka base/aio base operator/diagnosis operator/examination operator/kube/document
+                     kafka base/aio base operator/doctor/rules operator/doctor/collect operator/kube/document
                 LIBS nlohmann_json::nlohmann_json PkgConfig::RDKAFKA PkgConfig::RE2 fmt::fmt yaml-cpp ${cli_libs})
-penstock_join(penstock_cli BY_FOLDER)
+penstock_join(penstock_cli APART commands console)
 target_compile_definitions(penstock_cli PRIVATE PENSTOCK_VERSION="${PROJECT_VERSION}")
-penstock_precompile(cli <base/config.h> <cli/options.h> <cli/output.h> <kafka/client/admin_client.h>
+penstock_precompile(cli <base/config.h> <cli/framework/options.h> <cli/framework/output.h> <kafka/client/admin_client.h>
                     <cmake/json_templates.h>)
 penstock_unit_tests(cli DEPS operator/resources)
 penstock_program(penstock cli)

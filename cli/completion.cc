@@ -4,11 +4,11 @@
 
 #include <fmt/format.h>
 
-#include "cli/command.h"
-#include "cli/output.h"
-#include "cli/tunnel/tunnel.h"
-#include "cli/verbs/names.h"
-#include "cli/words.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
+#include "cli/framework/words.h"
+#include "cli/kube/names.h"
+#include "cli/kube/tunnel.h"
 
 namespace penstock::cli {
 

@@ -3,8 +3,8 @@
 
 #include "base/log.h"
 #include "base/standard_error.h"
-#include "cli/command.h"
-#include "cli/output.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
 
 int main(int argc, char** argv) {
   penstock::base::ignore_failures_of_stderr();

@@ -3,14 +3,14 @@
 
 #include <fmt/format.h>
 
-#include "cli/command.h"
+#include "cli/client/kafka_tool.h"
 #include "cli/command_list.h"
 #include "cli/completion.h"
-#include "cli/kafka_tool.h"
-#include "cli/kube_command.h"
-#include "cli/output.h"
-#include "cli/tunnel/tunnel.h"
-#include "cli/words.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
+#include "cli/framework/words.h"
+#include "cli/kube/kube_command.h"
+#include "cli/kube/tunnel.h"
 
 namespace penstock::cli {
 

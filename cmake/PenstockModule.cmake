@@ -4,6 +4,7 @@
 #
 # makes the static library penstock_broker_storage from broker/storage/*.cc, and records the allowed
 # edges in the global property PENSTOCK_MODULE_EDGES, which scripts/checks/include_direction.py reads.
+# FOLDERS names subfolders that belong to the module; their unit tests are in the same subfolders of tests/unit.
 # NO_EXCEPTIONS is for a module that calls no library whose errors are exceptions: it is a fifth smaller.
 function(penstock_target_name out path)
   string(REPLACE "/" "_" name "${path}")
@@ -14,12 +15,12 @@ endfunction()
 set(PENSTOCK_COMMON_HEADERS <algorithm> <atomic> <chrono> <coroutine> <deque> <expected> <functional> <map> <memory>
     <mutex> <optional> <set> <span> <string> <unordered_map> <variant> <vector> <cmake/common_templates.h>)
 
-# With PENSTOCK_JOIN the files of a target are compiled as one, or with BY_FOLDER those of each folder: headers are read
-# and templates are optimised once, which takes two fifths of the time. See docs/adr/0019-build-time.md.
+# With PENSTOCK_JOIN the files of a target are compiled as one: headers are read and templates are optimised once, which takes
+# two fifths of the time. Each folder in APART is compiled separately from the rest. See docs/adr/0019-build-time.md.
 function(penstock_join target)
-  cmake_parse_arguments(arg "BY_FOLDER" "" "" ${ARGN})
+  cmake_parse_arguments(arg "" "" "APART" ${ARGN})
   set_target_properties(${target} PROPERTIES UNITY_BUILD ${PENSTOCK_JOIN} UNITY_BUILD_BATCH_SIZE 0)
-  if(NOT arg_BY_FOLDER)
+  if(NOT arg_APART)
     return()
   endif()
   set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
@@ -27,14 +28,27 @@ function(penstock_join target)
   foreach(source ${sources})
     cmake_path(GET source PARENT_PATH folder)
     cmake_path(GET folder FILENAME group)
+    if(NOT group IN_LIST arg_APART)
+      set(group rest)
+    endif()
     set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
   endforeach()
 endfunction()
 
+# Lists the files that match `pattern` in `path` and in the given subfolders of it.
+function(penstock_glob out path pattern)
+  set(patterns "${CMAKE_SOURCE_DIR}/${path}/${pattern}")
+  foreach(folder ${ARGN})
+    list(APPEND patterns "${CMAKE_SOURCE_DIR}/${path}/${folder}/${pattern}")
+  endforeach()
+  file(GLOB files CONFIGURE_DEPENDS ${patterns})
+  set(${out} ${files} PARENT_SCOPE)
+endfunction()
+
 function(penstock_module path)
-  cmake_parse_arguments(arg "NO_EXCEPTIONS" "" "DEPS;LIBS;SOURCES" ${ARGN})
+  cmake_parse_arguments(arg "NO_EXCEPTIONS" "" "DEPS;FOLDERS;LIBS;SOURCES" ${ARGN})
   penstock_target_name(target ${path})
-  file(GLOB sources CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/${path}/*.cc")
+  penstock_glob(sources ${path} "*.cc" ${arg_FOLDERS})
   list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
   list(APPEND sources ${arg_SOURCES})
   if(sources)
@@ -55,6 +69,7 @@ function(penstock_module path)
     add_library(${target} INTERFACE)
     set(scope INTERFACE)
   endif()
+  set_property(TARGET ${target} PROPERTY PENSTOCK_FOLDERS ${arg_FOLDERS})
   target_include_directories(${target} ${scope} "${CMAKE_SOURCE_DIR}" "${CMAKE_BINARY_DIR}/generated")
   foreach(dep ${arg_DEPS})
     penstock_target_name(dep_target ${dep})
@@ -85,11 +100,12 @@ function(penstock_unit_tests path)
   if(NOT PENSTOCK_TESTS)
     return()
   endif()
-  file(GLOB sources CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/tests/unit/${path}/*_test.cc")
+  penstock_target_name(module_target ${path})
+  get_property(folders TARGET ${module_target} PROPERTY PENSTOCK_FOLDERS)
+  penstock_glob(sources tests/unit/${path} "*_test.cc" ${folders})
   if(NOT sources)
     return()
   endif()
-  penstock_target_name(module_target ${path})
   string(REPLACE "/" "_" name "${path}")
   set(target "unit_${name}")
   add_executable(${target} ${sources})

@@ -1,1 +1,1 @@
-penstock_submodules(support conformance integration sim faults troubles fuzz e2e bench)
+penstock_submodules(support unit/operator/world conformance integration sim faults troubles fuzz e2e bench)

@@ -6,10 +6,10 @@
 #include <string>
 #include <utility>
 
+#include "broker/controller/broker_change.h"
 #include "broker/handlers/ask_controller.h"
 #include "broker/handlers/config_access.h"
 #include "broker/handlers/loggers.h"
-#include "broker/metadata/broker_change.h"
 #include "broker/metadata/image_source.h"
 #include "kafka/error_codes.h"
 

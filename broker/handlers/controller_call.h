@@ -3,9 +3,9 @@
 
 #include <utility>
 
+#include "broker/controller/refusals.h"
 #include "broker/handlers/access.h"
 #include "broker/metadata/controller_api.h"
-#include "broker/metadata/refusals.h"
 #include "kafka/error_codes.h"
 
 namespace penstock::handlers {

@@ -1,9 +1,9 @@
 // DescribeClientQuotas: what is set for the entities that a filter picks (KIP-546).
 #include <algorithm>
 
+#include "broker/controller/refusals.h"
 #include "broker/handlers/access.h"
 #include "broker/metadata/image_source.h"
-#include "broker/metadata/refusals.h"
 #include "kafka/messages/describe_client_quotas_request.h"
 #include "kafka/messages/describe_client_quotas_response.h"
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "broker/metadata/refusals.h"
+#include "broker/controller/refusals.h"
 
 namespace penstock::handlers {
 

@@ -3,8 +3,8 @@
 #include <cmath>
 
 #include "base/metrics.h"
+#include "broker/controller/decide/view.h"
 #include "broker/handlers/access.h"
-#include "broker/metadata/decide/view.h"
 #include "broker/metadata/image_source.h"
 
 namespace penstock::handlers {

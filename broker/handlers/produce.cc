@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/metrics.h"
+#include "broker/controller/request_bounds.h"
 #include "broker/coordinator/runtime/internal_topics.h"
 #include "broker/handlers/access.h"
 #include "broker/handlers/logger.h"
@@ -16,7 +17,6 @@
 #include "broker/handlers/topic_tally.h"
 #include "broker/handlers/topic_view.h"
 #include "broker/metadata/image_source.h"
-#include "broker/metadata/request_bounds.h"
 #include "broker/replication/replica_manager.h"
 #include "kafka/messages/produce_request.h"
 #include "kafka/messages/produce_response.h"

@@ -7,9 +7,6 @@ string(REPLACE "\t" "\", \"" rows "${rows}")
 string(REGEX REPLACE "([^\n]+)\n" "{\"\\1\"},\n" rows "${rows}")
 file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/generated/broker/metadata/kafka_configs.inc" CONTENT "${rows}" @ONLY)
 
-file(GLOB decisions CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/decide/*.cc")
-penstock_module(broker/metadata NO_EXCEPTIONS SOURCES ${decisions}
-  DEPS broker/raft broker/security broker/storage kafka/client kafka/sasl kafka base base/aio)
-penstock_precompile(broker/metadata <base/config.h> <base/log.h> <broker/metadata/decide/decide.h>
-                    <broker/metadata/controller_messages.h>)
+penstock_module(broker/metadata NO_EXCEPTIONS DEPS broker/raft broker/security kafka/sasl kafka base base/aio)
+penstock_precompile(broker/metadata <base/config.h> <base/log.h> <broker/metadata/image.h>)
 penstock_unit_tests(broker/metadata DEPS tests/support)

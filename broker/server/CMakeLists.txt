@@ -1,10 +1,10 @@
-penstock_module(broker/server
+penstock_module(broker/server FOLDERS admin auth config dispatch env format publish transactions
   DEPS broker/metrics broker/handlers broker/net broker/coordinator/group broker/coordinator/transaction
-       broker/coordinator/runtime broker/metadata broker/replication broker/security
+       broker/coordinator/runtime broker/node broker/controller broker/metadata broker/maintenance broker/replication broker/security
        broker/raft broker/storage broker/security/login kafka/client kafka/sasl kafka/tls kafka base base/aio base/net
-       kafka/tls/serving kafka/config broker/server/env)
+       kafka/tls/serving kafka/config broker/server/container)
 penstock_precompile(broker/server <base/config.h> <base/disk.h> <base/log.h> <base/aio/sleep.h>
-                    <broker/handlers/handler.h> <broker/metadata/metadata_node.h>
+                    <broker/handlers/handler.h> <broker/node/metadata_node.h>
                     <broker/replication/replica_manager.h>)
 penstock_unit_tests(broker/server DEPS tests/support)
 if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/main.cc")

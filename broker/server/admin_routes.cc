@@ -2,8 +2,8 @@
 #include <fmt/core.h>
 
 #include "broker/server/broker_parts.h"
-#include "broker/server/logger.h"
-#include "broker/server/rack.h"
+#include "broker/server/config/rack.h"
+#include "broker/server/env/logger.h"
 #include "kafka/tls/serving/channel.h"
 
 namespace penstock::server {

@@ -11,12 +11,12 @@
 #include "base/open_files.h"
 #include "broker/metadata/kafka_configs.h"
 #include "broker/metadata/unserved_configs.h"
-#include "broker/server/blocking_call.h"
 #include "broker/server/broker_parts.h"
-#include "broker/server/logger.h"
-#include "broker/server/process_limits.h"
-#include "broker/server/thread_environment.h"
-#include "broker/server/version.h"
+#include "broker/server/config/process_limits.h"
+#include "broker/server/env/blocking_call.h"
+#include "broker/server/env/logger.h"
+#include "broker/server/env/thread_environment.h"
+#include "broker/server/env/version.h"
 
 namespace penstock::server {
 

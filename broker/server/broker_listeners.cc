@@ -6,7 +6,7 @@
 #include "base/open_files.h"
 #include "base/saturating.h"
 #include "broker/server/broker_parts.h"
-#include "broker/server/logger.h"
+#include "broker/server/env/logger.h"
 
 namespace penstock::server {
 

@@ -6,8 +6,8 @@
 #include "base/disk_calls.h"
 #include "broker/metrics/quorum.h"
 #include "broker/server/broker_parts.h"
-#include "broker/server/process_limits.h"
-#include "broker/server/version.h"
+#include "broker/server/config/process_limits.h"
+#include "broker/server/env/version.h"
 
 namespace penstock::server {
 

@@ -11,9 +11,9 @@
 #include "base/saturating.h"
 #include "broker/metadata/features.h"
 #include "broker/server/broker_parts.h"
-#include "broker/server/logger.h"
-#include "broker/server/metadata_directory.h"
-#include "broker/server/rack.h"
+#include "broker/server/config/rack.h"
+#include "broker/server/env/logger.h"
+#include "broker/server/format/metadata_directory.h"
 
 namespace penstock::server {
 

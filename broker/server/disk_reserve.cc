@@ -8,7 +8,7 @@
 #include "base/aio/sleep.h"
 #include "base/metrics.h"
 #include "base/saturating.h"
-#include "broker/server/logger.h"
+#include "broker/server/env/logger.h"
 
 namespace penstock::server {
 

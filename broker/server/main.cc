@@ -11,13 +11,13 @@
 #include "base/metrics.h"
 #include "base/standard_error.h"
 #include "broker/server/broker.h"
-#include "broker/server/config_location.h"
+#include "broker/server/config/config_location.h"
+#include "broker/server/config/options.h"
 #include "broker/server/config_table.h"
-#include "broker/server/env/data_directory.h"
-#include "broker/server/format.h"
-#include "broker/server/options.h"
+#include "broker/server/container/data_directory.h"
+#include "broker/server/env/version.h"
+#include "broker/server/format/format.h"
 #include "broker/server/restored_copy.h"
-#include "broker/server/version.h"
 
 // jemalloc reads it as it starts. What one burst of requests took goes back to the kernel within a second or
 // so, also when nothing comes after it (its thread for that); until then the next one takes it without a page

@@ -9,7 +9,7 @@
 
 #include "base/clock.h"
 #include "broker/metadata/config.h"
-#include "broker/server/config.h"
+#include "broker/server/config/config.h"
 #include "broker/storage/log_directory.h"
 
 namespace penstock::server {

@@ -9,7 +9,7 @@
 #include "base/config.h"
 #include "base/disk.h"
 #include "base/error.h"
-#include "broker/server/options.h"
+#include "broker/server/config/options.h"
 #include "broker/server/peer_redirects.h"
 
 namespace penstock::server {

@@ -2,13 +2,13 @@
 
 #include <fmt/format.h>
 
-#include "cli/acl_request.h"
-#include "cli/admin_command.h"
-#include "cli/blocking_admin.h"
-#include "cli/command.h"
-#include "cli/output.h"
-#include "cli/session.h"
-#include "cli/tool_rules.h"
+#include "cli/acls/acl_request.h"
+#include "cli/client/admin_command.h"
+#include "cli/client/blocking_admin.h"
+#include "cli/client/session.h"
+#include "cli/client/tool_rules.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
 #include "kafka/client/access_admin.h"
 
 namespace penstock::cli {

@@ -5,11 +5,11 @@
 #include <nlohmann/json.hpp>
 
 #include "base/aio/sleep.h"
-#include "cli/command.h"
-#include "cli/kube_command.h"
-#include "cli/manifests.h"
-#include "cli/output.h"
-#include "cli/session.h"
+#include "cli/client/session.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
+#include "cli/kube/kube_command.h"
+#include "cli/kube/manifests.h"
 #include "operator/kube/http_client.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/object.h"

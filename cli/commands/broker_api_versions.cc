@@ -1,7 +1,7 @@
-#include "cli/admin_command.h"
-#include "cli/command.h"
-#include "cli/node_versions.h"
-#include "cli/tool_rules.h"
+#include "cli/client/admin_command.h"
+#include "cli/client/tool_rules.h"
+#include "cli/cluster/node_versions.h"
+#include "cli/framework/command.h"
 
 namespace penstock::cli {
 

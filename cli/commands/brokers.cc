@@ -1,11 +1,11 @@
 #include <fmt/format.h>
 
-#include "cli/columns.h"
-#include "cli/verbs/answer.h"
-#include "cli/verbs/config_table.h"
-#include "cli/verbs/names.h"
+#include "cli/client/answer.h"
+#include "cli/framework/columns.h"
+#include "cli/framework/config_table.h"
+#include "cli/framework/words.h"
+#include "cli/kube/names.h"
 #include "cli/view/json.h"
-#include "cli/words.h"
 
 namespace penstock::cli {
 

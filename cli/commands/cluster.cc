@@ -2,12 +2,12 @@
 
 #include <fmt/format.h>
 
-#include "cli/admin_command.h"
-#include "cli/blocking_admin.h"
-#include "cli/command.h"
-#include "cli/node_versions.h"
-#include "cli/output.h"
-#include "cli/tool_rules.h"
+#include "cli/client/admin_command.h"
+#include "cli/client/blocking_admin.h"
+#include "cli/client/tool_rules.h"
+#include "cli/cluster/node_versions.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
 #include "kafka/messages/describe_cluster_response.h"
 #include "kafka/messages/unregister_broker_request.h"
 #include "kafka/messages/unregister_broker_response.h"

@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
-#include "cli/command.h"
-#include "cli/output.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
 
 namespace penstock::cli {
 

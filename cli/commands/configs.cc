@@ -1,11 +1,11 @@
 #include <fmt/format.h>
 
-#include "cli/blocking_admin.h"
-#include "cli/command.h"
-#include "cli/config_admin.h"
-#include "cli/config_request.h"
-#include "cli/tool_rules.h"
-#include "cli/verbs/verbs.h"
+#include "cli/client/blocking_admin.h"
+#include "cli/client/tool_rules.h"
+#include "cli/configs/config_admin.h"
+#include "cli/configs/config_request.h"
+#include "cli/framework/command.h"
+#include "cli/framework/verbs.h"
 #include "kafka/messages/describe_cluster_response.h"
 
 namespace penstock::cli {

@@ -5,11 +5,11 @@
 
 #include "base/config_text.h"
 #include "base/net/host_check.h"
-#include "cli/admin_command.h"
-#include "cli/client_config.h"
-#include "cli/command.h"
+#include "cli/client/admin_command.h"
+#include "cli/client/client_config.h"
+#include "cli/client/detour.h"
 #include "cli/console/server.h"
-#include "cli/tunnel/detour.h"
+#include "cli/framework/command.h"
 
 namespace penstock::cli {
 

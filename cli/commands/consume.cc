@@ -9,16 +9,16 @@
 #include <fmt/ranges.h>
 
 #include "base/config_text.h"
-#include "cli/client_config.h"
-#include "cli/command.h"
-#include "cli/interrupt.h"
-#include "cli/kafka_tool.h"
-#include "cli/output.h"
-#include "cli/record_printer.h"
-#include "cli/refuse.h"
-#include "cli/tool_rules.h"
-#include "cli/topic_consumer.h"
-#include "cli/verbs/answer.h"
+#include "cli/client/answer.h"
+#include "cli/client/client_config.h"
+#include "cli/client/kafka_tool.h"
+#include "cli/client/tool_rules.h"
+#include "cli/framework/command.h"
+#include "cli/framework/interrupt.h"
+#include "cli/framework/output.h"
+#include "cli/framework/refuse.h"
+#include "cli/records/record_printer.h"
+#include "cli/records/topic_consumer.h"
 
 namespace penstock::cli {
 

@@ -1,14 +1,14 @@
 #include <fmt/format.h>
 
 #include "base/clock.h"
-#include "cli/admin_command.h"
-#include "cli/client_config.h"
-#include "cli/command.h"
-#include "cli/interrupt.h"
-#include "cli/output.h"
+#include "cli/client/admin_command.h"
+#include "cli/client/client_config.h"
+#include "cli/client/tool_rules.h"
+#include "cli/framework/command.h"
+#include "cli/framework/interrupt.h"
+#include "cli/framework/output.h"
 #include "cli/perf/consumer.h"
 #include "cli/perf/date_format.h"
-#include "cli/tool_rules.h"
 
 namespace penstock::cli {
 

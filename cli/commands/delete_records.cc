@@ -1,12 +1,12 @@
 #include <thread>
 
 #include "base/clock.h"
-#include "cli/admin_command.h"
-#include "cli/blocking_admin.h"
-#include "cli/client_config.h"
-#include "cli/command.h"
-#include "cli/output.h"
-#include "cli/partition_file.h"
+#include "cli/client/admin_command.h"
+#include "cli/client/blocking_admin.h"
+#include "cli/client/client_config.h"
+#include "cli/cluster/partition_file.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
 #include "cli/view/asking.h"
 #include "cli/view/group_state.h"
 #include "kafka/client/retry_policy.h"

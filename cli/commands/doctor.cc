@@ -5,17 +5,17 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "cli/admin_command.h"
-#include "cli/client_config.h"
-#include "cli/command.h"
-#include "cli/doctor_target.h"
-#include "cli/kube_command.h"
-#include "cli/kubeconfig.h"
-#include "cli/output.h"
-#include "cli/session.h"
-#include "cli/socket_session.h"
-#include "operator/diagnosis/forms.h"
-#include "operator/diagnosis/words.h"
+#include "cli/client/admin_command.h"
+#include "cli/client/client_config.h"
+#include "cli/client/kubeconfig.h"
+#include "cli/client/session.h"
+#include "cli/client/socket_session.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
+#include "cli/kube/doctor_target.h"
+#include "cli/kube/kube_command.h"
+#include "operator/doctor/rules/forms.h"
+#include "operator/doctor/rules/words.h"
 #include "operator/kube/http_client.h"
 
 namespace penstock::cli {

@@ -3,12 +3,12 @@
 
 #include <fmt/format.h>
 
-#include "cli/admin_command.h"
-#include "cli/command.h"
+#include "cli/client/admin_command.h"
+#include "cli/client/kafka_tool.h"
+#include "cli/client/tool_rules.h"
 #include "cli/dump/files.h"
-#include "cli/kafka_tool.h"
-#include "cli/output.h"
-#include "cli/tool_rules.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
 
 namespace penstock::cli {
 

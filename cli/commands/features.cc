@@ -3,13 +3,13 @@
 
 #include <fmt/format.h>
 
-#include "cli/admin_command.h"
-#include "cli/blocking_admin.h"
-#include "cli/command.h"
-#include "cli/feature_text.h"
-#include "cli/node_versions.h"
-#include "cli/output.h"
-#include "cli/tool_rules.h"
+#include "cli/client/admin_command.h"
+#include "cli/client/blocking_admin.h"
+#include "cli/client/tool_rules.h"
+#include "cli/cluster/feature_text.h"
+#include "cli/cluster/node_versions.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
 #include "kafka/messages/update_features_request.h"
 #include "kafka/messages/update_features_response.h"
 #include "kafka/releases.h"

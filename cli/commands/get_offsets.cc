@@ -4,11 +4,11 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include "cli/admin_command.h"
-#include "cli/command.h"
-#include "cli/output.h"
-#include "cli/reset_plan.h"
-#include "cli/topic_admin.h"
+#include "cli/client/admin_command.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
+#include "cli/groups/reset_plan.h"
+#include "cli/topics/topic_admin.h"
 #include "cli/view/group_state.h"
 
 namespace penstock::cli {

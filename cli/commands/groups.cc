@@ -4,14 +4,14 @@
 #include <re2/re2.h>
 
 #include "base/clock.h"
-#include "cli/client_config.h"
-#include "cli/command.h"
-#include "cli/group_admin.h"
-#include "cli/group_request.h"
-#include "cli/kafka_tool.h"
-#include "cli/output.h"
-#include "cli/session.h"
-#include "cli/verbs/verbs.h"
+#include "cli/client/client_config.h"
+#include "cli/client/kafka_tool.h"
+#include "cli/client/session.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
+#include "cli/framework/verbs.h"
+#include "cli/groups/group_admin.h"
+#include "cli/groups/group_request.h"
 #include "kafka/error_codes.h"
 
 namespace penstock::cli {

@@ -2,14 +2,15 @@
 
 #include <fmt/format.h>
 
-#include "cli/admin_command.h"
-#include "cli/blocking_admin.h"
-#include "cli/client_config.h"
-#include "cli/command.h"
-#include "cli/output.h"
-#include "cli/partition_file.h"
-#include "cli/tool_rules.h"
-#include "cli/topic_admin.h"
+#include "cli/client/admin_command.h"
+#include "cli/client/blocking_admin.h"
+#include "cli/client/client_config.h"
+#include "cli/client/client_error.h"
+#include "cli/client/tool_rules.h"
+#include "cli/cluster/partition_file.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
+#include "cli/topics/topic_admin.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/elect_leaders_request.h"
 #include "kafka/messages/elect_leaders_response.h"

@@ -4,11 +4,12 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "cli/admin_command.h"
-#include "cli/command.h"
-#include "cli/output.h"
-#include "cli/reset_plan.h"
-#include "cli/topic_admin.h"
+#include "cli/client/admin_command.h"
+#include "cli/client/client_error.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
+#include "cli/groups/reset_plan.h"
+#include "cli/topics/topic_admin.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"

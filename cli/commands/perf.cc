@@ -2,18 +2,18 @@
 
 #include <fmt/format.h>
 
-#include "cli/client_config.h"
-#include "cli/columns.h"
-#include "cli/interrupt.h"
-#include "cli/output.h"
+#include "cli/client/answer.h"
+#include "cli/client/client_config.h"
+#include "cli/client/session.h"
+#include "cli/framework/columns.h"
+#include "cli/framework/interrupt.h"
+#include "cli/framework/output.h"
+#include "cli/framework/progress.h"
+#include "cli/framework/words.h"
+#include "cli/kube/names.h"
 #include "cli/perf/consumer.h"
 #include "cli/perf/producer.h"
-#include "cli/progress.h"
-#include "cli/session.h"
-#include "cli/verbs/answer.h"
-#include "cli/verbs/names.h"
 #include "cli/view/cluster.h"
-#include "cli/words.h"
 
 namespace penstock::cli {
 

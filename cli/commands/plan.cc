@@ -5,11 +5,11 @@
 
 #include <fmt/format.h>
 
-#include "cli/kube_command.h"
-#include "cli/manifests.h"
-#include "cli/output.h"
-#include "cli/progress.h"
-#include "cli/verbs/answer.h"
+#include "cli/client/answer.h"
+#include "cli/framework/output.h"
+#include "cli/framework/progress.h"
+#include "cli/kube/kube_command.h"
+#include "cli/kube/manifests.h"
 #include "operator/resources/desired.h"
 
 namespace penstock::cli {

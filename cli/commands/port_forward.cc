@@ -1,10 +1,10 @@
 #include <fmt/format.h>
 
-#include "cli/command.h"
-#include "cli/interrupt.h"
-#include "cli/kubeconfig.h"
-#include "cli/output.h"
-#include "cli/tunnel/forwarder.h"
+#include "cli/client/kubeconfig.h"
+#include "cli/framework/command.h"
+#include "cli/framework/interrupt.h"
+#include "cli/framework/output.h"
+#include "cli/kube/forwarder.h"
 
 namespace penstock::cli {
 

@@ -7,17 +7,17 @@
 
 #include <fmt/format.h>
 
-#include "cli/client_config.h"
-#include "cli/command.h"
-#include "cli/interrupt.h"
-#include "cli/kafka_tool.h"
-#include "cli/line_reader.h"
-#include "cli/output.h"
-#include "cli/progress.h"
-#include "cli/rdkafka_handle.h"
-#include "cli/rdkafka_security.h"
-#include "cli/refuse.h"
-#include "cli/tool_rules.h"
+#include "cli/client/client_config.h"
+#include "cli/client/kafka_tool.h"
+#include "cli/client/rdkafka_handle.h"
+#include "cli/client/rdkafka_security.h"
+#include "cli/client/tool_rules.h"
+#include "cli/framework/command.h"
+#include "cli/framework/interrupt.h"
+#include "cli/framework/output.h"
+#include "cli/framework/progress.h"
+#include "cli/framework/refuse.h"
+#include "cli/records/line_reader.h"
 
 namespace penstock::cli {
 

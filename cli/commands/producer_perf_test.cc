@@ -7,14 +7,14 @@
 
 #include "base/random.h"
 #include "base/uuid.h"
-#include "cli/admin_command.h"
-#include "cli/client_config.h"
-#include "cli/command.h"
-#include "cli/interrupt.h"
-#include "cli/kafka_tool.h"
-#include "cli/output.h"
+#include "cli/client/admin_command.h"
+#include "cli/client/client_config.h"
+#include "cli/client/kafka_tool.h"
+#include "cli/client/tool_rules.h"
+#include "cli/framework/command.h"
+#include "cli/framework/interrupt.h"
+#include "cli/framework/output.h"
 #include "cli/perf/producer.h"
-#include "cli/tool_rules.h"
 
 namespace penstock::cli {
 

@@ -2,14 +2,14 @@
 
 #include <fmt/format.h>
 
-#include "cli/admin_command.h"
-#include "cli/client_config.h"
-#include "cli/command.h"
-#include "cli/output.h"
-#include "cli/partition_file.h"
+#include "cli/client/admin_command.h"
+#include "cli/client/client_config.h"
+#include "cli/client/tool_rules.h"
+#include "cli/cluster/partition_file.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
 #include "cli/reassign/directories.h"
 #include "cli/reassign/requests.h"
-#include "cli/tool_rules.h"
 #include "kafka/messages/describe_cluster_response.h"
 
 namespace penstock::cli {

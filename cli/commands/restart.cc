@@ -1,11 +1,11 @@
 #include <fmt/format.h>
 
 #include "base/aio/sleep.h"
-#include "cli/kube_command.h"
-#include "cli/output.h"
-#include "cli/progress.h"
-#include "cli/verbs/answer.h"
-#include "cli/words.h"
+#include "cli/client/answer.h"
+#include "cli/framework/output.h"
+#include "cli/framework/progress.h"
+#include "cli/framework/words.h"
+#include "cli/kube/kube_command.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/resources/desired.h"

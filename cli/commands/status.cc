@@ -1,11 +1,11 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "cli/command.h"
-#include "cli/kube_command.h"
-#include "cli/output.h"
-#include "cli/session.h"
-#include "cli/status_report.h"
+#include "cli/client/session.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
+#include "cli/kube/kube_command.h"
+#include "cli/kube/status_report.h"
 #include "operator/kube/http_client.h"
 #include "operator/resources/deleted_topic.h"
 #include "operator/resources/desired.h"

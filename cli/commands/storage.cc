@@ -8,12 +8,12 @@
 
 #include "base/random.h"
 #include "base/uuid.h"
-#include "cli/client_config.h"
-#include "cli/command.h"
-#include "cli/feature_text.h"
-#include "cli/node_directories.h"
-#include "cli/output.h"
-#include "cli/tool_rules.h"
+#include "cli/client/client_config.h"
+#include "cli/client/tool_rules.h"
+#include "cli/cluster/feature_text.h"
+#include "cli/cluster/node_directories.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
 
 namespace penstock::cli {
 

@@ -1,11 +1,11 @@
 #include <fmt/format.h>
 
-#include "cli/command.h"
-#include "cli/output.h"
-#include "cli/session.h"
-#include "cli/topic_admin.h"
-#include "cli/topic_request.h"
-#include "cli/verbs/verbs.h"
+#include "cli/client/session.h"
+#include "cli/framework/command.h"
+#include "cli/framework/output.h"
+#include "cli/framework/verbs.h"
+#include "cli/topics/topic_admin.h"
+#include "cli/topics/topic_request.h"
 
 namespace penstock::cli {
 

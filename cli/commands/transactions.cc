@@ -1,10 +1,10 @@
 #include <fmt/format.h>
 
 #include "base/clock.h"
-#include "cli/command.h"
-#include "cli/session.h"
-#include "cli/transaction_admin.h"
-#include "cli/transaction_request.h"
+#include "cli/client/session.h"
+#include "cli/framework/command.h"
+#include "cli/transactions/transaction_admin.h"
+#include "cli/transactions/transaction_request.h"
 
 namespace penstock::cli {
 

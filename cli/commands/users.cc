@@ -1,13 +1,13 @@
 #include <fmt/format.h>
 
 #include "base/base64.h"
-#include "cli/client_config.h"
-#include "cli/columns.h"
-#include "cli/user_configs.h"
-#include "cli/verbs/answer.h"
-#include "cli/verbs/names.h"
+#include "cli/client/answer.h"
+#include "cli/client/client_config.h"
+#include "cli/configs/user_configs.h"
+#include "cli/framework/columns.h"
+#include "cli/framework/words.h"
+#include "cli/kube/names.h"
 #include "cli/view/users.h"
-#include "cli/words.h"
 
 namespace penstock::cli {
 

@@ -4,9 +4,9 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/console/calls.h"
-#include "cli/transaction_holders.h"
-#include "operator/diagnosis/forms.h"
-#include "operator/diagnosis/words.h"
+#include "cli/transactions/transaction_holders.h"
+#include "operator/doctor/rules/forms.h"
+#include "operator/doctor/rules/words.h"
 
 namespace penstock::console {
 

@@ -7,14 +7,14 @@
 #include "base/aio/sleep.h"
 #include "base/json_depth.h"
 #include "base/log.h"
+#include "cli/client/detour.h"
 #include "cli/console/bearer.h"
 #include "cli/console/calls.h"
 #include "cli/console/front_door.h"
 #include "cli/console/https.h"
 #include "cli/console/shared_calls.h"
-#include "cli/interrupt.h"
-#include "cli/output.h"
-#include "cli/tunnel/detour.h"
+#include "cli/framework/interrupt.h"
+#include "cli/framework/output.h"
 
 namespace penstock::console {
 

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "base/aio/sleep.h"
-#include "cli/client_config.h"
-#include "cli/tunnel/detour.h"
+#include "cli/client/client_config.h"
+#include "cli/client/detour.h"
 #include "cli/view/asking.h"
 #include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"

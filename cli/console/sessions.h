@@ -14,9 +14,9 @@
 #include <string>
 
 #include "base/aio/gate.h"
-#include "cli/session.h"
-#include "operator/diagnosis/finding.h"
-#include "operator/examination/examiner.h"
+#include "cli/client/session.h"
+#include "operator/doctor/collect/examiner.h"
+#include "operator/doctor/rules/finding.h"
 
 namespace penstock::console {
 

@@ -45,7 +45,7 @@ Result<BytesText> find_class(std::string_view name) {
 // The three coordinators number their records each from 0, and are told apart by the names of those.
 enum class Coordinator { kGroup, kTransaction, kShare };
 
-Coordinator owner_of(std::string_view name) {
+Coordinator schema_owner_of(std::string_view name) {
   if (name.starts_with("TransactionLog")) return Coordinator::kTransaction;
   const bool is_share = name.starts_with("ShareSnapshot") || name.starts_with("ShareUpdate");
   return is_share ? Coordinator::kShare : Coordinator::kGroup;
@@ -54,7 +54,8 @@ Coordinator owner_of(std::string_view name) {
 const MessageDescriptor* find_type(MessageKind kind, std::int64_t key,
                                    std::optional<Coordinator> owner = {}) {
   for (const MessageDescriptor* type : kafka::all_messages()) {
-    if (type->kind == kind && type->key == key && (!owner || owner_of(type->name) == owner)) return type;
+    if (type->kind == kind && type->key == key && (!owner || schema_owner_of(type->name) == owner))
+      return type;
   }
   return nullptr;
 }

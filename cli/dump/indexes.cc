@@ -4,10 +4,10 @@
 #include <fmt/format.h>
 
 #include "base/crc32c.h"
-#include "cli/client_config.h"
+#include "cli/client/client_config.h"
 #include "cli/dump/batch_file.h"
 #include "cli/dump/files.h"
-#include "cli/output.h"
+#include "cli/framework/output.h"
 #include "kafka/codec.h"
 #include "kafka/messages/aborted_txn.h"
 #include "kafka/messages/producer_snapshot.h"
@@ -24,13 +24,13 @@ namespace {
 constexpr std::size_t kOffsetEntryBytes = 8;
 constexpr std::size_t kTimeEntryBytes = 12;
 
-struct Entry {
+struct IndexEntry {
   std::int64_t offset;
   std::int64_t value;  // A position or a time.
 };
 
 struct Index {
-  std::vector<Entry> entries;  // Without the zeros that a file has at its end while it is written.
+  std::vector<IndexEntry> entries;  // Without the zeros that a file has at its end while it is written.
   std::optional<std::string> flaw;
 };
 
@@ -51,7 +51,7 @@ Result<Index> read_index(const std::string& path, std::size_t entry_bytes) {
   for (base::ByteReader reader(base::as_bytes(bytes)); reader.remaining() >= entry_bytes;) {
     const std::int64_t time = has_times ? reader.read_int64() : 0;
     const std::int32_t relative = reader.read_int32();
-    const Entry entry{base_offset + relative, has_times ? time : reader.read_int32()};
+    const IndexEntry entry{base_offset + relative, has_times ? time : reader.read_int32()};
     if (relative == 0 && !index.entries.empty()) break;
     if (relative < 0 || (!index.entries.empty() && entry.value < index.entries.front().value))
       index.flaw =

@@ -5,7 +5,7 @@
 
 #include "cli/dump/batch_file.h"
 #include "cli/dump/files.h"
-#include "cli/output.h"
+#include "cli/framework/output.h"
 
 namespace penstock::dump {
 

@@ -27,7 +27,7 @@ std::string camel_case(std::string_view name) {
   return text;
 }
 
-std::string text_of(const std::string& value) {
+std::string message_text_of(const std::string& value) {
   constexpr std::string_view kSpecial = "\"\\\b\t\n\f\r";
   constexpr std::string_view kEscaped = "\"\\btnfr";
   std::string text = "\"";
@@ -42,24 +42,26 @@ std::string text_of(const std::string& value) {
   }
   return text + '"';
 }
-std::string text_of(const base::Bytes& value) { return text_of(base::encode_base64(base::as_text(value))); }
-std::string text_of(const base::Uuid& value) { return text_of(value.to_string()); }
-std::string text_of(bool value) { return value ? "true" : "false"; }
-std::string text_of(double value) {
-  return std::isfinite(value) ? double_text(value) : text_of(double_text(value));
+std::string message_text_of(const base::Bytes& value) {
+  return message_text_of(base::encode_base64(base::as_text(value)));
 }
-std::string text_of(std::integral auto value) { return std::to_string(value); }
+std::string message_text_of(const base::Uuid& value) { return message_text_of(value.to_string()); }
+std::string message_text_of(bool value) { return value ? "true" : "false"; }
+std::string message_text_of(double value) {
+  return std::isfinite(value) ? double_text(value) : message_text_of(double_text(value));
+}
+std::string message_text_of(std::integral auto value) { return std::to_string(value); }
 
 template <typename T>
 std::string plain_text(const FieldDescriptor& field, const void* member) {
   if (!field.is_array) {
     const T* value = kafka::member_value<T>(field, member);
-    return value == nullptr ? "null" : text_of(*value);
+    return value == nullptr ? "null" : message_text_of(*value);
   }
   const auto* values = kafka::member_value<std::vector<T>>(field, member);
   if (values == nullptr) return "null";
   std::string text = "[";
-  for (const T& value : *values) text += (text.size() == 1 ? "" : ",") + text_of(value);
+  for (const T& value : *values) text += (text.size() == 1 ? "" : ",") + message_text_of(value);
   return text + "]";
 }
 

@@ -8,8 +8,8 @@
 #include <cerrno>
 #include <utility>
 
-#include "cli/interrupt.h"
-#include "cli/output.h"
+#include "cli/framework/interrupt.h"
+#include "cli/framework/output.h"
 
 namespace penstock::cli {
 

@@ -15,13 +15,14 @@
 
 #include <fmt/format.h>
 
-#include "cli/interrupt.h"
+#include "cli/framework/interrupt.h"
+#include "cli/framework/output.h"
+#include "cli/home/location.h"
+#include "cli/home/programs.h"
 #include "cli/local/background.h"
 #include "cli/local/instructions.h"
-#include "cli/local/programs.h"
 #include "cli/local/supervisor.h"
-#include "cli/output.h"
-#include "operator/diagnosis/words.h"
+#include "operator/doctor/rules/words.h"
 #include "operator/local/pod_plan.h"
 
 namespace penstock::cli {
@@ -32,7 +33,6 @@ using base::Result;
 
 namespace {
 
-constexpr const char* kCheckoutHome = ".penstock";
 constexpr std::chrono::seconds kReadyTimeout{120};
 constexpr std::chrono::seconds kConsoleTimeout{10};
 constexpr std::chrono::milliseconds kPollInterval{200};
@@ -45,23 +45,6 @@ void say(const std::string& line) {
 int report_failure(const char* command, const base::Error& error) {
   fmt::print(stderr, "penstock {}: {}\n", command, error.what());
   return 1;
-}
-
-std::string configured_home() {
-  const char* home = std::getenv("PENSTOCK_HOME");
-  return home == nullptr ? "" : home;
-}
-
-// Returns the cluster that scripts/quickstart runs in the current directory, if there is one.
-std::optional<LocalHome> running_checkout_home() {
-  const Result<LocalHome> home = LocalHome::at(kCheckoutHome);
-  return home && is_cluster_running(*home) ? std::optional(*home) : std::nullopt;
-}
-
-Result<LocalHome> select_home() {
-  if (const std::string path = configured_home(); !path.empty()) return LocalHome::at(path);
-  if (std::optional<LocalHome> home = running_checkout_home()) return std::move(*home);
-  return LocalHome::of_user();
 }
 
 // Prints the runtime's reports of invalid manifests and crashed pods.
@@ -322,13 +305,6 @@ int local_cluster_down(bool deletes_data) {
   };
   const Result<> done = down();
   return done ? 0 : report_failure("down", done.error());
-}
-
-std::string local_cluster_kubeconfig() {
-  if (const std::string path = configured_home(); !path.empty()) return path + "/kubeconfig";
-  const Result<LocalHome> user = LocalHome::of_user();
-  if (user && is_cluster_running(*user) && !running_checkout_home()) return user->kubeconfig();
-  return std::string(kCheckoutHome) + "/kubeconfig";
 }
 
 }  // namespace penstock::cli

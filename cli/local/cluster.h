@@ -22,8 +22,4 @@ struct UpOptions {
 int local_cluster_up(const UpOptions& options);
 int local_cluster_down(bool deletes_data);
 
-// Returns the kubeconfig of the local cluster that other commands use; the file may not exist. The cluster in
-// the user's state directory counts only while it runs, so that it does not hide ~/.kube/config indefinitely.
-std::string local_cluster_kubeconfig();
-
 }  // namespace penstock::cli

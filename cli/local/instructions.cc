@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 
 #include "base/base64.h"
-#include "operator/diagnosis/words.h"
+#include "operator/doctor/rules/words.h"
 #include "operator/kube/object/object.h"
 #include "operator/resources/desired.h"
 

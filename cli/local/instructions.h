@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "cli/local/home.h"
+#include "cli/home/home.h"
 #include "cli/local/readiness.h"
 #include "cli/local/start_plan.h"
 

@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "operator/diagnosis/words.h"
+#include "operator/doctor/rules/words.h"
 
 namespace penstock::cli {
 

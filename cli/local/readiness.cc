@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "cli/manifests.h"
-#include "cli/session.h"
+#include "cli/client/session.h"
+#include "cli/kube/manifests.h"
 #include "operator/kube/http_client.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/resources/desired.h"

@@ -8,7 +8,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "cli/local/home.h"
+#include "cli/home/home.h"
 
 namespace penstock::cli {
 

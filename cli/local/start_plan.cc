@@ -12,7 +12,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/disk.h"
-#include "cli/manifests.h"
+#include "cli/kube/manifests.h"
 #include "operator/kube/object/object.h"
 #include "operator/resources/desired.h"
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "cli/local/home.h"
+#include "cli/home/home.h"
 
 namespace penstock::cli {
 

@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/log.h"
-#include "cli/local/programs.h"
+#include "cli/home/programs.h"
 #include "cli/local/start_plan.h"
 #include "operator/resources/console.h"
 

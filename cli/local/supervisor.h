@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/local/home.h"
+#include "cli/home/home.h"
 #include "cli/local/logs.h"
 #include "operator/local/process.h"
 

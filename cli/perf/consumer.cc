@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "base/random.h"
-#include "cli/interrupt.h"
-#include "cli/topic_consumer.h"
+#include "cli/framework/interrupt.h"
+#include "cli/records/topic_consumer.h"
 
 namespace penstock::perf {
 
@@ -86,7 +86,7 @@ cli::ConsumeRequest request_of(const ConsumeLoad& load, Seen& seen) {
   return request;
 }
 
-Received since(const Received& before, const Received& now) {
+Received elapsed_since(const Received& before, const Received& now) {
   return {{now.records - before.records, now.bytes - before.bytes, now.elapsed_us - before.elapsed_us},
           now.joining_us - before.joining_us};
 }
@@ -127,7 +127,7 @@ Result<ConsumeResult> consume(const ConsumeLoad& load, const ConsumeReport& repo
     ++all.records;
     all.bytes += static_cast<std::int64_t>(message->key_len + message->len);
     if ((all.elapsed_us - reported.elapsed_us) / 1000 < load.report_ms) continue;
-    if (report) report(since(reported, all), all);
+    if (report) report(elapsed_since(reported, all), all);
     reported = all;
   }
   if (load.wants_metrics) result.metrics = final_metrics(consumer, seen);

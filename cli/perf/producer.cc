@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 
 #include "base/random.h"
-#include "cli/interrupt.h"
-#include "cli/rdkafka_handle.h"
-#include "cli/rdkafka_security.h"
+#include "cli/client/rdkafka_handle.h"
+#include "cli/client/rdkafka_security.h"
+#include "cli/framework/interrupt.h"
 
 namespace penstock::perf {
 
@@ -55,9 +55,9 @@ void fill_with_letters(std::string& text, base::Random& random) {
   }
 }
 
-class Run {
+class ProducerRun {
  public:
-  Run(const ProduceLoad& load, const ProduceReport& report)
+  ProducerRun(const ProduceLoad& load, const ProduceReport& report)
       : load_(load), report_(report), random_(load.seed), value_(load.record_bytes, ' ') {}
 
   Result<> connect();
@@ -67,10 +67,10 @@ class Run {
 
  private:
   static void on_delivery(rd_kafka_t*, const rd_kafka_message_t* message, void* self) {
-    static_cast<Run*>(self)->count(*message);
+    static_cast<ProducerRun*>(self)->count(*message);
   }
   static int on_statistics(rd_kafka_t*, char* text, std::size_t size, void* self) {
-    static_cast<Run*>(self)->statistics_.assign(text, size);
+    static_cast<ProducerRun*>(self)->statistics_.assign(text, size);
     return 0;
   }
   void count(const rd_kafka_message_t& message);
@@ -96,7 +96,7 @@ class Run {
   KafkaTopic topic_;
 };
 
-Result<> Run::connect() {
+Result<> ProducerRun::connect() {
   TRY_ASSIGN(auto properties, cli::secured_for_rdkafka(load_.properties, load_.bootstrap));
   properties["bootstrap.servers"] = load_.bootstrap;
   block_ms_ = static_cast<int>(
@@ -116,15 +116,17 @@ Result<> Run::connect() {
 }
 
 // Before the clock starts: finding the brokers is no latency of the first records.
-Result<> Run::wait_for_topic() { return cli::await_topic_metadata(producer_.get(), load_.topic, block_ms_); }
+Result<> ProducerRun::wait_for_topic() {
+  return cli::await_topic_metadata(producer_.get(), load_.topic, block_ms_);
+}
 
-void Run::count_failure(rd_kafka_resp_err_t error) {
+void ProducerRun::count_failure(rd_kafka_resp_err_t error) {
   ++result_.failed;
   cli::report_client_error(fmt::format("topic {}: {}", load_.topic, rd_kafka_err2str(error)));
 }
 
 // A record carries the time at which it was made, so that its wait for room in the buffer counts too.
-void Run::count(const rd_kafka_message_t& message) {
+void ProducerRun::count(const rd_kafka_message_t& message) {
   if (message.err != RD_KAFKA_RESP_ERR_NO_ERROR) return count_failure(message.err);
   const std::int64_t now = now_us();
   const auto made_us = static_cast<std::int64_t>(reinterpret_cast<std::intptr_t>(message._private));
@@ -144,7 +146,7 @@ void Run::count(const rd_kafka_message_t& message) {
 }
 
 // It waits in librdkafka, so that acknowledgements are timed when they come.
-void Run::wait_for_turn(std::int64_t number) {
+void ProducerRun::wait_for_turn(std::int64_t number) {
   if (load_.records_per_second < 0 || number == 0) return;
   const double due_us = static_cast<double>(number) * 1e6 / load_.records_per_second;  // Infinite at rate 0.
   while (!is_interrupted()) {
@@ -154,7 +156,7 @@ void Run::wait_for_turn(std::int64_t number) {
   }
 }
 
-Result<> Run::send(std::int64_t number) {
+Result<> ProducerRun::send(std::int64_t number) {
   const std::string* value = &value_;
   if (!load_.payloads.empty()) {
     value = &load_.payloads[random_.below(load_.payloads.size())];
@@ -192,7 +194,7 @@ Result<> Run::send(std::int64_t number) {
 }
 
 // librdkafka gives each record up in its own time. Who stops the command does not wait for that.
-void Run::flush() {
+void ProducerRun::flush() {
   std::int64_t give_up_us = 0;
   while (rd_kafka_flush(producer_.get(), kWaitMs) == RD_KAFKA_RESP_ERR__TIMED_OUT) {
     if (!is_interrupted()) continue;
@@ -202,12 +204,12 @@ void Run::flush() {
   }
 }
 
-Result<> Run::commit() {
+Result<> ProducerRun::commit() {
   flush();
   return checked(rd_kafka_commit_transaction(producer_.get(), block_ms_), "Failed to commit the transaction");
 }
 
-Result<> Run::send_all() {
+Result<> ProducerRun::send_all() {
   const bool has_transactions = load_.properties.contains("transactional.id") && !is_interrupted();
   if (has_transactions)
     TRY(checked(rd_kafka_init_transactions(producer_.get(), block_ms_), "Failed to initialize transactions"));
@@ -231,7 +233,7 @@ Result<> Run::send_all() {
   return {};
 }
 
-ProduceResult Run::finish() {
+ProduceResult ProducerRun::finish() {
   const std::int64_t now = now_us();
   result_.all.elapsed_us = now - start_us_;
   if (result_.steady) result_.steady->elapsed_us = now - steady_start_us_;
@@ -247,7 +249,7 @@ ProduceResult Run::finish() {
 }  // namespace
 
 Result<ProduceResult> produce(const ProduceLoad& load, const ProduceReport& report) {
-  Run run(load, report);
+  ProducerRun run(load, report);
   TRY(run.connect());
   TRY(run.wait_for_topic());
   TRY(run.send_all());

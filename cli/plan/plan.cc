@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 
 #include "base/base64.h"
-#include "cli/manifests.h"
+#include "cli/framework/words.h"
+#include "cli/kube/manifests.h"
 #include "cli/plan/steps.h"
-#include "cli/words.h"
 #include "operator/resources/diff.h"
 #include "operator/resources/validation.h"
 
@@ -15,7 +15,7 @@ namespace penstock::plan {
 
 namespace {
 
-std::string kind_of(const Json& object) { return kube::text_at(object, "/kind"); }
+std::string planned_kind_of(const Json& object) { return kube::text_at(object, "/kind"); }
 
 // `fields`: as managedFields has them.
 void keep_fields(const Json& fields, const Json& live, Json& wanted) {
@@ -138,7 +138,7 @@ Steps steps_of(const Resource& resource, const std::map<std::string, Target>& ta
     if (!steps.empty()) return steps;
   }
   add_resource_steps(resource, steps);
-  const std::string kind = kind_of(resource.either());
+  const std::string kind = planned_kind_of(resource.either());
   if (kind == "KafkaCluster") add_cluster_steps(targets.at(cluster_key(resource.either())), steps);
   if (kind == "KafkaTopic") add_topic_steps(resource, targets.at(cluster_key(resource.either())), steps);
   return steps;
@@ -192,8 +192,8 @@ Json as_applied(const Json& manifest, const Json& live) {
 
 std::string cluster_key(const Json& object) {
   const std::string ns = kube::namespace_of(object);
-  if (kind_of(object) == "KafkaCluster") return ns + "/" + kube::name_of(object);
-  if (kind_of(object) != "KafkaTopic") return {};
+  if (planned_kind_of(object) == "KafkaCluster") return ns + "/" + kube::name_of(object);
+  if (planned_kind_of(object) != "KafkaTopic") return {};
   return kube::text_at(object, "/spec/clusterRef/namespace", ns) + "/" +
          kube::text_at(object, "/spec/clusterRef/name");
 }
@@ -207,7 +207,7 @@ std::vector<Item> make_plan(const std::vector<Resource>& resources, const LiveCl
   for (const auto& [key, live] : clusters) targets.emplace(key, Target{live, live.resource});
   for (const Resource& resource : resources) {
     const std::string key = cluster_key(resource.either());
-    if (kind_of(resource.either()) == "KafkaCluster") targets.at(key).after = resource.after;
+    if (planned_kind_of(resource.either()) == "KafkaCluster") targets.at(key).after = resource.after;
     if (const auto factor = kube::int_at(resource.after, "/spec/replicationFactor"); factor && !key.empty())
       targets.at(key).factors[topic_name(resource.after)] = *factor;
   }
@@ -218,8 +218,8 @@ std::vector<Item> make_plan(const std::vector<Resource>& resources, const LiveCl
   std::vector<Item> items;
   for (const Resource& resource : resources) {
     const Json& object = resource.either();
-    items.push_back(
-        {kind_of(object), kube::namespace_of(object), kube::name_of(object), steps_of(resource, targets)});
+    items.push_back({planned_kind_of(object), kube::namespace_of(object), kube::name_of(object),
+                     steps_of(resource, targets)});
   }
   return items;
 }

@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
+#include "cli/framework/words.h"
 #include "cli/plan/steps.h"
-#include "cli/words.h"
 #include "operator/resources/allowed_namespaces.h"
 #include "operator/resources/changes.h"
 

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "cli/partition_file.h"
+#include "cli/cluster/partition_file.h"
 
 namespace penstock::reassign {
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "cli/reset_plan.h"
+#include "cli/groups/reset_plan.h"
 #include "operator/resources/replica_plan.h"
 
 namespace penstock::reassign {

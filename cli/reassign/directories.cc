@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/clock.h"
-#include "cli/output.h"
+#include "cli/framework/output.h"
 
 namespace penstock::reassign {
 

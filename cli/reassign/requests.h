@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "cli/blocking_admin.h"
+#include "cli/client/blocking_admin.h"
 #include "cli/reassign/assignment.h"
 
 namespace penstock::reassign {

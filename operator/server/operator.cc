@@ -8,9 +8,9 @@
 #include "base/aio/sleep.h"
 #include "base/log.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/reconcile/pipeline.h"
 #include "operator/resources/console.h"
 #include "operator/server/own_image.h"
+#include "operator/server/pipeline.h"
 
 namespace penstock::server {
 namespace {

@@ -16,10 +16,10 @@
 #include "base/aio/gate.h"
 #include "base/aio/reactor.h"
 #include "base/random.h"
+#include "operator/cluster/checkups.h"
+#include "operator/controller/deps.h"
+#include "operator/controller/work_queue.h"
 #include "operator/kube/informer.h"
-#include "operator/reconcile/checkups.h"
-#include "operator/reconcile/deps.h"
-#include "operator/reconcile/work_queue.h"
 #include "operator/server/metrics.h"
 
 namespace penstock::server {

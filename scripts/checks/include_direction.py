@@ -3,6 +3,8 @@
 
 The edges come from the build (cmake/PenstockModule.cmake writes module-edges.txt), so the rule stands in one
 place: the DEPS of penstock_module(). A dependency is transitive only where it is listed.
+
+The folders within a module must not form a cycle either.
 """
 import argparse
 import pathlib
@@ -10,6 +12,8 @@ import re
 import sys
 
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.M)
+# These folders hold parts of the class or table in their parent folder, and count as that folder.
+PARTS = ("/decide", "/steps")
 ROOTS = ("base", "kafka", "broker", "operator", "cli")
 
 
@@ -23,6 +27,11 @@ def module_of(path, modules):
     return None
 
 
+def folder_of(path):
+    folder = str(pathlib.PurePosixPath(path).parent)
+    return folder.rpartition("/")[0] if folder.endswith(PARTS) else folder
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--edges", required=True)
@@ -34,6 +43,7 @@ def main():
         edges[name] = {d for d in deps.split(",") if d}
     source = pathlib.Path(args.source)
     problems = []
+    folder_edges = {}
     files = [p for root in ROOTS for p in (source / root).rglob("*") if p.suffix in (".h", ".cc")]
     for path in files:
         relative = path.relative_to(source).as_posix()
@@ -46,6 +56,8 @@ def main():
                 target = "kafka" if "kafka" in edges else None
             else:
                 target = module_of(include, edges)
+            if target == own and (source / include).exists() and folder_of(include) != folder_of(relative):
+                folder_edges.setdefault(folder_of(relative), set()).add(folder_of(include))
             if target is None or target == own:
                 continue
             if target not in edges[own]:
@@ -53,6 +65,8 @@ def main():
     cycles = find_cycle(edges)
     if cycles:
         problems.append("module cycle: " + " -> ".join(cycles))
+    if cycles := find_cycle(folder_edges):
+        problems.append("folder cycle: " + " -> ".join(cycles))
     for problem in problems:
         print(problem)
     print(f"include direction: {len(files)} files, {len(edges)} modules, {len(problems)} problems")

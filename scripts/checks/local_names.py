@@ -10,8 +10,8 @@ import re
 import sys
 
 FOLDERS = ("base", "kafka", "broker", "operator", "cli", "tests/sim")
-# Folders that belong to the module above them.
-PARTS = ("decide", "steps")
+# Folders that cli/CMakeLists.txt compiles separately from the rest of their module.
+APART = ("cli/commands", "cli/console")
 # At the margin, where clang-format puts what a namespace declares.
 DECLARATION = re.compile(r"(?:struct|class|enum class|enum|concept) (\w+)|using (\w+) =|"
                          r"(?!template|using)[\w\[][^(={;]*?[ *&](\w+)(?:\[\w*\])?(?:\(|\{| =|;)")
@@ -24,13 +24,21 @@ def local_names(text):
                 yield found[found.lastindex]
 
 
+def units(source):
+    """The folders that are modules, or are compiled separately."""
+    files = (file for folder in FOLDERS for file in (source / folder).rglob("CMakeLists.txt"))
+    modules = (module for file in files for module in re.findall(r"penstock_module\(([\w/]+)", file.read_text()))
+    return {source / folder for folder in (*modules, *APART)}
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--source", default=pathlib.Path(__file__).resolve().parents[2], type=pathlib.Path)
     source = parser.parse_args().source
+    joined = units(source)
     files_of = collections.defaultdict(set)
     for path in (path for folder in FOLDERS for path in (source / folder).rglob("*.cc") if path.name != "main.cc"):
-        unit = path.parent.parent if path.parent.name in PARTS else path.parent
+        unit = next((folder for folder in path.parents if folder in joined), path.parent)
         for name in local_names(path.read_text()):
             files_of[unit, name].add(str(path.relative_to(source)))
     shared = {name: files for name, files in files_of.items() if len(files) > 1}

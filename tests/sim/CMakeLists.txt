@@ -4,7 +4,7 @@ endif()
 
 penstock_module(tests/sim
   DEPS tests/support broker/server broker/net broker/coordinator/group broker/replication broker/storage broker/raft
-       broker/metadata kafka/client kafka base base/aio)
+       broker/node broker/controller broker/metadata broker/maintenance kafka/client kafka base base/aio)
 penstock_precompile(tests/sim <tests/sim/client.h> <tests/sim/cluster.h> <tests/sim/history.h>)
 penstock_unit_tests(tests/sim)
 penstock_program(sim tests/sim)

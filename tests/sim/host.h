@@ -15,8 +15,8 @@
 #include "base/aio/sim_scheduler.h"
 #include "base/config.h"
 #include "broker/server/broker_parts.h"
-#include "broker/server/environment.h"
-#include "broker/server/storage_format.h"
+#include "broker/server/env/environment.h"
+#include "broker/server/format/storage_format.h"
 #include "tests/sim/network.h"
 #include "tests/support/sim_disk.h"
 

@@ -9,7 +9,7 @@ function scaled(value, units) {
   return short(value) + units[index];
 }
 
-// As the command line and the doctor's findings have it (operator/diagnosis/words.h).
+// As the command line and the doctor's findings have it (operator/doctor/rules/words.h).
 function binary(value) {
   if (value < 1024) return `${value} B`;
   let index = 0;

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "base/random.h"
-#include "broker/metadata/controller.h"
+#include "broker/controller/controller.h"
 #include "broker/metadata/partition_health.h"
 #include "broker/metadata/topic_config.h"
 #include "tests/fuzz/run_input.h"

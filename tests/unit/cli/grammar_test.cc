@@ -1,11 +1,11 @@
 #include <gtest/gtest.h>
 
 #include "cli/bundle/redactor.h"
-#include "cli/command.h"
 #include "cli/completion.h"
-#include "cli/manifests.h"
+#include "cli/framework/command.h"
+#include "cli/framework/words.h"
+#include "cli/kube/manifests.h"
 #include "cli/plan/plan.h"
-#include "cli/words.h"
 
 namespace penstock::cli::grammar_test {
 namespace {

@@ -18,7 +18,7 @@
 #include "broker/handlers/fetch_session.h"
 #include "broker/metadata/image_builder.h"
 #include "broker/security/authorizer.h"
-#include "broker/server/metadata_publisher.h"
+#include "broker/server/publish/metadata_publisher.h"
 #include "kafka/record_batch.h"
 #include "memory_network.h"
 #include "process_disk.h"

@@ -5,8 +5,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/aio/sim_scheduler.h"
-#include "tests/unit/operator/reconcile/world.h"
 #include "tests/unit/operator/server/watched_kube.h"
+#include "tests/unit/operator/world/world.h"
 
 namespace penstock::server::operator_test {
 namespace {

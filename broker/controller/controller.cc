@@ -1,0 +1,104 @@
+#include "broker/controller/controller.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "broker/metadata/features.h"
+#include "broker/metadata/min_isr.h"
+
+namespace penstock::metadata {
+
+Controller::Controller(ControllerOptions options, base::Random& random)
+    : options_(std::move(options)),
+      default_configs_(options_.self, {}, {&topic_defaults_}),
+      random_(random),
+      heartbeats_(options_.session_timeout),
+      fast_fence_(options_.session_timeout) {}
+
+void Controller::activate(const ImageBuilder& committed, base::MonoTime now) {
+  builder_.emplace(committed);
+  heartbeats_.reset(committed.image(), now);
+  stop_reservation_.clear();
+  resting_.clear();
+  is_relieving_ = false;
+  fast_fence_.forget_decisions();
+  leaving_.clear();
+  half_moved_.reset();
+  is_electing_ = true;  // The last leader may not have got round to all.
+  next_balance_ = base::MonoTime::max();
+  if (options_.leader_balance_interval) next_balance_ = now + *options_.leader_balance_interval;
+  next_unclean_election_ = now + options_.unclean_election_interval;
+}
+
+void Controller::deactivate() { builder_.reset(); }
+
+ImageUpdate Controller::publish(kafka::Offset offset, kafka::LeaderEpoch epoch) {
+  builder_->set_position(offset, epoch);
+  return builder_->publish();
+}
+
+Records Controller::activation_records(const Records& bootstrap) const {
+  Records records;
+  if (builder_->is_in_transaction()) {
+    kafka::AbortTransactionRecord abort;
+    abort.reason = "controller failover";
+    records.emplace_back(std::move(abort));
+  }
+  if (image().feature_level(kMetadataVersion) == 0) {
+    kafka::BeginTransactionRecord begin;
+    begin.name = "Bootstrap records";
+    records.emplace_back(std::move(begin));
+    records.insert(records.end(), bootstrap.begin(), bootstrap.end());
+    ImageBuilder begun;
+    for (const Record& record : bootstrap) {
+      if (const auto replayed = begun.replay(record); !replayed) break;
+    }
+    // With the ELR on, min.insync.replicas must be the same for all brokers: it comes from the cluster.
+    if (begun.image().feature_level(kElrVersion) > 0) {
+      records.push_back(cluster_min_isr_record(configs().topic_value(begun.image(), "", kMinIsr).text));
+    }
+    records.emplace_back(kafka::EndTransactionRecord{});
+  }
+  return records;
+}
+
+base::MonoTime Controller::next_deadline() const {
+  if (is_electing_ || is_relieving_ || !leaving_.empty()) return {};
+  return std::min({heartbeats_.next_deadline(), fast_fence_.next_deadline(), resting_.next_deadline(),
+                   next_balance_, next_unclean_election_});
+}
+
+DueWork Controller::due_work(const At& at) {
+  const base::MonoTime now = at.now;
+  if (DueWork work = fence_proved(now); !work.records.empty()) return work;
+  if (DueWork work = fence_silent_broker(now); !work.records.empty()) return work;
+  if (DueWork work = go_on_leaving(at); !work.records.empty()) return work;
+  if (DueWork work = elect_leaderless(); !work.records.empty()) return work;
+  if (DueWork work = relieve_resting(now); !work.records.empty()) return work;
+  // A full round may have left some: then the next one follows at once.
+  if (now >= next_balance_) {
+    Records records = balance_leaders(view(), heartbeats_, now);
+    if (records.size() < kElectionsPerRound)
+      next_balance_ = std::min(now + *options_.leader_balance_interval, heartbeats_.next_found(now));
+    if (!records.empty()) {
+      const auto moved = records.size();
+      return {std::move(records), fmt::format("Running preferred leader election for {} partitions", moved)};
+    }
+  }
+  if (now >= next_unclean_election_) {
+    Records records = elect_uncleanly(view());
+    if (records.size() < kElectionsPerRound)
+      next_unclean_election_ = now + options_.unclean_election_interval;
+    if (!records.empty()) {
+      const auto elected = records.size();
+      return {std::move(records),
+              fmt::format(
+                  "Running unclean leader election for {} offline partitions; committed records may be lost",
+                  elected)};
+    }
+  }
+  return {};
+}
+
+}  // namespace penstock::metadata

@@ -1,0 +1,293 @@
+// IncrementalAlterConfigs and AlterConfigs.
+#include <algorithm>
+#include <charconv>
+
+#include <fmt/format.h>
+
+#include "base/config_text.h"
+#include "broker/controller/broker_change.h"
+#include "broker/controller/decide/decide.h"
+#include "broker/controller/refusals.h"
+#include "broker/metadata/config_validation.h"
+#include "broker/metadata/kafka_configs.h"
+#include "broker/metadata/min_isr.h"
+
+namespace penstock::metadata {
+
+using kafka::ErrorCode;
+using kafka::to_wire;
+
+namespace {
+
+// Of the values that one request sets: what is appended to long lists is more than it says itself, and every
+// node must be able to read the batch.
+constexpr std::size_t kConfigBytesMax = kBytesPerOperationMax;
+// A request cannot hold a longer one, nor can a record; but what is appended to a list adds up.
+constexpr std::size_t kConfigValueBytesMax = INT16_MAX;
+
+enum class Operation : std::int8_t { kSet = 0, kDelete = 1, kAppend = 2, kSubtract = 3 };
+
+std::vector<std::string> split_list(std::string_view text) {
+  std::vector<std::string> items = base::split_config_list(text);
+  std::erase(items, "");
+  return items;
+}
+
+const KafkaConfig* find_kafka_config(const Resource& resource, const std::string& name) {
+  return resource.type == ResourceType::kTopic ? find_kafka_topic_config(name)
+                                               : find_kafka_broker_config(name);
+}
+
+// Returns the list that APPEND and SUBTRACT start from. It fails instead of returning a fallback, which the
+// operation would store as if the user had chosen it.
+base::Result<std::string> list_in_effect(const ControllerView& view, const Resource& resource,
+                                         const KafkaConfig& config) {
+  const Configs& configs = view.image.configs(resource);
+  if (const auto found = configs.find(config.name); found != configs.end()) return found->second;
+  if (resource.type == ResourceType::kTopic) {
+    TopicValue value = view.configs.topic_value(view.image, resource.name, config.name);
+    if (value.error) return base::fail(base::Errc::kInvalidArgument, std::move(*value.error));
+    return std::move(value.text);
+  }
+  const base::Properties fixed = view.configs.broker_properties({}, {});
+  for (const Configs* inherited : {&view.image.configs({ResourceType::kBroker, ""}), &fixed}) {
+    if (const auto found = inherited->find(config.name); found != inherited->end()) return found->second;
+  }
+  return std::string(config.default_text.value_or(""));
+}
+
+std::string change_list(Operation operation, const std::string& from, const std::string& by) {
+  auto items = split_list(from);
+  auto named = split_list(by);
+  if (operation == Operation::kAppend) {
+    std::set<std::string> present(items.begin(), items.end());
+    for (auto& item : named) {
+      if (present.insert(item).second) items.push_back(std::move(item));
+    }
+  } else {
+    const std::set<std::string> gone(named.begin(), named.end());
+    std::erase_if(items, [&](const std::string& item) { return gone.contains(item); });
+  }
+  std::string text;
+  for (const auto& item : items) text += (text.empty() ? "" : ",") + item;
+  return text;
+}
+
+Refused check_resource(const ControllerView& view, const Resource& resource) {
+  if (resource.type == ResourceType::kTopic) {
+    if (view.image.topic(resource.name)) return {};
+    return {ErrorCode::kUnknownTopicOrPartition,
+            fmt::format("The topic '{}' does not exist.", resource.name)};
+  }
+  if (resource.type == ResourceType::kBroker) {
+    if (resource.name.empty()) return {};
+    std::int32_t id = -1;
+    const auto* end = resource.name.data() + resource.name.size();
+    const auto parsed = std::from_chars(resource.name.data(), end, id);
+    if (parsed.ec != std::errc() || parsed.ptr != end || id < 0) {
+      return {ErrorCode::kInvalidRequest,
+              fmt::format("Unable to parse broker name '{}' as an integer.", resource.name)};
+    }
+    if (view.image.broker(kafka::NodeId(id)) == nullptr) {
+      return {ErrorCode::kBrokerIdNotRegistered, fmt::format("No broker with id {} found.", id)};
+    }
+    return {};
+  }
+  return {ErrorCode::kInvalidRequest,
+          fmt::format("Configs of resource type {} cannot be altered.", static_cast<int>(resource.type))};
+}
+
+// ELRs were counted by the old min.insync.replicas.
+void clear_elr(const ControllerView& view, const Resource& resource, Records& records) {
+  kafka::ClearElrRecord clear;
+  if (resource.type == ResourceType::kTopic) clear.topic_name = resource.name;
+  records.emplace_back(clear);
+  // Where nobody is in sync nothing is committed meanwhile: the ELR stays what it was, or the partition would
+  // have no replica left that may lead it.
+  const auto keep = [&](const Topic& topic) {
+    for (std::int32_t i = 0; i < topic.partition_count(); ++i) {
+      const Partition* partition = topic.partition(kafka::PartitionId(i));
+      if (partition == nullptr || !partition->isr.empty()) continue;
+      if (partition->elr.empty() && partition->last_known_elr.empty()) continue;
+      kafka::PartitionChangeRecord record;
+      record.topic_id = topic.id;
+      record.partition_id = i;
+      record.eligible_leader_replicas = partition->elr;
+      record.last_known_elr = partition->last_known_elr;
+      records.emplace_back(std::move(record));
+    }
+  };
+  if (resource.type != ResourceType::kTopic) {
+    view.image.for_each_topic(keep);
+  } else if (const auto topic = view.image.topic(resource.name)) {
+    keep(*topic);
+  }
+}
+
+Refused change_configs(const ControllerView& view, const Resource& resource, const Configs& to,
+                       const std::set<std::string>& touched, Records& records) {
+  if (auto refused = check_configs(view, resource, to, touched)) return refused;
+  const Configs& from = view.image.configs(resource);
+  for (const auto& name : touched) {
+    const auto before = from.find(name);
+    const auto after = to.find(name);
+    const bool is_same =
+        before == from.end() ? after == to.end() : after != to.end() && after->second == before->second;
+    if (is_same) continue;
+    kafka::ConfigRecord record;
+    record.resource_type = static_cast<std::int8_t>(resource.type);
+    record.resource_name = resource.name;
+    record.name = name;
+    record.value.reset();
+    if (after != to.end()) record.value = after->second;
+    records.emplace_back(std::move(record));
+    if (name == kMinIsr && view.is_elr_enabled()) clear_elr(view, resource, records);
+  }
+  return {};
+}
+
+Refused check_min_isr_change(const Resource& resource, bool is_removal) {
+  if (!resource.name.empty()) {
+    return {ErrorCode::kInvalidConfig,
+            "Broker-level min.insync.replicas cannot be altered while ELR is enabled."};
+  }
+  if (is_removal) {
+    return {ErrorCode::kInvalidConfig,
+            "Cluster-level min.insync.replicas cannot be removed while ELR is enabled."};
+  }
+  return {};
+}
+
+// collect(asked, resource, to, touched) reads what is asked of one resource: its configs after the change and
+// the names that may differ.
+template <typename Response, typename Request, typename Collect>
+Decision<Response> alter_each(const ControllerView& view, const Request& request, Collect collect) {
+  Decision<Response> decision;
+  std::size_t bytes = 0;
+  std::map<Resource, int> counts;
+  const auto resource_of = [](const auto& asked) {
+    return Resource{static_cast<ResourceType>(asked.resource_type), asked.resource_name};
+  };
+  for (const auto& asked : request.resources) ++counts[resource_of(asked)];
+  for (const auto& asked : request.resources) {
+    const Resource resource = resource_of(asked);
+    Refused refused = check_resource(view, resource);
+    if (counts[resource] > 1) {
+      refused = {ErrorCode::kInvalidRequest, "Each resource must appear at most once."};
+    }
+    Configs to;
+    std::set<std::string> touched;
+    Records records;
+    if (!refused) refused = collect(asked, resource, to, touched);
+    if (!refused) refused = change_configs(view, resource, to, touched, records);
+    for (const auto& name : touched) bytes += refused || !to.contains(name) ? 0 : to.at(name).size();
+    if (decision.records.size() + records.size() > kRecordsPerOperationMax || bytes > kConfigBytesMax) {
+      return {.response = refuse_too_large(request)};
+    }
+    typename Response::AlterConfigsResourceResponse result;
+    result.resource_type = asked.resource_type;
+    result.resource_name = asked.resource_name;
+    result.error_code = to_wire(refused.code);
+    result.error_message.reset();
+    if (refused) result.error_message = refused.message;
+    decision.response.responses.push_back(std::move(result));
+    if (!refused && !request.validate_only) {
+      decision.records.insert(decision.records.end(), records.begin(), records.end());
+    }
+  }
+  return decision;
+}
+
+}  // namespace
+
+Refused check_configs(const ControllerView& view, const Resource& resource, const Configs& to,
+                      const std::set<std::string>& touched) {
+  for (const auto& name : touched) {
+    const auto value = to.find(name);
+    if (value == to.end() || value->second.size() <= kConfigValueBytesMax) continue;
+    return {ErrorCode::kInvalidConfig, fmt::format("The configuration value cannot be added because it "
+                                                   "exceeds the maximum value size of {} bytes.",
+                                                   kConfigValueBytesMax)};
+  }
+  if (resource.type == ResourceType::kTopic) {
+    if (auto valid = validate_topic_configs(view.configs, view.image, to, touched); !valid) {
+      return {ErrorCode::kInvalidConfig, valid.error().what()};
+    }
+    return {};
+  }
+  const Configs& from = view.image.configs(resource);
+  for (const auto& name : touched) {
+    // What is taken back, or stays as it was, needs nobody to apply it.
+    const auto value = to.find(name);
+    const auto before = from.find(name);
+    if (value == to.end() || (before != from.end() && before->second == value->second)) continue;
+    if (auto refused = check_broker_change(view.configs, resource.name, name, value->second)) return refused;
+  }
+  const Configs& cluster_defaults =
+      resource.name.empty() ? to : view.image.configs({ResourceType::kBroker, ""});
+  if (auto refused = check_broker_combination(view.configs.broker_properties(cluster_defaults, to), touched))
+    return refused;
+  if (!touched.contains(std::string(kMinIsr)) || !view.is_elr_enabled()) return {};
+  return check_min_isr_change(resource, !to.contains(kMinIsr));
+}
+
+Decision<kafka::IncrementalAlterConfigsResponse> decide(
+    const ControllerView& view, const kafka::IncrementalAlterConfigsRequest& request) {
+  const auto collect = [&view](const auto& asked, const Resource& resource, Configs& to,
+                               std::set<std::string>& touched) -> Refused {
+    to = view.image.configs(resource);
+    for (const auto& config : asked.configs) {
+      const auto operation = static_cast<Operation>(config.config_operation);
+      if (config.config_operation < 0 || config.config_operation > 3) {
+        return {ErrorCode::kInvalidRequest,
+                fmt::format("Unknown config operation {}", config.config_operation)};
+      }
+      if (!touched.insert(config.name).second) {
+        return {ErrorCode::kInvalidRequest,
+                fmt::format("Error due to duplicate config keys: {}", config.name)};
+      }
+      if (operation == Operation::kDelete) {
+        to.erase(config.name);
+        continue;
+      }
+      if (!config.value) {
+        return {ErrorCode::kInvalidRequest, "Null value not supported for : " + config.name};
+      }
+      if (operation == Operation::kSet) {
+        to[config.name] = *config.value;
+        continue;
+      }
+      const KafkaConfig* known = find_kafka_config(resource, config.name);
+      if (known == nullptr || known->type != base::ConfigType::kList) {
+        return {ErrorCode::kInvalidConfig,
+                fmt::format("Can't {} to key {} because its type is not LIST.",
+                            operation == Operation::kAppend ? "APPEND" : "SUBTRACT", config.name)};
+      }
+      const auto from = list_in_effect(view, resource, *known);
+      if (!from) return {ErrorCode::kInvalidConfig, from.error().what()};
+      to[config.name] = change_list(operation, *from, *config.value);
+    }
+    return {};
+  };
+  return alter_each<kafka::IncrementalAlterConfigsResponse>(view, request, collect);
+}
+
+Decision<kafka::AlterConfigsResponse> decide(const ControllerView& view,
+                                             const kafka::AlterConfigsRequest& request) {
+  const auto collect = [&view](const auto& asked, const Resource& resource, Configs& to,
+                               std::set<std::string>& touched) -> Refused {
+    // What is not named goes back to its default: that is what makes this API the old one.
+    for (const auto& [name, value] : view.image.configs(resource)) touched.insert(name);
+    for (const auto& config : asked.configs) {
+      if (!config.value) {
+        return {ErrorCode::kInvalidRequest, "Null value not supported for : " + config.name};
+      }
+      to[config.name] = *config.value;
+      touched.insert(config.name);
+    }
+    return {};
+  };
+  return alter_each<kafka::AlterConfigsResponse>(view, request, collect);
+}
+
+}  // namespace penstock::metadata

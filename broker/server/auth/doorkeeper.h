@@ -1,0 +1,40 @@
+// Stands before the router of one listener: learns who a client is, by its certificate or by SASL, and until
+// then lets nothing through but ApiVersions. Whoever breaks the order of a login loses the connection.
+//
+// Threads: the connection's reactor. Lifetime: what it is given outlives it.
+// Source: KIP-43 (handshake), KIP-152 (SaslAuthenticate), KIP-306 (delay), KIP-368 (logging in again).
+#pragma once
+
+#include "base/random.h"
+#include "broker/net/request_sink.h"
+#include "broker/server/auth/door.h"
+
+namespace penstock::server {
+
+class Doorkeeper final : public net::RequestSink {
+ public:
+  // `random` is the system's, which any thread may use.
+  Doorkeeper(const Door& door, const security::ScramUsers& users, base::Random& random,
+             net::RequestSink& router)
+      : door_(door), users_(users), random_(random), router_(router) {}
+
+  base::Result<> greet(net::Session& session, const std::string& certificate) override;
+  bool is_pipelined(base::ByteSpan frame) const override { return router_.is_pipelined(frame); }
+  bool is_of_node(base::ByteSpan frame) const override { return router_.is_of_node(frame); }
+  aio::Task<net::Response> handle(net::Session& session, aio::Reactor& reactor, aio::CancelToken disconnected,
+                                  net::Frame frame) override;
+
+ private:
+  aio::Task<net::Response> log_in(net::Session& session, aio::Reactor& reactor, aio::CancelToken disconnected,
+                                  net::Frame frame);
+  net::Response shake_hands(net::Session& session, aio::Reactor& reactor, base::ByteSpan frame);
+  net::Response authenticate(net::Session& session, aio::Reactor& reactor, base::ByteSpan frame);
+  security::SaslStep step(net::Session& session, aio::Reactor& reactor, base::ByteSpan message);
+
+  const Door& door_;
+  const security::ScramUsers& users_;
+  base::Random& random_;
+  net::RequestSink& router_;
+};
+
+}  // namespace penstock::server

@@ -1,0 +1,40 @@
+// Finds the data directory of a container, and decides whether it may be formatted.
+//
+// Threads: pure functions of the Host.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "base/config.h"
+#include "base/error.h"
+#include "broker/server/container/host.h"
+
+namespace penstock::server::env {
+
+enum class Style { kNone, kApache, kBitnami };
+
+// Returns the directory for a config without log.dirs. Each image has its own default, so this is the one
+// that holds data, else `log_dir` (the config log.dir) if set, else one on a volume that the user mounted,
+// else Penstock's. ERRORS: kConflict if several hold data; those of listing one, because it may hold data.
+base::Result<std::string> choose_data_directory(const Host& host, const std::string& log_dir, Style style);
+
+// The image declares a volume at /var/lib/kafka/data. If the user mounts one above that path, the container
+// engine puts an empty anonymous volume on top of it.
+// ERRORS: kConflict if the config's data or metadata directory is in such an anonymous volume.
+base::Result<> check_no_hidden_volume(const Host& host, const base::Properties& properties);
+
+// What meta.properties says about a formatted directory.
+struct Identity {
+  std::string cluster_id;
+  std::string node_id;
+  // The node is the only voter of a static quorum (kraft.version 0).
+  bool is_only_static_voter = false;
+};
+
+// Returns nothing if the directory is missing or empty, or holds only the files of an interrupted format.
+// ERRORS: kConflict if it has other content but no meta.properties; kUnsupported for the directory of a
+// ZooKeeper-mode broker; those of reading it.
+base::Result<std::optional<Identity>> read_identity(const Host& host, const std::string& directory);
+
+}  // namespace penstock::server::env

@@ -1,0 +1,358 @@
+#include "broker/server/container/translate.h"
+
+#include <algorithm>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include <fmt/core.h>
+#include <fmt/ranges.h>
+
+#include "base/config_text.h"
+#include "broker/server/container/data_directory.h"
+#include "broker/server/container/styles.h"
+#include "broker/server/container/variables.h"
+
+namespace penstock::server::env {
+namespace {
+
+constexpr const char* kImageConfigFile = "/etc/penstock/server.properties";
+// Nodes of one cluster must agree without CLUSTER_ID, also with nodes that run apache/kafka.
+constexpr const char* kApacheClusterId = "5L6g3nShT-eMCtK--X86sw";
+constexpr const char* kSingleNodeClusterId = "rCn_1SRmRfGByF9FXFZoVA";
+constexpr const char* kVotersKey = "controller.quorum.voters";
+constexpr const char* kBootstrapKey = "controller.quorum.bootstrap.servers";
+
+std::string log_level_of(const std::string& log4j_level) {
+  const std::string level = to_lower(base::trim_config_value(log4j_level));
+  if (level == "all" || level == "trace" || level == "debug") return "debug";
+  if (level == "error" || level == "fatal" || level == "off") return "error";
+  return level == "warn" ? "warn" : "info";
+}
+
+class Translator {
+ public:
+  explicit Translator(const Host& host)
+      : host_(host), variables_(host.variables), is_bitnami_(is_bitnami_style(host, variables_)) {}
+
+  base::Result<Translation> run(const Adjust& adjust) {
+    TRY(read_style());
+    TRY(read_image_config());
+    TRY(adjust(properties()));
+    const bool is_single_node = get("process.roles").empty();
+    if (is_single_node) TRY(check_can_default());
+    TRY(read_directories());
+    if (is_single_node) add_single_node_defaults();
+    add_quorum_defaults();
+    qualify_advertised_hosts();
+    if (needs_format_ && style_.may_format) TRY(plan_format(is_single_node));
+    out_.summary = fmt::format("Configured from {}{}{}; the data directory is {}", style_.config_file,
+                               style_.config_file.empty() ? "" : " and ",
+                               is_bitnami_ ? "KAFKA_CFG_* variables" : "KAFKA_* variables", get("log.dirs"));
+    out_.properties = std::move(style_.properties);
+    return std::move(out_);
+  }
+
+ private:
+  base::Properties& properties() { return style_.properties; }
+  std::string get(std::string_view key) const { return value_of(style_.properties, key); }
+  void add(const std::string& key, const std::string& value) {
+    if (get(key).empty()) properties()[key] = value;
+  }
+  std::string variable_for(const std::string& key) const {
+    return (is_bitnami_ ? "KAFKA_CFG_" : "KAFKA_") + replace_all(to_upper(key), ".", "_");
+  }
+  std::string node_id() const { return get(get("node.id").empty() ? "broker.id" : "node.id"); }
+
+  base::Result<> read_style() {
+    if (is_bitnami_) TRY(read_bitnami_file_variables(host_, variables_));
+    const std::string log_level = variables_.take_or("KAFKA_LOG4J_ROOT_LOGLEVEL");
+    const JvmSettings jvm = take_jvm_settings(variables_);
+    initial_controllers_ = variables_.take_or("KAFKA_INITIAL_CONTROLLERS");
+    for (const char* name : {"KAFKA_VERSION", "KAFKA_HOME"}) variables_.take(name);
+    TRY_ASSIGN(style_,
+               is_bitnami_ ? read_bitnami_style(host_, variables_) : read_apache_style(host_, variables_));
+    if (!log_level.empty()) add("penstock.log.level", log_level_of(log_level));
+    out_.kafka_opts = jvm.system_properties;
+    if (!style_.jaas_file.empty()) out_.kafka_opts += fmt::format("{}{}", kJaasFileOption, style_.jaas_file);
+    out_.warnings = style_.warnings;
+    if (!jvm.ignored.empty()) {
+      out_.warnings.push_back(fmt::format("Ignoring JVM settings, because Penstock does not run on a JVM: {}",
+                                          fmt::join(jvm.ignored, ", ")));
+    }
+    if (const auto left = variables_.names("KAFKA_"); !left.empty()) {
+      out_.warnings.push_back(
+          fmt::format("Ignoring variables that {} does not apply in this setup either: {}",
+                      is_bitnami_ ? "bitnami/kafka" : "apache/kafka", fmt::join(left, ", ")));
+    }
+    if (!host_.list_directory("/docker-entrypoint-initdb.d").value_or(std::vector<std::string>()).empty())
+      out_.warnings.emplace_back("The scripts in /docker-entrypoint-initdb.d are not run");
+    return {};
+  }
+
+  // Earlier images started with this file, so a replaced one still applies.
+  base::Result<> read_image_config() {
+    const bool is_superseded = !get("process.roles").empty() || !style_.config_file.empty();
+    const auto read = read_properties_file(host_, kImageConfigFile);
+    if (!read && !is_superseded) return base::fail(read.error());
+    const std::optional<base::Properties> file = read.value_or(std::nullopt);
+    if (!file) return {};
+    earlier_directory_ = value_of(*file, file->contains("log.dirs") ? "log.dirs" : "log.dir");
+    if (*file == image_config()) return {};
+    if (is_superseded) {
+      out_.warnings.push_back(fmt::format(
+          "Ignoring {}, including its security configs, because {} configures this node", kImageConfigFile,
+          style_.config_file.empty() ? variable_for("process.roles") : style_.config_file));
+      return {};
+    }
+    properties().insert(file->begin(), file->end());
+    style_.config_file = kImageConfigFile;
+    return {};
+  }
+
+  // A node that is meant to be part of a larger cluster must not start as a cluster of its own.
+  base::Result<> check_can_default() const {
+    const std::string roles = variable_for("process.roles");
+    if (!get("zookeeper.connect").empty()) {
+      return base::fail(
+          base::Errc::kUnsupported,
+          fmt::format("{} is set, but Penstock runs only in KRaft mode, like Kafka 4. For a new "
+                      "single-node cluster, remove it. For several nodes, also set {} and {}. Existing "
+                      "data must first be migrated to KRaft with Kafka 3.9.",
+                      variable_for("zookeeper.connect"), roles, variable_for(kVotersKey)));
+    }
+    // The defaults have no authentication, so they must not replace a file that is empty or cut short.
+    if (!style_.config_file.empty()) {
+      return base::fail(base::Errc::kInvalidArgument,
+                        fmt::format("{}: config process.roles: must be set", style_.config_file));
+    }
+    if (get(kVotersKey).contains(',') || get(kBootstrapKey).contains(',') || !initial_controllers_.empty()) {
+      return base::fail(base::Errc::kInvalidArgument,
+                        fmt::format("variable {}: must be set, because a quorum is configured", roles));
+    }
+    return {};
+  }
+
+  // Earlier images ignored all variables, so one that was left over must not lead away from their data.
+  base::Result<> check_no_earlier_data() const {
+    if (earlier_directory_.empty()) return {};
+    const auto meta =
+        read_properties_file(host_, earlier_directory_ + "/meta.properties").value_or(std::nullopt);
+    if (!meta || value_of(*meta, "cluster.id") != kSingleNodeClusterId) return {};
+    return base::fail(
+        base::Errc::kConflict,
+        fmt::format("Refusing to format {0}: an earlier start left this node's data in {1}. To keep "
+                    "it, set {2}={1}. To start empty, run without that volume.",
+                    get("log.dirs"), earlier_directory_, variable_for("log.dirs")));
+  }
+
+  base::Result<> read_directories() {
+    // apache/kafka and cp-kafka declare the same volume, so only other images can have left data beneath it.
+    const bool may_have_hidden_data = is_bitnami_ || style_.config_file == kImageConfigFile;
+    if (may_have_hidden_data) TRY(check_no_hidden_volume(host_, properties()));
+    if (get("log.dirs").empty()) {
+      const Style style = is_bitnami_                    ? Style::kBitnami
+                          : get("process.roles").empty() ? Style::kNone
+                                                         : Style::kApache;
+      TRY_ASSIGN(properties()["log.dirs"], choose_data_directory(host_, get("log.dir"), style));
+    }
+    out_.directories =
+        base::split_config_list(base::distinct_config_list(get("log.dirs") + "," + get("metadata.log.dir")));
+    for (const std::string& directory : out_.directories) {
+      TRY_ASSIGN(const auto found, read_identity(host_, directory));
+      if (found) identity_ = found;
+      if (!found && directory == out_.directories.front()) needs_format_ = true;
+    }
+    if (!identity_) TRY(check_no_earlier_data());
+    if (const auto visible = check_no_hidden_volume(host_, properties()); !visible)
+      out_.warnings.push_back(visible.error().what());
+    if (identity_ && !style_.cluster_id.empty() && style_.cluster_id != identity_->cluster_id) {
+      out_.warnings.push_back(
+          fmt::format("Ignoring the cluster ID {} from the environment: the data belongs to cluster {}",
+                      style_.cluster_id, identity_->cluster_id));
+    }
+    return {};
+  }
+
+  // Port 9092 is advertised as `kafka` only where that name leads here. Otherwise it serves the host, like
+  // 9094.
+  void add_default_listeners() {
+    const bool is_named_kafka = host_.variables.contains("KAFKA_SERVICE_HOST") || host_.is_own_name("kafka");
+    // If the user protects port 9092, the second port must not offer a way around that.
+    const bool has_host_port =
+        mapped_protocol("PLAINTEXT").value_or("PLAINTEXT") == "PLAINTEXT" || mapped_protocol("HOST");
+    properties()["listeners"] = has_host_port ? "PLAINTEXT://:9092,HOST://:9094" : "PLAINTEXT://:9092";
+    add("advertised.listeners", fmt::format("PLAINTEXT://{}:9092{}", is_named_kafka ? "kafka" : "localhost",
+                                            has_host_port ? ",HOST://localhost:9092" : ""));
+    if (has_host_port) add_protocol("HOST");
+  }
+
+  std::optional<std::string> mapped_protocol(std::string_view listener) const {
+    for (const std::string& entry :
+         base::split_config_list(to_upper(get("listener.security.protocol.map")))) {
+      const std::vector<std::string> pair = split_words(entry, ": \t");
+      if (pair.size() == 2 && pair[0] == listener) return pair[1];
+    }
+    return std::nullopt;
+  }
+
+  void add_protocol(const std::string& listener) {
+    const std::string key = "listener.security.protocol.map";
+    add(key, "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL");
+    if (!mapped_protocol(listener)) properties()[key] = fmt::format("{},{}:PLAINTEXT", get(key), listener);
+  }
+
+  void add_single_node_defaults() {
+    properties()["process.roles"] = "broker,controller";
+    const std::vector<std::string> voter = split_words(get(kVotersKey), "@");
+    if (node_id().empty())
+      properties()["node.id"] = identity_ ? identity_->node_id : voter.empty() ? "0" : voter.front();
+    add("controller.listener.names", "CONTROLLER");
+    add("group.initial.rebalance.delay.ms", "0");
+    if (get("listeners").empty()) add_default_listeners();
+    const std::vector<Endpoint> listeners = split_endpoints(get("listeners"));
+    const std::string name = to_upper(get("controller.listener.names"));
+    if (std::ranges::count(listeners, name, &Endpoint::name) == 0) {
+      const bool is_port_taken = std::ranges::count(listeners, "9093", &Endpoint::port) > 0;
+      properties()["listeners"] =
+          fmt::format("{},{}://localhost:{}", get("listeners"), name, is_port_taken ? 29093 : 9093);
+      add_protocol(name);
+    }
+    if (identity_ && identity_->is_only_static_voter)
+      add(kVotersKey, node_id() + "@" + local_controller_address());
+  }
+
+  std::optional<Endpoint> controller_listener(std::string_view key) const {
+    const std::vector<std::string> names =
+        base::split_config_list(to_upper(get("controller.listener.names")));
+    for (const Endpoint& listener : split_endpoints(get(key))) {
+      if (!names.empty() && listener.name == names.front()) return listener;
+    }
+    return std::nullopt;
+  }
+
+  std::string local_controller_address() const {
+    const Endpoint own = controller_listener("listeners").value_or(Endpoint());
+    return fmt::format("{}:{}", own.host.empty() || own.host == "0.0.0.0" ? "localhost" : own.host, own.port);
+  }
+
+  void add_quorum_defaults() {
+    // Bitnami's image wants both. The initial controllers make the quorum dynamic, and the voters only locate
+    // it.
+    if (!initial_controllers_.empty()) {
+      std::vector<std::string> addresses;
+      for (const std::string& voter : base::split_config_list(initial_controllers_)) {
+        const std::size_t host = voter.find('@') + 1;
+        addresses.push_back(voter.substr(host, voter.rfind(':') - host));
+      }
+      add(kBootstrapKey, fmt::format("{}", fmt::join(addresses, ",")));
+      if (needs_format_) properties().erase(kVotersKey);
+    }
+    if (get(kVotersKey).empty() && controller_listener("listeners"))
+      add(kBootstrapKey, local_controller_address());
+  }
+
+  // Kafka advertises the fully qualified name for an empty host. Other pods of a StatefulSet resolve only
+  // that.
+  void qualify_advertised_hosts() {
+    std::vector<Endpoint> advertised =
+        split_endpoints(get(get("advertised.listeners").empty() ? "listeners" : "advertised.listeners"));
+    if (std::ranges::count(advertised, "", &Endpoint::host) == 0) return;
+    const std::string name = host_.qualified_name();
+    if (name.empty()) return;
+    // An address that is only bound cannot be advertised. The broker finds one for such a listener.
+    std::erase_if(advertised, [](const Endpoint& endpoint) { return endpoint.host == "0.0.0.0"; });
+    for (Endpoint& endpoint : advertised) {
+      if (endpoint.host.empty()) endpoint.host = name;
+    }
+    properties()["advertised.listeners"] = join_endpoints(advertised);
+  }
+
+  bool is_only_bootstrap_server() const {
+    const std::vector<Endpoint> servers = split_endpoints("CONTROLLER://" + get(kBootstrapKey));
+    if (servers.size() != 1 || get(kBootstrapKey).contains(',')) return false;
+    const Endpoint& server = servers.front();
+    for (const char* key : {"listeners", "advertised.listeners"}) {
+      const std::optional<Endpoint> own = controller_listener(key);
+      if (own && own->port == server.port && (own->host == server.host || host_.is_own_name(server.host)))
+        return true;
+    }
+    return false;
+  }
+
+  base::Result<std::vector<std::string>> quorum_arguments() const {
+    using Arguments = std::vector<std::string>;
+    if (!get("process.roles").contains("controller") || !get(kVotersKey).empty()) return Arguments();
+    // Only the data directory is new. The metadata directory has its quorum already.
+    if (identity_) return Arguments{"--no-initial-controllers"};
+    if (!initial_controllers_.empty()) {
+      const auto is_self = [&](const std::string& voter) { return voter.starts_with(node_id() + "@"); };
+      if (std::ranges::any_of(base::split_config_list(initial_controllers_), is_self))
+        return Arguments{"--initial-controllers", initial_controllers_};
+      return Arguments{"--no-initial-controllers"};
+    }
+    if (style_.config_file == kImageConfigFile || is_only_bootstrap_server())
+      return Arguments{"--standalone"};
+    if (is_bitnami_ || to_lower(get("controller.quorum.auto.join.enable")) == "true")
+      return Arguments{"--no-initial-controllers"};
+    return base::fail(
+        base::Errc::kInvalidArgument,
+        fmt::format("Cannot format {}: the first voters of the quorum are not known. For a new cluster, "
+                    "set {} or KAFKA_INITIAL_CONTROLLERS. To join a running quorum, set {}=true.",
+                    get("log.dirs"), variable_for(kVotersKey),
+                    variable_for("controller.quorum.auto.join.enable")));
+  }
+
+  base::Result<> plan_format(bool is_single_node) {
+    std::string id = identity_ ? identity_->cluster_id : style_.cluster_id;
+    if (id.empty() && is_bitnami_) id = get("cluster.id");
+    if (id.empty() && is_bitnami_) {
+      id = host_.random_cluster_id;
+      if (get(kVotersKey).contains(',') || get(kBootstrapKey).contains(',') ||
+          !controller_listener("listeners")) {
+        return base::fail(
+            base::Errc::kInvalidArgument,
+            "variable KAFKA_CLUSTER_ID: must be set, to the same value on every node of the cluster");
+      }
+    }
+    if (id.empty())
+      id = is_single_node || style_.config_file == kImageConfigFile ? kSingleNodeClusterId : kApacheClusterId;
+    TRY_ASSIGN(out_.format_arguments, quorum_arguments());
+    out_.format_arguments.push_back("--cluster-id=" + id);
+    for (const std::string& user : style_.scram_users) out_.format_arguments.push_back("--add-scram=" + user);
+    return {};
+  }
+
+  const Host& host_;
+  Variables variables_;
+  bool is_bitnami_;
+  StyleConfig style_;
+  std::string initial_controllers_;
+  // The data directory in the image's config file, which earlier images used. It is empty without that file.
+  std::string earlier_directory_;
+  std::optional<Identity> identity_;
+  bool needs_format_ = false;
+  Translation out_;
+};
+
+}  // namespace
+
+base::Result<Translation> translate(const Host& host, const Adjust& adjust) {
+  return Translator(host).run(adjust);
+}
+
+base::Properties image_config() {
+  return {
+      {"process.roles", "broker,controller"},
+      {"node.id", "0"},
+      {"controller.listener.names", "CONTROLLER"},
+      {kBootstrapKey, "localhost:9093"},
+      {"listeners", "PLAINTEXT://:9092,HOST://:9094,CONTROLLER://localhost:9093"},
+      {"advertised.listeners", "PLAINTEXT://kafka:9092,HOST://localhost:9092,CONTROLLER://localhost:9093"},
+      {"listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,HOST:PLAINTEXT,CONTROLLER:PLAINTEXT"},
+      {"inter.broker.listener.name", "PLAINTEXT"},
+      {"log.dirs", "/var/lib/penstock/data"},
+      {"group.initial.rebalance.delay.ms", "0"}};
+}
+
+}  // namespace penstock::server::env

@@ -1,0 +1,39 @@
+// `penstock-broker --from-environment`: configures a node from the variables and mounted files that the
+// images apache/kafka, confluentinc/cp-kafka and bitnami/kafka read. docs/start/docker.md lists them.
+//
+// Threads: a pure function of the Host.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/config.h"
+#include "base/error.h"
+#include "broker/server/container/host.h"
+
+namespace penstock::server::env {
+
+struct Translation {
+  base::Properties properties;
+  // The arguments of `format`. They are empty unless the data directory is empty, and may contain passwords.
+  std::vector<std::string> format_arguments;
+  // The data directory, and the metadata directory if it is another.
+  std::vector<std::string> directories;
+  // The value for KAFKA_OPTS, where the broker looks for its JAAS file. It may contain passwords.
+  std::string kafka_opts;
+  // These are for the log. They name variables and files, and never contain a secret.
+  std::string summary;
+  std::vector<std::string> warnings;
+};
+
+// Edits the user's configs before anything is derived from them, as --override does.
+using Adjust = std::function<base::Result<>(base::Properties&)>;
+
+// ERRORS: they name the variable, file or directory, and never contain a secret.
+base::Result<Translation> translate(const Host& host, const Adjust& adjust);
+
+// Returns the config that the image ships as /etc/penstock/server.properties.
+base::Properties image_config();
+
+}  // namespace penstock::server::env

@@ -1,0 +1,220 @@
+#include "broker/server/dispatch/request_router.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/metrics.h"
+#include "broker/handlers/handler_table.h"
+#include "broker/handlers/request_log.h"
+#include "broker/net/request_tally.h"
+#include "broker/server/dispatch/throttle.h"
+#include "broker/server/env/logger.h"
+#include "kafka/error_codes.h"
+#include "kafka/messages/api_versions_response.h"
+#include "kafka/messages/request_header.h"
+#include "kafka/messages/response_header.h"
+
+namespace penstock::server {
+
+namespace {
+
+base::Counter requests_refused("penstock_requests_refused_total",
+                               "Requests that the broker rejected by closing the connection, for example for "
+                               "an unsupported API or version.");
+constexpr std::size_t kKeyAndVersionBytes = 4;
+// A request of this size names thousands of things, unless it brings records.
+constexpr std::size_t kLongRequestBytes = 128 << 10;
+
+net::OutPart part_of(base::Bytes bytes) {
+  net::OutPart part;
+  part.bytes = std::move(bytes);
+  return part;
+}
+
+net::OutPart part_of(const kafka::RecordsRef& records) {
+  net::OutPart part;
+  part.owner = records.owner;
+  if (records.is_file()) {
+    part.descriptor = records.descriptor;
+    part.position = records.position;
+    part.length = static_cast<std::size_t>(records.length);
+  } else {
+    part.borrowed = records.bytes;
+  }
+  return part;
+}
+
+// KIP-511: a client that is newer than we are learns what we have, in the form that every client reads.
+net::Response answer_unknown_api_versions(std::int32_t correlation_id, const handlers::Handler& handler) {
+  kafka::ApiVersionsResponse body;
+  body.error_code = kafka::to_wire(kafka::ErrorCode::kUnsupportedVersion);
+  body.api_keys.push_back({.api_key = static_cast<std::int16_t>(kafka::ApiKey::kApiVersions),
+                           .min_version = handler.lowest_version,
+                           .max_version = handler.highest_version});
+  base::ByteWriter writer;
+  (void)kafka::encode(body, 0, writer);
+  handlers::Reply reply;
+  reply.bytes = writer.take();
+  return framed(kafka::ApiKey::kApiVersions, 0, correlation_id, std::move(reply));
+}
+
+net::Response closing() { return net::Response{.parts = {}, .must_close = true}; }
+
+// Tells the handler where to count. What it returns is to be held until the request has ended.
+std::unique_ptr<handlers::RequestTrace> observe(handlers::RequestContext& context,
+                                                const net::Session& session) {
+  const handlers::Services& services = context.services;
+  if (!services.tallies.empty()) context.tally = services.tallies[session.lane];
+  auto trace = services.request_log == nullptr ? nullptr : services.request_log->begin(context);
+  context.trace = trace.get();
+  return trace;
+}
+
+// Nodes wait in their fetches all the time, which says nothing of what consumers see.
+std::optional<std::uint8_t> request_kind_of(const handlers::RequestContext& context) {
+  if (context.api_key != kafka::ApiKey::kFetch) return std::nullopt;
+  if (context.services.listener_kind == handlers::ListenerKind::kController)
+    return net::RequestTally::kMetadataFetch;
+  return context.is_of_follower ? std::optional(net::RequestTally::kFollowerFetch) : std::nullopt;
+}
+
+}  // namespace
+
+std::int16_t key_of(base::ByteSpan frame) {
+  return frame.size() < kKeyAndVersionBytes ? std::int16_t{-1} : base::load_be<std::int16_t>(frame.data());
+}
+
+net::Response framed(kafka::ApiKey key, std::int16_t version, std::int32_t correlation_id,
+                     handlers::Reply reply) {
+  std::size_t size = reply.bytes.size();
+  for (const kafka::RecordsPiece& piece : reply.pieces) size += piece.records.size();
+  base::ByteWriter head;
+  head.write_int32(0);
+  kafka::ResponseHeader header;
+  header.correlation_id = correlation_id;
+  // Cannot fail: the header has one field that is in every version.
+  (void)kafka::encode(header, kafka::response_header_version(key, version), head);
+  head.patch_int32(0, static_cast<std::int32_t>(head.size() - 4 + size));
+
+  net::Response response;
+  if (reply.pieces.empty()) {
+    response.parts.push_back(part_of(head.take()));
+    response.parts.push_back(part_of(std::move(reply.bytes)));
+    return response;
+  }
+  std::size_t done = 0;
+  for (const kafka::RecordsPiece& piece : reply.pieces) {
+    head.write_bytes(base::ByteSpan(reply.bytes).subspan(done, piece.position - done));
+    done = piece.position;
+    if (piece.records.size() == 0) continue;
+    if (head.size() > 0) response.parts.push_back(part_of(head.take()));
+    head = {};
+    response.parts.push_back(part_of(piece.records));
+  }
+  head.write_bytes(base::ByteSpan(reply.bytes).subspan(done));
+  if (head.size() > 0) response.parts.push_back(part_of(head.take()));
+  return response;
+}
+
+bool RequestRouter::is_pipelined(base::ByteSpan frame) const {
+  const handlers::Handler* handler = handlers::find_handler(key_of(frame), services_.listener_kind);
+  return handler != nullptr && handler->is_pipelined;
+}
+
+// Nodes say so by their client id: ours and Kafka's followers, whom a controller is asked by, and voters.
+bool RequestRouter::is_of_node(base::ByteSpan frame) const {
+  const handlers::Handler* handler = handlers::find_handler(key_of(frame), services_.listener_kind);
+  if (handler == nullptr) return false;
+  const auto version = base::load_be<std::int16_t>(frame.data() + 2);
+  base::ByteReader reader(frame);
+  const auto header =
+      kafka::decode<kafka::RequestHeader>(reader, kafka::request_header_version(handler->key, version));
+  if (!header || !header->client_id) return false;
+  std::string_view name = *header->client_id;
+  for (const std::string_view kind : {"broker-", "raft-client-"}) {
+    if (name.starts_with(kind)) name.remove_prefix(kind.size());
+  }
+  return !name.empty() && name.front() >= '0' && name.front() <= '9';
+}
+
+aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::Reactor& reactor,
+                                               aio::CancelToken disconnected, net::Frame frame) {
+  const std::int16_t key = key_of(frame.bytes);
+  const handlers::Handler* handler = handlers::find_handler(key, services_.listener_kind);
+  if (handler == nullptr || frame.bytes.size() < kKeyAndVersionBytes + sizeof(std::int32_t)) {
+    requests_refused.add();
+    log.debug("Closing connection {} from {}: API key {} is not supported on this listener", session.id,
+              session.peer_host, key);
+    co_return closing();
+  }
+  const auto version = base::load_be<std::int16_t>(frame.bytes.data() + 2);
+  if (version < handler->lowest_version || version > handler->highest_version) {
+    if (handler->key == kafka::ApiKey::kApiVersions) {
+      co_return answer_unknown_api_versions(base::load_be<std::int32_t>(frame.bytes.data() + 4), *handler);
+    }
+    requests_refused.add();
+    log.debug("Closing connection {} from {}: {} version {} is not supported", session.id, session.peer_host,
+              kafka::api_name(handler->key), version);
+    co_return closing();
+  }
+  base::ByteReader reader(frame.bytes);
+  auto header =
+      kafka::decode<kafka::RequestHeader>(reader, kafka::request_header_version(handler->key, version));
+  if (!header) {
+    requests_refused.add();
+    co_return closing();
+  }
+  if (handler->key == kafka::ApiKey::kWriteTxnMarkers && header->client_id &&
+      !marker_senders_.admit(
+          {.principal = session.principal, .host = session.peer_host, .client_id = *header->client_id},
+          session.id)) {
+    requests_refused.add();
+    log.debug("Closing connection {} from {}: the coordinator now sends its markers on a newer connection",
+              session.id, session.peer_host);
+    co_return closing();
+  }
+  handlers::RequestContext context{.api_key = handler->key,
+                                   .api_version = version,
+                                   .client_id = std::move(header->client_id),
+                                   .client_host = session.peer_host,
+                                   .principal = session.principal,
+                                   .listener_name = session.listener_name,
+                                   .reactor = reactor,
+                                   .services = services_,
+                                   .disconnected = std::move(disconnected),
+                                   .frame = std::move(frame.owner),
+                                   .is_java_client = session.is_java_client};
+  if (handler->is_on(handlers::ListenerKind::kController) &&
+      frame.bytes.size() > kControllerRequestBytesMax) {
+    requests_refused.add();
+    (void)handlers::malformed_reply(
+        context,
+        base::Error(base::Errc::kLimitExceeded,
+                    fmt::format("the request has {} bytes, but the limit for controller requests is {}",
+                                frame.bytes.size(), kControllerRequestBytesMax)));
+    co_return closing();
+  }
+  if (frame.bytes.size() > kLongRequestBytes && handler->key != kafka::ApiKey::kProduce) {
+    co_await long_requests_.wait(reactor);
+    if (context.disconnected.is_cancelled()) co_return closing();
+  }
+  const bool has_quotas = quotas_ != nullptr && quotas_->has_any();
+  if (has_quotas) limit_fetch(*quotas_, context);
+  const auto trace = observe(context, session);
+  handlers::Reply reply = co_await handler->handle(context, reader.rest());
+  if (trace) services_.request_log->end(context, header->correlation_id, frame.bytes.size(), reply);
+  if (handler->key == kafka::ApiKey::kApiVersions) session.is_java_client = context.is_java_client;
+  if (!has_quotas) session.busy.reset();
+  const auto wait =
+      has_quotas ? throttle(*quotas_, session, context, frame.bytes.size(), reply) : base::Duration{};
+  if (reply.must_close) requests_refused.add();
+  if (reply.must_close) co_return closing();
+  if (reply.is_silent) co_return net::Response{.throttle = wait};
+  net::Response response = framed(handler->key, version, header->correlation_id, std::move(reply));
+  response.throttle = wait;
+  response.kind = request_kind_of(context);
+  co_return response;
+}
+
+}  // namespace penstock::server

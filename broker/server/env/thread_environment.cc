@@ -1,0 +1,107 @@
+#include "broker/server/env/thread_environment.h"
+
+#include <fcntl.h>
+#include <sys/statvfs.h>
+
+#include <array>
+#include <cerrno>
+#include <cstddef>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/aio/asio_transport.h"
+#include "base/assert.h"
+#include "broker/net/socket_acceptor.h"
+
+namespace penstock::server {
+
+namespace {
+constexpr std::uint64_t kFileBytes = 16'384;  // For which ext4 makes one inode.
+// One each for a flush, a vote, a read for a follower, and a snapshot.
+constexpr std::size_t kQuorumThreads = 4;
+}  // namespace
+
+ThreadEnvironment::ThreadEnvironment(std::size_t lanes, std::size_t blocking_threads)
+    : pool_(std::make_unique<aio::BlockingPool>(blocking_threads)),
+      quorum_pool_(std::make_unique<aio::BlockingPool>(kQuorumThreads)),
+      control_(clock_, *pool_, "control", &turn_watch_),
+      quorum_(control_.reactor(), *quorum_pool_) {
+  for (std::size_t i = 0; i < lanes; ++i) {
+    lanes_.push_back(
+        std::make_unique<aio::ReactorThread>(clock_, *pool_, "reactor-" + std::to_string(i), &turn_watch_));
+    lane_reactors_.push_back(&lanes_.back()->reactor());
+  }
+}
+
+ThreadEnvironment::~ThreadEnvironment() { stop(); }
+
+void ThreadEnvironment::stop() {
+  for (auto& lane : lanes_) lane->stop_and_join();
+  control_.stop_and_join();
+  pool_.reset();
+  quorum_pool_.reset();
+  workers_.clear();
+}
+
+// Whatever strangers make them do, most cores are left for those who are in.
+std::function<void(aio::Reactor::Work)> ThreadEnvironment::workers() {
+  aio::BlockingPool& pool =
+      *workers_.emplace_back(std::make_unique<aio::BlockingPool>(lanes_.size() / 4 + 1));
+  return [&pool](aio::Reactor::Work work) { pool.submit(std::move(work)); };
+}
+
+aio::AsioReactor& ThreadEnvironment::ours(const aio::Reactor& reactor) {
+  for (auto& lane : lanes_) {
+    if (&lane->reactor() == &reactor) return lane->reactor();
+  }
+  BASE_ASSERT(&control_.reactor() == &reactor, "a reactor of another environment");
+  return control_.reactor();
+}
+
+base::Result<std::int64_t> ThreadEnvironment::free_bytes(const std::string& directory) {
+  struct statvfs space{};
+  if (::statvfs(directory.c_str(), &space) != 0) {
+    return base::fail(base::Error::from_errno(errno, "statvfs " + directory));
+  }
+  const std::uint64_t bytes = space.f_bavail * space.f_frsize;
+  // Where the number of files has a bound, a disk that takes few more of them is as good as one with few
+  // blocks.
+  const bool is_bounded = space.f_files > 0 && space.f_favail < bytes / kFileBytes;
+  return static_cast<std::int64_t>(is_bounded ? space.f_favail * kFileBytes : bytes);
+}
+
+std::string ThreadEnvironment::file_identity(const std::string& path) {
+  // Inode and generation, as an NFS server would name the file.
+  alignas(file_handle) std::array<unsigned char, sizeof(file_handle) + MAX_HANDLE_SZ> buffer{};
+  auto* handle = reinterpret_cast<file_handle*>(buffer.data());
+  handle->handle_bytes = MAX_HANDLE_SZ;
+  int mount = 0;
+  if (::name_to_handle_at(AT_FDCWD, path.c_str(), handle, &mount, 0) != 0) return {};
+  std::string text = fmt::format("{:x}:", handle->handle_type);
+  for (unsigned i = 0; i < handle->handle_bytes; ++i) {
+    text += fmt::format("{:02x}", buffer[offsetof(file_handle, f_handle) + i]);
+  }
+  return text;
+}
+
+std::unique_ptr<aio::Transport> ThreadEnvironment::transport(aio::Reactor& reactor) {
+  return std::make_unique<aio::AsioTransport>(ours(reactor));
+}
+
+std::unique_ptr<net::Acceptor> ThreadEnvironment::acceptor(std::string host, std::uint16_t port,
+                                                           const std::vector<aio::Reactor*>& reactors) {
+  std::vector<aio::AsioReactor*> found;
+  for (const aio::Reactor* reactor : reactors) found.push_back(&ours(*reactor));
+  return net::make_socket_acceptor(std::move(host), port, std::move(found));
+}
+
+base::Result<std::unique_ptr<net::HttpServer>> ThreadEnvironment::serve_http(const std::string& host,
+                                                                             std::uint16_t port,
+                                                                             net::HttpServer::Route route) {
+  auto http = std::make_unique<net::HttpServer>(control_.reactor(), std::move(route));
+  TRY(http->start(host, port));
+  return http;
+}
+
+}  // namespace penstock::server

@@ -1,0 +1,141 @@
+#include "broker/server/publish/topic_settings.h"
+
+#include <algorithm>
+#include <cmath>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/saturating.h"
+#include "broker/coordinator/runtime/internal_topics.h"
+
+namespace penstock::server {
+
+namespace {
+
+// A new coordinator reads all that is not compacted, and its groups wait for it. The newest segment never is.
+constexpr std::int32_t kCoordinatorSegmentBytesMax = 16 << 20;
+
+bool has_policy(const metadata::TopicConfig& config, std::string_view policy) {
+  return std::ranges::find(config.cleanup_policy(), policy) != config.cleanup_policy().end();
+}
+
+std::optional<kafka::Compression> compression_of(const std::string& type) {
+  if (type == "uncompressed") return kafka::Compression::kNone;
+  if (type == "gzip") return kafka::Compression::kGzip;
+  if (type == "snappy") return kafka::Compression::kSnappy;
+  if (type == "lz4") return kafka::Compression::kLz4;
+  if (type == "zstd") return kafka::Compression::kZstd;
+  return std::nullopt;  // "producer"
+}
+
+std::optional<int> level_of(const metadata::TopicConfig& config,
+                            std::optional<kafka::Compression> compression) {
+  if (compression == kafka::Compression::kGzip) return config.compression_gzip_level();
+  if (compression == kafka::Compression::kLz4) return config.compression_lz4_level();
+  if (compression == kafka::Compression::kZstd) return config.compression_zstd_level();
+  return std::nullopt;
+}
+
+storage::LogConfig log_config(const metadata::TopicConfig& config) {
+  storage::LogConfig log;
+  log.segment_bytes = config.segment_bytes();
+  log.segment_ms = config.segment_ms();
+  log.segment_jitter_ms = config.segment_jitter_ms();
+  log.file_delete_delay_ms = config.file_delete_delay_ms();
+  log.is_preallocated = config.preallocate();
+  log.segment_index_bytes = config.segment_index_bytes();
+  log.index_interval_bytes = config.index_interval_bytes();
+  log.retention_ms = config.retention_ms();
+  log.retention_bytes = std::max(config.retention_bytes(), storage::LogConfig::kNoLimit);
+  log.flush_messages = config.flush_messages();
+  log.flush_ms = config.flush_ms();
+  log.is_deleted = has_policy(config, "delete");
+  log.is_compacted = has_policy(config, "compact");
+  // What is in the active segment cannot be compacted.
+  if (log.is_compacted) log.segment_ms = std::min(log.segment_ms, config.max_compaction_lag_ms());
+  // Kafka accepts NaN, which no dirty ratio exceeds.
+  const double ratio = config.min_cleanable_dirty_ratio();
+  log.compaction = {.dirty_ratio_min = std::isnan(ratio) ? 1 : ratio,
+                    .lag_min_ms = config.min_compaction_lag_ms(),
+                    .lag_max_ms = config.max_compaction_lag_ms(),
+                    .delete_retention_ms = config.delete_retention_ms()};
+  return log;
+}
+
+// The result is an empty cleanup.policy, except that a compacted topic still requires keys: the cleaner would
+// drop records without one after the config is corrected.
+void disable_deletion(replication::TopicSettings& settings) {
+  settings.log.is_deleted = false;
+  settings.log.is_compaction_suspended = settings.log.is_compacted;
+  settings.log.is_compacted = false;
+  settings.log.retention_ms = storage::LogConfig::kNoLimit;
+  settings.log.retention_bytes = storage::LogConfig::kNoLimit;
+  settings.partition.is_deletion_allowed = false;
+}
+
+}  // namespace
+
+TopicSettingsReader::TopicSettingsReader(const metadata::BrokerConfigView& view,
+                                         std::int64_t replica_lag_max_ms, std::uint64_t jitter_seed)
+    : view_(view), replica_lag_max_ms_(replica_lag_max_ms), jitter_seed_(jitter_seed) {
+  read_defaults({});
+}
+
+bool TopicSettingsReader::read_defaults(const metadata::MetadataImage& image) {
+  metadata::TopicValues defaults = view_.topic_values(image, "");  // No topic has that name.
+  if (defaults == defaults_) return false;
+  defaults_ = std::move(defaults);
+  common_ = convert(defaults_);
+  return true;
+}
+
+TopicSettingsReader::Outcome TopicSettingsReader::read(const metadata::MetadataImage& image,
+                                                       std::string_view topic) {
+  if (image.configs({metadata::ResourceType::kTopic, std::string(topic)}).empty()) return common_;
+  Outcome outcome = convert(view_.topic_values(image, topic));
+  std::int32_t& segment_bytes = outcome.settings.log.segment_bytes;
+  if (coordinator::is_coordinated_topic(topic))
+    segment_bytes = std::min(segment_bytes, kCoordinatorSegmentBytesMax);
+  return outcome;
+}
+
+TopicSettingsReader::Outcome TopicSettingsReader::convert(const metadata::TopicValues& values) {
+  Outcome outcome;
+  if (!values.errors.empty()) outcome.error = values.errors.front();
+  const auto note_failure = [&outcome](const auto& result) {
+    if (!result && !outcome.error) outcome.error = result.error().what();
+  };
+  const auto read_replicas = [&](std::vector<std::string> entries) {
+    std::erase(entries, "");  // Kafka accepts "0:1,,1:2".
+    auto replicas = replication::parse_throttled_replicas(entries);
+    note_failure(replicas);
+    return std::move(replicas).value_or(replication::ThrottledReplicas());
+  };
+  note_failure(config_.load(values.properties));
+  const metadata::TopicConfig& config = config_;
+  replication::TopicSettings& settings = outcome.settings;
+  settings.log = log_config(config);
+  settings.log.jitter_seed = jitter_seed_;
+  kafka::RecordRules& rules = settings.partition.rules;
+  rules.batch_bytes_max = config.max_message_bytes();
+  rules.unpacked_record_bytes_max = config.max_decompressed_message_bytes();
+  rules.is_key_required = settings.log.is_compacted;
+  rules.timestamp_type = config.message_timestamp_type() == "LogAppendTime"
+                             ? kafka::TimestampType::kLogAppendTime
+                             : kafka::TimestampType::kCreateTime;
+  rules.timestamp_before_ms_max = config.message_timestamp_before_max_ms();
+  rules.timestamp_after_ms_max = config.message_timestamp_after_max_ms();
+  rules.compression = compression_of(config.compression_type());
+  rules.compression_level = level_of(config, rules.compression);
+  settings.partition.min_insync_replicas = config.min_insync_replicas();
+  settings.partition.is_deletion_allowed = settings.log.is_deleted;
+  settings.partition.is_unclean_election_enabled = config.unclean_leader_election_enable();
+  settings.partition.leader_throttled = read_replicas(config.leader_throttled());
+  settings.partition.follower_throttled = read_replicas(config.follower_throttled());
+  settings.partition.replica_lag_max = base::saturating_ms(replica_lag_max_ms_);
+  if (outcome.error) disable_deletion(settings);
+  return outcome;
+}
+
+}  // namespace penstock::server

@@ -1,0 +1,178 @@
+#include "broker/server/transactions/transaction_markers.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>  // Ids in log lines.
+
+#include "base/aio/sleep.h"
+#include "base/log.h"
+#include "broker/coordinator/runtime/internal_topics.h"
+#include "broker/coordinator/runtime/runtime.h"
+
+namespace penstock::server {
+
+using coordinator::MarkerOrder;
+using kafka::ErrorCode;
+
+namespace {
+
+constexpr base::Logger transactions_log("transactions");
+
+// After a round that some partition had no leader for, or could not write in.
+constexpr base::Duration kPauseMin = base::milliseconds(5);
+constexpr base::Duration kMarkerPauseMax = base::seconds(1);
+// An order that takes longer is told of once.
+constexpr base::Duration kSlow = base::seconds(30);
+
+kafka::WriteTxnMarkersRequest::WritableTxnMarker marker_of(const MarkerOrder& order,
+                                                           const coordinator::TopicPartitions& partitions) {
+  kafka::WriteTxnMarkersRequest::WritableTxnMarker marker;
+  marker.producer_id = order.producer_id.value();
+  marker.producer_epoch = order.producer_epoch.value();
+  marker.transaction_result = order.is_commit;
+  marker.coordinator_epoch = order.coordinator_epoch.value();
+  marker.transaction_version = static_cast<std::int8_t>(order.transaction_version);
+  for (const auto& [topic, indexes] : partitions)
+    marker.topics.push_back({.name = topic, .partition_indexes = {indexes.begin(), indexes.end()}});
+  return marker;
+}
+
+std::size_t count(const coordinator::TopicPartitions& partitions) {
+  std::size_t count = 0;
+  for (const auto& [topic, indexes] : partitions) count += indexes.size();
+  return count;
+}
+
+// Whoever has written with a newer epoch found the transaction at its end.
+bool is_done(ErrorCode error) {
+  return error == ErrorCode::kNone || error == ErrorCode::kInvalidProducerEpoch;
+}
+
+}  // namespace
+
+TransactionMarkers::TransactionMarkers(Parts parts)
+    : parts_(std::move(parts)),
+      queue_(gate_, Outcome{}, [this](kafka::NodeId node, std::vector<Marker> markers) {
+        return write_to(node, std::move(markers));
+      }) {}
+
+void TransactionMarkers::send(MarkerOrder order) {
+  parts_.reactor.post([this, order = std::move(order)]() mutable {
+    if (!stopping_.is_cancelled()) aio::spawn(gate_, "end a transaction", carry_out(std::move(order)));
+  });
+}
+
+aio::Task<> TransactionMarkers::stop() {
+  stopping_.cancel();
+  co_await gate_.close();
+}
+
+bool TransactionMarkers::is_ours(const MarkerOrder& order) const {
+  const auto topic = parts_.images.current()->topic(coordinator::kTransactionsTopic);
+  if (topic == nullptr || topic->partition_count() == 0) return false;
+  const metadata::Partition* partition = topic->partition(
+      coordinator::ShardTable::partition_for(order.transactional_id, topic->partition_count()));
+  return partition != nullptr && partition->leader == parts_.self.value() &&
+         partition->leader_epoch == order.coordinator_epoch.value();
+}
+
+aio::Task<> TransactionMarkers::carry_out(MarkerOrder order) {
+  const base::MonoTime begun = parts_.reactor.now();
+  bool is_told = false;
+  for (base::Duration pause = kPauseMin; !order.partitions.empty();
+       pause = std::min(2 * pause, kMarkerPauseMax)) {
+    if (!co_await write_some(order) || stopping_.is_cancelled()) co_return;
+    if (order.partitions.empty()) break;
+    if (!is_ours(order)) co_return;
+    if (!is_told && parts_.reactor.now() - begun >= kSlow) {
+      is_told = true;
+      transactions_log.warn(
+          "Transaction markers for transactional ID {} are still not written to {} partitions, including "
+          "{}-{}; retrying. Check that these partitions have a leader and enough in-sync replicas.",
+          order.transactional_id, count(order.partitions), order.partitions.begin()->first,
+          *order.partitions.begin()->second.begin());
+    }
+    if (!co_await aio::sleep_for(parts_.reactor, pause, stopping_.token())) co_return;
+  }
+  co_await tell_coordinator(order);
+}
+
+aio::Task<> TransactionMarkers::tell_coordinator(const MarkerOrder& order) {
+  for (base::Duration pause = kPauseMin; is_ours(order); pause = std::min(2 * pause, kMarkerPauseMax)) {
+    const auto answer = co_await parts_.report({.transactional_id = order.transactional_id,
+                                                .producer_id = order.producer_id,
+                                                .producer_epoch = order.producer_epoch,
+                                                .coordinator_epoch = order.coordinator_epoch});
+    if (!kafka::is_retriable(answer.error)) co_return;
+    if (!co_await aio::sleep_for(parts_.reactor, pause, stopping_.token())) co_return;
+  }
+}
+
+aio::Task<bool> TransactionMarkers::write_some(MarkerOrder& order) {
+  if (stopping_.is_cancelled()) co_return false;
+  const metadata::ImagePtr image = parts_.images.current();
+  std::map<kafka::NodeId, Partitions> by_leader;
+  for (auto& [name, indexes] : order.partitions) {
+    const auto topic = image->topic(name);
+    std::erase_if(indexes, [&](std::int32_t index) {
+      // It was there when it was added to the transaction, so it was deleted, or made again with fewer.
+      const metadata::Partition* partition =
+          topic == nullptr ? nullptr : topic->partition(kafka::PartitionId(index));
+      if (partition == nullptr) return true;
+      if (partition->leader != metadata::kNoLeader)
+        by_leader[kafka::NodeId(partition->leader)][name].insert(index);
+      return false;
+    });
+  }
+  std::erase_if(order.partitions, [](const auto& item) { return item.second.empty(); });
+  std::vector<aio::Completion<Outcome>> asked;
+  asked.reserve(by_leader.size());
+  for (const auto& [leader, partitions] : by_leader)
+    asked.push_back(queue_.ask(leader, marker_of(order, partitions)));
+  bool is_fenced = false;
+  for (const aio::Completion<Outcome>& answered : asked) {
+    const Outcome outcome = co_await answered.wait();
+    is_fenced |= outcome.is_fenced;
+    for (const auto& [topic, indexes] : outcome.done) {
+      const auto left = order.partitions.find(topic);
+      if (left == order.partitions.end()) continue;
+      for (const std::int32_t index : indexes) left->second.erase(index);
+      if (left->second.empty()) order.partitions.erase(left);
+    }
+  }
+  co_return !is_fenced;
+}
+
+auto TransactionMarkers::write_to(kafka::NodeId node, std::vector<Marker> markers)
+    -> aio::Task<NodeQueue<Marker, Outcome>::Answers> {
+  std::vector<Outcome> outcomes(markers.size());
+  std::multimap<std::int64_t, std::size_t> places;  // By producer: the answer may have them in another order.
+  for (std::size_t i = 0; i < markers.size(); ++i) places.emplace(markers[i].producer_id, i);
+  kafka::WriteTxnMarkersRequest request;
+  request.markers = std::move(markers);
+  const auto response = co_await parts_.write(node, std::move(request));
+  if (!response) {
+    if (!stopping_.is_cancelled())
+      transactions_log.debug("Failed to send transaction markers to broker {}; retrying: {}", node,
+                             response.error().what());
+    co_return std::nullopt;
+  }
+  for (const auto& marker : response->markers) {
+    const auto place = places.find(marker.producer_id);
+    if (place == places.end()) continue;
+    Outcome& outcome = outcomes[place->second];
+    places.erase(place);
+    for (const auto& topic : marker.topics) {
+      for (const auto& partition : topic.partitions) {
+        const auto error = static_cast<ErrorCode>(partition.error_code);
+        if (is_done(error)) outcome.done[topic.name].insert(partition.partition_index);
+        outcome.is_fenced |= error == ErrorCode::kTransactionCoordinatorFenced;
+      }
+    }
+  }
+  co_return outcomes;
+}
+
+}  // namespace penstock::server

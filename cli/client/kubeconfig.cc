@@ -1,0 +1,94 @@
+#include "cli/client/kubeconfig.h"
+
+#include <unistd.h>
+
+#include <cstdlib>
+
+#include <fmt/format.h>
+
+#include "cli/client/exec_plugin.h"
+#include "cli/client/session.h"
+#include "cli/framework/command.h"
+#include "cli/home/location.h"
+#include "operator/doctor/rules/words.h"
+
+namespace penstock::cli {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+
+namespace {
+
+std::string variable_text(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+// Runs the plugin now, so that it can prompt before the command prints anything and its failure is reported
+// as a failure to authenticate.
+Result<kube::Credentials> with_exec_plugin(kube::Credentials credentials) {
+  if (!credentials.exec) return credentials;
+  credentials.exec_credential = std::bind_front(exec_credential, *credentials.exec);
+  TRY(credentials.exec_credential(0));
+  return credentials;
+}
+
+}  // namespace
+
+bool is_kubectl_plugin() { return program_name().starts_with("kubectl"); }
+
+bool is_kubernetes_meant(const Options& options) {
+  return is_kubectl_plugin() || !where_words(options).empty();
+}
+
+std::string where_words(const Options& options) {
+  std::string words;
+  for (const char* name : kWhereNames) {
+    if (const auto value = options.value(name))
+      words += fmt::format(" --{} {}", name, diagnosis::shell_word(*value));
+  }
+  return words;
+}
+
+std::string kubeconfig_of(const Options& options) {
+  if (const auto file = options.value("kubeconfig")) return *file;
+  if (is_kubectl_plugin() || !variable_text("KUBECONFIG").empty()) return "";
+  const std::string local = local_cluster_kubeconfig();
+  if (const auto context = options.value("context"))
+    return kube::load_kubeconfig(local, *context) ? local : "";
+  return ::access(local.c_str(), R_OK) == 0 ? local : "";
+}
+
+std::vector<std::string> kubeconfig_files(const Options& options) {
+  if (std::string file = kubeconfig_of(options); !file.empty()) return {std::move(file)};
+  std::vector<std::string> files = kube::split_kubeconfig_list(variable_text("KUBECONFIG"));
+  if (files.empty()) files.push_back(variable_text("HOME") + "/.kube/config");
+  return files;
+}
+
+Result<kube::Credentials> credentials_of(const Options& options) {
+  // As from a variable of a script that is not set: what is meant is hardly the default.
+  for (const char* name : kWhereNames) {
+    if (options.value(name) == "")
+      return fail(Errc::kInvalidArgument, fmt::format("--{} must not be empty", name));
+  }
+  const std::vector<std::string> files = kubeconfig_files(options);
+  const bool is_named =
+      options.has("context") || !kubeconfig_of(options).empty() || !variable_text("KUBECONFIG").empty();
+  // A pod with a kubeconfig, as a job of CI, works on another Kubernetes than the one that it runs in.
+  const bool is_by_pod = !is_named && !variable_text("KUBERNETES_SERVICE_HOST").empty() &&
+                         ::access(files.front().c_str(), F_OK) != 0;
+  auto found = is_by_pod ? kube::in_cluster_credentials()
+                         : kube::load_kubeconfigs(files, options.value_or("context", ""));
+  if (found) return with_exec_plugin(std::move(*found));
+  if (is_named || found.error().code() == Errc::kUnsupported) return found;
+  if (is_kubectl_plugin())
+    return fail(Errc::kNotFound, "no Kubernetes configuration found: " + found.error().what());
+  return fail(Errc::kNotFound,
+              "no Kubernetes configuration found: neither --kubeconfig nor $KUBECONFIG is set, and " +
+                  local_cluster_kubeconfig() + " does not exist (`penstock up` starts a local cluster); " +
+                  found.error().what());
+}
+
+}  // namespace penstock::cli

@@ -1,0 +1,260 @@
+// `kafka-consumer-groups --reset-offsets`: first all new offsets are found, then they are committed.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "cli/framework/output.h"
+#include "cli/groups/group_admin.h"
+#include "cli/view/group_state.h"
+#include "kafka/messages/offset_commit_request.h"
+#include "kafka/messages/offset_commit_response.h"
+
+namespace penstock::cli {
+
+using aio::Task;
+using base::Errc;
+using base::fail;
+using base::Result;
+using kafka::AdminClient;
+
+namespace {
+
+std::string join_names(const std::vector<TopicPartition>& partitions) {
+  std::string text;
+  for (const TopicPartition& where : partitions) text += (text.empty() ? "" : ",") + where.to_string();
+  return text;
+}
+
+Task<Result<>> check_partitions(AdminClient& admin, std::set<TopicPartition> partitions) {
+  std::set<std::string> topics;
+  for (const TopicPartition& where : partitions) topics.insert(where.topic);
+  const auto known = co_await view::known_partitions(admin, std::move(topics));
+  if (!known) co_return fail(known.error());
+  std::vector<TopicPartition> missing;
+  std::vector<TopicPartition> leaderless;
+  for (const TopicPartition& where : partitions) {
+    const auto found = known->find(where);
+    if (found == known->end()) {
+      missing.push_back(where);
+    } else if (!found->second) {
+      leaderless.push_back(where);
+    }
+  }
+  if (!missing.empty()) {
+    co_return fail(Errc::kNotFound, fmt::format("The partitions \"{}\" do not exist", join_names(missing)));
+  }
+  if (!leaderless.empty()) {
+    co_return fail(Errc::kUnavailable,
+                   fmt::format("The partitions \"{}\" have no leader", join_names(leaderless)));
+  }
+  co_return Result<>{};
+}
+
+// No offset outside of the log.
+Task<Result<Offsets>> within_logs(AdminClient& admin, Offsets wanted) {
+  std::set<TopicPartition> partitions;
+  for (const auto& [where, offset] : wanted) partitions.insert(where);
+  const auto starts = co_await view::log_offsets(admin, partitions, kafka::kEarliestTimestamp);
+  if (!starts) co_return fail(starts.error());
+  const auto ends = co_await view::log_offsets(admin, std::move(partitions), kafka::kLatestTimestamp);
+  if (!ends) co_return fail(ends.error());
+  for (auto& [where, offset] : wanted) {
+    const std::int64_t start = starts->at(where);
+    const std::int64_t end = ends->at(where);
+    if (offset >= start && offset <= end) continue;
+    const std::int64_t nearest = offset > end ? end : start;
+    fmt::print(stderr, "WARN New offset ({}) is {} offset for topic partition {}. Value will be set to {}\n",
+               offset, offset > end ? "higher than latest" : "lower than earliest", where.to_string(),
+               nearest);
+    offset = nearest;
+  }
+  co_return wanted;
+}
+
+Task<Result<Offsets>> since(AdminClient& admin, std::set<TopicPartition> partitions, std::int64_t time_ms,
+                            bool is_quiet) {
+  auto found = co_await view::log_offsets(admin, std::move(partitions), time_ms);
+  if (!found) co_return fail(found.error());
+  std::set<TopicPartition> without;
+  for (const auto& [where, offset] : *found) {
+    if (offset >= 0) continue;
+    without.insert(where);
+    if (is_quiet) continue;
+    print_out("\nWarn: Partition {} from topic {} is empty. Falling back to latest known offset.\n",
+              where.partition, where.topic);
+  }
+  const auto ends = co_await view::log_offsets(admin, std::move(without), kafka::kLatestTimestamp);
+  if (!ends) co_return fail(ends.error());
+  for (const auto& [where, offset] : *ends) (*found)[where] = offset;
+  co_return found;
+}
+
+// Where the group is, moved by `shift`; at the end where it has no offset and nothing is to be moved.
+Task<Result<Offsets>> from_committed(AdminClient& admin, std::string group,
+                                     std::set<TopicPartition> partitions, std::optional<std::int64_t> shift) {
+  const auto committed = co_await view::committed_offsets(admin, std::move(group));
+  if (!committed) co_return fail(committed.error());
+  Offsets offsets;
+  std::set<TopicPartition> without;
+  for (const TopicPartition& where : partitions) {
+    const auto found = committed->find(where);
+    if (found == committed->end()) {
+      without.insert(where);
+    } else if (__builtin_add_overflow(found->second.offset, shift.value_or(0), &offsets[where])) {
+      offsets[where] = *shift < 0 ? INT64_MIN : INT64_MAX;
+    }
+  }
+  if (shift && !without.empty()) {
+    co_return fail(
+        Errc::kInvalidArgument,
+        fmt::format("Cannot shift offset for partition {} since there is no current committed offset",
+                    without.begin()->to_string()));
+  }
+  if (shift) co_return co_await within_logs(admin, std::move(offsets));
+  const auto ends = co_await view::log_offsets(admin, std::move(without), kafka::kLatestTimestamp);
+  if (!ends) co_return fail(ends.error());
+  offsets.insert(ends->begin(), ends->end());
+  co_return offsets;
+}
+
+Task<Result<std::set<TopicPartition>>> scope_of(AdminClient& admin, std::string group, GroupRequest request) {
+  if (!request.all_topics) co_return co_await partitions_of(admin, std::move(request.topics));
+  const auto committed = co_await view::committed_offsets(admin, std::move(group));
+  if (!committed) co_return fail(committed.error());
+  std::set<TopicPartition> partitions;
+  for (const auto& [where, offset] : *committed) partitions.insert(where);
+  co_return partitions;
+}
+
+// Whether nobody reads as the group, so that its offsets are free to set. One that is not there is made.
+Task<Result<bool>> is_inactive(AdminClient& admin, std::string id) {
+  const auto group = co_await view::describe_group(admin, id);
+  if (!group && group.error().code() == Errc::kNotFound) co_return true;
+  if (!group) co_return fail(group.error());
+  if (group->state == "Empty" || group->state == "Dead") co_return true;
+  print_group_error(
+      fmt::format("Assignments can only be reset if the group '{}' is inactive, but the current state is {}.",
+                  id, group->state));
+  co_return false;
+}
+
+void print_plan(const ResetPlan& plan) {
+  std::size_t group_width = 15, topic_width = 15;
+  for (const auto& [group, offsets] : plan) {
+    group_width = std::max(group_width, group.size());
+    for (const auto& [where, offset] : offsets) topic_width = std::max(topic_width, where.topic.size());
+  }
+  const auto print_row = [&](std::string_view group, std::string_view topic, std::string_view partition,
+                             std::string_view offset) {
+    print_out("\n{:<{}} {:<{}} {:<10} {}", group, group_width, topic, topic_width, partition, offset);
+  };
+  if (!plan.empty()) print_row("GROUP", "TOPIC", "PARTITION", "NEW-OFFSET");
+  for (const auto& [group, offsets] : plan) {
+    for (const auto& [where, offset] : offsets) {
+      print_row(output_name(group), where.topic, std::to_string(where.partition), std::to_string(offset));
+    }
+  }
+  print_out("\n");
+}
+
+}  // namespace
+
+Task<Result<Offsets>> new_offsets(AdminClient& admin, std::string group, GroupRequest request,
+                                  Offsets planned) {
+  if (request.reset_to == ResetTo::kFile) {
+    std::set<TopicPartition> partitions;
+    for (const auto& [where, offset] : planned) partitions.insert(where);
+    CO_TRY(co_await check_partitions(admin, std::move(partitions)));
+    co_return co_await within_logs(admin, std::move(planned));
+  }
+  auto scope = co_await scope_of(admin, group, request);
+  if (!scope) co_return fail(scope.error());
+  CO_TRY(co_await check_partitions(admin, *scope));
+  switch (request.reset_to) {
+    case ResetTo::kEarliest:
+      co_return co_await view::log_offsets(admin, std::move(*scope), kafka::kEarliestTimestamp);
+    case ResetTo::kLatest:
+      co_return co_await view::log_offsets(admin, std::move(*scope), kafka::kLatestTimestamp);
+    case ResetTo::kTime:
+      co_return co_await since(admin, std::move(*scope), request.number, request.is_quiet);
+    case ResetTo::kCurrent:
+      co_return co_await from_committed(admin, std::move(group), std::move(*scope), std::nullopt);
+    case ResetTo::kShifted:
+      co_return co_await from_committed(admin, std::move(group), std::move(*scope), request.number);
+    case ResetTo::kOffset: {
+      Offsets offsets;
+      for (const TopicPartition& where : *scope) offsets[where] = request.number;
+      co_return co_await within_logs(admin, std::move(offsets));
+    }
+    case ResetTo::kFile:
+    case ResetTo::kNothing:
+      break;
+  }
+  co_return fail(Errc::kInternal, "internal error: unknown reset scenario");
+}
+
+Task<Result<>> commit_offsets(AdminClient& admin, std::string group, Offsets offsets) {
+  if (offsets.empty()) co_return Result<>{};
+  kafka::OffsetCommitRequest request;
+  request.group_id = group;
+  for (const auto& [where, offset] : offsets) {
+    if (request.topics.empty() || request.topics.back().name != where.topic) {
+      request.topics.emplace_back().name = where.topic;
+    }
+    auto& one = request.topics.back().partitions.emplace_back();
+    one.partition_index = where.partition;
+    one.committed_offset = offset;
+    one.committed_metadata = "";
+  }
+  const auto response = co_await admin.ask_coordinator(group, std::move(request));
+  if (!response) co_return fail(response.error());
+  std::vector<TopicPartition> failed;
+  std::int16_t first = 0;
+  for (const auto& topic : response->topics) {
+    for (const auto& one : topic.partitions) {
+      if (one.error_code == 0) continue;
+      failed.push_back({topic.name, one.partition_index});
+      if (first == 0) first = one.error_code;
+    }
+  }
+  if (failed.empty()) co_return Result<>{};
+  co_return fail(Errc::kConflict,
+                 fmt::format("Failed altering group offsets for the following partitions: [{}]: {}",
+                             join_names(failed), view::group_error_text(first)));
+}
+
+Task<Result<>> reset_offsets(AdminClient& admin, GroupRequest request, ResetPlan from_file) {
+  const auto groups = co_await groups_of(admin, request);
+  if (!groups) co_return fail(groups.error());
+  ResetPlan plan;
+  for (const std::string& group : *groups) {
+    Offsets& offsets = plan[group];
+    const auto is_free = co_await is_inactive(admin, group);
+    if (!is_free) co_return fail(is_free.error());
+    if (!*is_free) continue;
+    if (request.reset_to == ResetTo::kFile && !from_file.contains(group)) {
+      print_group_error(fmt::format("No reset plan for group {} found", group));
+      continue;
+    }
+    auto found = co_await new_offsets(admin, group, request, from_file[group]);
+    if (!found) co_return fail(found.error());
+    offsets = std::move(*found);
+  }
+  std::optional<base::Error> error;
+  for (auto next = plan.begin(); request.executes && next != plan.end(); ++next) {
+    const auto done = co_await commit_offsets(admin, next->first, next->second);
+    if (done) continue;
+    error = done.error().context("group " + next->first);
+    plan.erase(next, plan.end());  // What is shown was done.
+    break;
+  }
+  if (request.exports) {
+    print_out("{}\n", to_csv(plan, request.groups.size() != 1));
+  } else {
+    print_plan(plan);
+  }
+  if (error) co_return fail(*error);
+  co_return Result<>{};
+}
+
+}  // namespace penstock::cli

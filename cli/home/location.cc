@@ -1,0 +1,40 @@
+#include "cli/home/location.h"
+
+#include <cstdlib>
+
+#include "cli/home/programs.h"
+
+namespace penstock::cli {
+
+using base::Result;
+
+namespace {
+
+constexpr const char* kCheckoutHome = ".penstock";
+
+}  // namespace
+
+std::string configured_home() {
+  const char* home = std::getenv("PENSTOCK_HOME");
+  return home == nullptr ? "" : home;
+}
+
+std::optional<LocalHome> running_checkout_home() {
+  const Result<LocalHome> home = LocalHome::at(kCheckoutHome);
+  return home && is_cluster_running(*home) ? std::optional(*home) : std::nullopt;
+}
+
+Result<LocalHome> select_home() {
+  if (const std::string path = configured_home(); !path.empty()) return LocalHome::at(path);
+  if (std::optional<LocalHome> home = running_checkout_home()) return std::move(*home);
+  return LocalHome::of_user();
+}
+
+std::string local_cluster_kubeconfig() {
+  if (const std::string path = configured_home(); !path.empty()) return path + "/kubeconfig";
+  const Result<LocalHome> user = LocalHome::of_user();
+  if (user && is_cluster_running(*user) && !running_checkout_home()) return user->kubeconfig();
+  return std::string(kCheckoutHome) + "/kubeconfig";
+}
+
+}  // namespace penstock::cli

@@ -1,0 +1,62 @@
+#include "cli/kube/forwards.h"
+
+#include <charconv>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/kube/object/object.h"
+#include "operator/resources/desired.h"
+
+namespace penstock::cli {
+
+namespace {
+
+// The name of the container that listens on the pod's loopback; empty when none does.
+std::string loopback_container(const kube::Json& pod) {
+  for (const auto& container : kube::list_at(pod, "/spec/containers")) {
+    for (const auto& variable : kube::list_at(container, "/env")) {
+      if (kube::text_at(variable, "/name") == "PENSTOCK_LOOPBACK_LISTENER")
+        return kube::text_at(container, "/name");
+    }
+  }
+  return {};
+}
+
+std::string life_of(const kube::Json& pod, const std::string& container) {
+  for (const auto& status : kube::list_at(pod, "/status/containerStatuses")) {
+    const std::string since = kube::text_at(status, "/state/running/startedAt");
+    if (kube::text_at(status, "/name") == container && !since.empty()) return kube::uid_of(pod) + " " + since;
+  }
+  return {};
+}
+
+}  // namespace
+
+base::Result<std::map<int, BrokerPod>> forwards_of(const nlohmann::json& pods) {
+  const auto& items = kube::list_at(pods, "/items");
+  if (items.empty()) return base::fail(base::Errc::kNotFound, "the KafkaCluster has no pods");
+  std::map<int, BrokerPod> forwards;
+  for (const auto& pod : items) {
+    const std::string name = kube::name_of(pod), container = loopback_container(pod);
+    int ordinal = -1;
+    std::from_chars(name.data() + (name.rfind('-') + 1), name.data() + name.size(), ordinal);
+    if (ordinal < 0 || container.empty()) continue;
+    forwards[resources::kClientPort + ordinal % (65536 - resources::kClientPort)] = {name,
+                                                                                     life_of(pod, container)};
+  }
+  if (!forwards.empty()) return forwards;
+  return base::fail(base::Errc::kUnsupported,
+                    "port forwarding requires the plain listener, which no broker has; pass an address from "
+                    "status.listeners with --bootstrap-server, and client settings with --command-config");
+}
+
+std::vector<std::string> kubectl_arguments(const ForwardTarget& target, const std::string& pod, int port) {
+  std::vector<std::string> arguments = {"kubectl"};
+  if (!target.kubeconfig.empty()) arguments.push_back("--kubeconfig=" + target.kubeconfig);
+  if (!target.context.empty()) arguments.push_back("--context=" + target.context);
+  arguments.insert(arguments.end(), {"--namespace=" + target.ns, "port-forward", "pod/" + pod,
+                                     std::to_string(port) + ":" + std::to_string(resources::kClientPort)});
+  return arguments;
+}
+
+}  // namespace penstock::cli

@@ -1,0 +1,43 @@
+// The way of a command to the brokers of a KafkaCluster, for who has a kubeconfig and no address.
+//
+// From outside of Kubernetes it is a forwarded port for each broker. In a pod, and on the local runtime, it
+// is the cluster's own address. While it is there, bootstrap_of() and all sockets of commands go this way.
+// Lifetime: one at a time. Threads: any one; it has a thread of its own.
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/error.h"
+#include "cli/framework/options.h"
+
+namespace penstock::cli {
+
+class Tunnel {
+ public:
+  // Empty `ns`: the kubeconfig's. Empty `name`: the only one there. Each call to Kubernetes may take 10 s.
+  // ERRORS: kUnavailable, with the reason.
+  static base::Result<std::unique_ptr<Tunnel>> open(const Options& options, std::string ns, std::string name);
+  ~Tunnel();
+
+  bool is_forwarded() const;
+
+ private:
+  struct State;
+  Tunnel();
+
+  const std::unique_ptr<State> state_;
+};
+
+// For a command that takes --bootstrap-server and has no --kubeconfig of its own, its options and those that
+// name a KafkaCluster instead; else its options alone.
+std::vector<OptionSpec> with_tunnel_options(std::span<const OptionSpec> options);
+// To the KafkaCluster that those options name. As a plugin of kubectl none of them is needed: only an address
+// that is given leads elsewhere. Null when no KafkaCluster is meant.
+// ERRORS: kInvalidArgument when both are given, or a plugin has only $PENSTOCK_BOOTSTRAP_SERVERS; those of
+// open().
+base::Result<std::unique_ptr<Tunnel>> tunnel_for(const Options& options);
+
+}  // namespace penstock::cli

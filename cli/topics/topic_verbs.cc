@@ -1,0 +1,275 @@
+// `penstock topics VERB`.
+#include <fnmatch.h>
+
+#include <fmt/format.h>
+
+#include "base/aio/sleep.h"
+#include "cli/client/answer.h"
+#include "cli/client/client_config.h"
+#include "cli/framework/columns.h"
+#include "cli/framework/config_table.h"
+#include "cli/framework/verbs.h"
+#include "cli/framework/words.h"
+#include "cli/kube/names.h"
+#include "cli/topics/topic_admin.h"
+#include "cli/view/json.h"
+
+namespace penstock::cli {
+
+namespace {
+
+using aio::Task;
+using base::Errc;
+using base::fail;
+using base::Result;
+using nlohmann::json;
+
+view::ClusterQuery whole_query(std::optional<Names> topics, base::Duration patience) {
+  return {.topics = std::move(topics),
+          .with_offsets = true,
+          .with_sizes = true,
+          .with_min_isr = true,
+          .with_moves = true,
+          .patience = patience};
+}
+
+// ERRORS: about the first that is missing or forbidden.
+Task<Result<view::Cluster>> read_named_topics(Asked asked, view::ClusterQuery query) {
+  const Names names = *query.topics;
+  CO_TRY_ASSIGN(view::Cluster cluster, co_await view::read_cluster(asked.admin, std::move(query)));
+  for (const std::string& name : names) {
+    if (cluster.topic(name) != nullptr) continue;
+    const auto gap = std::ranges::find(cluster.gaps, "topic " + name, &view::Gap::what);
+    if (gap != cluster.gaps.end() && gap->why.code() != Errc::kNotFound)
+      co_return fail(gap->why.context(gap->what));
+    co_return fail(co_await no_such(asked.admin, "TOPIC", name));
+  }
+  co_return cluster;
+}
+
+Task<Result<Answer>> list_topics_verb(Asked asked) {
+  const Names& patterns = asked.options.positional();
+  CO_TRY_ASSIGN(view::Cluster cluster,
+                co_await view::read_cluster(asked.admin, whole_query({}, asked.patience)));
+  Answer answer{.json = {{"topics", json::array()}}, .gaps = std::move(cluster.gaps)};
+  Columns table({"NAME", "PARTITIONS", "REPLICAS", "RECORDS", "SIZE", "HEALTH"});
+  const bool only_unhealthy = asked.options.has("unhealthy");
+  bool has_any = false;
+  for (const view::Topic& topic : cluster.topics) {
+    const auto matches = [&](const std::string& pattern) {
+      return ::fnmatch(pattern.c_str(), topic.name.c_str(), 0) == 0;
+    };
+    const bool is_hidden = topic.is_internal && !asked.options.has("internal") && !only_unhealthy;
+    if (patterns.empty() ? is_hidden : std::ranges::none_of(patterns, matches)) continue;
+    if (only_unhealthy && topic.health() < view::Health::kUnderReplicated) continue;
+    has_any = true;
+    if (asked.format != Format::kTable) answer.json["topics"].push_back(view::summary_of(topic));
+    table.add({topic.name, std::to_string(topic.partitions.size()),
+               std::to_string(topic.replication_factor()), number_text(topic.records()),
+               size_text(topic.bytes()), std::string(view::health_name(topic.health()))});
+  }
+  answer.text = table.text();
+  if (!has_any && patterns.empty() && !only_unhealthy)
+    answer.hint = fmt::format("No topics found that you are authorized to see. To create one, run {}.",
+                              command_line("topics create NAME"));
+  co_return answer;
+}
+
+std::string topic_text(const view::Topic& topic, const view::Configs& configs) {
+  std::string text = fmt::format("Topic {} ({}): {}, {}", topic.name, topic.id.to_string(),
+                                 counted(std::ssize(topic.partitions), "partition"),
+                                 counted(static_cast<std::int64_t>(topic.replication_factor()), "replica"));
+  if (topic.min_isr) text += fmt::format(", min.insync.replicas={}", *topic.min_isr);
+  Columns table({"PARTITION", "LEADER", "REPLICAS", "IN-SYNC", "START", "END", "SIZE", "HEALTH"});
+  for (const view::Partition& one : topic.partitions) {
+    std::string health(view::health_name(topic.health_of(one)));
+    if (!one.adding.empty()) health += ", adding " + ids_text(one.adding);
+    if (!one.removing.empty()) health += ", removing " + ids_text(one.removing);
+    table.add({std::to_string(one.index), number_text(one.leader), ids_text(one.replicas),
+               ids_text(one.in_sync), number_text(one.start_offset), number_text(one.end_offset),
+               size_text(one.bytes()), health});
+  }
+  return fmt::format("{}\n\n{}{}", text, table.text(), config_section(configs));
+}
+
+Task<Result<Answer>> describe_topics(Asked asked) {
+  const Names& names = asked.options.positional();
+  CO_TRY_ASSIGN(const view::Cluster cluster,
+                co_await read_named_topics(asked, whole_query(names, asked.patience)));
+  const auto configs = co_await view::read_configs(
+      asked.admin, {.names = names, .patience = asked.patience, .without_defaults = true});
+  Answer answer{.gaps = cluster.gaps};
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    const view::Topic& topic = *cluster.topic(names[i]);
+    if (configs[i].error) view::add_gap(answer.gaps, {"configs", {}, *configs[i].error});
+    answer.text += (i == 0 ? "" : "\n") + topic_text(topic, configs[i]);
+    json one = view::json_of(topic);
+    one["configs"] = configs_json(configs[i]);
+    answer.json["topics"].push_back(std::move(one));
+    if (topic.health() >= view::Health::kUnderReplicated)
+      answer.hint = fmt::format("Run {} to check for unavailable brokers.", command_line("brokers list"));
+  }
+  co_return answer;
+}
+
+// So that the next command finds it: the controller answers before the brokers have heard.
+Task<std::optional<view::Topic>> wait_until_served(Asked asked, std::string name, std::int32_t partitions) {
+  const base::MonoTime deadline = asked.reactor.now() + 3 * asked.patience;
+  do {
+    view::ClusterQuery query{.topics = Names{name}, .with_offsets = true, .patience = asked.patience};
+    const auto cluster = co_await view::read_cluster(asked.admin, std::move(query));
+    if (!cluster) break;
+    const view::Topic* topic = cluster->topic(name);
+    if (topic != nullptr && std::ssize(topic->partitions) >= partitions && topic->records()) co_return *topic;
+    // Who may create it need not be allowed to see it.
+    if (!cluster->gaps.empty() && cluster->gaps.front().why.code() == Errc::kPermissionDenied) break;
+    (void)co_await aio::sleep_for(asked.reactor, base::milliseconds(50));
+  } while (asked.reactor.now() < deadline);
+  co_return std::nullopt;
+}
+
+Task<Result<Answer>> create_verb(Asked asked, TopicRequest request) {
+  Answer answer{.json = {{"created", json::array()}}};
+  for (const std::string& name : asked.options.positional()) {
+    request.topic = name;
+    const auto is_new = co_await create_topic(asked.admin, request);
+    if (!is_new && is_new.error().code() == Errc::kAlreadyExists) {
+      answer.failures.emplace_back(
+          Errc::kAlreadyExists,
+          fmt::format("topic '{}' already exists.\n"
+                      "Run {} to inspect it, or add --if-not-exists to ignore this error.",
+                      name, command_line("topics describe " + name)));
+    } else if (!is_new) {
+      answer.failures.push_back(is_new.error().context("topic " + name));
+    } else if (!*is_new) {
+      answer.text += fmt::format("Topic {} already exists and was not changed.\n", name);
+    } else {
+      answer.json["created"].push_back(name);
+      const auto topic = co_await wait_until_served(asked, name, 1);
+      answer.text +=
+          !topic
+              ? fmt::format("Created topic {}, but could not confirm that its partitions are online.\n", name)
+              : fmt::format("Created topic {}: {}, {}.\n", name,
+                            counted(std::ssize(topic->partitions), "partition"),
+                            counted(static_cast<std::int64_t>(topic->replication_factor()), "replica"));
+    }
+  }
+  co_return answer;
+}
+
+Task<Result<Answer>> grow(Asked asked, TopicRequest request) {
+  const std::string& name = asked.options.positional().front();
+  CO_TRY_ASSIGN(const view::Cluster cluster,
+                co_await read_named_topics(asked, {.topics = Names{name}, .patience = asked.patience}));
+  const view::Topic& topic = *cluster.topic(name);
+  const auto before = static_cast<std::int32_t>(topic.partitions.size());
+  const std::int32_t after = *request.partitions;
+  if (after < before) {
+    co_return fail(
+        Errc::kInvalidArgument,
+        fmt::format("topic {} has {} partitions, and the partition count cannot be reduced.\n"
+                    "Create a new topic with {}, and copy the records to it.",
+                    name, before, command_line(fmt::format("topics create NAME --partitions {}", after))));
+  }
+  Answer answer{fmt::format("Topic {} has {}.\n", name, counted(after, "partition")),
+                {{"name", name}, {"partitionsBefore", before}, {"partitionCount", after}}};
+  if (after == before) co_return answer;
+  CO_TRY(co_await grow_topics(asked.admin, {{name, topic.id, before}}, std::move(request)));
+  (void)co_await wait_until_served(asked, name, after);
+  answer.hint = "New records may now go to a different partition than earlier records with the same key.";
+  co_return answer;
+}
+
+// If one name is wrong, others may be too: then nothing is deleted.
+Task<Result<Answer>> erase_topics(Asked asked) {
+  CO_TRY_ASSIGN(
+      const view::Cluster cluster,
+      co_await read_named_topics(asked, {.topics = asked.options.positional(), .patience = asked.patience}));
+  for (const view::Topic& topic : cluster.topics) {
+    if (topic.is_internal)
+      co_return fail(
+          Errc::kInvalidArgument,
+          fmt::format(
+              "cannot delete the internal topic {}: consumer group or transaction state would be lost",
+              topic.name));
+  }
+  Answer answer{.json = {{"deleted", json::array()}}};
+  for (const view::Topic& topic : cluster.topics) {
+    const auto done = co_await delete_topics(asked.admin, {{topic.name, topic.id, 0}});
+    if (!done) answer.failures.push_back(done.error().context("topic " + topic.name));
+    if (!done) continue;
+    answer.text += fmt::format("Deleted topic {}.\n", topic.name);
+    answer.json["deleted"].push_back(topic.name);
+  }
+  co_return answer;
+}
+
+Result<TopicRequest> read_request(const Options& options) {
+  TopicRequest request;
+  TRY_ASSIGN(const auto partitions, options.number("partitions", 1, INT32_MAX));
+  TRY_ASSIGN(const auto factor, options.number("replication-factor", 1, INT16_MAX));
+  TRY_ASSIGN(const auto configs, properties_of(options, {}, {"config"}));
+  if (partitions) request.partitions = static_cast<std::int32_t>(*partitions);
+  if (factor) request.replication_factor = static_cast<std::int16_t>(*factor);
+  request.configs.assign(configs.begin(), configs.end());
+  request.if_not_exists = options.has("if-not-exists");
+  return request;
+}
+
+Result<int> run_create(const Options& options) {
+  TRY_ASSIGN(const TopicRequest request, read_request(options));
+  return run_answer(options, "creating", [&](Asked asked) { return create_verb(asked, request); });
+}
+
+Result<int> run_grow(const Options& options) {
+  TRY_ASSIGN(const TopicRequest request, read_request(options));
+  if (!request.partitions)
+    return fail(Errc::kInvalidArgument,
+                "--partitions N is required: specify the new total number of partitions");
+  return run_answer(options, "adding partitions", [&](Asked asked) { return grow(asked, request); });
+}
+
+constexpr OptionSpec kListTopicsOptions[] = {
+    {"internal", "", "Include internal topics."},
+    {"unhealthy", "", "Show only topics that have offline or under-replicated partitions."},
+    PENSTOCK_SHOW_OPTIONS,
+};
+constexpr OptionSpec kShowTopicsOptions[] = {PENSTOCK_SHOW_OPTIONS};
+constexpr OptionSpec kCreateOptions[] = {
+    {"partitions", "N", "Number of partitions (default: the cluster's num.partitions).", 'p'},
+    {"replication-factor", "N",
+     "Number of replicas of each partition (default: the cluster's default.replication.factor).", 'r'},
+    {"config", "KEY=VALUE", "Topic config to set. Repeatable.", 'c', true},
+    {"if-not-exists", "", "Succeed if a topic already exists."},
+    PENSTOCK_CHANGE_OPTIONS,
+};
+constexpr OptionSpec kGrowOptions[] = {{"partitions", "N", "New total number of partitions.", 'p'},
+                                       PENSTOCK_CHANGE_OPTIONS};
+constexpr OptionSpec kDeleteTopicsOptions[] = {PENSTOCK_CHANGE_OPTIONS};
+
+constexpr Verb kTopicVerbs[] = {
+    {"list", "[TOPIC...]", "List topics with their size and health.",
+     "TOPIC may contain the wildcards * and ?. RECORDS is the end offset minus the start offset, summed over "
+     "all\n"
+     "partitions. SIZE counts one replica of each partition.",
+     kListTopicsOptions,
+     [](const Options& options) { return run_answer(options, "reading topics", list_topics_verb); }},
+    {"describe", "TOPIC...", "Show a topic's partitions, replicas, offsets and configs.", "",
+     kShowTopicsOptions,
+     [](const Options& options) { return run_answer(options, "reading topics", describe_topics); }},
+    {"create", "NAME...", "Create topics and wait until their partitions are online.",
+     "example:\n  penstock topics create orders -p 6 -c retention.ms=86400000", kCreateOptions, run_create},
+    {"grow", "TOPIC", "Add partitions to a topic.", "", kGrowOptions, run_grow},
+    {"delete", "TOPIC...", "Permanently delete topics and all their records.",
+     "Names are matched exactly. If any of the topics does not exist, nothing is deleted. If a KafkaTopic "
+     "manages\n"
+     "the topic, the operator recreates it empty. Delete the KafkaTopic instead.",
+     kDeleteTopicsOptions,
+     [](const Options& options) { return run_answer(options, "deleting", erase_topics); }},
+};
+
+}  // namespace
+
+std::span<const Verb> topic_verbs() { return kTopicVerbs; }
+
+}  // namespace penstock::cli

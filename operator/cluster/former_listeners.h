@@ -1,0 +1,18 @@
+// Listeners that are asked for no more, and that some broker has or would start with. All that leads to one
+// stays until then: the roll may take long, or not begin.
+//
+// Threads: one reactor.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "operator/cluster/cluster_context.h"
+
+namespace penstock::reconcile {
+
+std::set<int> former_ports(const ClusterContext& context);
+// The names of all whose addresses some broker reads from the ConfigMap, asked for or not.
+std::set<std::string> advertised_outside(const ClusterContext& context);
+
+}  // namespace penstock::reconcile

@@ -1,0 +1,91 @@
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/cluster/cluster_context.h"
+#include "operator/cluster/former_listeners.h"
+#include "operator/controller/logger.h"
+#include "operator/resources/pod_template.h"
+
+namespace penstock::reconcile {
+namespace {
+
+// What keeps the pool from having more pods: a volume of another KafkaCluster that has the name of one of
+// theirs ("a-b" with the pool "c", "a" with the pool "b-c"). Empty when there is none.
+std::string foreign_volume(const ClusterContext& context, const resources::PoolPlan& plan,
+                           std::int32_t there) {
+  const auto& meta = context.cluster.meta;
+  for (const resources::Node& node : nodes_between(meta, 0, plan, there, plan.replicas)) {
+    const Json& claim = context.deps.store.claims.find(meta.ns, node.claim);
+    const std::string owner = kube::label_of(claim, resources::kClusterLabel);
+    if (owner.empty() || owner == meta.name) continue;
+    return "PVC " + node.claim + " already belongs to KafkaCluster " + owner +
+           ". Use a different name for the pool or the KafkaCluster, or delete the PVC if its data is no "
+           "longer needed.";
+  }
+  return {};
+}
+
+}  // namespace
+
+StepResult reconcile_service_account(ClusterContext& context) {
+  CO_TRY(co_await apply_if_needed(context.deps, kube::kServiceAccountKind,
+                                  resources::build_service_account(context.cluster, context.deps.options)));
+  co_return StepOutcome::go_on();
+}
+
+StepResult reconcile_services(ClusterContext& context) {
+  CO_TRY(co_await apply_if_needed(context.deps, kube::kServiceKind,
+                                  resources::build_brokers_service(context.cluster)));
+  CO_TRY(co_await apply_if_needed(
+      context.deps, kube::kServiceKind,
+      resources::build_bootstrap_service(context.cluster, context.plan.node_tls, former_ports(context))));
+  co_return StepOutcome::go_on();
+}
+
+StepResult reconcile_stateful_sets(ClusterContext& context) {
+  StepOutcome outcome = StepOutcome::go_on();
+  for (resources::PoolPlan& plan : context.plan.pools) {
+    const resources::PoolPlan live = context.live_plan(plan.pool);
+    // A pool that is not listed any more is not applied: its pods would come back without the annotation, and
+    // be restarted for it again, without end.
+    const bool is_listed = std::ranges::find(context.cluster.pools, plan.pool, &resources::Pool::name) !=
+                           context.cluster.pools.end();
+    plan.restarts = resources::next_restarts(is_listed ? context.cluster.restarted_at : "", live.restarts);
+    const resources::PoolPlan set = resources::read_plan(context.live_set(plan.pool));
+    if (std::string reason = foreign_volume(context, plan, set.replicas); !reason.empty()) {
+      outcome.findings.push_back(blocked("Conflicting", std::move(reason)));
+      plan.replicas = set.replicas;
+      plan.controllers = set.controllers;
+    }
+    // Volumes grow one by one (reconcile_volumes).
+    if (live.volume_size.empty()) continue;
+    plan.volume_size = live.volume_size;
+    plan.storage_class_name = live.storage_class_name;
+  }
+  for (const resources::Pool& pool : context.cluster.pools) {
+    const bool is_asked = context.plan.at(pool.name).replicas > 0;
+    if (!is_asked && !context.live_set(pool.name).is_object()) continue;
+    Json set = resources::build_stateful_set(context.cluster, pool, context.plan, context.identity,
+                                             context.config_map_name, context.deps.options);
+    context.pod_revisions[{pool.name, context.config_map_name}] =
+        set["spec"]["template"]["metadata"]["annotations"][resources::kPodRevisionAnnotation];
+    const std::int32_t before = context.live_plan(pool.name).replicas;
+    const std::int32_t after = context.plan.at(pool.name).replicas;
+    if (before > 0 && before != after) {
+      log.info("Scaling StatefulSet {}/{} from {} to {} replicas", context.cluster.meta.ns,
+               kube::name_of(set), before, after);
+    }
+    const auto applied = co_await apply_if_needed(context.deps, kube::kStatefulSetKind, std::move(set));
+    if (applied) continue;
+    const bool is_template = !context.cluster.pod_template_json.empty();
+    if (!is_template || applied.error().code() != base::Errc::kInvalidArgument)
+      co_return base::fail(applied.error());
+    // Kubernetes alone knows all that a pod may have.
+    co_return StepOutcome::fail(applied.error(),
+                                blocked("InvalidSpec", resources::explain_refusal(applied.error().what())));
+  }
+  co_return outcome;
+}
+
+}  // namespace penstock::reconcile

@@ -1,0 +1,209 @@
+// The console of a cluster: made, changed and removed without a broker's noticing.
+#include "operator/cluster/console.h"
+
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/cluster/key_secrets.h"
+#include "operator/controller/ownership.h"
+#include "operator/kube/object/conditions.h"
+#include "operator/kube/object/rfc3339.h"
+#include "operator/resources/console.h"
+
+namespace penstock::reconcile {
+namespace {
+
+using base::Errc;
+using base::Result;
+
+constexpr auto kRetryInterval = base::seconds(10);
+constexpr const char* kNoConsole = "NoConsole";
+constexpr const char* kConsoleReady = "ConsoleReady";
+
+const Json& spec_of(const ClusterContext& context) {
+  static const Json kNone;
+  const Json& spec = kube::object_at(*context.object, "/spec");
+  return spec.contains("console") ? spec["console"] : kNone;
+}
+
+// Its StatefulSet would have the name of the console's.
+bool has_pool_in_the_way(const ClusterContext& context) {
+  return std::ranges::any_of(context.cluster.pools, [](const auto& pool) { return pool.name == "console"; });
+}
+
+aio::Task<Result<>> remove_console(ClusterContext& context) {
+  const auto& meta = context.cluster.meta;
+  const Json service = context.deps.store.services.find(meta.ns, resources::console_name(context.cluster));
+  const bool is_ours = service.is_object() && kube::text_at(controller_of(service), "/uid") == meta.uid &&
+                       kube::label_of(service, resources::kComponentLabel) == "console";
+  if (!is_ours || kube::is_being_deleted(service)) co_return Result<>();
+  CO_TRY(co_await context.deps.kube.remove(kube::kServiceKind, meta.ns, kube::name_of(service),
+                                           {.uid = kube::uid_of(service)}));
+  context.deps.store.services.remove(service);
+  co_return Result<>();
+}
+
+// Before the pod, and only where the brokers have a policy of ours too.
+aio::Task<Result<>> keep_policy(ClusterContext& context, resources::Listener listener, Json service) {
+  const auto& meta = context.cluster.meta;
+  Json desired = resources::build_console_policy(context.cluster, listener, service);
+  const bool is_wanted = context.cluster.has_network_policy.value_or(context.identity.is_guarded ||
+                                                                     context.cluster.security.is_asked);
+  if (is_wanted) {
+    const auto applied = co_await apply_unwatched(context.deps, kube::kNetworkPolicyKind, std::move(desired));
+    // penstock-local has no networks.
+    if (!applied && applied.error().code() != Errc::kNotFound) co_return base::fail(applied.error());
+    co_return Result<>();
+  }
+  const auto live = co_await context.deps.kube.get(kube::kNetworkPolicyKind, meta.ns, kube::name_of(desired));
+  if (!live || !check_owner(kube::kNetworkPolicyKind, desired, *live)) co_return Result<>();
+  co_return co_await context.deps.kube.remove(kube::kNetworkPolicyKind, meta.ns, kube::name_of(desired),
+                                              {.uid = kube::uid_of(*live)});
+}
+
+aio::Task<Result<>> keep_console_keys(ClusterContext& context, StepOutcome& outcome) {
+  const Json& spec = spec_of(context);
+  const std::string name = resources::console_keys_name(context.cluster, spec);
+  if (name.empty()) co_return Result<>();
+  if (spec["tls"].contains("certificateRef")) {
+    const auto secret = co_await context.deps.kube.get(kube::kSecretKind, context.cluster.meta.ns, name);
+    const auto told = secret ? pki::check_pair(pki::pair_of(*secret)) : base::fail(secret.error());
+    // Not kInvalidArgument: Secrets are not watched, so it is looked at again.
+    if (!told)
+      co_return base::fail(Errc::kUnavailable,
+                           "failed to load the certificate from Secret " + name + ": " + told.error().what());
+    const bool is_new =
+        context.security.ends_ms.emplace(name, told->ends_ms).second;  // Else a listener's too.
+    if (told->ends_ms <= context.wall_ms)
+      co_return base::fail(Errc::kUnavailable, "the certificate in Secret " + name + " has expired");
+    if (is_new) tell_of_end(context, name, outcome);
+    co_return Result<>();
+  }
+  CO_TRY_ASSIGN(const pki::Authority authority, co_await find_clients_authority(context, outcome));
+  std::set<std::string> hosts = {"localhost", "127.0.0.1", "::1"};  // For kubectl port-forward.
+  for (const std::string& host : resources::console_service_hosts(context.cluster)) hosts.insert(host);
+  for (const Json& host : kube::list_at(spec, "/hosts")) hosts.insert(host.get<std::string>());
+  CO_TRY_ASSIGN(const KeySecret secret, co_await read_keys(context, name));
+  CO_TRY_ASSIGN(pki::Entries entries,
+                pki::renew_listener_keys(secret.entries, authority, hosts, terms_of(context, "console")));
+  entries[pki::kTrustedEntry] = authority.trusted;  // For browsers: nobody logs in by it here.
+  co_return co_await write_keys(context, secret, std::move(entries));
+}
+
+// How well people can log in there.
+int console_rank(const resources::Listener& listener) {
+  return listener.takes("ScramSha512") ? 2 : listener.takes("OAuthBearer") ? 1 : 0;
+}
+
+kube::Condition console_condition(const ClusterContext& context) {
+  if (context.cluster.is_hibernated)
+    return {kConsoleReady, "False", "Hibernated", "The console is stopped because spec.state is Hibernated"};
+  const auto failed = std::ranges::find(context.findings, kNoConsole, &Finding::reason);
+  if (failed != context.findings.end()) return {kConsoleReady, "False", kNoConsole, failed->message};
+  const std::string& ns = context.cluster.meta.ns;
+  const std::string name = resources::console_name(context.cluster);
+  const Json& set = context.deps.store.stateful_sets.find(ns, name);
+  const Json& pod = context.deps.store.pods.find(ns, name + "-0");
+  const bool is_current =
+      kube::number_at(set, "/status/observedGeneration", -1) >=
+          kube::number_at(set, "/metadata/generation", 0) &&
+      kube::label_of(pod, "controller-revision-hash") == kube::text_at(set, "/status/updateRevision");
+  if (is_current && is_pod_ready(pod) && !kube::is_being_deleted(pod)) {
+    // As it runs, which a resource that is suspended does not say.
+    const std::string scheme =
+        kube::list_at(pod, "/spec/containers").dump().contains("--tls-key") ? "https" : "http";
+    return {kConsoleReady, "True", "Serving",
+            "The console is available at " + scheme + "://" + name + "." + ns +
+                ".svc:" + std::to_string(resources::kConsolePort)};
+  }
+  const std::string why = kube::text_at(pod, "/status/containerStatuses/0/state/waiting/reason");
+  return {kConsoleReady, "False", "PodNotReady",
+          "Console pod " + name + "-0 is not ready" + (why.empty() ? "" : ": " + why)};
+}
+
+// The authorities of a listener. A pass in which something lacks may not have read them; then they are those
+// that clients were told last, or the console would start again and trust no broker.
+std::string trusted_by_console(const ClusterContext& context, const std::string& listener) {
+  for (const ServedListener& served : context.security.listeners) {
+    if (served.listener.name == listener && !served.trusted.empty()) return served.trusted;
+  }
+  if (!context.security.lacks) return {};
+  for (const Json& row : kube::list_at(*context.object, "/status/listeners")) {
+    if (kube::text_at(row, "/name") == listener) return kube::text_at(row, "/caCertificate");
+  }
+  return {};
+}
+
+aio::Task<Result<>> keep_console(ClusterContext& context, StepOutcome& outcome) {
+  const resources::Listener* listener = console_listener(context);
+  if (listener == nullptr) {
+    CO_TRY(co_await remove_console(context));
+    if (spec_of(context).is_null()) co_return Result<>();
+    if (has_pool_in_the_way(context))
+      co_return base::fail(Errc::kInvalidArgument,
+                           "the console cannot run because a pool is named console, and their StatefulSets "
+                           "would have the same name");
+    co_return base::fail(Errc::kInvalidArgument,
+                         "the console requires a listener of type Internal with ScramSha512, OAuthBearer or "
+                         "no authentication");
+  }
+  const resources::ConsoleRoute route{*listener, trusted_by_console(context, listener->name)};
+  Deps& deps = context.deps;
+  CO_TRY(
+      co_await apply_if_needed(deps, kube::kServiceKind, resources::build_console_service(context.cluster)));
+  const Json service =
+      deps.store.services.find(context.cluster.meta.ns, resources::console_name(context.cluster));
+  if (!service.is_object())
+    co_return base::fail(Errc::kUnavailable, "waiting for the console's Service to be created");
+  CO_TRY(co_await keep_policy(context, *listener, service));
+  // Without its keys the pod waits for them: one that speaks plain HTTP does not stay in its place.
+  const Result<> has_keys = co_await keep_console_keys(context, outcome);
+  CO_TRY(co_await apply_if_needed(
+      deps, kube::kStatefulSetKind,
+      resources::build_console_set(context.cluster, spec_of(context), route, service, deps.options)));
+  co_return has_keys;
+}
+
+}  // namespace
+
+const resources::Listener* console_listener(const ClusterContext& context) {
+  static const resources::Listener kPlain{.name = "plain", .port = resources::kClientPort};
+  if (spec_of(context).is_null() || has_pool_in_the_way(context)) return nullptr;
+  if (context.cluster.security.listeners.empty()) return &kPlain;
+  const resources::Listener* chosen = nullptr;
+  for (const resources::Listener& one : context.cluster.security.listeners) {
+    if (!resources::suits_console(one)) continue;
+    if (chosen == nullptr || console_rank(one) > console_rank(*chosen)) chosen = &one;
+  }
+  return chosen;
+}
+
+StepResult end_console(ClusterContext& context) {
+  if (!context.cluster.is_hibernated && console_listener(context) != nullptr) co_return StepOutcome::go_on();
+  const Result<> removed = co_await remove_console(context);
+  co_return StepOutcome::go_on().again_in(removed ? base::Duration() : kRetryInterval);
+}
+
+StepResult reconcile_console(ClusterContext& context) {
+  StepOutcome outcome = StepOutcome::go_on();
+  const Result<> kept = co_await keep_console(context, outcome);
+  if (kept) co_return outcome;
+  const bool is_retried = kept.error().code() != Errc::kInvalidArgument;
+  co_return std::move(outcome)
+      .again_in(is_retried ? kRetryInterval : base::Duration())
+      .with({Severity::kDegraded, kNoConsole, "spec.console: " + kept.error().what()});
+}
+
+void set_console_ready(const ClusterContext& context, Json& status) {
+  if (!context.spec_error.empty()) return;
+  Json& conditions = status["conditions"];
+  if (!spec_of(context).is_null()) {
+    return kube::set_condition(conditions, console_condition(context), context.cluster.meta.generation,
+                               kube::rfc3339(context.wall_ms));
+  }
+  for (std::size_t i = conditions.size(); i-- > 0;)
+    if (kube::text_at(conditions[i], "/type") == kConsoleReady) conditions.erase(i);
+}
+
+}  // namespace penstock::reconcile

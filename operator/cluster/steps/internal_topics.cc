@@ -1,0 +1,56 @@
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/cluster/cluster_context.h"
+#include "operator/rebalance/reassignment.h"
+
+namespace penstock::reconcile {
+namespace {
+
+constexpr auto kInternalTopicsInterval = base::seconds(2);
+
+bool are_all_ready(const ClusterContext& context) {
+  const std::vector<const Json*> pods = context.pods();
+  return pods.size() >= static_cast<std::size_t>(context.plan.brokers()) &&
+         std::all_of(pods.begin(), pods.end(), [](const Json* pod) { return is_pod_ready(*pod); });
+}
+
+// How many partitions have fewer replicas than `factor`, those on their way counted as there.
+std::size_t count_short(const std::vector<PartitionState>& partitions, std::int32_t factor) {
+  return static_cast<std::size_t>(
+      std::count_if(partitions.begin(), partitions.end(), [factor](const PartitionState& one) {
+        return static_cast<std::int32_t>(one.replicas.size()) < factor;
+      }));
+}
+
+}  // namespace
+
+// What Kafka keeps for itself has as many replicas as a topic of users by default: the brokers give it those
+// when it is made, and here it gets more when brokers have come. Fewer it never gets here.
+StepResult raise_internal_topics(ClusterContext& context) {
+  const auto& meta = context.cluster.meta;
+  const std::int32_t factor = std::min(static_cast<std::int32_t>(kRaisedReplicas), context.plan.brokers());
+  if (factor < 2 || !are_all_ready(context)) co_return StepOutcome::go_on();
+  const auto admin = context.deps.admins.of(meta.key(), ready_endpoints(context.deps, meta.ns, meta.name));
+  for (const std::string_view name : kRaisedTopics) {
+    const std::string topic(name);
+    const auto state = co_await admin->describe(topic);
+    if (!state) co_return kafka_failed(state.error());
+    if (!*state || count_short((*state)->layout, factor) == 0) continue;
+    CO_TRY_ASSIGN(const auto layout, co_await admin->describe_layout());
+    auto hosts = staying_hosts(context.deps, meta.ns, meta.name, layout);
+    if (hosts.size() < static_cast<std::size_t>(factor)) co_return StepOutcome::go_on();
+    const std::size_t partitions = (*state)->layout.size();
+    std::string progress = std::to_string(partitions - count_short((*state)->layout, factor)) + " of " +
+                           std::to_string(partitions) + " partitions of internal topic " + topic + " have " +
+                           std::to_string(factor) +
+                           " replicas; increasing the replication factor of the rest";
+    CO_TRY(co_await move_throttled(*admin, layout, {topic},
+                                   plan_factor(layout, std::move(hosts), topic, factor)));
+    co_return StepOutcome::stop().again_in(kInternalTopicsInterval).with(progressing(std::move(progress)));
+  }
+  co_return StepOutcome::go_on();
+}
+
+}  // namespace penstock::reconcile

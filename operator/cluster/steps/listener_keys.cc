@@ -1,0 +1,153 @@
+// The certificates that listeners show: of the clients' CA, of the user, or of cert-manager.
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/cluster/former_listeners.h"
+#include "operator/cluster/key_secrets.h"
+#include "operator/controller/ownership.h"
+#include "operator/resources/listener_objects.h"
+
+namespace penstock::reconcile {
+namespace {
+
+using base::Errc;
+using base::Result;
+
+constexpr kube::Kind kCertificateKind{"cert-manager.io", "v1", "Certificate", "certificates"};
+// Secrets are not watched.
+constexpr auto kKeysLookInterval = base::seconds(3);
+// Of the authorities in the status of one listener.
+constexpr std::size_t kTrustedBytesMax = 32 << 10;
+
+// Under penstock-local: the pods, and the proxy that stands for the bootstrap Service.
+std::set<std::string> local_hosts(const ClusterContext& context) {
+  std::set<std::string> hosts = loopback_addresses(context);
+  if (hosts.empty()) return hosts;
+  hosts.insert({"localhost", "127.0.0.1", "::1"});
+  const Json& service = context.deps.store.services.find(context.cluster.meta.ns,
+                                                         resources::bootstrap_service_name(context.cluster));
+  for (const Json& ingress : kube::list_at(service, "/status/loadBalancer/ingress"))
+    hosts.insert(kube::text_at(ingress, "/ip", "localhost"));
+  return hosts;
+}
+
+// One certificate for all listeners that have none of their own.
+aio::Task<Result<>> keep_own(ClusterContext& context, StepOutcome& outcome) {
+  CO_TRY_ASSIGN(const pki::Authority authority, co_await find_clients_authority(context, outcome));
+  std::set<std::string> hosts = local_hosts(context);
+  for (ServedListener& served : context.security.listeners) {
+    if (!served.listener.has_tls || !served.listener.secret.empty()) continue;
+    hosts.insert(served.hosts.begin(), served.hosts.end());
+    served.trusted = authority.trusted;
+  }
+  CO_TRY_ASSIGN(const KeySecret secret,
+                co_await read_keys(context, resources::listener_keys_name(context.cluster.meta.name)));
+  // Not all that is served is known then.
+  const auto shown = secret.entries.find(pki::kCertificateEntry);
+  if (shown != secret.entries.end() && (context.security.lacks || !former_ports(context).empty()))
+    hosts.merge(pki::describe(shown->second).value_or(pki::Description{}).hosts);
+  auto entries = pki::renew_listener_keys(secret.entries, authority, hosts, terms_of(context, "brokers"));
+  if (!entries)
+    co_return base::fail(entries.error().context(
+        "failed to issue the listener certificate with the CA in Secret " + context.security.clients_ca));
+  co_return co_await write_keys(context, secret, std::move(*entries));
+}
+
+aio::Task<Result<>> order(ClusterContext& context, const ServedListener& served) {
+  std::set<std::string> names, addresses;
+  for (const std::string& host : served.hosts) (pki::is_address(host) ? addresses : names).insert(host);
+  const auto applied = co_await apply_unwatched(
+      context.deps, kCertificateKind, build_certificate(context.cluster, served.listener, names, addresses));
+  if (applied) co_return Result<>();
+  if (applied.error().code() != Errc::kNotFound) co_return base::fail(applied.error());
+  co_return base::fail(Errc::kInvalidArgument, "spec.listeners." + served.listener.name +
+                                                   ".tls.issuerRef: cert-manager is not installed");
+}
+
+// Those that the status has, and no listener any more. Their Secrets are cert-manager's to keep or delete.
+aio::Task<Result<>> cancel_orders(ClusterContext& context) {
+  const auto& meta = context.cluster.meta;
+  for (const auto& [name, end] :
+       kube::text_map(kube::object_at(*context.object, "/status/certificates/notAfter"))) {
+    if (!name.ends_with(resources::kIssuedSuffix) || context.security.ends_ms.contains(name)) continue;
+    const auto live = co_await context.deps.kube.get(kCertificateKind, meta.ns, name);
+    if (!live && live.error().code() != Errc::kNotFound) co_return base::fail(live.error());
+    if (!live || kube::text_at(controller_of(*live), "/uid") != meta.uid) continue;
+    CO_TRY(co_await context.deps.kube.remove(kCertificateKind, meta.ns, name, {.uid = kube::uid_of(*live)}));
+  }
+  co_return Result<>();
+}
+
+// A host that brokers send clients to, and that is not among `names`; empty for none.
+std::string find_unnamed(const ClusterContext& context, const ServedListener& served,
+                         const std::set<std::string>& names) {
+  std::set<std::string> hosts = served.hosts;
+  if (!served.listener.is_external()) {
+    hosts = loopback_addresses(context);
+    if (hosts.empty())
+      for (const Json* pod : context.pods())
+        hosts.insert(kube::name_of(*pod) + any_pod_host(context).substr(1));
+  }
+  for (const std::string& host : hosts) {
+    const std::string wildcard = "*" + host.substr(std::min(host.find('.'), host.size()));
+    if (!names.contains(host) && !names.contains(wildcard)) return host;
+  }
+  return {};
+}
+
+aio::Task<Result<>> look_at_given(ClusterContext& context, ServedListener& served, StepOutcome& outcome) {
+  if (!served.listener.issuer_json.empty()) CO_TRY(co_await order(context, served));
+  const std::string& name = served.listener.secret;
+  const auto secret = co_await context.deps.kube.get(kube::kSecretKind, context.cluster.meta.ns, name);
+  if (!secret && secret.error().code() != Errc::kNotFound) co_return base::fail(secret.error());
+  const auto told =
+      secret ? pki::check_pair(pki::pair_of(*secret)) : base::fail(Errc::kNotFound, "not found");
+  if (!told) {
+    context.security.lacks =
+        progressing("Listener " + served.listener.name + " is waiting for a valid certificate in Secret " +
+                    name + ": " + told.error().what());
+    if (served.is_everywhere && !context.pods().empty()) {
+      outcome.findings.push_back({Severity::kDegraded, "CertificateUnusable",
+                                  "Brokers cannot restart until Secret " + name +
+                                      " contains a valid certificate and key: " + told.error().what()});
+    }
+    co_return Result<>();
+  }
+  if (const std::string host = find_unnamed(context, served, told->hosts); !host.empty()) {
+    outcome.findings.push_back({Severity::kDegraded, "CertificateLacksName",
+                                "Clients of listener " + served.listener.name +
+                                    " will fail hostname verification for " + host +
+                                    ": the certificate in Secret " + name +
+                                    " does not include this name in its subject alternative names"});
+  }
+  context.security.ends_ms[name] = told->ends_ms;
+  // Certificates alone: whatever else somebody has put there must not come into the status.
+  for (const std::string& one : pki::split(pki::entry_of(*secret, pki::kTrustedEntry)))
+    if (served.trusted.size() + one.size() <= kTrustedBytesMax) served.trusted += one;
+  co_return Result<>();
+}
+
+}  // namespace
+
+StepResult reconcile_listener_keys(ClusterContext& context) {
+  StepOutcome outcome = StepOutcome::go_on();
+  SecurityState& state = context.security;
+  const bool has_addresses = !state.lacks;
+  if (context.cluster.security.is_asked) note_lack(context, co_await keep_own(context, outcome));
+  for (ServedListener& served : state.listeners) {
+    if (has_addresses && !served.listener.secret.empty())
+      note_lack(context, co_await look_at_given(context, served, outcome));
+  }
+  for (const auto& [name, ends_ms] : state.ends_ms) tell_of_end(context, name, outcome);
+  // No broker is stopped for a listener that it could not start with.
+  if (state.lacks) {
+    outcome.is_last = true;
+    co_return std::move(outcome).again_in(kKeysLookInterval).with(*state.lacks);
+  }
+  CO_TRY(co_await cancel_orders(context));
+  state.is_whole = true;
+  co_return outcome;
+}
+
+}  // namespace penstock::reconcile

@@ -1,0 +1,202 @@
+// Where clients find each listener: Services and routes for those from outside, and what brokers advertise.
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/cluster/former_listeners.h"
+#include "operator/cluster/key_secrets.h"
+#include "operator/controller/ownership.h"
+#include "operator/resources/listener_objects.h"
+
+namespace penstock::reconcile {
+namespace {
+
+using base::Errc;
+using base::Result;
+using resources::Entrance;
+using resources::Listener;
+
+// Of the machines that a listener's bootstrap servers name.
+constexpr std::size_t kMachinesMax = 3;
+
+// Also to brokers that are still stopping.
+std::vector<Entrance> entrances_of(const ClusterContext& context, const Listener& listener) {
+  if (!listener.is_external()) return {};
+  std::vector<Entrance> entrances = {{listener, std::nullopt}};
+  for (const resources::PoolPlan& pool : context.plan.pools) {
+    if (!pool.has_brokers) continue;
+    for (auto& node :
+         nodes_between(context.cluster.meta, context.identity.node_id_base, pool, 0, pool.replicas))
+      entrances.push_back({listener, std::move(node)});
+  }
+  for (const Json* pod : context.pods())
+    if (auto node = context.node_of(*pod); !context.plan.has_place(node))
+      entrances.push_back({listener, node});
+  return entrances;
+}
+
+// Its Services would change under the clients of brokers that have not restarted.
+std::optional<Finding> find_changed(const ClusterContext& context, const Listener& listener) {
+  const Json& live = context.deps.store.services.find(
+      context.cluster.meta.ns, entrance_name(context.cluster, {listener, std::nullopt}));
+  const bool is_same = kube::label_of(live, resources::kListenerTypeLabel) == listener.type_name() &&
+                       kube::int_at(live, "/spec/ports/0/port") == listener.port;
+  if (!live.is_object() || is_same || !advertised_outside(context).contains(listener.name))
+    return std::nullopt;
+  return blocked("InvalidSpec", "spec.listeners." + listener.name +
+                                    ": the type and port of an external listener cannot be changed. Add a "
+                                    "listener with a different name instead.");
+}
+
+// A load balancer that is given back does not come again with its address: decided on a live read.
+aio::Task<Result<>> close_others(ClusterContext& context, const std::vector<Listener>& listeners) {
+  const auto& meta = context.cluster.meta;
+  std::set<std::string> kept = advertised_outside(context);
+  std::map<std::string, std::string> types;
+  for (const Listener& listener : listeners) {
+    if (!find_changed(context, listener)) kept.erase(listener.name);
+    for (const Entrance& entrance : entrances_of(context, listener))
+      types[entrance_name(context.cluster, entrance)] = listener.type_name();
+  }
+  std::vector<Json> others;
+  for (const Json* one :
+       context.deps.store.services.with_label(meta.ns, resources::kClusterLabel, meta.name)) {
+    if (kept.contains(kube::label_of(*one, resources::kListenerLabel))) continue;
+    const std::string type = kube::label_of(*one, resources::kListenerTypeLabel);
+    const bool is_ours = !type.empty() && kube::text_at(controller_of(*one), "/uid") == meta.uid;
+    if (is_ours && types[kube::name_of(*one)] != type && !kube::is_being_deleted(*one))
+      others.push_back(*one);
+  }
+  if (others.empty()) co_return Result<>();
+  CO_TRY(co_await check_is_as_asked(context.deps, *context.object));
+  for (const Json& service : others) {
+    CO_TRY(co_await context.deps.kube.remove(kube::kServiceKind, meta.ns, kube::name_of(service),
+                                             {.uid = kube::uid_of(service)}));
+    context.deps.store.services.remove(service);
+  }
+  co_return Result<>();
+}
+
+// Gives why a gateway has refused it; empty when none has. TLSRoute is in v1 since Gateway API 1.5.
+aio::Task<Result<std::string>> apply_route(ClusterContext& context, Json route) {
+  for (const char* version : {"v1", "v1alpha2"}) {
+    const kube::Kind kind{"gateway.networking.k8s.io", version, "TLSRoute", "tlsroutes"};
+    route["apiVersion"] = kind.api_version();
+    const auto live = co_await apply_unwatched(context.deps, kind, route);
+    if (!live && live.error().code() == Errc::kNotFound) continue;
+    if (!live) co_return base::fail(live.error());
+    for (const Json& parent : kube::list_at(*live, "/status/parents")) {
+      for (const Json& one : kube::list_at(parent, "/conditions")) {
+        if (kube::text_at(one, "/type") != "Accepted" || kube::text_at(one, "/status") != "False") continue;
+        // Gateways leave what they have said of a former spec.
+        const std::int64_t generation = kube::number_at(*live, "/metadata/generation", 0);
+        if (kube::number_at(one, "/observedGeneration", generation) < generation) continue;
+        const std::string message = kube::text_at(one, "/message");
+        co_return "TLSRoute " + kube::name_of(route) + " was not accepted by Gateway " +
+            kube::text_at(parent, "/parentRef/name") + ": " +
+            (message.empty() ? kube::text_at(one, "/reason") : message);
+      }
+    }
+    co_return std::string();
+  }
+  co_return base::fail(Errc::kInvalidArgument,
+                       "the TLSRoute CRD is not installed. Install the Gateway API CRDs.");
+}
+
+ServedListener within(const ClusterContext& context, const Listener& listener) {
+  const std::string service = resources::bootstrap_service_name(context.cluster);
+  const std::string qualified = service + "." + context.cluster.meta.ns;
+  return {listener,
+          resources::bootstrap_servers(context.cluster, listener.port),
+          {service, qualified, qualified + ".svc", qualified + ".svc.cluster.local", any_pod_host(context)}};
+}
+
+// A node port is open on every machine; those of the brokers are known, and in the certificate.
+std::string at_machines(const std::set<std::string>& hosts, std::int32_t port) {
+  std::string servers;
+  std::size_t count = 0;
+  for (auto host = hosts.begin(); host != hosts.end() && count < kMachinesMax; ++host, ++count)
+    servers += (servers.empty() ? "" : ",") + resources::Address{*host, port}.to_string();
+  return servers;
+}
+
+bool is_everywhere(const ClusterContext& context, const Listener& listener) {
+  return std::ranges::all_of(context.pods(), [&listener](const Json* pod) {
+    return std::ranges::any_of(resources::listeners_of(*pod), [&listener](const auto& one) {
+      return one.port == listener.port && (!listener.has_tls || one.name == listener.name);
+    });
+  });
+}
+
+struct Opened {
+  resources::Addresses addresses;
+  std::string pending;  // A Service that has no address yet.
+  std::string refusal;  // Of a route.
+};
+
+aio::Task<Result<ServedListener>> open(ClusterContext& context, const Listener& listener, Opened& opened) {
+  if (!listener.is_external()) co_return within(context, listener);
+  ServedListener served{listener};
+  resources::Address bootstrap;
+  for (const Entrance& entrance : entrances_of(context, listener)) {
+    const std::string name = entrance_name(context.cluster, entrance);
+    CO_TRY(co_await apply_if_needed(context.deps, kube::kServiceKind,
+                                    build_entrance_service(context.cluster, entrance)));
+    const Json service = context.deps.store.services.find(context.cluster.meta.ns, name);
+    const auto address = address_of(entrance, service);
+    if (!service.is_object() || !address) {
+      opened.pending = name;
+      continue;
+    }
+    if (listener.type == Listener::Type::kTlsRoute) {
+      CO_TRY_ASSIGN(std::string refusal,
+                    co_await apply_route(context, build_route(context.cluster, entrance, service)));
+      if (opened.refusal.empty()) opened.refusal = std::move(refusal);
+    }
+    (entrance.node ? opened.addresses[entrance.node->pod][listener.name] : bootstrap) = *address;
+    served.hosts.insert(address->host);
+  }
+  if (listener.is_at_host_address())
+    for (const Json* pod : context.pods()) served.hosts.insert(kube::text_at(*pod, "/status/hostIP"));
+  served.hosts.erase("");
+  served.bootstrap =
+      bootstrap.host.empty() ? at_machines(served.hosts, bootstrap.port) : bootstrap.to_string();
+  co_return served;
+}
+
+}  // namespace
+
+StepResult reconcile_listeners(ClusterContext& context) {
+  const std::vector<Listener> listeners = listeners_in(context.cluster.security, context.plan.node_tls);
+  std::optional<Finding>& lacks = context.security.lacks;
+  note_lack(context, co_await close_others(context, listeners));
+  Opened opened;
+  for (const Listener& listener : listeners) {
+    if (auto changed = find_changed(context, listener)) {
+      lacks = std::move(changed);
+      continue;
+    }
+    auto served = co_await open(context, listener, opened);
+    if (!served) {
+      note_lack(context, base::fail(served.error().context("Failed to set up listener " + listener.name)));
+      continue;
+    }
+    served->is_everywhere = is_everywhere(context, listener);
+    context.security.listeners.push_back(std::move(*served));
+  }
+  StepOutcome outcome = StepOutcome::go_on();
+  if (!opened.refusal.empty())
+    outcome.findings.push_back({Severity::kDegraded, "RouteRefused", opened.refusal});
+  if (!lacks && !opened.pending.empty())
+    lacks = progressing("Waiting for Service " + opened.pending +
+                        " to be assigned an external address or node port");
+  if (lacks || opened.addresses.empty()) co_return outcome;
+  const Json& live =
+      context.deps.store.config_maps.find(context.cluster.meta.ns, addresses_name(context.cluster));
+  Json addresses = build_addresses(context.cluster, opened.addresses, live, advertised_outside(context));
+  context.plan.address_changes = resources::address_changes(addresses);
+  CO_TRY(co_await apply_if_needed(context.deps, kube::kConfigMapKind, std::move(addresses)));
+  co_return outcome;
+}
+
+}  // namespace penstock::reconcile

@@ -1,0 +1,89 @@
+#include <nlohmann/json.hpp>
+
+#include "operator/cluster/cluster_context.h"
+#include "operator/cluster/pod_config.h"
+#include "operator/controller/ownership.h"
+#include "operator/resources/pool_ids.h"
+
+namespace penstock::reconcile {
+namespace {
+
+// What the ConfigMap would say, by what is there: somebody may have deleted it, and a cluster that is made
+// again over its volumes has it no more.
+resources::PoolIds ids_in_use(const ClusterContext& context) {
+  const auto& meta = context.cluster.meta;
+  resources::PoolIds ids;
+  for (const resources::PoolPlan& pool : live_pools(context.deps, context.cluster.meta))
+    ids.note(pool.pool, pool.first);
+  for (const Json* claim :
+       context.deps.store.claims.with_label(meta.ns, resources::kClusterLabel, meta.name)) {
+    if (const auto node = resources::node_of_claim(meta, 0, *claim)) ids.note(node->pool, node->ordinal);
+  }
+  return ids;
+}
+
+// Created, then changed as it was seen, never applied: an older view must not give a base to two pools.
+aio::Task<base::Result<resources::PoolIds>> give_ids(ClusterContext& context) {
+  const auto& meta = context.cluster.meta;
+  resources::PoolIds ids = ids_in_use(context);
+  ids.add(context.cluster);
+  CO_TRY_ASSIGN(const Json live, co_await find_or_make(context.deps, kube::kConfigMapKind,
+                                                       resources::build_pool_ids(context.cluster, ids)));
+  CO_TRY_ASSIGN(ids, resources::read_pool_ids(live));
+  if (!ids.add(context.cluster)) co_return ids;
+  Json patch = {{"data", resources::build_pool_ids(context.cluster, ids)["data"]},
+                {"metadata", {{"resourceVersion", live["metadata"]["resourceVersion"]}}}};
+  CO_TRY_ASSIGN(const Json changed, co_await context.deps.kube.merge_patch(kube::kConfigMapKind, meta.ns,
+                                                                           kube::name_of(live), patch, ""));
+  context.deps.store.config_maps.put_answer(changed);
+  co_return ids;
+}
+
+// Pools whose line is gone while they have nodes run on as they are: what is on them must be moved first, and
+// nobody asked for that. Without the line of the controllers nothing is changed at all.
+StepOutcome keep_unlisted(ClusterContext& context) {
+  StepOutcome outcome = StepOutcome::go_on();
+  for (resources::PoolPlan& live : live_pools(context.deps, context.cluster.meta)) {
+    const bool is_asleep =
+        !kube::annotation_of(context.live_set(live.pool), resources::kAwakeAnnotation).empty();
+    if (context.plan.find(live.pool) != nullptr || (live.replicas == 0 && !is_asleep)) continue;
+    outcome.findings.push_back(
+        blocked("PoolNotListed", "Pool " + live.pool + " was removed from spec.pools but still has " +
+                                     std::to_string(live.replicas) +
+                                     " nodes. Add it back. To remove the pool, set its replicas to 0 and "
+                                     "wait until its pods are gone."));
+    outcome.is_last = outcome.is_last || live.controllers > 0;
+    const Json& made_now = kube::value_at(context.live_set(live.pool), "/spec/template");
+    context.pod_revisions[{live.pool, mounted_config(kube::value_at(made_now, "/spec"))}] =
+        kube::annotation_of(made_now, resources::kPodRevisionAnnotation);
+    // Asked for under an operator that did nothing for it, and not written down as such.
+    if (!live.restarts.former) live.restarts.last.clear();
+    context.plan.pools.push_back(std::move(live));
+  }
+  return outcome;
+}
+
+}  // namespace
+
+// Where each pool's nodes begin, before anything names one.
+StepResult reconcile_pools(ClusterContext& context) {
+  if (context.cluster.pools.size() > 1) {
+    CO_TRY_ASSIGN(const resources::PoolIds ids, co_await give_ids(context));
+    for (resources::PoolPlan& plan : context.plan.pools) {
+      if (plan.pool.empty()) continue;
+      plan.first = ids.bases.at(plan.pool);
+      const Json& set = context.live_set(plan.pool);
+      if (!set.is_object()) continue;
+      if (const std::int32_t first = resources::read_plan(set).first; first != plan.first) {
+        co_return base::fail(base::Errc::kCorrupt,
+                             "StatefulSet " + kube::name_of(set) + " starts at node ID " +
+                                 std::to_string(first) + ", but ConfigMap " +
+                                 resources::pool_ids_name(context.cluster) + " records a first node ID of " +
+                                 std::to_string(plan.first));
+      }
+    }
+  }
+  co_return keep_unlisted(context);
+}
+
+}  // namespace penstock::reconcile

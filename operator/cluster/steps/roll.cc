@@ -1,0 +1,299 @@
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/admin/quorum.h"
+#include "operator/cluster/cluster_context.h"
+#include "operator/cluster/pod_config.h"
+#include "operator/controller/live_objects.h"
+#include "operator/controller/logger.h"
+
+namespace penstock::reconcile {
+namespace {
+
+constexpr const char* kHolder = "penstock-operator";
+constexpr auto kRollInterval = base::seconds(2);
+
+PodStart start_of(const ClusterContext& context, const Json& pod) {
+  const resources::Node node = context.node_of(pod);
+  const resources::PoolPlan* plan = context.plan.find(node.pool);
+  const resources::PoolPlan started = resources::plan_in_arguments(pod);
+  const bool has_left = plan != nullptr && plan->may_join && !started.may_join &&
+                        node.ordinal >= plan->first + plan->controllers;
+  return {node.pool, mounted_config(kube::value_at(pod, "/spec")), has_left ? started.controllers : 0};
+}
+
+// As the pool's pods were planned when voters had left the quorum and had the role still.
+resources::Plan plan_of(const ClusterContext& context, const PodStart& start) {
+  resources::Plan plan = context.plan;
+  if (start.former_controllers == 0) return plan;
+  if (plan.bootstrap.empty()) plan.bootstrap = controller_addresses(context.cluster.meta, context.plan);
+  const auto own = std::ranges::find(plan.pools, start.pool, &resources::PoolPlan::pool);
+  own->controllers = start.former_controllers;
+  own->may_join = false;
+  return plan;
+}
+
+// A pod may have been started with another configuration, if the brokers were told since what is new in it,
+// or to leave the quorum. What its revision would be with that is found once for all pods that were started
+// so.
+void learn_former_revisions(ClusterContext& context) {
+  for (const Json* pod : context.all_pods()) {
+    const PodStart start = start_of(context, *pod);
+    const auto& pools = context.cluster.pools;
+    const auto pool = std::ranges::find(pools, start.pool, &resources::Pool::name);
+    if (pool == pools.end() || context.pod_revisions.contains(start) ||
+        !outdated_properties(context, *pod).empty())
+      continue;
+    const Json set = resources::build_stateful_set(context.cluster, *pool, plan_of(context, start),
+                                                   context.identity, start.config_map, context.deps.options);
+    context.pod_revisions[start] =
+        kube::annotation_of(kube::value_at(set, "/spec/template"), resources::kPodRevisionAnnotation);
+  }
+}
+
+bool is_current(const ClusterContext& context, const Json& pod) {
+  const PodStart start = start_of(context, pod);
+  const auto wanted = context.pod_revisions.find(start);
+  return wanted != context.pod_revisions.end() &&
+         kube::annotation_of(pod, resources::kPodRevisionAnnotation) == wanted->second &&
+         !resources::is_restart_due(context.plan.at(start.pool).restarts.last, pod);
+}
+
+// A pod as it was seen: what the store has may change while a call is under way.
+struct Pod {
+  kube::ObjectMeta meta;
+  std::int32_t node_id = -1;
+  bool is_ready = false;
+  bool has_process = false;  // That a replacement could end.
+  bool has_broker = true;    // Else it is a controller alone.
+  // Somebody has deleted it, and it goes when the pod stops.
+  bool is_volume_going = false;
+};
+
+struct Pods {
+  std::vector<Pod> outdated;       // In the order in which they are replaced.
+  std::string stopping;            // The name of one.
+  std::string unwanted;            // Of one that the StatefulSet stops, and does not start again.
+  std::string not_ready;           // Of one that is current and does not serve.
+  std::string behind;              // Of one that is current, serves and has replicas to catch up yet.
+  std::vector<std::string> moved;  // Of brokers that were started just before.
+  bool is_any_broker_ready = false;
+  bool is_any_controller_ready = false;  // Of those that are nothing else.
+  std::size_t total = 0;
+};
+
+// While voters leave the quorum, those that stay are not restarted.
+bool is_held_back(const ClusterContext& context, const resources::Node& node) {
+  if (!context.plan.is_quorum_shrinking()) return false;
+  const auto& pools = context.cluster.pools;
+  const auto asked = std::ranges::find(pools, node.pool, &resources::Pool::name);
+  return asked != pools.end() && node.ordinal < context.plan.at(node.pool).first + asked->controllers;
+}
+
+bool has_broker(const Json& pod) {
+  return kube::label_of(pod, resources::kComponentLabel) != resources::kControllerComponent;
+}
+
+Pods look_at_pods(const ClusterContext& context) {
+  Pods pods;
+  for (const Json* json : context.all_pods()) {
+    const resources::Node node = context.node_of(*json);
+    const Json& claim = context.deps.store.claims.find(context.cluster.meta.ns, node.claim);
+    const Pod pod{kube::read_meta(*json),          node.id,           is_pod_ready(*json),
+                  running_state(*json) != nullptr, has_broker(*json), kube::is_being_deleted(claim)};
+    ++pods.total;
+    bool& is_any_ready = pod.has_broker ? pods.is_any_broker_ready : pods.is_any_controller_ready;
+    is_any_ready = is_any_ready || pod.is_ready;
+    if (pod.meta.is_deleting) pods.stopping = pod.meta.name;
+    // The StatefulSet stops it, and does not start it again.
+    if (!context.plan.has_place(node)) {
+      pods.stopping = pods.unwanted = pod.meta.name;
+      continue;
+    }
+    if (pod.has_broker && moved_at(*json, context.wall_ms)) pods.moved.push_back(pod.meta.name);
+    if (!is_current(context, *json) && !(pod.is_ready && is_held_back(context, node))) {
+      pods.outdated.push_back(pod);
+    } else if (!pod.is_ready && !pod.meta.is_deleting) {
+      const bool is_serving = context.view && context.view->is_serving(pod.node_id);
+      (is_serving ? pods.behind : pods.not_ready) = pod.meta.name;
+    }
+  }
+  // Pods that do not serve first: they may be waiting for exactly this change. Controllers before the brokers
+  // that need them; the active one last, so that it changes once.
+  const auto rank = [&](const Pod& pod) {
+    const bool is_controller = context.view && pod.node_id == context.view->controller;
+    return std::tuple(pod.is_volume_going, pod.is_ready ? 1 + is_controller : 0, pod.has_broker, pod.node_id);
+  };
+  std::sort(pods.outdated.begin(), pods.outdated.end(),
+            [&](const Pod& x, const Pod& y) { return rank(x) < rank(y); });
+  return pods;
+}
+
+StepResult replace(ClusterContext& context, Pod pod) {
+  const Json* live = context.pod_of(pod.node_id);
+  const std::string changes = live == nullptr ? "the pod template" : what_restart_changes(context, *live);
+  log.info("Restarting pod {} to apply changes to {}", pod.meta.key(), changes);
+  context.rollout->message = "Restarting pod " + pod.meta.name + " to apply the new configuration";
+  kube::DeleteOptions only_this;
+  only_this.uid = pod.meta.uid;
+  const auto removed =
+      co_await context.deps.kube.remove(kube::kPodKind, pod.meta.ns, pod.meta.name, std::move(only_this));
+  // A conflict: there is a newer pod of that name already.
+  if (!removed && removed.error().code() != base::Errc::kConflict) co_return base::fail(removed.error());
+  co_return StepOutcome::go_on().with({Severity::kNote, "PodRestarts",
+                                       "Restarting pod " + pod.meta.name + " to apply changes to " + changes,
+                                       pod.meta.uid});
+}
+
+// A controller that is no broker: nobody but the other voters can miss it.
+aio::Task<base::Result<std::string>> why_not_by_quorum(ClusterContext& context, std::int32_t id) {
+  const auto& meta = context.cluster.meta;
+  const std::string what = "Waiting to restart controller " + std::to_string(id) + ": ";
+  const std::string endpoints = ready_endpoints(context.deps, meta.ns, meta.name);
+  if (endpoints.empty()) co_return what + "no broker is reachable to report the state of the metadata quorum";
+  const auto quorum = co_await context.deps.admins.of(meta.key(), endpoints)->describe_quorum();
+  if (!quorum) co_return what + "the quorum leader is unreachable";
+  const std::string reason = why_needed(*quorum, id);
+  co_return reason.empty() ? reason : what + reason;
+}
+
+// Why the pod must not be stopped now; empty when the active controller has granted it.
+aio::Task<base::Result<std::string>> why_not_stop(ClusterContext& context, const Pod& pod) {
+  const std::int32_t id = pod.node_id;
+  if (!pod.has_broker) co_return co_await why_not_by_quorum(context, id);
+  const auto controller = context.controller_port();
+  if (!controller)
+    co_return std::string("No active controller is available to approve the restart of broker ") +
+        std::to_string(id);
+  const auto answer = co_await context.deps.brokers.reserve_stop(*controller, id, kHolder);
+  if (!answer) {
+    co_return "Failed to reach the active controller to approve the restart of broker " + std::to_string(id);
+  }
+  if (answer->is_granted) {
+    context.rollout->broker = id;
+    co_return std::string();
+  }
+  co_return "Waiting to restart broker " + std::to_string(id) + ": " + answer->reason;
+}
+
+// A stop that is not wanted any more must not keep others from theirs. It ends by itself too.
+aio::Task<> release_last(ClusterContext& context) {
+  const auto broker = kube::int_at(*context.object, "/status/rollout/brokerId");
+  const auto controller = context.controller_port();
+  if (!broker || !controller) co_return;
+  const auto released = co_await context.deps.brokers.release_stop(*controller, *broker);
+  if (!released)
+    log.debug("Failed to release the stop reservation of broker {}: {}", *broker, released.error().what());
+}
+
+bool is_any_serving(const ClusterContext& context) {
+  return context.view && std::ranges::any_of(context.view->brokers, [&](const ClusterView::Broker& broker) {
+           return context.view->is_serving(broker.id);
+         });
+}
+
+// The next pod that may be stopped is; otherwise rollout->message says what it waits for.
+StepResult roll_next(ClusterContext& context, Pods pods) {
+  const Pod& next = pods.outdated.front();
+  auto& message = context.rollout->message;
+  if (!pods.stopping.empty()) {
+    message = "Waiting for pod " + pods.stopping + " to terminate";
+    co_return StepOutcome::go_on();
+  }
+  if (next.is_volume_going) {
+    message = "The rolling restart is blocked: the PVC of pod " + next.meta.name +
+              " is marked for deletion, so a restart would delete its records. " +
+              "Check that other brokers have in-sync replicas of all its partitions, then delete the pod.";
+    co_return StepOutcome::go_on();
+  }
+  // Nobody else serves: there is nothing to protect, and the change may be what mends it. Nor does a pod
+  // without a process.
+  const bool is_any_ready =
+      next.has_broker ? pods.is_any_broker_ready || is_any_serving(context) : pods.is_any_controller_ready;
+  const bool is_alone = context.plan.nodes() == 1 || (!is_any_ready && pods.not_ready.empty());
+  if (is_alone || (!next.is_ready && !next.has_process)) co_return co_await replace(context, next);
+  if (!pods.not_ready.empty()) {
+    message = "Waiting for restarted pod " + pods.not_ready + " to become ready";
+    co_return StepOutcome::go_on();
+  }
+  if (pods.total < static_cast<std::size_t>(context.plan.nodes())) {
+    message = "Waiting for a stopped pod to be recreated";
+    co_return StepOutcome::go_on();
+  }
+  // Clients are to find all others while this one is away. They have no business with a controller.
+  const auto moved =
+      std::ranges::find_if(pods.moved, [&](const std::string& name) { return name != next.meta.name; });
+  if (next.has_broker && moved != pods.moved.end()) {
+    message = "Pod " + *moved + " has just restarted. The next restart waits " +
+              std::to_string(kFormerAddressMs / 1000) +
+              " s, because clients may still have its old IP address cached.";
+    co_return StepOutcome::go_on();
+  }
+  CO_TRY_ASSIGN(std::string reason, co_await why_not_stop(context, next));
+  if (reason.empty()) co_return co_await replace(context, next);
+  // The controller waits for that, but not for ever: a replica may have nobody to catch up with.
+  if (!pods.behind.empty())
+    reason = "Waiting for the replicas on restarted pod " + pods.behind + " to rejoin the ISR";
+  message = std::move(reason);
+  // For as long as it waits, which may be days, it is told once.
+  if (kube::text_at(*context.object, "/status/rollout/message") == message) co_return StepOutcome::go_on();
+  co_return StepOutcome::go_on().with({Severity::kNote, "RolloutWaits", message});
+}
+
+// Pools that are not listed any more, and pods, go on with what they have.
+std::set<std::string> configs_in_use(const ClusterContext& context) {
+  std::set<std::string> names = {context.config_map_name};
+  for (const Json* pod : context.all_pods()) names.insert(mounted_config(kube::value_at(*pod, "/spec")));
+  for (const resources::PoolPlan& pool : context.plan.pools) {
+    if (pool.replicas > 0)
+      names.insert(mounted_config(kube::value_at(context.live_set(pool.pool), "/spec/template/spec")));
+  }
+  return names;
+}
+
+}  // namespace
+
+// Replaces pods of an older revision, one at a time. The active controller says when a broker can be spared:
+// all others in service, and all replicas in sync. That also is how the last one is waited for.
+StepResult roll_pods(ClusterContext& context) {
+  learn_former_revisions(context);
+  Pods pods = look_at_pods(context);
+  if (pods.outdated.empty()) {
+    co_await release_last(context);
+    if (pods.unwanted.empty()) co_return StepOutcome::go_on();
+    co_return StepOutcome::go_on().with(progressing("Waiting for pod " + pods.unwanted + " to terminate"));
+  }
+  context.rollout = {pods.total, pods.total - pods.outdated.size()};
+  CO_TRY_ASSIGN(StepOutcome outcome, co_await roll_next(context, std::move(pods)));
+  co_return std::move(outcome).again_in(kRollInterval).with(progressing(context.rollout->message));
+}
+
+StepResult remove_old_configs(ClusterContext& context) {
+  const auto& meta = context.cluster.meta;
+  const std::vector<const Json*> pods = context.all_pods();
+  const auto is_settled = [&context](const Json* pod) { return is_current(context, *pod); };
+  // A pod that is not there yet may still be made from the StatefulSet as its controller last saw it.
+  if (!context.is_config_set || pods.size() < static_cast<std::size_t>(context.plan.nodes()) ||
+      !std::all_of(pods.begin(), pods.end(), is_settled)) {
+    co_return StepOutcome::go_on();
+  }
+  const std::set<std::string> used = configs_in_use(context);
+  std::vector<kube::ObjectMeta> old;
+  for (const Json* config_map :
+       context.deps.store.config_maps.with_label(meta.ns, resources::kClusterLabel, meta.name)) {
+    const kube::ObjectMeta found = kube::read_meta(*config_map);
+    const bool is_config = kube::label_of(*config_map, resources::kComponentLabel) == "config";
+    if (is_config && !used.contains(found.name) && !found.is_deleting) old.push_back(found);
+  }
+  for (const kube::ObjectMeta& one : old) {
+    kube::DeleteOptions only_this;
+    only_this.uid = one.uid;
+    CO_TRY(co_await context.deps.kube.remove(kube::kConfigMapKind, one.ns, one.name, std::move(only_this)));
+  }
+  co_return StepOutcome::go_on();
+}
+
+}  // namespace penstock::reconcile

@@ -1,0 +1,49 @@
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/cluster/cluster_context.h"
+#include "operator/controller/logger.h"
+#include "operator/rebalance/reassignment.h"
+#include "operator/topic/topic_context.h"
+
+namespace penstock::reconcile {
+namespace {
+
+// Topics whose resource asks for marks of its own.
+std::set<std::string> topics_with_own_marks(const ClusterContext& context) {
+  std::set<std::string> names;
+  const auto& meta = context.cluster.meta;
+  context.deps.store.topics.any_with_key(meta.key() + "/", [&names](const Json& topic) {
+    for (const auto& [name, value] : kube::object_at(topic, "/spec/config").items()) {
+      if (is_throttle_mark(name)) names.insert(topic_name_of(topic));
+    }
+    return false;
+  });
+  return names;
+}
+
+}  // namespace
+
+// Whoever set the throttle, this operator or one that was killed: it goes when nothing is moved any more.
+StepResult remove_move_throttles(ClusterContext& context) {
+  const auto& meta = context.cluster.meta;
+  const std::vector<const Json*> pods = context.pods();
+  // Each broker is asked for its own: one that does not answer would stall the pass.
+  const bool are_ready = !pods.empty() && std::all_of(pods.begin(), pods.end(),
+                                                      [](const Json* pod) { return is_pod_ready(*pod); });
+  if (!are_ready || !context.view) co_return StepOutcome::go_on();
+  std::vector<std::int32_t> brokers;
+  for (const ClusterView::Broker& broker : context.view->brokers) {
+    if (context.view->is_serving(broker.id)) brokers.push_back(broker.id);
+  }
+  const auto admin = context.deps.admins.of(meta.key(), ready_endpoints(context.deps, meta.ns, meta.name));
+  const auto removed = co_await remove_throttles(*admin, std::move(brokers),
+                                                 [&context] { return topics_with_own_marks(context); });
+  if (!removed)
+    log.warn("Failed to remove the replication throttle of KafkaCluster {}: {}", meta.key(),
+             removed.error().what());
+  co_return StepOutcome::go_on();
+}
+
+}  // namespace penstock::reconcile

@@ -1,0 +1,51 @@
+#include "operator/controller/nodes.h"
+
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/controller/store.h"
+
+namespace penstock::reconcile {
+namespace {
+
+using kube::Json;
+
+constexpr const char* kUnschedulableTaint = "node.kubernetes.io/unschedulable";
+constexpr const char* kOutOfServiceTaint = "node.kubernetes.io/out-of-service";
+
+bool has_taint(const Json& node, const char* key) {
+  const Json& taints = kube::list_at(node, "/spec/taints");
+  return std::any_of(taints.begin(), taints.end(),
+                     [key](const Json& taint) { return kube::text_at(taint, "/key") == key; });
+}
+
+}  // namespace
+
+Json trim_node(const Json& node, const std::set<std::string>& labels) {
+  Json kept = {{"metadata", Json::object()}, {"spec", Json::object()}};
+  for (const char* field : {"name", "uid", "resourceVersion"})
+    kept["metadata"][field] = kube::text_at(node, std::string("/metadata/") + field);
+  for (const std::string& key : labels) kept["metadata"]["labels"][key] = kube::label_of(node, key);
+  if (is_cordoned(node)) kept["spec"]["unschedulable"] = true;
+  if (is_out_of_service(node)) kept["spec"]["taints"] = Json::array({Json{{"key", kOutOfServiceTaint}}});
+  return kept;
+}
+
+bool is_cordoned(const Json& node) {
+  return kube::flag_at(node, "/spec/unschedulable") || has_taint(node, kUnschedulableTaint);
+}
+
+bool is_out_of_service(const Json& node) { return has_taint(node, kOutOfServiceTaint); }
+
+std::string topology_of(const Store& store, const Json& pod, const std::string& key) {
+  std::string own = kube::label_of(pod, key);
+  if (!own.empty()) return own;
+  return kube::label_of(store.nodes.find("", kube::text_at(pod, "/spec/nodeName")), key);
+}
+
+bool is_label_known(const Store& store, const std::string& node, const std::string& key) {
+  return kube::object_at(store.nodes.find("", node), "/metadata/labels").contains(key);
+}
+
+}  // namespace penstock::reconcile

@@ -1,0 +1,243 @@
+// What one look at a cluster has seen. Nothing here is a judgement: diagnose.h makes those.
+//
+// Times are milliseconds since 1970 by the clock of who looked; -1 is "not known" wherever a number has it.
+// Threads: values.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "operator/doctor/rules/finding.h"
+
+namespace penstock::diagnosis {
+
+// What came of connecting to an address.
+struct Contact {
+  enum Outcome {
+    kNotTried,
+    kAnswers,
+    kUnreached,  // No such name, no route, or nothing listens.
+    kSilent,     // It takes the connection and says nothing.
+    kOtherNode,  // Another broker answers, or one of another cluster.
+    kOtherProtocol,
+    kCertificateExpired,
+    kCertificateRefused,
+    kLoginRefused,
+  };
+  std::string address;
+  Outcome outcome = kNotTried;
+  std::string error{};
+};
+
+// Of a broker's metrics, what the rules read. Counters count from its start.
+struct Gauges {
+  struct Calls {
+    double seconds = 0;
+    double count = 0;
+  };
+  struct Throttled {
+    std::string quota;  // "producer_byte_rate"
+    std::string user;
+    std::string client;
+    double seconds = 0;
+  };
+  std::int32_t node_id = -1;
+  std::string cluster_id;
+  std::optional<std::int64_t> clock_ahead_ms;  // At least so far; negative when it is behind.
+  bool is_disk_full = false;
+  bool are_keys_unusable = false;
+  std::int64_t topics = 0;
+  std::int64_t damaged_segments = 0;
+  std::int64_t uncleanable_partitions = 0;
+  std::int64_t unreadable_config_topics = 0;
+  std::int64_t stray_logs = 0;
+  std::int64_t waiting_for_memory = 0;
+  std::int64_t open_files = 0;
+  std::int64_t open_files_max = 0;
+  std::int64_t connections_refused = 0;
+  std::int64_t logins_refused = 0;
+  std::int64_t accesses_refused = 0;
+  double disk_wait_seconds = 0;                          // Of the oldest call that is under way.
+  std::map<std::string, Calls> disk_calls;               // By kind: "read", "flush".
+  std::map<std::string, std::int64_t> certificate_ends;  // By listener.
+  std::vector<Throttled> throttled;
+};
+
+struct DiskFacts {
+  std::string path;
+  std::string error{};  // Why the broker cannot use it.
+  std::int64_t total_bytes = -1;
+  std::int64_t free_bytes = -1;
+  std::int64_t log_bytes = 0;
+  std::string largest_topic{};
+  std::int64_t largest_topic_bytes = 0;
+  std::int64_t largest_partition_bytes = 0;  // Of that topic.
+};
+
+struct BrokerFacts {
+  bool is_fenced = false;           // Or not registered at all.
+  Contact contact;                  // At the address that it advertises.
+  std::int64_t heard_ago_ms = -1;   // By the leader of the metadata quorum.
+  bool is_controller = false;       // As it says itself.
+  std::int64_t leader_rate = -1;    // Bytes per second of throttled replication, as it sends
+  std::int64_t follower_rate = -1;  // and as it receives.
+  std::vector<DiskFacts> disks;
+  std::optional<Gauges> gauges;
+};
+
+struct QuorumFacts {
+  enum State { kNotAsked, kLed, kWithoutLeader };
+  State state = kNotAsked;
+  std::string error;
+  std::string addresses;  // Where brokers look for controllers.
+  std::int32_t leader = -1;
+  std::map<std::int32_t, std::int64_t> voters;  // And how long ago each was heard.
+};
+
+struct PartitionFacts {
+  std::int32_t leader = -1;
+  std::vector<std::int32_t> replicas;
+  std::vector<std::int32_t> isr;
+  std::vector<std::int32_t> adding{};  // By a reassignment.
+  std::int64_t start = -1;
+  std::int64_t stable = -1;  // Readers of committed records get no further.
+  std::int64_t end = -1;
+  std::int64_t bytes = -1;  // Of the largest replica that is in sync.
+};
+
+struct TopicFacts {
+  bool is_internal = false;
+  std::int32_t min_isr = -1;
+  std::vector<PartitionFacts> partitions;  // By index.
+  std::string config_error{};              // Why the broker cannot read the config. Empty if it can.
+};
+
+using PartitionName = std::pair<std::string, std::int32_t>;
+
+// What reassignments copy to one broker.
+struct InflowFacts {
+  std::int64_t wanted_bytes = 0;
+  std::int64_t copied_bytes = 0;
+  std::int64_t moved_ms = 0;  // See carry_over().
+};
+
+struct MemberFacts {
+  std::string id;
+  std::string client;
+  std::string host;
+  std::string instance{};  // Of a static member.
+};
+
+// Where a group is in one partition.
+struct PositionFacts {
+  std::int64_t committed = -1;
+  std::int32_t member = -1;           // Who holds it: an index of the group's members.
+  std::int64_t unread_since_ms = -1;  // The time of its oldest record that is not committed.
+  // See carry_over(): when it last moved or had nothing to read, and the moment since which it falls behind.
+  std::int64_t moved_ms = 0;
+  struct Mark {
+    std::int64_t wall_ms = 0;
+    std::int64_t committed = -1;
+    std::int64_t end = -1;
+  } mark{};
+};
+
+struct GroupFacts {
+  std::int32_t coordinator = -1;
+  bool is_rebalancing = false;
+  std::int64_t settled_ms = 0;  // See carry_over().
+  std::vector<MemberFacts> members;
+  std::map<PartitionName, PositionFacts> positions;
+};
+
+// The first open transaction of a partition.
+struct TransactionFacts {
+  std::int64_t producer_id = -1;
+  std::int64_t start_offset = -1;
+  std::int64_t written_ms = -1;  // Its last record there.
+  // The rest as its coordinator has it; the id is empty when none has this partition in that transaction.
+  std::string id{};
+  std::int64_t started_ms = -1;
+  std::int64_t timeout_ms = 0;
+};
+
+// What Kubernetes and the operator say.
+struct ResourceFacts {
+  struct Pod {
+    std::string name;
+    std::string ip{};
+    std::int32_t metrics_port = 0;
+    bool is_ready = true;
+    bool is_disk_full = false;
+    bool has_run_out_of_memory = false;  // When it last ended.
+    std::string state{};                 // Why it does not run, or how it last ended.
+    std::string lost{};                  // What to do about a volume that is gone.
+    std::vector<std::string> damage{};
+  };
+  struct Problem {
+    std::string kind;  // "kafkatopic"
+    std::string ns;
+    std::string name;
+    std::string words;  // Of its condition.
+  };
+  std::string ns;
+  std::string name;
+  std::string cluster_id;
+  bool is_asleep = false;
+  bool lacks_controller = false;
+  std::int64_t unseen_generation = 0;  // That the operator has not come to; 0 for none.
+  std::map<std::int32_t, Pod> pods;    // By node id.
+  std::vector<Problem> problems;
+  std::vector<Finding> findings;  // The operator's own, as its condition has them.
+  std::string kubeconfig{};       // That this was read by, unless kubectl takes the same by itself.
+  std::string context{};          // Likewise.
+};
+
+struct Facts {
+  std::int64_t wall_ms = 0;
+  // For so long something must not have moved before it counts as standing still.
+  std::int64_t patience_ms = 35'000;
+  std::string viewpoint = "this machine";
+  std::string address;     // The --bootstrap-server of each command,
+  std::string connection;  // and what follows it: " --command-config FILE".
+  std::vector<Contact> bootstrap;
+  bool is_address_guessed = false;  // Nobody has said that it can be reached from here.
+  bool is_reached = false;
+  bool lacks_rights = false;  // So what brokers have refused may have been asked by this very look.
+  std::string cluster_id;
+  std::map<std::int32_t, BrokerFacts> brokers;
+  QuorumFacts quorum;
+  std::map<std::string, TopicFacts> topics;
+  std::map<std::int32_t, InflowFacts> inflows;
+  std::map<std::string, GroupFacts> groups;
+  std::map<PartitionName, TransactionFacts> transactions;
+  std::optional<ResourceFacts> resource;
+  std::vector<Unseen> unseen;
+
+  // Null when there is none.
+  const BrokerFacts* broker(std::int32_t id) const;
+  const PartitionFacts* partition(const PartitionName& name) const;
+  const ResourceFacts::Pod* pod(std::int32_t id) const;
+
+  // `address`, unless that was a guess and another one has answered.
+  std::string address_that_answers() const;
+  // Whether some transactions may have no coordinator now. Those may be committed, and nobody tells.
+  bool may_lack_coordinator() const;
+};
+
+// Fills in since when things have been as they are: from `before` where they have not changed, else it is the
+// time of this look. `before` is empty for the first.
+void carry_over(const Facts& before, Facts& now);
+
+// What has not moved since `start_ms`, and not for long enough to tell: "group billing". Empty when looking
+// on would tell nothing more.
+std::vector<std::string> undecided(const Facts& now, std::int64_t start_ms);
+
+// Fewer records than this are no lag: the markers of transactions are never read.
+inline constexpr std::int64_t kLagMin = 10;
+
+}  // namespace penstock::diagnosis

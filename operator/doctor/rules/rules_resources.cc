@@ -1,0 +1,86 @@
+// What Kubernetes and the operator know.
+#include <algorithm>
+
+#include "operator/doctor/rules/rules.h"
+
+namespace penstock::diagnosis {
+namespace {
+
+void check_pod(Case& found, std::int32_t id, const ResourceFacts::Pod& pod) {
+  const std::string cluster = "kafkacluster " + found.now.resource->name;
+  if (!pod.lost.empty()) {
+    Finding& finding = found.add("VolumeLost", Severity::kWarning, broker_name(id),
+                                 fmt::format("The volume of broker {} is lost", id));
+    finding.evidence = {pod.lost};
+    finding.remedies = {{"Follow the instructions in the KafkaCluster's Degraded condition",
+                         found.kubectl("describe " + cluster)}};
+  }
+  if (pod.has_run_out_of_memory && !pod.is_ready) {
+    Finding& finding = found.add("OutOfMemory", Severity::kWarning, broker_name(id),
+                                 fmt::format("Broker {} ran out of memory (OOMKilled)", id));
+    finding.evidence = {"Pod " + pod.name + " is not ready" + pod.state};
+    finding.remedies = {{"Raise spec.resources.limits.memory", found.kubectl("edit " + cluster)}};
+  }
+}
+
+}  // namespace
+
+void check_resources(Case& found) {
+  if (!found.now.resource) return;
+  const ResourceFacts& resource = *found.now.resource;
+  for (const auto& [id, pod] : resource.pods) check_pod(found, id, pod);
+  for (const ResourceFacts::Problem& problem : resource.problems) {
+    const std::string subject = fmt::format("{} {}/{}", problem.kind, problem.ns, problem.name);
+    Finding& finding = found.add("ResourceRefused", Severity::kWarning, subject,
+                                 "The operator cannot apply the spec of " + subject);
+    finding.evidence = {problem.words};
+    // With its group: Strimzi has kinds of the same names, and kubectl would take those.
+    finding.remedies = {{"Correct the spec in its manifest, or edit the resource",
+                         fmt::format("kubectl{} -n {} edit {}s.penstock.dev {}", found.kubeconfig(),
+                                     shell_word(problem.ns), problem.kind, shell_word(problem.name))}};
+  }
+  if (resource.unseen_generation != 0 && found.before.resource &&
+      found.before.resource->unseen_generation == resource.unseen_generation) {
+    Finding& finding =
+        found.add("OperatorAway", Severity::kWarning, "operator",
+                  fmt::format("The operator has not reconciled the latest change to KafkaCluster {}/{}",
+                              resource.ns, resource.name));
+    finding.evidence = {fmt::format("status.observedGeneration is behind metadata.generation ({})",
+                                    resource.unseen_generation)};
+    finding.remedies = {
+        {"Check that the operator is running and watches this namespace",
+         "kubectl" + found.kubeconfig() + " get pods -A -l app.kubernetes.io/name=penstock-operator"}};
+  }
+  if (resource.is_asleep) {
+    Finding& finding = found.add("Hibernated", Severity::kNote, kCluster,
+                                 "The cluster is hibernated, so no broker is running");
+    finding.evidence = {"spec.state is Hibernated"};
+    finding.remedies = {{"To start the brokers, set spec.state to Running",
+                         found.kubectl(fmt::format(R"(patch kafkacluster {} --type=merge -p '{}')",
+                                                   resource.name, R"({"spec":{"state":"Running"}})"))}};
+  }
+}
+
+// The operator gets to brokers, and to their metrics, where we may not.
+void repeat_operator(Case& found) {
+  const Facts& now = found.now;
+  const bool has_seen_all = now.is_reached && std::ranges::all_of(now.brokers, [](const auto& entry) {
+                              return entry.second.is_fenced || entry.second.gauges.has_value();
+                            });
+  if (!now.resource || has_seen_all) return;
+  for (const Finding& told : now.resource->findings) {
+    const auto is_same = [&told](const Finding& own) { return printable(own.summary) == told.summary; };
+    if (std::ranges::any_of(found.findings(), is_same)) continue;
+    Finding& finding = found.add(told.reason, told.severity, kCluster, told.summary);
+    finding.evidence = {"Reported by the operator in the KafkaCluster's NeedsAttention condition"};
+    finding.remedies = told.remedies;
+    // The operator does not know by which file we get to its Kubernetes.
+    for (Remedy& remedy : finding.remedies) {
+      for (const std::string_view program : {"kubectl ", "penstock port-forward "})
+        if (remedy.command.starts_with(program))
+          remedy.command.insert(program.size() - 1, found.kubeconfig());
+    }
+  }
+}
+
+}  // namespace penstock::diagnosis

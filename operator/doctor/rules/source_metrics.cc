@@ -1,0 +1,128 @@
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <functional>
+
+#include "operator/doctor/rules/sources.h"
+
+namespace penstock::diagnosis {
+namespace {
+
+constexpr std::size_t kListedMax = 100;
+// Times a thousand it still fits into 64 bits.
+constexpr double kValueMax = 1e15;
+
+constexpr std::pair<std::string_view, std::int64_t Gauges::*> kCounts[] = {
+    {"penstock_topics", &Gauges::topics},
+    {"penstock_damaged_segments", &Gauges::damaged_segments},
+    {"penstock_uncleanable_partitions", &Gauges::uncleanable_partitions},
+    {"penstock_unreadable_config_topics", &Gauges::unreadable_config_topics},
+    {"penstock_stray_logs", &Gauges::stray_logs},
+    {"penstock_request_memory_waiting", &Gauges::waiting_for_memory},
+    {"penstock_connections_refused_total", &Gauges::connections_refused},
+    {"penstock_authorization_refusals_total", &Gauges::accesses_refused},
+    {"process_open_fds", &Gauges::open_files},
+    {"process_max_fds", &Gauges::open_files_max},
+};
+
+struct Sample {
+  std::string_view name;
+  std::string_view labels;  // `{a="b",c="d"}`; brokers write quotes and backslashes in values as %XX.
+  double value = 0;
+
+  std::int64_t count() const { return static_cast<std::int64_t>(value); }
+  std::int64_t ms() const { return static_cast<std::int64_t>(value * 1000); }
+  std::string label(std::string_view key) const;
+  std::int32_t number(std::string_view key) const {
+    const std::string text = label(key);
+    std::int32_t found = -1;
+    std::from_chars(text.data(), text.data() + text.size(), found);
+    return found;
+  }
+};
+
+std::string Sample::label(std::string_view key) const {
+  std::string_view rest = labels;
+  for (std::size_t equals; (equals = rest.find("=\"")) != std::string_view::npos && equals > 0;) {
+    const bool is_it = rest.substr(1, equals - 1) == key;
+    std::string text;
+    std::size_t i = equals + 2;
+    for (; i < rest.size() && rest[i] != '"'; ++i) {
+      unsigned char byte = rest[i];
+      if (byte == '\\' && i + 1 < rest.size()) {
+        byte = rest[++i];
+      } else if (byte == '%' && i + 3 < rest.size() &&
+                 std::from_chars(&rest[i + 1], &rest[i + 3], byte, 16).ptr == &rest[i + 3]) {
+        i += 2;
+      }
+      text += static_cast<char>(byte);
+    }
+    if (is_it) return text;
+    rest.remove_prefix(std::min(i + 1, rest.size()));
+  }
+  return {};
+}
+
+void for_each_sample(std::string_view text, const std::function<void(const Sample&)>& take) {
+  while (!text.empty()) {
+    const std::string_view line = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(line.size() + 1, text.size()));
+    const std::size_t blank = line.rfind(' ');
+    if (line.starts_with('#') || blank == std::string_view::npos) continue;
+    Sample sample{.name = line.substr(0, line.find_first_of("{ "))};
+    sample.labels = line.substr(sample.name.size(), blank - sample.name.size());
+    const auto read = std::from_chars(line.data() + blank + 1, line.data() + line.size(), sample.value);
+    if (read.ec == std::errc() && std::abs(sample.value) < kValueMax) take(sample);
+  }
+}
+
+void take_labelled(const Sample& sample, Gauges& gauges) {
+  if (sample.name == "penstock_node_info") {
+    gauges.node_id = sample.number("node_id");
+    gauges.cluster_id = sample.label("cluster_id");
+  } else if (sample.name == "penstock_logins_total" && sample.label("outcome") == "refused") {
+    gauges.logins_refused = sample.count();
+  } else if (sample.name == "penstock_disk_seconds_sum" && gauges.disk_calls.size() < kListedMax) {
+    gauges.disk_calls[sample.label("op")].seconds = sample.value;
+  } else if (sample.name == "penstock_disk_seconds_count" && gauges.disk_calls.size() < kListedMax) {
+    gauges.disk_calls[sample.label("op")].count = sample.value;
+  } else if (sample.name == "penstock_certificate_expiry_timestamp_seconds" &&
+             gauges.certificate_ends.size() < kListedMax) {
+    gauges.certificate_ends[sample.label("listener")] = sample.ms();
+  } else if (sample.name == "penstock_throttled_seconds" && gauges.throttled.size() < kListedMax) {
+    gauges.throttled.push_back(
+        {sample.label("quota"), sample.label("user"), sample.label("client"), sample.value});
+  }
+}
+
+}  // namespace
+
+Gauges read_gauges(std::string_view text, std::int64_t asked_ms, std::int64_t answered_ms) {
+  Gauges gauges;
+  for_each_sample(text, [&](const Sample& sample) {
+    if (!sample.labels.empty()) return take_labelled(sample, gauges);
+    for (const auto& [name, member] : kCounts)
+      if (sample.name == name) gauges.*member = sample.count();
+    if (sample.name == "penstock_disk_full") gauges.is_disk_full = sample.value > 0;
+    if (sample.name == "penstock_certificate_files_unusable") gauges.are_keys_unusable = sample.value > 0;
+    if (sample.name == "penstock_disk_oldest_call_seconds") gauges.disk_wait_seconds = sample.value;
+    // A clock that is right shows some time between the question and the answer.
+    if (sample.name == "penstock_clock_seconds")
+      gauges.clock_ahead_ms =
+          sample.ms() - std::clamp(sample.ms(), asked_ms, std::max(asked_ms, answered_ms));
+  });
+  return gauges;
+}
+
+void read_lag_ages(std::string_view text, Facts& facts) {
+  for_each_sample(text, [&facts](const Sample& sample) {
+    if (sample.name != "penstock_consumergroup_lag_seconds" || sample.value < 0) return;
+    const auto group = facts.groups.find(sample.label("consumergroup"));
+    if (group == facts.groups.end()) return;
+    const auto position = group->second.positions.find({sample.label("topic"), sample.number("partition")});
+    if (position != group->second.positions.end())
+      position->second.unread_since_ms = facts.wall_ms - sample.ms();
+  });
+}
+
+}  // namespace penstock::diagnosis

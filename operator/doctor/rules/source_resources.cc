@@ -1,0 +1,92 @@
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "operator/doctor/rules/forms.h"
+#include "operator/doctor/rules/sources.h"
+#include "operator/kube/object/conditions.h"
+
+namespace penstock::diagnosis {
+namespace {
+
+using kube::Json;
+using kube::text_at;
+
+constexpr std::size_t kProblemsMax = 100;
+
+void read_pod(const Json& object, ResourceFacts::Pod& pod) {
+  pod.ip = text_at(object, "/status/podIP");
+  pod.is_ready = text_at(kube::find_condition(object, "Ready"), "/status") == "True";
+  const Json& scheduled = kube::find_condition(object, "PodScheduled");
+  if (text_at(scheduled, "/status") == "False") pod.state += ": " + text_at(scheduled, "/message");
+  for (const Json& status : kube::list_at(object, "/status/containerStatuses")) {
+    if (kube::flag_at(status, "/ready") && !pod.is_ready) continue;
+    if (const std::string why = text_at(status, "/state/waiting/reason"); !why.empty())
+      pod.state += ": " + why;
+    const Json& end = kube::object_at(status, "/lastState/terminated");
+    if (end.empty()) continue;
+    pod.has_run_out_of_memory |= text_at(end, "/reason") == "OOMKilled";
+    pod.state += fmt::format("; the container last exited with code {} ({}), restart count {}",
+                             kube::number_at(end, "/exitCode", 0), text_at(end, "/reason"),
+                             kube::number_at(status, "/restartCount", 0));
+  }
+  // Where there is a monitor port, the admin port is for nodes alone.
+  for (const Json& container : kube::list_at(object, "/spec/containers")) {
+    for (const Json& port : kube::list_at(container, "/ports")) {
+      const std::string name = text_at(port, "/name");
+      if (name == "monitor" || (name == "admin" && pod.metrics_port == 0))
+        pod.metrics_port = kube::int_at(port, "/containerPort").value_or(0);
+    }
+  }
+}
+
+ResourceFacts::Pod read_row(const Json& row) {
+  ResourceFacts::Pod pod{.name = text_at(row, "/pod"),
+                         .is_ready = kube::flag_at(row, "/ready"),
+                         .is_disk_full = kube::flag_at(row, "/diskFull"),
+                         .lost = text_at(row, "/lost")};
+  for (const Json& stretch : kube::list_at(row, "/damage")) {
+    pod.damage.push_back(fmt::format("Offsets {} to {} of {}: {}",
+                                     kube::number_at(stretch, "/firstOffset", -1),
+                                     kube::number_at(stretch, "/lastOffset", -1),
+                                     text_at(stretch, "/partition"), text_at(stretch, "/reason")));
+  }
+  return pod;
+}
+
+void note_stalled(const char* kind, const Json& object, ResourceFacts& facts) {
+  if (!kube::is_condition_true(object, "Stalled") || facts.problems.size() >= kProblemsMax) return;
+  const Json& stalled = kube::find_condition(object, "Stalled");
+  facts.problems.push_back({kind, kube::namespace_of(object), kube::name_of(object),
+                            text_at(stalled, "/reason") + ": " + text_at(stalled, "/message")});
+}
+
+}  // namespace
+
+ResourceFacts read_resources(const Json& cluster, const std::vector<const Json*>& pods,
+                             const std::vector<const Json*>& topics) {
+  const kube::ObjectMeta meta = kube::read_meta(cluster);
+  ResourceFacts facts{.ns = meta.ns, .name = meta.name, .cluster_id = text_at(cluster, "/status/clusterId")};
+  facts.is_asleep = text_at(cluster, "/spec/state") == "Hibernated";
+  facts.lacks_controller =
+      text_at(kube::find_condition(cluster, "Available"), "/reason") == "NoActiveController";
+  if (kube::number_at(cluster, "/status/observedGeneration", 0) < meta.generation)
+    facts.unseen_generation = meta.generation;
+  for (const Json& row : kube::list_at(cluster, "/status/brokers")) {
+    if (facts.is_asleep) break;
+    ResourceFacts::Pod& pod = facts.pods[kube::int_at(row, "/id").value_or(-1)] = read_row(row);
+    for (const Json* object : pods)
+      if (kube::name_of(*object) == pod.name && kube::namespace_of(*object) == meta.ns)
+        read_pod(*object, pod);
+  }
+  note_stalled("kafkacluster", cluster, facts);
+  for (const Json* topic : topics) {
+    if (text_at(*topic, "/spec/clusterRef/name") == meta.name &&
+        text_at(*topic, "/spec/clusterRef/namespace", kube::namespace_of(*topic)) == meta.ns)
+      note_stalled("kafkatopic", *topic, facts);
+  }
+  const Json& told = kube::find_condition(cluster, kNeedsAttention);
+  if (text_at(told, "/status") == "True") facts.findings = read_condition_message(text_at(told, "/message"));
+  return facts;
+}
+
+}  // namespace penstock::diagnosis

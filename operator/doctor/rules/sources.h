@@ -1,0 +1,26 @@
+// Facts from what others have written down: a broker's metrics, and the objects of Kubernetes.
+//
+// Threads: pure functions.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "operator/doctor/rules/facts.h"
+#include "operator/kube/object/object.h"
+
+namespace penstock::diagnosis {
+
+// `text`: Prometheus' text format, asked for at `asked_ms` and there at `answered_ms`. Lines that are not
+// understood are left out; of each list the first 100 entries are kept.
+Gauges read_gauges(std::string_view text, std::int64_t asked_ms, std::int64_t answered_ms);
+
+// Notes in the groups that `facts` has how long their oldest unread records have waited.
+void read_lag_ages(std::string_view text, Facts& facts);
+
+// `pods` and `topics` may have those of other clusters among them.
+ResourceFacts read_resources(const kube::Json& cluster, const std::vector<const kube::Json*>& pods,
+                             const std::vector<const kube::Json*>& topics);
+
+}  // namespace penstock::diagnosis

@@ -1,0 +1,4 @@
+penstock_module(operator/rebalance
+                DEPS base base/aio kafka operator/kube operator/kube/object operator/resources
+                     operator/admin operator/controller
+                LIBS nlohmann_json::nlohmann_json)

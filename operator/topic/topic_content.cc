@@ -1,0 +1,129 @@
+#include <algorithm>
+#include <string_view>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/controller/dependent.h"
+#include "operator/controller/logger.h"
+#include "operator/rebalance/reassignment.h"
+#include "operator/resources/changes.h"
+#include "operator/resources/kafka_cluster.h"
+#include "operator/topic/topic_context.h"
+
+namespace penstock::reconcile {
+namespace {
+
+using resources::kMinIsr;
+constexpr std::string_view kTooFewBrokers = "INVALID_REPLICATION_FACTOR";
+
+base::Result<resources::KafkaCluster> parse_cluster(const TopicContext& context) {
+  const auto& [ns, name] = context.topic.cluster;
+  return resources::KafkaCluster::parse(context.deps.store.clusters.find(ns, name));
+}
+
+std::int32_t default_replicas(const resources::KafkaCluster& cluster) {
+  return cluster.default_replication_factor(cluster.brokers());
+}
+
+// The replicas that the topic has or will be given.
+std::int32_t replicas_of(const TopicContext& context) {
+  if (context.topic.replication_factor) return *context.topic.replication_factor;
+  if (context.state) return context.state->replication_factor;
+  const auto cluster = parse_cluster(context);
+  return cluster ? default_replicas(*cluster) : 1;
+}
+
+// While a cluster starts, fewer brokers serve than it will have. Kafka takes replicas on those that are away,
+// but on none that it has never seen.
+bool has_brokers_to_come(const TopicContext& context) {
+  const auto cluster = parse_cluster(context);
+  if (!cluster) return false;
+  const auto pods = broker_pods(context.deps, context.topic.cluster.ns, context.topic.cluster.name);
+  const auto ready =
+      std::count_if(pods.begin(), pods.end(), [](const Json* pod) { return is_pod_ready(*pod); });
+  const std::int32_t replicas = context.topic.replication_factor.value_or(default_replicas(*cluster));
+  return ready < std::min(replicas, cluster->brokers());
+}
+
+// A topic that went behind the operator's back took its records along: that is told, whoever made it anew.
+StepOutcome go_on_and_tell(const TopicContext& context) {
+  const std::string recorded = kube::text_at(*context.object, "/status/topicId");
+  StepOutcome outcome = StepOutcome::go_on();
+  if (!context.state || recorded.empty() || context.state->id.empty() || context.state->id == recorded)
+    return outcome;
+  return std::move(outcome).with({Severity::kWarning, "TopicReplaced",
+                                  "Topic " + context.topic_name + " with ID " + recorded +
+                                      " was deleted outside this KafkaTopic and has been recreated with ID " +
+                                      context.state->id +
+                                      ". The new topic has none of the previous records."});
+}
+
+}  // namespace
+
+base::Result<StepOutcome> refused_or_failed(const TopicContext& context, const base::Error& error,
+                                            std::string reason, const std::string& field) {
+  return refused_or_failed(context.topic.cluster, error, std::move(reason), field);
+}
+
+StepResult observe_topic(TopicContext& context) {
+  auto state = co_await context.admin->describe(context.topic_name);
+  if (!state) co_return refused_or_failed(context, state.error(), "RefusedByBroker", "");
+  context.state = std::move(*state);
+  context.is_cluster_reachable = true;
+  co_return go_on_and_tell(context);
+}
+
+// Where the number of replicas is the cluster's default, only the operator can compare.
+StepResult check_min_isr(TopicContext& context) {
+  const auto wanted = context.topic.config.find(kMinIsr);
+  if (wanted == context.topic.config.end()) co_return StepOutcome::go_on();
+  const std::int32_t replicas = replicas_of(context);
+  if (std::stoi(wanted->second) <= replicas) co_return StepOutcome::go_on();
+  co_return StepOutcome::stop().with(
+      blocked("InvalidSpec", "spec.minInSyncReplicas: " + wanted->second +
+                                 " exceeds the topic's replication factor of " + std::to_string(replicas) +
+                                 ", so every produce request with acks=all would fail"));
+}
+
+StepResult create_topic(TopicContext& context) {
+  if (context.state) co_return StepOutcome::go_on();
+  const auto& topic = context.topic;
+  const bool is_cluster_whole = !has_brokers_to_come(context);
+  NewTopic wanted;
+  wanted.name = context.topic_name;
+  wanted.partitions = topic.partitions.value_or(-1);
+  // The default of brokers that wait for others may still be that of fewer.
+  wanted.replication_factor = topic.replication_factor.value_or(is_cluster_whole ? -1 : replicas_of(context));
+  wanted.configs = topic.config;
+  CO_TRY_ASSIGN(const bool is_wanted, co_await announce_configs(context, {}, wanted.configs));
+  if (!is_wanted) co_return StepOutcome::stop();
+  log.info("Creating topic {} in KafkaCluster {}", wanted.name, topic.cluster.key());
+  auto created = co_await context.admin->create(std::move(wanted));
+  if (!created && !is_cluster_whole && std::string_view(created.error().what()).starts_with(kTooFewBrokers)) {
+    co_return StepOutcome::stop().with(waiting(
+        "ClusterNotReady", "KafkaCluster " + topic.cluster.name +
+                               " does not have enough ready brokers yet for the topic's replication factor"));
+  }
+  if (!created) co_return refused_or_failed(context, created.error(), "RefusedByBroker", "");
+  context.state = std::move(*created);
+  co_return go_on_and_tell(context);
+}
+
+StepResult reconcile_partitions(TopicContext& context) {
+  const auto wanted = context.topic.partitions;
+  const std::int32_t live = context.state->partitions;
+  if (!wanted || *wanted == live) co_return StepOutcome::go_on();
+  if (*wanted < live) {
+    co_return StepOutcome::stop().with(
+        blocked("NotSupported", "spec.partitions: the topic has " + std::to_string(live) +
+                                    " partitions, and Kafka cannot decrease the partition count to " +
+                                    std::to_string(*wanted)));
+  }
+  log.info("Increasing the partition count of topic {} from {} to {}", context.topic_name, live, *wanted);
+  const auto grown = co_await context.admin->set_partitions(context.topic_name, *wanted);
+  if (!grown) co_return refused_or_failed(context, grown.error(), "RefusedByBroker", "spec.partitions: ");
+  context.state->partitions = *wanted;
+  co_return StepOutcome::go_on();
+}
+
+}  // namespace penstock::reconcile

@@ -1,0 +1,108 @@
+// A KafkaUser's Secret. It is asked for by name each time, created once and then changed only as it was seen.
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/controller/logger.h"
+#include "operator/controller/ownership.h"
+#include "operator/pki/secrets.h"
+#include "operator/user/user_context.h"
+
+namespace penstock::reconcile {
+namespace {
+
+using base::Errc;
+using base::Result;
+
+constexpr auto kSecretRetry = base::seconds(2);
+
+}  // namespace
+
+StepResult choose_listener(UserContext& context) {
+  if (!context.identity.has_password() && !context.identity.has_certificate()) co_return StepOutcome::stop();
+  const std::string& type = context.identity.authentication;
+  const auto is_internal = [](const Json& row) { return kube::text_at(row, "/type") == "Internal"; };
+  for (const Json& row : kube::list_at(context.cluster(), "/status/listeners")) {
+    const Json& types = kube::list_at(row, "/authentication");
+    if (std::find(types.begin(), types.end(), type) == types.end() ||
+        kube::text_at(row, "/bootstrapServers").empty())
+      continue;
+    if (!context.listener || (is_internal(row) && !is_internal(*context.listener)))
+      context.listener = std::make_shared<const Json>(row);
+  }
+  if (context.listener) co_return StepOutcome::go_on();
+  co_return StepOutcome::stop().with(
+      waiting("NoListener", "No listener of KafkaCluster " + context.cluster_ref.key() + " accepts " + type +
+                                " authentication. Check spec.listeners of the KafkaCluster."));
+}
+
+StepResult find_user_secret(UserContext& context) {
+  const auto& user = context.user;
+  auto live = co_await context.deps.kube.get(kube::kSecretKind, user.meta.ns, user.secret_name);
+  if (!live && live.error().code() == Errc::kNotFound) co_return StepOutcome::go_on();
+  if (!live) co_return base::fail(live.error());
+  // One that has lost its owner, as in a restore, is taken back with its password.
+  const bool has_our_name = kube::annotation_of(*live, resources::kUserAnnotation) == user.meta.name;
+  const Json& owner = controller_of(*live);
+  const bool is_ours = owner.is_object() ? kube::text_at(owner, "/uid") == user.meta.uid : has_our_name;
+  if (is_ours && !kube::is_being_deleted(*live)) {
+    context.secret = std::make_shared<const Json>(std::move(*live));
+    co_return StepOutcome::go_on();
+  }
+  const std::string title = "Secret " + user.secret_name;
+  if (has_our_name) {
+    co_return StepOutcome::stop()
+        .again_in(kSecretRetry)
+        .with(
+            waiting("SecretBeingDeleted",
+                    title + " is left over from a previous KafkaUser; waiting for its deletion to complete"));
+  }
+  co_return StepOutcome::stop().with(blocked(
+      "SecretTaken",
+      title +
+          " already exists and is not owned by this KafkaUser. Set a different name in spec.secret.name."));
+}
+
+aio::Task<Result<>> write_user_secret(UserContext& context, resources::Credentials credentials) {
+  const auto& user = context.user;
+  Json body = resources::build_user_secret(user, *context.listener, credentials);
+  if (context.secret) body = resources::user_secret_patch(*context.secret, body);
+  if (body.empty()) co_return Result<>();
+  log.info("{} Secret {}/{}", context.secret ? "Updating" : "Creating", user.meta.ns, user.secret_name);
+  auto write = context.secret ? context.deps.kube.merge_patch(kube::kSecretKind, user.meta.ns,
+                                                              user.secret_name, body, "")
+                              : context.deps.kube.create(kube::kSecretKind, body);
+  CO_TRY_ASSIGN(Json written, co_await std::move(write));
+  context.secret = std::make_shared<const Json>(std::move(written));
+  co_return Result<>();
+}
+
+StepResult reconcile_user_certificate(UserContext& context) {
+  if (!context.identity.has_certificate()) co_return StepOutcome::go_on();
+  const auto cluster = resources::KafkaCluster::parse(context.cluster());
+  const std::string name = kube::text_at(context.cluster(), "/status/certificates/clientsCASecret");
+  if (!cluster || name.empty()) {
+    co_return StepOutcome::stop().with(waiting(
+        "ClusterNotReady", "KafkaCluster " + context.cluster_ref.key() +
+                               " cannot issue client certificates yet. Check its status conditions."));
+  }
+  CO_TRY_ASSIGN(const Json keys, co_await context.deps.kube.get(kube::kSecretKind, cluster->meta.ns, name));
+  CO_TRY_ASSIGN(const pki::Authority authority, pki::read_authority(keys));
+  const resources::Credentials held = resources::read_credentials(context.secret.get());
+  pki::KeyPair pair{held.certificate, held.key};
+  const auto described = pki::describe(pair.certificate);
+  if (!described || described->common_name != context.identity.name || held.is_rotation_asked(context.user) ||
+      pki::is_due(pair, authority.signer, context.wall_ms, cluster->security.renew_before_ms)) {
+    const pki::Request request{.common_name = context.identity.name,
+                               .is_client = true,
+                               .now_ms = context.wall_ms,
+                               .duration_ms = cluster->security.duration_ms};
+    CO_TRY_ASSIGN(pair, pki::issue(authority.signer, request));
+  }
+  const resources::Credentials next{
+      .certificate = pair.certificate, .key = pair.key, .rotation = context.user.rotation};
+  CO_TRY(co_await write_user_secret(context, next));
+  co_return StepOutcome::go_on();
+}
+
+}  // namespace penstock::reconcile

@@ -1,0 +1,58 @@
+#include "operator/doctor/rules/sources.h"
+
+#include <gtest/gtest.h>
+#include <nlohmann/json.hpp>
+
+#include "operator/doctor/rules/diagnose.h"
+
+namespace penstock::diagnosis::sources_test {
+namespace {
+
+constexpr std::string_view kMetrics = R"(# HELP penstock_disk_full 1
+penstock_disk_full 1
+penstock_node_info{node_id="2",cluster_id="abc"} 1
+penstock_clock_seconds 1000.5
+penstock_damaged_segments NaN
+penstock_stray_logs 1e300
+penstock_throttled_seconds{quota="q",user="a\",client=\"b",client="100%25 %FF%"} 0.25
+)";
+
+TEST(ReadGauges, UndoesWhatBrokersDoToNames) {
+  const Gauges gauges = read_gauges(kMetrics, 0, 0);
+  EXPECT_TRUE(gauges.is_disk_full);
+  EXPECT_EQ(gauges.node_id, 2);
+  EXPECT_EQ(gauges.damaged_segments + gauges.stray_logs, 0);
+  ASSERT_EQ(gauges.throttled.size(), 1u);
+  EXPECT_EQ(gauges.throttled[0].user, "a\",client=\"b");
+  EXPECT_EQ(gauges.throttled[0].client, "100% \xff%");
+}
+
+TEST(ReadGauges, TakesASlowAnswerForNoWrongClock) {
+  EXPECT_EQ(read_gauges(kMetrics, 990'000, 1'010'000).clock_ahead_ms, 0);
+  EXPECT_EQ(read_gauges(kMetrics, 980'000, 990'000).clock_ahead_ms, 10'500);
+}
+
+TEST(ReadGauges, TakesTextThatIsCutAnywhere) {
+  for (std::size_t size = 0; size < kMetrics.size(); ++size)
+    EXPECT_LE(read_gauges(std::string(kMetrics.substr(0, size)) + " 1", 0, 0).throttled.size(), 1u);
+}
+
+TEST(ReadResources, KnowsWhyAPodIsDown) {
+  const auto cluster = kube::parse_json(R"({"metadata": {"name": "demo", "namespace": "kafka"},
+      "status": {"brokers": [{"id": 1, "pod": "demo-1", "ready": true}]}})");
+  const auto pod = kube::parse_json(R"({"metadata": {"name": "demo-1", "namespace": "kafka"},
+      "spec": {"containers": [{"ports": [{"name": "monitor", "containerPort": 9404},
+                                         {"name": "admin", "containerPort": 9644}]}]},
+      "status": {"containerStatuses": [{"lastState": {"terminated": {"exitCode": 137, "reason": "OOMKilled"}}}]}})");
+  Facts facts;
+  facts.resource = read_resources(*cluster, {&*pod}, {});
+  facts.brokers[1];
+  EXPECT_EQ(facts.pod(1)->metrics_port, 9404);
+  const Report report = diagnose(facts, facts);
+  ASSERT_EQ(report.findings.size(), 2u);
+  EXPECT_EQ(report.findings[0].reason, "OutOfMemory");
+  EXPECT_EQ(report.findings[1].remedies[0].command, "kubectl -n kafka logs --previous demo-1");
+}
+
+}  // namespace
+}  // namespace penstock::diagnosis::sources_test

@@ -1,0 +1,162 @@
+// KafkaTopics in other namespaces than their cluster: what they may have, and who holds it.
+#include <gtest/gtest.h>
+#include <nlohmann/json.hpp>
+
+#include "operator/resources/deleted_topic.h"
+#include "tests/unit/operator/world/world.h"
+
+namespace penstock::reconcile::namespaces_test {
+namespace {
+
+constexpr const char* kCluster =
+    R"({"storage":{"size":"1Gi"},"undeleteWindow":"1h","allowedNamespaces":[{"name":"shop","prefixes":["shop.","web."]}]})";
+
+void put(World& world, const char* ns, const char* name, const std::string& topic_name, Json more = {}) {
+  Json spec = {{"clusterRef", {{"name", "demo"}, {"namespace", "kafka"}}}, {"topicName", topic_name}};
+  spec.update(more.is_null() ? Json::object() : more);
+  world.kube.put(kube::kKafkaTopicKind, {{"metadata", {{"name", name}, {"namespace", ns}}}, {"spec", spec}});
+}
+Json topic(const World& world, const char* ns, const char* name) {
+  return world.kube.find(kube::kKafkaTopicKind, ns, name);
+}
+Json ready(const World& world, const char* ns, const char* name) {
+  return kube::find_condition(topic(world, ns, name), "Ready");
+}
+
+TEST(Namespaces, HaveTheNamesThatTheClusterGivesThem) {
+  World world;
+  world.add_cluster(kCluster);
+  world.settle();
+  world.admin.topics["billing"] = {"id-7", 1, 1, {}};
+  put(world, "shop", "orders", "shop.Orders");
+  put(world, "shop", "billing", "billing", {{"config", {{"retention.ms", 1}}}});
+  put(world, "other", "orders", "shop.x");
+  world.settle();
+  EXPECT_TRUE(kube::is_condition_true(topic(world, "shop", "orders"), "Ready"));
+  EXPECT_EQ(topic(world, "shop", "orders")["status"]["clusterNamespace"], "kafka");
+  EXPECT_TRUE(world.admin.topics.contains("shop.Orders"));
+  // Nor does it get what is there already.
+  EXPECT_EQ(ready(world, "shop", "billing")["reason"], "NotAllowed");
+  EXPECT_EQ(ready(world, "shop", "billing")["message"],
+            "KafkaCluster kafka/demo does not allow namespace shop to use topic billing, because the name "
+            "must start with shop. or web. (see spec.allowedNamespaces of the KafkaCluster)");
+  EXPECT_TRUE(world.admin.topics.at("billing").configs.empty());
+  EXPECT_EQ(ready(world, "other", "orders")["reason"], "NotAllowed");
+  EXPECT_FALSE(world.admin.topics.contains("shop.x"));
+  world.edit(
+      kube::kKafkaClusterKind, "demo",
+      R"({"allowedNamespaces":[{"name":"shop","prefixes":["*"]},{"name":"other","prefixes":["shop.x"]}]})");
+  world.settle();
+  EXPECT_TRUE(kube::is_condition_true(topic(world, "shop", "billing"), "Ready"));
+  EXPECT_TRUE(kube::is_condition_true(topic(world, "other", "orders"), "Ready"));
+  const int writes = world.kube.writes();
+  world.pass();
+  EXPECT_EQ(world.kube.writes(), writes);
+}
+
+TEST(Namespaces, WhoHasATopicKeepsItFromTheOthersThatMayHaveIt) {
+  World world;
+  world.add_cluster(kCluster);
+  // Older than the rightful one, and not allowed.
+  put(world, "evil", "first", "shop.a");
+  put(world, "shop", "a", "shop.a");
+  world.add_topic("b", R"({"clusterRef":{"name":"demo"},"topicName":"shop.b"})");
+  world.settle();
+  put(world, "shop", "b", "shop.b", {{"partitions", 9}});
+  world.settle();
+  EXPECT_TRUE(kube::is_condition_true(topic(world, "shop", "a"), "Ready"));
+  EXPECT_EQ(ready(world, "shop", "b")["message"], "Topic shop.b is already managed by KafkaTopic kafka/b");
+  EXPECT_EQ(world.admin.topics.at("shop.b").partitions, 1);
+}
+
+TEST(Namespaces, ADeletedTopicIsTakenBackAndOneThatIsNotAllowedAnyMoreStays) {
+  World world;
+  world.add_cluster(kCluster);
+  put(world, "shop", "a", "shop.a", {{"deletionPolicy", "Delete"}});
+  world.settle();
+  const std::string before = world.admin.topics.at("shop.a").id;
+  world.kube.erase(kube::kKafkaTopicKind, "shop", "a");
+  world.settle();
+  EXPECT_TRUE(topic(world, "shop", "a").is_null());
+  EXPECT_TRUE(world.kube.find(kube::kConfigMapKind, "kafka", resources::deleted_topic_name("demo", "shop.a"))
+                  .is_object());
+  put(world, "shop", "a", "shop.a", {{"deletionPolicy", "Delete"}});
+  world.now_ms += 7'200'000;
+  world.settle();
+  EXPECT_EQ(world.admin.topics.at("shop.a").id, before);
+  world.edit(kube::kKafkaClusterKind, "demo", R"({"allowedNamespaces":null})");
+  world.settle();
+  EXPECT_EQ(ready(world, "shop", "a")["reason"], "NotAllowed");
+  world.kube.erase(kube::kKafkaTopicKind, "shop", "a");
+  world.settle();
+  EXPECT_TRUE(topic(world, "shop", "a").is_null());
+  world.now_ms += 7'200'000;
+  world.settle();
+  EXPECT_EQ(world.admin.topics.at("shop.a").id, before);
+}
+
+// Whoever may write a status could name another one's topic there.
+TEST(Namespaces, AnIdThatIsNotTheTopicsOwnDeletesNothing) {
+  World world;
+  world.add_cluster(kCluster);
+  world.add_topic("billing", R"({"clusterRef":{"name":"demo"}})");
+  put(world, "shop", "a", "shop.a", {{"deletionPolicy", "Delete"}});
+  world.settle();
+  Json forged = topic(world, "shop", "a");
+  forged["status"]["topicId"] = world.admin.topics.at("billing").id;
+  world.kube.put(kube::kKafkaTopicKind, forged);
+  world.kube.erase(kube::kKafkaTopicKind, "shop", "a");
+  world.settle();
+  world.now_ms += 7'200'000;
+  world.settle();
+  EXPECT_TRUE(world.admin.topics.contains("billing"));
+  EXPECT_EQ(world.kube.all(kube::kConfigMapKind).size(), 3u);
+}
+
+// An operator that lost sight of a namespace: its deleted topics are nobody's to delete, and are in nobody's
+// way.
+TEST(Namespaces, ThatAreWatchedNoMoreHoldUpNoOthersDeletedTopics) {
+  World world;
+  world.add_cluster(kCluster);
+  for (int i = 0; i < 40; ++i) {
+    const std::string name = "t" + std::to_string(i);
+    put(world, "shop", name.c_str(), "shop." + name, {{"deletionPolicy", "Delete"}});
+  }
+  world.add_topic("own", R"({"clusterRef":{"name":"demo"},"deletionPolicy":"Delete"})");
+  world.settle();
+  ASSERT_EQ(world.admin.topics.size(), 41u);
+  for (const Json& one : world.kube.all(kube::kKafkaTopicKind))
+    world.kube.erase(kube::kKafkaTopicKind, one["metadata"]["namespace"], one["metadata"]["name"]);
+  world.settle();
+  world.namespaces = {"kafka"};
+  world.now_ms += 7'200'000;
+  world.settle();
+  EXPECT_FALSE(world.admin.topics.contains("own"));
+  EXPECT_EQ(world.admin.topics.size(), 40u);
+  EXPECT_TRUE(kube::find_condition(world.cluster(), "Degraded")["message"].get<std::string>().contains(
+      "Topics whose KafkaTopics were deleted in namespace shop are not being deleted"));
+  world.namespaces = {};
+  world.settle();
+  EXPECT_TRUE(world.admin.topics.empty());
+}
+
+TEST(Namespaces, ThatAreNotWatchedAreNamedInsteadOfWaitedFor) {
+  World world;
+  world.add_cluster(kCluster);
+  put(world, "shop", "a", "shop.a", {{"deletionPolicy", "Delete"}});
+  world.settle();
+  world.namespaces = {"shop"};
+  world.settle();
+  EXPECT_EQ(ready(world, "shop", "a")["reason"], "NamespaceNotWatched");
+  world.kube.erase(kube::kKafkaTopicKind, "shop", "a");
+  world.settle();
+  EXPECT_TRUE(topic(world, "shop", "a").is_null());
+  EXPECT_TRUE(world.admin.topics.contains("shop.a"));
+  world.namespaces = {"kafka"};
+  world.settle();
+  EXPECT_TRUE(kube::is_condition_true(world.cluster(), "Ready"));
+  EXPECT_EQ(kube::find_condition(world.cluster(), "Degraded")["reason"], "NamespaceNotWatched");
+}
+
+}  // namespace
+}  // namespace penstock::reconcile::namespaces_test

@@ -1,0 +1,434 @@
+// KafkaUsers: their Secrets, rotation, what another namespace may have, and their end.
+#include <gtest/gtest.h>
+
+#include "base/base64.h"
+#include "operator/user/user_context.h"
+#include "tests/unit/operator/world/secure_world.h"
+
+namespace penstock::reconcile::users_test {
+namespace {
+
+using kube::kKafkaUserKind;
+using kube::kSecretKind;
+
+constexpr const char* kCluster =
+    R"({"replicas":1,"authorization":{"type":"Simple","superUsers":["User:shop.root"]},
+    "allowedNamespaces":[{"name":"shop","prefixes":["shop.","old.","C"]},{"name":"all","prefixes":["*"]}],
+    "listeners":[{"name":"tls","port":9094,"tls":{},
+                  "authentication":[{"type":"ScramSha512"},{"type":"MutualTLS"}]}]})";
+constexpr const char* kUser = R"({"clusterRef":{"name":"demo","namespace":"kafka"},"userName":"shop.api",
+    "authorization":{"acls":[
+      {"resource":{"type":"Topic","name":"shop.","patternType":"Prefixed"},"operations":["Read","Write"]},
+      {"resource":{"type":"Group","name":"old.readers"},"operations":["Read"]}]},
+    "quotas":{"producerByteRate":"1Mi","requestPercentage":50}})";
+
+// Each resource is called "api"; their namespaces tell them apart.
+struct Users : ::testing::Test {
+  Users() { world.come_to_rest(); }
+
+  Json user(const char* ns = "shop") const { return world.kube.find(kKafkaUserKind, ns, "api"); }
+  void put(const std::string& patch = "{}", const char* ns = "shop") {
+    Json object = user(ns);
+    if (object.is_null())
+      object = {{"metadata", {{"name", "api"}, {"namespace", ns}}}, {"spec", Json::parse(kUser)}};
+    object["spec"].merge_patch(Json::parse(patch));
+    world.kube.put(kKafkaUserKind, object);
+  }
+  std::string apply(const std::string& patch = "{}", const char* ns = "shop") {
+    put(patch, ns);
+    world.settle();
+    return reason(ns);
+  }
+  void remove(const char* ns = "shop") {
+    world.kube.erase(kKafkaUserKind, ns, "api");
+    world.settle();
+  }
+  void ask_rotation(const char* value) {
+    Json object = user();
+    object["metadata"]["annotations"]["penstock.dev/rotate"] = value;
+    world.kube.put(kKafkaUserKind, object);
+  }
+  void give(const char* name, const char* password) {
+    world.kube.put(kSecretKind, {{"metadata", {{"name", name}, {"namespace", "shop"}}},
+                                 {"data", {{"password", base::encode_base64(password)}}}});
+  }
+  std::string reason(const char* ns = "shop") const {
+    return kube::text_at(kube::find_condition(user(ns), "Ready"), "/reason");
+  }
+  pki::Entries secret() const { return pki::entries_of(world.kube.find(kSecretKind, "shop", "api")); }
+  bool logs_in(pki::Entries with) const {
+    const auto found =
+        kafka.passwords.find({with["username"], kafka::scram_mechanism(with["sasl.mechanism"]).value()});
+    return found != kafka.passwords.end() && found->second == with["password"];
+  }
+  bool has_nothing() const { return kafka.passwords.empty() && kafka.acls.empty() && kafka.quotas.empty(); }
+
+  // Once for each write that follows `begin`, and for its answer. `end` leaves the world as it was.
+  using Act = std::function<void()>;
+  void kill_at_every_write(const Act& begin, const Act& while_dead, const Act& end) {
+    begin();
+    const int writes_before = world.kube.writes();
+    const int changes_before = world.admin.changes;
+    world.settle();
+    const int writes = world.kube.writes() - writes_before;
+    const int all = writes + world.admin.changes - changes_before;
+    end();
+    for (int k = 2; k < 2 * all + 2; ++k) {
+      SCOPED_TRACE(k);
+      kafka.passwords_ever.clear();
+      begin();
+      world.die_at(k / 2, writes, k % 2 == 1);
+      world.pass();
+      EXPECT_TRUE(world.kube.is_dead());
+      while_dead();
+      world.kube.heal();
+      world.restart();
+      world.settle();
+      end();
+    }
+  }
+
+  SecureWorld world{kCluster};
+  FakeAccessAdmin& kafka = world.admin.users;
+};
+
+TEST_F(Users, AreUsableAfterOnePassAndThenNothingIsWritten) {
+  put();
+  world.pass();
+  EXPECT_EQ(reason(), "Synced") << user();
+  EXPECT_TRUE(logs_in(secret()));
+  EXPECT_EQ(secret()["type"], "kafka");
+  EXPECT_EQ(secret()["bootstrap.servers"], world.status("/listeners/0/bootstrapServers"));
+  EXPECT_EQ(secret()["ca.crt"], world.secret("demo-clients-ca")["ca.crt"]);
+  EXPECT_EQ(base::parse_properties(secret()["client.properties"])->at("ssl.truststore.certificates"),
+            secret()["ca.crt"]);
+  EXPECT_EQ(kafka.acls.size(), 3u);
+  EXPECT_EQ(kafka.quotas.at({{"user", "shop.api"}}),
+            (kafka::QuotaRates{{"producer_byte_rate", 1 << 20}, {"request_percentage", 50}}));
+  EXPECT_FALSE(
+      (user().dump() + Json(world.kube.all(kube::kEventKind)).dump()).contains(secret()["password"]));
+  const int before = world.kube.writes() + world.admin.changes;
+  world.restart();
+  world.pass();
+  EXPECT_EQ(world.kube.writes() + world.admin.changes, before);
+}
+
+TEST_F(Users, HaveWhatTheyNameAndNothingElse) {
+  kafka.acls = {{.name = "payroll", .principal = "User:shop.api"},
+                {.name = "payroll", .principal = "User:hr"}};
+  kafka.passwords[{"shop.api", kafka::ScramMechanism::kSha256}] = "from before";
+  apply(R"({"secret":{"labels":{"app":"api"}}})");
+  EXPECT_EQ(kafka.acls.size(), 4u);
+  EXPECT_EQ(kafka.passwords.size(), 1u);
+  EXPECT_EQ(kube::label_of(world.kube.find(kSecretKind, "shop", "api"), "app"), "api");
+  kafka.passwords.clear();
+  apply(R"({"secret":null,"quotas":null,"authorization":null})");
+  EXPECT_EQ(kafka.acls.size(), 1u);
+  EXPECT_TRUE(kafka.quotas.empty());
+  EXPECT_TRUE(logs_in(secret()));
+  EXPECT_EQ(kube::label_of(world.kube.find(kSecretKind, "shop", "api"), "app"), "");
+}
+
+TEST_F(Users, KilledAtAnyWriteTheOperatorMakesOnePassword) {
+  std::string seen;
+  kill_at_every_write([&] { put(); }, [&] { seen = secret()["password"]; },
+                      [&] {
+                        EXPECT_EQ(reason(), "Synced");
+                        EXPECT_TRUE(seen.empty() || seen == secret()["password"]);
+                        EXPECT_EQ(kafka.passwords_ever, std::set{secret()["password"]});
+                        remove();
+                      });
+}
+
+TEST_F(Users, RotationHasNoGapWhereverTheOperatorIsKilled) {
+  pki::Entries old;
+  const auto both_work = [&] { EXPECT_TRUE(logs_in(old) && logs_in(secret())); };
+  kill_at_every_write(
+      [&] {
+        apply();
+        old = secret();
+        ask_rotation("1");
+      },
+      both_work,
+      [&] {
+        both_work();
+        EXPECT_EQ(secret()["sasl.mechanism"], "SCRAM-SHA-256");
+        EXPECT_EQ(kafka.passwords_ever.size(), 2u);
+        remove();
+      });
+}
+
+TEST_F(Users, TheNextRotationWaitsForTheOverlapToEnd) {
+  apply();
+  const pki::Entries first = secret();
+  ask_rotation("1");
+  apply();
+  const pki::Entries second = secret();
+  EXPECT_EQ(user()["status"]["formerPasswordUntil"], "2026-01-03T00:00:00Z");
+  ask_rotation("2");
+  EXPECT_EQ(apply(), "RotationWaits");
+  EXPECT_TRUE(logs_in(first));
+  world.now_ms += kDayMs;
+  EXPECT_EQ(apply(), "Synced");
+  EXPECT_TRUE(!logs_in(first) && logs_in(second) && logs_in(secret()));
+  apply(R"({"authentication":{"type":"ScramSha512","rotationOverlap":"0s"}})");
+  EXPECT_FALSE(logs_in(second));
+  const pki::Entries third = secret();
+  world.kube.erase(kSecretKind, "shop", "api");
+  apply();
+  EXPECT_TRUE(!logs_in(third) && logs_in(secret()));
+}
+
+TEST_F(Users, AGivenPasswordIsWaitedForAndFollowed) {
+  EXPECT_EQ(apply(R"({"authentication":{"type":"ScramSha512","passwordSecretRef":{"name":"given"}}})"),
+            "NoPassword");
+  for (const char* wrong : {"by echo\n", " blank first"}) {
+    give("given", wrong);
+    EXPECT_EQ(apply(), "NoPassword");
+  }
+  give("given", R"(a"b\c)");
+  EXPECT_EQ(apply(), "Synced");
+  pki::Entries old = secret();
+  EXPECT_TRUE(
+      base::parse_properties(old["client.properties"])->at("sasl.jaas.config").ends_with(R"("a\"b\\c";)"));
+  give("given", "next");
+  apply();
+  EXPECT_EQ(secret()["password"], "next");
+  EXPECT_TRUE(logs_in(old) && logs_in(secret()));
+}
+
+TEST_F(Users, ACertificateIsOfTheClientsAuthorityAndRenewed) {
+  EXPECT_EQ(apply(R"({"authentication":{"type":"MutualTLS"}})"), "Synced");
+  const std::string first = secret()["tls.crt"];
+  EXPECT_TRUE(pki::is_signed_by(first, world.secret("demo-clients-ca")["tls.crt"]));
+  EXPECT_EQ(kafka.acls.begin()->principal, "User:CN=shop.api");
+  EXPECT_TRUE(kafka.passwords.empty());
+  world.now_ms += 340 * kDayMs;
+  world.come_to_rest();
+  EXPECT_GT(pki::ends_ms(secret()["tls.crt"]), pki::ends_ms(first));
+  const std::string key = secret()["tls.key"];
+  ask_rotation("1");
+  apply();
+  EXPECT_NE(secret()["tls.key"], key);
+}
+
+TEST_F(Users, AnExternalOneKeepsThePasswordThatOthersGaveIt) {
+  kafka.passwords[{"shop.api", kafka::ScramMechanism::kSha512}] = "by hand";
+  EXPECT_EQ(apply(R"({"authentication":{"type":"External"}})"), "Synced");
+  EXPECT_TRUE(secret().empty());
+  remove();
+  EXPECT_EQ(kafka.passwords.size(), 1u);
+}
+
+TEST_F(Users, ANamespaceCannotGrantItselfMore) {
+  const auto acl = [](const std::string& resource) {
+    return R"({"authorization":{"acls":[{"operations":["All"],"resource":)" + resource + "}]}}";
+  };
+  const std::pair<const char*, std::string> tries[] = {
+      {"stranger", "{}"},
+      {"shop", R"({"userName":"admin"})"},
+      {"shop", R"({"userName":"shop.root"})"},
+      {"shop", R"({"userName":"CN=admin","authentication":{"type":"External"}})"},
+      {"shop", acl(R"({"type":"Topic","name":"*"})")},
+      {"shop", acl(R"({"type":"Topic","name":"shop","patternType":"Prefixed"})")},
+      {"shop", acl(R"({"type":"TransactionalId","name":"payroll"})")},
+      {"all", acl(R"({"type":"Cluster"})")},
+      {"all", R"({"userName":"ANONYMOUS"})"}};
+  for (const auto& [ns, patch] : tries) {
+    EXPECT_EQ(apply(patch, ns), "NotAllowed") << patch;
+    EXPECT_TRUE(has_nothing() && secret().empty()) << patch;
+    remove(ns);
+  }
+}
+
+TEST_F(Users, LoseWhatTheClusterTakesBackHoweverWrongTheirSpecIs) {
+  apply();
+  EXPECT_EQ(apply(R"({"userName":"shop.other"})"), "InvalidSpec");
+  world.change(R"({"allowedNamespaces":[{"name":"shop","prefixes":["shop."]}]})");
+  EXPECT_EQ(kafka.acls.size(), 2u);
+  world.change(R"({"allowedNamespaces":null})");
+  EXPECT_TRUE(has_nothing());
+}
+
+TEST_F(Users, WithoutAuthorizationAreOnlyForTheClustersNamespace) {
+  world.change(R"({"authorization":null})");
+  EXPECT_EQ(apply(), "NotAllowed");
+  EXPECT_EQ(apply("{}", "kafka"), "NoAuthorization");
+  EXPECT_EQ(kafka.acls.size(), 3u);  // For when it comes.
+}
+
+TEST_F(Users, OfOtherNamespacesWaitForTheLastBrokersAuthorizer) {
+  world.change(R"({"authorization":null})");
+  world.change(R"({"authorization":{"type":"Simple"},"suspend":true})");
+  EXPECT_EQ(apply(), "ClusterNotReady");
+  EXPECT_TRUE(has_nothing());
+  world.change(R"({"suspend":false})");
+  EXPECT_EQ(reason(), "Synced");
+}
+
+TEST_F(Users, WithAForbiddenAclStillLoseALeakedPassword) {
+  apply();
+  const pki::Entries leaked = secret();
+  world.change(R"({"allowedNamespaces":[{"name":"shop","prefixes":["shop."]}]})");
+  world.kube.erase(kSecretKind, "shop", "api");
+  EXPECT_EQ(apply(), "NotAllowed");
+  EXPECT_TRUE(!logs_in(leaked) && logs_in(secret()));
+  EXPECT_EQ(kafka.acls.size(), 2u);
+}
+
+TEST_F(Users, DoNotGetAwayByDroppingTheirFinalizer) {
+  const std::size_t config_maps = world.kube.all(kube::kConfigMapKind).size();
+  apply();
+  Json object = user();
+  object["metadata"].erase("finalizers");
+  world.kube.put(kKafkaUserKind, object);
+  // Nor while the cluster waits for something else.
+  world.change(R"({"certificates":{"caSecretRef":{"name":"missing"}}})");
+  remove();
+  EXPECT_TRUE(has_nothing());
+  EXPECT_EQ(world.kube.all(kube::kConfigMapKind).size(), config_maps);
+}
+
+TEST_F(Users, CannotCopyTheAdminToken) {
+  apply(R"({"authentication":{"type":"ScramSha512","passwordSecretRef":{"name":"demo-admin"}}})", "kafka");
+  EXPECT_TRUE(user("kafka").dump().contains("Secret demo-admin is managed by the operator"));
+}
+
+TEST(ManyUsers, AreLookedAtLessOften) {
+  EXPECT_EQ(user_drift_interval(300), base::seconds(30));
+  EXPECT_EQ(user_drift_interval(5000), base::seconds(500));
+}
+
+TEST_F(Users, TakeNeitherAnothersNameNorItsSecret) {
+  apply();
+  EXPECT_EQ(apply("{}", "all"), "Conflict");
+  remove("all");
+  EXPECT_TRUE(logs_in(secret()));
+  remove();
+  give("api", "of the database");
+  EXPECT_EQ(apply(), "SecretTaken");
+  EXPECT_EQ(secret(), (pki::Entries{{"password", "of the database"}}));
+  EXPECT_EQ(apply(R"({"secret":{"name":"other"}})"), "Synced");
+}
+
+TEST_F(Users, GoWithTheirPasswordsFirst) {
+  kill_at_every_write(
+      [&] {
+        apply();
+        world.kube.erase(kKafkaUserKind, "shop", "api");
+      },
+      [&] {
+        EXPECT_TRUE(kafka.passwords.empty() || kafka.acls.size() == 3);
+        EXPECT_TRUE(user().is_object() || has_nothing());
+      },
+      [&] { EXPECT_TRUE(user().is_null() && has_nothing() && secret().empty()); });
+}
+
+TEST_F(Users, ThatGoMakeNothingAndWaitOnlyForAClusterThatIsThere) {
+  apply();
+  world.admin.is_silent = true;
+  world.kube.erase(kSecretKind, "shop", "api");
+  remove();
+  EXPECT_EQ(reason(), "ClusterUnreachable");
+  EXPECT_TRUE(secret().empty());
+  world.delete_cluster();
+  world.settle();
+  EXPECT_TRUE(user().is_null());
+}
+
+TEST_F(Users, InTheOperatorsNamespaceAreDeletedWithoutItAndRevokedLater) {
+  world.operator_namespace = "kafka";
+  world.settle();
+  kill_at_every_write([&] { put("{}", "kafka"); },
+                      [&] {
+                        world.kube.erase(kKafkaUserKind, "kafka", "api");
+                        EXPECT_TRUE(user("kafka").is_null());
+                      },
+                      [&] {
+                        remove("kafka");
+                        EXPECT_TRUE(has_nothing());
+                      });
+}
+
+TEST_F(Users, InTheOperatorsNamespaceAreRevokedAtOnceEvenIfTheClusterIsSuspended) {
+  world.operator_namespace = "kafka";
+  EXPECT_EQ(apply("{}", "kafka"), "Synced");
+  EXPECT_EQ(apply("{}", "all"), "Conflict");
+  remove("all");
+  world.change(R"({"suspend":true})");
+  const Json deleted = user("kafka");
+  world.kube.erase(kKafkaUserKind, "kafka", "api");
+  world.pass_over_user(deleted);
+  EXPECT_TRUE(has_nothing());
+}
+
+TEST_F(Users, InTheOperatorsNamespaceWaitForTheRevocationWhenRenamed) {
+  world.operator_namespace = "kafka";
+  for (const char* type : {"ScramSha512", "External"}) {
+    SCOPED_TRACE(type);
+    ASSERT_EQ(apply("{}", "kafka"), "Synced");
+    const std::size_t acls = kafka.acls.size();
+    const Json deleted = user("kafka");
+    world.kube.erase(kKafkaUserKind, "kafka", "api");
+    Json spec = deleted["spec"];
+    spec["authentication"]["type"] = type;
+    world.kube.put(kKafkaUserKind,
+                   {{"metadata", {{"name", "renamed"}, {"namespace", "kafka"}}}, {"spec", spec}});
+    const auto renamed = [this] { return world.kube.find(kKafkaUserKind, "kafka", "renamed"); };
+    world.pass_over_user(renamed());
+    EXPECT_EQ(kube::find_condition(renamed(), "Ready")["reason"], "Conflict");
+    world.pass_over_user(deleted);
+    EXPECT_TRUE(has_nothing());
+    world.pass_over_user(renamed());
+    EXPECT_EQ(kube::find_condition(renamed(), "Ready")["reason"], "Synced");
+    EXPECT_EQ(kafka.acls.size(), acls);
+    world.kube.erase(kKafkaUserKind, "kafka", "renamed");
+    world.settle();
+    EXPECT_TRUE(has_nothing());
+  }
+}
+
+TEST_F(Users, InTheOperatorsNamespaceLoseAnEarlierFinalizerEvenIfNoBrokerRuns) {
+  apply("{}", "kafka");
+  world.change(R"({"state":"Hibernated"})");
+  world.operator_namespace = "kafka";
+  world.settle();
+  world.kube.erase(kKafkaUserKind, "kafka", "api");
+  EXPECT_TRUE(user("kafka").is_null());
+  world.change(R"({"state":null})");
+  EXPECT_TRUE(has_nothing());
+}
+
+// The copy's namespace sorts before the original's, and the copy has the original's status and finalizer.
+TEST_F(Users, RestoredIntoAnotherNamespaceLeaveTheOriginalAlone) {
+  for (const bool names_namespace : {false, true}) {
+    apply(names_namespace ? "{}" : R"({"clusterRef":{"namespace":null}})", "kafka");
+    const auto passwords = kafka.passwords;
+    Json copy = user("kafka");
+    copy["metadata"]["namespace"] = "drill";
+    world.kube.put(kKafkaUserKind, copy);
+    copy = user("drill");
+    copy["metadata"]["creationTimestamp"] = "2026-01-01T12:00:00Z";
+    world.kube.put(kKafkaUserKind, copy);
+    const int changes = world.admin.changes;
+    world.settle();
+    EXPECT_EQ(reason("kafka"), "Synced");
+    EXPECT_EQ(reason("drill"), names_namespace ? "NotAllowed" : "ClusterNotFound");
+    remove("drill");
+    EXPECT_EQ(world.admin.changes, changes);
+    EXPECT_EQ(kafka.passwords, passwords);
+    remove("kafka");
+  }
+}
+
+TEST_F(Users, DoNotComeBackByAViewOfThePast) {
+  world.kube.keeps_history = true;
+  apply();
+  const std::size_t then = world.kube.history().size() - 1;
+  remove();
+  world.pass_on_old_view(then);
+  EXPECT_TRUE(has_nothing() && secret().empty());
+}
+
+}  // namespace
+}  // namespace penstock::reconcile::users_test

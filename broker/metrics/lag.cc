@@ -20,18 +20,18 @@ using replication::PartitionKey;
 constexpr std::string_view kOfPartition = "consumergroup,topic,partition";
 constexpr std::string_view kOfPair = "consumergroup,topic";
 const Family current_offset(Family::kGauge, "kafka_consumergroup_current_offset", kOfPartition,
-                            "What a group has committed.");
+                            "Committed offset of the consumer group for the partition.");
 const Family lag_records(Family::kGauge, "kafka_consumergroup_lag", kOfPartition,
-                         "Offsets from what a group has committed to the high watermark.");
+                         "Consumer lag in offsets: the high watermark minus the committed offset.");
 const Family lag_seconds(Family::kGauge, "penstock_consumergroup_lag_seconds", kOfPartition,
                          "Consumer lag in seconds: the age, by timestamp, of the first record that the group "
                          "has not committed. 0 if the group is caught up.");
 const Family lag_sum(Family::kGauge, "kafka_consumergroup_lag_sum", kOfPair,
-                     "The lag of a group over all partitions of a topic.");
+                     "Consumer lag in offsets, summed over all partitions of the topic.");
 const Family lag_seconds_max(Family::kGauge, "penstock_consumergroup_lag_max_seconds", kOfPair,
                              "Maximum consumer lag in seconds over all partitions of the topic.");
 const Family members(Family::kGauge, "kafka_consumergroup_members", "consumergroup",
-                     "Members of a group that has committed offsets.");
+                     "Number of members in the consumer group. Reported for groups with committed offsets.");
 const Family unknown(
     Family::kGauge, "penstock_consumergroup_lag_unknown", "",
     "Number of committed offsets whose lag is unknown because the partition has no reachable leader.");

@@ -15,32 +15,35 @@ namespace {
 using base::Family;
 
 const Family hosted(Family::kGauge, "kafka_server_replicamanager_partitioncount", "",
-                    "Replicas on this broker.");
+                    "Number of partition replicas on this broker.");
 const Family led(Family::kGauge, "kafka_server_replicamanager_leadercount", "",
-                 "Partitions that this broker leads.");
+                 "Number of partitions led by this broker.");
 const Family led_under_replicated(Family::kGauge, "kafka_server_replicamanager_underreplicatedpartitions", "",
-                                  "Partitions led here with replicas that are not in sync.");
-const Family led_under_min_isr(Family::kGauge, "kafka_server_replicamanager_underminisrpartitioncount", "",
-                               "Partitions led here that are below their min.insync.replicas.");
-const Family led_at_min_isr(Family::kGauge, "kafka_server_replicamanager_atminisrpartitioncount", "",
-                            "Partitions led here that have just their min.insync.replicas.");
+                                  "Number of under-replicated partitions led by this broker.");
+const Family led_under_min_isr(
+    Family::kGauge, "kafka_server_replicamanager_underminisrpartitioncount", "",
+    "Number of partitions led by this broker whose ISR size is below min.insync.replicas.");
+const Family led_at_min_isr(
+    Family::kGauge, "kafka_server_replicamanager_atminisrpartitioncount", "",
+    "Number of partitions led by this broker whose ISR size equals min.insync.replicas.");
 const Family led_reassigning(Family::kGauge, "kafka_server_replicamanager_reassigningpartitions", "",
-                             "Partitions led here whose replicas are being moved.");
+                             "Number of partitions led by this broker that are being reassigned.");
 
 const Family offline(Family::kGauge, "kafka_controller_kafkacontroller_offlinepartitionscount", "",
-                     "Partitions without a leader; 0 but on the active controller.");
+                     "Number of partitions without a leader. Always 0 except on the active controller.");
 const Family imbalance(Family::kGauge, "kafka_controller_kafkacontroller_preferredreplicaimbalancecount", "",
-                       "Partitions that their first replica does not lead; 0 but on the active controller.");
+                       "Number of partitions whose leader is not the preferred replica. Always 0 except on "
+                       "the active controller.");
 const Family active_brokers(Family::kGauge, "kafka_controller_kafkacontroller_activebrokercount", "",
-                            "Brokers that are not fenced; 0 but on the active controller.");
+                            "Number of unfenced brokers. Always 0 except on the active controller.");
 const Family fenced_brokers(Family::kGauge, "kafka_controller_kafkacontroller_fencedbrokercount", "",
-                            "Brokers that are fenced; 0 but on the active controller.");
+                            "Number of fenced brokers. Always 0 except on the active controller.");
 const Family all_topics(Family::kGauge, "kafka_controller_kafkacontroller_globaltopiccount", "",
-                        "Topics in the cluster; 0 but on the active controller.");
+                        "Number of topics in the cluster. Always 0 except on the active controller.");
 const Family all_partitions(Family::kGauge, "kafka_controller_kafkacontroller_globalpartitioncount", "",
-                            "Partitions in the cluster; 0 but on the active controller.");
+                            "Number of partitions in the cluster. Always 0 except on the active controller.");
 const Family brokers(Family::kGauge, "kafka_brokers", "",
-                     "Brokers that are not fenced; only the active controller has it.");
+                     "Number of unfenced brokers. Only the active controller reports it.");
 
 const Family any_under_replicated(Family::kGauge, "penstock_under_replicated_partitions", "",
                                   "Number of under-replicated partitions in the whole cluster.");

@@ -43,25 +43,31 @@ enum ColumnId : std::uint8_t {
   kColumnCount
 };
 const PartitionColumn kPartitionColumns[kColumnCount] = {
-    {{Family::kGauge, "kafka_log_log_size", kLabels, "Bytes of this replica."}},
-    {{Family::kGauge, "kafka_topic_partition_current_offset", kLabels, "The high watermark."}, false},
-    {{Family::kGauge, "kafka_topic_partition_oldest_offset", kLabels, "Where the log begins."}, false},
-    {{Family::kGauge, "kafka_topic_partition_leader", kLabels, "Who leads; -1 for nobody."}, false},
-    {{Family::kGauge, "kafka_topic_partition_leader_is_preferred", kLabels,
-      "1 while its first replica leads."},
+    {{Family::kGauge, "kafka_log_log_size", kLabels, "Size of this replica's log in bytes."}},
+    {{Family::kGauge, "kafka_topic_partition_current_offset", kLabels, "High watermark of the partition."},
      false},
-    {{Family::kGauge, "kafka_topic_partition_replicas", kLabels, "How many replicas it has."}},
+    {{Family::kGauge, "kafka_topic_partition_oldest_offset", kLabels, "Log start offset of the partition."},
+     false},
+    {{Family::kGauge, "kafka_topic_partition_leader", kLabels,
+      "Broker ID of the partition's leader, or -1 if it has none."},
+     false},
+    {{Family::kGauge, "kafka_topic_partition_leader_is_preferred", kLabels,
+      "1 if the partition's leader is its preferred replica."},
+     false},
+    {{Family::kGauge, "kafka_topic_partition_replicas", kLabels, "Number of replicas of the partition."}},
     {{Family::kGauge, "kafka_cluster_partition_replicascount", kLabels,
-      "How many replicas it has, without those that a move adds."}},
-    {{Family::kGauge, "kafka_topic_partition_in_sync_replica", kLabels, "How many replicas are in sync."}},
+      "Number of replicas of the partition, excluding those that a reassignment is adding."}},
+    {{Family::kGauge, "kafka_topic_partition_in_sync_replica", kLabels,
+      "Number of in-sync replicas of the partition."}},
     {{Family::kGauge, "kafka_topic_partition_under_replicated_partition", kLabels,
-      "1 while a replica is not in sync."}},
+      "1 if the partition is under-replicated."}},
     {{Family::kGauge, "kafka_cluster_partition_underminisr", kLabels,
-      "1 while it is below its min.insync.replicas."}},
+      "1 if the partition's ISR size is below min.insync.replicas."}},
     {{Family::kGauge, "kafka_cluster_partition_atminisr", kLabels,
-      "1 while it has just its min.insync.replicas."}}};
-const Family partition_count(Family::kGauge, "kafka_topic_partitions", "topic",
-                             "How many partitions a topic has; told by who tells of the first.");
+      "1 if the partition's ISR size equals min.insync.replicas."}}};
+const Family partition_count(
+    Family::kGauge, "kafka_topic_partitions", "topic",
+    "Number of partitions of the topic. The node that reports partition 0 reports it.");
 const Family partitions_left_out(
     Family::kGauge, "penstock_metrics_left_out_partitions", "",
     "Number of partitions on this node without their own series because of penstock.metrics.partitions.max.");

@@ -28,9 +28,10 @@ const Family open_files(Family::kGauge, "process_open_fds", "", "Number of open 
 const Family open_files_max(Family::kGauge, "process_max_fds", "",
                             "Maximum number of open file descriptors.");
 const Family bytes_read(Family::kCounter, "kafka_server_kafkaserver_linux_disk_read_bytes", "",
-                        "What this process has read from devices, not from the page cache.");
-const Family bytes_written(Family::kCounter, "kafka_server_kafkaserver_linux_disk_write_bytes", "",
-                           "What this process has written, or left in the page cache to be written.");
+                        "Bytes that this process read from storage devices, excluding page cache hits.");
+const Family bytes_written(
+    Family::kCounter, "kafka_server_kafkaserver_linux_disk_write_bytes", "",
+    "Bytes that this process wrote to storage devices, including dirty pages not yet flushed.");
 
 const std::int64_t started_ms = base::SystemClock().wall_ms();
 constexpr std::int64_t kBlockBytes = 512;  // Of getrusage().

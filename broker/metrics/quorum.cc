@@ -9,23 +9,26 @@ namespace {
 using base::Family;
 
 const Family state(Family::kGauge, "kafka_server_raftmetrics_current_state", "current_state",
-                   "1 for what this node is in the metadata quorum.");
+                   "Always 1. The label gives this node's state in the metadata quorum.");
 const Family leader(Family::kGauge, "kafka_server_raftmetrics_current_leader", "",
-                    "Who leads the metadata quorum; -1 when that is not known.");
+                    "Node ID of the metadata quorum's leader, or -1 if it is unknown.");
 const Family vote(Family::kGauge, "kafka_server_raftmetrics_current_vote", "",
-                  "Whom this node has voted for in this epoch; -1 for nobody.");
+                  "ID of the node that this node voted for in the current epoch, or -1 if it has not voted.");
 const Family epoch(Family::kGauge, "kafka_server_raftmetrics_current_epoch", "",
-                   "The epoch of the metadata quorum.");
+                   "Current epoch of the metadata quorum.");
 const Family high_watermark(Family::kGauge, "kafka_server_raftmetrics_high_watermark", "",
-                            "Up to where the metadata log is committed.");
+                            "High watermark of the metadata log.");
 const Family end_offset(Family::kGauge, "kafka_server_raftmetrics_log_end_offset", "",
-                        "The end of this node's metadata log.");
-const Family append_rate(Family::kGauge, "kafka_server_raftmetrics_append_records_rate", "",
-                         "Metadata records a second that this node has appended as the leader, lately.");
-const Family fetch_rate(Family::kGauge, "kafka_server_raftmetrics_fetch_records_rate", "",
-                        "Metadata records a second that this node has fetched from the leader, lately.");
+                        "Log end offset of this node's metadata log.");
+const Family append_rate(
+    Family::kGauge, "kafka_server_raftmetrics_append_records_rate", "",
+    "Recent rate of metadata records per second that this node appended as the quorum leader.");
+const Family fetch_rate(
+    Family::kGauge, "kafka_server_raftmetrics_fetch_records_rate", "",
+    "Recent rate of metadata records per second that this node fetched from the quorum leader.");
 const Family commit_latency(Family::kGauge, "kafka_server_raftmetrics_commit_latency_avg", "",
-                            "Milliseconds from an append to its commit, lately; NaN when there was none.");
+                            "Recent average time in milliseconds from a metadata append to its commit. NaN "
+                            "if nothing was committed.");
 
 std::string_view state_of(const raft::RaftNode& raft) {
   if (!raft.is_self_voter() && !raft.is_leader()) return "observer";

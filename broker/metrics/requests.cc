@@ -33,10 +33,11 @@ const Family reactor_cpu(Family::kCounter, "penstock_reactor_cpu_seconds_total",
                          "CPU time of each reactor thread. A rate of 1 means that the reactor is saturated.");
 const Family network_idle(
     Family::kGauge, "kafka_network_socketserver_networkprocessoravgidle_percent", "",
-    "From 0 to 1, how much of the time the reactors that serve requests used no processor, lately.");
+    "Recent average fraction of time, from 0 to 1, that the reactors serving requests were idle.");
 const Family handlers_idle(Family::kGauge,
                            "kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent", "",
-                           "The same value as the idle time of network processors: reactors are both.");
+                           "Recent average fraction of time, from 0 to 1, that request handlers were idle. "
+                           "It equals the network processor value, because reactors do both jobs.");
 
 constexpr std::array<std::string_view, 3> kPhaseNames = {"queue", "handle", "send"};
 

@@ -19,29 +19,29 @@ struct TopicColumn {
 };
 const TopicColumn kTopicColumns[] = {
     {{Family::kCounter, "kafka_server_brokertopicmetrics_bytesin_total", "topic",
-      "Bytes of batches from producers."},
+      "Bytes of record batches received from producers."},
      &TopicTraffic::bytes_in},
     {{Family::kCounter, "kafka_server_brokertopicmetrics_messagesin_total", "topic",
-      "Records from producers."},
+      "Records received from producers."},
      &TopicTraffic::records_in},
     {{Family::kCounter, "kafka_server_brokertopicmetrics_totalproducerequests_total", "topic",
-      "Produce requests, once for each partition."},
+      "Produce requests, counted once per partition."},
      &TopicTraffic::produces},
     {{Family::kCounter, "kafka_server_brokertopicmetrics_failedproducerequests_total", "topic",
-      "Appends that failed, but for a leader that has moved. Unlike in Kafka also those that are too large "
-      "or damaged, or not replicated in time."},
+      "Failed partition appends, excluding leader changes. Unlike in Kafka, this includes batches that are "
+      "too large, corrupt or not replicated in time."},
      &TopicTraffic::failed_produces},
     {{Family::kCounter, "kafka_server_brokertopicmetrics_bytesout_total", "topic",
-      "Bytes of batches to consumers."},
+      "Bytes of record batches sent to consumers."},
      &TopicTraffic::bytes_out},
     {{Family::kCounter, "kafka_server_brokertopicmetrics_replicationbytesout_total", "topic",
-      "Bytes of batches to other replicas."},
+      "Bytes of record batches sent to followers."},
      &TopicTraffic::replication_bytes_out},
     {{Family::kCounter, "kafka_server_brokertopicmetrics_totalfetchrequests_total", "topic",
-      "Fetch requests of consumers and replicas, once for each partition."},
+      "Fetch requests from consumers and followers, counted once per partition."},
      &TopicTraffic::fetches},
     {{Family::kCounter, "kafka_server_brokertopicmetrics_failedfetchrequests_total", "topic",
-      "Reads that failed, but for a leader that has moved or an offset out of range."},
+      "Failed partition reads, excluding leader changes and out-of-range offsets."},
      &TopicTraffic::failed_fetches}};
 
 void add_to(TopicTraffic& sum, const TopicTraffic& more) {

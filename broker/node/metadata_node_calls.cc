@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t kPendingMax = 10'000;
 base::Counter unclean_elections(
     "kafka_controller_controllerstats_uncleanleaderelections_total",
-    "Leaders that this controller has chosen although they may lack committed records.");
+    "Unclean leader elections by this controller. The elected leader may lack committed records.");
 
 // Only such a leader has to recover.
 bool is_unclean_election(const Record& record) {

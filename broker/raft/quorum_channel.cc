@@ -20,13 +20,13 @@ constexpr std::size_t kLinksMax = 256;
 constexpr base::Duration kGoodbyeMax = base::milliseconds(500);
 
 base::Counter bytes_in("kafka_server_raftchannelmetrics_incoming_byte_total",
-                       "Bytes of answers from other nodes of the quorum.");
+                       "Bytes of responses received from other quorum nodes.");
 base::Counter bytes_out("kafka_server_raftchannelmetrics_outgoing_byte_total",
-                        "Bytes of requests to other nodes of the quorum.");
+                        "Bytes of requests sent to other quorum nodes.");
 base::Counter requests("kafka_server_raftchannelmetrics_request_total",
-                       "Requests to other nodes of the quorum.");
+                       "Requests sent to other quorum nodes.");
 base::Counter responses("kafka_server_raftchannelmetrics_response_total",
-                        "Answers from other nodes of the quorum.");
+                        "Responses received from other quorum nodes.");
 
 kafka::Endpoint address_of_node(const NodeEndpoint& at) { return {at.host, at.port}; }
 

@@ -16,8 +16,9 @@ bool contains(const std::vector<IsrMember>& members, NodeId id) {
 }
 
 base::Counter shrinks("kafka_server_replicamanager_isrshrinks_total",
-                      "How often replicas have left the ISR of a partition that is led here.");
-base::Counter expands("kafka_server_replicamanager_isrexpands_total", "How often replicas have joined one.");
+                      "ISR shrinks of partitions led by this broker.");
+base::Counter expands("kafka_server_replicamanager_isrexpands_total",
+                      "ISR expansions of partitions led by this broker.");
 
 void count_change(const std::vector<NodeId>& before, const std::vector<NodeId>& after) {
   if (after.size() < before.size()) shrinks.add();

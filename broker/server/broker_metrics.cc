@@ -18,7 +18,7 @@ using base::Family;
 const Family node_info(Family::kGauge, "penstock_node_info", "node_id,cluster_id,version,roles",
                        "Always 1. The labels identify this node.");
 const Family broker_info(Family::kGauge, "kafka_broker_info", "id,address",
-                         "1 for this broker, with the first address that it advertises.");
+                         "Always 1. The labels give this broker's ID and its first advertised address.");
 const Family ready(Family::kGauge, "penstock_ready", "",
                    "1 while this broker is unfenced and serves requests.");
 const Family topics(Family::kGauge, "penstock_topics", "", "Topics in the cluster.");
@@ -33,7 +33,7 @@ const Family active_controller(Family::kGauge, "penstock_active_controller", "",
 const Family controller_count(Family::kGauge, "kafka_controller_kafkacontroller_activecontrollercount", "",
                               "1 while this node is the active controller.");
 const Family failed_directories(Family::kGauge, "kafka_log_logmanager_offlinelogdirectorycount", "",
-                                "1 once the disk has failed; the broker then ends.");
+                                "1 if the log directory has failed. The broker then exits.");
 const Family oldest_call(Family::kGauge, "penstock_disk_oldest_call_seconds", "",
                          "Age of the oldest disk operation in progress, or 0 if there is none.");
 const Family oldest_transaction(Family::kGauge, "penstock_oldest_transaction_seconds", "",

@@ -1,5 +1,5 @@
-// Every config of brokers and topics, as docs/reference/configs.md shows them: what it does, or why it does nothing
-// here.
+// Every config of brokers and topics, as docs/reference/configs.md shows them: what it does, or why it does
+// nothing here.
 //
 // Threads: a pure function.
 #pragma once

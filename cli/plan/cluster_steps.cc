@@ -15,7 +15,7 @@ namespace {
 using cli::counted;
 using resources::KafkaCluster;
 using resources::NodeTls;
-using NameSet = std::vector<std::string>;
+using NameList = std::vector<std::string>;
 
 // Whose replicas the operator raises, and to how many.
 constexpr std::size_t kInternalReplicas = 3;
@@ -137,9 +137,9 @@ class ClusterPlanner {
                         name + " changes, which may delete records from topics that do not override it"});
   }
 
-  NameSet why_restart(const Json& pod, const resources::Node& node) const {
+  NameList why_restart(const Json& pod, const resources::Node& node) const {
     const std::string started = config_of(kube::value_at(pod, "/spec")).properties;
-    NameSet names = resources::outdated_properties(properties_in(started), wanted_, set_live_);
+    NameList names = resources::outdated_properties(properties_in(started), wanted_, set_live_);
     const auto restarts =
         resources::next_restarts(after_.cluster.restarted_at, live_pool(after_.cluster, node.pool).restarts);
     if (resources::is_restart_due(restarts.last, pod)) names.emplace_back("a requested restart");
@@ -152,7 +152,7 @@ class ClusterPlanner {
     const bool is_tls = before_.plan.node_tls != after_.plan.node_tls;
     if (is_tls) names.emplace_back("a change to TLS between nodes (may take two rolling restarts)");
     if (voters(before_) != voters(after_)) names.emplace_back("a change to the metadata quorum voters");
-    NameSet fields = resources::changed_fields(after, before);
+    NameList fields = resources::changed_fields(after, before);
     if (fields.empty()) fields = resources::changed_fields(before, after);
     if (fields.empty()) fields = {"the pod template"};
     if (!is_tls) names.insert(names.end(), fields.begin(), fields.end());
@@ -160,11 +160,11 @@ class ClusterPlanner {
   }
 
   void add_restarts() {
-    std::map<NameSet, NameSet> pods_by_reason;
+    std::map<NameList, NameList> pods_by_reason;
     for (const Json& pod : live_.pods) {
       const auto node = resources::node_of_pod(after_.cluster.meta, identity_.node_id_base, pod);
       if (!node || !after_.plan.has_place(*node)) continue;
-      if (NameSet why = why_restart(pod, *node); !why.empty())
+      if (NameList why = why_restart(pod, *node); !why.empty())
         pods_by_reason[std::move(why)].push_back(node->pod);
     }
     for (const auto& [why, pods] : pods_by_reason) {

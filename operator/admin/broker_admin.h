@@ -1,4 +1,4 @@
-// What the reconcilers ask of a broker's admin port (its /v1; docs/troubleshooting/README.md). The real one is
+// What the reconcilers ask of a broker's admin port (its /v1; docs/reference/admin-api.md). The real one is
 // HttpBrokerAdmin; tests have a fake.
 //
 // Threads: one reactor.

@@ -1,4 +1,5 @@
-// The levels of the operator's log while it runs: as an annotation of its Lease says (docs/operations/logging.md).
+// The levels of the operator's log while it runs: as an annotation of its Lease says
+// (docs/operations/logging.md).
 //
 // So Kubernetes decides who may change them, no port takes orders, and all replicas follow, with no right and
 // no call beyond those of the election.

@@ -51,7 +51,8 @@ aio::Task<Result<NodeDialer::Keys>> NodeDialer::keys_of(const std::string& clust
   const Result<Keys> keys = secret ? context_of(*secret) : base::fail(secret.error());
   if (keys) known_[cluster_key] = {*keys, reactor_.now()};
   if (known_.contains(cluster_key)) co_return known_[cluster_key].keys;
-  co_return base::fail(Errc::kUnavailable, "failed to load the node TLS credentials of KafkaCluster " +
+  // The doctor reports a connection error that contains "TLS" or "certificate" as a fault of the listener.
+  co_return base::fail(Errc::kUnavailable, "failed to load the node credentials of KafkaCluster " +
                                                cluster_key + ": " + keys.error().what());
 }
 

@@ -79,7 +79,7 @@ class InstallTest(NamespaceTest):
 
     def is_protected(self):
         done = self.kubectl("delete", "kafkacluster/demo", "--dry-run=server", "--wait=false", check=False)
-        return "has spec.deletionProtection" in done.stderr
+        return "is protected from deletion by spec.deletionProtection" in done.stderr
 
     def protect(self):
         self.patch("kafkacluster", "demo", {"deletionProtection": True})

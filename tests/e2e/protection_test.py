@@ -39,9 +39,9 @@ class ProtectionTest(NamespaceTest):
         self.apply(CLAIM)
         # An API server takes a new policy up after some seconds.
         wait_until(lambda: self.refusal("kafkacluster/demo"), 30, "the policy has effect")
-        self.assertRegex(self.refusal("kafkacluster/demo"), "forbidden: .*has spec.deletionProtection: is protected from deletion")
+        self.assertRegex(self.refusal("kafkacluster/demo"), r"forbidden: .*by spec\.deletionProtection\. .*set the field to false first")
         self.assertIn("is protected from deletion", self.refusal("kafkacluster", "--all"))
-        self.assertIn(f"protected from deletion by the label {LABEL}=true", self.refusal("pvc/data-demo-0"))
+        self.assertRegex(self.refusal("pvc/data-demo-0"), f"by the label {LABEL}=true.*set the label to false first")
         # Deleting a CRD would delete its resources in all namespaces, so the CRDs are installed with the label.
         for kind in ("kafkaclusters", "kafkatopics", "kafkausers"):
             self.assertIn("is protected from deletion", self.refusal("crd", f"{kind}.penstock.dev"))

@@ -1,6 +1,7 @@
 """F14, F16, F17: disks that are full, that do not flush, or that lose what was not flushed."""
 import errno
 import os
+import re
 import resource
 
 from penstock import wait_until
@@ -13,7 +14,7 @@ END_SECONDS = 60
 def wait_end(world, victim, seconds=END_SECONDS):
     """The broker ends by itself and says why."""
     wait_until(lambda: victim.process.poll() is not None, seconds, f"broker {victim.node_id} ends by itself")
-    if victim.process.returncode != 1 or "failed" not in victim.log_tail():
+    if victim.process.returncode != 1 or not re.search("failed|Fatal metadata log error: ", victim.log_tail()):
         raise AssertionError(f"broker {victim.node_id} ended with {victim.process.returncode}:\n{victim.log_tail()}")
     victim.process = None
 

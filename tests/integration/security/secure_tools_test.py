@@ -140,7 +140,7 @@ class SecureTools(unittest.TestCase):
                 "pkcs12": self.config("MUTUAL", {"ssl.keystore.location": store, "ssl.keystore.password": "of-store"})}
         for name, config in ways.items():
             with self.subTest(name):
-                self.assertNotIn("is left out", ours("topics", *config, "--create", "--topic", name).stderr)
+                self.assertNotIn("Ignoring the property", ours("topics", *config, "--create", "--topic", name).stderr)
                 ours("console-producer", *config, "--topic", name, input_text="hello\n")
                 read = ours("console-consumer", *config, "--topic", name, "--from-beginning", "--max-messages", "1")
                 self.assertEqual(read.stdout, "hello\n")

@@ -1,9 +1,8 @@
 #include "cli/console/reading.h"
 
-#include <charconv>
-#include <cmath>
-#include <optional>
 #include <utility>
+
+#include "base/metrics_parser.h"
 
 namespace penstock::console {
 
@@ -23,37 +22,19 @@ constexpr std::pair<std::string_view, double Traffic::*> kTraffic[] = {
     {"kafka_server_brokertopicmetrics_messagesin_total", &Traffic::records_in},
 };
 
-std::optional<double> number_of(std::string_view text) {
-  if (text == "+Inf") return HUGE_VAL;
-  double number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && std::isfinite(number) ? std::optional(number) : std::nullopt;
-}
-
-// Only of series whose labels have no quotes in their values.
-std::string label(std::string_view line, const std::string& name) {
-  std::size_t at = line.find("{" + name + "=\"");
-  if (at == std::string_view::npos) at = line.find("," + name + "=\"");
-  if (at == std::string_view::npos) return {};
-  line.remove_prefix(at + name.size() + 3);
-  return std::string(line.substr(0, line.find('"')));
-}
-
-void read_line(std::string_view line, Reading& reading) {
-  const std::string_view name = line.substr(0, line.find_first_of("{ "));
-  const auto value = number_of(line.substr(line.rfind(' ') + 1));
-  if (!value) return;
+void add_sample(const base::MetricSample& sample, Reading& reading) {
   for (const auto& [known, field] : kSums) {
-    if (name == known) reading.*field += *value;
+    if (sample.name == known) reading.*field += sample.value;
   }
   for (const auto& [known, field] : kTraffic) {
-    if (name == known) reading.traffic[label(line, "topic")].*field += *value;
+    if (sample.name == known) reading.traffic[sample.label("topic")].*field += sample.value;
   }
-  if (name == "penstock_request_seconds_bucket" && line.contains("api=\"Produce\"")) {
-    if (const auto bound = number_of(label(line, "le"))) reading.produces[*bound] = *value;
-  } else if (name == "penstock_node_info") {
-    reading.cluster_id = label(line, "cluster_id");
-    reading.node_id = label(line, "node_id");
+  if (sample.name == "penstock_request_seconds_bucket" && sample.label("api") == "Produce") {
+    if (const auto bound = base::parse_metric_value(sample.label("le")))
+      reading.produces[*bound] = sample.value;
+  } else if (sample.name == "penstock_node_info") {
+    reading.cluster_id = sample.label("cluster_id");
+    reading.node_id = sample.label("node_id");
   }
 }
 
@@ -61,11 +42,8 @@ void read_line(std::string_view line, Reading& reading) {
 
 Reading read_metrics(std::string_view text) {
   Reading reading;
-  while (!text.empty()) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    if (!line.starts_with('#')) read_line(line, reading);
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
-  }
+  base::for_each_metric_sample(text,
+                               [&reading](const base::MetricSample& sample) { add_sample(sample, reading); });
   return reading;
 }
 

@@ -3,6 +3,7 @@
 #include <cmath>
 #include <functional>
 
+#include "base/metrics_parser.h"
 #include "operator/doctor/rules/sources.h"
 
 namespace penstock::diagnosis {
@@ -25,14 +26,9 @@ constexpr std::pair<std::string_view, std::int64_t Gauges::*> kCounts[] = {
     {"process_max_fds", &Gauges::open_files_max},
 };
 
-struct Sample {
-  std::string_view name;
-  std::string_view labels;  // `{a="b",c="d"}`; brokers write quotes and backslashes in values as %XX.
-  double value = 0;
-
+struct Sample : base::MetricSample {
   std::int64_t count() const { return static_cast<std::int64_t>(value); }
   std::int64_t ms() const { return static_cast<std::int64_t>(value * 1000); }
-  std::string label(std::string_view key) const;
   std::int32_t number(std::string_view key) const {
     const std::string text = label(key);
     std::int32_t found = -1;
@@ -41,39 +37,10 @@ struct Sample {
   }
 };
 
-std::string Sample::label(std::string_view key) const {
-  std::string_view rest = labels;
-  for (std::size_t equals; (equals = rest.find("=\"")) != std::string_view::npos && equals > 0;) {
-    const bool is_it = rest.substr(1, equals - 1) == key;
-    std::string text;
-    std::size_t i = equals + 2;
-    for (; i < rest.size() && rest[i] != '"'; ++i) {
-      unsigned char byte = rest[i];
-      if (byte == '\\' && i + 1 < rest.size()) {
-        byte = rest[++i];
-      } else if (byte == '%' && i + 3 < rest.size() &&
-                 std::from_chars(&rest[i + 1], &rest[i + 3], byte, 16).ptr == &rest[i + 3]) {
-        i += 2;
-      }
-      text += static_cast<char>(byte);
-    }
-    if (is_it) return text;
-    rest.remove_prefix(std::min(i + 1, rest.size()));
-  }
-  return {};
-}
-
 void for_each_sample(std::string_view text, const std::function<void(const Sample&)>& take) {
-  while (!text.empty()) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
-    const std::size_t blank = line.rfind(' ');
-    if (line.starts_with('#') || blank == std::string_view::npos) continue;
-    Sample sample{.name = line.substr(0, line.find_first_of("{ "))};
-    sample.labels = line.substr(sample.name.size(), blank - sample.name.size());
-    const auto read = std::from_chars(line.data() + blank + 1, line.data() + line.size(), sample.value);
-    if (read.ec == std::errc() && std::abs(sample.value) < kValueMax) take(sample);
-  }
+  base::for_each_metric_sample(text, [&take](const base::MetricSample& sample) {
+    if (std::abs(sample.value) < kValueMax) take(Sample{sample});
+  });
 }
 
 void take_labelled(const Sample& sample, Gauges& gauges) {

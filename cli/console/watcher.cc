@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/aio/sleep.h"
-#include "base/net/http_get.h"
+#include "base/net/http_client.h"
 #include "cli/view/asking.h"
 #include "operator/resources/desired.h"
 #include "operator/resources/security.h"

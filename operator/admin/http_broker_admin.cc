@@ -1,14 +1,11 @@
 #include "operator/admin/http_broker_admin.h"
 
 #include <algorithm>
-#include <charconv>
-#include <memory>
-#include <string_view>
 
 #include <nlohmann/json.hpp>
 
-#include "base/bytes.h"
 #include "base/json_depth.h"
+#include "base/net/http_client.h"
 #include "operator/admin/node_dialer.h"
 #include "operator/resources/security.h"
 
@@ -19,17 +16,6 @@ using base::Errc;
 using base::fail;
 using base::Result;
 using Json = nlohmann::json;
-
-constexpr std::string_view kHeaderEnd = "\r\n\r\n";
-
-// The status of "HTTP/1.1 200 OK"; 0 when it is none.
-int status_of(std::string_view reply) {
-  int status = 0;
-  const std::size_t blank = reply.find(' ');
-  if (!reply.starts_with("HTTP/1.") || blank == std::string_view::npos) return 0;
-  std::from_chars(reply.data() + blank + 1, reply.data() + reply.size(), status);
-  return status;
-}
 
 // The object of an answer that is as documented, or the error that the status stands for.
 Result<Json> object_of(int status, const std::string& body, const std::string& what) {
@@ -141,37 +127,21 @@ aio::Task<Result<HttpBrokerAdmin::Reply>> HttpBrokerAdmin::call(AdminPort port, 
   auto opened = co_await (has_keys ? nodes_->connect(port.keys_of, port.host, number, deadline)
                                    : transport_.connect(port.host, number, deadline));
   if (!opened) co_return fail(opened.error().context(method + " " + target));
-  const std::shared_ptr<aio::Stream> stream = std::move(*opened);
-  // The stream's own calls have no deadline: it is closed at ours.
-  const auto is_late = std::make_shared<bool>(false);
-  const aio::TimerId timer = reactor_.call_at(deadline, [stream, is_late] {
-    *is_late = true;
-    stream->close();
-  });
-  std::string request =
-      method + " " + target + " HTTP/1.1\r\nHost: broker\r\nConnection: close\r\n" +
-      "Authorization: Bearer " + port.token +
-      "\r\nContent-Type: application/json\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" +
-      body;
-  auto done = co_await stream->write_all(base::as_bytes(request));
-  std::string reply;
-  while (done && reply.size() <= kReplyBytesMax) {
-    std::uint8_t buffer[4096];
-    const auto size = co_await stream->read_some(buffer);
-    if (!size) done = fail(size.error());
-    if (!size || *size == 0) break;
-    reply.append(reinterpret_cast<const char*>(buffer), *size);
-  }
-  reactor_.cancel(timer);
-  stream->close();
-  if (*is_late) co_return fail(Errc::kTimedOut, where + ": timed out waiting for the response");
-  if (!done) co_return fail(Errc::kUnavailable, where + ": " + done.error().what());
-  const std::size_t end = reply.find(kHeaderEnd);
-  const int status = status_of(reply);
-  if (status == 0 || end == std::string::npos || reply.size() > kReplyBytesMax) {
+  net::HttpClientRequest request{
+      .method = std::move(method),
+      .target = std::move(target),
+      .host = "broker",
+      .headers = "Authorization: Bearer " + port.token + "\r\nContent-Type: application/json\r\n",
+      .body = std::move(body),
+      .response_body_bytes_max = kReplyBytesMax};
+  auto response = co_await net::http_exchange(reactor_, **opened, std::move(request), deadline);
+  if (!response && response.error().code() == Errc::kTimedOut)
+    co_return fail(Errc::kTimedOut, where + ": timed out waiting for the response");
+  if (!response && response.error().code() != Errc::kCorrupt)
+    co_return fail(Errc::kUnavailable, where + ": " + response.error().what());
+  if (!response || response->status == 0 || response->received_bytes > kReplyBytesMax)
     co_return fail(Errc::kCorrupt, where + ": the response is not valid HTTP or is larger than 1 MiB");
-  }
-  co_return Reply{status, reply.substr(end + kHeaderEnd.size())};
+  co_return Reply{response->status, std::move(response->body)};
 }
 
 aio::Task<Result<ClusterView>> HttpBrokerAdmin::describe_cluster(AdminPort port) {

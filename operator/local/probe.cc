@@ -1,9 +1,9 @@
 #include "operator/local/probe.h"
 
-#include <array>
-
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
+
+#include "base/net/http_client.h"
 
 namespace penstock::local {
 
@@ -17,20 +17,6 @@ std::uint16_t port_of(const Json& container, const Json& port) {
       if (text_at(item, "/name") == port.get<std::string>())
         return static_cast<std::uint16_t>(number_at(item, "/containerPort", 0));
   return 0;
-}
-
-aio::Task<bool> ask_http(aio::Stream& stream, std::string request) {
-  if (!co_await stream.write_all(base::as_bytes(request))) co_return false;
-  std::array<std::uint8_t, 256> buffer{};
-  std::size_t size = 0;
-  // "HTTP/1.1 200" is all that counts.
-  while (size < 12) {
-    const auto got = co_await stream.read_some(std::span(buffer).subspan(size));
-    if (!got || *got == 0) co_return false;
-    size += *got;
-  }
-  const std::string_view line = base::as_text(std::span(buffer).first(size));
-  co_return line.starts_with("HTTP/1.") && (line[9] == '2' || line[9] == '3');
 }
 
 }  // namespace
@@ -60,13 +46,12 @@ aio::Task<bool> ask(aio::Reactor& reactor, aio::Transport& transport, ProbeSpec 
   auto stream = co_await transport.connect(address, probe.port, deadline);
   if (!stream) co_return false;
   if (probe.path.empty()) co_return true;
-  std::string request =
-      fmt::format("GET {} HTTP/1.1\r\nHost: {}:{}\r\nUser-Agent: penstock-local\r\nConnection: close\r\n\r\n",
-                  probe.path, address, probe.port);
-  const aio::TimerId timer = reactor.call_at(deadline, [&stream] { (*stream)->close(); });
-  const bool answer = co_await ask_http(**stream, std::move(request));
-  reactor.cancel(timer);
-  co_return answer;
+  net::HttpClientRequest request{.target = probe.path,
+                                 .host = fmt::format("{}:{}", address, probe.port),
+                                 .headers = "User-Agent: penstock-local\r\n",
+                                 .skips_response_body = true};
+  const auto response = co_await net::http_exchange(reactor, **stream, std::move(request), deadline);
+  co_return response && response->status >= 200 && response->status < 400;
 }
 
 void ProbeState::record(bool answer) {

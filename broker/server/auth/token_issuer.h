@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/aio/cancel.h"
-#include "base/net/http_get.h"
+#include "base/net/http_client.h"
 #include "broker/security/login/config.h"
 #include "broker/security/login/token.h"
 #include "broker/server/env/environment.h"

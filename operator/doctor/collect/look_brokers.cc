@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "base/net/http_get.h"
+#include "base/net/http_client.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/describe_cluster_request.h"
 #include "kafka/messages/describe_cluster_response.h"

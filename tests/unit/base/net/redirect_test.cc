@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "base/net/http_get.h"
+#include "base/net/http_client.h"
 
 namespace penstock::net::redirect_test {
 namespace {

@@ -1,9 +1,11 @@
-// Fetches one document over HTTP/1.1. A caller that follows redirects uses http_get_or_redirect().
+// The HTTP/1.1 client for everything except the Kubernetes API. It sends one request per connection.
+// http_get() fetches a document, and http_exchange() sends any request on a stream that the caller opened.
 //
 // Threads: the reactor of the transport.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -20,6 +22,28 @@ struct HttpUrl {
   std::string authority;  // Host and port as they were written.
   std::string target;
 };
+
+struct HttpClientRequest {
+  std::string method = "GET";
+  std::string target{};
+  std::string host{};                 // This is the value of the Host header.
+  std::string headers{};              // Each additional header ends with "\r\n".
+  std::optional<std::string> body{};  // Content-Length is sent if this is set, even to an empty string.
+  bool skips_response_body = false;   // If set, the exchange ends after the response's header.
+  std::size_t response_body_bytes_max = 1 << 20;
+};
+
+struct HttpClientResponse {
+  int status = 0;  // It is 0 if the server closed the connection before the end of the header.
+  std::string location{};
+  std::string body{};
+  std::size_t received_bytes = 0;  // This includes the header.
+};
+
+// Sends the request, reads the response and closes the stream, which must outlive the call.
+// ERRORS: those of the stream; kTimedOut; kCorrupt if the response is invalid, truncated or too large.
+aio::Task<base::Result<HttpClientResponse>> http_exchange(aio::Reactor& reactor, aio::Stream& stream,
+                                                          HttpClientRequest request, base::MonoTime deadline);
 
 // ERRORS: kInvalidArgument.
 base::Result<HttpUrl> parse_http_url(const std::string& text);

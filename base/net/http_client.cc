@@ -1,4 +1,4 @@
-#include "base/net/http_get.h"
+#include "base/net/http_client.h"
 
 #include <charconv>
 #include <filesystem>
@@ -19,31 +19,32 @@ namespace http = boost::beast::http;
 
 constexpr std::uint32_t kReadBytes = 64 << 10;
 
-struct GetResponse {
-  unsigned status = 0;
-  std::string location;
-  std::string body;
-};
-
-base::Result<std::string> body_of(GetResponse response) {
+base::Result<std::string> body_of(HttpClientResponse response) {
+  if (response.status == 0)
+    return fail(Errc::kUnavailable, "the server closed the connection without a response");
   if (response.status != 200) return fail(Errc::kUnavailable, fmt::format("HTTP status {}", response.status));
   return std::move(response.body);
 }
 
-aio::Task<base::Result<GetResponse>> ask(aio::Stream& stream, const HttpUrl& url, std::size_t bytes_max) {
-  const std::string request = fmt::format(
-      "GET {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: penstock\r\nAccept: */*\r\nConnection: close\r\n\r\n",
-      url.target, url.authority);
-  CO_TRY(co_await stream.write_all(base::as_bytes(request)));
+aio::Task<base::Result<HttpClientResponse>> send_and_receive(aio::Stream& stream,
+                                                             const HttpClientRequest& request) {
+  const std::string length = request.body ? fmt::format("Content-Length: {}\r\n", request.body->size()) : "";
+  const std::string text =
+      fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\n{}{}Connection: close\r\n\r\n{}", request.method,
+                  request.target, request.host, request.headers, length, request.body.value_or(""));
+  CO_TRY(co_await stream.write_all(base::as_bytes(text)));
+  const std::size_t bytes_max = request.response_body_bytes_max;
   http::response_parser<http::string_body> parser;
   parser.header_limit(kReadBytes);
+  parser.skip(request.skips_response_body);
   parser.body_limit(bytes_max);
   base::Bytes buffer(kReadBytes);
   std::string unread;
+  std::size_t received_bytes = 0;
   while (!parser.is_done()) {
     CO_TRY_ASSIGN(const std::size_t count, co_await stream.read_some(buffer));
-    if (count == 0 && !parser.is_header_done())
-      co_return fail(Errc::kUnavailable, "the server closed the connection without a response");
+    if (count == 0 && !parser.is_header_done()) co_return HttpClientResponse{};
+    received_bytes += count;
     unread += base::as_text(buffer).substr(0, count);
     auto code = feed(parser, unread);
     if (!code && count == 0) parser.put_eof(code);
@@ -51,24 +52,36 @@ aio::Task<base::Result<GetResponse>> ask(aio::Stream& stream, const HttpUrl& url
     if (code) co_return fail(Errc::kCorrupt, "HTTP: " + code.message());
   }
   auto& response = parser.get();
-  co_return GetResponse{response.result_int(), std::string(response[http::field::location]),
-                        std::move(response.body())};
+  co_return HttpClientResponse{static_cast<int>(response.result_int()),
+                               std::string(response[http::field::location]), std::move(response.body()),
+                               received_bytes};
 }
 
-aio::Task<base::Result<GetResponse>> get_response(aio::Reactor& reactor, aio::Transport& transport,
-                                                  const HttpUrl& url, base::MonoTime deadline,
-                                                  std::size_t bytes_max) {
+aio::Task<base::Result<HttpClientResponse>> get_response(aio::Reactor& reactor, aio::Transport& transport,
+                                                         const HttpUrl& url, base::MonoTime deadline,
+                                                         std::size_t bytes_max) {
   CO_TRY_ASSIGN(const auto stream, co_await transport.connect(url.host, url.port, deadline));
-  const aio::TimerId timer = reactor.call_at(deadline, [&stream] { stream->close(); });
-  auto response = co_await ask(*stream, url, bytes_max);
-  reactor.cancel(timer);
-  stream->close();
-  if (!response && reactor.now() >= deadline)
-    co_return fail(Errc::kTimedOut, "timed out waiting for a response");
-  co_return response;
+  HttpClientRequest request{.target = url.target,
+                            .host = url.authority,
+                            .headers = "User-Agent: penstock\r\nAccept: */*\r\n",
+                            .response_body_bytes_max = bytes_max};
+  co_return co_await http_exchange(reactor, *stream, std::move(request), deadline);
 }
 
 }  // namespace
+
+aio::Task<base::Result<HttpClientResponse>> http_exchange(aio::Reactor& reactor, aio::Stream& stream,
+                                                          HttpClientRequest request,
+                                                          base::MonoTime deadline) {
+  // Reads and writes have no deadline of their own, so the timer ends them by closing the stream.
+  const aio::TimerId timer = reactor.call_at(deadline, [&stream] { stream.close(); });
+  auto response = co_await send_and_receive(stream, request);
+  reactor.cancel(timer);
+  stream.close();
+  if ((!response || response->status == 0) && reactor.now() >= deadline)
+    co_return fail(Errc::kTimedOut, "timed out waiting for a response");
+  co_return response;
+}
 
 base::Result<HttpUrl> parse_http_url(const std::string& text) {
   static const RE2 kUrl(R"((?i)http(s?)://(([\w.-]+|\[[[:xdigit:]:]+\])(?::(\d+))?)(/[!-~]*)?)");
@@ -88,7 +101,8 @@ base::Result<HttpUrl> parse_http_url(const std::string& text) {
 
 aio::Task<base::Result<std::string>> http_get(aio::Reactor& reactor, aio::Transport& transport, HttpUrl url,
                                               base::MonoTime deadline, std::size_t bytes_max) {
-  CO_TRY_ASSIGN(GetResponse response, co_await get_response(reactor, transport, url, deadline, bytes_max));
+  CO_TRY_ASSIGN(HttpClientResponse response,
+                co_await get_response(reactor, transport, url, deadline, bytes_max));
   co_return body_of(std::move(response));
 }
 
@@ -117,8 +131,9 @@ aio::Task<base::Result<std::variant<std::string, HttpUrl>>> http_get_or_redirect
                                                                                  HttpUrl url,
                                                                                  base::MonoTime deadline,
                                                                                  std::size_t bytes_max) {
-  CO_TRY_ASSIGN(GetResponse response, co_await get_response(reactor, transport, url, deadline, bytes_max));
-  const unsigned status = response.status;
+  CO_TRY_ASSIGN(HttpClientResponse response,
+                co_await get_response(reactor, transport, url, deadline, bytes_max));
+  const int status = response.status;
   const bool is_redirect = (status >= 300 && status <= 303) || status == 307 || status == 308;
   if (is_redirect && !response.location.empty()) co_return resolve_redirect(url, response.location);
   co_return body_of(std::move(response));

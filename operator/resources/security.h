@@ -1,5 +1,5 @@
 // What a KafkaCluster asks of listeners, authorization and certificates, and how far its nodes are with TLS
-// between them (docs/security/kubernetes.md).
+// between them (docs/security/README.md).
 //
 // Threads: values and pure functions.
 #pragma once

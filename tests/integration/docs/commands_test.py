@@ -7,7 +7,7 @@ sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from pages import Reader, blocks, pages_of  # noqa: E402
 
 HEALTHY = blocks.Block("the quickstart", 0, "penstock status --check", is_repeated=True)
-# What docs/security/tools.md calls admin.properties. A broker may be a moment behind with its certificate or the password.
+# What docs/security/authentication.md calls admin.properties. A broker may be a moment behind with its certificate or the password.
 LOG_IN = blocks.Block("the secure quickstart", 0, """\
 cp .penstock/client/client.properties admin.properties
 for last in 2 3 4; do kafka-topics.sh --bootstrap-server 127.0.0.$last:9094 --command-config admin.properties --list; done""",

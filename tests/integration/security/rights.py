@@ -29,63 +29,63 @@ def topics(topic_id, name="t", **partition):
 def of_records(t):
     yield Row("Produce", WRITE_T, {"Acks": -1, **topics(t, Records=batch())})
     yield Row("Produce", WRITE_X + WRITE_T, {"Acks": -1, "TransactionalId": "x", **topics(t, Records=transactional((NOBODY, 0)))},
-              "in a transaction")
+              "transactional")
     yield Row("Fetch", READ_T, topics(t), listener="broker")
     yield Row("Fetch", ACTION, {"ReplicaId": NOBODY, "ReplicaState": {"ReplicaId": NOBODY}, **topics(b"?" * 16, "none")},
-              "as a follower", listener="broker")
+              "follower", listener="broker")
     yield Row("ListOffsets", SEE_T, {"ReplicaId": -1, **topics(t, Timestamp=-1)})
     yield Row("OffsetForLeaderEpoch", SEE_T, topics(t))
-    yield Row("OffsetForLeaderEpoch", ACTION, topics(t), "or")
+    yield Row("OffsetForLeaderEpoch", ACTION, topics(t), "alternative")
     yield Row("DeleteRecords", ["Delete topic t"], topics(t))
     yield Row("DescribeProducers", READ_T, topics(t))
 
 
 def of_topics(t, doomed):
     yield Row("Metadata", SEE_T, {**topics(None), "IncludeTopicAuthorizedOperations": True})
-    yield Row("Metadata", SEE_T, topics(t, None), "by id", range(12, 100))
-    yield Row("Metadata", SEE_T, {"Topics": None}, "to be listed", range(1, 100))
-    yield Row("Metadata", ["Describe topic auto", "Create topic auto"], topics(None, "auto"), "to make the topic")
-    yield Row("Metadata", DESCRIBE, {"IncludeClusterAuthorizedOperations": True}, "to be told one's rights", range(8, 11))
+    yield Row("Metadata", SEE_T, topics(t, None), "by ID", range(12, 100))
+    yield Row("Metadata", SEE_T, {"Topics": None}, "listing", range(1, 100))
+    yield Row("Metadata", ["Describe topic auto", "Create topic auto"], topics(None, "auto"), "auto-creation")
+    yield Row("Metadata", DESCRIBE, {"IncludeClusterAuthorizedOperations": True}, "authorized operations", range(8, 11))
     yield Row("DescribeTopicPartitions", SEE_T, topics(t))
-    yield Row("DescribeTopicPartitions", SEE_T, {}, "to be listed")
+    yield Row("DescribeTopicPartitions", SEE_T, {}, "listing")
     trial = new_topics("new", validateOnly=True)
     yield Row("CreateTopics", ["Create topic new"], trial)
-    yield Row("CreateTopics", ["Create cluster"], trial, "or")
-    yield Row("CreateTopics", ["Create topic new", "DescribeConfigs topic new"], trial, "to be told its configs")
+    yield Row("CreateTopics", ["Create cluster"], trial, "alternative")
+    yield Row("CreateTopics", ["Create topic new", "DescribeConfigs topic new"], trial, "returning configs")
     yield Row("CreatePartitions", ["Alter topic t"],
               {"Topics": [{"Name": "t", "Count": 2, "Assignments": None}], "ValidateOnly": True, **WAIT})
     missing = {"TopicNames": ["none"], **topics(None, "none")}
     yield Row("DeleteTopics", ["Delete topic doomed"], topics(doomed, None), "", range(6, 100), "broker")
-    yield Row("DeleteTopics", ["Delete cluster"], missing, "or")
-    yield Row("DeleteTopics", ["Describe topic none"], missing, "to be told that there is none")
-    yield Row("DeleteTopics", SEE_T, topics(t, None), "to be told the name of an id", range(6, 100))
+    yield Row("DeleteTopics", ["Delete cluster"], missing, "alternative")
+    yield Row("DeleteTopics", ["Describe topic none"], missing, "reporting an unknown topic")
+    yield Row("DeleteTopics", SEE_T, topics(t, None), "resolving an ID", range(6, 100))
 
 
 def of_configs():
     def resource(kind, name):
         return {"Resources": [{"ResourceType": kind, "ResourceName": name, "ConfigurationKeys": ["none"]}], "ValidateOnly": True}
-    yield Row("DescribeConfigs", ["DescribeConfigs topic t"], resource(2, "t"), "of a topic")
-    yield Row("DescribeConfigs", ["DescribeConfigs group g"], resource(32, "g"), "of a group")
-    for kind, case in ((4, "of a broker"), (8, "of loggers"), (16, "of client metrics")):
+    yield Row("DescribeConfigs", ["DescribeConfigs topic t"], resource(2, "t"), "topic")
+    yield Row("DescribeConfigs", ["DescribeConfigs group g"], resource(32, "g"), "group")
+    for kind, case in ((4, "broker"), (8, "loggers"), (16, "client metrics")):
         yield Row("DescribeConfigs", ["DescribeConfigs cluster"], resource(kind, "1"), case)
     for api in ("AlterConfigs", "IncrementalAlterConfigs"):
-        yield Row(api, ["AlterConfigs topic t"], resource(2, "t"), "of a topic")
-        yield Row(api, ["AlterConfigs cluster"], resource(4, "1"), "of a broker")
+        yield Row(api, ["AlterConfigs topic t"], resource(2, "t"), "topic")
+        yield Row(api, ["AlterConfigs cluster"], resource(4, "1"), "broker")
 
 
 def of_groups(t):
     member = {"GroupId": "g", "MemberId": "nobody", "Members": [{"MemberId": "nobody"}], "SessionTimeoutMs": 10000,
               "ProtocolType": "consumer", "ProtocolName": "range", "Protocols": [{"Name": "range"}]}
-    yield Row("FindCoordinator", SEE_G, {"Key": "g", "CoordinatorKeys": ["g"]}, "of a group")
+    yield Row("FindCoordinator", SEE_G, {"Key": "g", "CoordinatorKeys": ["g"]}, "group")
     for api in ("JoinGroup", "SyncGroup", "Heartbeat", "LeaveGroup"):
         yield Row(api, READ_G, member)
     offsets, all_offsets = {"GroupId": "g", **topics(t)}, {"GroupId": "g", "Topics": None}
     yield Row("OffsetCommit", READ_G + READ_T, offsets)
     yield Row("OffsetFetch", SEE_G + SEE_T, {**offsets, "Groups": [offsets]})
-    yield Row("OffsetFetch", SEE_G + SEE_T, {**all_offsets, "Groups": [all_offsets]}, "to be listed", range(2, 100))
+    yield Row("OffsetFetch", SEE_G + SEE_T, {**all_offsets, "Groups": [all_offsets]}, "listing", range(2, 100))
     yield Row("DescribeGroups", SEE_G, {"Groups": ["g"], "IncludeAuthorizedOperations": True})
-    yield Row("ListGroups", SEE_G, {}, "to be listed")
-    yield Row("ListGroups", DESCRIBE, {}, "or")
+    yield Row("ListGroups", SEE_G, {}, "listing")
+    yield Row("ListGroups", DESCRIBE, {}, "alternative")
     yield Row("OffsetDelete", ["Delete group g", "Read topic none"], {"GroupId": "g", **topics(None, "none")})
     yield Row("DeleteGroups", ["Delete group none"], {"GroupsNames": ["none"]})
 
@@ -93,19 +93,19 @@ def of_groups(t):
 def of_transactions(t):
     producer = {"TransactionalId": "x", "ProducerId": NOBODY, "GroupId": "g"}
     added = {**producer, "Topics": [{"Name": "t", "Partitions": [0]}]}
-    yield Row("FindCoordinator", SEE_X, {"Key": "x", "CoordinatorKeys": ["x"], "KeyType": 1}, "of a transaction", range(1, 100))
-    yield Row("InitProducerId", WRITE_T, {"TransactionalId": None}, "any topic will do")
-    yield Row("InitProducerId", ["IdempotentWrite cluster"], {"TransactionalId": None}, "or")
-    yield Row("InitProducerId", WRITE_X, {"TransactionalId": "x", "TransactionTimeoutMs": 60000}, "for transactions")
+    yield Row("FindCoordinator", SEE_X, {"Key": "x", "CoordinatorKeys": ["x"], "KeyType": 1}, "transaction", range(1, 100))
+    yield Row("InitProducerId", WRITE_T, {"TransactionalId": None}, "any topic")
+    yield Row("InitProducerId", ["IdempotentWrite cluster"], {"TransactionalId": None}, "alternative")
+    yield Row("InitProducerId", WRITE_X, {"TransactionalId": "x", "TransactionTimeoutMs": 60000}, "transactional")
     yield Row("AddPartitionsToTxn", WRITE_X + WRITE_T, {"V3AndBelow" + key: value for key, value in added.items()}, "", range(4))
-    yield Row("AddPartitionsToTxn", ACTION, {"Transactions": [added]}, "as a broker", range(4, 100))
+    yield Row("AddPartitionsToTxn", ACTION, {"Transactions": [added]}, "broker", range(4, 100))
     yield Row("AddOffsetsToTxn", WRITE_X + READ_G, producer)
     yield Row("TxnOffsetCommit", WRITE_X + READ_G + READ_T, {**producer, **topics(t)})
     yield Row("EndTxn", WRITE_X, producer)
     yield Row("WriteTxnMarkers", ACTION, {"Markers": [topics(None, "none")]})
-    yield Row("WriteTxnMarkers", ALTER, {"Markers": [topics(None, "none")]}, "or")
+    yield Row("WriteTxnMarkers", ALTER, {"Markers": [topics(None, "none")]}, "alternative")
     yield Row("DescribeTransactions", SEE_X, {"TransactionalIds": ["x"]})
-    yield Row("ListTransactions", SEE_X, {}, "to be listed")
+    yield Row("ListTransactions", SEE_X, {}, "listing")
 
 
 def of_cluster():
@@ -113,8 +113,8 @@ def of_cluster():
     yield Row("SaslHandshake", [], {"Mechanism": "PLAIN"})
     yield Row("SaslAuthenticate", [], {})
     yield Row("DescribeCluster", [], {}, listener="broker")
-    yield Row("DescribeCluster", DESCRIBE, {"IncludeClusterAuthorizedOperations": True}, "to be told one's rights", listener="broker")
-    yield Row("DescribeCluster", ALTER, {"EndpointType": 2}, "on a controller's listener", listener="controller")
+    yield Row("DescribeCluster", DESCRIBE, {"IncludeClusterAuthorizedOperations": True}, "authorized operations", listener="broker")
+    yield Row("DescribeCluster", ALTER, {"EndpointType": 2}, "controller listener", listener="controller")
     yield Row("DescribeLogDirs", DESCRIBE, {})
     yield Row("AlterReplicaLogDirs", ALTER, {"Dirs": [{"Path": "/none", "Topics": [{"Name": "t", "Partitions": [0]}]}]})
     yield Row("DescribeQuorum", DESCRIBE, {"Topics": [{"TopicName": "__cluster_metadata", "Partitions": [{}]}]})
@@ -145,8 +145,8 @@ def of_nodes():
                 "BrokerHeartbeat", "AllocateProducerIds", "AssignReplicasToDirs"):
         yield Row(api, ACTION, stranger)
     yield Row("AlterPartition", ACTION, {**stranger, "Topics": [{}]})
-    yield Row("Fetch", ACTION, stranger, "on a controller's listener", listener="controller")
-    yield Row("Envelope", ACTION, envelope("ListPartitionReassignments", 0, {}, "10.0.0.1"), "and its client what is inside")
+    yield Row("Fetch", ACTION, stranger, "controller listener", listener="controller")
+    yield Row("Envelope", ACTION, envelope("ListPartitionReassignments", 0, {}, "10.0.0.1"), "inner request authorized separately")
     yield Row("ControllerRegistration", ACTION, {"ControllerId": NOBODY + 1, "Listeners": [{"Name": "C", "Host": "none", "Port": 1}]})
 
 
@@ -157,9 +157,16 @@ def rows(t=None, doomed=None):
 
 def table():
     lines = ["<!-- Written by tests/integration/security/rights_test.py --update, which tries each row on Apache Kafka too. -->",
-             "# What each API needs", "", "How rights are given: [authorization.md](authorization.md).", "",
-             "| API | | needs |", "|---|---|---|"]
+             "# Permissions", "",
+             "Each row lists the [ACLs](../security/authorization.md) that its requests require. For a listing, the response omits",
+             "resources that the client may not describe. A request marked as an alternative also appears in another row, and either",
+             "row is sufficient.", "",
+             "| Required ACLs | Requests |", "|---|---|"]
+    requests = collections.defaultdict(list)
     for row in sorted(rows(), key=lambda row: row.api):
-        needs = ", ".join("{} on the {}".format(*right.split()) for right in row.rights)
-        lines.append(f"| {row.api} | {row.case} | {needs or 'nothing'} |")
+        needs = tuple(tuple(right.split()[:2]) for right in row.rights)
+        requests[needs].append(f"{row.api} ({row.case})" if row.case else row.api)
+    for needs in sorted(requests, key=lambda needs: [(resource, operation) for operation, resource in needs]):
+        acls = ", ".join(f"{operation} on {resource}" for operation, resource in needs)
+        lines.append(f"| {acls or 'None'} | {', '.join(requests[needs])} |")
     return "\n".join(lines) + "\n"

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <charconv>
 #include <cmath>
 #include <cstdlib>
@@ -12,6 +11,8 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+
+#include "base/text.h"
 
 namespace penstock::base {
 namespace {
@@ -80,11 +81,9 @@ std::string_view trim_config_value(std::string_view text) {
 }
 
 std::optional<bool> parse_config_boolean(std::string_view text) {
-  const auto is = [trimmed = trim_config_value(text)](std::string_view word) {
-    return std::ranges::equal(trimmed, word, {}, [](unsigned char c) { return std::tolower(c); });
-  };
-  if (is("true")) return true;
-  if (is("false")) return false;
+  const std::string word = to_lower(trim_config_value(text));
+  if (word == "true") return true;
+  if (word == "false") return false;
   return std::nullopt;
 }
 
@@ -129,12 +128,8 @@ std::string print_config_double(double value) {
 std::vector<std::string> split_config_list(std::string_view text) {
   std::vector<std::string> items;
   if (trim_config_value(text).empty()) return items;
-  while (true) {
-    const std::size_t comma = text.find(',');
-    items.emplace_back(trim_config_value(text.substr(0, comma)));
-    if (comma == std::string_view::npos) return items;
-    text.remove_prefix(comma + 1);
-  }
+  for (const std::string_view item : split(text, ',')) items.emplace_back(trim_config_value(item));
+  return items;
 }
 
 std::string distinct_config_list(std::string_view text) {

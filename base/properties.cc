@@ -8,6 +8,7 @@
 #include <fmt/core.h>
 
 #include "base/config.h"
+#include "base/text.h"
 #include "base/text_decoding.h"
 
 namespace penstock::base {
@@ -15,9 +16,7 @@ namespace {
 
 constexpr std::string_view kPropertyBlanks = " \t\f";
 
-std::string_view skip_property_blanks(std::string_view text) {
-  return text.substr(std::min(text.find_first_not_of(kPropertyBlanks), text.size()));
-}
+std::string_view skip_property_blanks(std::string_view text) { return trim_start(text, kPropertyBlanks); }
 
 // Consumes a line and its "\n", "\r" or "\r\n".
 std::string_view take_physical_line(std::string_view& text) {
@@ -35,8 +34,7 @@ std::string take_logical_line(std::string_view& text, int& lines_read) {
     ++lines_read;
     if (logical.empty() && (line.starts_with('#') || line.starts_with('!'))) break;
     logical += line;
-    const std::size_t last = line.find_last_not_of('\\');
-    const std::size_t backslashes = last == std::string_view::npos ? line.size() : line.size() - last - 1;
+    const std::size_t backslashes = line.size() - trim_end(line, "\\").size();
     if (backslashes % 2 == 0) break;
     logical.pop_back();
   }

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "cli/framework/command.h"
 #include "cli/framework/output.h"
 #include "cli/framework/words.h"
@@ -68,7 +69,7 @@ class Completer {
       if (++i == args.size()) return offer_values(option->value);
     }
     if (word_.starts_with('-')) return offer_options(options);
-    const std::vector<std::string> wanted = words_of(arguments);
+    const std::vector<std::string> wanted = base::split_words(arguments, " ");
     if (wanted.empty() || (count >= wanted.size() && !wanted.back().contains("...")))
       return offer_options(options);
     std::string kind = wanted[std::min(count, wanted.size() - 1)];
@@ -96,7 +97,7 @@ class Completer {
     if (kind.contains('|')) {
       std::string choices(kind);
       std::ranges::replace(choices, '|', ' ');
-      for (const std::string& choice : words_of(choices)) offer(choice);
+      for (const std::string& choice : base::split_words(choices, " ")) offer(choice);
     } else if (kind == "FILE" || kind == "PATH" || kind == "DIRECTORY") {
       found.takes_files = true;
     } else {

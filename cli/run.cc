@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "cli/client/kafka_tool.h"
 #include "cli/command_list.h"
 #include "cli/completion.h"
@@ -72,7 +73,7 @@ bool asks_for_help(std::span<const std::string> args) {
 base::Result<> check_arguments(std::string_view wanted, const std::vector<std::string>& given) {
   std::size_t count = 0;
   bool has_no_end = false;
-  for (const std::string& word : words_of(wanted)) {
+  for (const std::string& word : base::split_words(wanted, " ")) {
     if (!word.starts_with('[') && count >= given.size())
       return base::fail(base::Errc::kInvalidArgument, word.substr(0, word.find("...")) + " is missing");
     has_no_end = has_no_end || word.contains("...");

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "broker/raft/control_record.h"
 #include "kafka/codec.h"
 #include "kafka/compression.h"
@@ -110,11 +111,9 @@ base::Result<std::int16_t> decode_kraft_version(base::ByteSpan value) {
 
 base::Result<VoterSet> parse_voters(std::string_view text, std::string_view listener_name) {
   VoterSet voters;
-  while (!text.empty()) {
-    const auto comma = text.find(',');
-    TRY_ASSIGN(auto voter, parse_voter(text.substr(0, comma), listener_name));
+  for (const std::string_view entry : base::split_terminated(text, ',')) {
+    TRY_ASSIGN(auto voter, parse_voter(entry, listener_name));
     voters.push_back(std::move(voter));
-    text = comma == std::string_view::npos ? std::string_view{} : text.substr(comma + 1);
   }
   if (voters.empty()) return base::fail(base::Errc::kInvalidArgument, "the list of voters is empty");
   std::ranges::sort(voters, {}, [](const Voter& voter) { return voter.key.id; });

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/log.h"
+#include "base/text.h"
 #include "broker/security/decision_log.h"
 
 namespace penstock::security {
@@ -61,16 +62,14 @@ class StandardAuthorizer final : public Authorizer {
 // Semicolons part them, since the names in certificates have commas.
 Principals parse_super_users(std::string_view text) {
   Principals principals;
-  while (true) {
-    text.remove_prefix(std::min(text.find_first_not_of("; \t"), text.size()));
-    if (text.empty()) return principals;
-    std::string_view one = text.substr(0, text.find(';'));
-    one = one.substr(0, one.find_last_not_of(" \t") + 1);
+  for (const std::string_view entry : base::split(text, ';')) {
+    const std::string_view one = base::trim(entry, " \t");
+    if (one.empty()) continue;
     if (!one.contains(':'))
       log.warn("The entry '{0}' of super.users matches no principal; write User:{0}", one);
     principals.emplace(one);
-    text.remove_prefix(one.size());
   }
+  return principals;
 }
 
 // Kafka starts with these configs and no authorizer, so this only warns.

@@ -1,6 +1,7 @@
 // What the admin port answers: health for probes, metrics for Prometheus, and /v1 (admin_api.h).
 #include <fmt/core.h>
 
+#include "base/text.h"
 #include "broker/server/broker_parts.h"
 #include "broker/server/config/rack.h"
 #include "broker/server/env/logger.h"
@@ -11,15 +12,12 @@ namespace penstock::server {
 namespace {
 
 constexpr std::int64_t kTokenBytesMax = 4096;
-constexpr std::string_view kSpace = " \t\r\n";
 
 base::Result<std::string> read_token(base::Disk& disk, const std::string& path) {
   if (path.empty()) return std::string();
   auto bytes = base::read_file(disk, path, kTokenBytesMax);
   if (!bytes) return base::fail(bytes.error().context("config penstock.admin.token.file"));
-  std::string_view text = base::as_text(*bytes);
-  text.remove_prefix(std::min(text.find_first_not_of(kSpace), text.size()));
-  text = text.substr(0, text.find_last_not_of(kSpace) + 1);
+  const std::string_view text = base::trim(base::as_text(*bytes), " \t\r\n");
   if (text.empty()) {
     return base::fail(base::Errc::kInvalidArgument,
                       fmt::format("config penstock.admin.token.file: {} is empty", path));

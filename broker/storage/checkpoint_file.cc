@@ -5,33 +5,13 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
+
 namespace penstock::storage {
 
 namespace {
 
 using base::Errc;
-
-std::vector<std::string_view> lines_of(std::string_view text) {
-  std::vector<std::string_view> lines;
-  while (!text.empty()) {
-    const std::size_t end = text.find('\n');
-    lines.push_back(text.substr(0, end));
-    if (end == std::string_view::npos) break;
-    text.remove_prefix(end + 1);
-  }
-  return lines;
-}
-
-std::vector<std::string> words_of(std::string_view line) {
-  std::vector<std::string> words;
-  std::size_t at = 0;
-  while ((at = line.find_first_not_of(" \t\r", at)) != std::string_view::npos) {
-    const std::size_t end = std::min(line.find_first_of(" \t\r", at), line.size());
-    words.emplace_back(line.substr(at, end - at));
-    at = end;
-  }
-  return words;
-}
 
 }  // namespace
 
@@ -45,7 +25,7 @@ base::Result<std::int64_t> parse_number(std::string_view text) {
 
 base::Result<std::vector<std::vector<std::string>>> parse_checkpoint(std::string_view text,
                                                                      std::size_t fields) {
-  const auto lines = lines_of(text);
+  const auto lines = base::split_terminated(text, '\n');
   if (lines.size() < 2) return base::fail(Errc::kCorrupt, "checkpoint file has no version or entry count");
   TRY_ASSIGN(const std::int64_t version, parse_number(lines[0]));
   if (version != 0)
@@ -58,7 +38,7 @@ base::Result<std::vector<std::vector<std::string>>> parse_checkpoint(std::string
   std::vector<std::vector<std::string>> entries;
   entries.reserve(lines.size() - 2);
   for (std::size_t i = 2; i < lines.size(); ++i) {
-    entries.push_back(words_of(lines[i]));
+    entries.push_back(base::split_words(lines[i], " \t\r"));
     if (entries.back().size() != fields)
       return base::fail(Errc::kCorrupt,
                         fmt::format("malformed line {} in checkpoint file: '{}'", i + 1, lines[i]));

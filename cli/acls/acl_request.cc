@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "cli/client/admin_command.h"
 #include "cli/client/blocking_admin.h"
 #include "cli/framework/refuse.h"
@@ -65,7 +66,7 @@ constexpr std::pair<const char*, const char*> kExcluded[] = {
 
 NameSet names_of(const Options& options, const std::string& option, NameSet otherwise = {}) {
   NameSet names;
-  for (const std::string& value : options.values(option)) names.insert(trimmed(value));
+  for (const std::string& value : options.values(option)) names.emplace(base::trim(value, " \t"));
   return names.empty() ? otherwise : names;
 }
 
@@ -77,7 +78,7 @@ Result<> check_acl_options(const Options& options) {
   if (options.positional().size() > (has("cluster") ? 1 : 0))
     return refuse(fmt::format("unexpected argument '{}'", options.positional().back()));
   for (const auto& [option, others] : kExcluded) {
-    for (const std::string& other : split_list(others)) {
+    for (const std::string& other : base::split_list(others)) {
       if (has(option) && has(other))
         return refuse(fmt::format("Option \"[{}]\" can't be used with option \"[{}]\"", option, other));
     }

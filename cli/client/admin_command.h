@@ -27,11 +27,8 @@ using AdminWork = std::function<aio::Task<base::Result<>>(kafka::AdminClient& ad
 // ERRORS: those of admin_options_of().
 base::Result<int> run_admin(const Options& options, const AdminWork& work);
 
-std::string trimmed(std::string_view text);
-// The parts of a comma separated text, without blanks around them; empty ones are left out.
-std::vector<std::string> split_list(std::string_view text);
-// An option with such a list of numbers; empty when it is not there. ERRORS: kInvalidArgument naming the
-// option.
+// Reads an option that is a comma-separated list of numbers. The list is empty if the option is absent.
+// ERRORS: kInvalidArgument naming the option.
 base::Result<std::vector<std::int32_t>> read_numbers(const Options& options, std::string_view name);
 
 }  // namespace penstock::cli

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <cstdio>
 #include <set>
 #include <utility>
@@ -12,6 +11,7 @@
 #include <fmt/ranges.h>
 
 #include "base/config_text.h"
+#include "base/text.h"
 #include "cli/framework/refuse.h"
 #include "cli/framework/time_text.h"
 
@@ -157,7 +157,7 @@ base::Result<std::string> canonical_value(const JavaProperty& property, std::str
   if (value.empty() && property.name.ends_with(".id") && property.name != "client.id")
     return refuse("String must be non-empty");
   if (property.choices.empty()) return value;
-  for (char& c : value) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  value = base::to_lower(value);
   const std::vector<std::string> choices = base::split_config_list(property.choices);
   if (std::ranges::find(choices, value) != choices.end()) return value;
   return refuse(fmt::format("String must be one of: {}", fmt::join(choices, ", ")));

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "cli/client/admin_command.h"
 #include "cli/client/kubeconfig.h"
 #include "cli/framework/output.h"
@@ -18,7 +19,7 @@ using base::Result;
 namespace {
 
 std::vector<std::string> given_of(const Options& options, std::string_view names) {
-  std::vector<std::string> given = split_list(names);
+  std::vector<std::string> given = base::split_list(names);
   std::erase_if(given, [&](const std::string& name) { return !options.has(name); });
   return given;
 }
@@ -26,7 +27,7 @@ std::vector<std::string> given_of(const Options& options, std::string_view names
 }  // namespace
 
 Result<> require_all(const Options& options, std::string_view names) {
-  for (const std::string& name : split_list(names)) {
+  for (const std::string& name : base::split_list(names)) {
     if (!options.has(name))
       return fail(Errc::kInvalidArgument, fmt::format("Missing required argument \"[{}]\"", name));
   }
@@ -36,7 +37,7 @@ Result<> require_all(const Options& options, std::string_view names) {
 Result<> require_one(const Options& options, std::string_view names) {
   if (!given_of(options, names).empty()) return allow_one(options, names);
   return fail(Errc::kInvalidArgument,
-              fmt::format("One of --{} is required.", fmt::join(split_list(names), ", --")));
+              fmt::format("One of --{} is required.", fmt::join(base::split_list(names), ", --")));
 }
 
 Result<> allow_one(const Options& options, std::string_view names) {

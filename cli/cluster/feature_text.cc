@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "cli/client/admin_command.h"
 #include "cli/framework/output.h"
 #include "kafka/releases.h"
@@ -20,12 +21,12 @@ Result<std::pair<std::string, std::int16_t>> parse_feature_level(std::string_vie
   };
   const std::size_t equals = text.find('=');
   if (equals == std::string_view::npos) return refuse("equals sign not found");
-  const std::string number = trimmed(text.substr(equals + 1));
+  const std::string number(base::trim(text.substr(equals + 1), " \t"));
   std::int16_t level = 0;
   const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), level);
   if (error != std::errc() || end != number.data() + number.size())
     return refuse(fmt::format("unable to parse {} as a short", number));
-  return std::pair(trimmed(text.substr(0, equals)), level);
+  return std::pair(std::string(base::trim(text.substr(0, equals), " \t")), level);
 }
 
 Result<> print_version_mapping(const Options& options) {

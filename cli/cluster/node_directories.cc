@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "cli/client/admin_command.h"
 #include "cli/client/client_config.h"
 
@@ -11,7 +12,7 @@ std::vector<std::string> directories_of(const base::Properties& server) {
   std::vector<std::string> directories;
   for (const char* name : {"log.dirs", "log.dir"}) {
     const auto found = server.find(name);
-    if (directories.empty() && found != server.end()) directories = split_list(found->second);
+    if (directories.empty() && found != server.end()) directories = base::split_list(found->second);
   }
   if (directories.empty()) directories = {"/tmp/kafka-logs"};  // Kafka's default.
   const auto metadata = server.find("metadata.log.dir");

@@ -5,6 +5,7 @@
 
 #include "base/config_text.h"
 #include "base/net/host_check.h"
+#include "base/text.h"
 #include "cli/client/admin_command.h"
 #include "cli/client/client_config.h"
 #include "cli/client/detour.h"
@@ -119,7 +120,7 @@ Result<int> run_console(const Options& options) {
   if (access != "read-only" && access != "read-write")
     return fail(Errc::kInvalidArgument, "--access must be read-only or read-write");
   console::Settings settings{.hosts = options.values("allow-host"), .may_write = access == "read-write"};
-  for (const std::string& text : split_list(options.value_or("listen", "127.0.0.1"))) {
+  for (const std::string& text : base::split_list(options.value_or("listen", "127.0.0.1"))) {
     TRY_ASSIGN(auto address, listen_address(text));
     settings.listen.push_back(std::move(address));
   }

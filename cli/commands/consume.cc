@@ -9,6 +9,7 @@
 #include <fmt/ranges.h>
 
 #include "base/config_text.h"
+#include "base/text.h"
 #include "cli/client/answer.h"
 #include "cli/client/client_config.h"
 #include "cli/client/kafka_tool.h"
@@ -80,9 +81,7 @@ Result<std::int64_t> read_start(const Options& options) {
     return fail(Errc::kInvalidArgument, "The partition is required when offset is specified.");
   }
   if (!text) return options.has("from-beginning") ? RD_KAFKA_OFFSET_BEGINNING : RD_KAFKA_OFFSET_END;
-  std::string lower = *text;
-  std::ranges::transform(lower, lower.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  const std::string lower = base::to_lower(*text);
   if (lower == "earliest") return RD_KAFKA_OFFSET_BEGINNING;
   if (lower == "latest") return RD_KAFKA_OFFSET_END;
   std::int64_t offset = -1;

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "cli/client/admin_command.h"
 #include "cli/client/kafka_tool.h"
 #include "cli/client/tool_rules.h"
@@ -77,7 +78,7 @@ Result<dump::Decoder> read_decoder(const Options& options) {
 }
 
 Result<> print_files(const std::string& paths, const dump::Wishes& wishes, dump::Oddities& oddities) {
-  for (const std::string& path : split_list(paths)) {
+  for (const std::string& path : base::split_list(paths)) {
     print_out("Dumping {}\n", path);
     if (const auto written = flush_output(); !written)
       return is_kafka_tool_mode() && is_output_closed() ? Result<>{} : written;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "base/text.h"
 #include "cli/client/admin_command.h"
 #include "cli/framework/command.h"
 #include "cli/framework/output.h"
@@ -87,7 +88,7 @@ Result<std::vector<Rule>> read_rules(const Options& options) {
   if (options.has("topic-partitions")) {
     if (options.has("topic") || options.has("partitions"))
       return fail(Errc::kInvalidArgument, "--topic-partitions cannot be used with --topic or --partitions");
-    for (const std::string& part : split_list(options.value_or("topic-partitions", ""))) {
+    for (const std::string& part : base::split_list(options.value_or("topic-partitions", ""))) {
       TRY_ASSIGN(Rule rule, read_rule(part));
       rules.push_back(std::move(rule));
     }

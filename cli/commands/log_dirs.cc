@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
 #include "cli/client/admin_command.h"
 #include "cli/client/client_error.h"
 #include "cli/framework/command.h"
@@ -93,7 +94,7 @@ Result<int> run_log_dirs(const Options& options) {
   LogDirsQuestion question;
   TRY_ASSIGN(const auto brokers, read_numbers(options, "broker-list"));
   question.brokers.insert(brokers.begin(), brokers.end());
-  const auto topics = split_list(options.value_or("topic-list", ""));
+  const auto topics = base::split_list(options.value_or("topic-list", ""));
   question.topics.insert(topics.begin(), topics.end());
   return run_admin(options, [&](kafka::AdminClient& admin) { return describe_log_dirs(admin, question); });
 }

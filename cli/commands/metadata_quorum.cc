@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "cli/client/admin_command.h"
 #include "cli/client/blocking_admin.h"
 #include "cli/client/client_config.h"
@@ -165,20 +166,18 @@ auto no_controller(std::string_view why) {
   return fail(Errc::kInvalidArgument, fmt::format("{}. Is this a valid controller configuration file?", why));
 }
 
-std::string upper(std::string text) {
-  for (char& letter : text) letter = static_cast<char>(std::toupper(static_cast<unsigned char>(letter)));
-  return text;
-}
-
 Result<> read_listeners(base::Properties& server, kafka::AddRaftVoterRequest& request) {
   std::map<std::string, std::string> addresses;
-  for (const std::string& text : split_list(server["listeners"] + "," + server["advertised.listeners"])) {
+  for (const std::string& text :
+       base::split_list(server["listeners"] + "," + server["advertised.listeners"])) {
     const std::size_t end = text.find("://");
     if (end == std::string::npos) return no_controller("Unable to parse listener " + text);
     const std::string address = text.substr(end + 3);
-    addresses[upper(text.substr(0, end))] = address.starts_with(':') ? "localhost" + address : address;
+    addresses[base::to_upper(text.substr(0, end))] =
+        address.starts_with(':') ? "localhost" + address : address;
   }
-  const std::vector<std::string> names = split_list(upper(server["controller.listener.names"]));
+  const std::vector<std::string> names =
+      base::split_list(base::to_upper(server["controller.listener.names"]));
   if (names.empty()) return no_controller("controller.listener.names was not found");
   for (const std::string& name : names) {
     if (!addresses.contains(name))
@@ -193,7 +192,7 @@ Result<kafka::AddRaftVoterRequest> read_voter(base::Properties server) {
   kafka::AddRaftVoterRequest request;
   request.timeout_ms = kAddVoterTimeoutMs;
   if (!server.contains("node.id")) return no_controller("node.id not found in configuration file");
-  const std::string id = trimmed(server["node.id"]);
+  const std::string id(base::trim(server["node.id"], " \t"));
   const auto [end, error] = std::from_chars(id.data(), id.data() + id.size(), request.voter_id);
   if (error != std::errc() || end != id.data() + id.size() || request.voter_id < 0)
     return no_controller(fmt::format("node.id is {} in configuration file", id));

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "cli/client/admin_command.h"
 #include "cli/client/blocking_admin.h"
 #include "cli/client/client_config.h"
@@ -174,7 +175,7 @@ Result<> read_changes(const Options& options, ConfigRequest& request) {
     if (!is_valid) return refuse(fmt::format("Invalid character found for config key: {}", key));
   }
   for (const std::string& list : options.values("delete-config"))
-    std::ranges::move(split_list(list), std::back_inserter(request.to_delete));
+    std::ranges::move(base::split_list(list), std::back_inserter(request.to_delete));
   return {};
 }
 
@@ -205,7 +206,7 @@ Result<Properties> parse_added_configs(std::string_view text) {
     if (equals == std::string_view::npos) return invalid();
     std::string value(text.substr(equals + 1, end - equals - 1));
     std::erase_if(value, [](char c) { return c == '[' || c == ']'; });
-    configs[trimmed(text.substr(begin, equals - begin))] = trimmed(value);
+    configs[std::string(base::trim(text.substr(begin, equals - begin), " \t"))] = base::trim(value, " \t");
     begin = end + 1;
   }
   return configs;

@@ -32,16 +32,6 @@ std::string number_text(std::optional<std::int64_t> number) { return number ? st
 
 std::string ids_text(const std::vector<std::int32_t>& ids) { return fmt::format("{}", fmt::join(ids, ",")); }
 
-std::vector<std::string> words_of(std::string_view text) {
-  std::vector<std::string> words;
-  for (std::size_t begin = 0; begin < text.size();) {
-    const std::size_t end = std::min(text.find(' ', begin), text.size());
-    if (end > begin) words.emplace_back(text.substr(begin, end - begin));
-    begin = end + 1;
-  }
-  return words;
-}
-
 std::string did_you_mean(std::string_view word, const std::vector<std::string>& known) {
   std::size_t least = word.size() < 4 ? 2 : 3;  // Too far.
   const std::string* nearest = nullptr;

@@ -23,8 +23,6 @@ std::string number_text(std::optional<std::int64_t> number);
 // "1,2,3"
 std::string ids_text(const std::vector<std::int32_t>& ids);
 
-std::vector<std::string> words_of(std::string_view text);
-
 // " Did you mean 'topics'?"; empty when none of `known` is near.
 std::string did_you_mean(std::string_view word, const std::vector<std::string>& known);
 

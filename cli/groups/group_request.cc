@@ -1,12 +1,12 @@
 #include "cli/groups/group_request.h"
 
 #include <algorithm>
-#include <cctype>
 #include <charconv>
 #include <set>
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "cli/framework/time_text.h"
 
 namespace penstock::cli {
@@ -149,25 +149,15 @@ Result<std::vector<std::string>> read_names(const std::string& text, std::string
                                             std::span<const std::string_view> known) {
   std::vector<std::string> names;
   if (text.empty() || text == kEvery) return names;
-  const auto is_same = [](char a, char b) {
-    return std::tolower(static_cast<unsigned char>(a)) == std::tolower(static_cast<unsigned char>(b));
-  };
-  std::string_view rest = text;
-  while (true) {
-    const std::size_t comma = rest.find(',');
-    std::string_view one = rest.substr(0, comma);
-    while (one.starts_with(' ')) one.remove_prefix(1);
-    while (one.ends_with(' ')) one.remove_suffix(1);
-    const auto found = std::ranges::find_if(
-        known, [&](std::string_view name) { return std::ranges::equal(name, one, is_same); });
+  for (const std::string_view item : base::split(text, ',')) {
+    const auto found = std::ranges::find(known, base::to_lower(base::trim(item, " ")), base::to_lower);
     if (found == known.end()) {
       return fail(Errc::kInvalidArgument, fmt::format("Invalid {} list '{}'. Valid {} are: {}", what, text,
                                                       what, fmt::join(known, ", ")));
     }
     names.emplace_back(*found);
-    if (comma == std::string_view::npos) return names;
-    rest.remove_prefix(comma + 1);
   }
+  return names;
 }
 
 Result<> read_list(const Options& options, GroupRequest& request) {
@@ -247,14 +237,12 @@ Result<TopicScope> read_topic_scope(const std::string& text) {
   const std::size_t colon = text.find(':');
   TopicScope scope{text.substr(0, colon), {}};
   if (colon == std::string::npos) return scope;
-  std::string_view rest = std::string_view(text).substr(colon + 1);
+  const std::string_view rest = std::string_view(text).substr(colon + 1);
   if (scope.topic.empty() || rest.empty() || rest.find(':') != std::string_view::npos) {
     return fail(Errc::kInvalidArgument,
                 fmt::format("Invalid topic arg '{}', expected topic name and partitions", text));
   }
-  while (true) {
-    const std::size_t comma = rest.find(',');
-    const std::string_view one = rest.substr(0, comma);
+  for (const std::string_view one : base::split(rest, ',')) {
     std::int32_t partition = -1;
     const auto [end, error] = std::from_chars(one.data(), one.data() + one.size(), partition);
     if (error != std::errc() || end != one.data() + one.size() || partition < 0) {
@@ -262,9 +250,8 @@ Result<TopicScope> read_topic_scope(const std::string& text) {
                   fmt::format("Invalid partition '{}' specified in topic arg '{}'", one, text));
     }
     scope.partitions.push_back(partition);
-    if (comma == std::string_view::npos) return scope;
-    rest.remove_prefix(comma + 1);
   }
+  return scope;
 }
 
 Result<GroupRequest> read_group_request(const Options& options, std::int64_t now_ms, UnusedOptions unused) {

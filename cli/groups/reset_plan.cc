@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/config_text.h"
+#include "base/text.h"
 #include "base/text_decoding.h"
 
 namespace penstock::cli {
@@ -29,7 +30,7 @@ Result<std::string> take_quoted_field(std::string_view& text) {
     text.remove_prefix(close + 1);
     if (text.starts_with('"')) field += '"';
   }
-  text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
+  text = base::trim_start(text, " \t");
   if (text.empty() || std::string_view(",\r\n").contains(text.front())) return field;
   return fail(Errc::kInvalidArgument, "expected a comma after the closing quote");
 }
@@ -59,7 +60,7 @@ Result<std::vector<std::string>> take_csv_row(std::string_view& text) {
 
 // Apostrophes are skipped, so that a name that looks as if it were escaped is escaped again and reads back.
 bool is_spreadsheet_formula(std::string_view text) {
-  text.remove_prefix(std::min(text.find_first_not_of("' "), text.size()));
+  text = base::trim_start(text, "' ");
   return !text.empty() && std::string_view("=+-@\t\r\n").contains(text.front());
 }
 

@@ -1,10 +1,9 @@
 #include "cli/kube/names.h"
 
-#include <cctype>
-
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
 #include "cli/client/answer.h"
 #include "cli/client/session.h"
 #include "cli/framework/command.h"
@@ -91,8 +90,7 @@ Names live_names(std::string_view kind, const Options& where) {
 }
 
 Task<base::Error> no_such(kafka::AdminClient& admin, std::string_view kind, std::string name) {
-  std::string noun;
-  for (const char c : kind) noun += static_cast<char>(std::tolower(c));
+  const std::string noun = base::to_lower(kind);
   const std::string near = kind == "BROKER" ? "" : did_you_mean(name, co_await names_in(admin, kind));
   co_return base::Error(base::Errc::kNotFound,
                         fmt::format("{0} '{1}' does not exist.{2}\nSee {3}.", noun, printable(name), near,

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "base/base64.h"
+#include "base/text.h"
 #include "operator/doctor/rules/words.h"
 #include "operator/kube/object/object.h"
 #include "operator/resources/desired.h"
@@ -43,8 +44,8 @@ bool is_set(const char* variable) {
 
 // Returns whether the shell would run `program` when given `name`. Apache Kafka's tools may come first.
 bool is_first_on_path(const std::string& name, const fs::path& program) {
-  std::istringstream directories(is_set("PATH") ? std::getenv("PATH") : "");
-  for (std::string directory; std::getline(directories, directory, ':');) {
+  const std::string_view path = is_set("PATH") ? std::getenv("PATH") : "";
+  for (const std::string_view directory : base::split_terminated(path, ':')) {
     const fs::path candidate = fs::path(directory) / name;
     std::error_code ignored;
     if (::access(candidate.c_str(), X_OK) == 0) return fs::equivalent(candidate, program, ignored);

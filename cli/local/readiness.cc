@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text.h"
 #include "cli/client/session.h"
 #include "cli/kube/manifests.h"
 #include "operator/kube/http_client.h"
@@ -187,10 +188,8 @@ StartupState assess_startup(const LocalSnapshot& snapshot, bool is_secure) {
       kube::member_text(kube::value_at(snapshot.manifest_problems, "/data"), resources::kProblemsKey);
   if (!problems.empty()) {
     StartupState state;
-    for (std::size_t begin = 0, end = 0; begin < problems.size(); begin = end + 1) {
-      end = std::min(problems.find('\n', begin), problems.size());
-      state.errors.push_back(problems.substr(begin, end - begin));
-    }
+    for (const std::string_view line : base::split_terminated(problems, '\n'))
+      state.errors.emplace_back(line);
     return state;
   }
   Assessment assessment;

@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
+
 namespace penstock::cli {
 
 using base::Errc;
@@ -105,11 +107,8 @@ Result<> check_combinations(const Options& options, const TopicActionName& actio
 Result<std::vector<std::int32_t>> read_brokers(std::string_view text) {
   std::vector<std::int32_t> brokers;
   std::set<std::int32_t> seen;
-  while (true) {
-    const std::size_t colon = text.find(':');
-    std::string_view one = text.substr(0, colon);
-    while (one.starts_with(' ')) one.remove_prefix(1);
-    while (one.ends_with(' ')) one.remove_suffix(1);
+  for (const std::string_view item : base::split(text, ':')) {
+    const std::string_view one = base::trim(item, " ");
     std::int32_t id = 0;
     const auto [end, error] = std::from_chars(one.data(), one.data() + one.size(), id);
     if (error != std::errc() || end != one.data() + one.size()) {
@@ -121,40 +120,33 @@ Result<std::vector<std::int32_t>> read_brokers(std::string_view text) {
                   fmt::format("Partition replica lists may not contain duplicate entries: {}", id));
     }
     brokers.push_back(id);
-    if (colon == std::string_view::npos) return brokers;
-    text.remove_prefix(colon + 1);
   }
+  return brokers;
 }
 
 Result<std::vector<std::vector<std::int32_t>>> read_assignment(std::string_view text) {
   std::vector<std::vector<std::int32_t>> assignment;
-  while (true) {
-    const std::size_t comma = text.find(',');
-    TRY_ASSIGN(auto brokers, read_brokers(text.substr(0, comma)));
+  for (const std::string_view replicas : base::split(text, ',')) {
+    TRY_ASSIGN(auto brokers, read_brokers(replicas));
     if (!assignment.empty() && brokers.size() != assignment[0].size()) {
       return fail(Errc::kInvalidArgument, fmt::format("Partition {} has different replication factor: [{}]",
                                                       assignment.size(), fmt::join(brokers, ", ")));
     }
     assignment.push_back(std::move(brokers));
-    if (comma == std::string_view::npos) return assignment;
-    text.remove_prefix(comma + 1);
   }
+  return assignment;
 }
 
 Result<std::pair<std::string, std::string>> read_config(std::string_view text) {
-  const auto trimmed = [](std::string_view part) {
-    while (part.starts_with(' ')) part.remove_prefix(1);
-    while (part.ends_with(' ')) part.remove_suffix(1);
-    return std::string(part);
-  };
   const std::size_t equals = text.find('=');
-  if (equals == std::string_view::npos || trimmed(text.substr(0, equals)).empty()) {
+  const std::string key(base::trim(text.substr(0, equals), " "));
+  if (equals == std::string_view::npos || key.empty()) {
     return fail(
         Errc::kInvalidArgument,
         fmt::format("Invalid topic config '{}': all configs to be added must be in the format \"key=val\".",
                     text));
   }
-  return std::pair(trimmed(text.substr(0, equals)), trimmed(text.substr(equals + 1)));
+  return std::pair(key, std::string(base::trim(text.substr(equals + 1), " ")));
 }
 
 }  // namespace

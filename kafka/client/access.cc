@@ -1,7 +1,8 @@
 #include "kafka/client/access.h"
 
-#include <cctype>
 #include <span>
+
+#include "base/text.h"
 
 namespace penstock::kafka {
 namespace {
@@ -44,12 +45,7 @@ Names names_of(AclOperation) {
   return kNames;
 }
 
-std::string letters_of(std::string_view name) {
-  std::string letters;
-  for (const char c : name)
-    if (c != '_') letters += static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  return letters;
-}
+std::string letters_of(std::string_view name) { return base::replace_all(base::to_upper(name), "_", ""); }
 
 }  // namespace
 

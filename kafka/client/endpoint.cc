@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/config_text.h"
+#include "base/text.h"
 
 namespace penstock::kafka {
 
@@ -59,14 +60,11 @@ std::string Endpoint::to_string() const {
 
 Result<std::vector<Endpoint>> parse_endpoints(std::string_view text, std::uint16_t default_port) {
   std::vector<Endpoint> endpoints;
-  while (true) {
-    const std::size_t comma = text.find(',');
-    const std::string_view one = base::trim_config_value(text.substr(0, comma));
-    TRY_ASSIGN(Endpoint endpoint, parse_one(one, default_port));
+  for (const std::string_view entry : base::split(text, ',')) {
+    TRY_ASSIGN(Endpoint endpoint, parse_one(base::trim_config_value(entry), default_port));
     endpoints.push_back(std::move(endpoint));
-    if (comma == std::string_view::npos) return endpoints;
-    text.remove_prefix(comma + 1);
   }
+  return endpoints;
 }
 
 }  // namespace penstock::kafka

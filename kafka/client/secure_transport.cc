@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "base/aio/sleep.h"
+#include "base/text.h"
 #include "kafka/codec.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/request_header.h"
@@ -149,11 +149,9 @@ Task<Result<>> log_in(aio::Reactor& reactor, aio::Stream& stream, SaslLogin logi
 Result<ClientSecurity> client_security(const base::Properties& properties, base::Disk& disk) {
   const auto value = [&](std::string_view name, std::string otherwise) {
     const auto found = properties.find(name);
-    return found == properties.end() ? otherwise
-                                     : found->second.substr(0, found->second.find_last_not_of(" \t") + 1);
+    return found == properties.end() ? otherwise : std::string(base::trim_end(found->second, " \t"));
   };
-  std::string protocol = value("security.protocol", "PLAINTEXT");
-  for (char& c : protocol) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  const std::string protocol = base::to_upper(value("security.protocol", "PLAINTEXT"));
   TRY(base::ConfigValue<std::string>::parse("security.protocol", protocol,
                                             {.one_of = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}}));
   ClientSecurity security;

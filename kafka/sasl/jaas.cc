@@ -9,6 +9,7 @@
 #include <fmt/core.h>
 
 #include "base/disk.h"
+#include "base/text.h"
 
 namespace penstock::kafka {
 
@@ -186,8 +187,7 @@ class JaasParser {
     JaasModule parsed;
     unclosed_line_ = 0;
     TRY_ASSIGN(parsed.name, take_text("the class name of a login module"));
-    std::string flag = token_.text;
-    for (char& c : flag) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    const std::string flag = base::to_lower(token_.text);
     const bool is_flag =
         flag == "required" || flag == "requisite" || flag == "sufficient" || flag == "optional";
     if (token_.kind != JaasToken::Kind::kText || (!is_flag && syntax_ == JaasSyntax::kJava))
@@ -296,12 +296,10 @@ base::Result<JaasSections> parse_jaas_file(std::string_view text, const base::Pr
 
 base::Properties java_system_properties(std::string_view jvm_options) {
   base::Properties properties;
-  while (!jvm_options.empty()) {
-    const std::string_view word = jvm_options.substr(0, jvm_options.find_first_of(" \t\r\n"));
-    jvm_options.remove_prefix(std::min(word.size() + 1, jvm_options.size()));
+  for (const std::string& word : base::split_words(jvm_options, " \t\r\n")) {
     if (!word.starts_with("-D")) continue;
     const std::size_t equals = std::min(word.find('='), word.size());
-    properties[std::string(word.substr(2, equals - 2))] = word.substr(std::min(equals + 1, word.size()));
+    properties[word.substr(2, equals - 2)] = word.substr(std::min(equals + 1, word.size()));
   }
   return properties;
 }

@@ -1,12 +1,10 @@
 #include "operator/kube/kubeconfig.h"
 
 #include <algorithm>
-#include <cctype>
 #include <cstdlib>
 #include <filesystem>
 #include <memory>
 #include <set>
-#include <sstream>
 
 #include <fmt/core.h>
 #include <openssl/evp.h>
@@ -14,6 +12,7 @@
 #include <openssl/x509.h>
 
 #include "base/base64.h"
+#include "base/text.h"
 #include "operator/kube/document/node.h"
 #include "operator/kube/document/reader.h"
 #include "operator/kube/proxy_settings.h"
@@ -40,11 +39,6 @@ Certificate read_certificate(const std::string& pem) {
 }
 
 Result<std::string> read_text(const std::string& file) { return document::read_file(file); }
-
-std::string trimmed(std::string text) {
-  while (!text.empty() && std::isspace(static_cast<unsigned char>(text.back()))) text.pop_back();
-  return text;
-}
 
 struct KubeconfigFile {
   std::string name;  // Empty for text that has no file.
@@ -235,7 +229,7 @@ Result<> read_token(const Section& user, Credentials& credentials) {
   const auto from_file = user.file_content("tokenFile");
   if (!from_file && credentials.token.empty()) return fail(from_file.error());
   if (from_file && !from_file->empty()) credentials.token = *from_file;
-  credentials.token = trimmed(credentials.token);
+  credentials.token = std::string(base::trim_end(credentials.token));
   if (credentials.token.find_first_of("\r\n") == std::string::npos) return {};
   return user.error(credentials.token_file.empty() ? "token" : "tokenFile", "contains a line break");
 }
@@ -353,12 +347,7 @@ Result<Credentials> load_kubeconfig(const std::string& file, const std::string& 
 }
 
 std::vector<std::string> split_kubeconfig_list(const std::string& list) {
-  std::vector<std::string> files;
-  std::istringstream stream(list);
-  for (std::string file; std::getline(stream, file, ':');) {
-    if (!file.empty()) files.push_back(file);
-  }
-  return files;
+  return base::split_words(list, ":");
 }
 
 Result<Credentials> in_cluster_credentials(const std::string& directory) {
@@ -377,9 +366,9 @@ Result<Credentials> in_cluster_credentials(const std::string& directory) {
   if (!has_certificate(credentials.ca_pem))
     return fail(Errc::kInvalidArgument, credentials.ca_file + " contains no PEM certificate");
   TRY_ASSIGN(const std::string token, read_text(credentials.token_file));
-  credentials.token = trimmed(token);
-  if (auto ns = read_text(directory + "/namespace"); ns && !trimmed(*ns).empty())
-    credentials.default_namespace = trimmed(*ns);
+  credentials.token = base::trim_end(token);
+  if (auto ns = read_text(directory + "/namespace"); ns && !base::trim_end(*ns).empty())
+    credentials.default_namespace = base::trim_end(*ns);
   return credentials;
 }
 

@@ -1,10 +1,10 @@
 #include "operator/kube/proxy_settings.h"
 
 #include <algorithm>
-#include <cctype>
 #include <charconv>
 #include <cstdlib>
-#include <sstream>
+
+#include "base/text.h"
 
 namespace penstock::kube {
 namespace {
@@ -49,10 +49,8 @@ bool matches_no_proxy_entry(const Url& server, std::string_view entry) {
 }
 
 bool matches_no_proxy(const Url& server, const std::string& no_proxy) {
-  std::istringstream entries(no_proxy);
-  for (std::string entry; std::getline(entries >> std::ws, entry, ',');) {
-    entry.erase(entry.find_last_not_of(" \t\r\n") + 1);
-    for (char& c : entry) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  for (const std::string_view item : base::split(no_proxy, ',')) {
+    const std::string entry = base::to_lower(base::trim_end(base::trim_start(item), " \t\r\n"));
     if (matches_no_proxy_entry(server, entry)) return true;
   }
   return false;

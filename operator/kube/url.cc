@@ -8,14 +8,10 @@
 
 #include <fmt/core.h>
 
+#include "base/text.h"
+
 namespace penstock::kube {
 namespace {
-
-std::string to_lower(std::string_view text) {
-  std::string lower;
-  for (const char c : text) lower += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return lower;
-}
 
 bool is_alphanumeric_or(char c, std::string_view others) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || others.contains(c);
@@ -44,8 +40,8 @@ bool parse_host_and_port(std::string_view text, Url& url) {
   const bool has_brackets = text.starts_with('[');
   const std::size_t end = has_brackets ? text.find(']') : std::min(text.find(':'), text.size());
   if (end == std::string_view::npos) return false;
-  url.host =
-      to_lower(percent_decode(has_brackets ? text.substr(1, end - 1) : text.substr(0, end)).value_or(""));
+  url.host = base::to_lower(
+      percent_decode(has_brackets ? text.substr(1, end - 1) : text.substr(0, end)).value_or(""));
   const std::string_view punctuation = has_brackets ? "-._:%" : "-._";
   if (url.host.empty() || url.host.size() > 255 ||
       !std::ranges::all_of(url.host, [&](char c) { return is_alphanumeric_or(c, punctuation); }))
@@ -67,7 +63,7 @@ std::optional<Url> parse_url(std::string_view text) {
   const std::size_t separator = text.find("://");
   if (separator == std::string_view::npos) return std::nullopt;
   Url url;
-  url.scheme = to_lower(text.substr(0, separator));
+  url.scheme = base::to_lower(text.substr(0, separator));
   if (url.scheme == "http") url.port = 80;
   if (url.scheme == "https") url.port = 443;
   if (url.scheme == "socks5" || url.scheme == "socks5h") url.port = 1080;

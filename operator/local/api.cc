@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
 #include "operator/local/discovery.h"
 #include "operator/local/table.h"
 
@@ -14,16 +15,6 @@ namespace penstock::local {
 using base::Errc;
 
 namespace {
-
-std::vector<std::string> split_path(std::string_view path) {
-  std::vector<std::string> parts;
-  while (!path.empty()) {
-    const std::size_t end = path.find('/');
-    if (end != 0) parts.emplace_back(path.substr(0, end));
-    path = end == std::string_view::npos ? std::string_view{} : path.substr(end + 1);
-  }
-  return parts;
-}
 
 base::Result<ApiReply> found_or_404(Json body, const std::string& path) {
   if (body.is_null()) return base::fail(Errc::kNotFound, "the server does not serve " + path);
@@ -118,7 +109,7 @@ base::Result<ApiReply> Api::dispatch_safely(const ApiRequest& request) {
 }
 
 base::Result<ApiReply> Api::dispatch(const ApiRequest& request) {
-  const std::vector<std::string> parts = split_path(request.path);
+  const std::vector<std::string> parts = base::split_words(request.path, "/");
   const bool is_core = !parts.empty() && parts[0] == "api";
   const bool is_group = !parts.empty() && parts[0] == "apis";
   if (!(is_core && parts.size() > 2) && !(is_group && parts.size() > 3)) return discover(request, parts);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/text.h"
+
 namespace penstock::local {
 
 namespace {
@@ -9,16 +11,6 @@ namespace {
 bool is_name_char(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_' ||
          c == '.';
-}
-
-std::vector<std::string> labels_of(std::string_view name) {
-  std::vector<std::string> labels;
-  while (true) {
-    const std::size_t dot = name.find('.');
-    labels.emplace_back(name.substr(0, dot));
-    if (dot == std::string_view::npos) return labels;
-    name.remove_prefix(dot + 1);
-  }
 }
 
 }  // namespace
@@ -47,7 +39,8 @@ std::string Rewriter::rewrite_names(std::string_view text) const {
     constexpr std::string_view kDomain = ".cluster.local";
     if (name.ends_with(".")) name.remove_suffix(1);
     if (name.ends_with(kDomain)) name.remove_suffix(kDomain.size());
-    const std::vector<std::string> labels = labels_of(name);
+    const std::vector<std::string_view> parts = base::split(name, '.');
+    const std::vector<std::string> labels(parts.begin(), parts.end());
     std::string address;
     if (labels.back() == "svc" && labels.size() == 4) address = resolve_(labels[2], labels[0], labels[1]);
     if (labels.back() == "svc" && labels.size() == 3) address = resolve_(labels[1], "", labels[0]);

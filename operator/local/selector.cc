@@ -5,15 +5,11 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
+
 namespace penstock::local {
 
 namespace {
-
-std::string_view trim(std::string_view text) {
-  while (!text.empty() && text.front() == ' ') text.remove_prefix(1);
-  while (!text.empty() && text.back() == ' ') text.remove_suffix(1);
-  return text;
-}
 
 // At commas outside parentheses.
 std::vector<std::string_view> split_terms(std::string_view text) {
@@ -22,7 +18,8 @@ std::vector<std::string_view> split_terms(std::string_view text) {
   std::size_t start = 0;
   for (std::size_t i = 0; i <= text.size(); ++i) {
     if (i == text.size() || (text[i] == ',' && depth == 0)) {
-      if (const auto term = trim(text.substr(start, i - start)); !term.empty()) terms.push_back(term);
+      if (const auto term = base::trim(text.substr(start, i - start), " "); !term.empty())
+        terms.push_back(term);
       start = i + 1;
     } else if (text[i] == '(') {
       ++depth;
@@ -42,18 +39,18 @@ std::string pointer_of(std::string_view field) {
 }  // namespace
 
 base::Result<Selector::Term> Selector::parse_term(std::string_view text) {
-  if (text.starts_with("!")) return Term{std::string(trim(text.substr(1))), Operator::kAbsent, {}};
+  if (text.starts_with("!")) return Term{std::string(base::trim(text.substr(1), " ")), Operator::kAbsent, {}};
   for (const auto& [word, op] : {std::pair{" notin ", Operator::kNotIn}, std::pair{" in ", Operator::kIn}}) {
     const std::size_t at = text.find(word);
     if (at == std::string_view::npos) continue;
-    std::string_view list = trim(text.substr(at + std::string_view(word).size()));
+    std::string_view list = base::trim(text.substr(at + std::string_view(word).size()), " ");
     if (!list.starts_with("(") || !list.ends_with(")"))
       return base::fail(
           base::Errc::kInvalidArgument,
           fmt::format("invalid selector \"{}\": expected a list of values in parentheses, such as (a, b)",
                       text));
     list = list.substr(1, list.size() - 2);
-    Term term{std::string(trim(text.substr(0, at))), op, {}};
+    Term term{std::string(base::trim(text.substr(0, at), " ")), op, {}};
     for (const std::string_view value : split_terms(list)) term.values.emplace_back(value);
     return term;
   }
@@ -62,11 +59,13 @@ base::Result<Selector::Term> Selector::parse_term(std::string_view text) {
   const bool is_negated = equals > 0 && text[equals - 1] == '!';
   std::string_view value = text.substr(equals + 1);
   if (value.starts_with("=")) value.remove_prefix(1);
-  const std::string_view name = trim(text.substr(0, is_negated ? equals - 1 : equals));
+  const std::string_view name = base::trim(text.substr(0, is_negated ? equals - 1 : equals), " ");
   if (name.empty())
     return base::fail(base::Errc::kInvalidArgument,
                       fmt::format("invalid selector \"{}\": the key is empty", text));
-  return Term{std::string(name), is_negated ? Operator::kNotIn : Operator::kIn, {std::string(trim(value))}};
+  return Term{std::string(name),
+              is_negated ? Operator::kNotIn : Operator::kIn,
+              {std::string(base::trim(value, " "))}};
 }
 
 base::Result<Selector> Selector::parse(std::string_view labels, std::string_view fields) {

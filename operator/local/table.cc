@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
 #include "operator/kube/object/rfc3339.h"
 
 namespace penstock::local {
@@ -33,11 +34,7 @@ Found step_bracket(const Found& from, std::string_view inside) {
     } else if (inside.starts_with("?(@.") && equals != std::string_view::npos) {
       const std::string field(inside.substr(4, equals - 4));
       std::string_view wanted = inside.substr(equals + 2);
-      wanted = wanted.substr(0, wanted.rfind(')'));
-      while (!wanted.empty() && (wanted.front() == '"' || wanted.front() == '\'' || wanted.front() == ' '))
-        wanted.remove_prefix(1);
-      while (!wanted.empty() && (wanted.back() == '"' || wanted.back() == '\'' || wanted.back() == ' '))
-        wanted.remove_suffix(1);
+      wanted = base::trim(wanted.substr(0, wanted.rfind(')')), "\"' ");
       for (const Json& item : *value)
         if (text_at(item, "/" + field) == wanted) found.push_back(&item);
     } else {

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
 #include "operator/resources/admin_secret.h"
 #include "operator/resources/build_json.h"
 #include "operator/resources/pod_security.h"
@@ -146,12 +147,8 @@ base::Result<ClusterIdentity> read_identity_fields(const Json& from, const char*
   const auto parsed =
       std::from_chars(base_text.data(), base_text.data() + base_text.size(), identity.node_id_base);
   if (parsed.ec != std::errc()) return fail(Errc::kCorrupt, std::string(node_id_base) + " is not a number");
-  std::string rest = kube::member_text(from, directory_ids);
-  while (!rest.empty()) {
-    const std::size_t comma = rest.find(',');
-    identity.directory_ids.push_back(rest.substr(0, comma));
-    rest = comma == std::string::npos ? "" : rest.substr(comma + 1);
-  }
+  const std::string ids = kube::member_text(from, directory_ids);
+  for (const std::string_view id : base::split_terminated(ids, ',')) identity.directory_ids.emplace_back(id);
   if (identity.directory_ids.empty()) return fail(Errc::kCorrupt, std::string(directory_ids) + " is missing");
   if (const std::string voter = kube::member_text(from, first_voter); !voter.empty()) {
     const std::size_t dash = std::min(voter.rfind('-'), voter.size());

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/config.h"
+#include "base/text.h"
 #include "operator/resources/build_json.h"
 
 namespace penstock::resources {
@@ -57,16 +58,13 @@ base::Result<NodeIds> read_formatted(const Json& config_map) {
   if (found == properties->end())
     return fail(Errc::kCorrupt, std::string(kFirstStartFile) + " has no property 'formatted'");
   NodeIds ids;
-  std::string_view rest = found->second;
-  while (!rest.empty()) {
-    const std::string_view one = rest.substr(0, rest.find(','));
+  for (const std::string_view one : base::split_terminated(found->second, ',')) {
     std::int32_t id = 0;
     const auto parsed = std::from_chars(one.data(), one.data() + one.size(), id);
     if (parsed.ec != std::errc() || parsed.ptr != one.data() + one.size())
       return fail(Errc::kCorrupt,
                   std::string(kFirstStartFile) + ": '" + std::string(one) + "' is not a valid node ID");
     ids.insert(id);
-    rest.remove_prefix(std::min(rest.size(), one.size() + 1));
   }
   return ids;
 }

@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
 #include "operator/kube/object/object.h"
 #include "operator/resources/pod_security.h"
 
@@ -205,11 +206,6 @@ void merge(const Json& addition, Json& into) {
   }
 }
 
-void replace_all(std::string& text, std::string_view from, std::string_view to) {
-  for (std::size_t at = text.find(from); at != std::string::npos; at = text.find(from, at + to.size()))
-    text.replace(at, from.size(), to);
-}
-
 }  // namespace
 
 std::vector<FieldError> check_pod_template(const Json& addition) { return Checker().run(addition); }
@@ -221,9 +217,8 @@ std::string explain_refusal(const std::string& message) {
   if (field == std::string::npos) return "spec.podTemplate: rejected by the API server: " + message;
   std::string text = message.substr(field);
   if (field > 0 && message[field - 1] == '[' && text.ends_with(']')) text.pop_back();
-  replace_all(text, "spec.template.", "spec.podTemplate.");
-  replace_all(text, "field not declared in schema", "unknown field. Check the spelling.");
-  return text;
+  text = base::replace_all(text, "spec.template.", "spec.podTemplate.");
+  return base::replace_all(text, "field not declared in schema", "unknown field. Check the spelling.");
 }
 
 }  // namespace penstock::resources

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
 #include "operator/resources/crds.h"
 #include "operator/resources/desired.h"
 #include "operator/resources/duration.h"
@@ -67,11 +67,7 @@ bool Listener::takes(std::string_view authentication_type) const {
 
 std::string Listener::type_name() const { return std::string(kTypes[static_cast<std::size_t>(type)]); }
 
-std::string Listener::kafka_name() const {
-  std::string upper = has_tls ? name : "plaintext";
-  for (char& c : upper) c = static_cast<char>(std::toupper(c));
-  return upper;
-}
+std::string Listener::kafka_name() const { return base::to_upper(has_tls ? name : "plaintext"); }
 
 Security read_security(const std::string& cluster_name, const Json& spec) {
   Security security;

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/log_control.h"
+#include "base/text.h"
 
 namespace penstock::server {
 namespace {
@@ -23,9 +24,7 @@ struct AskedLevels {
 base::Result<AskedLevels> read_levels(std::string text) {
   std::erase(text, ' ');
   AskedLevels asked;
-  for (std::string_view rest = text; !rest.empty();) {
-    const std::string_view item = rest.substr(0, rest.find(','));
-    rest.remove_prefix(std::min(item.size() + 1, rest.size()));
+  for (const std::string_view item : base::split_terminated(text, ',')) {
     const std::size_t equals = item.find('=');
     if (equals == std::string_view::npos) {
       TRY_ASSIGN(asked.common, base::parse_log_level(item));

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "base/text.h"
+
 namespace penstock::server {
 namespace {
 
@@ -23,15 +25,8 @@ bool is_label(const std::string& name) {
 // "a,b" with or without spaces, each name once.
 std::vector<std::string> split_names(const std::string& text) {
   std::vector<std::string> names;
-  std::string name;
-  for (const char c : text + ",") {
-    if (c == ' ') continue;
-    if (c != ',') {
-      name += c;
-      continue;
-    }
-    if (!name.empty() && std::find(names.begin(), names.end(), name) == names.end()) names.push_back(name);
-    name.clear();
+  for (const std::string& name : base::split_list(base::replace_all(text, " ", ""))) {
+    if (std::ranges::find(names, name) == names.end()) names.push_back(name);
   }
   return names;
 }

@@ -1,9 +1,9 @@
 #include "broker/security/login/name_rules.h"
 
-#include <cctype>
-
 #include <fmt/core.h>
 #include <re2/re2.h>
+
+#include "base/text.h"
 
 namespace penstock::security {
 
@@ -79,11 +79,7 @@ std::optional<std::string> NameRules::name_of(const std::string& subject) const 
     if (!RE2::FullMatch(subject, *rule.pattern)) continue;
     std::string name = replace_all(subject, *rule.pattern, rule.replacement);
     if (rule.letters.empty()) return name;
-    for (char& c : name) {
-      const auto letter = static_cast<unsigned char>(c);
-      c = static_cast<char>(rule.letters == "L" ? std::tolower(letter) : std::toupper(letter));
-    }
-    return name;
+    return rule.letters == "L" ? base::to_lower(name) : base::to_upper(name);
   }
   return std::nullopt;
 }

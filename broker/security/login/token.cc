@@ -12,6 +12,7 @@
 
 #include "base/base64.h"
 #include "base/json_depth.h"
+#include "base/text.h"
 #include "kafka/sasl/scram.h"
 #include "kafka/tls/key_material.h"
 
@@ -33,7 +34,7 @@ using Owned = std::unique_ptr<T, kafka::FreeWith<free_it>>;
 
 // Empty unless it is the one way to write these bytes.
 std::string decode(std::string_view text) {
-  text = text.substr(0, text.find_last_not_of('=') + 1);
+  text = base::trim_end(text, "=");
   std::string usual(text);
   std::ranges::replace(usual, '-', '+');
   std::ranges::replace(usual, '_', '/');

@@ -1,9 +1,9 @@
 // /v1/log-levels and /v1/request-log.
 #include <algorithm>
-#include <cctype>
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "broker/handlers/loggers.h"
 #include "broker/server/admin/admin_api.h"
 #include "broker/server/env/json_text.h"
@@ -30,7 +30,7 @@ base::Result<handlers::LoggerChange> read_change(const std::string& body) {
   handlers::LoggerChange change{.logger = take(object, "logger").value_or("root"),
                                 .level = take(object, "level").value_or("")};
   TRY(check_all_taken(object));
-  for (char& c : change.level) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  change.level = base::to_upper(change.level);
   if (change.level == "DEFAULT") change.operation = handlers::LoggerChange::kDelete;
   if (const auto refused = handlers::check_logger_changes({change}))
     return base::fail(base::Errc::kInvalidArgument, refused.message);

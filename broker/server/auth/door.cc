@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <cstring>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "broker/server/env/logger.h"
 
 namespace penstock::server {
@@ -23,10 +23,8 @@ constexpr std::array<std::string_view, 4> kMechanisms = {"PLAIN", "SCRAM-SHA-256
                                                          "OAUTHBEARER"};
 
 std::string prefix_of(std::string_view listener, std::string_view mechanism = "") {
-  std::string prefix =
-      fmt::format("listener.name.{}.{}{}", listener, mechanism, mechanism.empty() ? "" : ".");
-  for (char& c : prefix) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return prefix;
+  return base::to_lower(
+      fmt::format("listener.name.{}.{}{}", listener, mechanism, mechanism.empty() ? "" : "."));
 }
 
 // What has the prefix takes the place of what has none.

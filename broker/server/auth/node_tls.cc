@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/log.h"
+#include "base/text.h"
 
 namespace penstock::server {
 
@@ -33,7 +34,7 @@ base::Result<> NodeTls::refresh(base::Disk& disk) {
   const std::string path = directory_ + "/phase";
   TRY_ASSIGN(const base::Bytes bytes, base::read_file(disk, path, kPhaseBytesMax));
   const std::string_view text = base::as_text(bytes);
-  const auto found = std::ranges::find(kPhases, text.substr(0, text.find_last_not_of(" \t\r\n") + 1));
+  const auto found = std::ranges::find(kPhases, base::trim_end(text, " \t\r\n"));
   if (found == kPhases.end()) {
     return base::fail(base::Errc::kInvalidArgument,
                       fmt::format("{}: expected one of {}", path, fmt::join(kPhases, ", ")));

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <charconv>
 #include <map>
 
 #include <fmt/ranges.h>
 
 #include "base/config_text.h"
+#include "base/text.h"
 #include "broker/metadata/static_voters.h"
 
 namespace penstock::server {
@@ -17,13 +17,6 @@ using base::Errc;
 using base::fail;
 
 namespace {
-
-std::string upper(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-  return out;
-}
 
 bool is_wildcard_host(std::string_view host) { return host == "0.0.0.0" || host == "::"; }
 
@@ -34,14 +27,15 @@ base::Result<std::map<std::string, SecurityProtocol>> protocols(
   std::map<std::string, SecurityProtocol> map;
   for (const std::string& entry : config.security_protocol_map()) {
     const std::size_t colon = entry.find(':');
-    const auto found = std::ranges::find(kNames, upper(base::trim_config_value(entry.substr(colon + 1))));
+    const auto found =
+        std::ranges::find(kNames, base::to_upper(base::trim_config_value(entry.substr(colon + 1))));
     if (colon == std::string::npos || found == kNames.end()) {
       return fail(
           Errc::kInvalidArgument,
           fmt::format("config listener.security.protocol.map: '{}': expected NAME:PROTOCOL with one of {}",
                       entry, fmt::join(kNames, ", ")));
     }
-    map[upper(base::trim_config_value(entry.substr(0, colon)))] =
+    map[base::to_upper(base::trim_config_value(entry.substr(0, colon)))] =
         static_cast<SecurityProtocol>(found - kNames.begin());
   }
   std::vector<std::string> needed = controller_names;
@@ -170,7 +164,7 @@ base::Result<ListenerAddress> parse_listener(std::string_view key, std::string_v
     return fail(Errc::kInvalidArgument, fmt::format("config {}: '{}': expected NAME://host:port", key, text));
   }
   TRY_ASSIGN(ListenerAddress address, parse_host_port(key, text.substr(separator + 3)));
-  address.name = upper(text.substr(0, separator));
+  address.name = base::to_upper(text.substr(0, separator));
   return address;
 }
 
@@ -236,7 +230,7 @@ base::Result<Listeners> resolve_node_listeners(const ServerConfig& config,
 
 std::string inter_broker_listener(const ServerConfig& config) {
   return config.inter_broker_listener().empty() ? config.inter_broker_protocol()
-                                                : upper(config.inter_broker_listener());
+                                                : base::to_upper(config.inter_broker_listener());
 }
 
 base::Result<std::string> data_directory(const ServerConfig& config) {

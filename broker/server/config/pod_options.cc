@@ -8,6 +8,7 @@
 
 #include <fmt/core.h>
 
+#include "base/text.h"
 #include "broker/server/config/config.h"
 
 namespace penstock::server {
@@ -19,26 +20,13 @@ namespace {
 
 constexpr const char* kControllerListeners = "controller.listener.names";
 
-std::vector<std::string> parts_of(std::string_view text) {
-  std::vector<std::string> parts;
-  while (!text.empty()) {
-    const std::size_t comma = text.find(',');
-    std::string_view part = text.substr(0, comma);
-    while (part.starts_with(' ')) part.remove_prefix(1);
-    while (part.ends_with(' ')) part.remove_suffix(1);
-    if (!part.empty()) parts.emplace_back(part);
-    text = comma == std::string_view::npos ? "" : text.substr(comma + 1);
-  }
-  return parts;
-}
-
 // Rewrites a list of NAME://host:port; an entry that `change` empties is left out.
 base::Result<> change_listeners(base::Properties& properties, const char* key,
                                 const std::function<base::Result<>(std::string&)>& change) {
   const auto found = properties.find(key);
   if (found == properties.end()) return {};
   std::string changed;
-  for (std::string& entry : parts_of(found->second)) {
+  for (std::string& entry : base::split_list(found->second)) {
     TRY(change(entry));
     if (!entry.empty()) (changed += changed.empty() ? "" : ",") += entry;
   }
@@ -62,7 +50,7 @@ base::Result<std::int32_t> ordinal_of(const std::string& pod_name) {
 // Kafka refuses a controller's listeners, and its wish to join the quorum, on a node that is none.
 base::Result<> make_broker_only(base::Properties& properties) {
   std::set<std::string> names;
-  for (const std::string& name : parts_of(properties[kControllerListeners])) names.insert(name);
+  for (const std::string& name : base::split_list(properties[kControllerListeners])) names.insert(name);
   properties["process.roles"] = "broker";
   properties.erase("controller.quorum.auto.join.enable");
   for (const char* key : {"listeners", "advertised.listeners"}) {

@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "base/text.h"
+
 namespace penstock::server {
 
 namespace {
@@ -25,8 +27,7 @@ std::map<std::string, std::string> own_cgroups(const std::string& root) {
     if (!std::getline(fields, id, ':') || !std::getline(fields, controllers, ':') ||
         !std::getline(fields, path))
       continue;
-    std::istringstream names(controllers + ",");
-    for (std::string name; std::getline(names, name, ',');) paths[name] = path;
+    for (const std::string_view name : base::split(controllers, ',')) paths[std::string(name)] = path;
   }
   return paths;
 }

@@ -2,6 +2,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text.h"
 #include "broker/server/container/styles.h"
 
 namespace penstock::server::env {
@@ -13,8 +14,9 @@ constexpr std::string_view kApachePrefix = "KAFKA_";
 
 // KAFKA_A_B__C___D is a.b_c-d.
 std::string apache_key(std::string_view variable) {
-  const std::string dotted = replace_all(to_lower(variable.substr(kApachePrefix.size())), "_", ".");
-  return replace_all(replace_all(dotted, "...", "-"), "..", "_");
+  const std::string dotted =
+      base::replace_all(base::to_lower(variable.substr(kApachePrefix.size())), "_", ".");
+  return base::replace_all(base::replace_all(dotted, "...", "-"), "..", "_");
 }
 
 // The images read these only if a listener's name ends in SSL, and the trust store only for client

@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include "base/config_text.h"
+#include "base/text.h"
 #include "broker/server/container/styles.h"
 
 namespace penstock::server::env {
@@ -46,23 +47,26 @@ void rename_bitnami_aliases(Variables& variables) {
   rename("KAFKA_MAX_MESSAGE_BYTES", "KAFKA_CFG_MESSAGE_MAX_BYTES");
   rename("KAFKA_BROKER_USER", "KAFKA_CLIENT_USERS");
   rename("KAFKA_BROKER_PASSWORD", "KAFKA_CLIENT_PASSWORDS");
-  for (const std::string& name : split_words(kBitnamiShortNames, " "))
+  for (const std::string& name : base::split_words(kBitnamiShortNames, " "))
     rename("KAFKA_" + name, "KAFKA_CFG_" + name);
 }
 
 // Every underscore is a dot, except in the listener names SASL_SSL and SASL_PLAINTEXT.
 std::string bitnami_key(std::string_view variable) {
-  const std::string dotted = replace_all(to_lower(variable.substr(kBitnamiPrefix.size())), "_", ".");
-  return replace_all(replace_all(dotted, "sasl.ssl", "sasl_ssl"), "sasl.plaintext", "sasl_plaintext");
+  const std::string dotted =
+      base::replace_all(base::to_lower(variable.substr(kBitnamiPrefix.size())), "_", ".");
+  return base::replace_all(base::replace_all(dotted, "sasl.ssl", "sasl_ssl"), "sasl.plaintext",
+                           "sasl_plaintext");
 }
 
 bool is_bitnami_yes(std::string_view text) {
-  const std::string word = to_lower(text);
+  const std::string word = base::to_lower(text);
   return word == "yes" || word == "true" || word == "1";
 }
 
 std::string jaas_option(std::string_view name, const std::string& value) {
-  return fmt::format(" {}=\"{}\"", name, replace_all(replace_all(value, "\\", "\\\\"), "\"", "\\\""));
+  return fmt::format(" {}=\"{}\"", name,
+                     base::replace_all(base::replace_all(value, "\\", "\\\\"), "\"", "\\\""));
 }
 
 struct BitnamiUser {
@@ -120,14 +124,14 @@ class BitnamiSecurity {
     if (!value.empty() && get(key).empty()) config_.properties[key] = value;
   }
   static std::string listener_key(std::string_view listener, std::string_view rest) {
-    return to_lower(fmt::format("listener.name.{}.{}", listener, rest));
+    return base::to_lower(fmt::format("listener.name.{}.{}", listener, rest));
   }
   bool is_controller_listener(const std::string& listener) const {
-    return std::ranges::count(base::split_config_list(to_upper(get("controller.listener.names"))), listener) >
-           0;
+    return std::ranges::count(base::split_config_list(base::to_upper(get("controller.listener.names"))),
+                              listener) > 0;
   }
   bool is_inter_broker_listener(const std::string& listener) const {
-    return listener == to_upper(get("inter.broker.listener.name")) ||
+    return listener == base::to_upper(get("inter.broker.listener.name")) ||
            listener == get("security.inter.broker.protocol");
   }
 
@@ -137,8 +141,8 @@ class BitnamiSecurity {
     for (const Endpoint& listener : split_endpoints(get("listeners")))
       protocols[listener.name] = listener.name;
     for (const std::string& entry :
-         base::split_config_list(to_upper(get("listener.security.protocol.map")))) {
-      const std::vector<std::string> pair = split_words(entry, ": ");
+         base::split_config_list(base::to_upper(get("listener.security.protocol.map")))) {
+      const std::vector<std::string> pair = base::split_words(entry, ": ");
       if (pair.size() == 2 && (protocols.contains(pair[0]) || is_controller_listener(pair[0])))
         protocols[pair[0]] = pair[1];
     }
@@ -146,7 +150,7 @@ class BitnamiSecurity {
   }
 
   void configure_tls() {
-    const std::string type = to_upper(variables_.take_or("KAFKA_TLS_TYPE", "JKS"));
+    const std::string type = base::to_upper(variables_.take_or("KAFKA_TLS_TYPE", "JKS"));
     const std::string extension = type == "PEM" ? "pem" : "jks";
     const std::string password = variables_.take_or("KAFKA_CERTIFICATE_PASSWORD");
     add("ssl.client.auth", variables_.take_or("KAFKA_TLS_CLIENT_AUTH", "required"));
@@ -166,9 +170,9 @@ class BitnamiSecurity {
   }
 
   base::Result<> read_users() {
-    const auto names = split_words(variables_.take_or("KAFKA_CLIENT_USERS", "user"), ",; \t\n");
+    const auto names = base::split_words(variables_.take_or("KAFKA_CLIENT_USERS", "user"), ",; \t\n");
     const auto passwords =
-        split_words(variables_.take_or("KAFKA_CLIENT_PASSWORDS", kBitnamiPassword), ",; \t\n");
+        base::split_words(variables_.take_or("KAFKA_CLIENT_PASSWORDS", kBitnamiPassword), ",; \t\n");
     if (names.size() != passwords.size()) {
       return base::fail(base::Errc::kInvalidArgument,
                         fmt::format("variable KAFKA_CLIENT_PASSWORDS: has {} passwords for the {} users of "
@@ -268,7 +272,7 @@ bool is_bitnami_style(const Host& host, const Variables& variables) {
 }
 
 base::Result<> read_bitnami_file_variables(const Host& host, Variables& variables) {
-  for (const std::string& name : split_words(kBitnamiFileNames, " ")) {
+  for (const std::string& name : base::split_words(kBitnamiFileNames, " ")) {
     const std::string variable = "KAFKA_" + name + "_FILE";
     const std::string path = variables.take_or(variable);
     if (path.empty()) continue;

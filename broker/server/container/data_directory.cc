@@ -7,6 +7,7 @@
 
 #include <fmt/core.h>
 
+#include "base/text.h"
 #include "broker/server/container/variables.h"
 
 namespace penstock::server::env {
@@ -76,8 +77,9 @@ std::vector<Mount> read_mounts(const Host& host) {
   constexpr std::size_t kRootField = 3;
   constexpr std::size_t kMountPointField = 4;
   std::vector<Mount> mounts;
-  for (const std::string& line : split_words(host.read_file("/proc/self/mountinfo").value_or(""), "\n")) {
-    const std::vector<std::string> fields = split_words(line, " ");
+  for (const std::string& line :
+       base::split_words(host.read_file("/proc/self/mountinfo").value_or(""), "\n")) {
+    const std::vector<std::string> fields = base::split_words(line, " ");
     if (fields.size() > kMountPointField)
       mounts.push_back(
           {.path = fields[kMountPointField], .is_anonymous = is_anonymous_volume(fields[kRootField])});

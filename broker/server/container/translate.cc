@@ -9,6 +9,7 @@
 #include <fmt/ranges.h>
 
 #include "base/config_text.h"
+#include "base/text.h"
 #include "broker/server/container/data_directory.h"
 #include "broker/server/container/styles.h"
 #include "broker/server/container/variables.h"
@@ -24,7 +25,7 @@ constexpr const char* kVotersKey = "controller.quorum.voters";
 constexpr const char* kBootstrapKey = "controller.quorum.bootstrap.servers";
 
 std::string log_level_of(const std::string& log4j_level) {
-  const std::string level = to_lower(base::trim_config_value(log4j_level));
+  const std::string level = base::to_lower(base::trim_config_value(log4j_level));
   if (level == "all" || level == "trace" || level == "debug") return "debug";
   if (level == "error" || level == "fatal" || level == "off") return "error";
   return level == "warn" ? "warn" : "info";
@@ -60,7 +61,7 @@ class Translator {
     if (get(key).empty()) properties()[key] = value;
   }
   std::string variable_for(const std::string& key) const {
-    return (is_bitnami_ ? "KAFKA_CFG_" : "KAFKA_") + replace_all(to_upper(key), ".", "_");
+    return (is_bitnami_ ? "KAFKA_CFG_" : "KAFKA_") + base::replace_all(base::to_upper(key), ".", "_");
   }
   std::string node_id() const { return get(get("node.id").empty() ? "broker.id" : "node.id"); }
 
@@ -189,8 +190,8 @@ class Translator {
 
   std::optional<std::string> mapped_protocol(std::string_view listener) const {
     for (const std::string& entry :
-         base::split_config_list(to_upper(get("listener.security.protocol.map")))) {
-      const std::vector<std::string> pair = split_words(entry, ": \t");
+         base::split_config_list(base::to_upper(get("listener.security.protocol.map")))) {
+      const std::vector<std::string> pair = base::split_words(entry, ": \t");
       if (pair.size() == 2 && pair[0] == listener) return pair[1];
     }
     return std::nullopt;
@@ -204,14 +205,14 @@ class Translator {
 
   void add_single_node_defaults() {
     properties()["process.roles"] = "broker,controller";
-    const std::vector<std::string> voter = split_words(get(kVotersKey), "@");
+    const std::vector<std::string> voter = base::split_words(get(kVotersKey), "@");
     if (node_id().empty())
       properties()["node.id"] = identity_ ? identity_->node_id : voter.empty() ? "0" : voter.front();
     add("controller.listener.names", "CONTROLLER");
     add("group.initial.rebalance.delay.ms", "0");
     if (get("listeners").empty()) add_default_listeners();
     const std::vector<Endpoint> listeners = split_endpoints(get("listeners"));
-    const std::string name = to_upper(get("controller.listener.names"));
+    const std::string name = base::to_upper(get("controller.listener.names"));
     if (std::ranges::count(listeners, name, &Endpoint::name) == 0) {
       const bool is_port_taken = std::ranges::count(listeners, "9093", &Endpoint::port) > 0;
       properties()["listeners"] =
@@ -224,7 +225,7 @@ class Translator {
 
   std::optional<Endpoint> controller_listener(std::string_view key) const {
     const std::vector<std::string> names =
-        base::split_config_list(to_upper(get("controller.listener.names")));
+        base::split_config_list(base::to_upper(get("controller.listener.names")));
     for (const Endpoint& listener : split_endpoints(get(key))) {
       if (!names.empty() && listener.name == names.front()) return listener;
     }
@@ -293,7 +294,7 @@ class Translator {
     }
     if (style_.config_file == kImageConfigFile || is_only_bootstrap_server())
       return Arguments{"--standalone"};
-    if (is_bitnami_ || to_lower(get("controller.quorum.auto.join.enable")) == "true")
+    if (is_bitnami_ || base::to_lower(get("controller.quorum.auto.join.enable")) == "true")
       return Arguments{"--no-initial-controllers"};
     return base::fail(
         base::Errc::kInvalidArgument,

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <utility>
 
 #include <fmt/core.h>
 
 #include "base/config_text.h"
+#include "base/text.h"
 
 namespace penstock::server::env {
 namespace {
@@ -74,7 +74,7 @@ JvmSettings take_jvm_settings(Variables& variables) {
   for (const std::string& name : names) {
     bool has_ignored_option = false;
     bool has_jaas_file = false;
-    for (const std::string& option : split_words(variables.take_or(name), " \t\r\n")) {
+    for (const std::string& option : base::split_words(variables.take_or(name), " \t\r\n")) {
       if (option.starts_with("-D")) settings.system_properties += option + " ";
       (option.starts_with(kJaasFileOption) ? has_jaas_file : has_ignored_option) = true;
     }
@@ -90,7 +90,7 @@ base::Result<std::string> property_value(std::string_view variable, std::string_
   // The later lines of a private key or a JAAS entry must not become keys, which the broker would log.
   std::string line = "value=";
   bool is_escaped = false;
-  for (const char c : replace_all(std::string(text), "\r\n", "\n")) {
+  for (const char c : base::replace_all(std::string(text), "\r\n", "\n")) {
     if (!is_escaped && (c == '\n' || c == '\r')) {
       line += c == '\n' ? "\\n" : "\\r";
     } else {
@@ -144,7 +144,7 @@ std::vector<Endpoint> split_endpoints(std::string_view list) {
     const std::size_t scheme = entry.find("://");
     const std::size_t colon = entry.rfind(':');
     if (scheme == std::string::npos || colon == scheme) continue;
-    endpoints.push_back({.name = to_upper(entry.substr(0, scheme)),
+    endpoints.push_back({.name = base::to_upper(entry.substr(0, scheme)),
                          .host = entry.substr(scheme + 3, colon - scheme - 3),
                          .port = entry.substr(colon + 1)});
   }
@@ -156,34 +156,6 @@ std::string join_endpoints(const std::vector<Endpoint>& endpoints) {
   for (const Endpoint& endpoint : endpoints)
     list += fmt::format("{}{}://{}:{}", list.empty() ? "" : ",", endpoint.name, endpoint.host, endpoint.port);
   return list;
-}
-
-std::vector<std::string> split_words(std::string_view text, std::string_view separators) {
-  std::vector<std::string> words;
-  for (std::size_t begin = text.find_first_not_of(separators); begin != std::string_view::npos;) {
-    const std::size_t end = text.find_first_of(separators, begin);
-    words.emplace_back(text.substr(begin, end - begin));
-    begin = text.find_first_not_of(separators, end);
-  }
-  return words;
-}
-
-std::string to_lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return out;
-}
-
-std::string to_upper(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  return out;
-}
-
-std::string replace_all(std::string text, std::string_view from, std::string_view to) {
-  for (std::size_t at = text.find(from); at != std::string::npos; at = text.find(from, at + to.size()))
-    text.replace(at, from.size(), to);
-  return text;
 }
 
 }  // namespace penstock::server::env

@@ -71,10 +71,4 @@ struct Endpoint {
 std::vector<Endpoint> split_endpoints(std::string_view list);
 std::string join_endpoints(const std::vector<Endpoint>& endpoints);
 
-// Splits at any of the separators and drops empty words.
-std::vector<std::string> split_words(std::string_view text, std::string_view separators);
-std::string to_lower(std::string_view text);
-std::string to_upper(std::string_view text);
-std::string replace_all(std::string text, std::string_view from, std::string_view to);
-
 }  // namespace penstock::server::env

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/log_control.h"
+#include "base/text.h"
 #include "broker/metadata/config.h"
 #include "broker/metadata/features.h"
 #include "broker/metadata/static_voters.h"
@@ -285,15 +286,6 @@ base::Result<> format(const Arguments& arguments, const base::Properties& proper
   return {};
 }
 
-bool is_listed(std::string_view list, std::string_view wanted) {
-  while (!list.empty()) {
-    const std::size_t comma = list.find(',');
-    if (list.substr(0, comma) == wanted) return true;
-    list = comma == std::string_view::npos ? "" : list.substr(comma + 1);
-  }
-  return false;
-}
-
 // Whether this node begins the quorum or joins it. What was formatted once is never given the same directory
 // id again: a volume that was lost must not vote a second time.
 base::Result<> decide_first_start(const base::Properties& properties, Arguments& arguments) {
@@ -314,7 +306,8 @@ base::Result<> decide_first_start(const base::Properties& properties, Arguments&
   TRY_ASSIGN(const raft::VoterSet initial, raft::parse_voters(voters, "CONTROLLER"));
   const auto self = std::ranges::find(initial, kafka::NodeId(config.node_id()),
                                       [](const raft::Voter& voter) { return voter.key.id; });
-  if (has_quorum || self == initial.end() || is_listed((*parsed)["formatted"], node)) {
+  const std::vector<std::string_view> formatted = base::split((*parsed)["formatted"], ',');
+  if (has_quorum || self == initial.end() || std::ranges::find(formatted, node) != formatted.end()) {
     arguments.is_without_controllers = true;
     return {};
   }

@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "base/text.h"
 #include "operator/kube/document/encoding.h"
 #include "operator/kube/document/parsers.h"
 
@@ -17,9 +18,7 @@ std::string too_large(std::string_view name) {
   return fmt::format("{} is larger than the limit of {} bytes", name, kFileBytesMax);
 }
 
-std::string_view skip_whitespace(std::string_view text) {
-  return text.substr(std::min(text.find_first_not_of(kJsonWhitespace), text.size()));
-}
+std::string_view skip_whitespace(std::string_view text) { return base::trim_start(text, kJsonWhitespace); }
 
 // Decides which parser's error is more useful when both have failed.
 bool is_meant_as_json(std::string_view text) {

@@ -58,7 +58,6 @@ TEST(AdminCommand, Lists) {
   const auto numbers = [&](const std::string& text) {
     return read_numbers(Options::parse(kLists, std::vector<std::string>{"--ids", text}).value(), "ids");
   };
-  EXPECT_EQ(split_list(" a ,b,, c d"), (std::vector<std::string>{"a", "b", "c d"}));
   EXPECT_EQ(numbers("1, 2,,").value(), (std::vector<std::int32_t>{1, 2}));
   EXPECT_FALSE(numbers("1,b"));
   EXPECT_FALSE(numbers("99999999999"));

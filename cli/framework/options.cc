@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/argument_reader.h"
+
 namespace penstock::cli {
 
 using base::Errc;
@@ -13,79 +15,47 @@ using base::Result;
 
 namespace {
 
-const OptionSpec* find(std::span<const OptionSpec> specs, std::string_view name) {
-  const auto found = std::ranges::find(specs, name, &OptionSpec::name);
-  return found == specs.end() ? nullptr : &*found;
-}
-
-const OptionSpec* find_letter(std::span<const OptionSpec> specs, char letter) {
-  const auto found = std::ranges::find(specs, letter, &OptionSpec::letter);
-  return found == specs.end() ? nullptr : &*found;
-}
-
-// One argument taken apart: "--topic=t" is an option, its name as written, and its value.
-struct Argument {
-  const OptionSpec* spec = nullptr;
-  std::string written;
-  std::optional<std::string> attached;
-};
-
-Result<Argument> read_option(std::span<const OptionSpec> specs, const std::string& text) {
-  Argument argument;
-  if (text.starts_with("--")) {
-    const std::size_t equals = text.find('=');
-    argument.written = text.substr(0, equals);
-    if (equals != std::string::npos) argument.attached = text.substr(equals + 1);
-    argument.spec = find(specs, std::string_view(argument.written).substr(2));
-  } else {
-    argument.written = text.substr(0, 2);
-    std::string_view rest = std::string_view(text).substr(2);
-    if (rest.starts_with('=')) rest.remove_prefix(1);
-    if (!rest.empty()) argument.attached = rest;
-    argument.spec = find_letter(specs, text[1]);
-  }
-  if (argument.spec == nullptr)
-    return fail(Errc::kInvalidArgument, fmt::format("unknown option {}", argument.written));
-  return argument;
+// `written` is "--name" or "-n".
+Result<const OptionSpec*> find_spec(std::span<const OptionSpec> specs, std::string_view written) {
+  const auto found = written.starts_with("--")
+                         ? std::ranges::find(specs, written.substr(2), &OptionSpec::name)
+                         : std::ranges::find(specs, written[1], &OptionSpec::letter);
+  if (found == specs.end()) return fail(Errc::kInvalidArgument, fmt::format("unknown option {}", written));
+  return &*found;
 }
 
 }  // namespace
 
 Result<Options> Options::parse(std::span<const OptionSpec> specs, std::span<const std::string> args) {
   Options options;
-  for (std::size_t i = 0; i < args.size(); ++i) {
-    const std::string& text = args[i];
-    if (text == "--") {
-      options.positional_.insert(options.positional_.end(), args.begin() + static_cast<std::ptrdiff_t>(i) + 1,
-                                 args.end());
-      break;
-    }
-    if (text.size() < 2 || text[0] != '-') {
-      options.positional_.push_back(text);
+  bool is_past_options = false;
+  for (base::ArgumentReader reader(args, base::ArgumentReader::ShortOptions::kAttachedValues);
+       reader.next();) {
+    const std::string_view text = reader.argument();
+    if (is_past_options || text.size() < 2 || text[0] != '-') {
+      options.positional_.emplace_back(text);
       continue;
     }
-    TRY_ASSIGN(const Argument argument, read_option(specs, text));
-    const OptionSpec& spec = *argument.spec;
+    if (text == "--") {
+      is_past_options = true;
+      continue;
+    }
+    TRY_ASSIGN(const OptionSpec* spec, find_spec(specs, reader.name()));
     std::string value;
-    if (spec.value.empty()) {
-      if (argument.attached) {
-        return fail(Errc::kInvalidArgument, fmt::format("option {} takes no value", argument.written));
-      }
-    } else if (argument.attached) {
-      value = *argument.attached;
-    } else if (i + 1 < args.size() && (spec.value_if_bare.empty() || !args[i + 1].starts_with('-'))) {
-      value = args[++i];
-    } else if (!spec.value_if_bare.empty()) {
-      value = spec.value_if_bare;
+    if (spec->value.empty()) {
+      if (reader.has_attached_value())
+        return fail(Errc::kInvalidArgument, fmt::format("option {} takes no value", reader.name()));
+    } else if (spec->value_if_bare.empty() || reader.has_attached_value() || reader.is_followed_by_value()) {
+      TRY_ASSIGN(value, reader.take_value());
     } else {
-      return fail(Errc::kInvalidArgument, fmt::format("option {} requires a value", argument.written));
+      value = spec->value_if_bare;
     }
-    auto& values = options.values_[std::string(spec.name)];
-    if (!values.empty() && !spec.is_repeatable) {
+    auto& values = options.values_[std::string(spec->name)];
+    if (!values.empty() && !spec->is_repeatable) {
       return fail(Errc::kInvalidArgument,
-                  fmt::format("option {} was specified more than once", argument.written));
+                  fmt::format("option {} was specified more than once", reader.name()));
     }
-    options.order_.emplace_back(spec.name);
+    options.order_.emplace_back(spec->name);
     values.push_back(std::move(value));
   }
   return options;

@@ -8,11 +8,13 @@
 #include <filesystem>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <fmt/core.h>
 #include <boost/asio/signal_set.hpp>
 
 #include "base/aio/gate.h"
+#include "base/argument_reader.h"
 #include "base/log.h"
 #include "base/standard_error.h"
 #include "base/version.h"
@@ -45,35 +47,30 @@ struct Options {
   bool shows_version = false;
 };
 
-base::Result<Options> parse(int argc, char** argv) {
+base::Result<Options> parse(const std::vector<std::string>& arguments) {
   Options options;
   const char* home = ::getenv("PENSTOCK_HOME");
   options.runtime.home = home != nullptr && *home != '\0' ? home : ".penstock";
-  for (int i = 1; i < argc; ++i) {
-    std::string_view name = argv[i];
-    std::string value;
-    if (name == "--help" || name == "-h") options.shows_help = true;
-    if (name == "--leave-pods") options.leaves_pods = true;
-    if (name == "--version") options.shows_version = true;
-    if (options.shows_help || options.shows_version || name == "--leave-pods") continue;
-    if (const std::size_t equals = name.find('='); equals != std::string_view::npos) {
-      value = name.substr(equals + 1);
-      name = name.substr(0, equals);
-    } else if (i + 1 < argc) {
-      value = argv[++i];
-    } else {
-      return base::fail(base::Errc::kInvalidArgument, fmt::format("{} needs a value; see --help", name));
-    }
-    if (name == "--home") {
-      options.runtime.home = value;
+  for (base::ArgumentReader reader(arguments); !options.shows_help && reader.next();) {
+    const std::string_view name = reader.name();
+    if (reader.argument() == "--help" || name == "-h") {
+      options.shows_help = true;
+    } else if (reader.argument() == "--version" || options.shows_version) {
+      options.shows_version = true;  // Only --help still counts after --version.
+    } else if (reader.argument() == "--leave-pods") {
+      options.leaves_pods = true;
+    } else if (name == "--home") {
+      TRY_ASSIGN(options.runtime.home, reader.take_value());
     } else if (name == "--port") {
+      TRY_ASSIGN(const std::string value, reader.take_value());
       const int port = std::atoi(value.c_str());
       if (port < 0 || port > 65535)
         return base::fail(base::Errc::kInvalidArgument, "--port: must be a number from 0 to 65535");
       options.runtime.port = static_cast<std::uint16_t>(port);
     } else if (name == "--manifests") {
-      options.runtime.manifests = value;
+      TRY_ASSIGN(options.runtime.manifests, reader.take_value());
     } else if (name == "--log-level") {
+      TRY_ASSIGN(const std::string value, reader.take_value());
       TRY_ASSIGN(const base::LogLevel level, base::parse_log_level(value));
       base::set_log_level(level);
     } else {
@@ -96,7 +93,7 @@ aio::Task<> shut_down(local::Runtime& runtime, aio::AsioReactor& reactor, bool l
 
 int main(int argc, char** argv) {
   base::ignore_failures_of_stderr();
-  const auto options = parse(argc, argv);
+  const auto options = parse(std::vector<std::string>(argv + 1, argv + argc));
   if (!options) {
     fmt::print(stderr, "penstock-local: {}\n", options.error().what());
     return 2;

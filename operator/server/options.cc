@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/argument_reader.h"
 #include "base/text.h"
 
 namespace penstock::server {
@@ -61,7 +62,7 @@ struct Texts {
 };
 
 // An option that stands alone; false when the word is none.
-bool take_flag(const std::string& word, Arguments& arguments, Texts& texts) {
+bool take_flag(std::string_view word, Arguments& arguments, Texts& texts) {
   if (word == "--help" || word == "-h") {
     arguments.wants_help = true;
   } else if (word == "--version") {
@@ -127,31 +128,25 @@ Result<Arguments> parse_arguments(const std::vector<std::string>& words, const E
   arguments.lease_namespace = environment("POD_NAMESPACE");
   arguments.options.build.operator_namespace = arguments.lease_namespace;
   arguments.options.build.default_image = environment("PENSTOCK_IMAGE");
-  const std::map<std::string, std::string*> values = {{"--kubeconfig", &arguments.kubeconfig},
-                                                      {"--namespace", &texts.namespaces},
-                                                      {"--image", &arguments.options.build.default_image},
-                                                      {"--image-pull-secrets", &texts.pull_secrets},
-                                                      {"--guard-new-clusters", &texts.guard},
-                                                      {"--leader-elect", &texts.leader_elect},
-                                                      {"--lease-name", &arguments.lease_name},
-                                                      {"--lease-namespace", &arguments.lease_namespace},
-                                                      {"--health", &arguments.health},
-                                                      {"--log-level", &texts.log_level},
-                                                      {"--log-format", &texts.log_format}};
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    if (take_flag(words[i], arguments, texts)) continue;
-    const std::size_t equals = words[i].find('=');
-    const std::string name = words[i].substr(0, equals);
-    const auto found = values.find(name);
-    if (found == values.end()) return fail(Errc::kInvalidArgument, "unknown option " + words[i]);
-    if (name == "--namespace") texts.namespaces_from = name;
-    if (equals != std::string::npos) {
-      *found->second = words[i].substr(equals + 1);
-    } else if (++i < words.size()) {
-      *found->second = words[i];
-    } else {
-      return fail(Errc::kInvalidArgument, name + " requires a value");
-    }
+  const std::map<std::string_view, std::string*> values = {
+      {"--kubeconfig", &arguments.kubeconfig},
+      {"--namespace", &texts.namespaces},
+      {"--image", &arguments.options.build.default_image},
+      {"--image-pull-secrets", &texts.pull_secrets},
+      {"--guard-new-clusters", &texts.guard},
+      {"--leader-elect", &texts.leader_elect},
+      {"--lease-name", &arguments.lease_name},
+      {"--lease-namespace", &arguments.lease_namespace},
+      {"--health", &arguments.health},
+      {"--log-level", &texts.log_level},
+      {"--log-format", &texts.log_format}};
+  for (base::ArgumentReader reader(words); reader.next();) {
+    if (take_flag(reader.argument(), arguments, texts)) continue;
+    const auto found = values.find(reader.name());
+    if (found == values.end())
+      return fail(Errc::kInvalidArgument, "unknown option " + std::string(reader.argument()));
+    if (reader.name() == "--namespace") texts.namespaces_from = reader.name();
+    TRY_ASSIGN(*found->second, reader.take_value());
   }
   TRY_ASSIGN(arguments.options.namespaces, parse_namespaces(texts.namespaces_from, texts.namespaces));
   choose_default_image(arguments, environment);

@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "base/argument_reader.h"
 #include "base/disk.h"
 #include "base/log.h"
 #include "base/properties.h"
@@ -81,19 +82,8 @@ base::Result<> check_combination(const Options& options) {
 
 base::Result<Options> parse_options(const std::vector<std::string>& arguments) {
   Options options;
-  for (std::size_t i = 0; i < arguments.size(); ++i) {
-    std::string name = arguments[i];
-    std::optional<std::string> inline_value;
-    if (const std::size_t equals = name.find('='); name.starts_with("--") && equals != std::string::npos) {
-      inline_value = name.substr(equals + 1);
-      name.resize(equals);
-    }
-    const auto value = [&]() -> base::Result<std::string> {
-      if (inline_value) return *inline_value;
-      if (i + 1 == arguments.size())
-        return fail(Errc::kInvalidArgument, fmt::format("option {}: a value is missing", name));
-      return arguments[++i];
-    };
+  for (base::ArgumentReader reader(arguments); reader.next();) {
+    const std::string name(reader.name());
     if (name == "--help" || name == "-h") {
       options.wants_help = true;
     } else if (name == "--version") {
@@ -105,27 +95,27 @@ base::Result<Options> parse_options(const std::vector<std::string>& arguments) {
     } else if (is_format_switch(name)) {
       options.format_arguments.push_back(name);
     } else if (is_format_option(name)) {
-      TRY_ASSIGN(std::string text, value());
+      TRY_ASSIGN(std::string text, reader.take_value());
       options.format_arguments.push_back(name);
       options.format_arguments.push_back(std::move(text));
     } else if (name == "--config") {
-      TRY_ASSIGN(options.config_path, value());
+      TRY_ASSIGN(options.config_path, reader.take_value());
     } else if (name == "--override") {
-      TRY_ASSIGN(const std::string text, value());
+      TRY_ASSIGN(const std::string text, reader.take_value());
       TRY(take_override(text, options));
     } else if (name == "--node-id-from-pod-name") {
-      TRY_ASSIGN(options.pod.pod_name, value());
+      TRY_ASSIGN(options.pod.pod_name, reader.take_value());
     } else if (name == "--node-id-base" || name == "--controllers") {
-      TRY_ASSIGN(const std::string text, value());
+      TRY_ASSIGN(const std::string text, reader.take_value());
       TRY_ASSIGN(const std::int32_t number, parse_int(name, text));
       if (name == "--controllers") options.pod.controllers = number;
       if (name == "--node-id-base") options.pod.node_id_base = number;
     } else if (name == "--addresses") {
-      TRY_ASSIGN(options.pod.addresses_path, value());
+      TRY_ASSIGN(options.pod.addresses_path, reader.take_value());
     } else if (name == "--former-cluster-id") {
-      TRY_ASSIGN(options.pod.former_cluster_ids.emplace_back(), value());
+      TRY_ASSIGN(options.pod.former_cluster_ids.emplace_back(), reader.take_value());
     } else if (name == "--port-by-ordinal") {
-      TRY_ASSIGN(options.pod.ports_by_ordinal.emplace_back(), value());
+      TRY_ASSIGN(options.pod.ports_by_ordinal.emplace_back(), reader.take_value());
     } else if (!name.starts_with("-") && options.config_path.empty()) {
       options.config_path = name;  // As kafka-server-start.sh takes it.
     } else {

@@ -6,6 +6,7 @@
 
 #include <fmt/core.h>
 
+#include "base/argument_reader.h"
 #include "base/clock.h"
 #include "base/log_control.h"
 #include "base/text.h"
@@ -73,13 +74,8 @@ struct Arguments {
 
 base::Result<Arguments> parse_arguments(const std::vector<std::string>& texts) {
   Arguments arguments;
-  for (std::size_t i = 0; i < texts.size(); ++i) {
-    std::string name = texts[i];
-    std::optional<std::string> value;
-    if (const auto equals = name.find('='); name.starts_with("--") && equals != std::string::npos) {
-      value = name.substr(equals + 1);
-      name.resize(equals);
-    }
+  for (base::ArgumentReader reader(texts); reader.next();) {
+    const std::string_view name = reader.name();
     const auto flag = [&](std::string_view long_name, std::string_view short_name, bool& into) {
       if (name != long_name && name != short_name) return false;
       return into = true;
@@ -101,10 +97,9 @@ base::Result<Arguments> parse_arguments(const std::vector<std::string>& texts) {
     if (name == "--feature" || name == "-f") into = &arguments.features.emplace_back();
     if (name == "--add-scram" || name == "-S") into = &arguments.credentials.emplace_back();
     if (name == "--override") into = &arguments.overrides.emplace_back();
-    if (into == nullptr) return fail(Errc::kInvalidArgument, fmt::format("unknown argument {}", texts[i]));
-    if (!value && i + 1 == texts.size())
-      return fail(Errc::kInvalidArgument, fmt::format("{} needs a value", name));
-    *into = value ? *value : texts[++i];
+    if (into == nullptr)
+      return fail(Errc::kInvalidArgument, fmt::format("unknown argument {}", reader.argument()));
+    TRY_ASSIGN(*into, reader.take_value());
     // An unset variable of a script must not mean the newest release, from which there may be no way back.
     if (into == &arguments.release_version && into->empty())
       return fail(Errc::kInvalidArgument, fmt::format("{} needs a value", name));

@@ -62,7 +62,7 @@ TEST(Options, TheImageComesFromTheOwnPodUnlessOneIsSet) {
 TEST(Options, RefuseNamingTheOption) {
   const std::map<std::string, std::string> refused = {
       {"--nope", "unknown option --nope"},
-      {"--kubeconfig", "--kubeconfig requires a value"},
+      {"--kubeconfig", "option --kubeconfig requires a value"},
       {"--leader-elect=yes", "--leader-elect: must be true or false, but is yes"},
       {"--namespace=A", "--namespace: A is not a valid namespace name"},
       {"--namespace=a/b", "--namespace: a/b is not a valid namespace name"},

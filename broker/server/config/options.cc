@@ -46,7 +46,8 @@ base::Result<> take_override(const std::string& text, Options& options) {
   return {};
 }
 
-base::Result<base::Properties> read_properties(std::string_view option, const std::string& path) {
+base::Result<base::Properties> read_properties(std::string_view option, const std::string& path,
+                                               bool warns_about_utf8) {
   base::PosixDisk disk;
   auto content = base::read_file(disk, path, base::kPropertiesBytesMax);
   if (!content) return fail(content.error().context(option));
@@ -54,7 +55,7 @@ base::Result<base::Properties> read_properties(std::string_view option, const st
   if (!properties) return fail(properties.error().context(path));
   TRY_ASSIGN(const auto entries, base::parse_property_entries(base::as_text(*content)));
   for (const base::PropertyEntry& entry : entries) {
-    if (entry.has_utf8)
+    if (entry.has_utf8 && warns_about_utf8)
       base::write_log(base::LogLevel::kWarn, "server", base::utf8_property_warning(path, entry));
   }
   return properties;
@@ -168,7 +169,8 @@ static base::Result<> apply_options(const Options& options, base::Properties& pr
   for (const auto& [key, text] : options.overrides) properties[key] = text;
   TRY(apply_config_providers(properties));
   if (const std::string& path = options.pod.addresses_path; !path.empty()) {
-    TRY_ASSIGN(const base::Properties addresses, read_properties("--addresses", path));
+    TRY_ASSIGN(const base::Properties addresses,
+               read_properties("--addresses", path, options.warns_about_utf8));
     TRY(fill_addresses(addresses, properties));
   }
   TRY(apply_ordinal(options.pod, properties));
@@ -176,7 +178,8 @@ static base::Result<> apply_options(const Options& options, base::Properties& pr
 }
 
 base::Result<base::Properties> load_properties(const Options& options) {
-  TRY_ASSIGN(base::Properties properties, read_properties("--config", options.config_path));
+  TRY_ASSIGN(base::Properties properties,
+             read_properties("--config", options.config_path, options.warns_about_utf8));
   TRY(apply_options(options, properties));
   return properties;
 }

@@ -16,6 +16,8 @@ struct Options {
   // The config comes from variables and mounted files instead of `config_path`.
   bool from_environment = false;
   base::Properties overrides;
+  // The format command clears this, because it prints only what kafka-storage.sh prints.
+  bool warns_about_utf8 = true;
   PodOptions pod;
   // Format an empty data directory before the start; the arguments are those of the format command.
   bool format_if_empty = false;

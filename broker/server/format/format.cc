@@ -16,7 +16,7 @@
 #include "broker/raft/voters.h"
 #include "broker/server/config/config.h"
 #include "broker/server/config/config_location.h"
-#include "broker/server/config/config_providers.h"
+#include "broker/server/config/options.h"
 #include "broker/server/format/scram_argument.h"
 #include "broker/server/format/storage_format.h"
 #include "broker/storage/log_directory.h"
@@ -225,22 +225,20 @@ base::Result<FormatPlan> make_plan(const Arguments& arguments, const base::Prope
   return plan;
 }
 
-base::Result<base::Properties> load_properties(const Arguments& arguments) {
+// Returns the options with which the broker would load the same config.
+base::Result<Options> config_options(const Arguments& arguments) {
   if (arguments.config.empty()) return fail(Errc::kInvalidArgument, "--config is required");
-  base::PosixDisk disk;
-  TRY_ASSIGN(const auto bytes, base::read_file(disk, arguments.config, 16 << 20));
-  auto properties = base::parse_properties(base::as_text(bytes));
-  if (!properties) return fail(properties.error().context(arguments.config));
+  Options options;
+  options.config_path = arguments.config;
+  options.warns_about_utf8 = false;
   for (const auto& text : arguments.overrides) {
     const auto equals = text.find('=');
     if (equals == std::string::npos) {
       return fail(Errc::kInvalidArgument, fmt::format("--override {}: expected KEY=VALUE", text));
     }
-    (*properties)[text.substr(0, equals)] = text.substr(equals + 1);
+    options.overrides[text.substr(0, equals)] = text.substr(equals + 1);
   }
-  TRY(apply_config_providers(*properties));
-  TRY(settle_node_id(*properties));
-  return properties;
+  return options;
 }
 
 std::string_view kind_of(const FormatPlan& plan, const std::string& directory) {
@@ -326,7 +324,9 @@ int run_format(const std::vector<std::string>& texts) {
   }
   auto done = arguments ? base::Result<>() : base::Result<>(fail(arguments.error()));
   if (done) {
-    const auto properties = load_properties(*arguments);
+    const auto options = config_options(*arguments);
+    const auto properties =
+        options ? load_properties(*options) : base::Result<base::Properties>(fail(options.error()));
     done = properties ? format(*arguments, *properties) : base::Result<>(fail(properties.error()));
     std::vector<std::string> overridden;
     for (const std::string& text : arguments->overrides) overridden.push_back(text.substr(0, text.find('=')));

@@ -1,6 +1,6 @@
 #include <iterator>
 
-#include "operator/kube/document/encoding.h"
+#include "base/text_decoding.h"
 #include "operator/kube/document/parsers.h"
 
 namespace penstock::document {
@@ -82,7 +82,7 @@ class JsonEvents {
   // Returns the line of the last character that was read.
   int line() {
     if (reached_ > counted_ + 1) {
-      line_ += count_line_breaks({counted_, reached_ - 1});
+      line_ += base::count_line_breaks({counted_, reached_ - 1});
       counted_ = reached_ - 1;
     }
     return line_;

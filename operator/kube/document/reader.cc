@@ -6,7 +6,7 @@
 #include <fmt/core.h>
 
 #include "base/text.h"
-#include "operator/kube/document/encoding.h"
+#include "base/text_decoding.h"
 #include "operator/kube/document/parsers.h"
 
 namespace penstock::document {
@@ -39,7 +39,7 @@ base::Result<> parse_json_then_yaml(std::string_view text, TreeBuilder& builder)
       if (!parsed && is_meant_as_json(text)) return base::fail(size.error());
       return parsed;
     }
-    line += count_line_breaks(text.substr(0, *size));
+    line += base::count_line_breaks(text.substr(0, *size));
     text.remove_prefix(*size);
   }
   return {};
@@ -47,7 +47,7 @@ base::Result<> parse_json_then_yaml(std::string_view text, TreeBuilder& builder)
 
 base::Result<std::string> decode(std::string_view bytes, TreeBuilder& builder) {
   if (bytes.size() > kFileBytesMax) return base::fail(base::Errc::kLimitExceeded, too_large("the input"));
-  DecodedText decoded = decode_text(bytes);
+  base::DecodedText decoded = base::decode_to_valid_utf8(bytes);
   if (decoded.first_invalid_line != 0)
     builder.warn(decoded.first_invalid_line, "bytes that are not valid Unicode were replaced with U+FFFD");
   return std::move(decoded.text);
@@ -69,7 +69,7 @@ base::Result<NodePtr> read_json(std::string_view bytes, DuplicateKeys duplicates
   const std::string_view text = decoded;
   TRY_ASSIGN(const std::size_t size, parse_json_value(text, 1, builder));
   if (const std::string_view rest = skip_whitespace(text.substr(size)); !rest.empty()) {
-    return invalid_at(1 + count_line_breaks(text.substr(0, text.size() - rest.size())),
+    return invalid_at(1 + base::count_line_breaks(text.substr(0, text.size() - rest.size())),
                       "unexpected text after the JSON value");
   }
   const Stream stream = builder.take_stream();

@@ -13,7 +13,7 @@
 
 #include "base/base64.h"
 #include "base/json_string.h"
-#include "operator/kube/document/encoding.h"
+#include "base/text_decoding.h"
 
 namespace penstock::document {
 namespace {
@@ -88,7 +88,7 @@ base::Result<Json> resolve_binary(std::string text) {
   const std::size_t padding = (3 - bytes.size() % 3) % 3;
   if (text.size() != (bytes.size() + padding) / 3 * 4 || !text.ends_with(std::string(padding, '=')))
     return base::fail(base::Errc::kInvalidArgument, "the !!binary value is not valid base64");
-  return Json(decode_utf8(bytes).text);
+  return Json(base::repair_utf8(bytes).text);
 }
 
 // Formats a key as Go's %g formats a float32.

@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "operator/kube/document/encoding.h"
+#include "base/text_decoding.h"
 #include "operator/kube/document/parsers.h"
 #include "operator/kube/document/scalar.h"
 
@@ -46,8 +46,8 @@ base::Result<std::string> prepare_yaml(std::string_view text, int line_number, b
     std::string_view line = text.substr(0, text.find_first_of("\r\n"));
     text.remove_prefix(line.size());
     if (!text.empty()) text.remove_prefix(text.starts_with("\r\n") ? 2 : 1);
-    if (line.starts_with(kByteOrderMark) && (follows_separator || line.starts_with("\uFEFF---")))
-      line.remove_prefix(kByteOrderMark.size());
+    if (line.starts_with(base::kByteOrderMark) && (follows_separator || line.starts_with("\uFEFF---")))
+      line.remove_prefix(base::kByteOrderMark.size());
     follows_separator = line.starts_with("---");
     if (line.starts_with("---#")) line = "---";
     if (hides_backslashes) {
@@ -161,7 +161,7 @@ class YamlEvents {
     const std::string_view problem = parser_.problem == nullptr ? "out of memory" : parser_.problem;
     if (parser_.error == YAML_READER_ERROR) {
       const std::string_view before = std::string_view(text_).substr(0, parser_.problem_offset);
-      return invalid_at(first_line_ + count_line_breaks(before), problem);
+      return invalid_at(first_line_ + base::count_line_breaks(before), problem);
     }
     const std::string_view context = parser_.context == nullptr ? "" : parser_.context;
     const int line = line_at(parser_.problem_mark);

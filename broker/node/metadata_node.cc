@@ -369,7 +369,6 @@ void MetadataNode::fail(const base::Error& error) {
   log.error("Fatal metadata log error: {}", error.what());
   controller_.deactivate();
   drop_pending();
-  if (options_.on_fatal) options_.on_fatal(error);
 }
 
 void MetadataNode::drop_pending() {

@@ -11,7 +11,6 @@
 
 #include <atomic>
 #include <deque>
-#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -57,8 +56,6 @@ struct MetadataNodeOptions {
   bool is_topic_deletion_enabled = true;     // delete.topic.enable
   raft::Identify identify{};                 // Tells a copy of log_directory from its original.
   bool has_partition_logs = false;           // See raft::RaftNodeOptions.
-  // The metadata log cannot go on (disk, corruption, a feature that we lack): the program should end.
-  std::function<void(const base::Error&)> on_fatal;
 };
 
 // How long the leaderships of a broker that was lost were without a leader.

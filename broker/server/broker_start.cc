@@ -143,9 +143,6 @@ base::Result<> Broker::Parts::open_metadata() {
     TRY_ASSIGN(const ListenerAddress at, parse_host_port("controller.quorum.bootstrap.servers", text));
     options.bootstrap.push_back({at.host, at.port});
   }
-  options.on_fatal = [](const base::Error& error) {
-    log.error("Fatal error in the metadata log: {}", error.what());
-  };
   options.is_topic_deletion_enabled = handler_config.delete_topics();
   TRY_ASSIGN(metadata, metadata::MetadataNode::open(std::move(options)));
   return {};

@@ -245,6 +245,13 @@ class Produce {
     }
   }
 
+  // Since version 13 a request has only the topic ID, which is logged if the topic is unknown.
+  std::string name_for_log(const ProduceResponse::TopicProduceResponse& topic) const {
+    if (context_.api_version < kFirstProduceWithTopicIds) return std::string(topic.name);
+    const auto known = image_->topic(topic.topic_id);
+    return known ? known->name : topic.topic_id.to_string();
+  }
+
   Reply reply() const {
     if (request_.acks != 0) return reply_with(context_, response_);
     for (const auto& topic : response_.responses) {
@@ -252,7 +259,7 @@ class Produce {
         if (row.error_code == 0) continue;
         // There is no answer to put the error in; the producer learns of it by the end of the connection.
         log.info("Closing connection due to error during produce request with acks=0 from {} to {}-{}: {}",
-                 context_.client_host, topic.name, row.index,
+                 context_.client_host, name_for_log(topic), row.index,
                  kafka::error_name(static_cast<ErrorCode>(row.error_code)));
         return closing_reply();
       }

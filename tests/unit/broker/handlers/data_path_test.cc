@@ -91,6 +91,18 @@ TEST_F(DataPathTest, AcksZeroIsSilentAndClosesOnError) {
   EXPECT_TRUE(call(kafka::ApiKey::kProduce, 9, base::as_bytes("\xff\xff\xff")).must_close);
 }
 
+TEST_F(DataPathTest, AcksZeroErrorLogsTheTopicNameOrElseItsId) {
+  constexpr base::Uuid kUnknownId{77, 77};
+  ProduceRequest unknown = produce_of(13, 0, 0);
+  unknown.topic_data[0].topic_id = kUnknownId;
+  ::testing::internal::CaptureStderr();
+  EXPECT_TRUE(send(produce_of(13, 1, 0), 13).must_close);
+  EXPECT_TRUE(send(unknown, 13).must_close);
+  const std::string logged = ::testing::internal::GetCapturedStderr();
+  EXPECT_TRUE(logged.contains(" to orders-1: ")) << logged;
+  EXPECT_TRUE(logged.contains(" to " + kUnknownId.to_string() + "-0: UNKNOWN_TOPIC_ID")) << logged;
+}
+
 TEST_F(DataPathTest, SessionsSpareWhatDidNotChange) {
   ask(produce_of(9), 9);
   const FetchResponse full = ask(fetch_of(13, 0), 13);

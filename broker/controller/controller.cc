@@ -83,7 +83,9 @@ DueWork Controller::due_work(const At& at) {
       next_balance_ = std::min(now + *options_.leader_balance_interval, heartbeats_.next_found(now));
     if (!records.empty()) {
       const auto moved = records.size();
-      return {std::move(records), fmt::format("Running preferred leader election for {} partitions", moved)};
+      return {.records = std::move(records),
+              .reason = fmt::format("Running preferred leader election for {} partitions", moved),
+              .is_routine = true};
     }
   }
   if (now >= next_unclean_election_) {

@@ -48,6 +48,7 @@ struct DueWork {
   Records records{};
   std::string reason{};
   std::optional<Failover> failover{};  // Done when the records are committed.
+  bool is_routine = false;  // Routine work is logged at INFO, and the response to a failure at WARN.
 };
 
 // What comes of the word that a broker's process has ended.

@@ -6,6 +6,7 @@
 #include "broker/controller/broker_records.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/request_bounds.h"
+#include "broker/metadata/logger.h"
 #include "broker/metadata/registration_fields.h"
 
 namespace penstock::metadata {
@@ -35,8 +36,9 @@ Refused Controller::check_registration(const kafka::BrokerRegistrationRequest& r
                                        base::MonoTime now) const {
   const kafka::NodeId id(request.broker_id);
   if (request.cluster_id != options_.cluster_id) {
-    return {ErrorCode::kInconsistentClusterId, fmt::format("Expected cluster ID {}, but got cluster ID {}",
-                                                           options_.cluster_id, request.cluster_id)};
+    return {ErrorCode::kInconsistentClusterId,
+            fmt::format("Expected cluster ID {}, but got cluster ID {}", options_.cluster_id,
+                        quoted_name(request.cluster_id))};
   }
   if (!is_modest(request)) {
     return {
@@ -76,6 +78,9 @@ Decision<kafka::BrokerRegistrationResponse> Controller::decide(
     const kafka::BrokerRegistrationRequest& request, const At& at) {
   Decision<kafka::BrokerRegistrationResponse> decision;
   if (const Refused refused = check_registration(request, at.now)) {
+    // The response has no field for the reason.
+    log.warn("Rejected the registration of broker {} with {}: {}", request.broker_id,
+             kafka::error_name(refused.code), refused.message);
     decision.response.error_code = to_wire(refused.code);
     return decision;
   }

@@ -108,6 +108,7 @@ DueWork Controller::relieve_resting(base::MonoTime now) {
   if (!is_relieving_) return work;
   const auto concerns = [this](const Partition& p) { return is_resting(kafka::NodeId(p.leader)); };
   is_relieving_ = !move({.is_clean = true}, concerns, work.records, options_.moves_per_turn);
+  work.is_routine = true;
   work.reason = fmt::format("Moving leadership of {} partitions off brokers that are about to be stopped",
                             work.records.size());
   return work;
@@ -139,6 +140,7 @@ DueWork Controller::go_on_leaving(const At& at) {
       leaving_.erase(id);
     } else {
       leave(id, leaving, at, work.records);
+      work.is_routine = leaving.is_stop;
       work.reason = fmt::format(
           "Moving leadership and ISR membership of {} partitions off broker {}, which is shutting down or "
           "has restarted",

@@ -135,7 +135,11 @@ aio::Task<std::optional<DeadBroker>> MetadataNode::fence_dead(kafka::NodeId brok
 }
 
 aio::Task<bool> MetadataNode::carry_out(DueWork work) {
-  log.warn("{}", work.reason);
+  if (work.is_routine) {
+    log.info("{}", work.reason);
+  } else {
+    log.warn("{}", work.reason);
+  }
   const auto failover = work.failover;
   if (!co_await commit(std::move(work.records))) co_return false;
   if (failover) {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/log_limit.h"
 #include "tests/unit/broker/controller/controller_fixture.h"
 
 namespace penstock::metadata::controller_test {
@@ -32,7 +33,12 @@ TEST_F(ControllerTest, HeartbeatUnfencesWhoHasReadItsRegistration) {
 
 TEST_F(ControllerTest, ASecondIncarnationIsRefusedWhileTheFirstIsAlive) {
   beat(2, register_broker(2));
+  base::set_log_unlimited();  // Earlier tests in this process may have used up the rate limit.
+  ::testing::internal::CaptureStderr();
   const auto refused = controller_.decide(registration(2, 5), at());
+  const std::string logged = ::testing::internal::GetCapturedStderr();
+  EXPECT_TRUE(logged.contains("broker 2 with DUPLICATE_BROKER_REGISTRATION: Another broker is registered"))
+      << logged;
   EXPECT_EQ(refused.response.error_code, to_wire(ErrorCode::kDuplicateBrokerRegistration));
   EXPECT_TRUE(refused.records.empty());
   now_ += base::seconds(10);
@@ -89,7 +95,9 @@ TEST_F(ControllerTest, FencesASilentBrokerAndElectsAnother) {
   now_ += base::seconds(8);
   beat(2, second);
   now_ += base::seconds(2);
-  apply(controller_.due_work(at()).records);
+  const DueWork work = controller_.due_work(at());
+  EXPECT_FALSE(work.is_routine);
+  apply(work.records);
   EXPECT_TRUE(controller_.image().broker(kafka::NodeId(1))->is_fenced);
   for (std::int32_t i = 0; i < 4; ++i) {
     EXPECT_EQ(partition("orders", i).leader, 2);

@@ -183,6 +183,7 @@ TEST_F(ElectionsTest, LeadershipsAreBalancedByThemselves) {
   beat(2, epochs[2]);
   const DueWork work = controller_.due_work(at());
   EXPECT_EQ(work.reason, "Running preferred leader election for 1 partitions");
+  EXPECT_TRUE(work.is_routine);
   apply(work.records);
   EXPECT_EQ(partition("orders").leader, 1);
   EXPECT_TRUE(controller_.due_work(at()).records.empty());

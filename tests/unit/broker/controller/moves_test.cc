@@ -43,12 +43,14 @@ class MovesTest : public ControllerFixture {
       EXPECT_LE(work.records.size(), kPerTurn + 1);
       apply(work.records);
       EXPECT_FALSE(is_fenced(2) && led_by(2) > 0);
+      is_routine_ = is_routine_ && work.is_routine;
       if (work.failover) failover_ = work.failover->broker;
     }
   }
 
   std::map<std::int32_t, std::int64_t> epochs_;
   std::optional<NodeId> failover_;
+  bool is_routine_ = true;  // Whether all work in finish() was routine.
 };
 
 TEST_F(MovesTest, ADeadBrokerIsFencedWithTheLastOfItsPartitions) {
@@ -57,6 +59,7 @@ TEST_F(MovesTest, ADeadBrokerIsFencedWithTheLastOfItsPartitions) {
   EXPECT_EQ(led_by(2), kTopics - 2);
   EXPECT_FALSE(is_fenced(2));
   EXPECT_EQ(finish(), 4);
+  EXPECT_FALSE(is_routine_);
   EXPECT_TRUE(is_fenced(2));
   EXPECT_FALSE(is_in_any_isr(2));
   EXPECT_EQ(failover_, NodeId(2));
@@ -91,6 +94,7 @@ TEST_F(MovesTest, ABrokerStopsWhenNothingIsLeftToMove) {
   EXPECT_GT(led_by(2), 0);
   EXPECT_FALSE(beat(2, epochs_[2], true).should_shut_down);
   EXPECT_GT(finish(), 2);
+  EXPECT_TRUE(is_routine_);
   EXPECT_FALSE(is_in_any_isr(2));
   EXPECT_FALSE(beat(2, epochs_[2], true).should_shut_down) << "the others do not know it yet";
   beat(1, epochs_[1]);

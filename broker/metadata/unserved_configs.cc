@@ -12,7 +12,8 @@ namespace {
 
 constexpr std::string_view kAccess = "only the default principal builder is available";
 constexpr std::string_view kTls =
-    "TLS uses OpenSSL, without Java security providers or checks on certificate changes";
+    "TLS uses OpenSSL, so Java security providers do not apply, and a reloaded certificate may have a "
+    "different DN or SANs";
 constexpr std::string_view kLogin = "only the built-in PLAIN, SCRAM and OAUTHBEARER mechanisms are available";
 constexpr std::string_view kOwnLogin =
     "nodes authenticate to each other with a password and do not fetch tokens";

@@ -111,7 +111,7 @@ void RaftNode::follow_lost_disk_guard() {
   } else if (state == State::kTimedOut) {
     logger.warn(
         "Voting without having caught up, because the other voters elected no leader. If this voter lost "
-        "its disk, metadata that only unavailable voters have is lost");
+        "its disk, metadata changes that exist only on the unavailable voters will be lost");
   }
 }
 

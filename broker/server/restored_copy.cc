@@ -46,8 +46,8 @@ base::Result<> take_new_cluster_id(base::Disk& disk, const base::Properties& pro
                                    const std::string& cluster_id) {
   if (cluster_id.empty() || std::ranges::find(former_ids, cluster_id) != former_ids.end()) {
     return base::fail(base::Errc::kConflict,
-                      "option --former-cluster-id: neither the --first-start file nor --cluster-id has the "
-                      "new cluster ID of this restored copy yet");
+                      "Refusing to start: this restored copy needs a new cluster ID, but the ID from the "
+                      "--first-start file or --cluster-id is missing or equals a --former-cluster-id");
   }
   ServerConfig server;
   metadata::MetadataConfig config;

@@ -159,7 +159,11 @@ void add_kafkas(const Options& options, Gatherer& found) {
 
 Result<int> run_plan(const Options& options) {
   const auto& paths = options.values("filename");
-  if (paths.empty() || !options.positional().empty())
+  if (!options.positional().empty()) {
+    return fail(Errc::kInvalidArgument, fmt::format("unexpected argument '{}'; use -f FILE or -f DIRECTORY",
+                                                    options.positional().front()));
+  }
+  if (paths.empty())
     return fail(Errc::kInvalidArgument, "no manifests specified; use -f FILE or -f DIRECTORY");
   TRY_ASSIGN(const Format format, format_of(options));
   TRY_ASSIGN(const Manifests manifests, load_manifests(paths, options.has("prune")));

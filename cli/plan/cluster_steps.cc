@@ -112,9 +112,10 @@ class ClusterPlanner {
         set_live_[name] = value;
         steps_.push_back({Effect::kChange, name + " is updated dynamically, without a restart"});
       } else if (!is_told) {
-        steps_.push_back({Effect::kUnknown, fmt::format("could not ask a broker whether {} can be updated "
-                                                        "dynamically; assuming that it needs a restart",
-                                                        name)});
+        steps_.push_back({Effect::kUnknown,
+                          fmt::format("could not read the broker configs to check whether {} can be updated "
+                                      "dynamically; assuming that it needs a restart",
+                                      name)});
       } else if (kind == nullptr) {
         steps_.push_back(
             {Effect::kUnknown,

@@ -15,6 +15,9 @@ namespace {
 
 constexpr base::Logger node_tls_log("security");
 constexpr std::array<std::string_view, 4> kPhases = {"plain", "accept", "dial", "require"};
+constexpr std::array<std::string_view, kPhases.size()> kPhaseMeanings = {
+    "accepts and connects with plaintext only", "accepts TLS and plaintext, and connects with plaintext",
+    "accepts TLS and plaintext, and connects with TLS", "accepts and connects with TLS only"};
 constexpr std::int64_t kPhaseBytesMax = 64;
 
 }  // namespace
@@ -42,7 +45,10 @@ base::Result<> NodeTls::refresh(base::Disk& disk) {
   const auto next = static_cast<Phase>(found - kPhases.begin());
   const auto refreshed = keys_->refresh(disk);
   if (!refreshed && next != Phase::kPlain) return refreshed;
-  if (phase_.exchange(next) != next) node_tls_log.info("TLS between nodes changed to phase {}", *found);
+  if (phase_.exchange(next) != next) {
+    node_tls_log.info("TLS between nodes changed to phase '{}': this node {}", *found,
+                      kPhaseMeanings.at(static_cast<std::size_t>(next)));
+  }
   return {};
 }
 

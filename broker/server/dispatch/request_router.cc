@@ -170,8 +170,10 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
           {.principal = session.principal, .host = session.peer_host, .client_id = *header->client_id},
           session.id)) {
     requests_refused.add();
-    log.debug("Closing connection {} from {}: the coordinator now sends its markers on a newer connection",
-              session.id, session.peer_host);
+    log.debug(
+        "Closing connection {} from {}: the transaction coordinator now sends WriteTxnMarkers requests on a "
+        "newer connection",
+        session.id, session.peer_host);
     co_return closing();
   }
   handlers::RequestContext context{.api_key = handler->key,

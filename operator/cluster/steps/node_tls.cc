@@ -116,7 +116,7 @@ aio::Task<NodeTls> next_phase(ClusterContext& context, const std::vector<Member>
   if (phase == goal && phase_in_status(context) == goal) co_return phase;
   const std::string behind = co_await find_behind(context, members, phase);
   if (!behind.empty()) {
-    wait(behind + " is not ready in phase " + phase_name(phase) + " yet");
+    wait("waiting for " + behind + " to complete TLS migration phase '" + phase_name(phase) + "'");
     // Those that have left a phase are not all in it any more.
     if (phase_in_status(context) == NodeTls::kRequire) context.security.reached = NodeTls::kDial;
     co_return phase;
@@ -124,7 +124,7 @@ aio::Task<NodeTls> next_phase(ClusterContext& context, const std::vector<Member>
   context.security.reached = phase;
   if (phase == goal) co_return phase;
   const auto next = static_cast<NodeTls>(static_cast<int>(phase) + (phase < goal ? 1 : -1));
-  wait("moving all nodes to phase " + phase_name(next));
+  wait("moving all nodes to TLS migration phase '" + phase_name(next) + "'");
   co_return next;
 }
 

@@ -100,7 +100,8 @@ TEST(NodeTls, ARunningClusterGoesThereAndBackAndWaitsForItsSlowestNode) {
   EXPECT_EQ(world.kube.all(kube::kSecretKind).size(), 1u);
   world.slow_node = 1;
   world.change(R"({"certificates":{}})");
-  EXPECT_EQ(world.message("Ready"), "Changing TLS between nodes: pod demo-1 is not ready in phase dial yet");
+  EXPECT_EQ(world.message("Ready"),
+            "Changing TLS between nodes: waiting for pod demo-1 to complete TLS migration phase 'dial'");
   EXPECT_EQ(world.status("/nodeTLS"), "accept");
   world.slow_node = -1;
   world.come_to_rest();

@@ -60,7 +60,7 @@ struct TopicConfig : base::ConfigSection {
                               false,
                               {},
                               Update::kClusterWide,
-                              "Whether share groups may use this topic as a dead-letter queue."};
+                              "Unused: Penstock has no share groups."};
   Key<std::int64_t> file_delete_delay_ms{
       this,
       "file.delete.delay.ms",
@@ -100,19 +100,11 @@ struct TopicConfig : base::ConfigSection {
       Update::kClusterWide,
       "The replicas to throttle on the leader side, as a list of PARTITION:BROKER, or * for all."};
   Key<std::int64_t> local_retention_bytes{
-      this,
-      "local.retention.bytes",
-      -2,
-      {.min = -2},
-      Update::kClusterWide,
-      "The retention size on local disk with tiered storage. -2 means retention.bytes."};
+      this,        "local.retention.bytes", -2,
+      {.min = -2}, Update::kClusterWide,    "Unused: Penstock has no tiered storage."};
   Key<std::int64_t> local_retention_ms{
-      this,
-      "local.retention.ms",
-      -2,
-      {.min = -2},
-      Update::kClusterWide,
-      "The retention time on local disk with tiered storage. -2 means retention.ms."};
+      this,        "local.retention.ms", -2,
+      {.min = -2}, Update::kClusterWide, "Unused: Penstock has no tiered storage."};
   Key<std::int64_t> max_compaction_lag_ms{
       this,
       "max.compaction.lag.ms",
@@ -170,28 +162,20 @@ struct TopicConfig : base::ConfigSection {
       "The minimum number of in-sync replicas for a write with acks=all to succeed."};
   Key<bool> preallocate{this, "preallocate",        false,
                         {},   Update::kClusterWide, "Whether to preallocate disk space for a new segment."};
-  Key<std::int64_t> remote_copy_lag_bytes{this,
-                                          "remote.copy.lag.bytes",
-                                          -1,
-                                          {.min = -1},
-                                          Update::kClusterWide,
-                                          "The bytes of newer data that must follow a segment before it is "
-                                          "copied to tiered storage. -1 means local.retention.bytes."};
+  Key<std::int64_t> remote_copy_lag_bytes{
+      this,        "remote.copy.lag.bytes", -1,
+      {.min = -1}, Update::kClusterWide,    "Unused: Penstock has no tiered storage."};
   Key<std::int64_t> remote_copy_lag_ms{
-      this,
-      "remote.copy.lag.ms",
-      0,
-      {.min = -1},
-      Update::kClusterWide,
-      "The age at which a segment is copied to tiered storage; -1 means local.retention.ms."};
+      this,        "remote.copy.lag.ms", 0,
+      {.min = -1}, Update::kClusterWide, "Unused: Penstock has no tiered storage."};
   Key<bool> remote_log_copy_disable{
       this, "remote.log.copy.disable", false,
-      {},   Update::kClusterWide,      "Stop copying segments to tiered storage."};
+      {},   Update::kClusterWide,      "Unused: Penstock has no tiered storage."};
   Key<bool> remote_log_delete_on_disable{
       this, "remote.log.delete.on.disable", false,
-      {},   Update::kClusterWide,           "Delete tiered data when tiering is turned off."};
+      {},   Update::kClusterWide,           "Unused: Penstock has no tiered storage."};
   Key<bool> remote_storage_enable{this, "remote.storage.enable", false,
-                                  {},   Update::kClusterWide,    "Whether this topic uses tiered storage."};
+                                  {},   Update::kClusterWide,    "Unused: Penstock has no tiered storage."};
   Key<std::int64_t> retention_bytes{
       this,
       "retention.bytes",

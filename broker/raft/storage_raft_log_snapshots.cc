@@ -56,7 +56,7 @@ base::Result<std::vector<storage::BackgroundJob>> StorageRaftLog::clean(const Sn
   // Snapshots first: a log that begins behind its oldest snapshot is put right when it is opened.
   std::vector<storage::BackgroundJob> jobs;
   for (std::string& path : std::exchange(unneeded_, {})) {
-    jobs.push_back({"remove " + path, [disk = options_.disk, path] { return disk->remove(path); }});
+    jobs.push_back({"failed to remove " + path, [disk = options_.disk, path] { return disk->remove(path); }});
   }
   for (auto& job : log_->take_jobs()) jobs.push_back(std::move(job));
   return jobs;

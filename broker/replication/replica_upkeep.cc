@@ -305,7 +305,7 @@ aio::Task<> ReplicaManager::write_checkpoints(aio::Reactor& home) {
     return logs_.checkpoint(offsets, made_before);
   };
   const base::Result<> done = co_await aio::run_blocking(home, std::move(write));
-  if (!done) fail(done.error().context("write checkpoints"));
+  if (!done) fail(done.error().context("failed to write checkpoints"));
 }
 
 aio::Task<base::Result<>> ReplicaManager::stop(aio::Reactor& home, kafka::BrokerEpoch broker_epoch) {

@@ -183,7 +183,7 @@ std::optional<BackgroundJob> ActiveSegment::write_back() {
     return {};
   };
   written_back_ = size_bytes_;
-  return BackgroundJob{fmt::format("write back {}", file_->path()), std::move(start)};
+  return BackgroundJob{fmt::format("failed to write back {}", file_->path()), std::move(start)};
 }
 
 std::optional<BackgroundJob> ActiveSegment::preallocate(const LogConfig& config) {
@@ -204,7 +204,7 @@ std::optional<BackgroundJob> ActiveSegment::preallocate(const LogConfig& config)
       logger.debug("Failed to preallocate segment space: {}", done.error().what());
     return {};
   };
-  return BackgroundJob{fmt::format("preallocate {}", file_->path()), std::move(reserve)};
+  return BackgroundJob{fmt::format("failed to preallocate {}", file_->path()), std::move(reserve)};
 }
 
 std::optional<BackgroundJob> ActiveSegment::give_back_blocks() const {
@@ -215,7 +215,8 @@ std::optional<BackgroundJob> ActiveSegment::give_back_blocks() const {
     files->is_sealed = true;
     return file->truncate(size);
   };
-  return BackgroundJob{fmt::format("release the preallocated space of {}", file_->path()), std::move(cut)};
+  return BackgroundJob{fmt::format("failed to release the preallocated space of {}", file_->path()),
+                       std::move(cut)};
 }
 
 base::Result<> ActiveSegment::trim() {
@@ -227,7 +228,7 @@ BackgroundJob ActiveSegment::save_indexes() const {
   auto write = [log_files = log_, files = files_, base = base_, offsets = offsets_, times = times_] {
     return log_files->write_indexes(*files, base, offsets, times);
   };
-  return {fmt::format("write indexes of {}", file_->path()), std::move(write)};
+  return {fmt::format("failed to write indexes of {}", file_->path()), std::move(write)};
 }
 
 base::Result<> ActiveSegment::close_indexes() {
@@ -240,7 +241,7 @@ BackgroundJob ActiveSegment::save_aborted() const {
   auto write = [log_files = log_, files = files_, base = base_, aborted = aborted_] {
     return log_files->write_aborted(*files, base, aborted);
   };
-  return {fmt::format("write the transaction index of {}", file_->path()), std::move(write)};
+  return {fmt::format("failed to write the transaction index of {}", file_->path()), std::move(write)};
 }
 
 // --- Recovery and truncation

@@ -40,7 +40,7 @@ BackgroundJob EpochHistory::save() const {
     files->epochs_version_saved = version;
     return {};
   };
-  return {fmt::format("write leader epochs of {}", files_->directory), std::move(write)};
+  return {fmt::format("failed to write leader epochs of {}", files_->directory), std::move(write)};
 }
 
 }  // namespace penstock::storage

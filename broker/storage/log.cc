@@ -41,7 +41,7 @@ void Log::forget_missing_records() {
     TRY(files->disk.remove(files->directory + "/" + std::string(kMissingRecordsFile)));
     return files->disk.sync_directory(files->directory);
   };
-  state_->jobs.push_back({"remove the missing-records file of " + directory(), std::move(remove)});
+  state_->jobs.push_back({"failed to remove the missing-records file of " + directory(), std::move(remove)});
 }
 
 const std::string& Log::directory() const { return state_->options.directory; }

@@ -218,7 +218,7 @@ base::Result<std::vector<BackgroundJob>> LogDirectory::deleted_leftovers() {
   for (const auto& entry : entries) {
     if (!entry.is_directory || !entry.name.ends_with(kDeleteSuffix)) continue;
     const std::string name = path_ + "/" + entry.name;
-    jobs.push_back({"remove " + name, [&disk = disk_, name]() { return disk.remove_all(name); }});
+    jobs.push_back({"Failed to remove " + name, [&disk = disk_, name]() { return disk.remove_all(name); }});
   }
   return jobs;
 }
@@ -321,7 +321,7 @@ base::Result<BackgroundJob> LogDirectory::delete_log(const TopicPartition& parti
   const std::string to = name_aside(partition, id, kDeleteSuffix);
   TRY(admit_deletion({.reason = reason, .kind = DeletionKind::kAll, .directory = from}));
   TRY(move(from, to));
-  return BackgroundJob{"remove " + to, [&disk = disk_, to]() { return disk.remove_all(to); }};
+  return BackgroundJob{"Failed to remove " + to, [&disk = disk_, to]() { return disk.remove_all(to); }};
 }
 
 base::Result<std::string> LogDirectory::set_aside(const TopicPartition& partition,

@@ -50,7 +50,7 @@ void Log::finish_flush(const FlushJob& job, const base::Result<>& outcome) {
   LogState& s = *state_;
   if (!outcome) {
     // After a failed fsync the kernel may have dropped the pages: nothing later can be trusted.
-    fail(outcome.error().context("flush " + s.options.directory));
+    fail(outcome.error().context("failed to flush " + s.options.directory));
     return;
   }
   if (job.generation_ != s.files->generation) return;  // Truncated meanwhile.
@@ -110,7 +110,7 @@ BackgroundJob LogState::save_manifest(std::vector<SegmentPtr> segments, bool is_
     }
     return log->manifest.record(entries);
   };
-  return {fmt::format("write the segment manifest of {}", options.directory), std::move(write)};
+  return {fmt::format("failed to write the segment manifest of {}", options.directory), std::move(write)};
 }
 
 BackgroundJob LogState::save_producers(Offset offset) {

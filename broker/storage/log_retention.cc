@@ -36,7 +36,7 @@ BackgroundJob look_up_job(const std::string& directory, std::vector<SegmentPtr> 
     }
     return {};
   };
-  return {fmt::format("read the segment timestamps of {}", directory), std::move(look)};
+  return {fmt::format("failed to read the segment timestamps of {}", directory), std::move(look)};
 }
 
 // Up to the high watermark. What lies behind it may have to be dropped again, and with it counted this

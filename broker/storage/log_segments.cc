@@ -23,7 +23,7 @@ void LogState::seal_active(Offset new_base) {
   queue(active.give_back_blocks());
   const SegmentPtr segment = active.seal();
   flushed.note_sealed(segment, active.file());
-  jobs.push_back({fmt::format("write indexes of {}", segment->path()),
+  jobs.push_back({fmt::format("failed to write indexes of {}", segment->path()),
                   [segment]() { return segment->save_side_files(); }});
   if (options.has_producer_state) {
     producers.set_end_offset(new_base);
@@ -62,7 +62,7 @@ std::vector<Offset> bases_of(std::span<const SegmentPtr> segments) {
 BackgroundJob LogState::apply_changes(std::string what, std::vector<Offset> old) {
   auto remove = [pending = changes, bases = std::move(old)] { return pending->remove_deleted(bases); };
   if (config.file_delete_delay_ms == 0) return {std::move(what), std::move(remove)};
-  jobs.push_back({.what = fmt::format("remove deleted files of {}", options.directory),
+  jobs.push_back({.what = fmt::format("failed to remove deleted files of {}", options.directory),
                   .run = std::move(remove),
                   .delay_ms = config.file_delete_delay_ms});
   return {std::move(what), [pending = changes] { return pending->run(); }};
@@ -76,7 +76,8 @@ void LogState::drop_front(std::size_t count) {
   flushed.forget(dropped);
   std::vector<Offset> bases = bases_of(dropped);
   changes->remove(std::move(dropped));
-  queue(apply_changes(fmt::format("delete old segments of {}", options.directory), std::move(bases)));
+  queue(
+      apply_changes(fmt::format("failed to delete old segments of {}", options.directory), std::move(bases)));
 }
 
 base::Result<> LogState::remove_now(std::vector<SegmentPtr> segments) {
@@ -132,7 +133,7 @@ base::Result<BackgroundJob> Log::replace(std::span<const SegmentPtr> old, std::s
   s.changes->swap(s.sealed.replace(count - 1, old.size(), by), {by.begin(), by.end()});
   // What is superseded nobody wants back, and a cleaning would need room for all that it writes anew.
   return BackgroundJob{
-      fmt::format("swap in the rewritten segment {}", by.front()->path()),
+      fmt::format("failed to swap in the rewritten segment {}", by.front()->path()),
       [pending = s.changes, bases = bases_of(old)] { return pending->remove_deleted(bases); }};
 }
 

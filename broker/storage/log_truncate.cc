@@ -60,7 +60,7 @@ void replace_with_copy(LogState& s, const LogCopy& copy) {
   s.truncation = std::make_shared<Truncation>(std::move(plan));
   s.changes->swap(std::move(old), copy.segments(), SegmentChanges::Snapshots::kRemove);
   s.jobs.push_back(
-      {fmt::format("remove the replaced segments of {}", s.options.directory),
+      {fmt::format("failed to remove the segments of {} that a repair replaced", s.options.directory),
        [pending = s.changes, bases = std::move(old_bases)] { return pending->remove_deleted(bases); }});
 }
 
@@ -141,7 +141,7 @@ base::Result<> Log::finish_truncation() {
   s.active = std::move(outcome.active);
   s.flushed.note_names();
   if (!outcome.dropped.empty())
-    s.queue(s.apply_changes(fmt::format("remove the truncated segments of {}", s.options.directory),
+    s.queue(s.apply_changes(fmt::format("failed to remove the truncated segments of {}", s.options.directory),
                             std::move(outcome.dropped)));
   if (outcome.producers) s.take_producers(std::move(*outcome.producers));
   s.producers.on_log_start(s.log_start);

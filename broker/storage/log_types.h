@@ -70,7 +70,7 @@ struct AppendInfo {
 // also after the log is gone; what it would write then is left unwritten. Jobs of one log may run at the same
 // time and in any order.
 struct BackgroundJob {
-  std::string what;  // "write back orders-3"
+  std::string what;  // "failed to write back orders-3"
   std::move_only_function<base::Result<>()> run;
   std::int64_t delay_ms = 0;  // After it was taken; a restart does it as well.
 };

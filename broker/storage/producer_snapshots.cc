@@ -15,7 +15,7 @@ BackgroundJob ProducerSnapshots::save(const ProducerState& state, Offset offset,
   });
   if (std::ranges::find(offsets_, offset) == offsets_.end()) offsets_.push_back(offset);
   std::string name = files_->path(offset, ".snapshot");
-  std::string what = "write " + name;
+  std::string what = "failed to write " + name;
   auto write = [files = files_, generation = files_->generation.load(), offset, stale = std::move(stale),
                 name = std::move(name), content = state.encode_snapshot()]() -> base::Result<> {
     const std::lock_guard lock(files->mutex);

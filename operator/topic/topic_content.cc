@@ -51,11 +51,11 @@ StepOutcome go_on_and_tell(const TopicContext& context) {
   StepOutcome outcome = StepOutcome::go_on();
   if (!context.state || recorded.empty() || context.state->id.empty() || context.state->id == recorded)
     return outcome;
-  return std::move(outcome).with({Severity::kWarning, "TopicReplaced",
-                                  "Topic " + context.topic_name + " with ID " + recorded +
-                                      " was deleted outside this KafkaTopic and has been recreated with ID " +
-                                      context.state->id +
-                                      ". The new topic has none of the previous records."});
+  return std::move(outcome).with(
+      {Severity::kWarning, "TopicReplaced",
+       "Topic " + context.topic_name + " with ID " + recorded +
+           " was deleted directly in Kafka. The operator or a client has recreated it with ID " +
+           context.state->id + ". The new topic has none of the previous records."});
 }
 
 }  // namespace

@@ -222,8 +222,9 @@ void check_quorum(Case& found) {
         fmt::format("The quorum leader, node {}, {}", quorum.leader,
                     ago_ms < 0 ? "has received no fetch from it"
                                : "last received a fetch from it " + span_text(ago_ms) + " ago"),
-        fmt::format("The quorum needs {} of its {} voters", quorum.voters.size() / 2 + 1,
-                    quorum.voters.size())};
+        fmt::format(
+            "The quorum can commit metadata changes only while at least {} of its {} voters are available",
+            quorum.voters.size() / 2 + 1, quorum.voters.size())};
     finding.remedies = {
         {"Start the controller or restore its network connectivity, then verify that it catches up",
          found.ask("kafka-metadata-quorum.sh") + " describe --replication"}};

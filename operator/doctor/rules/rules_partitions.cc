@@ -205,7 +205,8 @@ void check_min_isr(Case& found) {
 }
 
 void check_topic_configs(Case& found) {
-  constexpr const char* kEffect = "Retention and compaction are suspended, so the log grows without limit";
+  constexpr const char* kEffect =
+      "Until the config is corrected, retention and compaction are suspended and the log grows without limit";
   bool is_any_named = false;
   for (const auto& [name, topic] : found.now.topics) {
     if (topic.config_error.empty()) continue;

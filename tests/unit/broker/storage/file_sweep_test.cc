@@ -476,7 +476,7 @@ TEST_F(FileSweepTest, NothingThatTheBrokerRemovesItselfCountsAsLost) {
     if (seed % 2 == 0) replica.disk->set_capacity(replica.disk->used_bytes());
     ASSERT_EQ(replica.log->apply_retention(0), 2U);
     for (BackgroundJob& job : replica.log->take_jobs()) {
-      if (job.what.starts_with("delete old segments")) ASSERT_TRUE(job.run());
+      if (job.what.starts_with("failed to delete old segments")) ASSERT_TRUE(job.run());
     }
     replica.disk->set_capacity(INT64_MAX);
     ASSERT_TRUE(

@@ -60,7 +60,7 @@ void replace_with_copy(LogState& s, const LogCopy& copy) {
   s.truncation = std::make_shared<Truncation>(std::move(plan));
   s.changes->swap(std::move(old), copy.segments(), SegmentChanges::Snapshots::kRemove);
   s.jobs.push_back(
-      {fmt::format("failed to remove the segments of {} that a repair replaced", s.options.directory),
+      {fmt::format("failed to remove the old segments of {} after refetching the log", s.options.directory),
        [pending = s.changes, bases = std::move(old_bases)] { return pending->remove_deleted(bases); }});
 }
 

@@ -1,9 +1,10 @@
-// Keeps a static voter that started with an empty metadata log from electing a leader that lacks committed
+// Keeps a voter that started with an empty metadata log from electing a leader that lacks committed
 // records.
 //
 // A static quorum identifies a voter by its node ID alone, so a voter that lost its disk looks like one that
 // starts for the first time. Until it has caught up with a leader, the guard decides which elections the
-// voter may support. See docs/adr/0024-static-quorums.md.
+// voter may support. See docs/adr/0024-static-quorums.md. The same holds for an initial voter of a dynamic
+// quorum that is formatted with the same directory ID again (initial_voters.h).
 //
 // Threads: the guard belongs to one thread. The functions that take a disk block.
 #pragma once

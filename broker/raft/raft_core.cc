@@ -72,7 +72,32 @@ void RaftCore::start(base::MonoTime now) {
   if (!is_self_voter() || owed_) fetch();
 }
 
+NodeId RaftCore::peer_of_older_quorum(const Message& message) const {
+  // A voter that joined and was later left alone is different: removed voters may remember its earlier disk.
+  if (!options_.is_sole_founder || voters().size() != 1 || !is_self_voter()) return kafka::kNoNode;
+  const auto is_lost_disk = [this](const ReplicaKey& key) {
+    return key.id == options_.self.id && !is_meant_for_us(key);
+  };
+  if (const auto* vote = std::get_if<VoteAsk>(&message); vote && is_lost_disk(vote->to)) return vote->from.id;
+  if (const auto* begin = std::get_if<BeginEpochAsk>(&message); begin && is_lost_disk(begin->to))
+    return begin->leader;
+  if (const auto* end = std::get_if<EndEpochAsk>(&message);
+      end && std::ranges::any_of(end->preferred, is_lost_disk))
+    return end->leader;
+  // No replica can be ahead of a quorum's first leader. In a later epoch, this log may be a restored backup.
+  if (const auto* ask = std::get_if<FetchAsk>(&message);
+      ask && election_.epoch == LeaderEpoch(1) &&
+      last() < OffsetAndEpoch{ask->offset, ask->last_fetched_epoch})
+    return ask->from.id;
+  return kafka::kNoNode;
+}
+
 void RaftCore::receive(base::MonoTime now, const Message& message) {
+  // Adopting the sender's epoch would let this node elect itself in the next one, and lead the older quorum.
+  if (const NodeId peer = peer_of_older_quorum(message); peer >= NodeId(0)) {
+    effects_.emplace_back(DuplicateQuorum{peer});
+    return;
+  }
   std::visit([&](const auto& m) { on(now, m); }, message);
 }
 
@@ -344,6 +369,12 @@ void RaftCore::settle_debt() {
                        flushed_ >= leader_high_watermark_;
   if (has_all) lost_disk_.caught_up();
   if (owed_ && (has_all || !(last() < *owed_))) owed_.reset();
+}
+
+Offset RaftCore::committed_end() const {
+  // A crash can leave a fetched snapshot beside the diverged log that it was about to replace.
+  const auto snapshot = log_.latest_snapshot();
+  return snapshot && has(*snapshot) ? std::max(high_watermark_, snapshot->offset) : high_watermark_;
 }
 
 void RaftCore::set_high_watermark(Offset to) {

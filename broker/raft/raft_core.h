@@ -43,7 +43,9 @@ struct CoreOptions {
   std::optional<OffsetAndEpoch> acknowledged{};
   // The directory is a copy, so nobody knows what its original has told others since.
   bool is_copy = false;
-  // These configure the LostDiskGuard of a static voter.
+  // This directory was formatted as the only initial voter, so its quorum began with it.
+  bool is_sole_founder = false;
+  // These configure the LostDiskGuard.
   DiskLoss disk_loss = DiskLoss::kNone;
   base::Duration lost_disk_timeout = base::seconds(30);
 };
@@ -86,6 +88,11 @@ struct LeaderChanged {
 struct LogFailed {
   base::Error error;
 };
+// A request from `peer` has proved that an older quorum with this cluster ID exists. The request gets no
+// response, and this node must stop.
+struct DuplicateQuorum {
+  NodeId peer{};
+};
 // The piece is to be read from the file of the snapshot, and the answer sent.
 struct SendPiece {
   ReplicaKey to{};
@@ -115,7 +122,7 @@ struct LoadSnapshot {
 };
 using Effect = std::variant<PersistElection, Send, StartEpoch, WriteVoters, FlushLog, AdvanceHighWatermark,
                             BecomeActive, LoseLeadership, LeaderChanged, LogFailed, SendPiece, TakePiece,
-                            DropPieces, ReadRecords, LoadSnapshot>;
+                            DropPieces, ReadRecords, LoadSnapshot, DuplicateQuorum>;
 
 // How far a replica has come, as the leader knows it.
 struct ReplicaProgress {
@@ -240,6 +247,10 @@ class RaftCore {
   // What this voter has said that it has. While that is more than it has, it stands in no election.
   OffsetAndEpoch promised() const { return owed_.value_or(last()); }
   void settle_debt();
+  // Returns the offset below which this log is known to be committed, even just after a restart.
+  Offset committed_end() const;
+  // Returns the sender of a request that proves this node's quorum to duplicate an older one, or kNoNode.
+  NodeId peer_of_older_quorum(const Message& message) const;
   bool can_grant(const VoteAsk& ask) const;
   // Returns whether a voter that won its pre-vote may become a candidate.
   bool may_stand(base::MonoTime now);

@@ -64,7 +64,10 @@ bool RaftCore::can_grant(const VoteAsk& ask) const {
   }
   if (role_ == Role::kLeader || role_ == Role::kCandidate || role_ == Role::kResigned) return false;
   if (election_.leader != kafka::kNoNode) return false;
-  if (election_.voted) return *election_.voted == ask.from;
+  if (const auto& voted = election_.voted) {
+    // At kraft.version 0, quorum-state does not store the candidate's directory ID.
+    return voted->id == ask.from.id && (voted->directory.is_zero() || voted->directory == ask.from.directory);
+  }
   return is_up_to_date;
 }
 
@@ -193,7 +196,7 @@ void RaftCore::take_records(base::MonoTime now, const FetchAnswer& answer) {
   if (answer.diverging) {
     const OffsetAndEpoch ours = log_.end_of(answer.diverging->epoch);
     const Offset cut = std::min(ours.offset, answer.diverging->offset);
-    if (cut < high_watermark_) {
+    if (cut < committed_end()) {
       effects_.emplace_back(
           LogFailed{base::Error(base::Errc::kCorrupt,
                                 "the quorum leader's log diverges from this node's below the high watermark; "

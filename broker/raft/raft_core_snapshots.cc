@@ -63,7 +63,7 @@ void RaftCore::on(base::MonoTime now, const SnapshotAsk& ask) {
 }
 
 void RaftCore::begin_download(base::MonoTime now, const OffsetAndEpoch& id) {
-  if (id.offset < high_watermark_) {
+  if (id.offset < committed_end()) {
     effects_.emplace_back(
         LogFailed{base::Error(base::Errc::kCorrupt,
                               "the quorum leader offered a snapshot that ends below this node's high "

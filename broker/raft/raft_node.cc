@@ -8,6 +8,7 @@
 #include "base/aio/sleep.h"
 #include "base/assert.h"
 #include "broker/raft/acknowledged.h"
+#include "broker/raft/initial_voters.h"
 #include "broker/raft/logger.h"
 #include "broker/raft/quorum_state.h"
 #include "kafka/record_batch_builder.h"
@@ -40,6 +41,7 @@ base::Result<std::unique_ptr<RaftNode>> RaftNode::open(RaftNodeOptions options) 
 
 base::Result<> RaftNode::load() {
   TRY(options_.disk->create_directories(options_.directory));
+  TRY(check_no_duplicate_quorum(*options_.disk, options_.directory));
   TRY_ASSIGN(const auto election, read_quorum_state(*options_.disk, options_.directory));
   TRY_ASSIGN(log_,
              StorageRaftLog::open({.disk = options_.disk,
@@ -59,6 +61,9 @@ base::Result<> RaftNode::load() {
   TRY_ASSIGN(disk_loss_, load_disk_loss(election.has_value()));
   CoreOptions core = options_.core;
   core.disk_loss = disk_loss_;
+  // A corrupt bootstrap snapshot must not prevent a start from a newer snapshot.
+  const VoterSet initial = read_initial_voters(*options_.disk, options_.directory).value_or(VoterSet());
+  core.is_sole_founder = initial.size() == 1 && initial.front().key == self();
   core.acknowledged = log_->acknowledged();
   TRY_ASSIGN(core.is_copy, is_copy(*options_.disk, options_.directory, options_.identify));
   is_in_debt_ = core.acknowledged || core.is_copy;
@@ -75,13 +80,15 @@ base::Result<> RaftNode::load() {
 }
 
 base::Result<DiskLoss> RaftNode::load_disk_loss(bool has_quorum_state) {
+  // In a dynamic quorum, only guard_initial_voter() turns the guard on.
+  if (!log_->history().is_static()) return read_catch_up_marker(*options_.disk, options_.directory);
   const VoterSet& voters = log_->voters();
   const bool is_listed =
       std::ranges::any_of(voters, [this](const Voter& voter) { return voter.key.id == self().id; });
   // Of two voters, each has every committed record.
   if (!is_listed || voters.size() <= 2) return DiskLoss::kNone;
   TRY_ASSIGN(DiskLoss loss, read_catch_up_marker(*options_.disk, options_.directory));
-  if (has_quorum_state || log_->end_offset() > Offset(0) || !log_->history().is_static()) return loss;
+  if (has_quorum_state || log_->end_offset() > Offset(0)) return loss;
   if (loss == DiskLoss::kNone) {
     loss = options_.has_partition_logs ? DiskLoss::kCertain : DiskLoss::kPossible;
     TRY(write_catch_up_marker(*options_.disk, options_.directory, loss));
@@ -119,6 +126,15 @@ aio::Task<> RaftNode::remove_catch_up_marker() {
   auto work = [this] { return write_catch_up_marker(*options_.disk, options_.directory, DiskLoss::kNone); };
   const base::Result<> done = co_await aio::run_blocking(*options_.reactor, std::move(work));
   if (!done) logger.warn("Failed to remove the catch-up marker: {}", done.error().what());
+}
+
+aio::Task<> RaftNode::stop_as_duplicate(NodeId peer) {
+  logger.error("Received a request from node {}, which belongs to an older metadata quorum", peer);
+  // Without the marker, every restart would raise this node's epoch until it passed the older quorum's.
+  auto work = [this, peer] { return mark_duplicate_quorum(*options_.disk, options_.directory, peer); };
+  const base::Result<> done = co_await aio::run_blocking(*options_.reactor, std::move(work));
+  if (!done) logger.warn("Failed to write the duplicate-quorum marker: {}", done.error().what());
+  fail(duplicate_quorum_error(options_.directory));
 }
 
 void RaftNode::start(RaftListener& listener) {
@@ -260,6 +276,8 @@ aio::Task<> RaftNode::run_effects() {
     if (const auto* state = std::get_if<PersistElection>(&effect)) {
       const auto done = co_await persist(state->state);
       if (!done) fail(done.error());
+    } else if (const auto* duplicate = std::get_if<DuplicateQuorum>(&effect)) {
+      co_await stop_as_duplicate(duplicate->peer);
     } else {
       carry_out(std::move(effect));
     }

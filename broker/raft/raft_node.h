@@ -158,6 +158,7 @@ class RaftNode {
   base::Result<DiskLoss> load_disk_loss(bool has_quorum_state);
   void follow_lost_disk_guard();
   aio::Task<> remove_catch_up_marker();
+  aio::Task<> stop_as_duplicate(NodeId peer);
 
   void pump();
   // What this voter had promised before it was damaged or copied, it has.

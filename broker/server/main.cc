@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/standard_error.h"
+#include "broker/raft/initial_voters.h"
 #include "broker/server/broker.h"
 #include "broker/server/config/config_location.h"
 #include "broker/server/config/options.h"
@@ -18,6 +19,7 @@
 #include "broker/server/env/version.h"
 #include "broker/server/format/format.h"
 #include "broker/server/restored_copy.h"
+#include "broker/storage/log_directory.h"
 
 // jemalloc reads it as it starts. What one burst of requests took goes back to the kernel within a second or
 // so, also when nothing comes after it (its thread for that); until then the next one takes it without a page
@@ -131,6 +133,14 @@ int serve_from_environment(const Options& options) {
   if (!translation->format_arguments.empty()) {
     const auto formatted = server::format_if_empty(translation->properties, translation->format_arguments);
     if (!formatted) return refuse(formatted.error(), nullptr);
+  }
+  // The variables do not tell a first start from a lost volume. This runs at every start, because the process
+  // may have been killed just after formatting.
+  penstock::base::PosixDisk disk;
+  for (const std::string& directory : translation->directories) {
+    const std::string path = directory + "/" + std::string(penstock::storage::kMetadataPartitionDirectory);
+    if (auto guarded = penstock::raft::guard_initial_voter(disk, path); !guarded)
+      return refuse(guarded.error(), nullptr);
   }
   return run(**broker, signals);
 }

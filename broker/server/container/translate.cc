@@ -288,9 +288,11 @@ class Translator {
     if (identity_) return Arguments{"--no-initial-controllers"};
     if (!initial_controllers_.empty()) {
       const auto is_self = [&](const std::string& voter) { return voter.starts_with(node_id() + "@"); };
-      if (std::ranges::any_of(base::split_config_list(initial_controllers_), is_self))
-        return Arguments{"--initial-controllers", initial_controllers_};
-      return Arguments{"--no-initial-controllers"};
+      const std::vector<std::string> voters = base::split_config_list(initial_controllers_);
+      if (std::ranges::none_of(voters, is_self)) return Arguments{"--no-initial-controllers"};
+      // A sole voter elects itself, so only a new directory ID can reveal that it has lost its volume.
+      if (voters.size() == 1) return Arguments{"--standalone"};
+      return Arguments{"--initial-controllers", initial_controllers_};
     }
     if (style_.config_file == kImageConfigFile || is_only_bootstrap_server())
       return Arguments{"--standalone"};

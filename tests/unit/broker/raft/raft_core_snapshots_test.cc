@@ -1,6 +1,8 @@
 // Snapshots between cores: who is told to take one, how it comes, and what is left after crashes meanwhile.
 #include <gtest/gtest.h>
 
+#include <span>
+
 #include "tests/unit/broker/raft/quorum.h"
 
 namespace penstock::raft::raft_core_snapshots_test {
@@ -65,6 +67,52 @@ TEST(RaftCoreSnapshots, AreOfferedToWhoIsBeforeTheLogOrPartsFromItWhereItBegins)
   const FetchAnswer in_log = c.fetch(start - 0, epoch);
   EXPECT_FALSE(in_log.snapshot);
   EXPECT_FALSE(in_log.diverging);
+}
+
+// A follower that has just restarted with 120 records of epoch 2 and a snapshot at offset 100.
+struct Restarted {
+  Restarted() {
+    node.log.entries.assign(120, {LeaderEpoch(2), 7});
+    node.log.make_snapshot(100);
+    node.synced = 120;
+    node.durable = {.epoch = LeaderEpoch(3), .leader = NodeId(2)};
+    quorum.restart(NodeId(1));
+  }
+  bool fails_at(FetchAnswer answer) {
+    answer.id = node.core->fetches();
+    answer.from = answer.leader = NodeId(2);
+    answer.epoch = LeaderEpoch(3);
+    node.core->receive(quorum.now(), answer);
+    return std::ranges::any_of(node.core->take_effects(), [](const Effect& effect) {
+      return std::holds_alternative<LogFailed>(effect);
+    });
+  }
+
+  Quorum quorum{3, 1};
+  Node& node = quorum.nodes()[NodeId(1)];
+};
+
+TEST(RaftCoreSnapshots, ARestartedFollowerKeepsWhatItsSnapshotCovers) {
+  const OffsetAndEpoch early{Offset(10), LeaderEpoch(2)};
+  for (const FetchAnswer& answer : {FetchAnswer{.diverging = early}, FetchAnswer{.snapshot = early}}) {
+    Restarted follower;
+    EXPECT_TRUE(follower.fails_at(answer));
+    EXPECT_EQ(follower.node.log.end_offset(), Offset(120));
+  }
+}
+
+TEST(RaftCoreSnapshots, ARestartedFollowerTruncatesDownToItsSnapshot) {
+  Restarted follower;
+  EXPECT_FALSE(follower.fails_at({.diverging = OffsetAndEpoch{Offset(100), LeaderEpoch(2)}}));
+  EXPECT_EQ(follower.node.log.end_offset(), Offset(100));
+}
+
+TEST(RaftCoreSnapshots, AFetchedSnapshotDoesNotProtectTheLogThatItWasToReplace) {
+  Restarted follower;
+  follower.node.log.snapshots = {{{Offset(200), LeaderEpoch(1)}, {}}};
+  for (Entry& entry : std::span(follower.node.log.entries).first(10)) entry.epoch = LeaderEpoch(1);
+  EXPECT_FALSE(follower.fails_at({.diverging = OffsetAndEpoch{Offset(200), LeaderEpoch(1)}}));
+  EXPECT_EQ(follower.node.log.end_offset(), Offset(10));
 }
 
 TEST(RaftCoreSnapshots, ThePieceOfALeaderIsRefusedAsKafkaDoes) {

@@ -1,6 +1,7 @@
 // Static quorums (kraft.version 0): elections, voters that lose their disks, and the upgrade to level 1.
 #include <gtest/gtest.h>
 
+#include "broker/raft/quorum_state.h"
 #include "tests/unit/broker/raft/quorum.h"
 
 namespace penstock::raft::static_quorum_test {
@@ -98,6 +99,21 @@ TEST(StaticQuorum, ThePreferredSuccessorIsRecognizedWithoutItsDirectoryId) {
   follower.receive(quorum.now(), resignation);
   follower.tick(quorum.now());
   EXPECT_EQ(follower.role(), Role::kProspective);
+}
+
+TEST(StaticQuorum, AVoteIsRepeatedAfterARestartForTheSameCandidateOnly) {
+  Quorum quorum(3, 1, 0, kStatic);
+  Node& node = quorum.nodes()[NodeId(1)];
+  const ReplicaKey chosen = quorum.nodes()[NodeId(2)].key;
+  const std::string file = print_quorum_state({.epoch = LeaderEpoch(1), .voted = chosen}, node.log.voters());
+  node.durable = parse_quorum_state(file).value();
+  quorum.restart(NodeId(1));
+  const auto grants = [&](const ReplicaKey& candidate) {
+    node.core->receive(quorum.now(), VoteAsk{.from = candidate, .to = node.key, .epoch = LeaderEpoch(1)});
+    return std::get<VoteAnswer>(std::get<Send>(node.core->take_effects().back()).message).is_granted;
+  };
+  EXPECT_TRUE(grants(chosen));
+  EXPECT_FALSE(grants(quorum.nodes()[NodeId(3)].key));
 }
 
 TEST(LostStaticDisk, TheVoterWaitsForTheOneThatHasTheCommittedRecords) {

@@ -395,6 +395,12 @@ TEST_F(FromEnvironment, InitialControllersMakeTheQuorumDynamic) {
   EXPECT_EQ(result().format_arguments.at(0), "--no-initial-controllers");
 }
 
+TEST_F(FromEnvironment, ASoleInitialControllerGetsANewDirectoryId) {
+  use_bitnami();
+  set({{"KAFKA_CLUSTER_ID", "C"}, {"KAFKA_INITIAL_CONTROLLERS", "1@k1:9093:Dg9TiDiZQZuY_vXSy0QxtQ"}});
+  EXPECT_EQ(result().format_arguments, (Strings{"--standalone", "--cluster-id=C"}));
+}
+
 TEST_F(FromEnvironment, AnEmptyHostIsAdvertisedWithTheQualifiedName) {
   use_bitnami();
   set({{"KAFKA_CFG_ADVERTISED_LISTENERS", "PLAINTEXT://:9092"}});

@@ -4,6 +4,8 @@
 
 #include <fmt/core.h>
 
+#include "base/text.h"
+
 namespace penstock::base {
 
 bool ArgumentReader::next() {
@@ -31,6 +33,14 @@ Result<std::string> ArgumentReader::take_value() {
   std::string value = unread_.front();
   unread_ = unread_.subspan(1);
   return value;
+}
+
+Result<bool> ArgumentReader::switch_value() const {
+  const std::string value = to_lower(attached_.value_or("true"));
+  if (value == "true" || value == "yes" || value == "on" || value == "1") return true;
+  if (value == "false" || value == "no" || value == "off" || value == "0") return false;
+  return fail(Errc::kInvalidArgument,
+              fmt::format("option {} must be true or false, but is '{}'", name_, value));
 }
 
 }  // namespace penstock::base

@@ -38,6 +38,9 @@ class ArgumentReader {
   // Returns the attached value, or else consumes the next argument, even if it starts with a dash.
   // ERRORS: kInvalidArgument naming the option, if there is neither.
   Result<std::string> take_value();
+  // Reads an option that needs no value. Returns false only for an attached `false`, `no`, `off` or `0`.
+  // ERRORS: kInvalidArgument naming the option, if the attached value is not a boolean.
+  Result<bool> switch_value() const;
 
  private:
   std::span<const std::string> unread_;

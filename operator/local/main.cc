@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include <charconv>
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
@@ -63,10 +64,10 @@ base::Result<Options> parse(const std::vector<std::string>& arguments) {
       TRY_ASSIGN(options.runtime.home, reader.take_value());
     } else if (name == "--port") {
       TRY_ASSIGN(const std::string value, reader.take_value());
-      const int port = std::atoi(value.c_str());
-      if (port < 0 || port > 65535)
+      const auto [end, error] =
+          std::from_chars(value.data(), value.data() + value.size(), options.runtime.port);
+      if (error != std::errc() || end != value.data() + value.size())
         return base::fail(base::Errc::kInvalidArgument, "--port: must be a number from 0 to 65535");
-      options.runtime.port = static_cast<std::uint16_t>(port);
     } else if (name == "--manifests") {
       TRY_ASSIGN(options.runtime.manifests, reader.take_value());
     } else if (name == "--log-level") {

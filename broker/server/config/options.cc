@@ -90,11 +90,12 @@ base::Result<Options> parse_options(const std::vector<std::string>& arguments) {
     } else if (name == "--version") {
       options.wants_version = true;
     } else if (name == "--from-environment") {
-      options.from_environment = true;
+      TRY_ASSIGN(options.from_environment, reader.switch_value());
     } else if (name == "--format-if-empty") {
-      options.format_if_empty = true;
+      TRY_ASSIGN(options.format_if_empty, reader.switch_value());
     } else if (is_format_switch(name)) {
-      options.format_arguments.push_back(name);
+      TRY_ASSIGN(const bool is_on, reader.switch_value());
+      if (is_on) options.format_arguments.push_back(name);
     } else if (is_format_option(name)) {
       TRY_ASSIGN(std::string text, reader.take_value());
       options.format_arguments.push_back(name);

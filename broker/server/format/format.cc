@@ -76,15 +76,14 @@ base::Result<Arguments> parse_arguments(const std::vector<std::string>& texts) {
   Arguments arguments;
   for (base::ArgumentReader reader(texts); reader.next();) {
     const std::string_view name = reader.name();
-    const auto flag = [&](std::string_view long_name, std::string_view short_name, bool& into) {
-      if (name != long_name && name != short_name) return false;
-      return into = true;
-    };
-    if (flag("--standalone", "-s", arguments.is_standalone) ||
-        flag("--no-initial-controllers", "-N", arguments.is_without_controllers) ||
-        flag("--ignore-formatted", "-g", arguments.is_ignoring_formatted) ||
-        flag("--random-uuid", "random-uuid", arguments.is_random_uuid) ||
-        flag("--help", "-h", arguments.is_help)) {
+    bool* flag = nullptr;
+    if (name == "--standalone" || name == "-s") flag = &arguments.is_standalone;
+    if (name == "--no-initial-controllers" || name == "-N") flag = &arguments.is_without_controllers;
+    if (name == "--ignore-formatted" || name == "-g") flag = &arguments.is_ignoring_formatted;
+    if (name == "--random-uuid" || name == "random-uuid") flag = &arguments.is_random_uuid;
+    if (name == "--help" || name == "-h") flag = &arguments.is_help;
+    if (flag != nullptr) {
+      TRY_ASSIGN(*flag, reader.switch_value());
       continue;
     }
     std::string* into = nullptr;

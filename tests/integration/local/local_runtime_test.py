@@ -123,6 +123,12 @@ class LocalRuntimeTest(unittest.TestCase):
         with urllib.request.urlopen(f"http://127.0.0.1:{self.service_port}/", timeout=10) as reply:
             return reply.read().decode()
 
+    def test_a_port_that_is_not_a_number_is_rejected(self):
+        for port in ("abc", "80x", "", "65536"):
+            done = subprocess.run([BIN / "penstock-local", "--port", port, "--version"], capture_output=True, text=True, timeout=60)
+            self.assertNotEqual(done.returncode, 0, port)
+            self.assertIn("--port: must be a number", done.stderr)
+
     def test_a_pod_sees_this_machine(self):
         self.make_set()
         volume = self.home / "volumes" / "default" / "data-web-0"

@@ -202,6 +202,18 @@ TEST(Start, ComparesNodeIdsAsNumbers) {
   EXPECT_TRUE(settle_node_id(properties));
 }
 
+TEST(Options, DoesNotEnableASwitchThatIsSetToFalse) {
+  const auto options = parse_options({"--config=a", "--format-if-empty=true", "--cluster-id=C",
+                                      "--standalone=false", "--no-initial-controllers=TRUE"});
+  ASSERT_TRUE(options.has_value()) << options.error().what();
+  EXPECT_TRUE(options->format_if_empty);
+  EXPECT_EQ(options->format_arguments,
+            (std::vector<std::string>{"--cluster-id", "C", "--no-initial-controllers"}));
+  EXPECT_FALSE(parse_options({"--config=a", "--format-if-empty=false"}).value().format_if_empty);
+  EXPECT_FALSE(
+      parse_options({"--config=a", "--format-if-empty", "--cluster-id=C", "--standalone=flase"}).has_value());
+}
+
 TEST(Options, TakesBothFormsAndRefusesUnknownOnes) {
   const auto options =
       parse_options({"--config=a.properties", "--override", "log.dirs=/x", "--override=a=b=c",

@@ -60,6 +60,17 @@ class FirstStart : public ::testing::Test {
   std::string more_;  // In the file.
 };
 
+TEST_F(FirstStart, StandaloneSetToFalseBeginsNoQuorum) {
+  const auto done = format_if_empty({{"node.id", "1"},
+                                     {"process.roles", "controller"},
+                                     {"controller.listener.names", "CONTROLLER"},
+                                     {"listeners", "CONTROLLER://127.0.0.1:9093"},
+                                     {"log.dirs", home_ + "/data"}},
+                                    {"--cluster-id", "rCn_1SRmRfGByF9FXFZoVA", "--standalone=false"});
+  EXPECT_FALSE(done.has_value());
+  EXPECT_FALSE(begins_a_quorum());
+}
+
 TEST_F(FirstStart, AnInitialControllerBeginsTheQuorumInItsOwnDirectory) {
   for (int node = 0; node < 3; ++node) {
     const auto done = start(node, "");

@@ -8,7 +8,6 @@
 namespace penstock::server::env {
 namespace {
 
-constexpr const char* kApacheConfigFile = "/mnt/shared/config/server.properties";
 constexpr std::string_view kApacheSecrets = "/etc/kafka/secrets/";
 constexpr std::string_view kApachePrefix = "KAFKA_";
 
@@ -68,6 +67,12 @@ base::Result<StyleConfig> read_apache_style(const Host& host, Variables& variabl
   for (const std::string& name : variables.names(kApachePrefix)) {
     if (name.starts_with("KAFKA_CFG_")) continue;
     TRY_ASSIGN(config.properties[apache_key(name)], property_value(name, variables.take_or(name)));
+  }
+  if (!config.properties.empty()) return config;
+  TRY_ASSIGN(auto fallback, read_properties_file(host, kApacheDefaultConfigFile));
+  if (fallback) {
+    config.properties = std::move(*fallback);
+    config.config_file = kApacheDefaultConfigFile;
   }
   return config;
 }

@@ -259,16 +259,28 @@ void redirect_to_mounted_files(const BitnamiSecurity& security, base::Properties
 
 }  // namespace
 
+std::vector<std::string> bitnami_config_files(const Host& host) {
+  Variables variables(host.variables);
+  // In Bitnami's style, the translation repeats this call and reports its error.
+  (void)read_bitnami_file_variables(host, variables);
+  return {variables.take_or("KAFKA_MOUNTED_CONF_DIR", kBitnamiMountedDirectory) + "/server.properties",
+          fmt::format("{}/server.properties", kBitnamiMountedDirectory),
+          fmt::format("{}/server.properties", kBitnamiConfigDirectory)};
+}
+
 bool is_bitnami_style(const Host& host, const Variables& variables) {
   // Every KRaft setup has this config, and neither style accepts the other's name for it.
   if (!variables.get("KAFKA_CFG_CONTROLLER_LISTENER_NAMES").empty()) return true;
   if (!variables.get("KAFKA_CONTROLLER_LISTENER_NAMES").empty()) return false;
+  // Without that variable, only a file can configure the node. Other variables may be left over.
+  const auto exists = [&](const std::string& path) { return file_exists(host, path); };
+  if (std::ranges::any_of(bitnami_config_files(host), exists)) return true;
+  if (exists(kApacheConfigFile) || exists(kApacheDefaultConfigFile)) return false;
   for (const char* prefix : {"KAFKA_CFG_", "KAFKA_KRAFT_", "KAFKA_ENABLE_KRAFT", "KAFKA_MOUNTED_CONF_DIR",
                              "ALLOW_PLAINTEXT_LISTENER"}) {
     if (!variables.names(prefix).empty()) return true;
   }
-  return file_exists(host, fmt::format("{}/server.properties", kBitnamiConfigDirectory)) ||
-         file_exists(host, fmt::format("{}/server.properties", kBitnamiMountedDirectory));
+  return false;
 }
 
 base::Result<> read_bitnami_file_variables(const Host& host, Variables& variables) {

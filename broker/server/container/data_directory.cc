@@ -139,6 +139,11 @@ base::Result<std::string> choose_data_directory(const Host& host, const std::str
   return std::string(kDefaultDirectories.back().path);
 }
 
+bool is_mount_point(const Host& host, std::string_view path) {
+  return std::ranges::any_of(read_mounts(host),
+                             [&](const Mount& mount) { return !mount.is_anonymous && mount.path == path; });
+}
+
 base::Result<> check_no_hidden_volume(const Host& host, const base::Properties& properties) {
   const std::vector<Mount> mounts = read_mounts(host);
   const char* data_key = value_of(properties, "log.dirs").empty() ? "log.dir" : "log.dirs";

@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/config.h"
 #include "base/error.h"
@@ -36,5 +37,8 @@ struct Identity {
 // ERRORS: kConflict if it has other content but no meta.properties; kUnsupported for the directory of a
 // ZooKeeper-mode broker; those of reading it.
 base::Result<std::optional<Identity>> read_identity(const Host& host, const std::string& directory);
+
+// Returns whether the user mounted a file or directory at exactly this path.
+bool is_mount_point(const Host& host, std::string_view path);
 
 }  // namespace penstock::server::env

@@ -17,6 +17,10 @@
 
 namespace penstock::server::env {
 
+inline constexpr const char* kApacheConfigFile = "/mnt/shared/config/server.properties";
+// apache/kafka falls back to this file if neither the one above nor a variable sets a config.
+inline constexpr const char* kApacheDefaultConfigFile = "/etc/kafka/docker/server.properties";
+
 struct StyleConfig {
   base::Properties properties;
   // The mounted file that `properties` is based on, or empty.
@@ -35,6 +39,8 @@ struct StyleConfig {
 // ERRORS: they name the variable or file, and never contain a secret.
 base::Result<StyleConfig> read_apache_style(const Host& host, Variables& variables);
 
+// Returns every path at which Bitnami's image looks for a server.properties.
+std::vector<std::string> bitnami_config_files(const Host& host);
 bool is_bitnami_style(const Host& host, const Variables& variables);
 // Replaces NAME_FILE by NAME with the file's content, for the variables that Bitnami's image reads that way.
 base::Result<> read_bitnami_file_variables(const Host& host, Variables& variables);

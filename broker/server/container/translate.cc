@@ -10,6 +10,7 @@
 
 #include "base/config_text.h"
 #include "base/text.h"
+#include "broker/server/container/config_files.h"
 #include "broker/server/container/data_directory.h"
 #include "broker/server/container/styles.h"
 #include "broker/server/container/variables.h"
@@ -38,6 +39,7 @@ class Translator {
 
   base::Result<Translation> run(const Adjust& adjust) {
     TRY(read_style());
+    TRY(check_no_unused_config_file(host_, style_.config_file, is_bitnami_));
     TRY(read_image_config());
     TRY(adjust(properties()));
     const bool is_single_node = get("process.roles").empty();

@@ -268,6 +268,74 @@ TEST_F(FromEnvironment, ANodeOfAnotherKindOfClusterDoesNotStartAlone) {
   EXPECT_HAS(error(), "/var/lib/kafka/data belongs to a broker in ZooKeeper mode");
 }
 
+constexpr const char* kKeepsRecords = "process.roles=broker\nnode.id=1\nlog.retention.ms=-1\n";
+
+TEST_F(FromEnvironment, ALeftOverBitnamiVariableDoesNotHideApachesFile) {
+  add_data("/tmp/kraft-combined-logs");
+  files["/mnt/shared/config/server.properties"] = kKeepsRecords;
+  for (const char* name : {"ALLOW_PLAINTEXT_LISTENER", "KAFKA_ENABLE_KRAFT", "KAFKA_KRAFT_CLUSTER_ID",
+                           "KAFKA_CFG_NUM_PARTITIONS", "KAFKA_MOUNTED_CONF_DIR"}) {
+    variables = {{name, "1"}};
+    EXPECT_EQ(config("log.retention.ms"), "-1") << name;
+  }
+}
+
+TEST_F(FromEnvironment, ApachesDefaultFileAppliesIfNothingElseSetsAConfig) {
+  add_data("/tmp/kraft-combined-logs");
+  files["/etc/kafka/docker/server.properties"] = kKeepsRecords;
+  EXPECT_EQ(config("log.retention.ms"), "-1");
+  set({{"KAFKA_HEAP_OPTS", "-Xmx1g"}, {"CLUSTER_ID", "OLD"}, {"ALLOW_PLAINTEXT_LISTENER", "yes"}});
+  files["/mnt/shared/config/server.properties"] = "\n";
+  EXPECT_EQ(config("log.retention.ms"), "-1");
+  files.erase("/mnt/shared/config/server.properties");
+  set({{"KAFKA_NUM_PARTITIONS", "3"}});
+  EXPECT_HAS(error(), "/etc/kafka/docker/server.properties would be ignored");
+  EXPECT_HAS(error(), "mount it at /mnt/shared/config/server.properties");
+}
+
+TEST_F(FromEnvironment, AConfigFileOfAnyImageIsUsedOrNamed) {
+  for (const std::string path :
+       {"/mnt/shared/config/server.properties", "/etc/kafka/docker/server.properties",
+        "/opt/kafka/config/server.properties", "/etc/kafka/kafka.properties", "/own/server.properties",
+        "/bitnami/kafka/config/server.properties", "/opt/bitnami/kafka/config/server.properties"}) {
+    for (const std::string name :
+         {"HOME", "ALLOW_PLAINTEXT_LISTENER", "KAFKA_NUM_PARTITIONS", "KAFKA_CFG_NUM_PARTITIONS",
+          "KAFKA_CONTROLLER_LISTENER_NAMES", "KAFKA_CFG_CONTROLLER_LISTENER_NAMES"}) {
+      SCOPED_TRACE(path + " with " + name);
+      files = {{path, kKeepsRecords}};
+      mount(path);
+      add_data("/tmp/kraft-combined-logs");
+      variables = {{name, "1"}};
+      if (path.starts_with("/own")) set({{"KAFKA_MOUNTED_CONF_DIR", "/own"}});
+      if (run()) {
+        EXPECT_EQ(config("log.retention.ms"), "-1");
+      } else {
+        EXPECT_HAS(error(), path + " would be ignored");
+      }
+    }
+  }
+}
+
+TEST_F(FromEnvironment, ASecondConfigFileMustBeACopy) {
+  add_data("/tmp/kraft-combined-logs");
+  for (const std::string second :
+       {"/opt/bitnami/kafka/config/server.properties", "/mnt/shared/config/server.properties"}) {
+    files["/bitnami/kafka/config/server.properties"] = "process.roles=broker\nnode.id=1\n";
+    files[second] = kKeepsRecords;
+    EXPECT_HAS(error(), second + " would be ignored");
+    files["/bitnami/kafka/config/server.properties"] = kKeepsRecords;
+    EXPECT_EQ(config("log.retention.ms"), "-1");
+    files.erase(second);
+  }
+}
+
+TEST_F(FromEnvironment, TheConfigOfAnInstalledKafkaCountsOnlyIfItIsMounted) {
+  files["/opt/kafka/config/server.properties"] = kKeepsRecords;
+  EXPECT_EQ(error(), "(no error)");
+  mount("/opt/kafka/config");
+  EXPECT_HAS(error(), "/opt/kafka/config/server.properties would be ignored");
+}
+
 TEST_F(FromEnvironment, BitnamiMapsNamesAndAliases) {
   use_bitnami();
   set({{"KAFKA_CFG_LISTENER_NAME_SASL_SSL_SSL_CLIENT_AUTH", "none"},

@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "base/disk.h"
+#include "cli/home/own_files.h"
 
 namespace penstock::cli {
 
@@ -79,18 +80,25 @@ bool LocalHome::is_owned() const {
          (is_plain_file(file("lock")) && is_plain_file(file("state/snapshot.jsonl")));
 }
 
-Result<> LocalHome::check_no_foreign_files() const {
-  if (is_owned()) return {};
+std::vector<std::string> LocalHome::entries_in_use() const {
+  std::vector<std::string> entries;
   for (const char* entry : kOwnedEntries) {
     std::error_code ignored;
     const fs::file_status status = fs::symlink_status(file(entry), ignored);
-    if (!fs::exists(status) || (fs::is_directory(status) && fs::is_empty(file(entry), ignored))) continue;
-    return fail(Errc::kConflict,
-                fmt::format("{} is not the directory of a Penstock cluster, and already contains '{}'. "
-                            "Move that entry away, or set $PENSTOCK_HOME to another directory.",
-                            path_, entry));
+    if (fs::exists(status) && !(fs::is_directory(status) && fs::is_empty(file(entry), ignored)))
+      entries.emplace_back(entry);
   }
-  return {};
+  return entries;
+}
+
+Result<> LocalHome::check_no_foreign_files() const {
+  if (is_owned()) return {};
+  const std::vector<std::string> entries = entries_in_use();
+  if (entries.empty()) return {};
+  return fail(Errc::kConflict,
+              fmt::format("{} is not the directory of a Penstock cluster, and already contains '{}'. "
+                          "Move that entry away, or set $PENSTOCK_HOME to another directory.",
+                          path_, entries.front()));
 }
 
 Result<> LocalHome::create() const {
@@ -108,11 +116,8 @@ Result<> LocalHome::remove_data() const {
   // This may fail on a full disk, which is a reason to delete the data.
   if (const int fd = ::open(file(kDeletionMarker).c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW, 0600); fd >= 0)
     ::close(fd);
+  TRY(remove_own_files(*this));
   std::error_code error;
-  for (const char* entry : kOwnedEntries) {
-    fs::remove_all(file(entry), error);
-    TRY(check_call(error, "delete", file(entry)));
-  }
   fs::remove(file(kDeletionMarker), error);
   TRY(check_call(error, "delete", file(kDeletionMarker)));
   fs::remove(file(kHomeMarker), error);

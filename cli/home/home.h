@@ -1,8 +1,8 @@
 // The directory that holds a local cluster's data, state and logs, and the lock that gives one process
 // control of it.
 //
-// The directory may also hold the user's files, so Penstock owns only a fixed list of entries in it, and only
-// after it has checked that they were unused and has left a marker file.
+// The directory may also hold the user's files. `penstock up` starts in it only if Penstock's entries are
+// unused or already belong to a cluster, and only the files that own_files.h lists are ever deleted.
 //
 // Threads: one. The lock is a POSIX record lock, so its holder must not open the marker file a second time.
 #pragma once
@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/error.h"
 
@@ -32,12 +33,14 @@ class LocalHome {
 
   // Returns whether the directory has the marker, or the state that penstock-local writes.
   bool is_owned() const;
+  // Returns the top-level entries that have one of Penstock's names and are not empty directories.
+  std::vector<std::string> entries_in_use() const;
   // ERRORS: kConflict if the directory is not owned and one of Penstock's entries is already in use.
   base::Result<> check_no_foreign_files() const;
   // Creates the directory if necessary.
   // ERRORS: kConflict if remove_data() was interrupted; those of check_no_foreign_files() and mkdir().
   base::Result<> create() const;
-  // Deletes Penstock's entries, and the directory if that empties it. The marker goes last, so that an
+  // Deletes Penstock's files, and the directory if that empties it. The marker goes last, so that an
   // interrupted call can be repeated. REQUIRES: the caller holds the lock, and nothing is running.
   base::Result<> remove_data() const;
 

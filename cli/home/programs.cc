@@ -16,6 +16,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/home/own_files.h"
 #include "operator/local/container.h"
 
 namespace penstock::cli {
@@ -174,8 +175,8 @@ Result<> stop_programs(const LocalHome& home) {
   for (const local::FoundProcess& process : find_marked(local::kMarkerName, home.path() + "|"))
     brokers.push_back(process.id);
   TRY(stop_processes(brokers));
-  std::error_code ignored;
-  if (home.is_owned()) fs::remove_all(home.file("run"), ignored);
+  // A stale PID file is harmless.
+  if (home.is_owned()) (void)remove_run_files(home);
   return {};
 }
 

@@ -70,6 +70,8 @@ Result<> stop_and_clean(const LocalHome& home, bool deletes_data) {
   if (deletes_data) {
     TRY(home.remove_data());
     say(fmt::format("Stopped the cluster and deleted its data from {}.", home.path()));
+    for (const std::string& entry : home.entries_in_use())
+      say(fmt::format("Kept {}: Penstock has no record of writing what is left there.", home.file(entry)));
   } else {
     say(fmt::format("{} The data is kept in {}.", was_running ? "Stopped." : "The cluster was not running.",
                     home.path()));

@@ -11,6 +11,7 @@
 
 #include "base/base64.h"
 #include "base/text.h"
+#include "cli/home/own_files.h"
 #include "operator/doctor/rules/words.h"
 #include "operator/kube/object/object.h"
 #include "operator/resources/desired.h"
@@ -76,6 +77,7 @@ std::string example_topic(const LocalSnapshot& snapshot) {
 
 base::Result<> write_client_files(const LocalHome& home, const LocalSnapshot& snapshot, int port) {
   const std::string password = admin_entry(snapshot, "password");
+  TRY(home.write(kClientFilesMarker, ""));
   TRY(home.write("client/ca.crt", admin_entry(snapshot, "ca.crt")));
   TRY(home.write("client/password", password + "\n"));
   TRY(home.write("client/client.properties", admin_properties(snapshot, port, true)));

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "cli/home/own_files.h"
 #include "operator/doctor/rules/words.h"
 
 namespace penstock::cli {
@@ -56,13 +57,12 @@ std::string LogFollower::excerpt() {
   return text;
 }
 
-void rotate_logs(const std::string& directory, std::int64_t bytes_max) {
-  std::error_code error;
-  for (fs::directory_iterator entry(directory, error), end; !error && entry != end; entry.increment(error)) {
-    const fs::path& path = entry->path();
+void rotate_logs(const LocalHome& home, std::int64_t bytes_max) {
+  for (const std::string& name : own_logs(home)) {
+    const fs::path path = home.file(name);
     std::error_code ignored;
     const std::int64_t size = log_size(path);
-    if (path.extension() != ".log" || size <= bytes_max || entry->is_symlink(ignored)) continue;
+    if (size <= bytes_max || fs::is_symlink(path, ignored)) continue;
     std::ifstream log(path, std::ios::binary);
     std::ofstream(path.string() + ".1", std::ios::binary) << log.seekg(size - bytes_max).rdbuf();
     // The log is emptied even if the copy failed, because the disk may be full.

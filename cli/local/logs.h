@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "cli/home/home.h"
+
 namespace penstock::cli {
 
 inline constexpr std::int64_t kLocalLogBytesMax = 16 << 20;
@@ -27,8 +29,8 @@ class LogFollower {
   std::int64_t position_;
 };
 
-// Moves the last `bytes_max` bytes of each larger *.log file to *.log.1, and empties the file. The writers
-// keep their descriptors, so a line that is written during the copy may be lost.
-void rotate_logs(const std::string& directory, std::int64_t bytes_max);
+// Moves the last `bytes_max` bytes of each larger log of Penstock to NAME.log.1, and empties the log. The
+// writers keep their descriptors, so a line that is written during the copy may be lost.
+void rotate_logs(const LocalHome& home, std::int64_t bytes_max);
 
 }  // namespace penstock::cli

@@ -112,7 +112,7 @@ Result<> Supervisor::supervise() {
   }
   if (now >= next_rotation_) {
     next_rotation_ = now + kRotationInterval;
-    rotate_logs(home_.file("logs"), kLocalLogBytesMax);
+    rotate_logs(home_, kLocalLogBytesMax);
   }
   return {};
 }

@@ -177,7 +177,23 @@ class UpTest(unittest.TestCase):
         (self.home / ".penstock-deleting").touch()
         self.assertIn("is partly deleted", self.penstock("up", status=1))
         self.penstock("down", "--clean")
-        self.assertEqual([str(path.relative_to(self.home)) for path in sorted(self.home.rglob("*"))], ["notes", "notes/diary"])
+        self.assertEqual(sorted(os.listdir(self.home)), ["client", "notes"])
+        self.assertEqual((self.home / "notes/diary").read_text(), "mine")
+
+    def test_down_keeps_the_files_of_a_project_in_which_the_runtime_was_started_by_hand(self):
+        mine = ["client/client.properties", "logs/app.log", "run/app.pid", "volumes/db/data"]
+        for name in mine:
+            (self.home / name).parent.mkdir(parents=True)
+            (self.home / name).write_text("mine")
+        with subprocess.Popen([BIN / "penstock-local", "--home", self.home], stderr=subprocess.DEVNULL) as runtime:
+            try:
+                wait_until((self.home / "kubeconfig").exists, 30, "the runtime serves")
+            finally:
+                runtime.terminate()
+        self.penstock("down")
+        self.assertTrue((self.home / "run/app.pid").exists())
+        self.assertIn(f"Kept {self.home}/logs", self.penstock("down", "--clean"))
+        self.assertEqual(sorted(str(path.relative_to(self.home)) for path in self.home.rglob("*") if path.is_file()), mine)
 
     def test_clean_refuses_while_a_runtime_that_was_started_by_hand_is_running(self):
         with subprocess.Popen([BIN / "penstock-local", "--home", self.home], stderr=subprocess.DEVNULL) as runtime:

@@ -2,9 +2,11 @@
 
 #include <filesystem>
 #include <fstream>
+#include <set>
 
 #include <gtest/gtest.h>
 
+#include "cli/home/own_files.h"
 #include "cli/local/logs.h"
 #include "cli/local/readiness.h"
 #include "cli/local/start_plan.h"
@@ -34,6 +36,29 @@ class LocalHomeTest : public ::testing::Test {
     EXPECT_TRUE(record_start(home_, plan));
     return plan;
   }
+  void add_cluster() const {
+    append("state/addresses.json", R"({"default/a-0": "", "kafka/b-0": "", "services/default/a": "",
+                                       "../state": "", "emptied/c-0": "", "mine/..": ""})");
+    append("state/snapshot.jsonl",
+           R"({"resource": "persistentvolumeclaims", "ns": "default", "name": "data-a-0"})");
+    append("state/journal.jsonl",
+           R"({"resource": "persistentvolumeclaims", "ns": "kafka", "name": "data-b-0"}
+              {"resource": "persistentvolumeclaims", "ns": "kafka", "name": ""}
+              {"resource": "secrets", "ns": "kafka", "name": "mine"}
+              {"resource": "persis)");
+    for (const char* name :
+         {"lock", "kubeconfig", "state/port.tmp", "logs/a-0.log", "logs/kafka.b-0.log.1", "logs/penstock.log",
+          "run/penstock-local.pid", "pods/default/a-0/config/x", "volumes/default/data-a-0/meta.properties",
+          "volumes/kafka/data-b-0/meta.properties", "default-manifests/quickstart.yaml"})
+      append(name, "");
+    fs::create_directories(home_.file("volumes/emptied"));
+  }
+  std::set<std::string> files() const {
+    std::set<std::string> names;
+    for (const auto& entry : fs::recursive_directory_iterator(home_.path()))
+      if (!entry.is_directory()) names.insert(entry.path().lexically_relative(home_.path()));
+    return names;
+  }
 
   const LocalHome home_ = temporary_home();
 };
@@ -41,8 +66,11 @@ class LocalHomeTest : public ::testing::Test {
 TEST_F(LocalHomeTest, RotationKeepsTheEndOfLargeLogs) {
   append("logs/large.log", "dropped\nkept\n");
   append("logs/small.log", "kept\n");
+  append("logs/app.log", "the user's\n");
+  append("state/addresses.json", R"({"default/large": "127.0.0.2", "default/small": "127.0.0.3"})");
   LogFollower follower(home_.log("large"));
-  rotate_logs(home_.file("logs"), 5);
+  rotate_logs(home_, 5);
+  EXPECT_EQ(fs::file_size(home_.log("app")), 11u);
   EXPECT_EQ(fs::file_size(home_.log("large")), 0u);
   EXPECT_EQ(fs::file_size(home_.log("small")), 5u);
   EXPECT_EQ(LogFollower::from_start(home_.log("large") + ".1").read_lines(),
@@ -51,6 +79,31 @@ TEST_F(LocalHomeTest, RotationKeepsTheEndOfLargeLogs) {
   EXPECT_EQ(follower.read_lines(), std::vector<std::string>{"a\\x1b"});
   append("logs/large.log", "c\n");
   EXPECT_EQ(follower.read_lines(), std::vector<std::string>{"bc"});
+}
+
+TEST_F(LocalHomeTest, CleaningDeletesAHomeThatHasOnlyPenstocksFiles) {
+  add_cluster();
+  for (const char* name : {kClientFilesMarker, "client/password", "client/kcat.conf"}) append(name, "");
+  EXPECT_TRUE(home_.remove_data());
+  EXPECT_FALSE(fs::exists(home_.path()));
+}
+
+TEST_F(LocalHomeTest, CleaningKeepsTheUsersFilesInDirectoriesOfTheSameName) {
+  const std::set<std::string> mine = {
+      "client/main.go",       "client/client.properties", "run/app.pid",
+      "logs/app.log",         "logs/app-1.log",           "state/terraform.tfstate",
+      "volumes/kafka/mine/x", "pods/mine/web.yaml",       "default-manifests/x.yaml"};
+  for (const std::string& name : mine) append(name.c_str(), "mine");
+  add_cluster();
+  EXPECT_TRUE(home_.remove_data());
+  EXPECT_EQ(files(), mine);
+}
+
+TEST_F(LocalHomeTest, CleaningDoesNotFollowLinks) {
+  append("elsewhere/supervisor.pid", "mine");
+  fs::create_directory_symlink("elsewhere", home_.file("run"));
+  EXPECT_TRUE(home_.remove_data());
+  EXPECT_TRUE(fs::exists(home_.file("run/supervisor.pid")));
 }
 
 TEST_F(LocalHomeTest, UnmodifiedDefaultsReplaceEachOther) {

@@ -102,7 +102,7 @@ class VariableResolver {
       const std::string prefix = fmt::format("config.providers.{}.", name);
       if (properties.contains(prefix + "class")) {
         TRY_ASSIGN(providers_[name], make_provider(prefix, properties));
-      } else if (!name.empty()) {
+      } else if (!name.empty() && can_warn()) {
         result_.warnings.push_back(
             fmt::format("Config provider {} is ignored: {}class is not set", name, prefix));
       }
@@ -127,6 +127,8 @@ class VariableResolver {
   ResolvedConfigs take_result() { return std::move(result_); }
 
  private:
+  bool can_warn() const { return result_.warnings.size() < kProviderWarningsMax; }
+
   // `variable` is provider:key or provider:path:key.
   base::Result<std::optional<std::string>> value_of(const std::string& config, std::string_view variable) {
     const std::size_t colon = variable.find(':');
@@ -138,7 +140,7 @@ class VariableResolver {
     const std::string path(separator == rest.npos ? "" : rest.substr(0, separator));
     const std::string key(separator == rest.npos ? rest : rest.substr(separator + 1));
     TRY_ASSIGN(Lookup found, look_up(provider->second, path, key));
-    if (!found.value) {
+    if (!found.value && can_warn()) {
       result_.warnings.push_back(fmt::format(
           "Config provider {} did not resolve a variable in {}, so its text is used as the value: {}",
           provider->first, config, found.why_missing));

@@ -20,6 +20,7 @@ namespace penstock::kafka {
 inline constexpr std::size_t kProviderFileBytesMax = 1 << 20;
 // This bounds the sum of the files that are read and the values that are inserted.
 inline constexpr std::size_t kProvidedBytesMax = 16 << 20;
+inline constexpr std::size_t kProviderWarningsMax = 20;  // Further warnings are dropped.
 
 struct ResolvedConfigs {
   std::vector<std::string> names;     // These configs now contain a value from a provider.

@@ -49,6 +49,19 @@ struct ConfigProviders : ::testing::Test {
   std::vector<std::string> warnings;
 };
 
+TEST_F(ConfigProviders, KeepABoundedNumberOfWarnings) {
+  std::string variables;
+  std::string names;
+  for (int i = 0; i < 100; ++i) {
+    variables += "${env:NOT_PROVIDED}";
+    names += "unknown,";
+  }
+  EXPECT_EQ(resolve(variables + "${env:PROVIDED}"), variables + "canary");
+  EXPECT_EQ(warnings.size(), kProviderWarningsMax);
+  EXPECT_EQ(resolve("", {{"config.providers", names}}), "");
+  EXPECT_EQ(warnings.size(), kProviderWarningsMax);
+}
+
 TEST_F(ConfigProviders, ReplaceEachVariableOnce) {
   EXPECT_EQ(resolve("<${file:" + root + "/open/a:key}|${env:PROVIDED}|${env::PROVIDED}>"),
             "<canary|canary|canary>");

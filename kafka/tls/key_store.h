@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -18,6 +19,9 @@ namespace penstock::kafka {
 
 inline constexpr std::size_t kStoreKeysMax = 100;
 inline constexpr std::size_t kChainCertificatesMax = 100;
+// This bounds the sum of the password iterations in a PKCS12 file. keytool spends up to 50,000 on each key,
+// and openssl its -iter three times. Both encrypt all certificates together.
+inline constexpr std::int64_t kStoreIterationsMax = 30'000'000;
 
 struct KeyEntry {
   std::string alias;

@@ -71,16 +71,21 @@ std::unique_ptr<T, FreeWith<free_it>> parameters_of(const X509_ALGOR* algorithm,
       static_cast<T*>(ASN1_TYPE_unpack_sequence(type, algorithm->parameter)));
 }
 
-// OpenSSL limits the memory of scrypt itself, and rejects parameters that it cannot decode.
-base::Result<> check_iterations_of(const X509_ALGOR* algorithm) {
-  if (OBJ_obj2nid(algorithm->algorithm) != NID_pbes2) {
-    const auto scheme = parameters_of<PBEPARAM, PBEPARAM_free>(algorithm, ASN1_ITEM_rptr(PBEPARAM));
-    return check_iterations(scheme ? scheme->iter : nullptr);
+std::unexpected<base::Error> invalid_iterations() {
+  return fail(Errc::kInvalidArgument,
+              fmt::format("the password iteration count is not between 1 and {}", kPasswordIterationsMax));
+}
+
+base::Result<std::int64_t> scrypt_iterations(const X509_ALGOR* function) {
+  const auto kdf = parameters_of<SCRYPT_PARAMS, SCRYPT_PARAMS_free>(function, ASN1_ITEM_rptr(SCRYPT_PARAMS));
+  if (!kdf) return 1;
+  std::int64_t product = 1;
+  for (const ASN1_INTEGER* parameter : {kdf->costParameter, kdf->blockSize, kdf->parallelizationParameter}) {
+    TRY_ASSIGN(const std::int64_t factor, checked_iterations(parameter));
+    product *= factor;
+    if (product > kPasswordIterationsMax) return invalid_iterations();
   }
-  const auto scheme = parameters_of<PBE2PARAM, PBE2PARAM_free>(algorithm, ASN1_ITEM_rptr(PBE2PARAM));
-  if (!scheme) return {};
-  const auto kdf = parameters_of<PBKDF2PARAM, PBKDF2PARAM_free>(scheme->keyfunc, ASN1_ITEM_rptr(PBKDF2PARAM));
-  return check_iterations(kdf ? kdf->iter : nullptr);
+  return product;
 }
 
 std::string encryption_name(const X509_ALGOR* algorithm) {
@@ -119,20 +124,32 @@ std::optional<base::Bytes> run_cipher(EVP_CIPHER_CTX* cipher, const ASN1_OCTET_S
 
 }  // namespace
 
-base::Result<> check_iterations(const ASN1_INTEGER* iterations) {
+base::Result<std::int64_t> checked_iterations(const ASN1_INTEGER* iterations) {
   std::int64_t count = 0;
-  if (iterations == nullptr) return {};
+  if (iterations == nullptr) return 1;
   if (ASN1_INTEGER_get_int64(&count, iterations) == 1 && count > 0 && count <= kPasswordIterationsMax)
-    return {};
-  return fail(Errc::kInvalidArgument,
-              fmt::format("the password iteration count is not between 1 and {}", kPasswordIterationsMax));
+    return count;
+  return invalid_iterations();
+}
+
+// OpenSSL limits the memory of scrypt itself, and rejects parameters that it cannot decode.
+base::Result<std::int64_t> checked_iterations_of(const X509_ALGOR* algorithm) {
+  if (OBJ_obj2nid(algorithm->algorithm) != NID_pbes2) {
+    const auto scheme = parameters_of<PBEPARAM, PBEPARAM_free>(algorithm, ASN1_ITEM_rptr(PBEPARAM));
+    return checked_iterations(scheme ? scheme->iter : nullptr);
+  }
+  const auto scheme = parameters_of<PBE2PARAM, PBE2PARAM_free>(algorithm, ASN1_ITEM_rptr(PBE2PARAM));
+  if (!scheme) return 1;
+  if (OBJ_obj2nid(scheme->keyfunc->algorithm) == NID_id_scrypt) return scrypt_iterations(scheme->keyfunc);
+  const auto kdf = parameters_of<PBKDF2PARAM, PBKDF2PARAM_free>(scheme->keyfunc, ASN1_ITEM_rptr(PBKDF2PARAM));
+  return checked_iterations(kdf ? kdf->iter : nullptr);
 }
 
 base::Result<base::Bytes> decrypt_with_password(const X509_ALGOR* algorithm, const ASN1_OCTET_STRING* data,
                                                 const std::string& password,
                                                 std::string_view wrong_password) {
   if (data == nullptr) return fail(Errc::kInvalidArgument, "the encrypted content is missing");
-  TRY(check_iterations_of(algorithm));
+  TRY(checked_iterations_of(algorithm));
   OSSL_LIB_CTX* library = nullptr;
   auto cipher = password_cipher(algorithm, password.c_str(), library);
   if (!cipher) {

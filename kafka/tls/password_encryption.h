@@ -17,8 +17,10 @@ namespace penstock::kafka {
 // Java has the same limit.
 inline constexpr std::int64_t kPasswordIterationsMax = 5'000'000;
 
-// Accepts null, which stands for one iteration.
-base::Result<> check_iterations(const ASN1_INTEGER* iterations);
+// These return an iteration count, and fail if it exceeds the limit. Null stands for one iteration.
+base::Result<std::int64_t> checked_iterations(const ASN1_INTEGER* iterations);
+// The count of scrypt is the product of its parameters N, r and p.
+base::Result<std::int64_t> checked_iterations_of(const X509_ALGOR* algorithm);
 
 // Fails with `wrong_password` as the message if the result is not padded correctly.
 base::Result<base::Bytes> decrypt_with_password(const X509_ALGOR* algorithm, const ASN1_OCTET_STRING* data,

@@ -37,11 +37,32 @@ std::string friendly_name(PKCS12_SAFEBAG* bag) {
   return copy;
 }
 
-base::Result<> verify_pkcs12_mac(PKCS12* file, const std::string& password) {
+// Each part of a file is charged before its key is derived.
+class IterationBudget {
+ public:
+  base::Result<> charge(std::int64_t iterations) {
+    spent_ += iterations;
+    if (spent_ <= kStoreIterationsMax) return {};
+    return fail(
+        Errc::kInvalidArgument,
+        fmt::format("the store needs more than {} password iterations in total", kStoreIterationsMax));
+  }
+
+  // A part with an invalid count costs nothing, because decryption rejects it at once.
+  base::Result<> charge(const X509_ALGOR* algorithm) {
+    return charge(checked_iterations_of(algorithm).value_or(0));
+  }
+
+ private:
+  std::int64_t spent_ = 0;
+};
+
+base::Result<> verify_pkcs12_mac(PKCS12* file, const std::string& password, IterationBudget& budget) {
   if (PKCS12_mac_present(file) == 0) return {};
   const ASN1_INTEGER* iterations = nullptr;
   PKCS12_get0_mac(nullptr, nullptr, nullptr, &iterations, file);
-  TRY(check_iterations(iterations));
+  TRY_ASSIGN(const std::int64_t count, checked_iterations(iterations));
+  TRY(budget.charge(count));
   if (PKCS12_verify_mac(file, password.c_str(), -1) == 1) return {};
   if (password.empty() && PKCS12_verify_mac(file, nullptr, 0) == 1) return {};
   return fail(Errc::kInvalidArgument, "the store password is wrong, or the file was modified");
@@ -49,8 +70,10 @@ base::Result<> verify_pkcs12_mac(PKCS12* file, const std::string& password) {
 
 class Pkcs12Reader {
  public:
-  explicit Pkcs12Reader(const StorePasswords& passwords) : passwords_(passwords) {}
+  Pkcs12Reader(const StorePasswords& passwords, IterationBudget& budget)
+      : passwords_(passwords), budget_(budget) {}
 
+  // REQUIRES: the safe itself has been charged.
   base::Result<> add_safe(PKCS7* safe) {
     SafeBags bags;
     if (safe->d.ptr == nullptr) return fail(Errc::kInvalidArgument, "the PKCS12 file is corrupt");
@@ -107,6 +130,11 @@ class Pkcs12Reader {
     std::string alias = friendly_name(bag);
     if (alias.empty()) alias = std::to_string(store_.keys.size() + 1);
     const X509_SIG* encrypted = PKCS12_SAFEBAG_get0_pkcs8(bag);
+    if (encrypted != nullptr) {
+      const X509_ALGOR* algorithm = nullptr;
+      X509_SIG_get0(encrypted, &algorithm, nullptr);
+      TRY(budget_.charge(algorithm));
+    }
     auto key = encrypted == nullptr ? private_key_of(PKCS12_SAFEBAG_get0_p8inf(bag))
                                     : decrypt_private_key(*encrypted, *passwords_.key);
     if (!key) return fail(key.error().context(fmt::format("alias \"{}\"", alias)));
@@ -137,6 +165,7 @@ class Pkcs12Reader {
   }
 
   const StorePasswords& passwords_;
+  IterationBudget& budget_;
   KeyStore store_;
   std::vector<std::string> key_ids_;          // These are parallel to store_.keys.
   std::vector<std::string> certificate_ids_;  // These are parallel to store_.trusted.
@@ -148,8 +177,14 @@ base::Result<KeyStore> read_pkcs12(base::ByteSpan bytes, const StorePasswords& p
   const std::unique_ptr<STACK_OF(PKCS7), FreeWith<free_safes>> safes(
       file ? PKCS12_unpack_authsafes(file.get()) : nullptr);
   if (!safes) return fail(Errc::kInvalidArgument, "the file is neither JKS nor PKCS12, or it is truncated");
-  if (passwords.store) TRY(verify_pkcs12_mac(file.get(), *passwords.store));
-  Pkcs12Reader reader(passwords);
+  IterationBudget budget;
+  for (int i = 0; i < sk_PKCS7_num(safes.get()); ++i) {
+    const PKCS7* safe = sk_PKCS7_value(safes.get(), i);
+    if (safe->d.ptr != nullptr && PKCS7_type_is_encrypted(safe))
+      TRY(budget.charge(safe->d.encrypted->enc_data->algorithm));
+  }
+  if (passwords.store) TRY(verify_pkcs12_mac(file.get(), *passwords.store, budget));
+  Pkcs12Reader reader(passwords, budget);
   for (int i = 0; i < sk_PKCS7_num(safes.get()); ++i) TRY(reader.add_safe(sk_PKCS7_value(safes.get(), i)));
   return reader.finish();
 }

@@ -24,7 +24,6 @@ using Json = nlohmann::json;
 
 namespace {
 
-constexpr std::size_t kKeysMax = 100;
 constexpr std::size_t kTokenBytesMax = 64 << 10;
 constexpr int kRsaBitsMin = 2048;
 constexpr double kSecondsMax = 1e12;
@@ -202,17 +201,19 @@ base::Result<TokenHolder> check_claims(const Json& claims, const TokenRules& rul
 
 }  // namespace
 
-base::Result<std::vector<TokenKey>> parse_token_keys(std::string_view json) {
+base::Result<TokenKeySet> parse_token_keys(std::string_view json) {
   const Json all = object_of(json).value("keys", Json());
   if (!all.is_array())
     return fail(Errc::kCorrupt, "invalid JWKS: expected a JSON object with a `keys` array");
   std::vector<TokenKey> keys;
   for (const Json& jwk : all) {
-    if (keys.size() == kKeysMax || (jwk.contains("use") && text_at(jwk, "use") != "sig")) continue;
-    if (auto key = key_of(jwk))
-      keys.push_back({text_at(jwk, "kid"), text_at(jwk, "alg"), std::move(key), text_at(jwk, "x5t")});
+    if (jwk.contains("use") && text_at(jwk, "use") != "sig") continue;
+    auto key = key_of(jwk);
+    if (!key) continue;
+    if (keys.size() == kTokenKeysMax) return TokenKeySet{.keys = std::move(keys), .is_truncated = true};
+    keys.push_back({text_at(jwk, "kid"), text_at(jwk, "alg"), std::move(key), text_at(jwk, "x5t")});
   }
-  return keys;
+  return TokenKeySet{.keys = std::move(keys)};
 }
 
 base::Result<TokenHolder> check_token(std::string_view token, const std::vector<TokenKey>& keys,

@@ -5,6 +5,7 @@
 // (JWA), 7519 (JWT), 8037 (EdDSA), 8725; KIP-768.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -24,9 +25,16 @@ struct TokenKey {
   std::string thumbprint;  // This is x5t, which selects the key for a token without a key id.
 };
 
-// The keys for signatures of a JWKS, 100 at most; others, and RSA of less than 2,048 bits, are left out.
+inline constexpr std::size_t kTokenKeysMax = 100;
+
+struct TokenKeySet {
+  std::vector<TokenKey> keys;
+  bool is_truncated = false;  // The JWKS has more usable keys than kTokenKeysMax.
+};
+
+// Returns the signing keys of a JWKS. Other keys, and RSA keys of less than 2,048 bits, are left out.
 // ERRORS: kCorrupt when it is no JWKS.
-base::Result<std::vector<TokenKey>> parse_token_keys(std::string_view json);
+base::Result<TokenKeySet> parse_token_keys(std::string_view json);
 
 struct TokenRules {
   std::string issuer;                  // Empty: any.

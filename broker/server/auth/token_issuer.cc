@@ -56,11 +56,16 @@ base::Result<> TokenIssuer::open(base::Disk& disk) {
 }
 
 base::Result<> TokenIssuer::use(std::string_view json) {
-  TRY_ASSIGN(Keys keys, security::parse_token_keys(json));
-  if (keys.empty())
+  TRY_ASSIGN(security::TokenKeySet parsed, security::parse_token_keys(json));
+  if (parsed.is_truncated) {
+    security_log.warn(
+        "The JWKS has more than {} signing keys, so tokens signed with the later ones are rejected",
+        security::kTokenKeysMax);
+  }
+  if (parsed.keys.empty())
     security_log.warn("The JWKS has no usable RSA, EC or EdDSA signing key, so all tokens are rejected");
   const std::lock_guard lock(mutex_);
-  keys_ = std::make_shared<Keys>(std::move(keys));
+  keys_ = std::make_shared<Keys>(std::move(parsed.keys));
   return {};
 }
 

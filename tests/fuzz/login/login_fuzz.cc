@@ -27,7 +27,8 @@ void try_token(const Parts& parts) {
   const std::string token = base::encode_base64url(parts[0]) + "." +
                             base::encode_base64url(R"({"sub":"a","exp":9})") + "." +
                             base::encode_base64url(parts[2]);
-  BASE_ASSERT(!keys || !security::check_token(token, *keys, {}, 0), "a token counts that nobody has signed");
+  BASE_ASSERT(!keys || !security::check_token(token, keys->keys, {}, 0),
+              "a token counts that nobody has signed");
 }
 
 }  // namespace

@@ -71,6 +71,13 @@ class Jwks(unittest.TestCase):
         self.assertNotIn(("http", "/downgraded"), self.requests)
         self.assertTrue(self.accepts(token))
 
+    def test_keys_beyond_the_limit_are_reported(self):
+        signer = Signer(self.directory, "key", "ES256")
+        path = self.directory / "keys.json"
+        path.write_text(json.dumps({"keys": [signer.jwk] * 101}))
+        self.start(path.as_uri())
+        wait_until(lambda: "The JWKS has more than 100 signing keys" in self.broker.log_path.read_text(), 30, "the broker warns")
+
     def short_coordinate_signer(self):
         """The x coordinate of the public key for the private key 379 begins with a zero byte."""
         signer = Signer(self.directory, "short", "ES256")

@@ -32,6 +32,10 @@ std::string log_level_of(const std::string& log4j_level) {
   return level == "warn" ? "warn" : "info";
 }
 
+bool controls_deletion(std::string_view key) {
+  return key.contains("retention") || key.starts_with("log.clean") || key == "transactional.id.expiration.ms";
+}
+
 class Translator {
  public:
   explicit Translator(const Host& host)
@@ -103,9 +107,19 @@ class Translator {
     earlier_directory_ = value_of(*file, file->contains("log.dirs") ? "log.dirs" : "log.dir");
     if (*file == image_config()) return {};
     if (is_superseded) {
-      out_.warnings.push_back(fmt::format(
-          "Ignoring {}, including its security configs, because {} configures this node", kImageConfigFile,
-          style_.config_file.empty() ? variable_for("process.roles") : style_.config_file));
+      const std::string source =
+          style_.config_file.empty() ? variable_for("process.roles") : style_.config_file;
+      for (const auto& [key, value] : *file) {
+        if (!controls_deletion(key) || !get(key).empty()) continue;
+        return base::fail(
+            base::Errc::kConflict,
+            fmt::format("Refusing to start: {}={} in {} would be ignored, because {} configures this "
+                        "node, and the default could delete records. Set {}, or remove the file.",
+                        key, value, kImageConfigFile, source, variable_for(key)));
+      }
+      out_.warnings.push_back(
+          fmt::format("Ignoring {}, including its security configs, because {} configures this node",
+                      kImageConfigFile, source));
       return {};
     }
     properties().insert(file->begin(), file->end());

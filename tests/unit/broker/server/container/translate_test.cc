@@ -561,6 +561,14 @@ TEST_F(FromEnvironment, ALeftOverVariableDoesNotAbandonTheDataOfAnEarlierImage) 
   EXPECT_HAS(error(), "set KAFKA_LOG_DIRS=/own");
 }
 
+TEST_F(FromEnvironment, TheRetentionOfASupersededImageConfigIsNotDropped) {
+  use_apache();
+  files["/etc/penstock/server.properties"] = "process.roles=broker\nlog.retention.ms=-1";
+  EXPECT_HAS(error(), "log.retention.ms=-1 in /etc/penstock/server.properties would be ignored");
+  set({{"KAFKA_LOG_RETENTION_MS", "-1"}});
+  EXPECT_EQ(config("log.retention.ms"), "-1");
+}
+
 TEST_F(FromEnvironment, AProtectedDefaultListenerGetsNoPlaintextPortBesideIt) {
   set({{"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "PLAINTEXT:SASL_PLAINTEXT"}});
   EXPECT_EQ(config("listeners"), "PLAINTEXT://:9092,CONTROLLER://localhost:9093");

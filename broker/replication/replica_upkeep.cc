@@ -46,9 +46,8 @@ void drop_old_segments(Partition& partition, PartitionSet& set) {
   const auto dropped = partition.apply_retention(set.reactor().wall_ms());
   if (dropped) {
     if (*dropped > 0) {
-      logger.info(
-          "Retention deleted old segments of partition {}: {} segment(s); the log start offset is now {}",
-          partition.name(), *dropped, partition.log_start_offset());
+      logger.info("Partition {}: retention deleted {} segment(s); the log start offset is now {}",
+                  partition.name(), *dropped, partition.log_start_offset());
     }
     return;
   }
@@ -213,7 +212,7 @@ aio::Task<> ReplicaManager::watch_transactions(Shard& shard) {
       if (oldest == kafka::kNoTimestamp || begun < oldest) oldest = begun;
       if (begun > now_ms - kLateMs || begun <= told_until_ms) continue;
       logger.warn(
-          "Possible hanging transaction on partition {}: read_committed consumers are blocked at offset {}, "
+          "Partition {} may have a hanging transaction: read_committed consumers are blocked at offset {}, "
           "because the transaction of producer {} (epoch {}) has been open for {} minutes. Check with "
           "kafka-transactions.sh find-hanging.",
           partition->name(), transaction->first_offset, transaction->producer_id, transaction->producer_epoch,

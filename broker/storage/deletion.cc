@@ -83,7 +83,9 @@ base::Result<> admit_deletion(const Deletion& deletion, const DeletionFacts& fac
     return base::fail(verified.error().context("Refused to delete " + what));
   }
   deletions_admitted.add(reason);
-  logger.info("{} {}", deletion.kind == DeletionKind::kRewrite ? "Rewriting" : "Deleting", what);
+  // The log's name comes first, because lines that begin alike are rate limited together.
+  logger.info("Log {}: {} {}", deletion.directory.substr(deletion.directory.rfind('/') + 1),
+              deletion.kind == DeletionKind::kRewrite ? "Rewriting" : "Deleting", what);
   return {};
 }
 

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/log.h"
 #include "base/metrics.h"
 #include "broker/storage/segment_writer.h"
 #include "tests/support/sim_disk.h"
@@ -42,6 +43,20 @@ class DeletionTest : public ::testing::Test {
   penstock::testing::SimDisk disk_;
   std::unique_ptr<Log> log_;
 };
+
+TEST(DeletionLog, ManyDeletionsInOneTopicDoNotHideThoseInAnother) {
+  const auto admit = [](const std::string& partition) {
+    const std::string directory = "/var/lib/penstock/data/" + partition;
+    return admit_deletion(
+        {.reason = DeletionReason::kReplicaRemoved, .kind = DeletionKind::kAll, .directory = directory}, {});
+  };
+  base::set_log_level(base::LogLevel::kInfo);
+  ::testing::internal::CaptureStderr();
+  for (int i = 0; i < 100; ++i) EXPECT_TRUE(admit("prod.clicks-" + std::to_string(i)));
+  EXPECT_TRUE(admit("prod.payments-0"));
+  const std::string logged = ::testing::internal::GetCapturedStderr();
+  EXPECT_TRUE(logged.contains("prod.payments-0"));
+}
 
 TEST_F(DeletionTest, AReasonThatDoesNotHoldDeletesNothing) {
   open(false);

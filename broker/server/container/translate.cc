@@ -100,9 +100,7 @@ class Translator {
   // Earlier images started with this file, so a replaced one still applies.
   base::Result<> read_image_config() {
     const bool is_superseded = !get("process.roles").empty() || !style_.config_file.empty();
-    const auto read = read_properties_file(host_, kImageConfigFile);
-    if (!read && !is_superseded) return base::fail(read.error());
-    const std::optional<base::Properties> file = read.value_or(std::nullopt);
+    TRY_ASSIGN(const auto file, read_properties_file(host_, kImageConfigFile));
     if (!file) return {};
     earlier_directory_ = value_of(*file, file->contains("log.dirs") ? "log.dirs" : "log.dir");
     if (*file == image_config()) return {};
@@ -111,11 +109,13 @@ class Translator {
           style_.config_file.empty() ? variable_for("process.roles") : style_.config_file;
       for (const auto& [key, value] : *file) {
         if (!controls_deletion(key) || !get(key).empty()) continue;
+        const std::string remedy =
+            style_.config_file.empty() ? "Set " + variable_for(key) : "Add this config to " + source;
         return base::fail(
             base::Errc::kConflict,
             fmt::format("Refusing to start: {}={} in {} would be ignored, because {} configures this "
-                        "node, and the default could delete records. Set {}, or remove the file.",
-                        key, value, kImageConfigFile, source, variable_for(key)));
+                        "node, and the default could delete records. {}.",
+                        key, value, kImageConfigFile, source, remedy));
       }
       out_.warnings.push_back(
           fmt::format("Ignoring {}, including its security configs, because {} configures this node",

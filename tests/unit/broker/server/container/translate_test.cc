@@ -45,6 +45,8 @@ class FromEnvironment : public ::testing::Test {
   base::Result<Translation> run() const {
     const auto missing = [](const std::string& path) { return base::fail(base::Errc::kNotFound, path); };
     const auto read = [&](const std::string& path) -> base::Result<std::string> {
+      if (path == unreadable)
+        return base::fail(base::Errc::kPermissionDenied, "no permission to use " + path);
       if (!files.contains(path)) return missing(path);
       return files.at(path);
     };
@@ -567,6 +569,14 @@ TEST_F(FromEnvironment, TheRetentionOfASupersededImageConfigIsNotDropped) {
   EXPECT_HAS(error(), "log.retention.ms=-1 in /etc/penstock/server.properties would be ignored");
   set({{"KAFKA_LOG_RETENTION_MS", "-1"}});
   EXPECT_EQ(config("log.retention.ms"), "-1");
+
+  unreadable = "/etc/penstock/server.properties";
+  EXPECT_HAS(error(), "no permission to use /etc/penstock/server.properties");
+  unreadable.clear();
+
+  variables.clear();
+  files["/bitnami/kafka/config/server.properties"] = "process.roles=broker\nnode.id=1\n";
+  EXPECT_HAS(error(), "Add this config to /bitnami/kafka/config/server.properties");
 }
 
 TEST_F(FromEnvironment, AProtectedDefaultListenerGetsNoPlaintextPortBesideIt) {

@@ -88,6 +88,16 @@ base::Result<> remove_written_files(const LocalHome& home, const std::vector<std
   return {};
 }
 
+// Release 0.1.0 wrote no marker, but its kcat.conf names the CA file of this directory.
+bool has_own_client_files(const LocalHome& home) {
+  if (std::error_code ignored; fs::exists(home.file(kClientFilesMarker), ignored)) return true;
+  std::ifstream kcat(home.file("client/kcat.conf"));
+  for (std::string line; std::getline(kcat, line);) {
+    if (line == "ssl.ca.location=" + home.file("client/ca.crt")) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 std::vector<std::string> own_logs(const LocalHome& home) {
@@ -122,7 +132,7 @@ base::Result<> remove_own_files(const LocalHome& home) {
     TRY(remove_own_path(home, log, Removal::kFile));
   }
   TRY(remove_run_files(home));
-  if (std::error_code ignored; fs::exists(home.file(kClientFilesMarker), ignored)) {
+  if (has_own_client_files(home)) {
     TRY(remove_written_files(
         home, {"client/ca.crt", "client/password", "client/client.properties", "client/kcat.conf"}));
   }

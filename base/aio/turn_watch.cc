@@ -85,7 +85,7 @@ TurnWatch::Seat::~Seat() {
 
 void TurnWatch::Seat::take_frames(int) {
   Seat* seat = Turn::seat_;
-  if (seat == nullptr || seat->frames_.load(std::memory_order_relaxed) != 0) return;
+  if (seat == nullptr || seat->frames_.load(std::memory_order_acquire) != 0) return;
   const int frames = ::backtrace(seat->stack_.data(), kFramesMax);
   seat->frames_.store(frames, std::memory_order_release);
 }
@@ -178,7 +178,7 @@ void TurnWatch::see_again(Seat& seat, steady_clock::time_point now) {
   if (!sight.is_long) {
     sight.is_long = true;
     sight.log_from = 1s;
-    seat.frames_.store(0, std::memory_order_relaxed);
+    seat.frames_.store(0, std::memory_order_release);
     ::syscall(SYS_tgkill, ::getpid(), seat.thread_id_, kSignal);
   } else if (sight.held >= sight.log_from) {
     tell(seat, false);

@@ -1,4 +1,8 @@
 add_compile_options(${PENSTOCK_SMALL_CODE})
+if(PENSTOCK_SANITIZE)
+  # Optimizing the instrumented CLI takes longer than all its tests.
+  add_compile_options(-O0)
+endif()
 
 add_subdirectory(view)
 

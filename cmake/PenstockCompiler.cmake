@@ -45,8 +45,6 @@ set(PENSTOCK_SMALL_CODE $<$<CONFIG:Release>:-Os> $<$<CONFIG:Release>:-g0>)
 if(PENSTOCK_SANITIZE)
   add_compile_options(-fsanitize=${PENSTOCK_SANITIZE} -fno-sanitize-recover=all -O1)
   add_link_options(-fsanitize=${PENSTOCK_SANITIZE})
-  # Optimizing instrumented code takes most of a sanitizer build, so only the data path is optimized.
-  set(PENSTOCK_SMALL_CODE -O0)
 endif()
 if(PENSTOCK_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)

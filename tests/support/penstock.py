@@ -24,7 +24,7 @@ CLUSTER_ID = "5L6g3nShT-eMCtK--X86sw"
 READY_SECONDS = 30
 # A broker of a test may hold a reactor so long in one turn, time without a processor not counted. In use 20 ms are
 # long; a busy machine's disk and a sanitizer need room.
-TURN_MS_MAX = 1000 if os.environ.get("PENSTOCK_SANITIZE") else 250
+TURN_MS_MAX = 250
 # Where too much waits for the disk, the kernel holds up whoever writes a file, for up to 200 ms at a time and several times
 # in one large write. That says how busy this machine's disk is, and nothing of the broker.
 WRITE_MS_MAX = 3000
@@ -109,6 +109,8 @@ class Broker:
 
     def check_turns(self):
         """No turn of a reactor may have kept everybody else waiting; the log names the place."""
+        if os.environ.get("PENSTOCK_SANITIZE"):
+            return  # A sanitizer's runtime pauses threads for its own work.
         log = self.log_path.read_text(errors="replace")
         for line in re.findall(r".*Reactor .* stalled for \d+ ms in .*", log):
             limit = WRITE_MS_MAX if re.search(r" in \S*(?: \S+)?::write_at\(\)", line) else TURN_MS_MAX

@@ -23,7 +23,7 @@ KAFKA_LIBS_PREVIOUS = KAFKA_LIBS / "previous"  # Of the release before.
 CLUSTER_ID = "5L6g3nShT-eMCtK--X86sw"
 READY_SECONDS = 30
 # A broker of a test may hold a reactor so long in one turn, time without a processor not counted. In use 20 ms are
-# long; a busy machine's disk and a sanitizer need room.
+# long; a busy machine's disk needs more.
 TURN_MS_MAX = 250
 # Where too much waits for the disk, the kernel holds up whoever writes a file, for up to 200 ms at a time and several times
 # in one large write. That says how busy this machine's disk is, and nothing of the broker.

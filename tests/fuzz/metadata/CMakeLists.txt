@@ -1,5 +1,5 @@
 add_executable(fuzz_metadata_records records_fuzz.cc ../quiet_main.cc)
-target_link_libraries(fuzz_metadata_records PRIVATE penstock_broker_metadata penstock_broker_raft penstock_tests_support
+target_link_libraries(fuzz_metadata_records PRIVATE penstock_broker_controller penstock_broker_raft penstock_tests_support
                                                     -fsanitize=fuzzer)
 set_target_properties(fuzz_metadata_records PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests/fuzz")
 # From records of Apache Kafka, and from inputs that were not dealt with well once.

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/metadata/features.h"
-#include "tests/unit/broker/controller/controller_fixture.h"
+#include "controller_fixture.h"
 
 namespace penstock::metadata::metadata_version_test {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "broker/metadata/config_view.h"
 #include "broker/metadata/topic_config.h"
-#include "tests/unit/broker/controller/controller_fixture.h"
+#include "controller_fixture.h"
 
 namespace penstock::metadata::topic_defaults_test {
 namespace {

@@ -41,7 +41,7 @@ class BrokersTest(LocalClusterTest):
 
     def leads_what_it_should(self, node):
         self.tool("LeaderElectionCommand", "--election-type", "preferred", "--all-topic-partitions", check=False)
-        return any(leader == node for leader, _ in describe(self, "test").values())
+        return any(leader == node for leader, _ in describe(self, "prefers-1").values())
 
     def test_what_kafkas_tools_say(self):
         self.check_topics()
@@ -111,6 +111,8 @@ class BrokersTest(LocalClusterTest):
 
     def test_a_broker_that_lost_its_volume_comes_back_as_somebody_new(self):
         kcat(self, "-P", "-t", "test", "-X", "acks=all", input_text="".join(f"{i}\n" for i in range(100)))
+        # A broker that was still fenced when the topic "test" was created is the preferred leader of none of its partitions.
+        topics(self, "--create", "--topic", "prefers-1", "--replica-assignment", "1:0:2")
         data = self.data(1)
         before = directory_id(data)
         # It has begun: known to the operator, and so to the pod when it starts again.

@@ -115,7 +115,7 @@ TEST(Plan, ARetentionThatIsTakenAwayMayDeleteRecords) {
   const plan::LiveCluster live{before, json::array({json::object()}), json::array({json::object()})};
   const std::string text =
       plan::plan_text(plan::make_plan({{before, demo_cluster()}}, {{"kafka/demo", live}}));
-  EXPECT_TRUE(text.contains("log.retention.ms may delete records")) << text;
+  EXPECT_TRUE(text.contains("log.retention.ms changes, which may delete records")) << text;
 }
 
 TEST(Plan, ATopicThatKafkaDoesNotListMayBeThere) {

@@ -26,7 +26,7 @@ TEST(PartitionFile, SaysWhatIsWrong) {
   EXPECT_EQ(error_of("[]"), "line 1: The input string is not a valid JSON object");
   EXPECT_EQ(error_of("{}"), "line 1: Missing partitions field");
   EXPECT_EQ(error_of("{\n\"version\": 2}"), "line 2: Not supported version field value 2");
-  EXPECT_EQ(error_of(R"({"partitions": [1]})"), "line 1: 'partitions' has 1, which is not an object");
+  EXPECT_EQ(error_of(R"({"partitions": [1]})"), "line 1: 'partitions' contains 1, which is not an object");
   EXPECT_EQ(error_of(R"({"other": [1, "\"]"], "partitions": [
                          {"topic": "t", "partition": 0, "replicas": [1, 2]},
                          {"topic": "t", "partition": "0"}]})"),

@@ -13,10 +13,10 @@ sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 import verifiable  # noqa: E402
 from cluster import quorum, status  # noqa: E402
 from local_cluster import LocalClusterTest  # noqa: E402
-from penstock import java, kcat, topics, wait_until  # noqa: E402
+from penstock import MEMORY_SCALE, java, kcat, topics, wait_until  # noqa: E402
 from safety import check_acked, describe, wait_isr  # noqa: E402
 
-IDLE_RSS_KIB_MAX = 80 * 1024  # Of all three.
+IDLE_RSS_KIB_MAX = 80 * 1024 * MEMORY_SCALE  # Of all three.
 
 
 def directory_id(data):

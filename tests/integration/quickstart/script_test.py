@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import socket
 import subprocess
@@ -90,7 +91,7 @@ class ScriptTest(unittest.TestCase):
         command = ["env", f"PENSTOCK_HOME={home}", f"PENSTOCK_BIN={BIN}", ROOT / "scripts" / "quickstart"]
         self.addCleanup(run, [*command, "--clean"], timeout=120)
         home.chmod(0o755)  # As a start without --secure leaves it.
-        told = run([*command, "--secure", "--detach"], timeout=180).stdout.replace("build/release/bin", str(BIN))
+        told = run([*command, "--secure", "--detach"], timeout=180).stdout
         self.assertEqual(home.stat().st_mode & 0o777, 0o700, "the pods' keys lie in it")
         # Faster than any person: a broker may be a moment behind with its certificate or the password.
         status = json.loads(run([BIN / "penstock", "status", "--kubeconfig", home / "kubeconfig", "-o", "json"]).stdout)
@@ -98,7 +99,8 @@ class ScriptTest(unittest.TestCase):
             listing = ["kcat", "-F", home / "client/kcat.conf", "-b", broker["address"], "-L"]
             wait_until(lambda: run(listing, check=False).returncode == 0, 60, f"{broker['address']} lets admin in")
         lines = [line for line in told.splitlines() if line.startswith("  ") and "/client/" in line]
-        self.assertEqual([run(["bash", "-c", line]).stdout for line in lines], ["", "hello\n", "test\n"])
+        self.assertEqual([run(["bash", "-c", f"cd {shlex.quote(str(ROOT))} && {line}"]).stdout for line in lines],
+                         ["", "hello\n", "test\n"])
         self.assertEqual(ask(console_in(told), "topics")[0], 401)
         password = (home / "client/password").read_text().strip()
         self.assertEqual(ask(console_in(told), "login", {"user": "admin", "password": password})[0], 200)

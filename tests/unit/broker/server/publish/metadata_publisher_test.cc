@@ -45,6 +45,8 @@ TEST(MetadataPublisher, OthersRunWhileItLooksAtManyTopics) {
   EXPECT_TRUE(cluster.run_until([&] { return node.publisher->applied() == kLast; }));
   EXPECT_GT(turns, 10);
   node.images.unsubscribe(id);
+  // The last posted turn refers to this function's variables.
+  cluster.run_for(base::seconds(1));
 }
 
 }  // namespace

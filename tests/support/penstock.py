@@ -105,7 +105,10 @@ class Broker:
             return False
 
     def log_tail(self):
-        return self.log_path.read_text(errors="replace")[-4000:] if self.log_path.exists() else ""
+        log = self.log_path.read_text(errors="replace") if self.log_path.exists() else ""
+        # A sanitizer's report is long, and names the cause at its start.
+        report = re.search(r"(ERROR|WARNING): \w+Sanitizer", log)
+        return log[max(report.start() - 4000, 0):][:64000] if report else log[-4000:]
 
     def check_turns(self):
         """No turn of a reactor may have kept everybody else waiting; the log names the place."""

@@ -6,6 +6,7 @@
 
 #include <fmt/core.h>
 
+#include "base/saturating.h"
 #include "broker/storage/checkpoint_file.h"
 #include "broker/storage/log_files.h"
 #include "tests/sim/age_plan.h"
@@ -131,8 +132,8 @@ void AgeChecks::look_at_leftovers(const Sight& sight) {
   // A broker that has just started cleans before it looks who has expired; the next cleaning is a day and a
   // segment later. One header more may be there, of the last batch that was cleaned: its end is not to be
   // forgotten.
-  const std::int64_t expired_ms =
-      cleaned_ms - AgePlan::kProducersMs - config.compaction.lag_max_ms - 2 * config.segment_ms;
+  const std::int64_t expired_ms = base::saturating_sub<std::int64_t>(
+      cleaned_ms - AgePlan::kProducersMs - 2 * config.segment_ms, config.compaction.lag_max_ms);
   const auto is_left = [&](const AgedLog::Batch& batch) {
     return batch.is_empty && batch.at_ms < expired_ms;
   };

@@ -261,7 +261,7 @@ class ConnectTest(unittest.TestCase):
         self.api.objects = {"kafkaclusters": [{"metadata": {"name": "demo"}}],
                             "pods": [{"metadata": {"name": "demo-0"}, "spec": {"containers": [container]}, "status": running}]}
         self.configure("https://api.test")
-        self.assertIn("kubectl for demo-0", self.penstock("topics", status=1, HTTPS_PROXY=self.proxy().url))
+        self.assertIn("kubectl port-forward to pod demo-0", self.penstock("topics", status=1, HTTPS_PROXY=self.proxy().url))
         # The Google Cloud SDK's kubectl first asks for the server's version, as kubectl-dispatcher.
         agents = {request["User-Agent"].split("/")[0] for request in self.api.seen}
         self.assertEqual(agents - {"kubectl-dispatcher"}, {"penstock", "kubectl"})

@@ -6,7 +6,7 @@
 #include <fmt/core.h>
 #include <re2/re2.h>
 
-#include "base/net/http_parse.h"
+#include "base/net/http_message.h"
 
 namespace penstock::net {
 
@@ -14,10 +14,6 @@ using base::Errc;
 using base::fail;
 
 namespace {
-
-namespace http = boost::beast::http;
-
-constexpr std::uint32_t kReadBytes = 64 << 10;
 
 base::Result<std::string> body_of(HttpClientResponse response) {
   if (response.status == 0)
@@ -28,33 +24,16 @@ base::Result<std::string> body_of(HttpClientResponse response) {
 
 aio::Task<base::Result<HttpClientResponse>> send_and_receive(aio::Stream& stream,
                                                              const HttpClientRequest& request) {
-  const std::string length = request.body ? fmt::format("Content-Length: {}\r\n", request.body->size()) : "";
+  const auto body_bytes = request.body ? std::optional(request.body->size()) : std::nullopt;
   const std::string text =
-      fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\n{}{}Connection: close\r\n\r\n{}", request.method,
-                  request.target, request.host, request.headers, length, request.body.value_or(""));
+      format_request_header(request, body_bytes, /*keeps_connection=*/false) + request.body.value_or("");
   CO_TRY(co_await stream.write_all(base::as_bytes(text)));
-  const std::size_t bytes_max = request.response_body_bytes_max;
-  http::response_parser<http::string_body> parser;
-  parser.header_limit(kReadBytes);
-  parser.skip(request.skips_response_body);
-  parser.body_limit(bytes_max);
-  base::Bytes buffer(kReadBytes);
-  std::string unread;
-  std::size_t received_bytes = 0;
-  while (!parser.is_done()) {
-    CO_TRY_ASSIGN(const std::size_t count, co_await stream.read_some(buffer));
-    if (count == 0 && !parser.is_header_done()) co_return HttpClientResponse{};
-    received_bytes += count;
-    unread += base::as_text(buffer).substr(0, count);
-    auto code = feed(parser, unread);
-    if (!code && count == 0) parser.put_eof(code);
-    if (unread.size() > bytes_max) code = http::error::body_limit;
-    if (code) co_return fail(Errc::kCorrupt, "HTTP: " + code.message());
-  }
-  auto& response = parser.get();
-  co_return HttpClientResponse{static_cast<int>(response.result_int()),
-                               std::string(response[http::field::location]), std::move(response.body()),
-                               received_bytes};
+  HttpResponseReader reader(stream, request.skips_response_body);
+  CO_TRY_ASSIGN(const int status, co_await reader.read_header());
+  if (status == 0) co_return HttpClientResponse{};
+  CO_TRY_ASSIGN(std::string body, co_await reader.read_text(request.response_body_bytes_max));
+  co_return HttpClientResponse{status, std::string(reader.field("Location")), std::move(body),
+                               reader.received_bytes()};
 }
 
 aio::Task<base::Result<HttpClientResponse>> get_response(aio::Reactor& reactor, aio::Transport& transport,

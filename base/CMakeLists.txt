@@ -4,4 +4,5 @@ penstock_module(base/aio DEPS base LIBS Boost::system Threads::Threads ${SYMBOLI
 penstock_unit_tests(base/aio)
 penstock_module(base/net DEPS base/aio base LIBS Boost::system PkgConfig::RE2)
 penstock_unit_tests(base/net)
-penstock_module(base/objects DEPS base/aio base)
+penstock_module(base/objects DEPS base/net base/aio base LIBS PkgConfig::RE2)
+penstock_unit_tests(base/objects DEPS tests/support)

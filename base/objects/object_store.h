@@ -58,6 +58,7 @@ class [[nodiscard]] StoreError : public base::Error {
   Fault fault() const { return fault_; }
   // Returns whether the same call may succeed later without a change of the configuration.
   bool is_transient() const;
+  StoreError context(std::string_view outer) const;
 
  private:
   Fault fault_;
@@ -70,7 +71,7 @@ inline std::unexpected<StoreError> store_failure(Fault fault, std::string what) 
   return std::unexpected(StoreError(fault, std::move(what)));
 }
 
-// The bytes must not change during the upload. They are read on the blocking pool.
+// The bytes must not change during the upload. Reads that wait for the disk run on the blocking pool.
 struct FileRange {
   std::shared_ptr<base::File> file;
   std::int64_t position = 0;
@@ -99,6 +100,7 @@ struct ListRequest {
 };
 
 // Objects and folders are each in ascending byte order. A page may be short or empty and not be the last.
+// Objects that another program stored under an invalid key are left out.
 struct ListPage {
   std::vector<ObjectInfo> objects{};
   std::vector<std::string> folders{};
@@ -113,6 +115,7 @@ struct FailedDelete {
 // Every Kafka segment fits, because it is smaller than 2 GiB.
 inline constexpr std::int64_t kObjectBytesMax = 5'000'000'000;
 inline constexpr std::size_t kKeyBytesMax = 768;
+inline constexpr std::string_view kTemporaryFolder = ".penstock-tmp";
 
 // A key consists of names joined by single slashes. A name has 1 to 255 printable ASCII characters, and is
 // not ".", ".." or ".penstock-tmp". Do not use one key as a folder of another, such as "a" and "a/b":
@@ -123,7 +126,7 @@ class ObjectStore {
  public:
   virtual ~ObjectStore() = default;
 
-  // Returns "s3://bucket/prefix" or the directory's path.
+  // Returns "s3://bucket/prefix/" or the directory's path. It ends with a slash.
   virtual std::string location() const = 0;
 
   // The caller keeps `content` alive and unchanged until the call returns.
@@ -169,6 +172,11 @@ class ObjectStore {
   virtual aio::Task<StoreResult<ListPage>> do_list(const ListRequest& request, aio::CancelToken cancel) = 0;
   virtual aio::Task<StoreResult<std::vector<FailedDelete>>> do_remove(std::span<const std::string> keys,
                                                                       aio::CancelToken cancel) = 0;
+
+  // ERRORS of both: kOutOfRange.
+  static StoreResult<> check_within_object(std::int64_t position, std::size_t size_bytes,
+                                           std::int64_t object_bytes);
+  static StoreResult<> check_within_limit(std::int64_t object_bytes, std::size_t bytes_max);
 };
 
 }  // namespace penstock::objects

@@ -1,0 +1,20 @@
+// Checks that a store is usable, so that a wrong bucket, region or key is reported when it is configured.
+//
+// Threads: the store's reactor.
+#pragma once
+
+#include "base/objects/object_store.h"
+#include "base/random.h"
+
+namespace penstock::objects {
+
+// Lists the store and writes nothing. Use it for the source of a restore.
+aio::Task<StoreResult<>> check_readable(ObjectStore& store, aio::CancelToken cancel = {});
+
+// Also writes, reads, lists and deletes a small object, ".penstock-check-" and a random suffix. It deletes
+// such objects that interrupted checks left more than an hour ago. The error names the first operation that
+// failed.
+aio::Task<StoreResult<>> check_writable(ObjectStore& store, base::Random& random,
+                                        aio::CancelToken cancel = {});
+
+}  // namespace penstock::objects

@@ -1,0 +1,157 @@
+// The settings of an object store, and the configs that they are parsed from.
+//
+// Threads: values.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <variant>
+
+#include "base/clock.h"
+#include "base/config.h"
+#include "base/net/http_client.h"
+#include "base/secret.h"
+
+namespace penstock::objects {
+
+struct AccessKey {
+  std::string id;
+  base::Secret secret;
+  base::Secret session_token{};
+};
+
+// The directory has the files AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN, as a
+// mounted Kubernetes Secret does.
+struct KeyFiles {
+  std::string directory;
+};
+
+struct WebIdentity {
+  net::HttpUrl sts_endpoint;
+  std::string role_arn;
+  std::string session_name;
+  std::string token_file;
+};
+
+struct PodIdentity {
+  net::HttpUrl url;
+  std::string token_file;
+};
+
+using CredentialSource = std::variant<AccessKey, KeyFiles, WebIdentity, PodIdentity>;
+
+struct S3Settings {
+  net::HttpUrl endpoint;
+  std::string bucket;
+  std::string region;
+  bool is_path_style = true;
+  std::string ca_file;  // If it is empty, the system's CAs are trusted.
+  CredentialSource credentials;
+  bool uses_md5 = false;
+  base::Duration timeout{};
+  int attempts_max = 1;
+  base::Duration backoff{};
+};
+
+struct DirectorySettings {
+  std::string path;
+};
+
+struct StoreSettings {
+  std::string prefix;  // It is empty or ends with a slash.
+  std::variant<DirectorySettings, S3Settings> backend;
+};
+
+struct StoreConfig final : base::ConfigSection {
+  template <typename T>
+  using Key = base::Key<T>;
+  static constexpr base::Update kReadOnly = base::Update::kReadOnly;
+
+  // Returns whether a bucket or a directory is set.
+  bool is_configured() const { return !bucket().empty() || !directory().empty(); }
+
+  Key<std::string> bucket{this,      "penstock.object.store.bucket", "", {},
+                          kReadOnly, "The name of the S3 bucket."};
+  Key<std::string> directory{
+      this,      "penstock.object.store.directory",
+      "",        {},
+      kReadOnly, "The absolute path of an existing directory to use instead of a bucket."};
+  Key<std::string> prefix{this,      "penstock.object.store.prefix",
+                          "",        {},
+                          kReadOnly, "The folder in the bucket or directory that holds all objects."};
+  Key<std::string> endpoint{
+      this,      "penstock.object.store.endpoint",
+      "",        {},
+      kReadOnly, "The URL of the S3 server. The default is the AWS endpoint of the region."};
+  Key<std::string> region{
+      this,
+      "penstock.object.store.region",
+      "",
+      {},
+      kReadOnly,
+      "The region of the bucket. It is required for AWS, and defaults to us-east-1 if an endpoint is set."};
+  Key<std::string> addressing{
+      this,
+      "penstock.object.store.addressing",
+      "auto",
+      {.one_of = {"auto", "path", "virtual-host"}},
+      kReadOnly,
+      "Whether the bucket is part of the path or of the host name. With auto, it is part of the path if an "
+      "endpoint is set or the bucket's name contains a dot."};
+  Key<std::string> ca_file{
+      this,      "penstock.object.store.ca.file",
+      "",        {},
+      kReadOnly, "A PEM file with the CA certificates to trust instead of the system's."};
+  Key<std::string> credentials{
+      this,      "penstock.object.store.credentials",
+      "static",  {.one_of = {"static", "environment", "files", "web-identity", "pod-identity"}},
+      kReadOnly, "The source of the credentials. No other source is tried if it fails."};
+  Key<std::string> access_key_id{this,      "penstock.object.store.access.key.id",      "", {},
+                                 kReadOnly, "The access key ID for static credentials."};
+  Key<base::Secret> secret_access_key{this,      "penstock.object.store.secret.access.key",      {}, {},
+                                      kReadOnly, "The secret access key for static credentials."};
+  Key<std::string> credentials_directory{
+      this,
+      "penstock.object.store.credentials.directory",
+      "",
+      {},
+      kReadOnly,
+      "For credentials from files, the directory that contains AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and "
+      "optionally AWS_SESSION_TOKEN. The files are reread every minute."};
+  Key<std::string> sts_endpoint{
+      this,      "penstock.object.store.sts.endpoint",
+      "",        {},
+      kReadOnly, "The URL of STS for web identity. The default is the AWS endpoint of the region."};
+  Key<std::string> checksum{
+      this,
+      "penstock.object.store.checksum",
+      "crc32c",
+      {.one_of = {"crc32c", "md5"}},
+      kReadOnly,
+      "The checksum that the server verifies on upload. Use md5, which takes much more CPU, only if the "
+      "server ignores or rejects CRC-32C."};
+  Key<std::int32_t> timeout_ms{
+      this,      "penstock.object.store.timeout.ms",
+      30'000,    {.min = 1},
+      kReadOnly, "How long a request may wait for a response, or take to transfer 256 KiB."};
+  Key<std::int32_t> attempts{this,      "penstock.object.store.attempts",
+                             4,         {.min = 1, .max = 20},
+                             kReadOnly, "The maximum number of times that a request is sent."};
+  Key<std::int32_t> backoff_ms{
+      this,      "penstock.object.store.retry.backoff.ms",
+      200,       {.min = 1, .max = 20'000},
+      kReadOnly, "The longest wait before the first retry. It doubles with each retry, up to 20 seconds."};
+};
+
+// `environment` holds the AWS_* variables. Only those of the selected credential source are read.
+// ERRORS: kInvalidArgument naming the config or the variable.
+base::Result<StoreSettings> parse_store_settings(const StoreConfig& config,
+                                                 const base::Properties& environment);
+
+// Returns the AWS_* variables of this process.
+base::Properties aws_environment();
+
+// Returns whether every part of the key can be sent in an HTTP header.
+bool is_well_formed(const AccessKey& key);
+
+}  // namespace penstock::objects

@@ -1,0 +1,93 @@
+// These tests only parse. They open no store, so they contact none of the endpoints that they name.
+#include "base/objects/settings.h"
+
+#include <gtest/gtest.h>
+
+namespace penstock::objects::settings_test {
+namespace {
+
+base::Result<StoreSettings> parse(base::Properties changes, const base::Properties& environment = {}) {
+  changes.insert(
+      {{"bucket", "kafka"}, {"region", "eu-west-1"}, {"access.key.id", "id"}, {"secret.access.key", "s"}});
+  base::Properties properties;
+  for (const auto& [name, value] : changes) properties["penstock.object.store." + name] = value;
+  StoreConfig config;
+  TRY(config.load(properties));
+  return parse_store_settings(config, environment);
+}
+
+S3Settings s3_of(base::Properties changes, const base::Properties& environment = {}) {
+  return std::get<S3Settings>(parse(std::move(changes), environment).value().backend);
+}
+
+TEST(StoreSettings, DerivesTheEndpointAndTheAddressingStyle) {
+  EXPECT_EQ(s3_of({}).endpoint.authority, "s3.eu-west-1.amazonaws.com");
+  EXPECT_TRUE(s3_of({}).endpoint.is_tls);
+  EXPECT_FALSE(s3_of({}).is_path_style);
+  EXPECT_EQ(s3_of({{"region", "cn-north-1"}}).endpoint.host, "s3.cn-north-1.amazonaws.com.cn");
+  EXPECT_TRUE(s3_of({{"bucket", "a.b"}}).is_path_style);
+  const S3Settings own = s3_of({{"endpoint", "http://minio:9000/"}, {"region", ""}});
+  EXPECT_TRUE(own.is_path_style);
+  EXPECT_EQ(own.region, "us-east-1");
+}
+
+TEST(StoreSettings, ThePrefixIsAFolder) {
+  EXPECT_EQ(parse({{"prefix", "a/b"}}).value().prefix, "a/b/");
+  EXPECT_EQ(parse({{"prefix", "a/"}, {"bucket", ""}, {"directory", "/d"}}).value().prefix, "a/");
+  EXPECT_EQ(parse({}).value().prefix, "");
+}
+
+TEST(StoreSettings, NamesTheWrongConfigWithoutItsValue) {
+  const std::pair<base::Properties, std::string> cases[] = {
+      {{{"bucket", ""}}, "bucket"},
+      {{{"directory", "/canary"}}, "bucket"},
+      {{{"bucket", "s3://canary"}}, "bucket"},
+      {{{"bucket", ""}, {"directory", "canary"}}, "directory"},
+      {{{"region", ""}}, "region"},
+      {{{"region", "canary/"}}, "region"},
+      {{{"endpoint", "canary:9000"}}, "endpoint"},
+      {{{"endpoint", "https://id:canary@host"}}, "endpoint"},
+      {{{"endpoint", "https://host/canary"}}, "endpoint"},
+      {{{"endpoint", "http://127.0.0.1"}, {"addressing", "virtual-host"}}, "addressing"},
+      {{{"prefix", "../canary"}}, "prefix"},
+      {{{"prefix", "/"}}, "prefix"},
+      {{{"prefix", std::string(255, 'a') + "/a"}}, "prefix"},
+      {{{"access.key.id", ""}}, "access.key.id"},
+      {{{"access.key.id", "canary\r\nA: b"}}, "credentials"},
+      {{{"secret.access.key", ""}}, "secret.access.key"},
+      {{{"credentials", "files"}}, "credentials.directory"}};
+  for (const auto& [changes, name] : cases) {
+    const auto parsed = parse(changes);
+    ASSERT_FALSE(parsed) << name;
+    const std::string& message = parsed.error().what();
+    EXPECT_TRUE(message.starts_with("config penstock.object.store." + name + ":")) << message;
+    EXPECT_FALSE(message.contains("canary")) << message;
+  }
+}
+
+TEST(StoreSettings, UsesOnlyTheSelectedCredentialSource) {
+  const base::Properties keys = {{"AWS_ACCESS_KEY_ID", "other"}, {"AWS_SECRET_ACCESS_KEY", "s\n"}};
+  EXPECT_EQ(std::get<AccessKey>(s3_of({}, keys).credentials).id, "id");
+  EXPECT_EQ(std::get<AccessKey>(s3_of({{"credentials", "environment"}}, keys).credentials).secret.text, "s");
+  EXPECT_TRUE(parse({{"credentials", "environment"}}).error().what().ends_with("AWS_ACCESS_KEY_ID"));
+  EXPECT_TRUE(parse({{"credentials", "web-identity"}}, keys).error().what().ends_with("AWS_ROLE_ARN"));
+  EXPECT_TRUE(parse({{"credentials", "pod-identity"}}, keys).error().what().ends_with("FULL_URI"));
+  const S3Settings web = s3_of({{"credentials", "web-identity"}},
+                               {{"AWS_ROLE_ARN", "r"}, {"AWS_WEB_IDENTITY_TOKEN_FILE", "/t"}});
+  EXPECT_EQ(std::get<WebIdentity>(web.credentials).sts_endpoint.host, "sts.eu-west-1.amazonaws.com");
+}
+
+TEST(StoreSettings, SendsThePodTokenToAnotherHostOnlyWithTls) {
+  const auto accepts = [](const char* url) {
+    return parse({{"credentials", "pod-identity"}}, {{"AWS_CONTAINER_CREDENTIALS_FULL_URI", url},
+                                                     {"AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", "/t"}})
+        .has_value();
+  };
+  EXPECT_TRUE(accepts("http://127.0.0.1:2703/v1/credentials"));
+  EXPECT_TRUE(accepts("https://agent.example/v1/credentials"));
+  EXPECT_FALSE(accepts("http://agent.example/v1/credentials"));
+  EXPECT_FALSE(accepts("http://127.0.0.1.example/v1/credentials"));
+}
+
+}  // namespace
+}  // namespace penstock::objects::settings_test

@@ -347,7 +347,7 @@ aio::Task<base::Result<LogScrubber::Finding>> LogScrubber::check(PartitionSet& s
     const auto at = find_sealed(view, id.base);
     if (!at) return std::nullopt;
     return Place{partition->name(), view.segment(*at), SegmentCheck::expect(partition->log(), view, *at),
-                 view.log_start};
+                 view.local_start};
   };
   auto place = find();
   if (!place) co_return gone();

@@ -174,6 +174,9 @@ aio::Task<std::vector<FetchOutcome>> FetchShare::read(std::int64_t bytes_max, bo
   for (int i = 0; i < kColdReadsMax && std::ranges::any_of(outcomes, is_cold); ++i)
     co_await read_cold(outcomes, budget);
   for (FetchOutcome& outcome : outcomes) {
+    // This broker has no object store to read from. The error is retriable, so the consumer skips nothing.
+    if (std::exchange(outcome.read.remote, nullptr))
+      outcome.read.error = kafka::ErrorCode::kKafkaStorageError;
     if (!outcome.read.cold) continue;
     // Its log changes faster than it is read: the reader asks again.
     outcome.read = {};

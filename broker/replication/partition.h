@@ -156,6 +156,8 @@ class Partition {
   ReadOutcome read(const ReadRequest& request);
   // Puts what the cold read found in the outcome. False when the log has changed meanwhile: read() again.
   bool finish_read(ReadOutcome& outcome);
+  // Completes ReadOutcome::remote in the same way. kUnavailable means that the remote metadata is loading.
+  bool finish_remote_read(ReadOutcome& outcome, base::Result<storage::ReadResult> result) const;
   LogStamp stamp() const { return {.leader_epoch = leader_epoch_, .generation = log_->generation()}; }
   // What a client is told of a failed read. An I/O error takes the partition offline.
   kafka::ErrorCode read_error(const base::Error& error);

@@ -38,7 +38,7 @@ base::Result<> Partition::keep(base::Result<> done) {
 // Whether the checkpoint files may say something of the log behind `end`.
 bool Partition::is_in_checkpoints(Offset end) const {
   return end <
-         std::max({log_->recovery_point(), log_->log_start_offset(), log_->cleaned_until().value_or(end)});
+         std::max({log_->recovery_point(), log_->local_start_offset(), log_->cleaned_until().value_or(end)});
 }
 
 base::Result<> Partition::truncate_log(Offset end) {

@@ -58,6 +58,12 @@ ReadOutcome Partition::read(const ReadRequest& request) {
   outcome.high_watermark = log_->high_watermark();
   outcome.last_stable_offset = log_->last_stable_offset();
   outcome.log_start_offset = log_->log_start_offset();
+  const bool is_remote = request.offset < log_->local_start_offset();
+  // KIP-405: a follower does not copy tiered records. It continues from the local log start instead.
+  if (is_remote && is_agreed && request.isolation == Isolation::kLogEnd) {
+    outcome.error = ErrorCode::kOffsetMovedToTieredStorage;
+    return outcome;
+  }
   const Offset end = readable_end(request.isolation);
   const bool wants_bytes = request.bytes_max > 0 || request.is_one_batch_guaranteed;
   if (!is_agreed || request.offset >= end || !wants_bytes) return outcome;
@@ -68,6 +74,10 @@ ReadOutcome Partition::read(const ReadRequest& request) {
                                     .is_one_batch_required = request.is_one_batch_guaranteed,
                                     .is_memory_required = request.is_memory_required,
                                     .is_committed = request.isolation == Isolation::kReadCommitted};
+  if (is_remote) {
+    outcome.remote = std::make_unique<RemoteRead>(wanted, stamp());
+    return outcome;
+  }
   auto result = log_->read_cached(wanted);
   if (!result) {
     outcome.error = read_error(result.error());
@@ -100,6 +110,21 @@ bool Partition::finish_read(ReadOutcome& outcome) {
   return true;
 }
 
+// A failure of the object store says nothing about this disk, so it never takes the partition offline. Nor
+// does it become OFFSET_OUT_OF_RANGE, which would make the consumer skip records.
+bool Partition::finish_remote_read(ReadOutcome& outcome, base::Result<storage::ReadResult> result) const {
+  const std::unique_ptr<RemoteRead> remote = std::move(outcome.remote);
+  if (remote->stamp != stamp() || remote->request.from < log_->log_start_offset()) return false;
+  if (result) {
+    outcome.records = std::move(result->records);
+    outcome.aborted = std::move(result->aborted);
+  } else {
+    const bool is_loading = result.error().code() == base::Errc::kUnavailable;
+    outcome.error = is_loading ? ErrorCode::kReplicaNotAvailable : ErrorCode::kKafkaStorageError;
+  }
+  return true;
+}
+
 storage::EpochEndOffset Partition::end_of_epoch(kafka::LeaderEpoch epoch) const {
   return log_->end_offset_for_epoch(epoch);
 }
@@ -121,7 +146,8 @@ std::optional<OffsetAnswer> Partition::known_offset(std::int64_t timestamp, Isol
     }
     case kEarliestTimestamp:
     case kEarliestLocalTimestamp: {
-      const Offset start = log_->log_start_offset();
+      const Offset start =
+          timestamp == kEarliestTimestamp ? log_->log_start_offset() : log_->local_start_offset();
       return OffsetAnswer{.offset = start,
                           .leader_epoch = log_->epoch_at(start).value_or(kafka::kNoLeaderEpoch)};
     }

@@ -306,6 +306,9 @@ aio::Task<OffsetAnswer> PartitionSet::find_offset(PartitionKey key, std::int64_t
   if (partition == nullptr) co_return gone;
   if (const auto known = partition->known_offset(timestamp, isolation, current_leader_epoch))
     co_return *known;
+  // The local segments alone would give a later offset than the first match.
+  if (partition->log_start_offset() < partition->log().local_start_offset())
+    co_return OffsetAnswer{.error = ErrorCode::kKafkaStorageError};
   const auto look = [timestamp](const storage::LogView& view) {
     return timestamp == kMaxTimestamp ? view.offset_of_max_timestamp() : view.offset_for_timestamp(timestamp);
   };

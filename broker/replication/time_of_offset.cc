@@ -68,7 +68,7 @@ base::Result<ScanResult> scan_for_records(const storage::LogView& view, kafka::O
 // may miss earlier records, so the reported lag can be too small but never too large.
 base::Result<OffsetAnswer> look(const storage::LogView& view, kafka::Offset offset) {
   TRY_ASSIGN(ScanResult scanned,
-             scan_for_records(view, std::max(offset, view.log_start), kScannedBatchesMax));
+             scan_for_records(view, std::max(offset, view.local_start), kScannedBatchesMax));
   std::int64_t stride = kBatchesPerSample;
   while (!scanned.answer) {
     stride = std::clamp<std::int64_t>((view.high_watermark - scanned.next_offset) / 2, 0, stride);

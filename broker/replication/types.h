@@ -171,6 +171,13 @@ struct ColdRead {
   std::int64_t run(std::int64_t bytes_max);
 };
 
+// A read of offsets that are only in remote storage. It holds no file, so it may wait for as long as the
+// object store takes.
+struct RemoteRead {
+  storage::ReadRequest request;
+  LogStamp stamp;
+};
+
 struct ReadOutcome {
   kafka::ErrorCode error{};
   kafka::Offset high_watermark = kafka::kNoOffset;
@@ -182,6 +189,8 @@ struct ReadOutcome {
   kafka::RecordsRef records;
   // Set when the records are not in memory: run it, then Partition::finish_read().
   std::unique_ptr<ColdRead> cold;
+  // Set when the records are not on this disk: read them, then call Partition::finish_remote_read().
+  std::unique_ptr<RemoteRead> remote;
 
   bool is_ok() const { return error == kafka::ErrorCode::kNone; }
 };

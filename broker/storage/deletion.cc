@@ -14,10 +14,10 @@ namespace penstock::storage {
 namespace {
 
 // The order is that of DeletionReason.
-constexpr std::array<std::string_view, 10> kReasonNames = {
-    "retention_time", "retention_size", "delete_records", "leader_log_start", "snapshot",
-    "compaction",     "repair",         "divergence",     "recovery",         "replica_removed"};
-static_assert(kReasonNames.size() == std::to_underlying(DeletionReason::kReplicaRemoved) + 1U);
+constexpr std::array<std::string_view, 11> kReasonNames = {
+    "retention_time", "retention_size", "delete_records", "leader_log_start", "snapshot",       "compaction",
+    "repair",         "divergence",     "recovery",       "replica_removed",  "local_retention"};
+static_assert(kReasonNames.size() == std::to_underlying(DeletionReason::kLocalRetention) + 1U);
 
 std::string_view reason_name(std::size_t reason) { return kReasonNames.at(reason); }
 
@@ -53,6 +53,8 @@ bool does_reason_hold(const Deletion& deletion, const DeletionFacts& facts) {
       return kind == DeletionKind::kTail || kind == DeletionKind::kAll;
     case DeletionReason::kReplicaRemoved:
       return kind == DeletionKind::kAll;
+    case DeletionReason::kLocalRetention:
+      return kind == DeletionKind::kHead && config != nullptr && config->is_tiered;
   }
   return false;
 }

@@ -31,10 +31,12 @@ enum class DeletionReason : std::uint8_t {
   kRecovery,
   // The metadata log says that the topic was deleted or that the replica was reassigned.
   kReplicaRemoved,
+  // The records stay in remote storage, and only their local copy is deleted.
+  kLocalRetention,
 };
 
 enum class DeletionKind : std::uint8_t {
-  // The log start offset is raised.
+  // The log start offset or the local log start offset is raised.
   kHead,
   // The log is truncated.
   kTail,

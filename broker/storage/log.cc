@@ -58,6 +58,7 @@ std::uint64_t Log::committed_generation() const { return state_->committed_gener
 void Log::renew_committed_generation() { state_->committed_generation = next_log_generation(); }
 
 Offset Log::log_start_offset() const { return state_->log_start; }
+Offset Log::local_start_offset() const { return state_->local_start; }
 Offset Log::log_end_offset() const { return state_->log_end; }
 LogOffsetMetadata Log::log_end() const {
   return {state_->log_end, state_->active.base(), state_->active.size_bytes()};
@@ -65,7 +66,7 @@ LogOffsetMetadata Log::log_end() const {
 Offset Log::high_watermark() const { return state_->high_watermark; }
 
 void Log::set_high_watermark(Offset high_watermark) {
-  state_->high_watermark = std::clamp(high_watermark, state_->log_start, state_->log_end);
+  state_->high_watermark = std::clamp(high_watermark, state_->local_start, state_->log_end);
   state_->producers.on_high_watermark(state_->high_watermark);
 }
 
@@ -77,6 +78,7 @@ std::size_t Log::segment_count() const { return state_->sealed.size() + 1; }
 bool Log::has_unflushed_segments() const { return !state_->flushed.segments().empty(); }
 std::int64_t Log::size_bytes() const { return state_->sealed.size_bytes() + state_->active.size_bytes(); }
 
+const LeaderEpochCache& Log::epochs() const { return state_->epochs.all(); }
 std::optional<LeaderEpoch> Log::latest_epoch() const { return state_->epochs.all().latest(); }
 std::optional<LeaderEpoch> Log::epoch_at(Offset offset) const {
   return state_->epochs.all().epoch_at(offset);

@@ -31,6 +31,7 @@
 namespace penstock::storage {
 
 class ActiveFiles;
+class LeaderEpochCache;
 class LogCopy;
 class TailCacheBudget;
 class SegmentCache;
@@ -104,10 +105,13 @@ class Log {
 
   // --- Offsets -------------------------------------------------------------------------------------------
   Offset log_start_offset() const;
+  // The first offset that can be read from this disk. Those from the log start up to it are only in remote
+  // storage. The two are equal unless the log is or was tiered.
+  Offset local_start_offset() const;
   Offset log_end_offset() const;
   LogOffsetMetadata log_end() const;
   Offset high_watermark() const;
-  // Clamped to [log start, log end]. May go back (a follower that truncates).
+  // Clamped to [local log start, log end]. May go back (a follower that truncates).
   void set_high_watermark(Offset high_watermark);
   // min(high watermark, first offset of a transaction that is open or whose marker is not yet replicated).
   Offset last_stable_offset() const;
@@ -146,7 +150,7 @@ class Log {
 
   // --- Reading -------------------------------------------------------------------------------------------
   // Never waits: nullopt when something is not in memory; view().read() gets it beside the reactor.
-  // ERRORS: kOutOfRange (from is below the log start or above the log end), kIo, kCorrupt.
+  // ERRORS: kOutOfRange (from is below the local log start or above the log end), kIo, kCorrupt.
   base::Result<std::optional<ReadResult>> read_cached(const ReadRequest& request);
   // Both in one, for callers that may wait for the disk.
   base::Result<ReadResult> read(const ReadRequest& request);
@@ -170,6 +174,8 @@ class Log {
   }
 
   // --- Leader epochs -------------------------------------------------------------------------------------
+  // The history begins at the log start, so it also covers the offsets that are only in remote storage.
+  const LeaderEpochCache& epochs() const;
   std::optional<LeaderEpoch> latest_epoch() const;
   // Kafka's OffsetsForLeaderEpoch: latest epoch -> log end; unknown -> {-1, -1}; older than all -> (epoch,
   // first start); else the largest epoch at or below `epoch` and where the next one begins.
@@ -181,6 +187,7 @@ class Log {
   // Each function with a `reason`, including replace(), also has the errors of admit_deletion().
   // Drops `offset` and everything after it. The log's offsets and epochs say so at once; truncation() then is
   // what is left to do. Until finish_truncation() it is not read, nor changed otherwise (kUnavailable).
+  // If `offset` is only in remote storage, the log restarts empty at its log start instead.
   base::Result<> begin_truncation(Offset offset, DeletionReason reason);
   // The same: drops everything and continues at `offset`, as a follower does whose leader begins later.
   // With a finished `copy` that ends at `offset`, beyond the log's end, the copy's segments take the place of
@@ -199,8 +206,13 @@ class Log {
   // ERRORS: kOutOfRange (above the high watermark).
   base::Result<> increment_log_start_offset(Offset offset, DeletionReason reason);
   // Drops whole segments that retention.ms, retention.bytes or the log start no longer need, never past the
-  // high watermark. Returns how many. The files go in a job.
+  // high watermark. Returns how many. The files go in a job. A tiered log is left alone while its oldest
+  // records are only in remote storage, because those must expire first.
   base::Result<std::size_t> apply_retention(std::int64_t now_ms);
+  // Drops the flushed segments that end at or below `until` and raises the local log start. The log start,
+  // the leader epochs and the producers stay. Returns how many segments were dropped.
+  // REQUIRES: remote storage holds every offset from the local log start up to `until`.
+  base::Result<std::size_t> drop_tiered_segments(Offset until);
 
   // --- Compaction ----------------------------------------------------------------------------------------
   // Below it no key has two records; storage/cleaner sees to that. None: not known. A truncation lowers it.

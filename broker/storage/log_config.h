@@ -29,6 +29,8 @@ struct LogConfig {
   bool is_compacted = false;  // cleanup.policy has compact.
   // cleanup.policy has compact, but the cleaner must not run because another config is unreadable.
   bool is_compaction_suspended = false;
+  // The log may begin in remote storage, so its first segment says nothing about the log start offset.
+  bool is_tiered = false;
   CompactionConfig compaction;
 
   // This replica or its leader may have compacted the log.

@@ -109,10 +109,10 @@ base::Result<ReadResult> read_in_range(LogState& s, const ReadRequest& request, 
 base::Result<std::optional<ReadResult>> Log::read_cached(const ReadRequest& request) {
   LogState& s = *state_;
   TRY(s.check_whole());
-  if (request.from < s.log_start || request.from > s.log_end) {
+  if (request.from < s.local_start || request.from > s.log_end) {
     return base::fail(Errc::kOutOfRange,
                       fmt::format("offset {} is out of range for log {}, which has offsets [{}, {}]",
-                                  request.from, s.options.directory, s.log_start, s.log_end));
+                                  request.from, s.options.directory, s.local_start, s.log_end));
   }
   const Offset end = std::min(request.end, s.log_end);
   if (request.from >= end) {

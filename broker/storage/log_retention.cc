@@ -78,6 +78,7 @@ base::Result<std::size_t> Log::apply_retention(std::int64_t now_ms) {
   LogState& s = *state_;
   TRY(s.check_usable());
   if (s.truncation) return 0;  // At the next check.
+  if (s.config.is_tiered && s.log_start < s.local_start) return 0;
   std::int64_t excess_bytes = committed_bytes(s) - s.config.retention_bytes;
   // With the active one, at the end.
   const std::size_t segments = s.sealed.size() + (s.active.size_bytes() > 0 ? 1 : 0);
@@ -121,6 +122,24 @@ base::Result<std::size_t> Log::apply_retention(std::int64_t now_ms) {
   if (count > s.sealed.size()) TRY(s.roll_to(s.log_end, now_ms));
   const Offset start = s.end_of(count - 1);
   if (reason) TRY(increment_log_start_offset(start, *reason));
+  s.drop_front(count);
+  segments_removed.add(count);
+  return count;
+}
+
+base::Result<std::size_t> Log::drop_tiered_segments(Offset until) {
+  LogState& s = *state_;
+  TRY(s.check_usable());
+  if (s.truncation) return 0;
+  // Above the recovery point, a restart needs the batches to restore the leader epochs and the producers.
+  const Offset limit = std::min(until, s.flushed.recovery_point());
+  std::size_t count = 0;
+  while (count < std::min(s.sealed.size(), kSegmentsPerCallMax) && s.end_of(count) <= limit) ++count;
+  if (count == 0) return 0;
+  if (const Offset start = s.end_of(count - 1); start > s.local_start) {
+    TRY(s.admit(DeletionReason::kLocalRetention, DeletionKind::kHead, s.local_start, start));
+    s.local_start = start;
+  }
   s.drop_front(count);
   segments_removed.add(count);
   return count;

@@ -38,6 +38,7 @@ LogView LogState::view() const {
   return {.sealed_segments = sealed,
           .active = active.snapshot(),
           .log_start = log_start,
+          .local_start = local_start,
           .log_end = log_end,
           .high_watermark = high_watermark,
           .last_stable = last_stable(),

@@ -33,6 +33,7 @@ struct LogState {
   SegmentList sealed;
   ActiveSegment active;
   Offset log_start{0};
+  Offset local_start{0};  // log_start <= local_start <= high_watermark <= log_end
   Offset log_end{0};
   Offset high_watermark{0};
   std::uint64_t committed_generation = next_log_generation();

@@ -19,6 +19,7 @@ void cut_state(LogState& s, Offset offset) {
   if (offset < s.high_watermark) s.committed_generation = next_log_generation();
   s.log_end = offset;
   s.log_start = std::min(s.log_start, offset);
+  s.local_start = std::min(s.local_start, offset);
   s.high_watermark = std::min(s.high_watermark, offset);
   if (s.cleaned_until) s.cleaned_until = std::min(*s.cleaned_until, offset);
   s.tail.truncate_to(offset);
@@ -75,6 +76,9 @@ base::Result<> Log::begin_truncation(Offset offset, DeletionReason reason) {
     return {};
   }
   TRY(finish_truncation());
+  // The producer state at an offset in remote storage is not known here. Restarting at that offset would also
+  // raise the log start, and this replica would delete the remote segments below it if it became the leader.
+  if (s.log_start <= offset && offset < s.local_start) return begin_anew(s.log_start, reason);
   if (offset < s.first_base()) return begin_anew(offset, reason);
   TRY(s.admit(reason, DeletionKind::kTail, offset, s.log_end));
   Truncation::Plan plan = plan_for(s, offset);
@@ -118,7 +122,7 @@ base::Result<> Log::begin_anew(Offset offset, DeletionReason reason, const LogCo
   s.flushed.set_recovery_point(offset);
   cut_state(s, offset);
   s.committed_generation = next_log_generation();
-  s.log_start = s.log_end = s.high_watermark = offset;
+  s.log_start = s.local_start = s.log_end = s.high_watermark = offset;
   s.tail.clear();
   s.epochs.clear();
   s.jobs.push_back(s.epochs.save());
@@ -163,6 +167,7 @@ base::Result<> Log::increment_log_start_offset(Offset offset, DeletionReason rea
   TRY(s.check_usable());
   if (offset <= s.log_start) return {};
   TRY(s.admit(reason, DeletionKind::kHead, s.log_start, offset));
+  s.local_start = std::max(s.local_start, offset);
   s.log_start = offset;
   if (s.epochs.truncate_from_start(offset)) s.jobs.push_back(s.epochs.save());
   s.producers.on_log_start(offset);

@@ -55,6 +55,13 @@ base::Result<std::optional<TimestampOffset>> search(const Segment& segment, Offs
 
 }  // namespace
 
+base::Result<std::optional<TimestampOffset>> find_timestamp_in_batch(const kafka::RecordBatchView& batch,
+                                                                     std::int64_t timestamp, Offset from) {
+  return first_record(batch, [&](const kafka::Record& record) {
+    return record.timestamp >= timestamp && record.offset >= from;
+  });
+}
+
 base::Result<> check_gap_at_end(const Segment& segment, Offset offset, bool is_gapless) {
   if (!is_gapless && !segment.is_incomplete()) return {};
   return base::fail(base::Errc::kCorrupt,
@@ -80,15 +87,15 @@ base::Result<std::optional<TimestampOffset>> LogView::offset_for_timestamp(std::
     TRY_ASSIGN(const LargestTimestamp largest, at.largest_timestamp());
     if (largest.timestamp < timestamp) continue;
     // The first match may have been among the lost batches.
-    if (i > 0 && at.base() > log_start && segment(i - 1)->is_incomplete())
+    if (i > 0 && at.base() > local_start && segment(i - 1)->is_incomplete())
       return base::fail(base::Errc::kCorrupt, segment(i - 1)->path() + " is incomplete");
     TRY_ASSIGN(const TimeIndex times, at.times());
     TRY_ASSIGN(const auto found,
                search(
-                   at, std::max(times.lookup(timestamp), log_start),
+                   at, std::max(times.lookup(timestamp), local_start),
                    [&](const kafka::RecordBatchView& batch) { return batch.max_timestamp() >= timestamp; },
                    [&](const kafka::Record& record) {
-                     return record.timestamp >= timestamp && record.offset >= log_start;
+                     return record.timestamp >= timestamp && record.offset >= local_start;
                    }));
     if (found) return found;
   }
@@ -114,9 +121,9 @@ base::Result<std::optional<TimestampOffset>> LogView::offset_of_max_timestamp() 
 }
 
 base::Result<ReadResult> LogView::read(const ReadRequest& request) const {
-  if (request.from < log_start || request.from > log_end) {
+  if (request.from < local_start || request.from > log_end) {
     return base::fail(base::Errc::kOutOfRange,
-                      fmt::format("offset {} is out of range [{}, {}]", request.from, log_start, log_end));
+                      fmt::format("offset {} is out of range [{}, {}]", request.from, local_start, log_end));
   }
   const Offset stop = std::min(request.end, log_end);
   for (std::size_t i = index_of(request.from); i < size() && segment(i)->base() < stop; ++i) {

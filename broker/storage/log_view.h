@@ -26,6 +26,7 @@ struct LogView {
   SegmentList sealed_segments;
   SegmentPtr active;  // What was appended to, as it was.
   Offset log_start{0};
+  Offset local_start{0};  // The functions below see nothing before it: see Log::local_start_offset().
   Offset log_end{0};
   Offset high_watermark{0};
   Offset last_stable{0};
@@ -45,7 +46,7 @@ struct LogView {
   // The one whose range holds `offset`; the first for what lies below it.
   std::size_t index_of(Offset offset) const;
 
-  // ERRORS: kOutOfRange (from is below the log start or above the log end).
+  // ERRORS: kOutOfRange (from is below the local log start or above the log end).
   base::Result<ReadResult> read(const ReadRequest& request) const;
   // The first record whose timestamp is at or after `timestamp`; nullopt when there is none.
   base::Result<std::optional<TimestampOffset>> offset_for_timestamp(std::int64_t timestamp) const;
@@ -54,6 +55,10 @@ struct LogView {
   // Aborted transactions that overlap [from, end).
   base::Result<std::vector<AbortedTransaction>> aborted_transactions(Offset from, Offset end) const;
 };
+
+// Returns the first record of `batch` that is at or after both `timestamp` and `from`. ERRORS: kCorrupt.
+base::Result<std::optional<TimestampOffset>> find_timestamp_in_batch(const kafka::RecordBatchView& batch,
+                                                                     std::int64_t timestamp, Offset from);
 
 // Call this when a read finds no batch at `offset` or behind it in a sealed segment.
 // ERRORS: kCorrupt unless compaction explains that.

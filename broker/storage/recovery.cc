@@ -57,7 +57,8 @@ base::Result<> LogState::load() {
   } else {
     TRY(recover_segments());
   }
-  log_start = std::max(log_start, first_base());
+  local_start = std::max(log_start, first_base());
+  if (!config.is_tiered) log_start = local_start;
   if (log_end < log_start) {
     logger.warn("Deleting all segments of {}: the log end offset {} is smaller than the log start offset {}",
                 options.directory, log_end, log_start);
@@ -73,7 +74,7 @@ base::Result<> LogState::load() {
   const bool is_clean = options.is_clean && report.was_clean;
   flushed.note_recovered(report.scanned_bytes);
   flushed.set_recovery_point(is_clean ? log_end : std::min(options.recovery_point, log_end));
-  high_watermark = std::clamp(options.high_watermark, log_start, log_end);
+  high_watermark = std::clamp(options.high_watermark, local_start, log_end);
   if (options.cleaned_until) cleaned_until = std::min(*options.cleaned_until, log_end);
   epochs.truncate_from_end(log_end);
   epochs.truncate_from_start(log_start);

@@ -58,7 +58,7 @@ base::Result<MendPlan> plan_mend(const Log& log, const SegmentPtr& damaged, std:
     plan.old.assign(sealed.begin(), sealed.begin() + static_cast<std::ptrdiff_t>(last) + 1);
     plan.missing = {{.from = sealed.front()->base(), .to = view.end_of(last), .reason = {}}};
   }
-  for (Damage& stretch : plan.missing) stretch.from = std::max(stretch.from, view.log_start);
+  for (Damage& stretch : plan.missing) stretch.from = std::max(stretch.from, view.local_start);
   plan.end = view.end_of(last);
   plan.epochs = SegmentCheck::epochs_of(log, plan.old.front()->base(), plan.end);
   if (plan.end > view.high_watermark)

@@ -40,7 +40,7 @@ base::Result<CleaningFacts> read_facts(const LogView& view, std::optional<Offset
                                        const CompactionConfig& config) {
   CleaningFacts facts{.sealed = {},
                       .active = view.active->base(),
-                      .log_start = view.log_start,
+                      .log_start = view.local_start,
                       .log_end = view.log_end,
                       .last_stable = view.last_stable,
                       .cleaned_until = cleaned_until};

@@ -78,6 +78,80 @@ TEST_F(PartitionTest, RecordsOfLongAgoDoNotCloseASegmentAtEachCheck) {
   EXPECT_EQ(partition_->log().segment_count(), 1U);
 }
 
+// Offsets 0 to 3 are only in remote storage, and 4 and 5 are local.
+class TieredPartitionTest : public PartitionTest {
+ protected:
+  void SetUp() override {
+    make({}, {.is_tiered = true});
+    lead();
+    ASSERT_TRUE(append(batch_of(4)).is_ok());
+    ASSERT_TRUE(partition_->log().roll(kWallMs));
+    lead({1}, {1}, 1);
+    ASSERT_TRUE(append(batch_of(2)).is_ok());
+    ASSERT_TRUE(partition_->log().flush());
+    ASSERT_EQ(partition_->log().drop_tiered_segments(Offset(4)).value_or(0), 1U);
+  }
+};
+
+TEST_F(TieredPartitionTest, AConsumerReadBelowTheLocalStartIsCompletedLater) {
+  ReadOutcome outcome = read(1, {.isolation = Isolation::kReadCommitted});
+  ASSERT_TRUE(outcome.is_ok() && outcome.remote);
+  EXPECT_EQ(outcome.log_start_offset, Offset(0));
+  EXPECT_EQ(outcome.remote->request.from, Offset(1));
+  EXPECT_TRUE(outcome.remote->request.is_committed);
+  const base::Bytes bytes = batch_of(4);
+  const storage::ReadResult found{.records = kafka::RecordsRef::borrowed(bytes),
+                                  .aborted = {{kafka::ProducerId(7), Offset(0)}}};
+  ASSERT_TRUE(partition_->finish_remote_read(outcome, found));
+  EXPECT_EQ(outcome.records, found.records);
+  EXPECT_EQ(outcome.aborted, found.aborted);
+  EXPECT_FALSE(outcome.remote);
+  EXPECT_FALSE(read(4).remote);
+  EXPECT_GT(read(4).records.size(), 0U);
+}
+
+TEST_F(TieredPartitionTest, AFailedRemoteReadIsRetriableAndLeavesThePartitionOnline) {
+  for (const base::Errc code : {base::Errc::kIo, base::Errc::kOutOfRange, base::Errc::kUnavailable}) {
+    ReadOutcome outcome = read(1);
+    ASSERT_TRUE(partition_->finish_remote_read(outcome, base::fail(code, "from the object store")));
+    EXPECT_EQ(outcome.error, code == base::Errc::kUnavailable ? ErrorCode::kReplicaNotAvailable
+                                                              : ErrorCode::kKafkaStorageError);
+  }
+  EXPECT_TRUE(append(batch_of(1)).is_ok());
+}
+
+TEST_F(TieredPartitionTest, ARemoteReadIsRepeatedAfterAnElectionOrADeletion) {
+  ReadOutcome outcome = read(1);
+  lead({1}, {1}, 2);
+  EXPECT_FALSE(partition_->finish_remote_read(outcome, storage::ReadResult{}));
+  outcome = read(1);
+  ASSERT_EQ(partition_->delete_records(Offset(2)).error, ErrorCode::kNone);
+  EXPECT_FALSE(partition_->finish_remote_read(outcome, storage::ReadResult{}));
+  EXPECT_EQ(read(1).error, ErrorCode::kOffsetOutOfRange);
+  EXPECT_TRUE(read(2).remote);
+}
+
+TEST_F(TieredPartitionTest, AFollowerIsToldThatTheOffsetMovedUnlessItHasDiverged) {
+  const ReadOutcome moved = read(3, {.isolation = Isolation::kLogEnd, .last_fetched_epoch = LeaderEpoch(0)});
+  EXPECT_EQ(moved.error, ErrorCode::kOffsetMovedToTieredStorage);
+  EXPECT_EQ(moved.log_start_offset, Offset(0));
+  EXPECT_TRUE(read(4, {.isolation = Isolation::kLogEnd}).is_ok());
+  lead({1}, {1}, 3);
+  const ReadOutcome diverged =
+      read(3, {.isolation = Isolation::kLogEnd, .last_fetched_epoch = LeaderEpoch(2)});
+  EXPECT_TRUE(diverged.is_ok() && diverged.diverging && !diverged.remote);
+}
+
+TEST_F(TieredPartitionTest, ListOffsetsTellsTheTwoStartsApart) {
+  const auto list = [&](std::int64_t timestamp) {
+    const auto answer =
+        partition_->known_offset(timestamp, Isolation::kReadUncommitted, kafka::kNoLeaderEpoch);
+    return std::pair(answer->offset, answer->leader_epoch);
+  };
+  EXPECT_EQ(list(kEarliestTimestamp), std::pair(Offset(0), LeaderEpoch(0)));
+  EXPECT_EQ(list(kEarliestLocalTimestamp), std::pair(Offset(4), LeaderEpoch(1)));
+}
+
 TEST_F(PartitionTest, AloneTheHighWatermarkFollowsTheLogAtOnce) {
   EXPECT_EQ(append(batch_of(1)).error, ErrorCode::kNotLeaderOrFollower);
   lead();

@@ -1,0 +1,85 @@
+#include "broker/remote/batch_search.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "broker/storage/log_view.h"
+#include "kafka/record_batch.h"
+
+namespace penstock::remote {
+
+namespace {
+
+// Iterates over the batches that have an offset at or after `from`.
+class VerifiedBatches {
+ public:
+  VerifiedBatches(base::ByteSpan bytes, kafka::Offset from) : bytes_(bytes), cursor_(bytes), from_(from) {}
+
+  // Skipped batches are verified too, because a corrupt offset delta could hide the wanted records.
+  base::Result<std::optional<kafka::RecordBatchView>> next() {
+    while (true) {
+      TRY_ASSIGN(const auto batch, cursor_.next());
+      if (!batch) return std::nullopt;
+      // The CRC does not cover the base offset.
+      const kafka::Offset base = batch->base_offset();
+      if (!batch->is_crc_valid() || base < next_offset_ || base > kafka::Offset{INT64_MAX / 2}) {
+        return base::fail(base::Errc::kCorrupt,
+                          fmt::format("the batch at offset {} has a wrong CRC or is out of order", base));
+      }
+      next_offset_ = batch->next_offset();
+      if (next_offset_ > from_) return batch;
+    }
+  }
+
+  // Call this after next() has returned no batch.
+  MoreBytes more() const {
+    const std::int64_t claimed = kafka::claimed_batch_bytes(bytes_.subspan(cursor_.position())).value_or(0);
+    return {cursor_.position(),
+            static_cast<std::size_t>(std::max<std::int64_t>(claimed, kafka::kBatchHeaderBytes))};
+  }
+
+ private:
+  base::ByteSpan bytes_;
+  kafka::BatchCursor cursor_;
+  kafka::Offset from_;
+  kafka::Offset next_offset_{0};
+};
+
+}  // namespace
+
+base::Result<SelectedBatches> select_batches(base::ByteSpan bytes, const storage::ReadRequest& request) {
+  SelectedBatches selected{.end = request.from};
+  VerifiedBatches batches(bytes, request.from);
+  while (selected.end < request.end) {
+    const bool is_first = selected.records.empty();
+    const auto next = batches.next();
+    // The batches before corruption are still served. The next read starts at it and fails.
+    if (!next && is_first) return base::fail(next.error());
+    if (next && !*next && is_first) selected.more = batches.more();
+    if (!next || !*next || (*next)->next_offset() > request.end) break;
+    const kafka::RecordBatchView& batch = **next;
+    const std::size_t size_bytes = selected.records.size() + batch.size_bytes();
+    const bool is_required = is_first && request.is_one_batch_required;
+    if (static_cast<std::int64_t>(size_bytes) > request.bytes_max && !is_required) break;
+    selected.records = {is_first ? batch.bytes().data() : selected.records.data(), size_bytes};
+    selected.end = batch.next_offset();
+  }
+  return selected;
+}
+
+base::Result<TimestampMatch> find_timestamp(base::ByteSpan bytes, std::int64_t timestamp_ms,
+                                            kafka::Offset from, kafka::Offset end) {
+  VerifiedBatches batches(bytes, from);
+  for (kafka::Offset searched = from; searched < end;) {
+    TRY_ASSIGN(const auto batch, batches.next());
+    if (!batch) return TimestampMatch{.more = batches.more()};
+    searched = batch->next_offset();
+    if (batch->max_timestamp() < timestamp_ms) continue;
+    TRY_ASSIGN(const auto found, storage::find_timestamp_in_batch(*batch, timestamp_ms, from));
+    if (found && found->offset < end) return TimestampMatch{.found = found};
+  }
+  return TimestampMatch{};
+}
+
+}  // namespace penstock::remote

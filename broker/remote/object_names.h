@@ -1,0 +1,23 @@
+// The names of a segment's objects, relative to the object store's prefix:
+// TOPIC-TOPICID/PARTITION/OFFSET-SEGMENTID.SUFFIX.
+//
+// Source:  The ObjectKeyFactory of Aiven's tiered storage plugin for Apache Kafka.
+// Threads: These are pure functions.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+
+#include "broker/remote/segment_metadata.h"
+
+namespace penstock::remote {
+
+enum class ObjectKind : std::uint8_t { kLog, kIndexes, kManifest };
+
+// The objects are uploaded in this order, so a manifest proves that the other two were complete.
+inline constexpr std::array kObjectKinds = {ObjectKind::kLog, ObjectKind::kIndexes, ObjectKind::kManifest};
+
+std::string object_name(const SegmentMetadata& segment, ObjectKind kind);
+
+}  // namespace penstock::remote

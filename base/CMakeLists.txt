@@ -6,3 +6,6 @@ penstock_module(base/net DEPS base/aio base LIBS Boost::system PkgConfig::RE2)
 penstock_unit_tests(base/net)
 penstock_module(base/objects DEPS base/net base/aio base LIBS PkgConfig::RE2)
 penstock_unit_tests(base/objects DEPS tests/support)
+penstock_module(base/objects/s3 DEPS base/objects base/net base/aio base
+                LIBS OpenSSL::Crypto PkgConfig::RE2 nlohmann_json::nlohmann_json)
+penstock_unit_tests(base/objects/s3)

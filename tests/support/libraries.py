@@ -5,7 +5,7 @@ import pathlib
 import subprocess
 import sys
 
-VERSIONS = {"confluent-kafka": "2.16.2", "kafka-python": "2.3.3", "kafkajs": "2.2.4"}
+VERSIONS = {"botocore": "1.43.11", "confluent-kafka": "2.16.2", "kafka-python": "2.3.3", "kafkajs": "2.2.4"}
 BUILD = pathlib.Path(__file__).resolve().parents[2] / "build"
 
 

@@ -1,0 +1,89 @@
+// Sends signed requests to one bucket over pooled connections, and retries them.
+//
+// Threads: the environment's reactor.
+// Lifetime: it outlives its calls.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "base/net/http_message.h"
+#include "base/net/http_pool.h"
+#include "base/objects/s3/credential_cache.h"
+#include "base/objects/s3/environment.h"
+#include "base/objects/s3/errors.h"
+#include "base/objects/s3/signature.h"
+#include "base/objects/upload_source.h"
+
+namespace penstock::objects::s3 {
+
+// A response whose header has arrived. It is valid during the call of Request::receive.
+class Response {
+ public:
+  Response(int status, net::HttpResponseReader& reader, net::HttpPool::Lease& lease,
+           const S3Settings& settings, const AccessKey& key)
+      : status_(status), reader_(reader), lease_(lease), settings_(settings), key_(key) {}
+
+  int status() const { return status_; }
+  std::string_view field(std::string_view name) const { return reader_.field(name); }
+  std::optional<std::uint64_t> content_length() const { return reader_.content_length(); }
+
+  // Fills `into`, and returns less only at the end of the body.
+  aio::Task<StoreResult<std::size_t>> read(std::span<std::uint8_t> into);
+  aio::Task<StoreResult<std::string>> read_text(std::size_t bytes_max);
+  // Returns the error for this response's status and body, or for an error inside a successful response.
+  aio::Task<StoreError> read_error();
+  StoreError error_of(const ErrorResponse& error) const { return s3_error(error, settings_, key_); }
+
+ private:
+  std::unexpected<StoreError> failure(const base::Error& error) const;
+
+  const int status_;
+  net::HttpResponseReader& reader_;
+  net::HttpPool::Lease& lease_;
+  const S3Settings& settings_;
+  const AccessKey& key_;
+};
+
+struct Request {
+  std::string method = "GET";
+  std::string key{};  // It includes the store's prefix. It is empty in a request to the bucket.
+  Fields query{};
+  Fields headers{};
+  UploadSource* body = nullptr;
+  std::string payload_hash = sha256_hex({});
+  // If set, the last piece of the body is sent only if the source has the checksum that it should have.
+  bool verifies_body = false;
+  // This handles each attempt's response that has a 2xx status.
+  std::function<aio::Task<StoreResult<>>(Response&)> receive{};
+};
+
+class Client {
+ public:
+  Client(Environment environment, S3Settings settings);
+
+  const S3Settings& settings() const { return settings_; }
+
+  // Every request must be safe to repeat. Transient faults and corrupt transfers are retried up to the
+  // configured number of attempts. Rejected credentials are retried once if the source has other ones.
+  aio::Task<StoreResult<>> call(Request request, aio::CancelToken cancel);
+
+ private:
+  struct Attempt {
+    StoreResult<> result{};
+    bool has_bad_source = false;  // The body could not be read, so a retry cannot succeed.
+    bool was_connection_stale = false;
+  };
+
+  aio::Task<Attempt> attempt(const Request& request, const AccessKey& key, aio::CancelToken cancel);
+  aio::Task<Attempt> exchange(const Request& request, const AccessKey& key, net::HttpPool::Lease& lease);
+  std::string signed_header(const Request& request, const AccessKey& key) const;
+  base::Duration backoff_after(int attempts) const;
+
+  const Environment environment_;
+  const S3Settings settings_;
+  net::HttpPool pool_;
+  CredentialCache credentials_;
+};
+
+}  // namespace penstock::objects::s3

@@ -1,0 +1,85 @@
+#include "base/objects/s3/responses.h"
+
+#include <algorithm>
+#include <ctime>
+#include <string>
+
+#include <re2/re2.h>
+
+#include "base/objects/s3/xml.h"
+
+namespace penstock::objects::s3 {
+
+namespace {
+
+std::optional<std::int64_t> parse_utc_time(const std::string& text, const char* format, const RE2& rest) {
+  std::tm time{};
+  const char* end = ::strptime(text.c_str(), format, &time);
+  if (end == nullptr || !RE2::FullMatch(end, rest)) return std::nullopt;
+  return std::int64_t{::timegm(&time)} * 1000;
+}
+
+std::unexpected<StoreError> invalid_listing(const std::string& why) {
+  return store_failure(Fault::kCorrupt, "invalid ListObjectsV2 response: " + why);
+}
+
+}  // namespace
+
+std::optional<ContentRange> parse_content_range(std::string_view text) {
+  static const RE2 kRange(R"(bytes (\d+)-(\d+)/(\d+))");
+  ContentRange range;
+  const bool is_valid =
+      RE2::FullMatch(std::string(text), kRange, &range.first, &range.last, &range.object_bytes) &&
+      range.first <= range.last && range.last < range.object_bytes;
+  return is_valid ? std::optional(range) : std::nullopt;
+}
+
+std::optional<std::int64_t> parse_iso_time(const std::string& text) {
+  static const RE2 kRest(R"((\.\d+)?(Z|\+00:00))");
+  return parse_utc_time(text, "%Y-%m-%dT%H:%M:%S", kRest);
+}
+
+std::optional<std::int64_t> parse_http_time(const std::string& text) {
+  static const RE2 kRest(" GMT");
+  return parse_utc_time(text, "%a, %d %b %Y %H:%M:%S", kRest);
+}
+
+StoreResult<ListPage> parse_list_page(std::string_view body, std::string_view store_prefix,
+                                      const ListRequest& request) {
+  static const RE2 kSize(R"((\d+))");
+  const auto root = parse_xml(body);
+  if (!root || root->name != "ListBucketResult") return invalid_listing("it is not a ListBucketResult");
+  ListPage page;
+  const std::string& is_truncated = (*root)["IsTruncated"].text;
+  if (is_truncated == "true") {
+    page.next_page_token = (*root)["NextContinuationToken"].text;
+    if (page.next_page_token.empty() || page.next_page_token == request.page_token)
+      return invalid_listing("it is truncated, but has no new continuation token");
+  } else if (is_truncated != "false") {
+    return invalid_listing("IsTruncated is missing");
+  }
+  const std::string requested = std::string(store_prefix) + request.prefix;
+  for (const XmlElement& entry : root->children) {
+    const bool is_object = entry.name == "Contents";
+    if (!is_object && entry.name != "CommonPrefixes") continue;
+    const std::string& name = entry[is_object ? "Key" : "Prefix"].text;
+    if (name.empty() || !name.starts_with(requested))
+      return invalid_listing("a key is outside the requested prefix");
+    std::string key = name.substr(store_prefix.size());
+    if (!is_object) {
+      if (key.ends_with('/') && validate_key(key.substr(0, key.size() - 1)))
+        page.folders.push_back(std::move(key));
+      continue;
+    }
+    std::int64_t size_bytes = 0;
+    const auto modified_ms = parse_iso_time(entry["LastModified"].text);
+    if (!modified_ms || !RE2::FullMatch(entry["Size"].text, kSize, &size_bytes))
+      return invalid_listing("an object has no valid Size or LastModified");
+    if (validate_key(key)) page.objects.push_back({std::move(key), size_bytes, *modified_ms});
+  }
+  std::ranges::sort(page.objects, {}, &ObjectInfo::key);
+  std::ranges::sort(page.folders);
+  return page;
+}
+
+}  // namespace penstock::objects::s3

@@ -1,0 +1,1 @@
+penstock_module(kafka/objects DEPS kafka/client kafka/tls base/objects/s3 base/objects base/aio base)

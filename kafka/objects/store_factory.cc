@@ -1,0 +1,35 @@
+#include "kafka/objects/store_factory.h"
+
+#include <utility>
+
+#include "base/objects/directory_store.h"
+#include "base/objects/s3/s3_store.h"
+#include "kafka/client/secure_transport.h"
+#include "kafka/tls/context.h"
+
+namespace penstock::kafka {
+
+base::Result<StoreFactory> StoreFactory::create(objects::StoreSettings settings, base::Disk& disk) {
+  StoreFactory factory(std::move(settings));
+  const auto* s3 = std::get_if<objects::S3Settings>(&factory.settings_.backend);
+  if (s3 == nullptr) return factory;
+  SslConfig config;
+  TRY(config.load({{"ssl.truststore.type", "PEM"}, {"ssl.truststore.location", s3->ca_file}}));
+  const auto files = TlsContext::read_files(config, disk);
+  auto tls = files ? TlsContext::for_client(config, *files) : base::fail(files.error());
+  if (!tls) return base::fail(tls.error().context("load the CA file of the object store"));
+  factory.tls_ = std::move(*tls);
+  return factory;
+}
+
+std::unique_ptr<objects::ObjectStore> StoreFactory::open(aio::Reactor& reactor, aio::Transport& transport,
+                                                         base::Disk& disk, base::Random& random) const {
+  if (const auto* directory = std::get_if<objects::DirectorySettings>(&settings_.backend))
+    return objects::make_directory_store(reactor, disk, random, directory->path, settings_.prefix);
+  const auto choose = [tls = tls_](const std::string&) { return ClientSecurity{.tls = tls}; };
+  auto secure = std::make_shared<SecureTransport>(reactor, transport, random, choose);
+  return objects::s3::make_s3_store({reactor, transport, std::move(secure), disk, random},
+                                    std::get<objects::S3Settings>(settings_.backend), settings_.prefix);
+}
+
+}  // namespace penstock::kafka

@@ -1,0 +1,90 @@
+#include "base/objects/s3/responses.h"
+
+#include <gtest/gtest.h>
+
+#include "base/objects/s3/errors.h"
+#include "base/objects/s3/xml.h"
+#include "base/text.h"
+
+namespace penstock::objects::s3::responses_test {
+namespace {
+
+const std::string kListing = R"(<?xml version="1.0" encoding="UTF-8"?>
+<ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><Delimiter/><IsTruncated>true</IsTruncated>
+<NextContinuationToken>next</NextContinuationToken>
+<Contents><Key>p/</Key><LastModified>2027-01-02T03:04:05Z</LastModified><Size>0</Size></Contents>
+<Contents><Key>p/a&amp;&#34;b</Key><LastModified>2027-01-02T03:04:05.678Z</LastModified><Size>5</Size></Contents>
+<CommonPrefixes><Prefix>p/c/</Prefix></CommonPrefixes></ListBucketResult>)";
+
+TEST(S3Listing, SkipsFolderMarkersAndDecodesKeys) {
+  const ListPage page = parse_list_page(kListing, "p/", {}).value();
+  ASSERT_EQ(page.objects.size(), 1);
+  EXPECT_EQ(page.objects[0].key, "a&\"b");
+  EXPECT_EQ(page.objects[0].size_bytes, 5);
+  EXPECT_EQ(page.objects[0].modified_ms, 1'798'859'045'000);
+  EXPECT_EQ(page.folders, std::vector<std::string>{"c/"});
+  EXPECT_EQ(page.next_page_token, "next");
+}
+
+TEST(S3Listing, RejectsEveryIncompleteResponse) {
+  for (std::size_t size = 0; size < kListing.size(); ++size)
+    EXPECT_FALSE(parse_list_page(kListing.substr(0, size), "p/", {})) << size;
+  for (const auto& [from, to] : {std::pair("ListBucketResult", "ListAllMyBucketsResult"),
+                                 {"IsTruncated", "Other"},
+                                 {">next<", "><"},
+                                 {">5<", ">-5<"},
+                                 {">5<", ">99999999999999999999<"},
+                                 {"678Z", "678"},
+                                 {"p/c/", "q/c/"}})
+    EXPECT_FALSE(parse_list_page(base::replace_all(kListing, from, to), "p/", {})) << to;
+  EXPECT_FALSE(parse_list_page(kListing, "p/", {.page_token = "next"}));
+  EXPECT_FALSE(parse_list_page(kListing, "p/", {.prefix = "a"}));
+}
+
+TEST(S3Xml, RejectsDeepNestingAndDtds) {
+  for (const char* level : {"<a>", "<a><!-- </a> -->", "<a b='</a>'>", "<a b='/>'>", "<a><![CDATA[</a>]]>"}) {
+    std::string text;
+    for (int depth = 0; depth < 100'000; ++depth) text += level;
+    EXPECT_FALSE(parse_xml(text)) << level;
+  }
+  EXPECT_FALSE(parse_xml("<!DOCTYPE a [<!ENTITY b 'c'>]><a>&b;</a>"));
+  EXPECT_EQ(parse_xml("<a>" + escape_xml(" <&> ") + "</a>").value().text, " <&> ");
+}
+
+TEST(S3ContentRange, AcceptsOnlyConsistentRanges) {
+  EXPECT_EQ(parse_content_range("bytes 2-4/5").value().object_bytes, 5);
+  for (const char* text : {"", "bytes 2-4/*", "bytes 4-2/5", "bytes 2-5/5", "bytes 0-1/99999999999999999999"})
+    EXPECT_FALSE(parse_content_range(text)) << text;
+}
+
+TEST(S3Errors, MapsResponsesToFaults) {
+  const std::pair<ErrorResponse, Fault> cases[] = {
+      {{404, "NoSuchKey"}, Fault::kNotFound},
+      {{403, "NoSuchKey"}, Fault::kDenied},
+      {{404}, Fault::kWrongBucket},
+      {{403, "AccessDenied", "", "other"}, Fault::kDenied},
+      {{301, "PermanentRedirect"}, Fault::kWrongRegion},
+      {{307, "TemporaryRedirect", "", "other"}, Fault::kWrongRegion},
+      {{400, "AuthorizationHeaderMalformed", "", "other"}, Fault::kWrongRegion},
+      {{400, "AuthorizationHeaderMalformed", "", "own"}, Fault::kWrongCredentials},
+      {{302}, Fault::kInvalidRequest},
+      {{503, "SlowDown"}, Fault::kThrottled},
+      {{429}, Fault::kThrottled},
+      {{503}, Fault::kUnavailable},
+      {{400, "RequestTimeout"}, Fault::kTimedOut},
+      {{403, "QuotaExceeded"}, Fault::kFull},
+      {{507}, Fault::kFull},
+      {{400, "BadDigest"}, Fault::kCorrupt}};
+  for (const auto& [response, fault] : cases)
+    EXPECT_EQ(s3_error(response, {.region = "own"}, {}).fault(), fault) << response.status << response.code;
+}
+
+TEST(S3Errors, MasksSecretsAndBoundsTheServersText) {
+  EXPECT_EQ(describe_response({400, "Bad", "abc, and\n23456789ab%2F"}, {"abc", "", "0123456789ab/cd"}),
+            "HTTP 400 Bad: ***, and **********%2F");
+  const std::string cut = describe_response({400, "", std::string(395, '.') + "0123456789"}, {"0123456789"});
+  EXPECT_TRUE(cut.ends_with(".***")) << cut;
+}
+
+}  // namespace
+}  // namespace penstock::objects::s3::responses_test

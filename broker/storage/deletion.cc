@@ -14,10 +14,11 @@ namespace penstock::storage {
 namespace {
 
 // The order is that of DeletionReason.
-constexpr std::array<std::string_view, 11> kReasonNames = {
-    "retention_time", "retention_size", "delete_records", "leader_log_start", "snapshot",       "compaction",
-    "repair",         "divergence",     "recovery",       "replica_removed",  "local_retention"};
-static_assert(kReasonNames.size() == std::to_underlying(DeletionReason::kLocalRetention) + 1U);
+constexpr std::array<std::string_view, 12> kReasonNames = {
+    "retention_time", "retention_size",  "delete_records",  "leader_log_start",
+    "snapshot",       "compaction",      "repair",          "divergence",
+    "recovery",       "replica_removed", "local_retention", "not_stored"};
+static_assert(kReasonNames.size() == std::to_underlying(DeletionReason::kNotStored) + 1U);
 
 std::string_view reason_name(std::size_t reason) { return kReasonNames.at(reason); }
 
@@ -54,6 +55,7 @@ bool does_reason_hold(const Deletion& deletion, const DeletionFacts& facts) {
     case DeletionReason::kReplicaRemoved:
       return kind == DeletionKind::kAll;
     case DeletionReason::kLocalRetention:
+    case DeletionReason::kNotStored:
       return kind == DeletionKind::kHead && config != nullptr && config->is_tiered;
   }
   return false;

@@ -33,6 +33,8 @@ enum class DeletionReason : std::uint8_t {
   kReplicaRemoved,
   // The records stay in remote storage, and only their local copy is deleted.
   kLocalRetention,
+  // The first offsets of a tiered log are neither on the disk nor in remote storage.
+  kNotStored,
 };
 
 enum class DeletionKind : std::uint8_t {

@@ -37,11 +37,15 @@ class TailCacheBudget;
 class SegmentCache;
 class Truncation;
 struct LogState;
+struct TieredStart;
 
 struct LogOptions {
   base::Disk* disk = nullptr;  // Outlives the log and its jobs.
   std::string directory;       // ".../orders-3"; created when absent.
   LogConfig config;
+  // If this is false, `config` may predate the enabling of tiered storage. The log then keeps the log start
+  // of its checkpoint until forget_remote_offsets() is called.
+  bool is_config_current = true;
   // What the checkpoint files said; the recovery point is ignored when is_clean.
   Offset log_start_offset{0};
   Offset recovery_point{0};
@@ -193,6 +197,10 @@ class Log {
   // With a finished `copy` that ends at `offset`, beyond the log's end, the copy's segments take the place of
   // what is dropped. The log start and the high watermark then stay, and a crash leaves one of the two logs.
   base::Result<> begin_anew(Offset offset, DeletionReason reason, const LogCopy* copy = nullptr);
+  // Like begin_anew(), but the log continues behind a remote segment, with that segment's leader epochs and
+  // producers. A crash leaves the old log, an empty one at the old log start, or the new one.
+  // ERRORS: kConflict (the log is not tiered, or already reaches that far), kCorrupt (the producer snapshot).
+  base::Result<> begin_after_remote(TieredStart start);
   // run() it on the blocking pool, then finish. Null when there is nothing to finish.
   std::shared_ptr<Truncation> truncation() const;
   bool is_truncating() const;
@@ -213,6 +221,11 @@ class Log {
   // the leader epochs and the producers stay. Returns how many segments were dropped.
   // REQUIRES: remote storage holds every offset from the local log start up to `until`.
   base::Result<std::size_t> drop_tiered_segments(Offset until);
+  // A tiered log keeps the leader epochs below a raised log start until this call says that the checkpoint
+  // has that start. After a crash, it could otherwise not tell which remote segments hold its first offsets.
+  void note_log_start_saved(Offset saved);
+  // Raises the log start to the local log start. REQUIRES: the topic's current config is not tiered.
+  void forget_remote_offsets();
 
   // --- Compaction ----------------------------------------------------------------------------------------
   // Below it no key has two records; storage/cleaner sees to that. None: not known. A truncation lowers it.

@@ -7,6 +7,7 @@
 #include "broker/storage/log_copy.h"
 #include "broker/storage/log_state.h"
 #include "broker/storage/logger.h"
+#include "broker/storage/tiered_start.h"
 #include "broker/storage/truncation.h"
 
 namespace penstock::storage {
@@ -24,6 +25,19 @@ void cut_state(LogState& s, Offset offset) {
   if (s.cleaned_until) s.cleaned_until = std::min(*s.cleaned_until, offset);
   s.tail.truncate_to(offset);
   if (s.epochs.truncate_from_end(offset)) s.jobs.push_back(s.epochs.save());
+}
+
+// Sets the state to that of an empty log at `offset`.
+void restart_state(LogState& s, Offset offset) {
+  s.flushed.truncate_to(offset, Offset{0});
+  s.flushed.set_recovery_point(offset);
+  cut_state(s, offset);
+  s.committed_generation = next_log_generation();
+  s.log_start = s.local_start = s.log_end = s.high_watermark = offset;
+  s.tail.clear();
+  s.epochs.clear();
+  s.producers.clear();
+  s.producers.set_end_offset(offset);
 }
 
 Truncation::Plan plan_for(LogState& s, Offset offset) {
@@ -118,16 +132,35 @@ base::Result<> Log::begin_anew(Offset offset, DeletionReason reason, const LogCo
     plan.dropped.push_back(s.active.snapshot());
     s.truncation = std::make_shared<Truncation>(std::move(plan));
   }
-  s.flushed.truncate_to(offset, Offset{0});
-  s.flushed.set_recovery_point(offset);
-  cut_state(s, offset);
-  s.committed_generation = next_log_generation();
-  s.log_start = s.local_start = s.log_end = s.high_watermark = offset;
-  s.tail.clear();
-  s.epochs.clear();
+  restart_state(s, offset);
   s.jobs.push_back(s.epochs.save());
-  s.producers.clear();
-  s.producers.set_end_offset(offset);
+  return {};
+}
+
+base::Result<> Log::begin_after_remote(TieredStart start) {
+  LogState& s = *state_;
+  const Offset offset = start.local_start;
+  TRY(finish_truncation());
+  TRY(s.check_usable());
+  if (!s.config.is_tiered || offset <= s.log_end || offset < start.log_start) {
+    return base::fail(base::Errc::kConflict,
+                      fmt::format("log {} cannot continue at offset {}: it is not tiered, or ends later",
+                                  s.options.directory, offset));
+  }
+  TRY(ProducerState(INT64_MAX).load_snapshot(start.producer_snapshot, offset));
+  if (s.local_start < s.log_end)
+    TRY(s.admit(DeletionReason::kLeaderLogStart, DeletionKind::kAll, s.local_start, s.log_end));
+  Truncation::Plan plan = plan_for(s, offset);
+  plan.dropped = s.sealed.replace(0, s.sealed.size());
+  plan.dropped.push_back(s.active.snapshot());
+  restart_state(s, offset);
+  s.log_start = start.log_start;
+  start.epochs.truncate_from_end(offset);
+  start.epochs.truncate_from_start(s.log_start);
+  for (const LeaderEpochCache::Entry& entry : start.epochs.entries())
+    s.epochs.assign(entry.epoch, entry.start);
+  plan.seed = Truncation::Seed{std::move(start.producer_snapshot), s.epochs.save()};
+  s.truncation = std::make_shared<Truncation>(std::move(plan));
   return {};
 }
 
@@ -169,9 +202,22 @@ base::Result<> Log::increment_log_start_offset(Offset offset, DeletionReason rea
   TRY(s.admit(reason, DeletionKind::kHead, s.log_start, offset));
   s.local_start = std::max(s.local_start, offset);
   s.log_start = offset;
-  if (s.epochs.truncate_from_start(offset)) s.jobs.push_back(s.epochs.save());
+  if (!s.config.is_tiered && s.epochs.truncate_from_start(offset)) s.jobs.push_back(s.epochs.save());
   s.producers.on_log_start(offset);
   return {};
+}
+
+void Log::note_log_start_saved(Offset saved) {
+  LogState& s = *state_;
+  if (s.epochs.truncate_from_start(std::min(saved, s.log_start))) s.jobs.push_back(s.epochs.save());
+}
+
+void Log::forget_remote_offsets() {
+  LogState& s = *state_;
+  if (s.log_start == s.local_start) return;
+  s.log_start = s.local_start;
+  note_log_start_saved(s.log_start);
+  s.producers.on_log_start(s.log_start);
 }
 
 }  // namespace penstock::storage

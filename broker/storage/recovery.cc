@@ -58,7 +58,7 @@ base::Result<> LogState::load() {
     TRY(recover_segments());
   }
   local_start = std::max(log_start, first_base());
-  if (!config.is_tiered) log_start = local_start;
+  if (!config.is_tiered && options.is_config_current) log_start = local_start;
   if (log_end < log_start) {
     logger.warn("Deleting all segments of {}: the log end offset {} is smaller than the log start offset {}",
                 options.directory, log_end, log_start);
@@ -79,9 +79,10 @@ base::Result<> LogState::load() {
   epochs.truncate_from_end(log_end);
   epochs.truncate_from_start(log_start);
   if (epochs.has_changed()) jobs.push_back(epochs.save());
-  return options.has_producer_state
-             ? rebuild_producers(std::min(producers_known_until, flushed.recovery_point()))
-             : base::Result<>{};
+  if (!options.has_producer_state) return {};
+  const Offset snapshot_max = std::min(producers_known_until, flushed.recovery_point());
+  // Only the snapshot at the first segment knows the producers of the records in remote storage.
+  return rebuild_producers(log_start < local_start ? std::max(snapshot_max, first_base()) : snapshot_max);
 }
 
 base::Result<> LogState::load_file_names() {

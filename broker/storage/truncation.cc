@@ -31,10 +31,11 @@ base::Result<Truncation::Outcome> Truncation::cut() {
   if (plan_.last) {
     TRY_ASSIGN(outcome.active, ActiveSegment::cut(*plan_.last, std::move(plan_.file), plan_.offset));
   } else {
+    if (plan_.seed) TRY(write_seed());
     TRY_ASSIGN(auto file, plan_.files->open_active(plan_.offset, base::OpenMode::kTruncate));
     outcome.active = ActiveSegment(plan_.files, plan_.offset, std::move(file), 0);
   }
-  TRY(remove_snapshots());
+  TRY(plan_.seed ? plan_.files->disk.sync_directory(plan_.files->directory) : remove_snapshots());
   if (!plan_.has_producer_state) return outcome;
   LogView left;
   left.sealed_segments = plan_.kept;
@@ -44,6 +45,20 @@ base::Result<Truncation::Outcome> Truncation::cut() {
                                                   outcome.active.producers_known_until(plan_.offset),
                                                   plan_.producer_id_expiration_ms));
   return outcome;
+}
+
+base::Result<> Truncation::write_seed() {
+  LogFiles& files = *plan_.files;
+  TRY(remove_snapshots());
+  // The old segments must not come back in front of the new one.
+  TRY(files.disk.sync_directory(files.directory));
+  TRY(plan_.seed->save_epochs.run());
+  const std::lock_guard lock(files.mutex);
+  if (files.is_log_gone) return base::fail(base::Errc::kConflict, "the log was closed or deleted");
+  TRY(base::write_file_atomically(files.disk, files.path(plan_.offset, ".snapshot"),
+                                  plan_.seed->producer_snapshot));
+  plan_.snapshots = {plan_.offset};
+  return {};
 }
 
 // Of what is cut off; those of a log that begins anew say nothing of what comes. Looks at the directory, as

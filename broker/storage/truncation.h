@@ -23,6 +23,11 @@ namespace penstock::storage {
 
 class Truncation {
  public:
+  // The files that must exist before a new active segment behind a remote one does.
+  struct Seed {
+    base::Bytes producer_snapshot;
+    BackgroundJob save_epochs;
+  };
   struct Plan {
     std::shared_ptr<LogFiles> files;
     std::shared_ptr<SegmentChanges> changes;
@@ -34,6 +39,7 @@ class Truncation {
     std::vector<Offset> snapshots;
     bool has_producer_state = true;
     std::int64_t producer_id_expiration_ms = 0;
+    std::optional<Seed> seed{};
   };
   struct Outcome {
     ActiveSegment active;
@@ -50,6 +56,7 @@ class Truncation {
   friend class Log;
   base::Result<Outcome> cut();
   base::Result<> remove_snapshots();
+  base::Result<> write_seed();
 
   std::mutex mutex_;
   Plan plan_;

@@ -2,7 +2,9 @@
 #include <gtest/gtest.h>
 
 #include "broker/storage/log.h"
+#include "broker/storage/tiered_start.h"
 #include "tests/support/sim_disk.h"
+#include "tests/support/watched_disk.h"
 #include "tests/unit/broker/storage/batches.h"
 
 namespace penstock::storage::local_start_test {
@@ -41,6 +43,18 @@ class LocalStartTest : public ::testing::Test {
   }
   static std::pair<std::int64_t, std::int64_t> are(std::int64_t log, std::int64_t local) {
     return {log, local};
+  }
+
+  // Returns the state at offset 30, and leaves an open log that has only the first ten records.
+  TieredStart fall_behind() {
+    EXPECT_TRUE(log_->run_jobs());
+    TieredStart start{
+        Offset{0}, Offset{30}, log_->epochs(),
+        base::read_file(disk_, "/data/orders-0/00000000000000000030.snapshot", 1 << 20).value()};
+    EXPECT_TRUE(log_->truncate_to(Offset{10}, DeletionReason::kDivergence));
+    EXPECT_TRUE(log_->flush());
+    EXPECT_TRUE(log_->run_jobs());
+    return start;
   }
 
   testing::SimDisk disk_;
@@ -105,6 +119,77 @@ TEST_F(LocalStartTest, ATruncationIntoRemoteStorageDoesNotRaiseTheLogStart) {
   ASSERT_TRUE(log_->truncate_to(Offset{15}, DeletionReason::kDivergence));
   EXPECT_EQ(starts(), are(0, 0));
   EXPECT_EQ(log_->log_end_offset(), Offset{0});
+}
+
+TEST_F(LocalStartTest, AConfigFromThePastDoesNotRaiseTheLogStart) {
+  drop(20);
+  options_.config.is_tiered = false;
+  options_.is_config_current = false;
+  open();
+  EXPECT_EQ(starts(), are(0, 20));
+  EXPECT_EQ(log_->epoch_at(Offset{5}), LeaderEpoch{0});
+  log_->forget_remote_offsets();
+  EXPECT_EQ(starts(), are(20, 20));
+  EXPECT_EQ(log_->epoch_at(Offset{5}), std::nullopt);
+}
+
+TEST_F(LocalStartTest, TheEpochsBelowTheLogStartStayUntilItIsCheckpointed) {
+  drop(30);
+  ASSERT_TRUE(log_->increment_log_start_offset(Offset{15}, DeletionReason::kDeleteRecords));
+  ASSERT_TRUE(log_->run_jobs());
+  open();
+  EXPECT_EQ(starts(), are(0, 30));
+  EXPECT_EQ(log_->epoch_at(Offset{5}), LeaderEpoch{0});
+  ASSERT_TRUE(log_->increment_log_start_offset(Offset{15}, DeletionReason::kDeleteRecords));
+  log_->note_log_start_saved(Offset{25});
+  EXPECT_EQ(log_->epochs().entries().front().start, Offset{15});
+}
+
+TEST_F(LocalStartTest, ALogContinuesBehindARemoteSegmentWithItsEpochsAndProducers) {
+  TieredStart start = fall_behind();
+  TieredStart corrupt = start;
+  corrupt.producer_snapshot.back() ^= 1;
+  EXPECT_EQ(log_->begin_after_remote(corrupt).error().code(), base::Errc::kCorrupt);
+  EXPECT_EQ(log_->log_end_offset(), Offset{10});
+  ASSERT_TRUE(log_->begin_after_remote(start));
+  ASSERT_TRUE(log_->finish_truncation());
+  EXPECT_EQ(starts(), are(0, 30));
+  EXPECT_EQ(log_->high_watermark(), Offset{30});
+  EXPECT_EQ(log_->epoch_at(Offset{15}), LeaderEpoch{1});
+  EXPECT_EQ(log_->producer_count(), 3U);
+  EXPECT_EQ(log_->begin_after_remote(start).error().code(), base::Errc::kConflict);
+}
+
+// The checkpoints are those from before the restart in every case.
+TEST_F(LocalStartTest, APowerLossDuringARestartBehindARemoteSegmentLeavesAConsistentLog) {
+  const TieredStart start = fall_behind();
+  log_.reset();
+  bool has_finished = false;
+  for (int calls_max = 0; !has_finished; ++calls_max) {
+    const auto disk = disk_.copy(testing::SimDisk::MadeOf::kBlocks);
+    testing::WatchedDisk watched(*disk);
+    options_.disk = &watched;
+    open();
+    watched.watch([left = calls_max](std::string_view, const std::string&) mutable -> base::Result<> {
+      if (left-- > 0) return {};
+      return base::fail(base::Errc::kIo, "the power is off");
+    });
+    has_finished = log_->begin_after_remote(start) && log_->finish_truncation();
+    log_.reset();
+    watched.watch(nullptr);
+    base::SeededRandom random(static_cast<std::uint64_t>(calls_max));
+    disk->crash(random);
+    open();
+    EXPECT_EQ(log_->log_start_offset(), Offset{0}) << calls_max;
+    if (has_finished || log_->log_end_offset() > Offset{10}) {
+      EXPECT_EQ(starts(), are(0, 30)) << calls_max;
+      EXPECT_EQ(log_->epoch_at(Offset{25}), LeaderEpoch{2}) << calls_max;
+      EXPECT_EQ(log_->producer_count(), 3U) << calls_max;
+    } else {
+      EXPECT_LE(log_->latest_epoch(), LeaderEpoch{0}) << calls_max;
+    }
+    log_.reset();
+  }
 }
 
 }  // namespace

@@ -38,6 +38,11 @@ aio::Task<CreatePartitionsResponse> handle_create_partitions(RequestContext& con
           "Cannot add partitions to this internal topic: its partition count maps groups and transactional "
           "IDs to coordinators, so changing it would lose committed offsets, share state or transaction "
           "state.";
+    } else if (topic.name == coordinator::kRemoteMetadataTopic) {
+      result.error_code = kafka::to_wire(ErrorCode::kInvalidPartitions);
+      result.error_message =
+          "Cannot add partitions to this topic: its partition count says where the metadata of each tiered "
+          "partition is, so changing it would make the records in remote storage unreadable.";
     } else if (!is_trial && !mutations.admit_growth(topic.name, topic.count)) {
       result.error_code = kafka::to_wire(ErrorCode::kThrottlingQuotaExceeded);
       result.error_message = kafka::error_message(ErrorCode::kThrottlingQuotaExceeded);

@@ -90,8 +90,11 @@ PartitionData not_fetched(std::int32_t partition, ErrorCode error) {
 }
 
 PartitionData fetch_answer_of(std::int32_t partition, FetchOutcome& outcome, Isolation isolation) {
-  if (!outcome.read.is_ok()) return not_fetched(partition, outcome.read.error);
+  // Kafka's followers take the leader's log start offset from a response with this error.
+  const bool has_moved = outcome.read.error == ErrorCode::kOffsetMovedToTieredStorage;
+  if (!outcome.read.is_ok() && !has_moved) return not_fetched(partition, outcome.read.error);
   PartitionData data;
+  data.error_code = kafka::to_wire(outcome.read.error);
   data.partition_index = partition;
   data.preferred_read_replica = outcome.read.preferred_reader.value();
   data.high_watermark = outcome.read.high_watermark.value();

@@ -31,6 +31,8 @@ using OffsetRow = ListOffsetsResponse::ListOffsetsPartitionResponse;
 constexpr std::int32_t kConsumer = -1;
 // For all questions of one request for times.
 constexpr std::int32_t kTimesMsMax = 1'000;
+// This bounds the searches of one request in remote storage. Versions before 10 have no timeout of their own.
+constexpr std::int32_t kRemoteSearchMsMax = 30'000;
 
 struct WantedOffset {
   std::size_t topic;
@@ -107,7 +109,7 @@ class ListOffsets {
       co_return;
     }
     answers_[i] = co_await set.find_offset(keys_[i], wanted_[i].timestamp, isolation_of(request_),
-                                           wanted_[i].leader_epoch);
+                                           wanted_[i].leader_epoch, remote_deadline_);
   }
 
   void prepare(const ListOffsetsRequest::ListOffsetsTopic& data, const std::set<std::int32_t>& duplicates) {
@@ -168,6 +170,10 @@ class ListOffsets {
       (request_.replica_id >= 0 && has_cluster_right(context_, Operation::kClusterAction));
   const base::MonoTime deadline_ =
       context_.reactor.now() + base::milliseconds(std::min(request_.timeout_ms, kTimesMsMax));
+  const base::MonoTime remote_deadline_ =
+      context_.reactor.now() + base::milliseconds(request_.timeout_ms > 0
+                                                      ? std::min(request_.timeout_ms, kRemoteSearchMsMax)
+                                                      : kRemoteSearchMsMax);
   std::size_t times_asked_ = 0;
   ListOffsetsResponse response_;
   std::vector<replication::PartitionKey> keys_;

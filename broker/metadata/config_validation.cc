@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "base/config_text.h"
+#include "broker/metadata/tiering_validation.h"
 
 namespace penstock::metadata {
 namespace {
@@ -101,20 +102,16 @@ base::Result<> validate_config_value(const KafkaConfig& config, std::string_view
 }
 
 base::Result<> validate_topic_configs(const BrokerConfigView& view, const MetadataImage& image,
-                                      const Configs& configs, const std::set<std::string>& touched) {
+                                      const Configs& before, const Configs& configs,
+                                      const std::set<std::string>& touched) {
   for (const std::string& name : touched) {
     const auto value = configs.find(name);
     if (value == configs.end()) continue;
     const KafkaConfig* config = find_kafka_topic_config(name);
     if (config == nullptr) return invalid_config(fmt::format("Unknown topic config name: {}", name));
     TRY(validate_config_value(*config, value->second));
-    if (name == "remote.storage.enable" && base::parse_config_boolean(value->second).value_or(false)) {
-      return invalid_config(
-          "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote "
-          "log "
-          "storage.");
-    }
   }
+  TRY(validate_tiering(view, image, before, configs, touched));
   if (!touched.contains("min.compaction.lag.ms") && !touched.contains("max.compaction.lag.ms")) return {};
   return validate_compaction_lags(view, image, configs);
 }

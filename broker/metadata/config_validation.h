@@ -22,6 +22,7 @@ base::Result<> validate_config_value(const KafkaConfig& config, std::string_view
 // Checks the configs that a topic has after a change. Only the values in `touched` must be valid, so that one
 // bad stored value does not block the correction of another. ERRORS: kInvalidArgument.
 base::Result<> validate_topic_configs(const BrokerConfigView& view, const MetadataImage& image,
-                                      const Configs& configs, const std::set<std::string>& touched);
+                                      const Configs& before, const Configs& configs,
+                                      const std::set<std::string>& touched);
 
 }  // namespace penstock::metadata

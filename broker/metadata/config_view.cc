@@ -77,6 +77,11 @@ const GroupProtocolConfig& BrokerConfigView::group_protocols() const {
   return group_protocols_ == nullptr ? default_group_protocol_config() : *group_protocols_;
 }
 
+bool BrokerConfigView::has_tiered_storage() const {
+  const std::string* text = find_in(static_, "remote.log.storage.system.enable");
+  return text != nullptr && base::parse_config_boolean(*text) == true;
+}
+
 const base::ConfigKey* BrokerConfigView::find_broker_key(std::string_view name) const {
   for (const auto* section : sections_) {
     if (const auto* key = section->find(name)) return key;

@@ -100,6 +100,8 @@ class BrokerConfigView {
   base::Properties broker_properties(const Configs& cluster_defaults, const Configs& own) const;
   // Returns why a running broker ignores this dynamic config, or nothing if it applies it.
   std::optional<std::string> why_ignored(std::string_view name, std::string_view value) const;
+  // Returns whether this node has remote.log.storage.system.enable=true.
+  bool has_tiered_storage() const;
   // Null when none of the sections has it.
   const base::ConfigKey* find_broker_key(std::string_view name) const;
   // Returns Kafka's defaults if the constructor was given no such section.

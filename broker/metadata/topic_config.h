@@ -100,11 +100,20 @@ struct TopicConfig : base::ConfigSection {
       Update::kClusterWide,
       "The replicas to throttle on the leader side, as a list of PARTITION:BROKER, or * for all."};
   Key<std::int64_t> local_retention_bytes{
-      this,        "local.retention.bytes", -2,
-      {.min = -2}, Update::kClusterWide,    "Unused: Penstock has no tiered storage."};
+      this,
+      "local.retention.bytes",
+      -2,
+      {.min = -2},
+      Update::kClusterWide,
+      "With tiered storage, the size of a partition on the disk above which uploaded segments are deleted "
+      "there. -2 means retention.bytes."};
   Key<std::int64_t> local_retention_ms{
-      this,        "local.retention.ms", -2,
-      {.min = -2}, Update::kClusterWide, "Unused: Penstock has no tiered storage."};
+      this,
+      "local.retention.ms",
+      -2,
+      {.min = -2},
+      Update::kClusterWide,
+      "With tiered storage, how long an uploaded segment also stays on the disk. -2 means retention.ms."};
   Key<std::int64_t> max_compaction_lag_ms{
       this,
       "max.compaction.lag.ms",
@@ -162,20 +171,41 @@ struct TopicConfig : base::ConfigSection {
       "The minimum number of in-sync replicas for a write with acks=all to succeed."};
   Key<bool> preallocate{this, "preallocate",        false,
                         {},   Update::kClusterWide, "Whether to preallocate disk space for a new segment."};
-  Key<std::int64_t> remote_copy_lag_bytes{
-      this,        "remote.copy.lag.bytes", -1,
-      {.min = -1}, Update::kClusterWide,    "Unused: Penstock has no tiered storage."};
-  Key<std::int64_t> remote_copy_lag_ms{
-      this,        "remote.copy.lag.ms", 0,
-      {.min = -1}, Update::kClusterWide, "Unused: Penstock has no tiered storage."};
+  Key<std::int64_t> remote_copy_lag_bytes{this,
+                                          "remote.copy.lag.bytes",
+                                          -1,
+                                          {.min = -1},
+                                          Update::kClusterWide,
+                                          "A sealed segment is uploaded once this many bytes follow it, or "
+                                          "after remote.copy.lag.ms. -1 means local.retention.bytes."};
+  Key<std::int64_t> remote_copy_lag_ms{this,
+                                       "remote.copy.lag.ms",
+                                       0,
+                                       {.min = -1},
+                                       Update::kClusterWide,
+                                       "A sealed segment is uploaded once it is this old, or after "
+                                       "remote.copy.lag.bytes. -1 means local.retention.ms."};
   Key<bool> remote_log_copy_disable{
-      this, "remote.log.copy.disable", false,
-      {},   Update::kClusterWide,      "Unused: Penstock has no tiered storage."};
-  Key<bool> remote_log_delete_on_disable{
-      this, "remote.log.delete.on.disable", false,
-      {},   Update::kClusterWide,           "Unused: Penstock has no tiered storage."};
-  Key<bool> remote_storage_enable{this, "remote.storage.enable", false,
-                                  {},   Update::kClusterWide,    "Unused: Penstock has no tiered storage."};
+      this,
+      "remote.log.copy.disable",
+      false,
+      {},
+      Update::kClusterWide,
+      "Whether uploads are stopped. The remote segments stay readable and expire as before."};
+  Key<bool> remote_log_delete_on_disable{this,
+                                         "remote.log.delete.on.disable",
+                                         false,
+                                         {},
+                                         Update::kClusterWide,
+                                         "Whether the remote segments are deleted when remote.storage.enable "
+                                         "is false. It must be true to turn tiering off."};
+  Key<bool> remote_storage_enable{
+      this,
+      "remote.storage.enable",
+      false,
+      {},
+      Update::kClusterWide,
+      "Whether sealed segments are uploaded to remote storage. The topic must not be compacted."};
   Key<std::int64_t> retention_bytes{
       this,
       "retention.bytes",

@@ -19,7 +19,9 @@ constexpr std::string_view kOwnLogin =
     "nodes authenticate to each other with a password and do not fetch tokens";
 constexpr std::string_view kLimit = "only quotas stored in the cluster metadata are applied";
 constexpr std::string_view kPolicy = "policy plugins are not loaded, so every valid change is accepted";
-constexpr std::string_view kTiers = "there is no tiered storage, so all data stays on the broker's disk";
+constexpr std::string_view kTierPlugins =
+    "tiered storage is built in, and penstock.object.store.* configures it instead of a plugin";
+constexpr std::string_view kTierBounds = "tiered storage uses built-in limits and timeouts";
 constexpr std::string_view kCordon =
     "log directories cannot be cordoned, so new replicas would still be placed there";
 constexpr UnservedConfig kOfOneListener = {"listener.name.",
@@ -73,7 +75,6 @@ constexpr UnservedConfig kBrokerRows[] = {
     {"create.topic.policy.class.name", kPolicy, true},
     {"alter.config.policy.class.name", kPolicy, true},
     {"cordoned.log.dirs", kCordon, true},
-    {"remote.log.storage.system.enable", kTiers, true, "false"},
 
     {"num.io.threads", kThreads},
     {"num.network.threads", kThreads},
@@ -135,21 +136,16 @@ constexpr UnservedConfig kBrokerRows[] = {
     {"share.coordinator.threads", kThreads},
     {"share.coordinator.", kBounds},
     {"share.fetch.purgatory.purge.interval.requests", kBounds},
-    {"follower.fetch.last.tiered.offset.enable", kTiers},
-    // These are read, as defaults of topics.
-    {"log.local.retention.bytes", kTiers},
-    {"log.local.retention.ms", kTiers},
-    {"log.remote.copy.lag.bytes", kTiers},
-    {"log.remote.copy.lag.ms", kTiers},
-    {"log.remote.", kTiers},
-    {"remote.", kTiers},
+    {"follower.fetch.last.tiered.offset.enable", "a new follower always copies the leader's local log"},
+    {"remote.log.metadata.", kTierPlugins},
+    {"remote.log.storage.manager.", kTierPlugins},
+    {"rlmm.config.", kTierPlugins},
+    {"rsm.config.", kTierPlugins},
+    {"remote.", kTierBounds},
 };
 
 constexpr UnservedConfig kTopicRows[] = {
     {"internal.segment.bytes", kInner},
-    {"local.retention.", kTiers},
-    {"remote.storage.enable", kTiers, true, "false"},
-    {"remote.", kTiers},
 };
 
 const UnservedConfig* find_row(std::span<const UnservedConfig> rows, std::string_view name) {

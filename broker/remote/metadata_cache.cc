@@ -32,12 +32,18 @@ void MetadataCache::apply(const SegmentUpdate& update) {
   const auto entry = partitions_.find(update.partition);
   if (entry == partitions_.end()) return;
   entry->second.update(update);
-  if (entry->second.all().empty()) partitions_.erase(entry);
+  if (!entry->second.all().empty()) return;
+  partitions_.erase(entry);
+  marked_.erase(update.partition);
 }
 
-// The earlier states change nothing: only the cluster metadata proves that a topic was deleted.
 void MetadataCache::apply(const PartitionDeletion& deletion) {
-  if (deletion.state == PartitionDeletionState::kFinished) partitions_.erase(deletion.partition);
+  if (deletion.state == PartitionDeletionState::kFinished) {
+    partitions_.erase(deletion.partition);
+    marked_.erase(deletion.partition);
+  } else if (partitions_.contains(deletion.partition)) {
+    marked_.insert(deletion.partition);
+  }
 }
 
 base::Result<const PartitionSegments*> MetadataCache::segments_to_read(

@@ -7,6 +7,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "base/bytes.h"
@@ -31,6 +32,8 @@ class MetadataCache {
 
   // Lists the topic partitions that have segments, including those of deleted topics.
   std::vector<TopicIdPartition> partitions() const;
+  // Returns whether a broker has written DELETE_PARTITION_MARKED since the partition last had no segment.
+  bool is_marked_for_deletion(const TopicIdPartition& partition) const { return marked_.contains(partition); }
 
  private:
   void apply(SegmentMetadata segment);
@@ -38,6 +41,7 @@ class MetadataCache {
   void apply(const PartitionDeletion& deletion);
 
   std::map<TopicIdPartition, PartitionSegments> partitions_;
+  std::set<TopicIdPartition> marked_;  // Each has an entry in `partitions_`.
   PartitionSegments none_;
   Offset next_offset_{0};
   bool is_loaded_ = false;

@@ -8,6 +8,7 @@
 #include <array>
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "broker/remote/segment_metadata.h"
 
@@ -19,5 +20,11 @@ enum class ObjectKind : std::uint8_t { kLog, kIndexes, kManifest };
 inline constexpr std::array kObjectKinds = {ObjectKind::kLog, ObjectKind::kIndexes, ObjectKind::kManifest};
 
 std::string object_name(const SegmentMetadata& segment, ObjectKind kind);
+
+// Returns the prefix of all objects of the partition. It ends with a slash.
+std::string partition_folder(const TopicIdPartition& partition);
+// The objects of segments that start below `offset` sort before this name, and all others behind it.
+std::string first_object_name(const TopicIdPartition& partition, Offset offset);
+bool is_manifest_name(std::string_view name);
 
 }  // namespace penstock::remote

@@ -40,6 +40,18 @@ base::Result<SegmentIndexes> parse_indexes(const SegmentMetadata& segment, const
   return indexes;
 }
 
+base::Result<storage::TieredStart> parse_start(const SegmentMetadata& segment, const IndexLayout& layout,
+                                               base::ByteSpan object) {
+  TRY_ASSIGN(const base::ByteSpan snapshot, index_bytes(object, layout.producer_snapshot));
+  TRY_ASSIGN(const base::ByteSpan checkpoint, index_bytes(object, layout.leader_epochs));
+  TRY_ASSIGN(auto epochs, storage::LeaderEpochCache::decode(base::as_text(checkpoint)));
+  if (epochs.epoch_at(segment.end - 1) != segment.epochs.back().epoch)
+    return base::fail(base::Errc::kCorrupt, "its leader epochs do not end with the segment's last epoch");
+  return storage::TieredStart{.local_start = segment.end,
+                              .epochs = std::move(epochs),
+                              .producer_snapshot = {snapshot.begin(), snapshot.end()}};
+}
+
 }  // namespace
 
 base::Result<IndexesObject> pack_indexes(const IndexFiles& files) {
@@ -71,6 +83,13 @@ base::Result<SegmentIndexes> decode_indexes(const SegmentMetadata& segment, cons
   auto indexes = parse_indexes(segment, layout, object);
   if (indexes) return indexes;
   return base::fail(indexes.error().context("Failed to read " + object_name(segment, ObjectKind::kIndexes)));
+}
+
+base::Result<storage::TieredStart> decode_start(const SegmentMetadata& segment, const IndexLayout& layout,
+                                                base::ByteSpan object) {
+  auto start = parse_start(segment, layout, object);
+  if (start) return start;
+  return base::fail(start.error().context("Failed to read " + object_name(segment, ObjectKind::kIndexes)));
 }
 
 }  // namespace penstock::remote

@@ -12,6 +12,7 @@
 #include "broker/remote/rsm_manifest.h"
 #include "broker/remote/segment_metadata.h"
 #include "broker/storage/offset_index.h"
+#include "broker/storage/tiered_start.h"
 #include "broker/storage/time_index.h"
 #include "broker/storage/transaction_index.h"
 
@@ -54,5 +55,10 @@ struct SegmentIndexes {
 // ERRORS: kCorrupt (the object is too short, or its transaction index is corrupt), with its name.
 base::Result<SegmentIndexes> decode_indexes(const SegmentMetadata& segment, const IndexLayout& layout,
                                             base::ByteSpan object);
+
+// Returns the state of the log at the end of the segment. The caller sets the log start. ERRORS: kCorrupt
+// (the object is too short, or its epochs are unreadable or contradict the metadata), with its name.
+base::Result<storage::TieredStart> decode_start(const SegmentMetadata& segment, const IndexLayout& layout,
+                                                base::ByteSpan object);
 
 }  // namespace penstock::remote

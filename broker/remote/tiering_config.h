@@ -23,6 +23,8 @@ struct TieringConfig {
   std::int64_t copy_lag_bytes = kNoLimit;
   // KIP-950: the remote segments stay readable and expire, but no more are uploaded.
   bool is_copy_disabled = false;
+  // KIP-950: tiering is off, and remote.log.delete.on.disable asks for the remote segments to be deleted.
+  bool is_removal_requested = false;
 };
 
 }  // namespace penstock::remote

@@ -8,6 +8,7 @@
 #include "base/aio/sleep.h"
 #include "broker/replication/disk_reads.h"
 #include "broker/replication/partition_set.h"
+#include "broker/replication/remote_tier.h"
 #include "broker/replication/replica_manager.h"
 #include "broker/replication/scatter.h"
 
@@ -120,6 +121,7 @@ FetchOutcome FetchShare::read_item(std::size_t i, Budget& budget) {
     outcome.read = redirect(*partition, outcome.read.preferred_reader);
   } else {
     outcome.read = partition->read(request);
+    if (outcome.read.remote) read_remote(*partition, outcome);
   }
   if (item.follower.node != kafka::kNoNode) note_follower(*partition, i, outcome);
   outcome.leader = partition->leader();
@@ -128,6 +130,24 @@ FetchOutcome FetchShare::read_item(std::size_t i, Budget& budget) {
   budget.bytes_left = std::max<std::int64_t>(budget.bytes_left - bytes, 0);
   budget.has_records = budget.has_records || bytes > 0 || outcome.read.cold;
   return outcome;
+}
+
+// The fetch parks as usual during a download, so a slow object store never delays its other partitions.
+void FetchShare::read_remote(Partition& partition, FetchOutcome& outcome) {
+  RemoteTier* tier = set_.remote_tier();
+  using Polled = std::optional<base::Result<storage::ReadResult>>;
+  Polled result = tier != nullptr
+                      ? tier->poll_read(partition, *outcome.read.remote)
+                      : Polled(base::fail(base::Errc::kUnsupported, "this broker has no tiered storage"));
+  if (!result) {
+    outcome.read.remote.reset();
+    outcome.is_downloading = true;
+    return;
+  }
+  // Waiting for fetch.min.bytes would discard the records and download them again.
+  outcome.has_more = !*result || (*result)->records.size() > 0;
+  const bool is_current = partition.finish_remote_read(outcome.read, std::move(*result));
+  BASE_ASSERT(is_current, "the log cannot change within one turn");
 }
 
 // Only a fetch without complaint proves that the follower has what it says: an old epoch or a log that parts
@@ -174,9 +194,6 @@ aio::Task<std::vector<FetchOutcome>> FetchShare::read(std::int64_t bytes_max, bo
   for (int i = 0; i < kColdReadsMax && std::ranges::any_of(outcomes, is_cold); ++i)
     co_await read_cold(outcomes, budget);
   for (FetchOutcome& outcome : outcomes) {
-    // This broker has no object store to read from. The error is retriable, so the consumer skips nothing.
-    if (std::exchange(outcome.read.remote, nullptr))
-      outcome.read.error = kafka::ErrorCode::kKafkaStorageError;
     if (!outcome.read.cold) continue;
     // Its log changes faster than it is read: the reader asks again.
     outcome.read = {};

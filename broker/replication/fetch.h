@@ -41,6 +41,8 @@ struct FetchOutcome {
   kafka::LeaderEpoch leader_epoch = kafka::kNoLeaderEpoch;
   bool has_high_watermark_news = false;
   bool has_more = false;  // Of a disk that is slow. Not to be waited for: the reader asks again.
+  // The records are being downloaded from remote storage. The partition announces when they are ready.
+  bool is_downloading = false;
 };
 
 struct FetchPlan {
@@ -91,6 +93,7 @@ class FetchShare : public std::enable_shared_from_this<FetchShare> {
     bool has_records = false;  // The first batch may exceed it.
   };
   FetchOutcome read_item(std::size_t i, Budget& budget);
+  void read_remote(Partition& partition, FetchOutcome& outcome);
   // Reads on the blocking pool what is not in memory. An outcome stays cold if its log changed meanwhile.
   aio::Task<> read_cold(std::vector<FetchOutcome>& outcomes, Budget& budget);
   void note_follower(Partition& partition, std::size_t i, FetchOutcome& outcome);

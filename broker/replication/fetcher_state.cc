@@ -32,6 +32,8 @@ constexpr int kFlushWaitDivisor = 4;
 constexpr std::size_t kRefetchesMax = 4;
 // A refetch that waits for the disk is left out of a request, which must therefore return soon.
 constexpr base::Duration kRefetchWaitMax = base::milliseconds(20);
+// Each restart takes a connection to the leader, and downloads the indexes of one segment.
+constexpr std::size_t kRestartsMax = 4;
 // The pause after a failed refetch starts at one second and doubles up to about an hour.
 constexpr std::uint32_t kRefetchPauseDoublings = 12;
 
@@ -84,7 +86,7 @@ Partition* FetcherState::follower(const PartitionKey& key, const Followed& follo
 base::MonoTime FetcherState::due(base::MonoTime now) const {
   base::MonoTime due = base::MonoTime::max();
   for (const auto& [key, followed] : followed_) {
-    if (followed.has_stopped || followed.is_waiting_for_refetch()) continue;
+    if (followed.has_stopped || followed.needs_restart || followed.is_waiting_for_refetch()) continue;
     const Partition* partition = follower(key, followed);
     if (partition == nullptr || partition->is_flush_awaited()) continue;
     const base::MonoTime free = std::min(
@@ -102,7 +104,7 @@ bool FetcherState::is_ready(const Partition& partition, Followed& followed, base
     if (followed.refetch) wait_max = std::min(wait_max, kRefetchWaitMax);
     return false;
   }
-  if (followed.has_stopped || followed.is_out_of_range) return false;
+  if (followed.has_stopped || followed.is_out_of_range || followed.needs_restart) return false;
   if (now < followed.not_before) {
     wait_max = std::min(wait_max, followed.not_before - now);
     return false;
@@ -220,6 +222,11 @@ void FetcherState::take(const PartitionKey& key, const Answer& answer, base::Mon
     case ErrorCode::kOffsetOutOfRange:
       followed.is_out_of_range = true;
       break;
+    case ErrorCode::kOffsetMovedToTieredStorage:
+      followed.needs_restart = true;
+      followed.has_caught_up = false;
+      restarts_waiting_.insert(key);
+      break;
     default:
       logger.debug("Fetch for partition {} failed: the leader returned {}", partition->name(),
                    kafka::error_name(error));
@@ -298,7 +305,8 @@ void FetcherState::take_refetched(Partition& partition, Followed& followed, cons
                                   GapGuard::Time received) {
   const auto error = static_cast<ErrorCode>(answer.error_code);
   // The leader's retention has overtaken the copy. A normal fetch finds out what to do next.
-  if (error == ErrorCode::kOffsetOutOfRange) abandon_refetch(followed);
+  if (error == ErrorCode::kOffsetOutOfRange || error == ErrorCode::kOffsetMovedToTieredStorage)
+    abandon_refetch(followed);
   if (error != ErrorCode::kNone) return back_off(followed, received.monotonic);
   if (followed.refetch->is_probing()) {
     if (answer.diverging_epoch.end_offset < 0) return back_off(followed, received.monotonic);
@@ -365,6 +373,41 @@ std::vector<std::shared_ptr<LogRefetch>> FetcherState::update_refetches(base::Mo
 
 void FetcherState::cancel_refetches() {
   for (auto& [key, followed] : followed_) abandon_refetch(followed);
+}
+
+std::vector<TieredRestart> FetcherState::take_restarts() {
+  std::vector<TieredRestart> started;
+  for (auto key = restarts_waiting_.begin();
+       key != restarts_waiting_.end() && restarts_running_.size() < kRestartsMax;) {
+    // The restart of an earlier leader epoch has to end first.
+    if (restarts_running_.contains(*key)) {
+      ++key;
+      continue;
+    }
+    const auto known = followed_.find(*key);
+    if (known != followed_.end() && known->second.needs_restart) {
+      started.push_back({*key, known->second.topic, options_.self, known->second.epoch});
+      restarts_running_.insert(*key);
+    }
+    key = restarts_waiting_.erase(key);
+  }
+  return started;
+}
+
+void FetcherState::on_restart_ended(const TieredRestart& restart, const base::Result<>& outcome,
+                                    base::MonoTime now) {
+  restarts_running_.erase(restart.key);
+  const auto known = followed_.find(restart.key);
+  if (known == followed_.end() || known->second.epoch != restart.leader_epoch) return;
+  Followed& followed = known->second;
+  followed.needs_restart = false;
+  back_off(followed, now);
+  // The first attempts often precede the remote log metadata.
+  if (outcome || followed.failures < kRefusalsMax) return;
+  logger.warn(
+      "Failed to restart the log of {}-{} from remote storage: {}; the replica stays out of sync and "
+      "retries",
+      restart.topic, restart.key.partition, outcome.error().what());
 }
 
 std::optional<base::MonoTime> FetcherState::throttled_until(const Partition& partition,

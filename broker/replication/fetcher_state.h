@@ -10,11 +10,11 @@
 // periodic sweep examines all, for what changes outside this class, such as a log start offset.
 //
 // A compacted partition that may have missed a tombstone or a transaction marker (GapGuard) fetches its whole
-// log again (LogRefetch).
+// log again (LogRefetch). One whose next offset has moved to remote storage restarts its log (TieredRestart).
 //
 // Lifetime: the PartitionSet outlives it. Threads: the set's reactor.
 // Bounds:   one request at a time; bytes as the options say. A partition that failed waits longer each time,
-//           up to backoff_max. Four partitions are refetched at a time, and the others wait.
+//           up to backoff_max. Four partitions are refetched and four restarted at a time.
 // Source:   Kafka's AbstractFetcherThread, ReplicaFetcherThread; KIP-903 (the broker epoch in fetches).
 #pragma once
 
@@ -30,6 +30,7 @@
 #include "broker/replication/follower_session.h"
 #include "broker/replication/gap_guard.h"
 #include "broker/replication/log_refetch.h"
+#include "broker/replication/tiered_restart.h"
 #include "broker/replication/types.h"
 #include "kafka/messages/list_offsets_request.h"
 #include "kafka/messages/list_offsets_response.h"
@@ -80,6 +81,10 @@ class FetcherState {
   std::vector<std::shared_ptr<LogRefetch>> update_refetches(base::MonoTime now);
   void cancel_refetches();
 
+  // Returns the restarts that may begin now. The caller runs each, and reports its outcome.
+  std::vector<TieredRestart> take_restarts();
+  void on_restart_ended(const TieredRestart& restart, const base::Result<>& outcome, base::MonoTime now);
+
  private:
   struct Followed {
     std::string topic;
@@ -88,6 +93,7 @@ class FetcherState {
     std::uint32_t failures = 0;  // In a row.
     std::uint32_t refusals = 0;  // Of what the leader sent, in a row.
     bool is_out_of_range = false;
+    bool needs_restart = false;  // The leader has the next offset only in remote storage.
     bool has_caught_up = false;  // With what is committed.
     bool has_stopped = false;    // Until the next epoch.
     std::optional<base::MonoTime> flush_awaited_since{};
@@ -131,6 +137,9 @@ class FetcherState {
   std::map<PartitionKey, Followed> followed_;
   // These partitions had a refetch, waiting or running, at the last update_refetches() or have got one since.
   std::set<PartitionKey> refetching_;
+  // These partitions wait for a restart, unless they have been removed or have a new leader epoch.
+  std::set<PartitionKey> restarts_waiting_;
+  std::set<PartitionKey> restarts_running_;
   // The next request examines these partitions, which may have been removed.
   std::set<PartitionKey> unsettled_;
   base::MonoTime sweep_at_{};

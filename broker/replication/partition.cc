@@ -305,6 +305,20 @@ base::Result<std::size_t> Partition::apply_retention(std::int64_t wall_ms) {
   return dropped;
 }
 
+base::Result<> Partition::expire_remote_offsets(Offset log_start, storage::DeletionReason reason) {
+  TRY(log_->increment_log_start_offset(log_start, reason));
+  notify_all();
+  return {};
+}
+
+void Partition::forget_remote_offsets() {
+  if (log_->log_start_offset() == log_->local_start_offset()) return;
+  logger.info("Raising the log start offset of {} from {} to {}, where its local log begins", name_,
+              log_->log_start_offset(), log_->local_start_offset());
+  log_->forget_remote_offsets();
+  notify_all();
+}
+
 base::Result<> Partition::resume_retention(std::int64_t wall_ms) {
   is_retention_paused_ = false;
   if (!was_retention_skipped_) return {};

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/remote/tiering_config.h"
 #include "broker/replication/isr_state.h"
 #include "broker/replication/replication_quota.h"
 #include "broker/replication/types.h"
@@ -61,6 +62,7 @@ struct PartitionConfig {
   base::Duration replica_lag_max = base::seconds(30);
   ThrottledReplicas leader_throttled;
   ThrottledReplicas follower_throttled;
+  remote::TieringConfig tiering{};
 };
 
 class Partition {
@@ -158,6 +160,8 @@ class Partition {
   bool finish_read(ReadOutcome& outcome);
   // Completes ReadOutcome::remote in the same way. kUnavailable means that the remote metadata is loading.
   bool finish_remote_read(ReadOutcome& outcome, base::Result<storage::ReadResult> result) const;
+  // Makes parked consumer fetches read again, because a remote read has finished.
+  void announce_remote_read();
   LogStamp stamp() const { return {.leader_epoch = leader_epoch_, .generation = log_->generation()}; }
   // What a client is told of a failed read. An I/O error takes the partition offline.
   kafka::ErrorCode read_error(const base::Error& error);
@@ -206,6 +210,8 @@ class Partition {
   base::Result<> restart_within(kafka::Offset leader_start, kafka::Offset leader_end);
   // Replaces the whole log with a finished copy of the leader's. It ends like a truncation.
   base::Result<> replace_log(const storage::LogCopy& copy);
+  // Drops the log and continues behind a remote segment. It ends like a truncation.
+  base::Result<> restart_after_remote(storage::TieredStart start);
   // Returns a time at or before which no record beyond this log's end existed, if its timestamps show one.
   std::optional<std::int64_t> newest_append_lower_bound_ms() const;
   // KIP-73: copies of this replica keep to a rate.
@@ -234,6 +240,10 @@ class Partition {
   void wait_low_watermark(CommitWaiter& waiter);
   // Rolls and drops what segment.ms and retention say. Returns how many segments went.
   base::Result<std::size_t> apply_retention(std::int64_t wall_ms);
+  // Applies retention to records in remote storage. ERRORS: those of Log::increment_log_start_offset().
+  base::Result<> expire_remote_offsets(kafka::Offset log_start, storage::DeletionReason reason);
+  // See Log::forget_remote_offsets().
+  void forget_remote_offsets();
   // Makes apply_retention() do nothing while the cleaner works on this log. Otherwise a cleaning that takes
   // longer than the interval between two deletions would lose its first segment every time.
   void pause_retention() { is_retention_paused_ = true; }

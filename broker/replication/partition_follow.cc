@@ -10,6 +10,7 @@
 #include "broker/replication/logger.h"
 #include "broker/replication/partition.h"
 #include "broker/storage/log_copy.h"
+#include "broker/storage/tiered_start.h"
 #include "kafka/record_batch.h"
 
 namespace penstock::replication {
@@ -54,6 +55,16 @@ base::Result<> Partition::begin_log_anew(Offset start, DeletionReason reason, co
 base::Result<> Partition::replace_log(const storage::LogCopy& copy) {
   BASE_ASSERT(role_ == Role::kFollower, "only a follower replaces its log");
   TRY(begin_log_anew(copy.end(), DeletionReason::kRepair, &copy));
+  forget_announced();
+  notify_all();
+  return {};
+}
+
+base::Result<> Partition::restart_after_remote(storage::TieredStart start) {
+  BASE_ASSERT(role_ == Role::kFollower, "only a follower replaces its log");
+  TRY(keep(log_->begin_after_remote(std::move(start))));
+  is_truncation_unsaved_ = true;
+  end_on_trust_ = kafka::kNoOffset;
   forget_announced();
   notify_all();
   return {};

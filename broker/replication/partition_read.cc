@@ -125,6 +125,12 @@ bool Partition::finish_remote_read(ReadOutcome& outcome, base::Result<storage::R
   return true;
 }
 
+void Partition::announce_remote_read() {
+  change_waiters_.for_each([](ChangeWaiter& waiter) {
+    if (waiter.isolation != Isolation::kLogEnd) waiter.on_change(0, true);
+  });
+}
+
 storage::EpochEndOffset Partition::end_of_epoch(kafka::LeaderEpoch epoch) const {
   return log_->end_offset_for_epoch(epoch);
 }
@@ -153,7 +159,7 @@ std::optional<OffsetAnswer> Partition::known_offset(std::int64_t timestamp, Isol
     }
     case kLatestTieredTimestamp:
     case kEarliestPendingUploadTimestamp:
-      return OffsetAnswer{};  // Nothing is tiered.
+      return log_->config().is_tiered ? std::nullopt : std::optional(OffsetAnswer{});
     default:
       return std::nullopt;
   }

@@ -7,7 +7,7 @@
 #include "base/aio/sleep.h"
 #include "broker/replication/commit_wait.h"
 #include "broker/replication/disk_reads.h"
-#include "broker/replication/read_beside.h"
+#include "broker/replication/offset_search.h"
 #include "broker/storage/truncation.h"
 
 namespace penstock::replication {
@@ -300,22 +300,19 @@ aio::Task<std::vector<Partition::DeleteOutcome>> PartitionSet::delete_records(st
 
 aio::Task<OffsetAnswer> PartitionSet::find_offset(PartitionKey key, std::int64_t timestamp,
                                                   Isolation isolation,
-                                                  kafka::LeaderEpoch current_leader_epoch) {
+                                                  kafka::LeaderEpoch current_leader_epoch,
+                                                  base::MonoTime remote_deadline) {
   const OffsetAnswer gone{.error = ErrorCode::kNotLeaderOrFollower};
   Partition* partition = find(key);
   if (partition == nullptr) co_return gone;
   if (const auto known = partition->known_offset(timestamp, isolation, current_leader_epoch))
     co_return *known;
-  // The local segments alone would give a later offset than the first match.
-  if (partition->log_start_offset() < partition->log().local_start_offset())
-    co_return OffsetAnswer{.error = ErrorCode::kKafkaStorageError};
-  const auto look = [timestamp](const storage::LogView& view) {
-    return timestamp == kMaxTimestamp ? view.offset_of_max_timestamp() : view.offset_for_timestamp(timestamp);
-  };
-  const auto found = co_await read_beside(*this, key, &DiskReads::consumers, look);
+  if (timestamp == kLatestTieredTimestamp || timestamp == kEarliestPendingUploadTimestamp)
+    co_return tiered_offset(*this, *partition, timestamp);
+  const FoundOffset found = co_await search_by_time(*this, key, timestamp, remote_deadline);
   partition = find(key);
   if (partition == nullptr) co_return gone;
-  if (!found) co_return OffsetAnswer{.error = partition->read_error(found.error())};
+  if (!found) co_return OffsetAnswer{.error = found.error()};
   co_return partition->found_offset(*found, isolation, current_leader_epoch);
 }
 

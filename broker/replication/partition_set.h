@@ -52,6 +52,7 @@ struct ProduceBatch {
 };
 
 class CommitWaits;
+class RemoteTier;
 struct DiskReads;
 
 class PartitionSet {
@@ -118,9 +119,11 @@ class PartitionSet {
   // when `given_up` is cancelled.
   aio::Task<> wait_past(PartitionKey key, kafka::Offset offset, aio::CancelToken given_up);
 
-  // ListOffsets: looks through the log beside the reactor where it has to.
+  // ListOffsets: looks through the log beside the reactor where it has to. A search in remote storage ends
+  // at `remote_deadline`.
   aio::Task<OffsetAnswer> find_offset(PartitionKey key, std::int64_t timestamp, Isolation isolation,
-                                      kafka::LeaderEpoch current_leader_epoch);
+                                      kafka::LeaderEpoch current_leader_epoch,
+                                      base::MonoTime remote_deadline = base::MonoTime::max());
 
   // Opens the file of a log that rests, beside the reactor.
   void wake(const Partition& partition) { waker_.wake(partition.key()); }
@@ -154,6 +157,9 @@ class PartitionSet {
   // Null: any number of reads may wait for the disk at once. Outlives this.
   void set_disk_reads(DiskReads* reads) { disk_reads_ = reads; }
   DiskReads* disk_reads() { return disk_reads_; }
+  // It is null if this broker has no tiered storage. It outlives stop().
+  void set_remote_tier(RemoteTier* tier) { remote_tier_ = tier; }
+  RemoteTier* remote_tier() { return remote_tier_; }
   void check_isr(Partition& partition);
   void on_isr_answer(const PartitionKey& key, const IsrAnswer& answer);
   // Called with the error of each partition that the disk has failed. Before the first one is added.
@@ -201,6 +207,7 @@ class PartitionSet {
   SendProposal send_proposal_;
   ReplicationQuotas* quotas_ = nullptr;
   DiskReads* disk_reads_ = nullptr;
+  RemoteTier* remote_tier_ = nullptr;
   bool is_full_ = false;
   bool is_stopping_ = false;
   aio::CancelSource hurry_;  // Nothing is left for later: the disk is full, or this ends.

@@ -23,6 +23,7 @@ void ReplicaFetcher::start() { aio::spawn(parts_.gate, "replica fetcher", run(sh
 
 void ReplicaFetcher::stop() {
   is_stopped_ = true;
+  stopping_.cancel();
   state_.cancel_refetches();
   disconnect(base::Errc::kShuttingDown, "the replica fetcher is shutting down");
   wake();
@@ -49,6 +50,27 @@ void ReplicaFetcher::run_new_refetches() {
                             .on_change = [self = shared_from_this()] { self->wake(); }};
     aio::spawn(parts_.gate, "log refetch", LogRefetch::run(std::move(refetch), std::move(hooks)));
   }
+}
+
+aio::Task<> ReplicaFetcher::run_restart(std::shared_ptr<ReplicaFetcher> self, TieredRestart restart) {
+  const base::Result<> outcome = co_await self->restart_log(restart);
+  if (self->is_stopped_) co_return;
+  self->state_.on_restart_ended(restart, outcome, self->reactor().now());
+  self->wake();
+}
+
+aio::Task<base::Result<>> ReplicaFetcher::restart_log(TieredRestart restart) {
+  const auto where = endpoint();
+  if (!where) co_return base::fail(base::Errc::kUnavailable, "the leader has no registered address");
+  CO_TRY_ASSIGN(const auto connection, co_await open_connection(*where));
+  const auto close = [connection] {
+    connection->close(base::Error(base::Errc::kShuttingDown, "the restart of the log has ended"));
+  };
+  const auto registration = stopping_.token().on_cancel(close);
+  const base::Result<> outcome =
+      co_await restart_behind_remote(parts_.set, *connection, std::move(restart), parts_.answer_wait);
+  close();
+  co_return outcome;
 }
 
 void ReplicaFetcher::interrupt_soon() {
@@ -79,6 +101,8 @@ kafka::BrokerEpoch ReplicaFetcher::self_epoch() const {
 aio::Task<> ReplicaFetcher::run(std::shared_ptr<ReplicaFetcher> self) {
   while (!self->is_stopped_) {
     self->run_new_refetches();
+    for (TieredRestart& restart : self->state_.take_restarts())
+      aio::spawn(self->parts_.gate, "tiered restart", run_restart(self, std::move(restart)));
     const base::MonoTime now = self->reactor().now();
     const bool may_fetch =
         self->self_epoch() != kafka::kNoBrokerEpoch && self->endpoint() && !self->parts_.set.is_full();
@@ -106,6 +130,17 @@ aio::Task<> ReplicaFetcher::wait_until(base::MonoTime due) {
   waiter_.reset();
 }
 
+aio::Task<base::Result<std::shared_ptr<kafka::Connection>>> ReplicaFetcher::open_connection(
+    kafka::Endpoint where) {
+  kafka::ConnectionOptions options;
+  options.client_id = fmt::format("broker-{}-fetcher", parts_.options.self);
+  // A batch comes whole, as large as its topic once allowed. If it were refused, every partition that comes
+  // with it would wait for ever.
+  options.response_bytes_max = std::numeric_limits<std::int32_t>::max();
+  co_return co_await kafka::Connection::open(reactor(), parts_.transport, parts_.gate, where, options,
+                                             reactor().now() + kLeaderConnectWait);
+}
+
 aio::Task<std::shared_ptr<kafka::Connection>> ReplicaFetcher::connect() {
   const auto where = endpoint();
   if (connection_ && connection_->is_open() && where && connection_->endpoint() == *where) {
@@ -113,13 +148,7 @@ aio::Task<std::shared_ptr<kafka::Connection>> ReplicaFetcher::connect() {
   }
   disconnect(base::Errc::kUnavailable, "the leader's address changed or the connection was closed");
   if (!where) co_return nullptr;
-  kafka::ConnectionOptions options;
-  options.client_id = fmt::format("broker-{}-fetcher", parts_.options.self);
-  // A batch comes whole, as large as its topic once allowed. If it were refused, every partition that comes
-  // with it would wait for ever.
-  options.response_bytes_max = std::numeric_limits<std::int32_t>::max();
-  auto opened = co_await kafka::Connection::open(reactor(), parts_.transport, parts_.gate, *where, options,
-                                                 reactor().now() + kLeaderConnectWait);
+  auto opened = co_await open_connection(*where);
   if (!opened) {
     logger.debug("Replica fetcher failed to connect to broker {}: {}", parts_.leader, opened.error().what());
     co_return nullptr;

@@ -55,7 +55,11 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   aio::Task<std::optional<kafka::ListOffsetsResponse>> ask_offsets(kafka::Connection& connection,
                                                                    std::int64_t timestamp);
   aio::Task<> wait_until(base::MonoTime due);
+  aio::Task<base::Result<std::shared_ptr<kafka::Connection>>> open_connection(kafka::Endpoint where);
   void run_new_refetches();
+  static aio::Task<> run_restart(std::shared_ptr<ReplicaFetcher> self, TieredRestart restart);
+  // A restart has its own connection, because a fetch may be waiting on the other one.
+  aio::Task<base::Result<>> restart_log(TieredRestart restart);
   void interrupt_soon();
   void disconnect(base::Errc code, const char* why);
   std::optional<kafka::Endpoint> endpoint() const;
@@ -70,6 +74,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   bool is_in_flight_ = false;
   bool is_interrupted_ = false;
   bool is_stopped_ = false;
+  aio::CancelSource stopping_;
 };
 
 }  // namespace penstock::replication

@@ -85,6 +85,7 @@ struct ReplicaManager::HostQueue {
   std::vector<LocalChanges::Hosted> hosted;
   std::size_t next = 0;
   internal::Countdown workers;
+  bool is_present = true;  // The settings do not come from an image of the past.
   std::vector<NewLeader> new_leaders{};
 };
 
@@ -167,7 +168,7 @@ aio::Task<> ReplicaManager::apply(aio::Reactor& home, LocalChanges changes) {
   const bool may_change_disk = changes.scope != LocalChanges::Scope::kPast;
   if (may_change_disk) co_await let_go_unwanted(home, changes);
   co_await host_all(home, std::move(changes.hosted), may_change_disk);
-  if (!changes.configured.empty()) co_await configure(home, std::move(changes.configured));
+  if (!changes.configured.empty()) co_await configure(home, std::move(changes.configured), may_change_disk);
   if (may_change_disk && !std::exchange(is_present_known_, true)) co_await start_retention(home);
   if (may_change_disk && !without_room_.empty() && !std::exchange(is_trying_again_, true))
     aio::spawn(gate_, "replicas without room", try_again(home));
@@ -217,7 +218,8 @@ aio::Task<> ReplicaManager::host_all(aio::Reactor& home, std::vector<LocalChange
   }
   if (hosted.empty()) co_return;
   const std::size_t workers = std::min(hosted.size(), kOpenersMax);
-  HostQueue queue{.hosted = std::move(hosted), .workers = {.left = workers, .done = {}}};
+  HostQueue queue{
+      .hosted = std::move(hosted), .workers = {.left = workers, .done = {}}, .is_present = may_create};
   for (std::size_t i = 0; i < workers; ++i) aio::start_detached(host_from(home, queue));
   co_await queue.workers.done.wait();
   report_new_leaders(std::move(queue.new_leaders));
@@ -237,7 +239,7 @@ aio::Task<> ReplicaManager::host(aio::Reactor& home, LocalChanges::Hosted hosted
   const storage::TopicPartition name{.topic = hosted.replica.topic, .partition = key.partition};
   std::unique_ptr<Partition> created;
   if (!hosted_.contains(key)) {
-    auto opened = co_await open_log(home, hosted);
+    auto opened = co_await open_log(home, hosted, queue.is_present);
     // Of those that are tried again, each is named once.
     const bool may_pass = !opened && opened.error().code() == base::Errc::kLimitExceeded;
     const bool is_known = may_pass && !without_room_.insert_or_assign(key, hosted).second;
@@ -259,6 +261,7 @@ aio::Task<> ReplicaManager::host(aio::Reactor& home, LocalChanges::Hosted hosted
     if (created) shard.set.add(std::move(created));
     Partition* partition = shard.set.find(key);
     if (partition == nullptr) return true;
+    if (queue.is_present && !hosted.settings.log.is_tiered) partition->forget_remote_offsets();
     // A leader appends at once, which a truncated log must not do before that is saved.
     if (hosted.replica.leader == self_ && partition->is_truncation_unsaved()) return false;
     const bool was_leader = partition->role() == Role::kLeader;
@@ -278,12 +281,13 @@ aio::Task<> ReplicaManager::host(aio::Reactor& home, LocalChanges::Hosted hosted
 }
 
 aio::Task<base::Result<std::unique_ptr<storage::Log>>> ReplicaManager::open_log(
-    aio::Reactor& home, const LocalChanges::Hosted& hosted) {
+    aio::Reactor& home, const LocalChanges::Hosted& hosted, bool is_present) {
   const storage::TopicPartition name{.topic = hosted.replica.topic,
                                      .partition = hosted.replica.key.partition};
   const base::Uuid topic_id = hosted.replica.key.topic_id;
   storage::LogOptions options;
   options.config = hosted.settings.log;
+  options.is_config_current = is_present;
   options.producer_id_expiration_ms = config_.producer_id_expiration_ms();
   options.has_other_replicas = hosted.replica.replicas.size() > 1;
   options.tail_cache_budget = tail_cache_budget_;
@@ -323,7 +327,8 @@ aio::Task<base::Result<std::unique_ptr<storage::Log>>> ReplicaManager::open_log(
 }
 
 // In pieces, so that many topics hold up neither this reactor nor those of the partitions.
-aio::Task<> ReplicaManager::configure(aio::Reactor& home, std::vector<LocalChanges::Configured> configured) {
+aio::Task<> ReplicaManager::configure(aio::Reactor& home, std::vector<LocalChanges::Configured> configured,
+                                      bool is_present) {
   constexpr std::size_t kTopicsPerTurn = 256;
   for (std::span<const LocalChanges::Configured> left = configured; !left.empty();) {
     const auto piece = left.first(std::min(left.size(), kTopicsPerTurn));
@@ -337,12 +342,13 @@ aio::Task<> ReplicaManager::configure(aio::Reactor& home, std::vector<LocalChang
     }
     for (std::size_t i = 0; i < shards_.size(); ++i) {
       if (by_shard[i].empty()) continue;
-      auto update = [&set = shards_[i]->set, &partitions = by_shard[i]] {
+      auto update = [&set = shards_[i]->set, &partitions = by_shard[i], is_present] {
         for (const auto& [key, settings] : partitions) {
           Partition* partition = set.find(key);
           if (partition == nullptr) continue;
           partition->log().set_config(settings->log);
           partition->set_config(settings->partition);
+          if (is_present && !settings->log.is_tiered) partition->forget_remote_offsets();
         }
         return true;
       };

@@ -186,7 +186,8 @@ class ReplicaManager {
   aio::Task<> host_from(aio::Reactor& home, HostQueue& queue);
   aio::Task<> host(aio::Reactor& home, LocalChanges::Hosted hosted, HostQueue& queue);
   aio::Task<base::Result<std::unique_ptr<storage::Log>>> open_log(aio::Reactor& home,
-                                                                  const LocalChanges::Hosted& hosted);
+                                                                  const LocalChanges::Hosted& hosted,
+                                                                  bool is_present);
   aio::Task<> add_those_without_room(aio::Reactor& home, LocalChanges& changes);
   aio::Task<> try_again(aio::Reactor& home);
   // What lies on disk (replica_leftovers.cc). A log that is not wanted gives up its name; `successor` is the
@@ -204,7 +205,8 @@ class ReplicaManager {
   aio::Task<base::Result<>> let_go(aio::Reactor& home, storage::TopicPartition name,
                                    std::optional<base::Uuid> successor);
   aio::Task<> remove_files(aio::Reactor& home, storage::BackgroundJob removal);
-  aio::Task<> configure(aio::Reactor& home, std::vector<LocalChanges::Configured> configured);
+  aio::Task<> configure(aio::Reactor& home, std::vector<LocalChanges::Configured> configured,
+                        bool is_present);
   aio::Task<> set_peers(aio::Reactor& home, PeersPtr peers);
 
   void fail(const base::Error& error);

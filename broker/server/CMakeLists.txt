@@ -3,7 +3,8 @@ penstock_module(broker/server FOLDERS admin auth config dispatch env format publ
        broker/coordinator/group/common broker/coordinator/group/offsets
        broker/coordinator/runtime broker/node broker/controller broker/metadata broker/maintenance broker/replication broker/security
        broker/raft broker/storage broker/security/login kafka/client kafka/sasl kafka/tls kafka base base/aio base/net
-       kafka/tls/serving kafka/config broker/server/container broker/share
+       kafka/tls/serving kafka/config broker/server/container broker/share broker/remote broker/remote/manager base/objects
+       kafka/objects
   LIBS nlohmann_json::nlohmann_json)
 penstock_precompile(broker/server <base/config.h> <base/disk.h> <base/log.h> <base/aio/sleep.h>
                     <broker/handlers/handler.h> <broker/node/metadata_node.h>

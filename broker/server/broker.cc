@@ -92,6 +92,7 @@ base::Result<> Broker::Parts::load() {
     return base::fail(base::Errc::kInvalidArgument,
                       "config queued.max.request.bytes: must be at least socket.request.max.bytes");
   }
+  TRY(check_tiered_storage());
   TRY(connection_quotas.load());
   client_connections_max = static_cast<std::size_t>(server.connections_max());
   return doors.load(properties, server, listeners, metadata_config.controller_listener_names());

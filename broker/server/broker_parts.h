@@ -14,6 +14,7 @@
 #include "base/aio/transport.h"
 #include "base/memory_budget.h"
 #include "base/net/http_server.h"
+#include "base/objects/settings.h"
 #include "broker/coordinator/group/common/config.h"
 #include "broker/coordinator/group/group_coordinators.h"
 #include "broker/coordinator/runtime/internal_topics.h"
@@ -37,6 +38,7 @@
 #include "broker/node/broker_lifecycle.h"
 #include "broker/node/metadata_node.h"
 #include "broker/node/readiness.h"
+#include "broker/remote/manager/tiered_storage.h"
 #include "broker/replication/config.h"
 #include "broker/replication/replica_manager.h"
 #include "broker/security/standard_authorizer.h"
@@ -73,6 +75,8 @@ struct Broker::Parts {
   metadata::TopicDefaults topic_defaults;
   replication::ReplicationConfig replication_config;
   replication::CleanerConfig cleaner_config;
+  remote::TieredStorageConfig tiered_storage_config;
+  objects::StoreConfig store_config;
   coordinator::GroupConfig group_config;
   metadata::GroupProtocolConfig group_protocol_config;
   coordinator::TransactionConfig transaction_config;
@@ -86,6 +90,8 @@ struct Broker::Parts {
                                                  &metadata_config,
                                                  &replication_config,
                                                  &cleaner_config,
+                                                 &tiered_storage_config,
+                                                 &store_config,
                                                  &group_config,
                                                  &group_protocol_config,
                                                  &transaction_config,
@@ -133,6 +139,11 @@ struct Broker::Parts {
   std::unique_ptr<replication::ReplicaManager> replicas;
   std::unique_ptr<replication::LogCleaner> cleaner;
   std::unique_ptr<replication::LogScrubber> scrubber;
+  // These four are null unless tiered storage is enabled.
+  std::vector<std::unique_ptr<aio::Transport>> store_transports;
+  std::unique_ptr<BrokerLinks> remote_metadata_read_links;
+  std::unique_ptr<BrokerLinks> remote_metadata_write_links;
+  std::unique_ptr<remote::TieredStorage> tiered_storage;
   std::unique_ptr<coordinator::GroupCoordinators> groups;
   std::atomic<std::int16_t> transaction_version = 0;  // As finalized.
   std::unique_ptr<BrokerLinks> marker_links;          // On the first lane, as are those that use them.
@@ -221,6 +232,13 @@ struct Broker::Parts {
   void open_metrics();  // Before the listeners start.
   aio::Task<net::HttpReply> answer_metrics(std::string query);
   aio::Task<> stop_metrics();  // May be called again.
+
+  // broker_tiered_storage.cc
+  base::Result<> check_tiered_storage() const;  // A part of load().
+  base::Result<> open_tiered_storage();
+  void reconfigure_tiered_storage(const base::Properties& in_effect);
+  aio::Task<base::Result<>> sync_cluster_metadata();
+  aio::Task<> stop_tiered_storage();
 
   // broker_shares.cc
   void open_shares();

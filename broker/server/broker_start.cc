@@ -178,6 +178,11 @@ base::Result<> Broker::Parts::open_broker() {
   open_transactions();
   open_share_state();
   open_shares();
+  if (tiered_storage_config.is_enabled()) TRY(open_tiered_storage());
+  auto on_broker_configs = [this](const base::Properties& in_effect) {
+    set_connection_limits(in_effect);
+    if (tiered_storage) reconfigure_tiered_storage(in_effect);
+  };
   fetch_sessions = std::make_unique<handlers::FetchSessions>(
       environment->lanes(), static_cast<std::size_t>(replication_config.fetch_session_slots_max()),
       environment->random().next(), memory.get());
@@ -198,7 +203,7 @@ base::Result<> Broker::Parts::open_broker() {
                                .inter_broker_listener = inter_broker_listener(server),
                                .quotas = &quotas,
                                .replica_waits = replica_waits.get(),
-                               .on_broker_configs = std::bind_front(&Parts::set_connection_limits, this)});
+                               .on_broker_configs = std::move(on_broker_configs)});
   lifecycle = std::make_unique<metadata::BrokerLifecycle>(environment->control(), metadata->controller(),
                                                           lifecycle_options(std::move(rack)));
   readiness = std::make_unique<metadata::Readiness>(node, incarnation_id);
@@ -310,6 +315,7 @@ aio::Task<base::Result<>> Broker::Parts::start_parts() {
   if (is_broker) {
     CO_TRY(co_await replicas->start(environment->control()));
     CO_TRY(check_start_wanted());
+    if (tiered_storage) co_await tiered_storage->watch(environment->control());
     publisher->start();
   }
   metadata->start();
@@ -342,6 +348,7 @@ aio::Task<base::Result<>> Broker::Parts::start_broker() {
   scrubber->start();
   CO_TRY(co_await lifecycle->wait_unfenced());
   CO_TRY(co_await wait_listed_in_metadata());
+  if (tiered_storage) co_await tiered_storage->start(environment->control());
   auto accept = [this] {
     for (const auto& socket : sockets) socket->accept();
     return base::Result<>{};
@@ -370,6 +377,7 @@ aio::Task<base::Result<>> Broker::Parts::stop_broker() {
   }
   const kafka::BrokerEpoch epoch = lifecycle->epoch();
   replicas->disk_reads().stop_serving();
+  if (tiered_storage) co_await stop_tiered_storage();
   replica_waits->stop();
   share_state->begin_stop();
   co_await stop_metrics();

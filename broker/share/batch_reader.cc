@@ -55,7 +55,8 @@ aio::Task<BatchRead> BatchReader::read(Request request) {
       static_cast<std::int64_t>(read.records.size()) + batch_bytes_ > request.bytes_max;
   if (!is_short || !may_have_more || corrected <= request.bytes_max) co_return read;
   request.bytes_max = corrected;
-  co_return co_await read_bytes(request);
+  BatchRead longer = co_await read_bytes(request);
+  co_return std::move(longer.is_disk_busy ? read : longer);
 }
 
 aio::Task<BatchRead> BatchReader::read_bytes(Request request) {
@@ -68,7 +69,9 @@ aio::Task<BatchRead> BatchReader::read_bytes(Request request) {
   replication::FetchShare fetch(set_, std::move(items), nullptr);
   std::vector<replication::FetchOutcome> outcomes = co_await fetch.read(request.bytes_max, false);
   replication::ReadOutcome& outcome = outcomes.front().read;
-  BatchRead read{.error = outcome.error, .is_disk_busy = outcomes.front().has_more};
+  BatchRead read{.error = outcome.error,
+                 .is_disk_busy = (outcomes.front().has_more && outcome.records.size() == 0) ||
+                                 outcomes.front().is_downloading};
   if (!outcome.is_ok()) co_return read;
   read.records = std::move(outcome.records);
   read.batches = list_batches(read.records.bytes, std::move(outcome.aborted));

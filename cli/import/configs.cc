@@ -28,7 +28,7 @@ struct DroppedConfigs {
   std::string_view action;
 };
 
-constexpr std::string_view kNoTiers = "The broker has no tiered storage, so all data stays on its disk.";
+constexpr std::string_view kNoTiers = "The operator cannot set up tiered storage, so data stays on disk.";
 constexpr std::string_view kSizeForRetention = "Check that spec.storage.size holds the whole retention.";
 constexpr std::string_view kKafka4Removed = "Kafka 4.0 removed this config.";
 

@@ -241,7 +241,9 @@ Refused check_configs(const ControllerView& view, const Resource& resource, cons
                                                    kConfigValueBytesMax)};
   }
   if (resource.type == ResourceType::kTopic) {
-    if (auto valid = validate_topic_configs(view.configs, view.image, to, touched); !valid) {
+    if (auto valid =
+            validate_topic_configs(view.configs, view.image, view.image.configs(resource), to, touched);
+        !valid) {
       return {ErrorCode::kInvalidConfig, valid.error().what()};
     }
     return {};

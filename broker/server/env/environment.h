@@ -13,6 +13,7 @@
 #include "base/aio/transport.h"
 #include "base/disk.h"
 #include "base/net/http_server.h"
+#include "base/objects/object_store.h"
 #include "base/random.h"
 #include "broker/net/acceptor.h"
 
@@ -41,6 +42,8 @@ class Environment {
   }
   // For use on `reactor`, one of the above.
   virtual std::unique_ptr<aio::Transport> transport(aio::Reactor& reactor) = 0;
+  // Returns a store to use on `reactor` in place of the configured one, or null.
+  virtual std::unique_ptr<objects::ObjectStore> object_store(aio::Reactor& /*reactor*/) { return nullptr; }
   // An empty host is every address. `reactors` are of the above, the first one accepts.
   virtual std::unique_ptr<net::Acceptor> acceptor(std::string host, std::uint16_t port,
                                                   const std::vector<aio::Reactor*>& reactors) = 0;

@@ -63,6 +63,29 @@ storage::LogConfig log_config(const metadata::TopicConfig& config) {
   return log;
 }
 
+remote::TieringConfig tiering_config(const metadata::TopicConfig& config, const storage::LogConfig& log) {
+  constexpr std::int64_t kNoLimit = remote::TieringConfig::kNoLimit;
+  constexpr std::int64_t kSameAsRetention = -2;
+  remote::TieringConfig tiering;
+  tiering.is_removal_requested = !log.is_tiered && config.remote_log_delete_on_disable();
+  tiering.is_copy_disabled = config.remote_log_copy_disable();
+  if (log.is_deleted) {
+    tiering.retention_ms = log.retention_ms;
+    tiering.retention_bytes = log.retention_bytes;
+  }
+  const auto local = [&](std::int64_t own, std::int64_t total) {
+    return own == kSameAsRetention || tiering.is_copy_disabled ? total : own;
+  };
+  tiering.local_retention_ms = local(config.local_retention_ms(), tiering.retention_ms);
+  tiering.local_retention_bytes = local(config.local_retention_bytes(), tiering.retention_bytes);
+  const auto lag = [](std::int64_t own, std::int64_t local_retention) {
+    return own == kNoLimit ? local_retention : own;
+  };
+  tiering.copy_lag_ms = lag(config.remote_copy_lag_ms(), tiering.local_retention_ms);
+  tiering.copy_lag_bytes = lag(config.remote_copy_lag_bytes(), tiering.local_retention_bytes);
+  return tiering;
+}
+
 // The result is an empty cleanup.policy, except that a compacted topic still requires keys: the cleaner would
 // drop records without one after the config is corrected.
 void disable_deletion(replication::TopicSettings& settings) {
@@ -72,6 +95,7 @@ void disable_deletion(replication::TopicSettings& settings) {
   settings.log.retention_ms = storage::LogConfig::kNoLimit;
   settings.log.retention_bytes = storage::LogConfig::kNoLimit;
   settings.partition.is_deletion_allowed = false;
+  settings.partition.tiering = {.is_copy_disabled = true};
 }
 
 }  // namespace
@@ -86,21 +110,33 @@ bool TopicSettingsReader::read_defaults(const metadata::MetadataImage& image) {
   metadata::TopicValues defaults = view_.topic_values(image, "");  // No topic has that name.
   if (defaults == defaults_) return false;
   defaults_ = std::move(defaults);
-  common_ = convert(defaults_);
+  common_ = convert(defaults_, false);
   return true;
 }
 
 TopicSettingsReader::Outcome TopicSettingsReader::read(const metadata::MetadataImage& image,
                                                        std::string_view topic) {
-  if (image.configs({metadata::ResourceType::kTopic, std::string(topic)}).empty()) return common_;
-  Outcome outcome = convert(view_.topic_values(image, topic));
+  const bool is_remote_metadata = topic == coordinator::kRemoteMetadataTopic;
+  if (image.configs({metadata::ResourceType::kTopic, std::string(topic)}).empty() && !is_remote_metadata)
+    return common_;
+  // An unreadable value counts as true, because a log that is not tiered gives up its remote offsets.
+  const metadata::TopicValue enable = view_.topic_value(image, topic, "remote.storage.enable");
+  const bool is_tiered = (enable.error || enable.text == "true") && !is_remote_metadata &&
+                         !coordinator::is_internal_topic(topic);
+  Outcome outcome = convert(view_.topic_values(image, topic), is_tiered);
+  // Whoever created the topic, its records are needed for as long as their segments exist.
+  if (is_remote_metadata && view_.has_tiered_storage()) {
+    outcome.settings.log.retention_ms = storage::LogConfig::kNoLimit;
+    outcome.settings.log.retention_bytes = storage::LogConfig::kNoLimit;
+  }
   std::int32_t& segment_bytes = outcome.settings.log.segment_bytes;
   if (coordinator::is_internal_topic(topic))
     segment_bytes = std::min(segment_bytes, kCoordinatorSegmentBytesMax);
   return outcome;
 }
 
-TopicSettingsReader::Outcome TopicSettingsReader::convert(const metadata::TopicValues& values) {
+TopicSettingsReader::Outcome TopicSettingsReader::convert(const metadata::TopicValues& values,
+                                                          bool is_tiered) {
   Outcome outcome;
   if (!values.errors.empty()) outcome.error = values.errors.front();
   const auto note_failure = [&outcome](const auto& result) {
@@ -117,6 +153,13 @@ TopicSettingsReader::Outcome TopicSettingsReader::convert(const metadata::TopicV
   replication::TopicSettings& settings = outcome.settings;
   settings.log = log_config(config);
   settings.log.jitter_seed = jitter_seed_;
+  settings.log.is_tiered = is_tiered;
+  settings.partition.tiering = tiering_config(config, settings.log);
+  if (is_tiered && !outcome.error && settings.log.is_compacted)
+    outcome.error = "config cleanup.policy: must not contain compact while remote.storage.enable is true";
+  if (is_tiered && !outcome.error && !view_.has_tiered_storage())
+    outcome.error =
+        "config remote.storage.enable: needs remote.log.storage.system.enable=true on this broker";
   kafka::RecordRules& rules = settings.partition.rules;
   rules.batch_bytes_max = config.max_message_bytes();
   rules.unpacked_record_bytes_max = config.max_decompressed_message_bytes();

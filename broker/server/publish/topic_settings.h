@@ -29,13 +29,13 @@ class TopicSettingsReader {
   struct Outcome {
     replication::TopicSettings settings;
     // Set if a stored value cannot be read. The settings then use the values that can be read, and they
-    // disable retention, compaction and DeleteRecords.
+    // disable retention, compaction, tiering and DeleteRecords.
     std::optional<std::string> error;
   };
   Outcome read(const metadata::MetadataImage& image, std::string_view topic);
 
  private:
-  Outcome convert(const metadata::TopicValues& values);
+  Outcome convert(const metadata::TopicValues& values, bool is_tiered);
 
   const metadata::BrokerConfigView& view_;
   const std::int64_t replica_lag_max_ms_;

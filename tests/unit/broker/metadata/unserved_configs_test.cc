@@ -21,9 +21,10 @@ TEST(UnservedConfigs, WhatAsksForProtectionIsRefusedWithWhatIsLost) {
     EXPECT_EQ(checked.error().code(), base::Errc::kUnsupported);
     EXPECT_TRUE(checked.error().what().starts_with("config " + name + ": ")) << checked.error().what();
   }
-  EXPECT_EQ(check_unserved("remote.log.storage.system.enable", "true").error().what(),
-            "config remote.log.storage.system.enable: is not supported: there is no tiered storage, so all "
-            "data stays on the broker's disk");
+  EXPECT_EQ(
+      check_unserved("transaction.two.phase.commit.enable", "true").error().what(),
+      "config transaction.two.phase.commit.enable: is not supported: two-phase commit is not implemented, "
+      "so every transaction is subject to its timeout");
 }
 
 TEST(UnservedConfigs, WhatAsksForNothingMayBeThere) {
@@ -32,7 +33,7 @@ TEST(UnservedConfigs, WhatAsksForNothingMayBeThere) {
       {"ssl.protocol", "TLSv1.3"},
       {"num.io.threads", "8"},
       {"delegation.token.secret.key", "..."},
-      {"remote.log.storage.system.enable", "FALSE "},
+      {"transaction.two.phase.commit.enable", "FALSE "},
       {"listener.name.external.num.network.threads", "2"},
       {"transaction.two.phase.commit.enable", "false"}};
   for (const auto& [name, value] : configs) {

@@ -102,7 +102,10 @@ TEST_F(MetadataCacheTest, NothingRemainsOfDeletedSegmentsAndTopics) {
   replay(segment_of(1, 0, 10));
   replay(PartitionDeletion{.partition = kOrders});
   EXPECT_EQ(cache_.partitions().size(), 1U);
+  EXPECT_TRUE(cache_.is_marked_for_deletion(kOrders));
   replay(PartitionDeletion{.partition = kOrders, .state = PartitionDeletionState::kFinished});
+  replay(PartitionDeletion{.partition = kOrders});
+  EXPECT_FALSE(cache_.is_marked_for_deletion(kOrders));
   EXPECT_TRUE(cache_.partitions().empty());
 }
 

@@ -4,11 +4,13 @@
 
 #include <gtest/gtest.h>
 
+#include "base/crc32c.h"
 #include "broker/remote/aborted_search.h"
 #include "broker/remote/batch_search.h"
 #include "broker/remote/log_inspection.h"
 #include "broker/remote/object_names.h"
 #include "broker/remote/retention_plan.h"
+#include "broker/remote/segment_verifier.h"
 #include "broker/remote/upload_plan.h"
 #include "broker/storage/producer_state.h"
 #include "tests/support/sim_disk.h"
@@ -232,6 +234,27 @@ TEST_F(RoundTripTest, InspectionCountsOnlyCommittedBytesAndDatesFutureSegmentsBy
   EXPECT_EQ(local.committed_bytes, local.segments[0].size_bytes);
   EXPECT_TRUE(local.segments[0].modified_ms);
   EXPECT_EQ(local.segments[1].newest_ms, 1000);
+}
+
+TEST_F(RoundTripTest, AnyFlippedBitOfASegmentFailsItsVerification) {
+  for (int i = 0; i < 3; ++i) add({});
+  roll();
+  const storage::LogView view = log_->view();
+  const std::string path = view.segment(0)->path();
+  const auto verify = [&]() -> base::Result<std::uint32_t> {
+    const auto file = disk_.open(path, base::OpenMode::kRead).value();
+    SegmentVerifier verifier(view, 0, *file, log_->epochs());
+    for (bool is_done = false; !is_done;) {
+      TRY_ASSIGN(is_done, verifier.advance(1));
+    }
+    return verifier.crc32c();
+  };
+  EXPECT_EQ(verify().value(), base::crc32c(base::read_file(disk_, path, 1 << 20).value()));
+  for (std::int64_t position = 0; position < view.segment(0)->size_bytes(); ++position) {
+    disk_.corrupt(path, position, 1);
+    EXPECT_FALSE(verify()) << position;
+    disk_.corrupt(path, position, 1);
+  }
 }
 
 }  // namespace

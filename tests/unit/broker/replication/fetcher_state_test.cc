@@ -104,6 +104,28 @@ class FetcherStateTest : public ::testing::Test {
   std::optional<FetchRequest> request_;
 };
 
+TEST_F(FetcherStateTest, APartitionWhoseOffsetMovedToRemoteStorageWaitsForOneRestartAtATime) {
+  ask();
+  respond({answer_for(0, ErrorCode::kOffsetMovedToTieredStorage)});
+  const std::vector<TieredRestart> restarts = state_.take_restarts();
+  ASSERT_EQ(restarts.size(), 1U);
+  EXPECT_EQ(restarts.front().key, key_of(0));
+  follow(0, 4);
+  EXPECT_EQ(ask(), std::vector{0});
+  respond({answer_for(0, ErrorCode::kOffsetMovedToTieredStorage)});
+  EXPECT_TRUE(state_.take_restarts().empty());
+  state_.on_restart_ended(restarts.front(), {}, now_);
+  now_ += seconds(2);
+  EXPECT_TRUE(ask().empty());
+  respond({});
+  const std::vector<TieredRestart> later = state_.take_restarts();
+  ASSERT_EQ(later.size(), 1U);
+  EXPECT_EQ(later.front().leader_epoch, LeaderEpoch(4));
+  state_.on_restart_ended(later.front(), base::fail(base::Errc::kUnavailable, "the bucket is down"), now_);
+  now_ += seconds(2);
+  EXPECT_EQ(ask(), std::vector{0});
+}
+
 TEST_F(FetcherStateTest, TooManyOpenFilesHereAreNothingThatTheLeaderSentWrongly) {
   partition(0).log().set_config({.segment_bytes = 120});  // One batch in each.
   const auto take = [this](std::int64_t base) {

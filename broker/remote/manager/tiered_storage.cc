@@ -1,0 +1,155 @@
+#include "broker/remote/manager/tiered_storage.h"
+
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "base/aio/cross_reactor.h"
+#include "base/aio/sleep.h"
+#include "base/objects/check.h"
+#include "base/saturating.h"
+#include "broker/remote/manager/counters.h"
+#include "broker/remote/manager/logger.h"
+#include "broker/remote/manager/reactor_tier.h"
+#include "broker/remote/manager/tiering_tasks.h"
+
+namespace penstock::remote {
+
+namespace {
+
+// The reactors share this many remote reads, but each gets at least the minimum.
+constexpr std::size_t kRemoteReadsMax = 32;
+constexpr std::size_t kRemoteReadsPerReactorMin = 4;
+// A shorter interval would occupy a core.
+constexpr base::Duration kTaskIntervalMin = base::milliseconds(10);
+constexpr base::Duration kStoreCheckPause = base::seconds(30);
+
+std::vector<MetadataTopic::Destination> destinations_of(replication::ReplicaManager& replicas,
+                                                        std::vector<SegmentCatalog>& catalogs) {
+  std::vector<MetadataTopic::Destination> destinations;
+  for (std::size_t i = 0; i < catalogs.size(); ++i)
+    destinations.push_back({&replicas.set(i).reactor(), &catalogs[i]});
+  return destinations;
+}
+
+}  // namespace
+
+struct TieredStorage::Shard {
+  Shard(TieredStorage& owner, const Parts& parts, std::size_t index)
+      : reactor(parts.replicas.set(index).reactor()),
+        store(parts.open_store(reactor)),
+        context{.self = parts.replicas.self(),
+                .set = parts.replicas.set(index),
+                .store = *store,
+                .catalog = owner.catalogs_[index],
+                .topic = owner.topic_,
+                .images = parts.images,
+                .random = parts.random,
+                .limits = owner.limits_,
+                .sync_cluster_metadata = parts.sync_cluster_metadata,
+                .store_settle_time = parts.store_settle_time,
+                .stopping = stopping.token()},
+        tier(context, static_cast<std::size_t>(parts.config.cache_bytes()) / parts.replicas.reactor_count(),
+             std::max(kRemoteReadsMax / parts.replicas.reactor_count(), kRemoteReadsPerReactorMin)),
+        tasks(context) {}
+
+  aio::Reactor& reactor;
+  aio::CancelSource stopping;
+  const std::unique_ptr<objects::ObjectStore> store;
+  TieringContext context;
+  ReactorTier tier;
+  TieringTasks tasks;
+  aio::Gate gate;
+};
+
+TieredStorage::TieredStorage(Parts parts)
+    : parts_(std::move(parts)),
+      catalogs_(parts_.replicas.reactor_count()),
+      topic_({parts_.config, parts_.images, parts_.controller, parts_.links,
+              destinations_of(parts_.replicas, catalogs_)}) {
+  reconfigure(parts_.config);
+  for (std::size_t i = 0; i < catalogs_.size(); ++i) {
+    shards_.push_back(std::make_unique<Shard>(*this, parts_, i));
+    parts_.replicas.set(i).set_remote_tier(&shards_.back()->tier);
+  }
+}
+
+TieredStorage::~TieredStorage() = default;
+
+void TieredStorage::reconfigure(const TieredStorageConfig& config) {
+  limits_.copy_quota.set_rate(config.copy_bytes_per_second());
+  limits_.fetch_quota.set_rate(config.fetch_bytes_per_second());
+}
+
+aio::Task<> TieredStorage::watch(aio::Reactor& home) {
+  for (const std::unique_ptr<Shard>& shard : shards_) {
+    const auto subscribe = [&shard] {
+      shard->tasks.watch_deleted_topics();
+      return true;
+    };
+    co_await aio::run_on(home, shard->reactor, subscribe);
+  }
+}
+
+aio::Task<> TieredStorage::start(aio::Reactor& home) {
+  for (const std::unique_ptr<Shard>& shard : shards_) {
+    const auto begin = [this, &shard] {
+      shard->tasks.start(
+          std::max<base::Duration>(base::saturating_ms(parts_.config.interval_ms()), kTaskIntervalMin));
+      if (shard != shards_.front()) return true;
+      topic_.start();
+      aio::spawn(shard->gate, "object store check", check_store());
+      return true;
+    };
+    co_await aio::run_on(home, shard->reactor, begin);
+  }
+}
+
+// The broker starts whatever the outcome is, because producers and tail consumers do not need the store.
+aio::Task<> TieredStorage::check_store() {
+  Shard& shard = *shards_.front();
+  do {
+    const auto checked =
+        counted(co_await objects::check_writable(*shard.store, parts_.random, shard.stopping.token()));
+    if (checked) {
+      logger.info("Tiered storage uses {}", shard.store->location());
+      break;
+    }
+    if (!shard.stopping.is_cancelled()) {
+      logger.error("Tiered storage cannot use {} ({}): {}. Segments stay on the disk until it can.",
+                   shard.store->location(), objects::fault_name(checked.error().fault()),
+                   checked.error().what());
+    }
+  } while (co_await aio::sleep_for(shard.reactor, kStoreCheckPause, shard.stopping.token()));
+}
+
+aio::Task<> TieredStorage::begin_stop(aio::Reactor& home) {
+  limits_.uploads.close();
+  limits_.deletions.close();
+  // The first reactor is last, so that the others do not report the end of the metadata topic as a failure.
+  for (const std::unique_ptr<Shard>& shard : std::views::reverse(shards_)) {
+    const auto cancel = [this, &shard] {
+      shard->stopping.cancel();
+      if (shard == shards_.front()) topic_.begin_stop();
+      return true;
+    };
+    co_await aio::run_on(home, shard->reactor, cancel);
+  }
+}
+
+aio::Task<bool> TieredStorage::stop_shard(Shard& shard) {
+  if (&shard == shards_.front().get()) co_await topic_.stop();
+  co_await shard.gate.close();
+  co_await shard.tasks.stop();
+  co_await shard.tier.stop();
+  co_return true;
+}
+
+aio::Task<> TieredStorage::stop(aio::Reactor& home) {
+  for (const std::unique_ptr<Shard>& shard : shards_) {
+    const auto finish = [this, &shard] { return stop_shard(*shard); };
+    co_await aio::call_on(home, shard->reactor, finish);
+  }
+}
+
+}  // namespace penstock::remote

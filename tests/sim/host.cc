@@ -8,6 +8,7 @@
 #include "base/aio/gate.h"
 #include "base/assert.h"
 #include "tests/support/heap_owner.h"
+#include "tests/support/memory_store.h"
 
 namespace penstock::sim {
 
@@ -42,6 +43,10 @@ Run::Run(SimNetwork& network, testing::SimDisk& disk, std::string host, std::siz
 }
 
 std::int64_t Run::heap_bytes() const { return testing::heap_bytes.at(heap_owner_); }
+
+std::unique_ptr<objects::ObjectStore> Run::object_store(aio::Reactor& reactor) {
+  return std::make_unique<testing::MemoryStore>(reactor, *network_.bucket);
+}
 
 void Run::start() {
   const testing::HeapOwner own(heap_owner_);

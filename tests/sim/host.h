@@ -62,6 +62,7 @@ class Run final : public server::Environment {
   aio::Reactor& control() override { return control_; }
   const std::vector<aio::Reactor*>& lanes() override { return lane_bases_; }
   std::unique_ptr<aio::Transport> transport(aio::Reactor& reactor) override;
+  std::unique_ptr<objects::ObjectStore> object_store(aio::Reactor& reactor) override;
   std::unique_ptr<net::Acceptor> acceptor(std::string host, std::uint16_t port,
                                           const std::vector<aio::Reactor*>& reactors) override;
   base::Result<std::unique_ptr<net::HttpServer>> serve_http(const std::string& host, std::uint16_t port,

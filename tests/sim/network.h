@@ -25,6 +25,10 @@
 #include "base/aio/transport.h"
 #include "broker/net/acceptor.h"
 
+namespace penstock::testing {
+struct MemoryBucket;
+}
+
 namespace penstock::sim {
 
 class SimNetwork;
@@ -69,6 +73,9 @@ struct End : std::enable_shared_from_this<End> {
 
 class SimNetwork {
  public:
+  // All hosts reach this bucket. It is null in scenarios without tiered storage.
+  testing::MemoryBucket* bucket = nullptr;
+
   explicit SimNetwork(aio::SimScheduler& scheduler) : scheduler_(scheduler), wire_(scheduler) {}
 
   aio::SimScheduler& scheduler() { return scheduler_; }

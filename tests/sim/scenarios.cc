@@ -180,6 +180,7 @@ const std::vector<Scenario>& scenarios() {
       {"refetch",
        "three brokers with compacted topics: replicas are away for longer than delete.retention.ms",
        run_refetch},
+      {"tiered", "three brokers with tiered topics: a faulty bucket, crashes and lost disks", run_tiered},
       {"transactions",
        "three brokers, clients that consume, process and produce exactly once; the faults of replication",
        run_transactions},

@@ -401,6 +401,8 @@ void FetcherState::on_restart_ended(const TieredRestart& restart, const base::Re
   if (known == followed_.end() || known->second.epoch != restart.leader_epoch) return;
   Followed& followed = known->second;
   followed.needs_restart = false;
+  // During a long pause, the leader's local retention could pass the new end of this log again.
+  if (outcome) followed.failures = 0;
   back_off(followed, now);
   // The first attempts often precede the remote log metadata.
   if (outcome || followed.failures < kRefusalsMax) return;

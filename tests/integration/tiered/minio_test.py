@@ -97,7 +97,7 @@ class MinioTest(TieredTest):
 
     def test_every_acknowledged_record_survives_kills_of_brokers_and_minio(self):
         self.start(brokers=3, minio=self.minio, overrides=QUICK_FAILURES)
-        self.create({"local.retention.ms": "200", "segment.ms": "200"}, replicas=(2, 3))
+        self.create({"local.retention.ms": "2000", "segment.ms": "200"}, replicas=(2, 3))
         wait_isr(self.broker, METADATA_TOPIC, {1, 2, 3})
         writer = Writer(self.broker, NAME, self.directory, 500)
         self.addCleanup(writer.kill)

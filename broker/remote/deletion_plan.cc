@@ -14,15 +14,10 @@ using DeletionVerdict = std::optional<SegmentDeletion::Reason>;
 
 // Applies the rules that hold for every plan. `judge` decides on finished and abandoned uploads.
 template <typename Judge>
-base::Result<std::vector<SegmentDeletion>> select_deletions(const PartitionSegments& segments,
-                                                            const DeletionEvidence& evidence, Judge judge) {
-  if (!evidence.backed_up) {
-    return base::fail(base::Errc::kUnavailable,
-                      "remote segments are kept until the list of those that backups reference can be read");
-  }
+std::vector<SegmentDeletion> select_deletions(const PartitionSegments& segments,
+                                              const DeletionEvidence& evidence, Judge judge) {
   std::vector<SegmentDeletion> deletions;
   for (const auto& [id, segment] : segments.all()) {
-    if (evidence.backed_up->contains(id)) continue;
     const bool is_unfinished = segment.state == SegmentState::kCopyStarted;
     const std::int64_t age_ms = base::saturating_sub(evidence.now_ms, segment.event_timestamp_ms);
     DeletionVerdict reason;
@@ -81,8 +76,8 @@ base::Result<std::vector<SegmentDeletion>> plan_deletions(const PartitionSegment
   });
 }
 
-base::Result<std::vector<SegmentDeletion>> plan_partition_removal(const PartitionSegments& segments,
-                                                                  const DeletionEvidence& evidence) {
+std::vector<SegmentDeletion> plan_partition_removal(const PartitionSegments& segments,
+                                                    const DeletionEvidence& evidence) {
   return select_deletions(segments, evidence,
                           [](const SegmentMetadata&) { return SegmentDeletion::Reason::kPartitionRemoved; });
 }

@@ -6,7 +6,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <vector>
 
 #include "base/error.h"
@@ -40,23 +39,21 @@ struct SegmentDeletion {
 // The defaults permit no deletion.
 struct DeletionEvidence {
   std::int64_t now_ms = 0;
-  // Backups reference these segments. It is unset if the references could not be read completely.
-  std::optional<SegmentIds> backed_up;
   // This process started these uploads, has no request for them in flight, and will never finish them.
-  SegmentIds failed_uploads;
+  SegmentIds failed_uploads{};
   // This log start is in the leader's checkpoint, and the live followers have reached it.
   Offset durable_log_start{0};
 };
 
-// Only the leader may call this. ERRORS: kUnavailable (`backed_up` is unset), and those of check_lineage().
+// Only the leader may call this. ERRORS: those of check_lineage().
 base::Result<std::vector<SegmentDeletion>> plan_deletions(const PartitionSegments& segments,
                                                           const Lineage& lineage,
                                                           const DeletionEvidence& evidence);
 
-// Plans the deletion of all segments. Repeat it until none is left, because backups and running uploads
-// keep some. REQUIRES: the cluster metadata shows that the topic was deleted, or that its tiering was
-// turned off with remote.log.delete.on.disable. ERRORS: kUnavailable (`backed_up` is unset).
-base::Result<std::vector<SegmentDeletion>> plan_partition_removal(const PartitionSegments& segments,
-                                                                  const DeletionEvidence& evidence);
+// Plans the deletion of all segments. Repeat it until none is left, because running uploads keep some.
+// REQUIRES: the cluster metadata shows that the topic was deleted, or that its tiering was turned off with
+// remote.log.delete.on.disable.
+std::vector<SegmentDeletion> plan_partition_removal(const PartitionSegments& segments,
+                                                    const DeletionEvidence& evidence);
 
 }  // namespace penstock::remote

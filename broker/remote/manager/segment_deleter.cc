@@ -25,11 +25,6 @@ constexpr std::array<std::string_view, 6> kDeletionReasons = {
     "it belongs to an earlier history of the log, and is older than retention.ms",
     "its topic was deleted or no longer uses tiered storage"};
 
-// Penstock has no backups, so nothing but the log references a segment.
-DeletionEvidence evidence_at(std::int64_t now_ms, Offset durable_log_start) {
-  return {.now_ms = now_ms, .backed_up = SegmentIds(), .durable_log_start = durable_log_start};
-}
-
 bool is_older_than_retention(const SegmentMetadata& segment, std::int64_t retention_ms, std::int64_t now_ms) {
   const std::int64_t newest_ms = std::max(segment.max_timestamp_ms, segment.event_timestamp_ms);
   return retention_ms >= 0 && base::saturating_sub(now_ms, newest_ms) > retention_ms;
@@ -44,7 +39,8 @@ base::Result<std::vector<SegmentDeletion>> SegmentDeleter::plan(Partition& parti
   if (partition.role() != replication::Role::kLeader || (!is_tiered && !config.is_removal_requested))
     return {};
   TRY_ASSIGN(const PartitionSegments* segments, context_.catalog.segments_to_change(name_of(partition)));
-  const DeletionEvidence evidence = evidence_at(context_.reactor().wall_ms(), durable_log_start);
+  const DeletionEvidence evidence{.now_ms = context_.reactor().wall_ms(),
+                                  .durable_log_start = durable_log_start};
   if (!is_tiered) return plan_partition_removal(*segments, evidence);
   TRY_ASSIGN(auto deletions, plan_deletions(*segments, lineage_of(partition.log()), evidence));
   // A leader that has lost its disk starts a new history too. The objects may then be the only copy of the
@@ -98,8 +94,7 @@ aio::Task<base::Result<>> SegmentDeleter::delete_after_disabling(PartitionKey ke
 
 aio::Task<base::Result<>> SegmentDeleter::delete_all(TopicIdPartition partition) {
   CO_TRY_ASSIGN(const PartitionSegments* segments, context_.catalog.segments_to_change(partition));
-  CO_TRY_ASSIGN(auto deletions,
-                plan_partition_removal(*segments, evidence_at(context_.reactor().wall_ms(), Offset{0})));
+  auto deletions = plan_partition_removal(*segments, {.now_ms = context_.reactor().wall_ms()});
   co_return co_await delete_each(std::move(partition), std::move(deletions), [] { return base::Result<>{}; });
 }
 

@@ -104,7 +104,7 @@ class TieringHistoryTest : public ::testing::TestWithParam<int> {
   std::map<base::Uuid, std::map<Offset, LeaderEpoch>> bucket_;
   PartitionSegments segments_;
   LocalLog log_ = log_of({0, 0});
-  DeletionEvidence evidence_{.now_ms = kNowMs, .backed_up = SegmentIds{}};
+  DeletionEvidence evidence_{.now_ms = kNowMs};
 };
 
 TEST_P(TieringHistoryTest, NothingIsLostAndNothingAccumulates) {
@@ -121,7 +121,7 @@ TEST_P(TieringHistoryTest, NothingIsLostAndNothingAccumulates) {
   }
   EXPECT_GT(lineage().log_start, Offset(20 * kRetentionBytes));
   evidence_.now_ms += kUploadAbandonedAfterMs;
-  delete_segments(plan_partition_removal(segments_, evidence_).value(), false);
+  delete_segments(plan_partition_removal(segments_, evidence_), false);
   EXPECT_TRUE(bucket_.empty());
   EXPECT_TRUE(segments_.all().empty());
   EXPECT_EQ(segments_.pending_cleanups(), 0U);

@@ -50,7 +50,7 @@ class TieringTest : public ::testing::Test {
   LocalLog log_;
   TieringConfig config_;
   std::int64_t now_ms_ = kNowMs;
-  DeletionEvidence evidence_{.now_ms = kNowMs, .backed_up = SegmentIds{}};
+  DeletionEvidence evidence_{.now_ms = kNowMs};
 };
 
 TEST_F(TieringTest, ASegmentCountsOnlyAsFarAsItsEpochsAgree) {
@@ -267,24 +267,17 @@ TEST_F(TieringTest, AnotherBrokersUploadIsDeletedOnlyWhenOldAndSuperseded) {
   EXPECT_EQ(deletions(), Deletions{});
 }
 
-TEST_F(TieringTest, SegmentsOfABackupOutliveRetentionAndTheirTopic) {
-  upload_hundreds(2);
-  segments_.add(segment_of(2, 200, 300));
-  log_ = log_of({200, 310});
-  advance_durably(200);
-  evidence_.backed_up = SegmentIds{id_of(0)};
-  EXPECT_EQ(deletions(), (Deletions{{1, kBelowLogStart}}));
-  EXPECT_EQ(by_number(plan_partition_removal(segments_, evidence_)), (Deletions{{1, kPartitionRemoved}}));
-  evidence_.backed_up.reset();
-  EXPECT_FALSE(plan_deletions(segments_, log_.lineage, evidence_));
-  EXPECT_FALSE(plan_partition_removal(segments_, evidence_));
-  evidence_ = {.now_ms = kNowMs + kUploadAbandonedAfterMs, .backed_up = SegmentIds{}};
-  EXPECT_EQ(by_number(plan_partition_removal(segments_, evidence_)).size(), 3U);
+TEST_F(TieringTest, ARunningUploadOutlivesItsTopicUntilItIsAbandoned) {
+  upload_hundreds(1);
+  segments_.add(segment_of(1, 100, 200));
+  EXPECT_EQ(by_number(plan_partition_removal(segments_, evidence_)), (Deletions{{0, kPartitionRemoved}}));
+  evidence_.now_ms += kUploadAbandonedAfterMs;
+  EXPECT_EQ(plan_partition_removal(segments_, evidence_).size(), 2U);
 }
 
 TEST_F(TieringTest, APlanHasABoundedNumberOfDeletions) {
   upload_hundreds(kDeletionsMax + 1);
-  EXPECT_EQ(plan_partition_removal(segments_, evidence_)->size(), kDeletionsMax);
+  EXPECT_EQ(plan_partition_removal(segments_, evidence_).size(), kDeletionsMax);
 }
 
 TEST_F(TieringTest, LocalRetentionDropsOnlyFinishedUploads) {

@@ -59,6 +59,7 @@ base::Result<> Broker::Parts::open_tiered_storage() {
   };
   tiered_storage = std::make_unique<remote::TieredStorage>(remote::TieredStorage::Parts{
       .config = tiered_storage_config,
+      .cluster_id = logs->meta().cluster_id,
       .replicas = *replicas,
       .images = metadata->images(),
       .controller = metadata->controller(),

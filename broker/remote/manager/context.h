@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <set>
+#include <string>
 
 #include "base/aio/cancel.h"
 #include "base/objects/object_store.h"
@@ -34,6 +35,7 @@ using SyncClusterMetadata = std::function<aio::Task<base::Result<>>(aio::Reactor
 
 struct TieringContext {
   kafka::NodeId self;
+  std::string cluster_id;
   replication::PartitionSet& set;
   objects::ObjectStore& store;
   const SegmentCatalog& catalog;

@@ -10,6 +10,7 @@
 #include "broker/remote/log_inspection.h"
 #include "broker/remote/manager/counters.h"
 #include "broker/remote/manager/logger.h"
+#include "broker/remote/manager/store_owner.h"
 #include "broker/remote/object_names.h"
 
 namespace penstock::remote {
@@ -103,7 +104,8 @@ aio::Task<base::Result<>> SegmentDeleter::delete_each(TopicIdPartition partition
   for (const SegmentDeletion& deletion : deletions) {
     CO_TRY(co_await context_.limits.deletions.enter(context_.reactor(), base::MonoTime::max(),
                                                     context_.stopping));
-    base::Result<> deleted = permit();
+    base::Result<> deleted = co_await claim_store(context_.store, context_.cluster_id, context_.stopping);
+    if (deleted) deleted = permit();
     if (deleted) deleted = co_await delete_segment(partition, deletion);
     context_.limits.deletions.leave();
     CO_TRY(std::move(deleted));

@@ -41,7 +41,8 @@ class SegmentDeleter {
 
   base::Result<std::vector<SegmentDeletion>> plan(Partition& partition, Offset durable_log_start) const;
   aio::Task<base::Result<>> delete_after_disabling(PartitionKey key, std::vector<SegmentDeletion> deletions);
-  // `permit` is checked in the turn in which each deletion starts.
+  // Each deletion first confirms that this cluster owns the prefix. `permit` is checked in the turn in which
+  // it starts.
   aio::Task<base::Result<>> delete_each(TopicIdPartition partition, std::vector<SegmentDeletion> deletions,
                                         Permit permit);
   aio::Task<base::Result<>> delete_segment(TopicIdPartition partition, SegmentDeletion deletion);

@@ -9,6 +9,7 @@
 #include "broker/remote/log_inspection.h"
 #include "broker/remote/manager/counters.h"
 #include "broker/remote/manager/logger.h"
+#include "broker/remote/manager/store_owner.h"
 #include "broker/remote/object_names.h"
 #include "broker/remote/remote_log.h"
 #include "broker/remote/segment_verifier.h"
@@ -81,6 +82,7 @@ aio::Task<base::Result<bool>> SegmentUploader::upload_next(PartitionKey key) {
   const auto index = plan_upload(*segments, log, config, reactor.wall_ms());
   if (!index) co_return base::fail(index.error());
   if (!*index) co_return false;
+  CO_TRY(co_await claim_store(context_.store, context_.cluster_id, context_.stopping));
   quota.spend(log.segments[**index].size_bytes, reactor.now());
   auto prepared = co_await prepare(held, log.lineage, **index);
   CO_TRY(find_unchanged(context_.set, key, stamp));

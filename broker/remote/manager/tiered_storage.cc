@@ -11,6 +11,7 @@
 #include "broker/remote/manager/counters.h"
 #include "broker/remote/manager/logger.h"
 #include "broker/remote/manager/reactor_tier.h"
+#include "broker/remote/manager/store_owner.h"
 #include "broker/remote/manager/tiering_tasks.h"
 
 namespace penstock::remote {
@@ -39,6 +40,7 @@ struct TieredStorage::Shard {
       : reactor(parts.replicas.set(index).reactor()),
         store(parts.open_store(reactor)),
         context{.self = parts.replicas.self(),
+                .cluster_id = parts.cluster_id,
                 .set = parts.replicas.set(index),
                 .store = *store,
                 .catalog = owner.catalogs_[index],
@@ -109,16 +111,20 @@ aio::Task<> TieredStorage::start(aio::Reactor& home) {
 aio::Task<> TieredStorage::check_store() {
   Shard& shard = *shards_.front();
   do {
-    const auto checked =
-        counted(co_await objects::check_writable(*shard.store, parts_.random, shard.stopping.token()));
-    if (checked) {
-      logger.info("Tiered storage uses {}", shard.store->location());
-      break;
-    }
-    if (!shard.stopping.is_cancelled()) {
+    objects::ObjectStore& store = *shard.store;
+    const aio::CancelToken stopping = shard.stopping.token();
+    const auto writable = counted(co_await objects::check_writable(store, parts_.random, stopping));
+    base::Result<bool> owned = false;
+    if (writable) owned = co_await check_store_owner(store, parts_.cluster_id, stopping);
+    if (stopping.is_cancelled()) break;
+    if (!writable) {
       logger.error("Tiered storage cannot use {} ({}): {}. Segments stay on the disk until it can.",
-                   shard.store->location(), objects::fault_name(checked.error().fault()),
-                   checked.error().what());
+                   store.location(), objects::fault_name(writable.error().fault()), writable.error().what());
+    } else if (!owned) {
+      logger.error("Tiered storage cannot use {}: {}", store.location(), owned.error().what());
+    } else {
+      logger.info("Tiered storage uses {}", store.location());
+      break;
     }
   } while (co_await aio::sleep_for(shard.reactor, kStoreCheckPause, shard.stopping.token()));
 }

@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "broker/remote/manager/config.h"
@@ -19,6 +20,7 @@ class TieredStorage {
  public:
   struct Parts {
     const TieredStorageConfig& config;
+    std::string cluster_id;
     replication::ReplicaManager& replicas;
     metadata::ImageSource& images;
     metadata::ControllerApi& controller;

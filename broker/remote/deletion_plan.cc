@@ -1,6 +1,8 @@
 #include "broker/remote/deletion_plan.h"
 
 #include <algorithm>
+#include <optional>
+#include <ranges>
 
 #include "base/saturating.h"
 #include "broker/remote/remote_log.h"
@@ -62,6 +64,26 @@ bool is_superseded(const SegmentMetadata& segment, const RemoteLog& remote) {
   return true;
 }
 
+// Kafka looks up the segment with the closest start offset. Once an enclosed segment is restated in the
+// metadata topic, Kafka would find that one, and miss the offsets behind it. Both segments must agree with
+// the log up to their ends, so the larger one outlives the smaller one in every history.
+SegmentIds find_enclosed(const RemoteLog& remote) {
+  SegmentIds enclosed;
+  // Of the segments that end later, this one starts first.
+  std::optional<SegmentRange> outer;
+  for (const SegmentMetadata* segment :
+       std::views::reverse(std::views::values(remote.segments().finished()))) {
+    const auto range = remote.agreed_range(*segment);
+    if (!range || range->end != segment->end) continue;
+    if (!outer || range->from < outer->from) {
+      outer = range;
+    } else if (outer->segment->start < segment->start && segment->end < outer->end) {
+      enclosed.insert(segment->id);
+    }
+  }
+  return enclosed;
+}
+
 }  // namespace
 
 base::Result<std::vector<SegmentDeletion>> plan_deletions(const PartitionSegments& segments,
@@ -69,9 +91,11 @@ base::Result<std::vector<SegmentDeletion>> plan_deletions(const PartitionSegment
                                                           const DeletionEvidence& evidence) {
   const RemoteLog remote(segments, lineage);
   TRY(check_lineage(remote));
+  const SegmentIds enclosed = find_enclosed(remote);
   return select_deletions(segments, evidence, [&](const SegmentMetadata& segment) -> DeletionVerdict {
     if (segment.state == SegmentState::kCopyStarted && is_superseded(segment, remote))
       return SegmentDeletion::Reason::kAbandonedUpload;
+    if (enclosed.contains(segment.id)) return SegmentDeletion::Reason::kEnclosed;
     return judge_by_log_start(segment, lineage, evidence.durable_log_start);
   });
 }

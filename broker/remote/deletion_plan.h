@@ -30,6 +30,8 @@ struct SegmentDeletion {
     // The segment belongs to a history of the log that an unclean election ended.
     kUnreferencedEpochs,
     kPartitionRemoved,
+    // A later leader uploaded a segment that starts before this one and ends after it.
+    kEnclosed,
   };
   base::Uuid id;
   Reason reason{};

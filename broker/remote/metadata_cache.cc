@@ -69,4 +69,10 @@ std::vector<TopicIdPartition> MetadataCache::partitions() const {
   return names;
 }
 
+std::int64_t MetadataCache::segment_count() const {
+  std::int64_t count = 0;
+  for (const auto& [partition, segments] : partitions_) count += std::ssize(segments.all());
+  return count;
+}
+
 }  // namespace penstock::remote

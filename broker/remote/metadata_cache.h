@@ -5,6 +5,7 @@
 // Threads:  One thread at a time.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -30,8 +31,9 @@ class MetadataCache {
   // ERRORS: kUnavailable (still loading), and the first error of replay().
   base::Result<const PartitionSegments*> segments_to_change(const TopicIdPartition& partition) const;
 
-  // Lists the topic partitions that have segments, including those of deleted topics.
+  // Lists the topic partitions that have segments, including those of deleted topics, in ascending order.
   std::vector<TopicIdPartition> partitions() const;
+  std::int64_t segment_count() const;
   // Returns whether a broker has written DELETE_PARTITION_MARKED since the partition last had no segment.
   bool is_marked_for_deletion(const TopicIdPartition& partition) const { return marked_.contains(partition); }
 

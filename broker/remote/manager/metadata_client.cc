@@ -18,6 +18,8 @@ constexpr std::int32_t kRequestTimeoutMs = 5'000;
 constexpr std::int32_t kFetchWaitMs = 500;
 // One response is decoded in one turn of the reactor.
 constexpr std::int32_t kFetchBytesMax = 256 << 10;
+// Trimming frees disk space only in whole segments.
+constexpr std::int32_t kMetadataSegmentBytes = 16 << 20;
 
 std::unexpected<base::Error> partition_not_listed() {
   return base::fail(base::Errc::kUnavailable, "the response does not list the partition");
@@ -46,14 +48,16 @@ aio::Task<base::Result<>> MetadataClient::create_topic(const TieredStorageConfig
   const std::int16_t min_isr = std::min(config.metadata_min_isr(), config.metadata_replicas());
   kafka::CreateTopicsRequest request;
   request.timeout_ms = kRequestTimeoutMs;
-  request.topics.push_back({.name = std::string(coordinator::kRemoteMetadataTopic),
-                            .num_partitions = config.metadata_partitions(),
-                            .replication_factor = config.metadata_replicas(),
-                            .configs = {{.name = "cleanup.policy", .value = "delete"},
-                                        {.name = "min.insync.replicas", .value = std::to_string(min_isr)},
-                                        {.name = "retention.bytes", .value = "-1"},
-                                        {.name = "retention.ms", .value = "-1"},
-                                        {.name = "unclean.leader.election.enable", .value = "false"}}});
+  request.topics.push_back(
+      {.name = std::string(coordinator::kRemoteMetadataTopic),
+       .num_partitions = config.metadata_partitions(),
+       .replication_factor = config.metadata_replicas(),
+       .configs = {{.name = "cleanup.policy", .value = "delete"},
+                   {.name = "min.insync.replicas", .value = std::to_string(min_isr)},
+                   {.name = "retention.bytes", .value = "-1"},
+                   {.name = "retention.ms", .value = "-1"},
+                   {.name = "segment.bytes", .value = std::to_string(kMetadataSegmentBytes)},
+                   {.name = "unclean.leader.election.enable", .value = "false"}}});
   const kafka::CreateTopicsResponse response = co_await controller_.ask(reactor_, std::move(request));
   if (response.topics.empty())
     co_return base::fail(base::Errc::kUnavailable, "the controller did not respond");

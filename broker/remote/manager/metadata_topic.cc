@@ -146,8 +146,10 @@ aio::Task<base::Result<>> MetadataTopic::fetch_once(kafka::NodeId leader,
     if (fetched.error_code == kafka::to_wire(kafka::ErrorCode::kOffsetOutOfRange)) {
       CO_TRY_ASSIGN(const Offset start,
                     co_await client_.list_offset(topic_, asked->first, replication::kEarliestTimestamp));
-      if (generation == generation_) restart_at(asked->first, start);
-      co_return base::Result<>{};
+      if (generation != generation_ || position(asked->first).next != asked->second) continue;
+      restart_at(asked->first, start);
+      has_advanced = true;
+      continue;
     }
     if (const auto replayed = replay(fetched); !replayed)
       outcome = base::fail(replayed.error().context(fmt::format("partition {}", asked->first)));
@@ -158,10 +160,21 @@ aio::Task<base::Result<>> MetadataTopic::fetch_once(kafka::NodeId leader,
 
 void MetadataTopic::restart_at(std::int32_t index, Offset start) {
   Position& position = positions_[static_cast<std::size_t>(index)];
-  logger.warn(
-      "Reloading {}-{} from offset {}, because offset {} is out of range. Remote segments that only the "
-      "missing records describe can no longer be read.",
-      kRemoteMetadataTopic, index, start, position.next);
+  // A broker that starts tries offset 0 first, so its catalogs have nothing to forget.
+  if (position.next == Offset(0) && !position.is_loaded) {
+    position.next = start;
+    return;
+  }
+  if (start > position.next) {
+    logger.info("Reloading {}-{} from offset {}, because it was trimmed past offset {}", kRemoteMetadataTopic,
+                index, start, position.next);
+  } else {
+    logger.warn(
+        "Reloading {}-{} from offset {}, because it no longer reaches offset {}. Remote segments that only "
+        "the "
+        "missing records describe can no longer be read.",
+        kRemoteMetadataTopic, index, start, position.next);
+  }
   position = {.next = start};
   ++generation_;
   for (std::size_t i = 0; i < parts_.destinations.size(); ++i)
@@ -241,13 +254,15 @@ aio::Task<bool> MetadataTopic::wait_replayed(std::int32_t index, Offset until, b
 }
 
 // A retry may append the record twice, which changes nothing for Kafka or for the cache.
-aio::Task<base::Result<>> MetadataTopic::synchronize(TopicIdPartition partition,
-                                                     std::optional<base::Bytes> value) {
+aio::Task<base::Result<>> MetadataTopic::synchronize(Subject subject, std::optional<base::Bytes> value) {
   const base::MonoTime deadline = reactor_.now() + kSynchronizeMax;
   base::Error error(base::Errc::kUnavailable, "the topic does not exist");
   for (base::Duration pause = kMetadataRetryPause; topic_ && !stopping_.is_cancelled(); pause *= 2) {
     const std::uint64_t generation = generation_;
-    const std::int32_t index = metadata_partition(partition, topic_->partition_count()).value();
+    const auto* partition = std::get_if<TopicIdPartition>(&subject);
+    const std::int32_t index = partition != nullptr
+                                   ? metadata_partition(*partition, topic_->partition_count()).value()
+                                   : std::get<std::int32_t>(subject);
     const auto end = co_await (value ? client_.append(topic_, index, *value)
                                      : client_.list_offset(topic_, index, replication::kLatestTimestamp));
     if (end && generation == generation_ && co_await wait_replayed(index, *end, deadline))
@@ -269,6 +284,11 @@ aio::Task<base::Result<>> MetadataTopic::write(aio::Reactor& here, MetadataRecor
 
 aio::Task<base::Result<>> MetadataTopic::catch_up(aio::Reactor& here, TopicIdPartition partition) {
   const auto wait = [&] { return synchronize(partition, std::nullopt); };
+  co_return co_await aio::call_on(here, reactor_, wait);
+}
+
+aio::Task<base::Result<>> MetadataTopic::catch_up(aio::Reactor& here, std::int32_t index) {
+  const auto wait = [&] { return synchronize(index, std::nullopt); };
   co_return co_await aio::call_on(here, reactor_, wait);
 }
 

@@ -14,6 +14,7 @@
 #include <list>
 #include <optional>
 #include <set>
+#include <variant>
 #include <vector>
 
 #include "base/aio/cancel.h"
@@ -53,6 +54,11 @@ class MetadataTopic {
   aio::Task<base::Result<>> write(aio::Reactor& here, MetadataRecord record);
   // Waits for every record about `partition` that was committed before the call.
   aio::Task<base::Result<>> catch_up(aio::Reactor& here, TopicIdPartition partition);
+  // Does the same for all records of one partition of the metadata topic.
+  aio::Task<base::Result<>> catch_up(aio::Reactor& here, std::int32_t index);
+
+  // Any thread may call this. Use each catalog only on its reactor.
+  const std::vector<Destination>& destinations() const { return parts_.destinations; }
 
  private:
   struct Position {
@@ -64,6 +70,8 @@ class MetadataTopic {
     Offset until;
     aio::Completion<bool> done{};
   };
+  // This is a tiered partition, or the index of a partition of the metadata topic.
+  using Subject = std::variant<TopicIdPartition, std::int32_t>;
   using Fetched = kafka::FetchResponse::PartitionData;
 
   void follow_image();
@@ -77,7 +85,7 @@ class MetadataTopic {
   void report_loading() const;
 
   // Appends `value` if it is set, and waits until the catalogs have everything up to the partition's end.
-  aio::Task<base::Result<>> synchronize(TopicIdPartition partition, std::optional<base::Bytes> value);
+  aio::Task<base::Result<>> synchronize(Subject subject, std::optional<base::Bytes> value);
   aio::Task<bool> wait_replayed(std::int32_t index, Offset until, base::MonoTime deadline);
   void wake_waiters(bool is_abandoned);
 

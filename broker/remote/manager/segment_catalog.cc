@@ -19,6 +19,10 @@ void SegmentCatalog::apply(const CatalogUpdate& update) {
   if (update.is_loaded) cache.set_loaded();
 }
 
+const MetadataCache& SegmentCatalog::cache_at(std::int32_t index) const {
+  return index < std::ssize(caches_) ? caches_[static_cast<std::size_t>(index)] : never_loaded_;
+}
+
 const MetadataCache& SegmentCatalog::cache_of(const TopicIdPartition& partition) const {
   if (caches_.empty()) return never_loaded_;
   const kafka::PartitionId index = metadata_partition(partition, static_cast<std::int32_t>(caches_.size()));

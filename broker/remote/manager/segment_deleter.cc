@@ -18,13 +18,14 @@ namespace penstock::remote {
 namespace {
 
 // The order is that of SegmentDeletion::Reason.
-constexpr std::array<std::string_view, 6> kDeletionReasons = {
+constexpr std::array<std::string_view, 7> kDeletionReasons = {
     "an earlier deletion did not finish",
     "its upload failed",
     "its upload was abandoned",
     "it is below the log start offset",
     "it belongs to an earlier history of the log, and is older than retention.ms",
-    "its topic was deleted or no longer uses tiered storage"};
+    "its topic was deleted or no longer uses tiered storage",
+    "a larger remote segment holds the same records"};
 
 bool is_older_than_retention(const SegmentMetadata& segment, std::int64_t retention_ms, std::int64_t now_ms) {
   const std::int64_t newest_ms = std::max(segment.max_timestamp_ms, segment.event_timestamp_ms);

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "base/aio/sleep.h"
+#include "broker/coordinator/runtime/internal_topics.h"
 #include "broker/remote/manager/counters.h"
 #include "broker/remote/manager/logger.h"
 #include "broker/remote/manager/tiered_retention.h"
@@ -12,8 +13,8 @@ namespace penstock::remote {
 namespace {
 
 // The order is that of TieringTasks::Kind.
-constexpr std::array<std::string_view, 6> kTaskActions = {
-    "upload a segment of",   "apply tiered retention to",   "delete remote segments of",
+constexpr std::array<std::string_view, 7> kTaskActions = {
+    "upload a segment of",   "apply tiered retention to",   "delete remote segments of",    "trim",
     "delete the objects of", "mark the remote segments of", "delete the remote segments of"};
 
 }  // namespace
@@ -29,9 +30,14 @@ aio::Task<> TieringTasks::stop() {
 aio::Task<> TieringTasks::run(base::Duration interval) {
   while (co_await aio::sleep_for(context_.reactor(), interval, context_.stopping)) {
     std::int64_t lag_bytes = 0;
+    const auto metadata_topic = context_.images.current()->topic(coordinator::kRemoteMetadataTopic);
     for (const PartitionKey& key : context_.set.keys()) {
       Partition* partition = context_.set.find(key);
       if (partition == nullptr) continue;
+      if (metadata_topic && key.topic_id == metadata_topic->id) {
+        start_task({Kind::kTrimming, key}, partition->name());
+        continue;
+      }
       if (!partition->log().config().is_tiered && !partition->config().tiering.is_removal_requested) continue;
       lag_bytes += uploader_.lag_bytes(*partition);
       start_tasks_of(*partition);
@@ -66,6 +72,8 @@ aio::Task<base::Result<>> TieringTasks::work_of(TaskId id) {
       return apply_tiered_retention(context_, id.second);
     case Kind::kDeletion:
       return deleter_.delete_expired(id.second);
+    case Kind::kTrimming:
+      return trimmer_.trim(id.second);
     case Kind::kFailedUploads:
       return deleter_.delete_failed_uploads();
     case Kind::kMarking:

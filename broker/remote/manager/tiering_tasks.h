@@ -16,6 +16,7 @@
 #include "base/aio/gate.h"
 #include "broker/remote/manager/context.h"
 #include "broker/remote/manager/deleted_topics.h"
+#include "broker/remote/manager/metadata_trimmer.h"
 #include "broker/remote/manager/segment_deleter.h"
 #include "broker/remote/manager/segment_uploader.h"
 
@@ -27,7 +28,8 @@ class TieringTasks {
       : context_(context),
         deleter_(context),
         uploader_(context, deleter_),
-        deleted_topics_(context, deleter_) {}
+        deleted_topics_(context, deleter_),
+        trimmer_(context) {}
 
   // See DeletedTopics::watch().
   void watch_deleted_topics() { deleted_topics_.watch(); }
@@ -36,7 +38,15 @@ class TieringTasks {
   aio::Task<> stop();
 
  private:
-  enum class Kind : std::uint8_t { kUpload, kRetention, kDeletion, kFailedUploads, kMarking, kDeletedTopics };
+  enum class Kind : std::uint8_t {
+    kUpload,
+    kRetention,
+    kDeletion,
+    kTrimming,
+    kFailedUploads,
+    kMarking,
+    kDeletedTopics
+  };
   // The last three kinds have no partition.
   using TaskId = std::pair<Kind, PartitionKey>;
 
@@ -50,6 +60,7 @@ class TieringTasks {
   SegmentDeleter deleter_;
   SegmentUploader uploader_;
   DeletedTopics deleted_topics_;
+  MetadataTrimmer trimmer_;
   std::set<TaskId> running_;
   // This is this reactor's part of the gauge.
   std::int64_t lag_bytes_ = 0;

@@ -267,6 +267,19 @@ TEST_F(TieringTest, AnotherBrokersUploadIsDeletedOnlyWhenOldAndSuperseded) {
   EXPECT_EQ(deletions(), Deletions{});
 }
 
+TEST_F(TieringTest, AnEnclosedSegmentIsDeletedOnlyIfTheLargerOneAgreesWithTheLog) {
+  add_finished(segments_, segment_of(0, 0, 5));
+  add_finished(segments_, segment_of(1, 5, 10));
+  const SegmentMetadata larger = segment_of(2, 0, 20, {{0, 0}, {1, 15}});
+  segments_.add(larger);
+  log_ = log_of({20, 30}, {{0, 0}, {1, 15}});
+  EXPECT_EQ(deletions(), Deletions{}) << "the larger one is not finished";
+  move_to(segments_, larger, SegmentState::kCopyFinished);
+  EXPECT_EQ(deletions(), (Deletions{{1, kEnclosed}}));
+  log_ = log_of({10, 30}, {{0, 0}, {2, 12}});
+  EXPECT_EQ(deletions(), Deletions{}) << "the larger one belongs to another history";
+}
+
 TEST_F(TieringTest, ARunningUploadOutlivesItsTopicUntilItIsAbandoned) {
   upload_hundreds(1);
   segments_.add(segment_of(1, 100, 200));

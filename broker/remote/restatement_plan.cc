@@ -1,0 +1,63 @@
+#include "broker/remote/restatement_plan.h"
+
+#include <algorithm>
+
+namespace penstock::remote {
+
+namespace {
+
+constexpr std::int64_t kRecordsPerLiveSegment = 2;
+constexpr std::int64_t kObsoleteRecordsMin = 100;
+
+std::pair<Offset, base::Uuid> restatement_key(const SegmentMetadata* segment) {
+  return {segment->end, segment->id};
+}
+
+std::vector<const SegmentMetadata*> next_to_restate(const PartitionSegments& segments,
+                                                    const std::pair<Offset, base::Uuid>& after) {
+  std::vector<const SegmentMetadata*> rest;
+  for (const auto& [id, segment] : segments.all()) {
+    if (restatement_key(&segment) > after) rest.push_back(&segment);
+  }
+  const std::size_t sorted = std::min(rest.size(), kRestatedSegmentsMax);
+  std::ranges::partial_sort(rest, rest.begin() + static_cast<std::ptrdiff_t>(sorted), {}, restatement_key);
+  std::size_t count = std::min(sorted, kRestatedSegments);
+  while (count < sorted && rest[count]->start < rest[count - 1]->end) ++count;
+  rest.resize(count);
+  return rest;
+}
+
+void restate(const SegmentMetadata& segment, std::vector<MetadataRecord>& records) {
+  SegmentMetadata started = segment;
+  started.state = SegmentState::kCopyStarted;
+  records.emplace_back(std::move(started));
+  if (segment.state != SegmentState::kCopyStarted)
+    records.emplace_back(update_of(segment, segment.state, segment.broker, segment.event_timestamp_ms));
+}
+
+}  // namespace
+
+base::Result<Restatement> plan_restatement(const MetadataCache& cache, const RestatementPosition& after,
+                                           kafka::NodeId self, std::int64_t now_ms) {
+  // A cache that is still loading has no partitions, which must not pass for the end.
+  TRY(cache.segments_to_change(after.partition));
+  for (const TopicIdPartition& partition : cache.partitions()) {
+    if (partition < after.partition) continue;
+    TRY_ASSIGN(const PartitionSegments* segments, cache.segments_to_change(partition));
+    const auto batch = next_to_restate(
+        *segments, partition == after.partition ? after.last_segment : RestatementPosition().last_segment);
+    if (batch.empty()) continue;
+    Restatement plan{.next = {partition, restatement_key(batch.back())}};
+    for (const SegmentMetadata* segment : batch) restate(*segment, plan.records);
+    if (cache.is_marked_for_deletion(partition))
+      plan.records.emplace_back(PartitionDeletion{partition, self, now_ms, PartitionDeletionState::kMarked});
+    return plan;
+  }
+  return Restatement{};
+}
+
+bool should_restate(std::int64_t records, std::int64_t live_segments) {
+  return records >= 2 * kRecordsPerLiveSegment * live_segments + kObsoleteRecordsMin;
+}
+
+}  // namespace penstock::remote

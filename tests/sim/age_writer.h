@@ -43,6 +43,10 @@ class AgeWriter {
   // Finishes what it is at.
   void rest() { must_rest_ = true; }
   void wake() { must_rest_ = is_resting_ = false; }
+  // An unclean election has discarded the records from this offset on.
+  void forget_from(std::int64_t offset) {
+    std::erase_if(written_, [offset](const Written& batch) { return batch.offset >= offset; });
+  }
   bool is_resting() const { return is_resting_; }
 
   const std::string& topic() const { return options_.topic; }

@@ -35,6 +35,8 @@ Outcome run_membership(std::uint64_t seed);
 Outcome run_refetch(std::uint64_t seed);
 Outcome run_rot(std::uint64_t seed);
 Outcome run_tiered(std::uint64_t seed);
+Outcome run_tiered_age(std::uint64_t seed);
+Outcome run_tiered_unclean(std::uint64_t seed);
 Outcome run_transactions(std::uint64_t seed);
 Outcome run_year(std::uint64_t seed);
 

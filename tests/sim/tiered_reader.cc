@@ -18,10 +18,12 @@ void TieredReader::start() {
 
 aio::Task<> TieredReader::run() {
   while (!is_stopped_) {
-    if (!writer_.written().empty()) {
+    if (is_suspended_) {
+      next_ = 0;
+    } else if (!writer_.written().empty()) {
       if (client_.topic_id().is_zero()) co_await client_.refresh(writer_.topic());
       co_await fetch();
-      if (next_ > writer_.written().back().offset) {
+      if (!is_suspended_ && next_ > writer_.written().back().offset) {
         next_ = 0;
         ++passes_;
       }
@@ -41,6 +43,7 @@ aio::Task<> TieredReader::fetch() {
   partition.partition_max_bytes = 500 + static_cast<std::int32_t>(client_.random().below(4000));
   const auto response = co_await client_.call(client_.any_broker(), std::move(request));
   if (!response || response->responses.empty() || response->responses.front().partitions.empty()) co_return;
+  if (is_suspended_) co_return;
   const auto& data = response->responses.front().partitions.front();
   if (data.error_code == kafka::to_wire(kafka::ErrorCode::kOffsetOutOfRange)) co_await skip_to_log_start();
   if (data.error_code == 0 && data.records) check(data.records->bytes);

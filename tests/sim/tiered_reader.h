@@ -23,6 +23,8 @@ class TieredReader {
 
   void start();
   void stop() { is_stopped_ = true; }
+  // A suspended reader checks nothing, and then starts again at the log start.
+  void set_suspended(bool is_suspended) { is_suspended_ = is_suspended; }
   // Returns how often it has read past the last acknowledged batch.
   int passes() const { return passes_; }
 
@@ -40,6 +42,7 @@ class TieredReader {
   std::int64_t next_ = 0;
   int passes_ = 0;
   bool is_stopped_ = false;
+  bool is_suspended_ = false;
 };
 
 }  // namespace penstock::sim

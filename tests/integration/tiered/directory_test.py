@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Tiered storage on one broker with a directory as its object store: reads, retention, deletion and configs."""
+import shutil
 import subprocess
 import sys
 import time
@@ -9,7 +10,7 @@ sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from config_client import BROKER, ConfigClient  # noqa: E402
 from kafka_wire import batch, record  # noqa: E402
 from odd_client import transactional  # noqa: E402
-from penstock import BIN, java, kcat, run  # noqa: E402
+from penstock import BIN, CLUSTER_ID, java, kcat, run  # noqa: E402
 from tiered_cluster import (  # noqa: E402
     EARLIEST,
     EARLIEST_LOCAL,
@@ -23,6 +24,7 @@ from tiered_cluster import (  # noqa: E402
 )
 
 INVALID_CONFIG = 40
+COPY_ID = "Y29weS1vZi1hLWNsdXN0ZQ"
 KEEP_LOCAL = {"local.retention.ms": "-2"}
 
 
@@ -117,10 +119,6 @@ class DeletionTest(TieredTest):
         request = {"TimeoutMs": 30000, "Topics": [{"Name": NAME, "Partitions": [{"PartitionIndex": 0, "Offset": offset}]}]}
         self.assertEqual(self.client.hear("DeleteRecords", 2, request, "Topics", 0, "Partitions", 0)[0], "NONE")
 
-    def delete_topic(self, name):
-        request = {"TimeoutMs": 30000, "TopicNames": [name]}
-        self.assertEqual(self.client.hear("DeleteTopics", 5, request, "Responses", 0)[0], "NONE")
-
     def test_delete_records_and_retention_delete_the_objects_below_the_log_start(self):
         self.start()
         self.create()
@@ -184,6 +182,47 @@ class DeletionTest(TieredTest):
         self.write_remote(1)
         self.wait(lambda: not old & set(self.objects()), "the objects of the deleted topic are gone")
         self.check_read()
+
+    def test_a_copy_of_the_cluster_changes_no_object_until_it_takes_over(self):
+        self.start()
+        self.create()
+        self.write_remote(2)
+        self.broker.stop()
+        before = self.objects()
+        original = shutil.copytree(self.broker.data, self.directory / "original")
+        identity = self.broker.data / "meta.properties"
+        identity.write_text(identity.read_text().replace(CLUSTER_ID, COPY_ID))
+        self.broker.start()
+        self.wait_log(f"Tiered storage cannot use {self.bucket}/: {self.bucket}/ belongs to cluster {CLUSTER_ID}")
+        self.check_read()
+        self.write(10)
+        self.delete_records(10)
+        self.wait_log(f"Failed to upload a segment of {NAME}-0: {self.bucket}/ belongs to")
+        self.wait_log(f"Failed to delete remote segments of {NAME}-0: {self.bucket}/ belongs to")
+        self.assertEqual(self.objects(), before)
+        (self.bucket / "tiered-storage-owner" / CLUSTER_ID).unlink()
+        self.wait(lambda: self.remote_starts() == [10, 20], "the copy uploads and deletes")
+        self.check_read(start=10)
+        # The former owner now deletes nothing, not even for a deleted topic.
+        self.broker.stop()
+        before = self.objects()
+        shutil.rmtree(self.broker.data)
+        original.rename(self.broker.data)
+        self.broker.start()
+        self.wait(lambda: self.metric("penstock_remote_metadata_partitions_loading") == 0, "the metadata is loaded")
+        self.delete_topic(NAME)
+        self.wait_log(f"of a deleted topic: {self.bucket}/ belongs to cluster {COPY_ID}")
+        self.assertEqual(self.objects(), before)
+
+    def test_old_segments_stay_readable_after_the_metadata_topic_is_trimmed(self):
+        self.start(overrides={"rlmm.config.remote.log.metadata.topic.num.partitions": "1"})
+        self.create()
+        self.write_remote(2)
+        self.age_metadata()
+        self.broker.stop()
+        self.broker.start()
+        self.check_read()
+        self.assertNotIn("can no longer be read", self.broker.log_path.read_text())
 
     def test_disabling_needs_consent_and_keeps_the_local_log(self):
         self.start()

@@ -4,11 +4,13 @@ import sys
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+from copier import Copier, committed
 from kafka_wire import record  # noqa: E402
 from minio import Minio  # noqa: E402
 from odd_client import OddClient, numbered  # noqa: E402
+from penstock import kcat
 from safety import check_acked, wait_isr  # noqa: E402
-from tiered_cluster import EARLIEST, EARLIEST_LOCAL, METADATA_TOPIC, NAME, TieredTest  # noqa: E402
+from tiered_cluster import EARLIEST, EARLIEST_LOCAL, LATEST, METADATA_TOPIC, NAME, TieredTest  # noqa: E402
 from verifiable import Writer  # noqa: E402
 
 # Failed uploads are deleted after twice the timeout.
@@ -77,7 +79,7 @@ class MinioTest(TieredTest):
         self.write_remote(1)
         self.minio.kill()
         self.write(10)
-        self.wait_log("uploads are paused")
+        self.wait_log("Failed to upload a segment")
         self.assertEqual(self.list_offset(EARLIEST_LOCAL), 10)
         self.assertEqual(self.read(start="10"), self.written[10:])
         self.assertEqual(self.fetch(0)[0], "REPLICA_NOT_AVAILABLE")
@@ -85,7 +87,7 @@ class MinioTest(TieredTest):
         self.minio.start()
         self.wait_offset(EARLIEST_LOCAL, 20)
         self.check_read()
-        self.client.hear("DeleteTopics", 5, {"TimeoutMs": 30000, "TopicNames": [NAME]}, "Responses", 0)
+        self.delete_topic(NAME)
         self.wait(lambda: not self.objects(), "all objects are deleted")
         self.stop()
 
@@ -95,30 +97,54 @@ class MinioTest(TieredTest):
         self.assertNotIn("canary", self.broker.log_path.read_text())
         self.stop()
 
-    def test_every_acknowledged_record_survives_kills_of_brokers_and_minio(self):
+    def start_for_kills(self):
         self.start(brokers=3, minio=self.minio, overrides=QUICK_FAILURES)
-        self.create({"local.retention.ms": "2000", "segment.ms": "200"}, replicas=(2, 3))
+        self.create({"local.retention.ms": "200", "segment.ms": "200"}, replicas=(2, 3))
         wait_isr(self.broker, METADATA_TOPIC, {1, 2, 3})
-        writer = Writer(self.broker, NAME, self.directory, 500)
-        self.addCleanup(writer.kill)
 
-        def wait_for_tiering():
-            acked = len(writer.acked)
-            self.wait(lambda: (self.list_offset(EARLIEST_LOCAL) or 0) > acked, "new records are only in remote storage")
+    def wait_for_tiering(self):
+        end = self.wait(lambda: self.list_offset(LATEST), "the partition has a leader and records")
+        self.wait(lambda: (self.list_offset(EARLIEST_LOCAL) or 0) > end, "new records are only in remote storage")
 
+    def kill_leaders_and_minio(self):
         for kills_minio in (False, True, False):
-            wait_for_tiering()
+            self.wait_for_tiering()
             leader = self.leader()
             leader.kill()
             if kills_minio:
                 self.minio.kill()
                 self.minio.start()
-            wait_for_tiering()
+            self.wait_for_tiering()
             leader.start()
             wait_isr(self.broker, NAME, {2, 3})
+
+    def test_every_acknowledged_record_survives_kills_of_brokers_and_minio(self):
+        self.start_for_kills()
+        writer = Writer(self.broker, NAME, self.directory, 500)
+        self.addCleanup(writer.kill)
+        self.kill_leaders_and_minio()
         writer.stop()
         self.assertEqual(self.list_offset(EARLIEST), 0)
         check_acked(self, self.broker, NAME, writer)
+        self.stop()
+
+    def test_every_committed_transaction_survives_kills_of_brokers_and_minio(self):
+        self.start_for_kills()
+        self.create({"remote.storage.enable": "false"}, name="numbers")
+        numbers = [str(number) for number in range(1_000_000)]
+        kcat(self.broker, "-P", "-t", "numbers", input_text="\n".join(numbers) + "\n")
+        # The copier aborts some of its transactions, and reports what remains after each commit.
+        copier = Copier(self.cluster, "numbers", 0, NAME, "copier", size=10)
+        self.addCleanup(copier.kill)
+        self.kill_leaders_and_minio()
+        copier.stop()
+        acknowledged = len(numbers) - copier.remaining
+        self.wait(lambda: len(committed(self.broker, NAME, 0)) >= acknowledged, "the last commit is visible")
+        self.assertEqual(self.list_offset(EARLIEST), 0)
+        self.assertGreater(self.list_offset(EARLIEST_LOCAL), 0)
+        copied = committed(self.broker, NAME, 0)
+        self.assertTrue(copied == numbers[:len(copied)], "a committed record is missing or repeated")
+        self.assertGreater(len(self.read("-X", "isolation.level=read_uncommitted")), len(copied))
         self.stop()
 
 

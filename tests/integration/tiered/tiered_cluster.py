@@ -1,10 +1,12 @@
 """A test case with a cluster that tiers its topics within milliseconds, to a directory or to MinIO."""
 import pathlib
 import tempfile
+import time
 import unittest
 
 from cluster import Cluster
 from config_client import SET, TOPIC, ConfigClient
+from kafka_wire import batch
 from minio import BUCKET
 from odd_client import OddClient
 from penstock import kcat, metrics, wait_until
@@ -19,7 +21,7 @@ TIERED = {"remote.storage.enable": "true", "local.retention.ms": "1", "retention
 OVERRIDES = {"remote.log.storage.system.enable": "true", "remote.log.manager.task.interval.ms": "50",
              "rlmm.config.remote.log.metadata.topic.num.partitions": "3", "log.retention.check.interval.ms": "100",
              "penstock.reactors": "2", "replica.lag.time.max.ms": "2000", "replica.fetch.wait.max.ms": "100",
-             "transaction.state.log.num.partitions": "1"}
+             "transaction.state.log.num.partitions": "1", "penstock.stop.wait.max.ms": "0"}
 REPLICATED = ("rlmm.config.remote.log.metadata.topic.replication.factor", "offsets.topic.replication.factor",
               "transaction.state.log.replication.factor", "share.coordinator.state.topic.replication.factor")
 
@@ -40,13 +42,34 @@ class TieredTest(unittest.TestCase):
         self.client.topic = NAME
         self.written = []
 
-    def create(self, configs=None, replicas=(1,)):
-        topic = {"Name": NAME, "NumPartitions": -1, "ReplicationFactor": -1,
+    def create(self, configs=None, replicas=(1,), name=NAME):
+        topic = {"Name": name, "NumPartitions": -1, "ReplicationFactor": -1,
                  "Assignments": [{"PartitionIndex": 0, "BrokerIds": list(replicas)}],
-                 "Configs": [{"Name": name, "Value": value} for name, value in {**TIERED, **(configs or {})}.items()]}
+                 "Configs": [{"Name": key, "Value": value} for key, value in {**TIERED, **(configs or {})}.items()]}
         error, result = self.client.hear("CreateTopics", 5, {"TimeoutMs": 30000, "Topics": [topic]}, "Topics", 0)
         self.assertEqual(error, "NONE", result)
-        wait_isr(self.broker, NAME, set(replicas))
+        wait_isr(self.broker, name, set(replicas))
+
+    def delete_topic(self, name):
+        request = {"TimeoutMs": 30000, "TopicNames": [name]}
+        self.assertEqual(self.client.hear("DeleteTopics", 5, request, "Responses", 0)[0], "NONE")
+
+    def age_metadata(self):
+        """Uploads and deletes segments of another topic until the first metadata partition is trimmed past its end."""
+        client = OddClient(self.broker)
+        client.topic = METADATA_TOPIC
+        end = client.ends()[0]
+        client.topic = "passing"
+        self.create({"segment.ms": "1"}, name=client.topic)
+        now = int(time.time() * 1000)
+        for i in range(50):
+            self.assertEqual(client.produce(batch(timestamp=now - 1000 + 10 * i)), f"at {i}")
+        self.wait(lambda: len(list(self.bucket.glob("passing-*/0/*.rsm-manifest"))) >= 40, "the segments are uploaded")
+        self.delete_topic(client.topic)
+        request = {"ReplicaId": -1,
+                   "Topics": [{"Name": METADATA_TOPIC, "Partitions": [{"PartitionIndex": 0, "Timestamp": EARLIEST}]}]}
+        self.wait(lambda: client.hear("ListOffsets", 6, request, "Topics", 0, "Partitions", 0)[1]["Offset"] > end,
+                  f"{METADATA_TOPIC} is trimmed")
 
     def alter(self, configs):
         """Returns the error code and the message."""

@@ -126,6 +126,19 @@ TEST_F(FetcherStateTest, APartitionWhoseOffsetMovedToRemoteStorageWaitsForOneRes
   EXPECT_EQ(ask(), std::vector{0});
 }
 
+TEST_F(FetcherStateTest, ARestartFromRemoteStorageEndsTheBackoffOfItsFailedAttempts) {
+  const auto restart = [this](const base::Result<>& outcome) {
+    now_ += seconds(2);
+    ask();
+    respond({answer_for(0, ErrorCode::kOffsetMovedToTieredStorage)});
+    state_.on_restart_ended(state_.take_restarts().at(0), outcome, now_);
+  };
+  for (int i = 0; i < 10; ++i) restart(base::fail(base::Errc::kUnavailable, "the bucket is down"));
+  restart({});
+  now_ += base::milliseconds(150);
+  EXPECT_EQ(ask(), std::vector{0});
+}
+
 TEST_F(FetcherStateTest, TooManyOpenFilesHereAreNothingThatTheLeaderSentWrongly) {
   partition(0).log().set_config({.segment_bytes = 120});  // One batch in each.
   const auto take = [this](std::int64_t base) {

@@ -131,6 +131,8 @@ TEST_F(FetcherStateTest, ARestartFromRemoteStorageEndsTheBackoffOfItsFailedAttem
     now_ += seconds(2);
     ask();
     respond({answer_for(0, ErrorCode::kOffsetMovedToTieredStorage)});
+    EXPECT_TRUE(ask().empty());
+    respond({});
     state_.on_restart_ended(state_.take_restarts().at(0), outcome, now_);
   };
   for (int i = 0; i < 10; ++i) restart(base::fail(base::Errc::kUnavailable, "the bucket is down"));

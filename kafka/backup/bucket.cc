@@ -1,0 +1,136 @@
+#include "kafka/backup/bucket.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/aio/sleep.h"
+
+namespace penstock::backup {
+
+namespace {
+
+using objects::Fault;
+
+constexpr base::Duration kStoreRetryPause = base::seconds(1);
+// No object of a backup comes near this size, so a larger one is not read.
+constexpr std::int64_t kBackupObjectBytesMax = std::int64_t{1} << 31;
+
+std::unexpected<base::Error> store_failed(const objects::StoreError& error) {
+  return base::fail(error.fault() == Fault::kCancelled ? base::Errc::kCancelled : base::Errc::kIo,
+                    error.what());
+}
+
+aio::Task<objects::StoreResult<>> remove_all(objects::ObjectStore& store, std::vector<std::string> keys,
+                                             aio::CancelToken cancel) {
+  const auto failed = co_await store.remove_batch(std::move(keys), std::move(cancel));
+  if (!failed.empty()) co_return std::unexpected(failed.front().error);
+  co_return objects::StoreResult<>{};
+}
+
+}  // namespace
+
+std::string partition_folder(const TopicEntry& topic, std::size_t partition) {
+  return fmt::format("{}{}/{}/", kDataFolder, topic.id, partition);
+}
+
+Bucket::Bucket(aio::Reactor& reactor, objects::ObjectStore& store, Options options)
+    : reactor_(reactor), store_(store), options_(std::move(options)) {}
+
+std::string Bucket::full_key(std::string_view key) const {
+  return fmt::format("{}backups/{}", options_.prefix, key);
+}
+
+aio::Task<bool> Bucket::should_retry(objects::StoreError error, base::MonoTime started) {
+  if (!error.is_transient() || reactor_.now() - started >= options_.retry_for) co_return false;
+  co_return (co_await aio::sleep_for(reactor_, kStoreRetryPause, options_.cancel)).has_value();
+}
+
+template <typename Call>
+auto Bucket::with_retries(Call call) -> decltype(call()) {
+  const base::MonoTime started = reactor_.now();
+  while (true) {
+    auto result = co_await call();
+    if (result || !co_await should_retry(result.error(), started)) co_return result;
+  }
+}
+
+aio::Task<base::Result<>> Bucket::put(std::string key, base::ByteSpan content) {
+  const auto put = co_await with_retries([&] { return store_.put(full_key(key), content, options_.cancel); });
+  if (!put) co_return store_failed(put.error());
+  uploaded_bytes_ += std::ssize(content);
+  co_return base::Result<>{};
+}
+
+aio::Task<base::Result<std::optional<base::Bytes>>> Bucket::get(std::string key, std::int64_t bytes_max) {
+  const auto limit = static_cast<std::size_t>(std::clamp<std::int64_t>(bytes_max, 0, kBackupObjectBytesMax));
+  auto content = co_await with_retries([&] { return store_.get(full_key(key), limit, options_.cancel); });
+  if (content) co_return std::move(*content);
+  if (content.error().fault() == Fault::kNotFound) co_return std::nullopt;
+  if (content.error().fault() != Fault::kOutOfRange) co_return store_failed(content.error());
+  co_return base::fail(base::Errc::kCorrupt, fmt::format("the object {} is corrupt: it has more than {} bytes",
+                                                         location_of(key), limit));
+}
+
+aio::Task<base::Result<>> Bucket::remove(std::vector<std::string> keys) {
+  for (std::string& key : keys) key = full_key(key);
+  const auto removed = co_await with_retries([&] { return remove_all(store_, keys, options_.cancel); });
+  if (!removed) co_return store_failed(removed.error());
+  co_return base::Result<>{};
+}
+
+aio::Task<base::Result<objects::ListPage>> Bucket::list_page(std::string folder, std::string page_token) {
+  const objects::ListRequest request{.prefix = full_key(folder), .page_token = std::move(page_token)};
+  auto page = co_await with_retries([&] { return store_.list(request, options_.cancel); });
+  if (!page) co_return store_failed(page.error());
+  for (objects::ObjectInfo& object : page->objects) object.key.erase(0, request.prefix.size());
+  co_return std::move(*page);
+}
+
+aio::Task<base::Result<std::vector<objects::ObjectInfo>>> Bucket::list(std::string folder) {
+  std::vector<objects::ObjectInfo> all;
+  std::string token;
+  do {
+    CO_TRY_ASSIGN(objects::ListPage page, co_await list_page(folder, token));
+    std::ranges::move(page.objects, std::back_inserter(all));
+    token = std::move(page.next_page_token);
+  } while (!token.empty());
+  co_return all;
+}
+
+aio::Task<ObjectRef> Bucket::describe(std::string name, base::ByteSpan content) {
+  std::string digest = co_await aio::run_blocking(reactor_, [content] { return digest_of(content); });
+  co_return ObjectRef{std::move(name), std::ssize(content), std::move(digest)};
+}
+
+aio::Task<base::Result<base::Bytes>> Bucket::read(std::string folder, ObjectRef object) {
+  const std::string key = folder + object.name;
+  CO_TRY_ASSIGN(std::optional<base::Bytes> content, co_await get(key, object.size_bytes));
+  if (!content)
+    co_return base::fail(base::Errc::kCorrupt, fmt::format("the object {} is missing", location_of(key)));
+  if (co_await describe(object.name, *content) == object) co_return std::move(*content);
+  co_return base::fail(
+      base::Errc::kCorrupt,
+      fmt::format("the object {} is corrupt: its size or its SHA-256 has changed", location_of(key)));
+}
+
+template <typename T>
+aio::Task<base::Result<T>> Bucket::read_decoded(std::string folder, ObjectRef object,
+                                                base::Result<T> (*decode)(base::ByteSpan)) {
+  CO_TRY_ASSIGN(const base::Bytes content, co_await read(folder, object));
+  auto decoded = co_await aio::run_blocking(reactor_, [&] { return decode(content); });
+  if (decoded) co_return decoded;
+  co_return base::fail(decoded.error().context("cannot read " + location_of(folder + object.name)));
+}
+
+aio::Task<base::Result<ChunkIndex>> Bucket::read_index(std::string folder, ObjectRef index) {
+  if (index.name.empty()) co_return ChunkIndex();
+  co_return co_await read_decoded(std::move(folder), std::move(index), decode_index);
+}
+
+aio::Task<base::Result<Contents>> Bucket::read_contents(ObjectRef metadata) {
+  return read_decoded(std::string(kMetadataFolder), std::move(metadata), decode_contents);
+}
+
+}  // namespace penstock::backup

@@ -1,0 +1,48 @@
+// Lock: keeps a deletion from removing the objects that a running backup has written or reuses.
+//
+// A process writes its lock object and then lists the others, so at least one of two processes sees the
+// other. That needs no conditional writes, which some S3 servers ignore. A lock expires by the server's clock
+// ten minutes after its last write, and its holder stops trusting it after five.
+//
+// Threads: the bucket's reactor. Lifetime: the bucket outlives it.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/random.h"
+#include "kafka/backup/bucket.h"
+
+namespace penstock::backup {
+
+// Returns an ID for a backup or a lock.
+std::string new_id(std::int64_t now_ms, base::Random& random);
+
+class Lock {
+ public:
+  enum class Purpose : std::uint8_t { kBackup, kDeletion };  // Backups do not exclude each other.
+
+  Lock(Bucket& bucket, Purpose purpose, const std::string& id);
+
+  // ERRORS: kConflict, and those of the bucket. It then holds nothing.
+  aio::Task<base::Result<>> acquire();
+  // Call it before each step that relies on the lock. ERRORS: kConflict if the lock may have expired.
+  aio::Task<base::Result<>> renew();
+  // If this fails, the lock expires.
+  aio::Task<> release();
+
+ private:
+  aio::Task<base::Result<>> write();
+  aio::Task<base::Result<>> check_others();
+  base::Duration age() const;
+
+  Bucket& bucket_;
+  const Purpose purpose_;
+  const std::string name_;
+  base::MonoTime written_at_{};
+  std::int64_t written_at_ms_ = 0;
+  bool is_renewing_ = false;
+  bool is_lost_ = false;
+};
+
+}  // namespace penstock::backup

@@ -1,0 +1,160 @@
+#include "kafka/backup/repository.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "kafka/backup/concurrently.h"
+#include "kafka/backup/lock.h"
+#include "kafka/backup/sweep.h"
+
+namespace penstock::backup {
+
+namespace {
+
+constexpr std::size_t kWarningsMax = 20;
+constexpr std::int64_t kManifestBytesMax = 64 << 10;
+constexpr std::size_t kManifestsAtOnce = 8;
+
+// Fills in the manifest that has this name and ID. It clears the name if the backup has just been deleted.
+aio::Task<base::Result<>> load_manifest(Bucket& bucket, Manifest& manifest) {
+  const std::string key = manifest_key(manifest);
+  const auto content = co_await bucket.get(key, kManifestBytesMax);
+  if (!content) {
+    if (content.error().code() != base::Errc::kCorrupt) co_return base::fail(content.error());
+    manifest.error = content.error().what();
+  } else if (!*content) {
+    manifest.name.clear();
+  } else if (auto decoded = decode_manifest(base::as_text(**content)); !decoded) {
+    manifest.error = fmt::format("cannot read {}: {}", bucket.location_of(key), decoded.error().what());
+  } else if (manifest_key(*decoded) != key) {
+    manifest.error = fmt::format("{} is the manifest of another backup", bucket.location_of(key));
+  } else {
+    manifest = std::move(*decoded);
+    manifest.location = bucket.location();
+  }
+  co_return base::Result<>{};
+}
+
+// `within` is empty, or is a name and a slash.
+aio::Task<base::Result<std::vector<Manifest>>> load_manifests(Bucket& bucket, std::string within) {
+  CO_TRY_ASSIGN(const auto objects, co_await bucket.list(std::string(kManifestFolder) + within));
+  std::vector<Manifest> manifests;
+  for (const objects::ObjectInfo& object : objects) {
+    const std::string path = within + object.key;
+    const std::size_t slash = path.find('/');
+    if (slash != std::string::npos)
+      manifests.push_back({.name = path.substr(0, slash), .id = path.substr(slash + 1)});
+  }
+  CO_TRY(co_await run_concurrently(manifests.size(), kManifestsAtOnce,
+                                   [&](std::size_t i) { return load_manifest(bucket, manifests[i]); }));
+  std::erase_if(manifests, [](const Manifest& manifest) { return manifest.name.empty(); });
+  std::ranges::sort(manifests, {}, &Manifest::id);
+  co_return manifests;
+}
+
+aio::Task<base::Result<>> verify_partition(Bucket& bucket, const TopicEntry& topic, std::size_t partition,
+                                           Progress& progress) {
+  const std::string folder = partition_folder(topic, partition);
+  const std::string name = fmt::format("partition {}-{}", topic.name, partition);
+  const auto index = co_await bucket.read_index(folder, topic.partitions[partition].index);
+  if (!index) co_return base::fail(index.error().context(name));
+  for (const Chunk& chunk : *index) {
+    const auto content = co_await bucket.read(folder, chunk.object);
+    if (!content) co_return base::fail(content.error().context(name));
+    progress.bytes_done += chunk.object.size_bytes;
+  }
+  ++progress.partitions_done;
+  co_return base::Result<>{};
+}
+
+aio::Task<base::Result<>> delete_locked(Bucket& bucket, Lock& lock, std::vector<std::string> manifests,
+                                        std::string id, Progress& progress) {
+  if (!manifests.empty()) {
+    // A full bucket must not prevent the deletion that frees space, so a failure is ignored.
+    std::ignore = co_await bucket.put(std::string(kUnfinishedFolder) + id, base::as_bytes(id));
+    CO_TRY(co_await bucket.remove(std::move(manifests)));
+  }
+  co_return co_await sweep(bucket, lock, progress);
+}
+
+aio::Task<base::Result<>> delete_and_sweep(Bucket& bucket, std::vector<std::string> manifests,
+                                           base::Random& random, Progress& progress) {
+  progress.step = "Deleting unreferenced objects";
+  const std::string id = new_id(bucket.reactor().wall_ms(), random);
+  Lock lock(bucket, Lock::Purpose::kDeletion, id);
+  CO_TRY(co_await lock.acquire());
+  const base::Result<> deleted = co_await delete_locked(bucket, lock, std::move(manifests), id, progress);
+  co_await lock.release();
+  co_return deleted;
+}
+
+}  // namespace
+
+void Progress::warn(std::string warning) {
+  if (warnings.size() < kWarningsMax && std::ranges::find(warnings, warning) == warnings.end())
+    warnings.push_back(std::move(warning));
+}
+
+std::vector<PartitionPlace> partitions_of(const Contents& contents) {
+  std::vector<PartitionPlace> places;
+  for (std::size_t topic = 0; topic < contents.topics.size(); ++topic) {
+    for (std::size_t partition = 0; partition < contents.topics[topic].partitions.size(); ++partition)
+      places.push_back({topic, partition});
+  }
+  return places;
+}
+
+std::string manifest_key(const Manifest& manifest) {
+  return fmt::format("{}{}/{}", kManifestFolder, manifest.name, manifest.id);
+}
+
+aio::Task<base::Result<std::vector<Manifest>>> list_backups(Bucket& bucket) {
+  return load_manifests(bucket, "");
+}
+
+aio::Task<base::Result<Manifest>> find_backup(Bucket& bucket, std::string name) {
+  CO_TRY(validate_backup_name(name));
+  CO_TRY_ASSIGN(const auto manifests, co_await load_manifests(bucket, name + "/"));
+  if (!manifests.empty()) co_return manifests.back();
+  co_return base::fail(base::Errc::kNotFound,
+                       fmt::format("{} has no backup named {}", bucket.location(), name));
+}
+
+aio::Task<base::Result<Contents>> read_backup(Bucket& bucket, const Manifest& manifest) {
+  if (!manifest.error.empty()) co_return base::fail(base::Errc::kCorrupt, manifest.error);
+  co_return co_await bucket.read_contents(manifest.metadata);
+}
+
+aio::Task<base::Result<Manifest>> verify_backup(Bucket& bucket, std::string name, Progress& progress) {
+  progress.step = "Verifying objects";
+  CO_TRY_ASSIGN(Manifest manifest, co_await find_backup(bucket, std::move(name)));
+  CO_TRY_ASSIGN(const Contents contents, co_await read_backup(bucket, manifest));
+  const std::vector<PartitionPlace> places = partitions_of(contents);
+  progress.partitions_total = std::ssize(places);
+  progress.bytes_total = manifest.size_bytes;
+  CO_TRY(co_await run_concurrently(places.size(), kPartitionsAtOnce, [&](std::size_t i) {
+    return verify_partition(bucket, contents.topics[places[i].topic], places[i].partition, progress);
+  }));
+  co_return manifest;
+}
+
+aio::Task<base::Result<>> delete_backup(Bucket& bucket, std::string name, base::Random& random,
+                                        Progress& progress) {
+  CO_TRY(validate_backup_name(name));
+  const std::string folder = fmt::format("{}{}/", kManifestFolder, name);
+  CO_TRY_ASSIGN(const auto objects, co_await bucket.list(folder));
+  if (objects.empty()) co_return co_await delete_leftovers(bucket, random, progress);
+  std::vector<std::string> keys;
+  for (const objects::ObjectInfo& object : objects) keys.push_back(folder + object.key);
+  co_return co_await delete_and_sweep(bucket, std::move(keys), random, progress);
+}
+
+aio::Task<base::Result<>> delete_leftovers(Bucket& bucket, base::Random& random, Progress& progress) {
+  CO_TRY_ASSIGN(const auto unfinished, co_await bucket.list(std::string(kUnfinishedFolder)));
+  if (unfinished.empty()) co_return base::Result<>{};
+  co_return co_await delete_and_sweep(bucket, {}, random, progress);
+}
+
+}  // namespace penstock::backup

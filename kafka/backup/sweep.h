@@ -1,0 +1,18 @@
+// Deletes the objects that no backup refers to.
+//
+// An object is deleted only after every manifest, every metadata object and every index of the object's
+// partition has been read and verified. Memory grows with the number of partitions times the number of
+// backups, and with the chunks of one partition.
+//
+// Threads: the bucket's reactor.
+#pragma once
+
+#include "kafka/backup/lock.h"
+#include "kafka/backup/repository.h"
+
+namespace penstock::backup {
+
+// REQUIRES: `lock` is held for a deletion.
+aio::Task<base::Result<>> sweep(Bucket& bucket, Lock& lock, Progress& progress);
+
+}  // namespace penstock::backup

@@ -4,6 +4,7 @@
 
 #include "broker/coordinator/runtime/internal_topics.h"
 #include "broker/handlers/access.h"
+#include "broker/handlers/backup_guards.h"
 #include "broker/handlers/config.h"
 #include "broker/handlers/logger.h"
 #include "broker/handlers/mutation_quota.h"
@@ -99,6 +100,7 @@ aio::Task<std::vector<std::pair<std::string, ErrorCode>>> answer_missing_topics(
     RequestContext& context, std::vector<std::string> names, bool may_create) {
   std::vector<std::pair<std::string, ErrorCode>> answers;
   std::vector<CreateTopicsRequest::CreatableTopic> wanted;
+  may_create &= !is_restoring(context.services);
   const bool may_create_any =
       may_create && !names.empty() && has_cluster_right(context, security::Operation::kCreate);
   for (std::string& name : names) {

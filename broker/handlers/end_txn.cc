@@ -1,5 +1,6 @@
 // EndTxn: a transaction is committed or aborted. The answer comes when that is decided; the partitions are
 // told after it.
+#include "broker/handlers/backup_guards.h"
 #include "broker/handlers/producer_ids.h"
 #include "broker/handlers/transaction_access.h"
 #include "kafka/messages/end_txn_request.h"
@@ -31,8 +32,11 @@ aio::Task<EndTxnResponse> handle_end_txn(RequestContext& context, EndTxnRequest 
     if (fresh.error != ErrorCode::kNone) co_return not_ended(fresh.error);
     asked.fresh = kafka::ProducerId(fresh.producer_id);
   }
+  BackupGuards* guards = asked.request.committed ? context.services.backup_guards : nullptr;
+  if (guards != nullptr) co_await guards->begin_commit(context.reactor);
   auto response =
       co_await context.services.transactions->ask(context.reactor, group_caller(context), std::move(asked));
+  if (guards != nullptr) guards->end_commit();
   response.error_code = known_to_client(context, kFirstEndTxnWithFencing, response.error_code);
   co_return response;
 }

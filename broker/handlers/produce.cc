@@ -11,6 +11,7 @@
 #include "broker/controller/request_bounds.h"
 #include "broker/coordinator/runtime/internal_topics.h"
 #include "broker/handlers/access.h"
+#include "broker/handlers/backup_guards.h"
 #include "broker/handlers/logger.h"
 #include "broker/handlers/partition_lookup.h"
 #include "broker/handlers/replica_waits.h"
@@ -19,6 +20,7 @@
 #include "broker/metadata/image_source.h"
 #include "broker/replication/common_owner.h"
 #include "broker/replication/replica_manager.h"
+#include "broker/replication/restored_append.h"
 #include "kafka/messages/produce_request.h"
 #include "kafka/messages/produce_response.h"
 #include "kafka/record_batch.h"
@@ -61,6 +63,10 @@ class Produce {
   aio::Task<Reply> run() {
     if (!is_transaction_allowed()) {
       refuse_all(ErrorCode::kTransactionalIdAuthorizationFailed);
+    } else if (is_restore_ && !has_cluster_right(context_, Operation::kClusterAction)) {
+      refuse_all(ErrorCode::kClusterAuthorizationFailed);
+    } else if (is_restore_ && !is_restoring(context_.services)) {
+      refuse_all(ErrorCode::kNotLeaderOrFollower);  // This broker may not know of the restore yet.
     } else if (request_.acks < -1 || request_.acks > 1) {
       refuse_all(ErrorCode::kInvalidRequiredAcks);
     } else if (prepare(); has_several_producers_) {
@@ -169,7 +175,8 @@ class Produce {
     const base::ByteSpan records = data.records ? data.records->bytes : base::ByteSpan();
     // The receive buffer is ours, and nobody else reads these bytes: patching them saves a copy.
     auto* bytes = const_cast<std::uint8_t*>(records.data());
-    batch_.items.push_back({.key = found.key, .records = {bytes, records.size()}});
+    batch_.items.push_back(
+        {.key = found.key, .records = {bytes, records.size()}, .is_restored = is_restore_});
     if (kafka::is_transactional(records)) note_transaction(records);
     rows_.push_back({.topic = response_.responses.size() - 1,
                      .partition = response_.responses.back().partition_responses.size() - 1,
@@ -273,6 +280,7 @@ class Produce {
   RequestContext& context_;
   const ProduceRequest request_;
   const metadata::ImagePtr image_;
+  const bool is_restore_ = context_.client_id && context_.client_id->ends_with(replication::kRestoreClient);
   ProduceResponse response_;
   replication::ProduceBatch batch_;
   std::vector<Row> rows_;  // One per item of the batch.

@@ -38,6 +38,7 @@ class Authorizer;
 
 namespace penstock::handlers {
 
+class BackupGuards;
 class EndOffsets;
 class FetchSessions;
 class MutationQuotas;
@@ -74,7 +75,8 @@ struct Services {
   const HandlerConfig* handler_config = nullptr;
   const coordinator::InternalTopicsConfig* internal_topics = nullptr;
   RequestLog* request_log = nullptr;
-  std::vector<TopicTally*> tallies{};  // Of each reactor of the listener, or none.
+  BackupGuards* backup_guards = nullptr;  // If it is null, no backup or restore affects requests.
+  std::vector<TopicTally*> tallies{};     // Of each reactor of the listener, or none.
 };
 
 }  // namespace penstock::handlers

@@ -102,8 +102,9 @@ aio::Task<> LogCleaner::stop() {
 
 aio::Task<> LogCleaner::work(std::size_t worker) {
   while (!is_stopping_ && worker < limits_.threads) {
-    if (due_.empty()) co_await find_dirty();
-    const std::optional<Candidate> next = take_next();
+    const bool is_paused = hooks_.is_paused(home_.now());
+    if (due_.empty() && !is_paused) co_await find_dirty();
+    const std::optional<Candidate> next = is_paused ? std::nullopt : take_next();
     if (!next) {
       std::ignore = co_await aio::sleep_for(home_, std::max<base::Duration>(limits_.backoff, kRestMax),
                                             stopping_.token());
@@ -212,7 +213,9 @@ aio::Task<std::vector<LogCleaner::Candidate>> LogCleaner::find_dirty_of(Partitio
 aio::Task<base::Result<>> LogCleaner::clean(Assignment assignment) const {
   PartitionSet& set = assignment.set;
   Partition* partition = set.find(assignment.key);
-  if (partition == nullptr || !is_candidate(*partition)) co_return base::Result<>{};
+  // The log's view is taken in this same turn, so it has nothing that was appended during a pause.
+  if (partition == nullptr || !is_candidate(*partition) || hooks_.is_paused(set.reactor().now()))
+    co_return base::Result<>{};
   const std::string name = partition->name();
   const auto turn = storage::begin_rewriting(partition->log().view().active->log_files());
   if (!turn) co_return base::fail(Errc::kUnavailable, name + " is being rewritten");

@@ -40,6 +40,8 @@ class LogCleaner {
     std::function<void(const PartitionKey&)> on_damage;
     // What the disk has left. Called where it may block.
     std::function<std::int64_t()> free_bytes;
+    // While it returns true, no cleaning starts. Any thread may call it.
+    std::function<bool(base::MonoTime)> is_paused = [](base::MonoTime) { return false; };
   };
 
   // `hash_key` is random and stays secret, so that nobody makes keys that meet in the map.

@@ -253,6 +253,7 @@ class Partition {
  private:
   AppendOutcome append_validated(std::span<std::uint8_t> batch, const AppendRequest& request,
                                  base::MonoTime now, std::int64_t wall_ms);
+  AppendOutcome append_restored(std::span<std::uint8_t> records, base::MonoTime now, std::int64_t wall_ms);
   kafka::ErrorCode check_reader(const ReadRequest& request) const;
   bool is_readable(const ReadRequest& request, ReadOutcome& outcome) const;
   void offer_isr(std::vector<IsrMember> isr);

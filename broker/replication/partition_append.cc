@@ -4,6 +4,7 @@
 
 #include "broker/replication/logger.h"
 #include "broker/replication/partition.h"
+#include "broker/replication/restored_append.h"
 #include "kafka/record_batch.h"
 #include "kafka/record_batch_builder.h"
 #include "kafka/record_validation.h"
@@ -46,6 +47,7 @@ kafka::RecordRules Partition::rules_for(const AppendRequest& request) const {
 AppendOutcome Partition::append(const AppendRequest& request, kafka::Decompressor& decompressor,
                                 base::MonoTime now, std::int64_t wall_ms) {
   if (auto refusal = refuse_append(request)) return std::move(*refusal);
+  if (request.is_restored) return append_restored(request.records, now, wall_ms);
   if (request.origin != storage::AppendOrigin::kClient) {
     has_coordinator_ = true;
     return append_validated(request.records, request, now, wall_ms);
@@ -143,6 +145,34 @@ AppendOutcome Partition::append_validated(std::span<std::uint8_t> batch, const A
   outcome.log_append_time_ms = appended->log_append_time_ms;
   outcome.log_start_offset = appended->log_start_offset;
   if (!appended->is_duplicate) {
+    bytes_not_announced_ += appended->bytes;
+    if (!flush_gate_ && log_->is_flush_due(wall_ms)) flush_gate_ = end_before;
+    notify(Readers::kOfLogEnd, appended->bytes, 0, false);
+    if (!log_->is_holding_writes()) advance_high_watermark(now);
+  }
+  outcome.is_flush_pending = flush_gate_ && outcome.end_offset > *flush_gate_;
+  return outcome;
+}
+
+AppendOutcome Partition::append_restored(std::span<std::uint8_t> records, base::MonoTime now,
+                                         std::int64_t wall_ms) {
+  const kafka::Offset end_before = log_->log_end_offset();
+  const auto missing = prepare_restored_append(records, end_before, leader_epoch_);
+  if (!missing) {
+    const bool is_behind = missing.error().code() == base::Errc::kOutOfRange;
+    return refused(is_behind ? ErrorCode::kOutOfOrderSequenceNumber : ErrorCode::kInvalidRecord,
+                   missing.error().what());
+  }
+  const auto appended = log_->append_as_follower(*missing, wall_ms);
+  if (!appended) {
+    if (appended.error().code() != base::Errc::kLimitExceeded) fail(appended.error());
+    return refused(ErrorCode::kKafkaStorageError, appended.error().what());
+  }
+  AppendOutcome outcome;
+  outcome.base_offset = end_before;
+  outcome.end_offset = log_->log_end_offset();
+  outcome.log_start_offset = log_->log_start_offset();
+  if (appended->bytes > 0) {
     bytes_not_announced_ += appended->bytes;
     if (!flush_gate_ && log_->is_flush_due(wall_ms)) flush_gate_ = end_before;
     notify(Readers::kOfLogEnd, appended->bytes, 0, false);

@@ -75,7 +75,8 @@ AppendRequest request_of(const ProduceBatch& batch, const ProduceItem& item) {
   return {.records = item.records,
           .acks = batch.acks,
           .produce_version = batch.produce_version,
-          .transaction = item.transaction};
+          .transaction = item.transaction,
+          .is_restored = item.is_restored};
 }
 }  // namespace
 

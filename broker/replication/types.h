@@ -112,6 +112,8 @@ struct AppendRequest {
   std::optional<std::size_t> quick_bytes_max;
   // Of a transactional batch: that of a client is refused without it.
   std::optional<storage::TransactionAppend> transaction{};
+  // The records come from a backup and keep their offsets. See restored_append.h.
+  bool is_restored = false;
 };
 
 // Ends a producer's transaction in one partition.

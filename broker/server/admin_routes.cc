@@ -101,6 +101,7 @@ replication::LogScrubber::Report Broker::Parts::damage() const {
 }
 
 aio::Task<net::HttpReply> Broker::Parts::answer_admin(net::HttpRequest request) {
+  if (Backups::serves(request.target)) co_return co_await answer_backups(std::move(request));
   if (request.target.starts_with("/v1/")) co_return co_await admin_api->answer(std::move(request));
   co_return co_await answer_monitor(std::move(request));
 }

@@ -19,6 +19,7 @@
 #include "broker/coordinator/group/group_coordinators.h"
 #include "broker/coordinator/runtime/internal_topics.h"
 #include "broker/coordinator/transaction/transaction_coordinators.h"
+#include "broker/handlers/backup_guards.h"
 #include "broker/handlers/config.h"
 #include "broker/handlers/end_offsets.h"
 #include "broker/handlers/fetch_session.h"
@@ -38,11 +39,13 @@
 #include "broker/node/broker_lifecycle.h"
 #include "broker/node/metadata_node.h"
 #include "broker/node/readiness.h"
+#include "broker/remote/backup/config.h"
 #include "broker/remote/manager/tiered_storage.h"
 #include "broker/replication/config.h"
 #include "broker/replication/replica_manager.h"
 #include "broker/security/standard_authorizer.h"
 #include "broker/server/admin/admin_api.h"
+#include "broker/server/admin/backups.h"
 #include "broker/server/admin/reactor_pulse.h"
 #include "broker/server/auth/doors.h"
 #include "broker/server/broker.h"
@@ -77,6 +80,7 @@ struct Broker::Parts {
   replication::CleanerConfig cleaner_config;
   remote::TieredStorageConfig tiered_storage_config;
   objects::StoreConfig store_config;
+  backup::BackupConfig backup_config;
   coordinator::GroupConfig group_config;
   metadata::GroupProtocolConfig group_protocol_config;
   coordinator::TransactionConfig transaction_config;
@@ -92,6 +96,7 @@ struct Broker::Parts {
                                                  &cleaner_config,
                                                  &tiered_storage_config,
                                                  &store_config,
+                                                 &backup_config,
                                                  &group_config,
                                                  &group_protocol_config,
                                                  &transaction_config,
@@ -123,6 +128,7 @@ struct Broker::Parts {
   std::unique_ptr<security::Authorizer> authorizer;
   std::unique_ptr<handlers::MutationQuotas> mutations;
   handlers::RequestLog request_log;
+  handlers::BackupGuards backup_guards;
   std::atomic<bool> is_ready = false;
   bool is_start_given_up = false;  // Control reactor.
   bool is_stopping = false;        // Control reactor.
@@ -144,6 +150,7 @@ struct Broker::Parts {
   std::unique_ptr<BrokerLinks> remote_metadata_read_links;
   std::unique_ptr<BrokerLinks> remote_metadata_write_links;
   std::unique_ptr<remote::TieredStorage> tiered_storage;
+  std::unique_ptr<Backups> backups;  // It is null without an object store.
   std::unique_ptr<coordinator::GroupCoordinators> groups;
   std::atomic<std::int16_t> transaction_version = 0;  // As finalized.
   std::unique_ptr<BrokerLinks> marker_links;          // On the first lane, as are those that use them.
@@ -239,6 +246,12 @@ struct Broker::Parts {
   void reconfigure_tiered_storage(const base::Properties& in_effect);
   aio::Task<base::Result<>> sync_cluster_metadata();
   aio::Task<> stop_tiered_storage();
+
+  // broker_backups.cc
+  base::Result<> open_backups();
+  void follow_restore(const metadata::MetadataImage& image);
+  void follow_holds(const metadata::MetadataImage& image);
+  aio::Task<net::HttpReply> answer_backups(net::HttpRequest request);
 
   // broker_shares.cc
   void open_shares();

@@ -168,7 +168,8 @@ base::Result<> Broker::Parts::open_broker() {
       *replicas, environment->control(), replication::CleanerLimits(cleaner_config), hash_key,
       replication::LogCleaner::Hooks{
           .on_damage = [this](const replication::PartitionKey& key) { scrubber->look_at(key); },
-          .free_bytes = [this] { return environment->free_bytes(directory).value_or(INT64_MAX); }});
+          .free_bytes = [this] { return environment->free_bytes(directory).value_or(INT64_MAX); },
+          .is_paused = [this](base::MonoTime now) { return backup_guards.is_compaction_held(now); }});
   scrubber =
       std::make_unique<replication::LogScrubber>(*replicas, environment->control(), scrubber_options());
   replicas->on_damage(scrubber->alarm());
@@ -179,6 +180,7 @@ base::Result<> Broker::Parts::open_broker() {
   open_share_state();
   open_shares();
   if (tiered_storage_config.is_enabled()) TRY(open_tiered_storage());
+  if (store_config.is_configured()) TRY(open_backups());
   auto on_broker_configs = [this](const base::Properties& in_effect) {
     set_connection_limits(in_effect);
     if (tiered_storage) reconfigure_tiered_storage(in_effect);
@@ -203,7 +205,9 @@ base::Result<> Broker::Parts::open_broker() {
                                .inter_broker_listener = inter_broker_listener(server),
                                .quotas = &quotas,
                                .replica_waits = replica_waits.get(),
-                               .on_broker_configs = std::move(on_broker_configs)});
+                               .on_broker_configs = std::move(on_broker_configs),
+                               .before_apply = std::bind_front(&Parts::follow_restore, this),
+                               .after_apply = std::bind_front(&Parts::follow_holds, this)});
   lifecycle = std::make_unique<metadata::BrokerLifecycle>(environment->control(), metadata->controller(),
                                                           lifecycle_options(std::move(rack)));
   readiness = std::make_unique<metadata::Readiness>(node, incarnation_id);
@@ -247,7 +251,8 @@ base::Result<> Broker::Parts::open_broker() {
                                 .group_protocols = &group_protocol_config,
                                 .handler_config = &handler_config,
                                 .internal_topics = &internal_topics_config,
-                                .request_log = &request_log};
+                                .request_log = &request_log,
+                                .backup_guards = &backup_guards};
   router = std::make_unique<RequestRouter>(services, &quotas);
   return {};
 }
@@ -349,6 +354,7 @@ aio::Task<base::Result<>> Broker::Parts::start_broker() {
   CO_TRY(co_await lifecycle->wait_unfenced());
   CO_TRY(co_await wait_listed_in_metadata());
   if (tiered_storage) co_await tiered_storage->start(environment->control());
+  if (backups) co_await backups->start();
   auto accept = [this] {
     for (const auto& socket : sockets) socket->accept();
     return base::Result<>{};
@@ -368,6 +374,7 @@ aio::Task<base::Result<>> Broker::Parts::wait_listed_in_metadata() {
 }
 
 aio::Task<base::Result<>> Broker::Parts::stop_broker() {
+  if (backups) co_await backups->stop();
   co_await cleaner->stop();
   co_await scrubber->stop();
   if (replicas->has_failed()) lifecycle->set_lost_directories({logs->meta().directory_id});

@@ -69,8 +69,9 @@ aio::Task<base::Result<std::optional<base::Bytes>>> Bucket::get(std::string key,
   if (content) co_return std::move(*content);
   if (content.error().fault() == Fault::kNotFound) co_return std::nullopt;
   if (content.error().fault() != Fault::kOutOfRange) co_return store_failed(content.error());
-  co_return base::fail(base::Errc::kCorrupt, fmt::format("the object {} is corrupt: it has more than {} bytes",
-                                                         location_of(key), limit));
+  co_return base::fail(
+      base::Errc::kCorrupt,
+      fmt::format("the object {} is corrupt: it has more than {} bytes", location_of(key), limit));
 }
 
 aio::Task<base::Result<>> Bucket::remove(std::vector<std::string> keys) {

@@ -4,7 +4,8 @@
 //   auto backups = co_await list_backups(bucket);
 //
 // Threads: the bucket's reactor. The arguments outlive the calls.
-// Errors: kNotFound if there is no such backup, kInvalidArgument for its name, kConflict, and those of Bucket.
+// Errors: kNotFound if there is no such backup, kInvalidArgument for its name, kConflict, and those of
+// Bucket.
 #pragma once
 
 #include <cstdint>

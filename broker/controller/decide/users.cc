@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "broker/controller/decide/decide.h"
+#include "broker/metadata/scram_keys.h"
 
 namespace penstock::metadata {
 
@@ -43,6 +44,8 @@ CredentialChange change_of(const ControllerView& /*view*/, const Upsertion& aske
         {ErrorCode::kUnacceptableCredential,
          fmt::format("The salt and the salted password must each be 1 to {} bytes long.", kSecretBytesMax)}};
   }
+  if (const auto restored = unpack_scram_keys(asked.salted_password, asked.salt, asked.iterations))
+    return {.record = scram_record(asked.name, mechanism, *restored)};
   const auto credential =
       kafka::make_credential(mechanism, asked.salted_password, asked.salt, asked.iterations);
   return {.record = scram_record(asked.name, mechanism, credential)};

@@ -63,6 +63,7 @@ class AdminApi {
   AdminApi(Parts parts, AdminAccess access) : parts_(std::move(parts)), access_(std::move(access)) {}
 
   aio::Task<net::HttpReply> answer(net::HttpRequest request);
+  const AdminAccess& access() const { return access_; }
 
  private:
   // Counted once for each image.

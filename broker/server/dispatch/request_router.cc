@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/metrics.h"
+#include "broker/handlers/backup_guards.h"
 #include "broker/handlers/handler_table.h"
 #include "broker/handlers/request_log.h"
 #include "broker/net/request_tally.h"
@@ -179,6 +180,12 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
         "Closing connection {} from {}: the transaction coordinator now sends WriteTxnMarkers requests on a "
         "newer connection",
         session.id, session.peer_host);
+    co_return closing();
+  }
+  if (handlers::is_restoring(services_) && handlers::waits_for_restore(handler->key, header->client_id)) {
+    requests_refused.add();
+    log.debug("Closing connection {} from {}: {} requests are rejected until the restore has completed",
+              session.id, session.peer_host, kafka::api_name(handler->key));
     co_return closing();
   }
   handlers::RequestContext context{.api_key = handler->key,

@@ -110,9 +110,11 @@ aio::Task<> MetadataPublisher::apply_all() {
   while (!pending_.empty()) {
     ImageUpdate update = std::move(pending_.front());
     pending_.pop_front();
-    const kafka::Offset offset = update.after->last_offset();
+    const metadata::ImagePtr image = update.after;
+    if (parts_.before_apply) parts_.before_apply(*image);
     co_await apply(std::move(update));
-    applied_ = offset;
+    if (parts_.after_apply) parts_.after_apply(*image);
+    applied_ = image->last_offset();
     wake_waiters();
   }
   is_applying_ = false;

@@ -54,6 +54,9 @@ class MetadataPublisher {
     handlers::ReplicaWaits* replica_waits = nullptr;  // Learns of each image that the replicas follow.
     // Receives the broker configs in effect whenever a dynamic one has changed.
     std::function<void(const base::Properties&)> on_broker_configs{};
+    // These receive each image before and after the replicas and the coordinators follow it.
+    std::function<void(const metadata::MetadataImage&)> before_apply{};
+    std::function<void(const metadata::MetadataImage&)> after_apply{};
   };
   explicit MetadataPublisher(Parts parts)
       : parts_(std::move(parts)),

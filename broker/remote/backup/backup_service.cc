@@ -1,0 +1,140 @@
+#include "broker/remote/backup/backup_service.h"
+
+#include <array>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/json_string.h"
+#include "base/metrics.h"
+#include "broker/remote/backup/create_backup.h"
+#include "broker/remote/backup/logger.h"
+#include "broker/remote/backup/restore_backup.h"
+#include "kafka/backup/lock.h"
+
+namespace penstock::backup {
+
+namespace {
+
+constexpr std::size_t kEndedJobsMax = 16;
+constexpr base::Duration kJobStoreRetryFor = base::seconds(30);
+
+base::CounterArray job_failures("penstock_backup_job_failures_total",
+                                "Backups, verifications, deletions and restores that failed on this broker.",
+                                "action", action_name);
+
+JsonReply failure_reply(const base::Error& error) {
+  if (error.code() == base::Errc::kInvalidArgument) return error_reply(400, error.what());
+  if (error.code() != base::Errc::kNotFound) return error_reply(502, error.what());
+  return {404, fmt::format(R"({{"error":{},"reason":"BackupNotFound"}})", base::json_string(error.what()))};
+}
+
+aio::Task<JsonReply> read_backups(Bucket& bucket, std::string name) {
+  if (!name.empty()) {
+    const auto found = co_await find_backup(bucket, std::move(name));
+    co_return found ? JsonReply{200, describe_backup(*found)} : failure_reply(found.error());
+  }
+  const auto backups = co_await list_backups(bucket);
+  if (!backups) co_return failure_reply(backups.error());
+  std::vector<std::string> rows;
+  for (const Manifest& backup : *backups) rows.push_back(describe_backup(backup));
+  co_return JsonReply{200, fmt::format(R"({{"backups":[{}]}})", fmt::join(rows, ","))};
+}
+
+}  // namespace
+
+JsonReply error_reply(int status, std::string_view why) {
+  return {status, fmt::format(R"({{"error":{}}})", base::json_string(why))};
+}
+
+BackupService::BackupService(Parts parts)
+    : parts_(std::move(parts)),
+      monitor_(parts_.reactor, *parts_.own_store, parts_.random, parts_.cluster_id) {}
+
+void BackupService::start() { aio::spawn(gate_, "object store monitor", monitor_.run(stopping_.token())); }
+
+JsonReply BackupService::describe_jobs() const {
+  static constexpr std::array<std::string_view, 4> kStates = {"None", "Required", "Running", "Completed"};
+  std::vector<std::string> rows;
+  for (const Job& job : jobs_) rows.push_back(describe_job(job));
+  const RestoreStatus restore = restore_status(*parts_.images.current(), parts_.is_restore_required);
+  return {200, fmt::format(R"({{"jobs":[{}],"restore":{{"state":"{}","backup":{}}}}})", fmt::join(rows, ","),
+                           kStates.at(static_cast<std::size_t>(restore.state)),
+                           base::json_string(restore.backup()))};
+}
+
+JsonReply BackupService::start_job(const std::map<std::string, std::string>& members) {
+  auto request = parse_job_request(members, parts_.own_prefix);
+  if (!request) return error_reply(400, request.error().what());
+  if (stopping_.is_cancelled()) return error_reply(503, "This broker is shutting down");
+  if (!jobs_.empty() && !jobs_.back().end_ms) {
+    const JobRequest& running = jobs_.back().request;
+    if (running == *request) return {202, describe_job(jobs_.back())};
+    return error_reply(409,
+                       fmt::format("This broker is running another job: {} {}",
+                                   action_name(static_cast<std::size_t>(running.action)), running.backup));
+  }
+  if (jobs_.size() > kEndedJobsMax) jobs_.pop_front();
+  const std::int64_t now_ms = parts_.reactor.wall_ms();
+  Job& job = jobs_.emplace_back(new_id(now_ms, parts_.random), std::move(*request), now_ms);
+  aio::spawn(gate_, "backup job", run(job));
+  return {202, describe_job(job)};
+}
+
+aio::Task<JsonReply> BackupService::describe_backups(std::string name, std::optional<std::string> prefix) {
+  const auto folder = normalize_prefix(prefix.value_or(parts_.own_prefix));
+  if (!folder) co_return failure_reply(folder.error());
+  if (!gate_.enter()) co_return error_reply(503, "This broker is shutting down");
+  Bucket bucket(parts_.reactor, *parts_.root_store, {.prefix = *folder, .cancel = stopping_.token()});
+  JsonReply reply = co_await read_backups(bucket, std::move(name));
+  gate_.leave();
+  co_return reply;
+}
+
+aio::Task<> BackupService::run(Job& job) {
+  const auto action = static_cast<std::size_t>(job.request.action);
+  logger.info("Started the job {} for the backup {}", action_name(action), job.request.backup);
+  const base::Result<> done = co_await perform(job);
+  job.end_ms = parts_.reactor.wall_ms();
+  for (const std::string& warning : job.progress.warnings)
+    logger.warn("Backup {}: {}", job.request.backup, warning);
+  if (done) {
+    logger.info("Completed the job {} for the backup {} in {} ms", action_name(action), job.request.backup,
+                *job.end_ms - job.start_ms);
+  } else {
+    job.error = done.error();
+    job_failures.add(action);
+    logger.warn("Failed the job {} for the backup {}: {}", action_name(action), job.request.backup,
+                done.error().what());
+  }
+  monitor_.check_soon();
+}
+
+aio::Task<base::Result<>> BackupService::perform(Job& job) {
+  const JobRequest& request = job.request;
+  Bucket bucket(parts_.reactor, *parts_.root_store,
+                {.prefix = request.prefix, .retry_for = kJobStoreRetryFor, .cancel = stopping_.token()});
+  ClusterClient cluster(
+      {.reactor = parts_.reactor,
+       .images = parts_.images,
+       .brokers = request.action == Action::kRestore ? *parts_.restore_calls : *parts_.backup_calls,
+       .self = parts_.self,
+       .cancel = stopping_.token()});
+  JobContext context{cluster, bucket, parts_.configs, parts_.random, job.progress, parts_.cluster_id};
+  if (request.action == Action::kDelete)
+    co_return co_await delete_backup(bucket, request.backup, parts_.random, job.progress);
+  if (request.action == Action::kVerify) {
+    CO_TRY_ASSIGN(job.result, co_await verify_backup(bucket, request.backup, job.progress));
+  } else if (request.action == Action::kRestore) {
+    CO_TRY_ASSIGN(job.result, co_await restore_backup(context, request.backup, request.suspends_retention));
+  } else if (restore_status(*cluster.image(), parts_.is_restore_required).rejects_clients()) {
+    co_return base::fail(base::Errc::kConflict, "this cluster is waiting for a restore to complete");
+  } else {
+    CO_TRY_ASSIGN(job.result, co_await create_backup(context, request.backup, request.is_full));
+  }
+  co_return base::Result<>{};
+}
+
+}  // namespace penstock::backup

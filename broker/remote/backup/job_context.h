@@ -1,0 +1,22 @@
+// What a backup or a restore works with. All of it outlives the job.
+#pragma once
+
+#include <string>
+
+#include "base/random.h"
+#include "broker/metadata/config_view.h"
+#include "broker/remote/backup/cluster_client.h"
+#include "kafka/backup/repository.h"
+
+namespace penstock::backup {
+
+struct JobContext {
+  ClusterClient& cluster;
+  Bucket& bucket;
+  const metadata::BrokerConfigView& configs;
+  base::Random& random;
+  Progress& progress;
+  std::string cluster_id;
+};
+
+}  // namespace penstock::backup

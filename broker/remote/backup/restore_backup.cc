@@ -1,0 +1,189 @@
+#include "broker/remote/backup/restore_backup.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "broker/remote/backup/config.h"
+#include "broker/remote/backup/group_offsets.h"
+#include "broker/remote/backup/partition_restore.h"
+#include "broker/remote/backup/settings.h"
+#include "broker/remote/backup/topic_entries.h"
+#include "kafka/backup/concurrently.h"
+#include "kafka/error_codes.h"
+
+namespace penstock::backup {
+
+namespace {
+
+base::Result<> check_no_topics(const metadata::MetadataImage& image) {
+  const std::vector<TopicPtr> topics = user_topics(image);
+  if (topics.empty()) return {};
+  return base::fail(base::Errc::kAlreadyExists,
+                    fmt::format("a restore needs a cluster without topics, but this one has {}, such as {}",
+                                topics.size(), topics.front()->name));
+}
+
+class Restore {
+ public:
+  Restore(JobContext& job, std::string marker, Contents contents, bool suspends_retention)
+      : job_(job),
+        cluster_(job.cluster),
+        marker_(std::move(marker)),
+        contents_(std::move(contents)),
+        suspends_retention_(suspends_retention) {}
+
+  aio::Task<base::Result<>> run() {
+    CO_TRY_ASSIGN(const metadata::Records settings, decode_settings(contents_.settings));
+    if (cluster_config(*cluster_.image(), kRestoreRunning) != marker_) CO_TRY(co_await close_cluster());
+    job_.progress.step = "Creating topics";
+    CO_TRY(co_await restore_configs(cluster_, settings, job_.progress));
+    defaults_ = job_.configs.topic_values(*cluster_.image(), "").properties;
+    for (const TopicEntry& topic : contents_.topics) CO_TRY(co_await create_topic(topic));
+    job_.progress.step = "Restoring partitions";
+    const std::vector<PartitionPlace> places = partitions_of(contents_);
+    const std::vector<TopicPartition> partitions = partitions_of(topics_);
+    CO_TRY(co_await run_concurrently(places.size(), kPartitionsAtOnce, [&](std::size_t i) {
+      return restore_partition(job_, contents_.topics[places[i].topic], partitions[i]);
+    }));
+    job_.progress.step = "Restoring offsets, users and ACLs";
+    for (const GroupEntry& group : contents_.groups) {
+      CO_TRY(check_still_running());
+      CO_TRY(co_await restore_group(cluster_, group));
+    }
+    CO_TRY(co_await cluster_.retry("cannot confirm the end offsets", [&] { return check_ends(partitions); }));
+    for (const TopicEntry& topic : contents_.topics) {
+      const RestoredConfigs configs = restored_configs(topic, defaults_, suspends_retention_);
+      CO_TRY(co_await replace_configs(topic.name, configs.during, configs.after));
+    }
+    CO_TRY(check_still_running());
+    CO_TRY(co_await restore_access(cluster_, settings, job_.progress));
+    co_return co_await cluster_.set_cluster_configs(
+        {{std::string(kRestoreCompleted), marker_}, {std::string(kRestoreRunning), std::nullopt}});
+  }
+
+ private:
+  // Another broker may have been asked for the same restore, and have opened the cluster to clients.
+  base::Result<> check_still_running() const {
+    if (cluster_config(*cluster_.image(), kRestoreRunning) == marker_) return {};
+    return base::fail(base::Errc::kConflict, "the restore was completed or abandoned elsewhere");
+  }
+
+  aio::Task<base::Result<>> close_cluster() {
+    CO_TRY(check_no_topics(*cluster_.image()));
+    CO_TRY(co_await cluster_.set_cluster_configs({{std::string(kRestoreRunning), marker_}}));
+    const base::Result<> empty = check_no_topics(*cluster_.image());
+    if (!empty) CO_TRY(co_await cluster_.set_cluster_configs({{std::string(kRestoreRunning), std::nullopt}}));
+    co_return empty;
+  }
+
+  aio::Task<base::Result<>> replace_configs(std::string topic, const Configs& before, const Configs& after) {
+    if (before == after) co_return base::Result<>{};
+    CO_TRY(check_still_running());
+    ConfigChanges changes;
+    for (const auto& [name, value] : before) changes[name] = std::nullopt;
+    for (const auto& [name, value] : after) changes[name] = value;
+    co_return co_await cluster_.alter_configs({metadata::ResourceType::kTopic, std::move(topic)},
+                                              std::move(changes));
+  }
+
+  std::int16_t replication_factor(const TopicEntry& topic) {
+    // Fenced brokers count, so that a restart does not lower the replication factor.
+    const std::int64_t brokers = std::ssize(cluster_.image()->brokers());
+    if (brokers < topic.replication_factor) {
+      job_.progress.warn(fmt::format(
+          "Topics that had more replicas now have {}, because this cluster has no more brokers.", brokers));
+    }
+    return static_cast<std::int16_t>(std::min(brokers, topic.replication_factor));
+  }
+
+  aio::Task<base::Result<>> send_create_topic(const TopicEntry& topic, const Configs& configs) {
+    kafka::CreateTopicsRequest request;
+    request.timeout_ms = kBrokerTimeoutMs;
+    auto& wanted = request.topics.emplace_back();
+    wanted.name = topic.name;
+    wanted.num_partitions = static_cast<std::int32_t>(topic.partitions.size());
+    wanted.replication_factor = replication_factor(topic);
+    for (const auto& [name, value] : configs) wanted.configs.push_back({.name = name, .value = value});
+    CO_TRY_ASSIGN(const auto response, co_await cluster_.call(cluster_.self(), std::move(request)));
+    if (response.topics.empty()) co_return incomplete_response();
+    const auto& row = response.topics.front();
+    if (row.error_code == kafka::to_wire(kafka::ErrorCode::kTopicAlreadyExists)) co_return base::Result<>{};
+    co_return check_response(row.error_code, row.error_message);
+  }
+
+  aio::Task<base::Result<>> create_topic(const TopicEntry& topic) {
+    CO_TRY(check_still_running());
+    const RestoredConfigs configs = restored_configs(topic, defaults_, suspends_retention_);
+    if (!configs.pinned.empty()) {
+      job_.progress.warn(fmt::format("Topics now set {} themselves, because this cluster has other defaults.",
+                                     fmt::join(configs.pinned, " and ")));
+    }
+    CO_TRY(co_await cluster_.retry("cannot create the topic " + topic.name,
+                                   [&] { return send_create_topic(topic, configs.during); }));
+    metadata::Configs existing;
+    CO_TRY(co_await cluster_.wait_for_image(
+        "the topic " + topic.name, [&](const metadata::MetadataImage& image) {
+          if (!image.topic(topic.name)) return false;
+          topics_.push_back(image.topic(topic.name));
+          existing = image.configs({metadata::ResourceType::kTopic, topic.name});
+          return true;
+        }));
+    if (topics_.back()->partitions.size() != topic.partitions.size()) {
+      co_return base::fail(base::Errc::kAlreadyExists,
+                           fmt::format("the topic {} exists with another partition count", topic.name));
+    }
+    co_return co_await replace_configs(topic.name, existing, configs.during);
+  }
+
+  aio::Task<base::Result<>> check_ends(const std::vector<TopicPartition>& partitions) {
+    CO_TRY_ASSIGN(const auto ends, co_await cluster_.list_offsets(cluster_.image(), partitions, kLatestOffset,
+                                                                  base::milliseconds(kBrokerTimeoutMs)));
+    std::size_t i = 0;
+    for (const TopicEntry& topic : contents_.topics) {
+      for (const PartitionEntry& entry : topic.partitions) {
+        if (ends[i] < entry.end_offset) {
+          co_return base::fail(base::Errc::kConflict,
+                               fmt::format("partition {} ends at offset {} instead of {}",
+                                           partitions[i].name(), ends[i], entry.end_offset));
+        }
+        ++i;
+      }
+    }
+    co_return base::Result<>{};
+  }
+
+  JobContext& job_;
+  ClusterClient& cluster_;
+  const std::string marker_;
+  const Contents contents_;
+  const bool suspends_retention_;
+  base::Properties defaults_;
+  std::vector<TopicPtr> topics_;  // These are in the order of the contents.
+};
+
+}  // namespace
+
+aio::Task<base::Result<Manifest>> restore_backup(JobContext& job, std::string name, bool suspends_retention) {
+  job.progress.step = "Reading the backup";
+  CO_TRY_ASSIGN(Manifest manifest, co_await find_backup(job.bucket, std::move(name)));
+  std::string marker = manifest.name + "/" + manifest.id;
+  const RestoreStatus status = restore_status(*job.cluster.image(), false);
+  if (status.state == RestoreStatus::State::kCompleted && status.marker == marker) co_return manifest;
+  if (status.state == RestoreStatus::State::kRunning && status.marker != marker) {
+    co_return base::fail(
+        base::Errc::kAlreadyExists,
+        fmt::format("this cluster has part of another backup, {}; restore into a new cluster",
+                    status.marker));
+  }
+  CO_TRY_ASSIGN(Contents contents, co_await read_backup(job.bucket, manifest));
+  job.progress.partitions_total = manifest.partitions;
+  job.progress.bytes_total = manifest.size_bytes;
+  Restore restore(job, std::move(marker), std::move(contents), suspends_retention);
+  CO_TRY(co_await restore.run());
+  co_return manifest;
+}
+
+}  // namespace penstock::backup

@@ -1,0 +1,73 @@
+#include "broker/remote/backup/store_monitor.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/aio/sleep.h"
+#include "base/json_string.h"
+#include "base/metrics.h"
+#include "base/objects/check.h"
+#include "broker/remote/backup/logger.h"
+#include "kafka/backup/repository.h"
+
+namespace penstock::backup {
+
+namespace {
+
+constexpr base::Duration kStoreCheckInterval = base::seconds(300);
+constexpr base::Duration kFailingStoreCheckInterval = base::seconds(10);
+
+base::Gauge store_failing(
+    "penstock_object_storage_failing",
+    "1 if this broker's last attempt to write, read and delete a test object in the object store failed.");
+base::Gauge last_backup_time(
+    "penstock_backup_last_success_timestamp_seconds",
+    "The time of this cluster's newest backup in the object store, or 0 if it has none.");
+
+}  // namespace
+
+aio::Task<> StoreMonitor::run(aio::CancelToken cancel) {
+  const auto stopping = cancel.on_cancel([this] { wake_.cancel(); });
+  while (!cancel.is_cancelled()) {
+    wake_ = {};
+    co_await check(cancel);
+    const bool is_failing = outcome_ && !*outcome_;
+    std::ignore = co_await aio::sleep_for(
+        reactor_, is_failing ? kFailingStoreCheckInterval : kStoreCheckInterval, wake_.token());
+  }
+}
+
+aio::Task<> StoreMonitor::check(aio::CancelToken cancel) {
+  const objects::StoreResult<> checked = co_await objects::check_writable(store_, random_, cancel);
+  if (cancel.is_cancelled()) co_return;
+  const bool was_failing = outcome_ && !*outcome_;
+  if (!checked && (!was_failing || outcome_->error().fault() != checked.error().fault()))
+    logger.warn("Failed to use the object store {}: {}", store_.location(), checked.error().what());
+  if (checked && was_failing) logger.info("The object store {} is usable again", store_.location());
+  outcome_ = checked;
+  store_failing.set(checked ? 0 : 1);
+  Bucket bucket(reactor_, store_, {.cancel = cancel});
+  const auto backups = co_await list_backups(bucket);
+  if (!backups) co_return;
+  std::int64_t newest_ms = 0;
+  for (const Manifest& backup : *backups) {
+    if (backup.cluster_id == cluster_id_) newest_ms = std::max(newest_ms, backup.time_ms);
+  }
+  last_backup_time.set(newest_ms / 1000);
+}
+
+std::string StoreMonitor::describe() const {
+  std::string state = R"("state":"Checking")";
+  if (outcome_ && *outcome_) {
+    state = R"("state":"Ready")";
+  } else if (outcome_) {
+    state = fmt::format(R"("state":"Failing","fault":"{}","message":{})",
+                        objects::fault_name(outcome_->error().fault()),
+                        base::json_string(outcome_->error().what()));
+  }
+  return fmt::format(R"({{"configured":true,"location":{},{}}})", base::json_string(store_.location()),
+                     state);
+}
+
+}  // namespace penstock::backup

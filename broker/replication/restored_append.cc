@@ -1,0 +1,50 @@
+#include "broker/replication/restored_append.h"
+
+#include <fmt/format.h>
+
+#include "kafka/record_batch_builder.h"
+#include "kafka/record_validation.h"
+
+namespace penstock::replication {
+
+base::Bytes make_restored_append(kafka::Offset previous_end, base::ByteSpan batches) {
+  kafka::RecordBatchOptions options;
+  options.base_offset = previous_end;
+  base::Bytes records = kafka::empty_batch(options, previous_end, kafka::kNoTimestamp);
+  records.insert(records.end(), batches.begin(), batches.end());
+  return records;
+}
+
+base::Result<base::ByteSpan> prepare_restored_append(std::span<std::uint8_t> records, kafka::Offset log_end,
+                                                     kafka::LeaderEpoch epoch) {
+  kafka::BatchCursor cursor(records);
+  TRY_ASSIGN(const auto header, cursor.next());
+  if (!header || header->count() != 0 || header->has_producer_id())
+    return base::fail(base::Errc::kCorrupt, "restored records must start with an empty batch");
+  if (log_end < header->base_offset()) {
+    return base::fail(base::Errc::kOutOfRange,
+                      fmt::format("the log ends at offset {}, but had been restored up to offset {}", log_end,
+                                  header->base_offset()));
+  }
+  std::size_t missing_at = cursor.position();
+  kafka::Offset next = log_end;
+  while (cursor.remaining() > 0) {
+    const std::size_t at = cursor.position();
+    TRY_ASSIGN(const auto batch, cursor.next());
+    if (!batch) return base::fail(base::Errc::kCorrupt, "the restored records end with a partial batch");
+    TRY(kafka::check_batch(*batch));
+    if (at == missing_at && batch->next_offset() <= log_end) {
+      missing_at = cursor.position();
+      continue;
+    }
+    if (batch->base_offset() < next) {
+      return base::fail(base::Errc::kCorrupt, fmt::format("the batch at offset {} starts before offset {}",
+                                                          batch->base_offset(), next));
+    }
+    kafka::set_leader_epoch(records.subspan(at), epoch);
+    next = batch->next_offset();
+  }
+  return records.subspan(missing_at);
+}
+
+}  // namespace penstock::replication

@@ -1,0 +1,64 @@
+// Opens the backup service, and applies what backups and restores on any broker require of this one.
+#include <utility>
+
+#include "broker/remote/backup/cluster_state.h"
+#include "broker/replication/restored_append.h"
+#include "broker/server/broker_parts.h"
+#include "broker/server/env/logger.h"
+#include "kafka/objects/store_factory.h"
+
+namespace penstock::server {
+
+base::Result<> Broker::Parts::open_backups() {
+  aio::Reactor& lane = *environment->lanes().front();
+  TRY_ASSIGN(auto settings, objects::parse_store_settings(store_config, objects::aws_environment()));
+  TRY_ASSIGN(const auto own, kafka::StoreFactory::create(settings, environment->disk()));
+  std::string prefix = std::exchange(settings.prefix, "");
+  TRY_ASSIGN(const auto root, kafka::StoreFactory::create(std::move(settings), environment->disk()));
+  const auto open = [&](const kafka::StoreFactory& factory) {
+    if (auto store = environment->object_store(lane)) return store;
+    aio::Transport& transport = *store_transports.emplace_back(environment->transport(lane));
+    return factory.open(lane, transport, environment->disk(), environment->random());
+  };
+  backups = std::make_unique<Backups>(
+      environment->control(),
+      backup::BackupService::Parts{.reactor = lane,
+                                   .images = metadata->images(),
+                                   .configs = *config_view,
+                                   .random = environment->random(),
+                                   .own_store = open(own),
+                                   .root_store = open(root),
+                                   .own_prefix = std::move(prefix),
+                                   .self = kafka::NodeId(metadata_config.node_id()),
+                                   .cluster_id = logs->meta().cluster_id,
+                                   .is_restore_required = backup_config.is_restore_required()},
+      make_links("backup"), make_links(replication::kRestoreClient));
+  return {};
+}
+
+void Broker::Parts::follow_restore(const metadata::MetadataImage& image) {
+  const bool rejects = backup::restore_status(image, backup_config.is_restore_required()).rejects_clients();
+  if (rejects == backup_guards.is_restoring()) return;
+  backup_guards.set_restoring(rejects);
+  if (rejects) {
+    log.info("Rejecting producers and consumers until a restore has completed");
+  } else {
+    log.info("Accepting producers and consumers, because no restore is pending");
+  }
+}
+
+// A broker confirms the hold of commits, so the other hold must already be in effect by then.
+void Broker::Parts::follow_holds(const metadata::MetadataImage& image) {
+  const base::MonoTime now = environment->control().now();
+  backup_guards.hold_compaction(backup::live_hold(image, backup::kCompactionHold), now,
+                                backup::kCompactionHoldLease);
+  backup_guards.hold_commits(backup::live_hold(image, backup::kCommitHold), now, backup::kCommitHoldLease);
+}
+
+aio::Task<net::HttpReply> Broker::Parts::answer_backups(net::HttpRequest request) {
+  if (auto refused = admin_api->access().refuse(request)) co_return std::move(*refused);
+  if (!backups) co_return Backups::answer_without_store(request);
+  co_return co_await backups->answer(std::move(request), is_ready);
+}
+
+}  // namespace penstock::server

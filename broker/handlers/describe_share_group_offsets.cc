@@ -55,7 +55,13 @@ void add_initialized_share_rows(const RequestContext& context, const metadata::M
   }
 }
 
+bool is_of_backup(const RequestContext& context) {
+  return context.client_id && context.client_id->starts_with("broker-") &&
+         context.client_id->ends_with("-backup");
+}
+
 // Like Kafka, this reports a partition whose state cannot be read as one that has no start offset.
+// A backup gets the error, because it would otherwise omit the offset.
 aio::Task<> fill_share_offsets(RequestContext& context, const metadata::MetadataImage& image,
                                ShareOffsetsGroup& group) {
   kafka::ReadShareGroupStateSummaryRequest request{.group_id = group.group_id};
@@ -80,6 +86,7 @@ aio::Task<> fill_share_offsets(RequestContext& context, const metadata::Metadata
   for (const auto& topic : summaries.results) {
     for (const auto& summary : topic.partitions) {
       ShareOffsetsRow* row = *next_row++;
+      if (summary.error_code != 0 && is_of_backup(context)) row->error_code = summary.error_code;
       if (summary.error_code != 0) continue;
       row->start_offset = summary.start_offset;
       row->leader_epoch = summary.leader_epoch;

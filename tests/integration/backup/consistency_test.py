@@ -1,0 +1,154 @@
+#!/usr/bin/env python3
+"""A backup under load is one consistent cut, and a restore survives the loss of a broker."""
+import collections
+import sys
+import threading
+import unittest
+
+sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+from backup_cluster import WAIT_SECONDS, BackupTest, ck, numbered  # noqa: E402
+from odd_client import transactional  # noqa: E402
+from penstock import metrics, wait_until  # noqa: E402
+from repeats import repeats  # noqa: E402
+
+PARTITIONS = 6
+WORKERS = 3
+# With one short window, a quota slows a job from its first response.
+STRICT_QUOTAS = {"quota.window.num": "2"}
+
+
+class Load:
+    """Each transaction writes its number to every partition of "output", and commits it as the offset of its group."""
+
+    def __init__(self, site):
+        self.site = site
+        self.is_stopping = False
+        self.commits = collections.Counter()
+        self.errors = []
+        self.threads = [threading.Thread(target=self.work, args=(f"worker{i}",)) for i in range(WORKERS)]
+        for thread in self.threads:
+            thread.start()
+
+    def work(self, name):
+        try:
+            producer = ck.Producer({**self.site.settings, "transactional.id": name, "linger.ms": 0, "retry.backoff.ms": 2})
+            consumer = ck.Consumer({**self.site.settings, "group.id": name})
+            producer.init_transactions()
+            producer.list_topics("output")
+            while not self.is_stopping:
+                number = self.commits[name] + 1
+                producer.begin_transaction()
+                for partition in range(PARTITIONS):
+                    producer.produce("output", str(number), name, partition)
+                producer.send_offsets_to_transaction([ck.TopicPartition("input", 0, number)], consumer.consumer_group_metadata())
+                producer.commit_transaction()
+                self.commits[name] = number
+            consumer.close()
+        except ck.KafkaException as error:
+            self.errors.append(error)
+
+    def wait_for_more(self):
+        before = dict(self.commits)
+        wait_until(lambda: self.errors or sum(count > before.get(name, 0) for name, count in dict(self.commits).items()) == WORKERS,
+                   WAIT_SECONDS, "every worker has committed")
+
+    def stop(self):
+        self.is_stopping = True
+        for thread in self.threads:
+            thread.join()
+
+
+class ConsistencyTest(BackupTest):
+    def test_each_transaction_is_wholly_in_or_out(self):
+        source = self.site("source", brokers=3)
+        source.create("input")
+        source.write("input", numbered(50_000))
+        source.create("output", PARTITIONS)
+        load = Load(source)
+        self.addCleanup(load.stop)
+        names = [f"backup-{i}" for i in range(repeats("PENSTOCK_BACKUPS", 3, 40))]
+        for i, name in enumerate(names):
+            load.wait_for_more()
+            source.job("Create", name, node=1 + i % 3)
+        load.stop()
+        self.assertEqual(load.errors, [])
+        source.cluster.kill()
+
+        for name in names:
+            target = self.site(name)
+            target.job("Restore", name, prefix="source")
+            expected = [f"{partition} worker{worker} {number}" for worker in range(WORKERS) for partition in range(PARTITIONS)
+                        for number in range(1, target.committed(f"worker{worker}")["input", 0] + 1)]
+            self.check_same(target.read("output", text="%p %k %s"), sorted(expected))
+            target.cluster.kill()
+
+    def test_an_open_transaction_is_aborted_with_its_offsets(self):
+        source = self.site("source")
+        source.wire.prepare(["events"])
+        source.wire.topic = "events"
+        producer = source.wire.begin("open")
+        self.assertEqual(source.wire.add("open", producer), "NONE")
+        self.assertEqual(source.wire.produce(transactional(producer), 11, "open"), "at 0")
+        self.assertEqual(source.wire.add_offsets("open", producer), "NONE")
+        self.assertEqual(source.wire.commit_offset("open", producer), "NONE")
+        source.write("events", [("after", "it")])
+        source.job("Create", "first")
+        target = self.site("target")
+        target.job("Restore", "first", prefix="source")
+        self.assertEqual(target.read("events", text="%o %k"), ["1 after"])
+        self.assertEqual(target.committed("readers"), {})
+
+    def start_slow_backup(self, source):
+        source.throttle("broker-1-backup", "consumer_byte_rate", 1_000_000)
+        source.start_job("Create", "first")
+        wait_until(lambda: source.last_job()["bytesDone"] > 0, WAIT_SECONDS, "the copy has begun")
+
+    def test_compaction_cannot_remove_a_record_of_the_cut(self):
+        source = self.site("source", overrides=STRICT_QUOTAS)
+        source.create("table", configs={"cleanup.policy": "compact", "segment.ms": "1", "min.cleanable.dirty.ratio": "0"})
+        source.write("table", numbered(400, 10_000))
+        expected = source.read("table")
+        self.start_slow_backup(source)
+        # The backup waits for its quota, and meanwhile every key is overwritten again and again.
+        wait_until(lambda: source.write("table", numbered(400)) or source.last_job()["state"] != "Running", WAIT_SECONDS,
+                   "the backup has ended")
+        wait_until(lambda: not set(source.read("table")) & set(expected), WAIT_SECONDS, "compaction has resumed")
+        self.assertGreater(metrics(source.broker, "node")["penstock_cleaner_runs_total"], 0)
+        target = self.site("target")
+        target.job("Restore", "first", prefix="source")
+        self.check_same(target.read("table"), expected)
+
+    def test_the_cut_is_retaken_if_records_are_deleted_before_their_copy(self):
+        source = self.site("source", overrides=STRICT_QUOTAS)
+        source.create("queue")
+        source.write("queue", numbered(800, 10_000))
+        source.commit("app", "queue", 0)
+        self.start_slow_backup(source)
+        source.commit("app", "queue", 790)
+        source.delete_records("queue", 790)
+        self.assertEqual(source.wait_job()["warnings"], [])
+        target = self.site("target")
+        target.job("Restore", "first", prefix="source")
+        self.assertEqual((target.committed("app"), target.bounds("queue")), ({("queue", 0): 790}, (790, 800)))
+
+    def test_another_broker_continues_a_restore(self):
+        source = self.site("source", brokers=3)
+        source.create("events", 3)
+        source.write("events", numbered(1000, 10_000))
+        source.delete_records("events", 17)
+        expected = source.read("events")
+        source.job("Create", "first")
+        source.cluster.kill()
+        target = self.site("target", brokers=3, overrides=STRICT_QUOTAS)
+        target.throttle("broker-2-penstock-backup-restore", "producer_byte_rate", 500_000)
+        target.start_job("Restore", "first", node=2, prefix="source")
+        wait_until(lambda: any(path.stat().st_size for path in target.cluster.nodes[3].data.glob("events-0/*.log")),
+                   WAIT_SECONDS, "the restore has begun")
+        target.cluster.nodes[2].kill()
+        target.job("Restore", "first", node=3, prefix="source")
+        self.check_same(target.read("events"), expected)
+        self.assertEqual(target.bounds("events"), (17, 1000))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,6 +1,7 @@
 // Opens the backup service, and applies what backups and restores on any broker require of this one.
 #include <utility>
 
+#include "base/metrics.h"
 #include "broker/remote/backup/cluster_state.h"
 #include "broker/replication/restored_append.h"
 #include "broker/server/broker_parts.h"
@@ -8,6 +9,14 @@
 #include "kafka/objects/store_factory.h"
 
 namespace penstock::server {
+
+namespace {
+
+base::Gauge restore_pending(
+    "penstock_restore_pending",
+    "1 while this broker rejects producers and consumers until a restore has completed.");
+
+}  // namespace
 
 base::Result<> Broker::Parts::open_backups() {
   aio::Reactor& lane = *environment->lanes().front();
@@ -40,6 +49,7 @@ void Broker::Parts::follow_restore(const metadata::MetadataImage& image) {
   const bool rejects = backup::restore_status(image, backup_config.is_restore_required()).rejects_clients();
   if (rejects == backup_guards.is_restoring()) return;
   backup_guards.set_restoring(rejects);
+  restore_pending.set(rejects ? 1 : 0);
   if (rejects) {
     log.info("Rejecting producers and consumers until a restore has completed");
   } else {

@@ -25,6 +25,8 @@ base::CounterArray job_failures("penstock_backup_job_failures_total",
                                 "Backups, verifications, deletions and restores that failed on this broker.",
                                 "action", action_name);
 
+base::Gauge restore_running("penstock_restore_running", "1 while this broker runs a restore.");
+
 JsonReply failure_reply(const base::Error& error) {
   if (error.code() == base::Errc::kInvalidArgument) return error_reply(400, error.what());
   if (error.code() != base::Errc::kNotFound) return error_reply(502, error.what());
@@ -96,7 +98,9 @@ aio::Task<JsonReply> BackupService::describe_backups(std::string name, std::opti
 aio::Task<> BackupService::run(Job& job) {
   const auto action = static_cast<std::size_t>(job.request.action);
   logger.info("Started the job {} for the backup {}", action_name(action), job.request.backup);
+  restore_running.set(job.request.action == Action::kRestore ? 1 : 0);
   const base::Result<> done = co_await perform(job);
+  restore_running.set(0);
   job.end_ms = parts_.reactor.wall_ms();
   for (const std::string& warning : job.progress.warnings)
     logger.warn("Backup {}: {}", job.request.backup, warning);

@@ -45,7 +45,7 @@ using AnyBrokerCall =
 class BrokerCalls {
  public:
   virtual ~BrokerCalls() = default;
-  // Takes the call's request and sets its response. ERRORS: kUnavailable, kTimedOut, kUnsupported.
+  // Takes the call's request and sets its response. ERRORS: kUnavailable, kUnsupported.
   virtual aio::Task<base::Result<>> send(kafka::NodeId broker, AnyBrokerCall call,
                                          base::Duration timeout) = 0;
 };

@@ -60,7 +60,11 @@ class Backups::Calls final : public backup::BrokerCalls {
   template <typename Request>
   aio::Task<base::Result<>> send_typed(kafka::NodeId broker, metadata::Call<Request>* call,
                                        base::Duration timeout) {
-    CO_TRY_ASSIGN(call->response, co_await links_->call(broker, std::move(call->request), timeout));
+    auto response = co_await links_->call(broker, std::move(call->request), timeout);
+    // A failed TLS handshake or authentication may also pass, for example while certificates are renewed.
+    if (!response && response.error().code() != base::Errc::kUnsupported)
+      co_return base::fail(base::Errc::kUnavailable, response.error().what());
+    CO_TRY_ASSIGN(call->response, std::move(response));
     co_return base::Result<>{};
   }
 

@@ -1,0 +1,138 @@
+#include "kafka/backup/repository.h"
+
+#include <gtest/gtest.h>
+
+#include "base/aio/sleep.h"
+#include "kafka/backup/lock.h"
+#include "tests/support/memory_store.h"
+#include "tests/unit/base/objects/simulated_calls.h"
+
+namespace penstock::backup::repository_test {
+
+using base::Errc;
+
+class Repository : public ::testing::Test {
+ protected:
+  ObjectRef put(const std::string& folder, const std::string& name, const base::Bytes& content) {
+    memory.objects["backups/" + folder + name] = {content};
+    return {name, std::ssize(content), digest_of(content)};
+  }
+
+  // Stores a backup of one partition. Chunks of the same name are shared.
+  void add_backup(const std::string& name, const std::vector<std::string>& chunks) {
+    TopicEntry topic{.name = "events", .id = "topic-id"};
+    const std::string folder = partition_folder(topic, 0);
+    ChunkIndex index;
+    for (const std::string& chunk : chunks)
+      index.emplace_back().object = put(folder, chunk, {chunk.begin(), chunk.end()});
+    topic.partitions.emplace_back().index = put(folder, name + ".index", encode_index(index));
+    Manifest manifest{.name = name, .id = "id-" + name};
+    manifest.metadata = put("metadata/", manifest.id, encode_contents({{topic}, {}, {}}));
+    const std::string text = encode_manifest(manifest);
+    put("", manifest_key(manifest), {text.begin(), text.end()});
+  }
+
+  bool has_chunk(const std::string& name) const {
+    return memory.objects.contains("backups/data/topic-id/0/" + name);
+  }
+  base::Result<> remove(const std::string& name) {
+    return calls.wait(delete_backup(bucket, name, random, progress));
+  }
+  base::Result<Manifest> verify(const std::string& name) {
+    return calls.wait(verify_backup(bucket, name, progress));
+  }
+  void pass_minutes(int minutes) {
+    ASSERT_TRUE(calls.wait(aio::sleep_for(calls.reactor, base::seconds(60 * minutes))));
+  }
+
+  objects::test::SimulatedCalls calls;
+  testing::MemoryBucket memory;
+  testing::MemoryStore store{calls.reactor, memory};
+  Bucket bucket{calls.reactor, store, {}};
+  base::SeededRandom random{1};
+  Progress progress;
+};
+
+TEST_F(Repository, FaultsOfTheStoreNeverCostAnotherBackupAndNothingLeaks) {
+  for (int round = 0; round < 100; ++round) {
+    add_backup("old", {"a", "b"});
+    add_backup("new", {"b", "c"});
+    memory.inject = testing::random_store_faults(random, 15);
+    for (int i = 0; i < 3; ++i) std::ignore = remove("old");
+    memory.inject = nullptr;
+    pass_minutes(11);
+    ASSERT_TRUE(verify("new"));
+    ASSERT_TRUE(remove("old"));
+    ASSERT_TRUE(remove("new"));
+    ASSERT_TRUE(memory.objects.empty()) << memory.objects.begin()->first;
+  }
+}
+
+TEST_F(Repository, AnUnreadableBackupStopsTheDeletionOfObjects) {
+  for (const char* key : {"manifests/new/id-new", "metadata/id-new", "data/topic-id/0/new.index"}) {
+    add_backup("old", {"a", "b"});
+    add_backup("new", {"b", "c"});
+    memory.objects.at(std::string("backups/") + key).content.front() ^= 1;
+    const auto removed = remove("old");
+    ASSERT_FALSE(removed);
+    EXPECT_TRUE(removed.error().what().contains(key)) << removed.error().what();
+    EXPECT_TRUE(has_chunk("a") && has_chunk("b") && has_chunk("c"));
+    EXPECT_TRUE(remove("new"));
+    EXPECT_TRUE(memory.objects.empty());
+  }
+}
+
+TEST_F(Repository, ARunningBackupPreventsDeletionsUntilItsLockExpires) {
+  add_backup("old", {"a"});
+  Lock running(bucket, Lock::Purpose::kBackup, "1");
+  ASSERT_TRUE(calls.wait(running.acquire()));
+  for (int i = 0; i < 5; ++i) {
+    pass_minutes(4);
+    ASSERT_TRUE(calls.wait(running.renew()));
+    EXPECT_EQ(remove("old").error().code(), Errc::kConflict);
+  }
+  EXPECT_TRUE(verify("old"));
+  pass_minutes(11);
+  EXPECT_TRUE(remove("old"));
+  EXPECT_EQ(calls.wait(running.renew()).error().code(), Errc::kConflict);
+}
+
+TEST_F(Repository, ADeletionPreventsBackups) {
+  Lock deletion(bucket, Lock::Purpose::kDeletion, "1");
+  Lock backup(bucket, Lock::Purpose::kBackup, "2");
+  ASSERT_TRUE(calls.wait(deletion.acquire()));
+  EXPECT_EQ(calls.wait(backup.acquire()).error().code(), Errc::kConflict);
+  EXPECT_EQ(memory.objects.size(), 1U);
+}
+
+TEST_F(Repository, ADeniedReadIsNotAMissingBackup) {
+  add_backup("old", {"a"});
+  EXPECT_EQ(verify("other").error().code(), Errc::kNotFound);
+  EXPECT_EQ(verify("../old").error().code(), Errc::kInvalidArgument);
+  memory.inject = [](testing::StoreOperation operation, const std::string&) {
+    return operation == testing::StoreOperation::kGet
+               ? testing::StoreInjection{.fault = objects::Fault::kDenied}
+               : testing::StoreInjection{};
+  };
+  EXPECT_EQ(verify("old").error().code(), Errc::kIo);
+}
+
+// These bytes are format version 1, which every later release must read.
+TEST(Contents, KeepsItsStoredFormat) {
+  const Contents contents{
+      .topics = {{"t", "i", 3, true, {{"k", "v"}}, {{"d", "e"}}, {{1, 2, 4, {"n", 5, "s"}}}}},
+      .groups = {{"g", true, {{"t", 6, 7, "m"}}}},
+      .settings = {"r"}};
+  const base::Bytes stored = {2, 2,   2, 't', 2, 'i', 6,  2,  2, 2,   'k', 2, 'v', 2,
+                              2, 'd', 2, 'e', 2, 2,   4,  8,  2, 'n', 10,  2, 's', 2,
+                              2, 'g', 2, 2,   2, 't', 12, 14, 2, 'm', 2,   2, 'r'};
+  EXPECT_EQ(encode_contents(contents), stored);
+  EXPECT_EQ(decode_contents(stored).value(), contents);
+  for (std::size_t size = 0; size < stored.size(); ++size)
+    EXPECT_FALSE(decode_contents(base::ByteSpan(stored).first(size))) << size;
+  const base::Bytes index = {2, 2, 2, 4, 6, 8, 10, 2, 'n', 12, 2, 's'};
+  EXPECT_EQ(decode_index(index).value(), (ChunkIndex{{1, 2, {3, 4, 5}, {"n", 6, "s"}}}));
+  EXPECT_EQ(decode_index(base::Bytes{4, 0}).error().code(), Errc::kUnsupported);
+}
+
+}  // namespace penstock::backup::repository_test

@@ -6,7 +6,7 @@ import threading
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
-from backup_cluster import WAIT_SECONDS, BackupTest, ck, numbered  # noqa: E402
+from backup_cluster import WAIT_SECONDS, BackupTest, admin, ck, numbered, results  # noqa: E402
 from odd_client import transactional  # noqa: E402
 from penstock import metrics, wait_until  # noqa: E402
 from repeats import repeats  # noqa: E402
@@ -130,6 +130,35 @@ class ConsistencyTest(BackupTest):
         target = self.site("target")
         target.job("Restore", "first", prefix="source")
         self.assertEqual((target.committed("app"), target.bounds("queue")), ({("queue", 0): 790}, (790, 800)))
+
+    def test_an_interrupted_backup_leaves_no_backup_and_holds_nothing(self):
+        source = self.site("source", overrides=STRICT_QUOTAS)
+        source.create("table", configs={"cleanup.policy": "compact", "segment.ms": "1", "min.cleanable.dirty.ratio": "0"})
+        source.write("table", numbered(800, 10_000))
+        self.start_slow_backup(source)
+        source.broker.stop()
+        source.start()
+        self.assertEqual(source.http("backups")[1], {"backups": []})
+        wait_until(lambda: source.write("table", [("k0", "new")]) or "0 k0" not in source.read("table", text="%o %k"),
+                   WAIT_SECONDS, "compaction has resumed")
+        source.throttle("broker-1-backup", "consumer_byte_rate", None)
+        source.job("Create", "first")
+        source.job("Verify", "first")
+
+    def test_a_backup_after_an_unclean_election_has_the_new_records(self):
+        source = self.site("source", brokers=3, overrides={"replica.lag.time.max.ms": "1000"})
+        configs = {"unclean.leader.election.enable": "true", "min.insync.replicas": "1"}
+        results(source.admin.create_topics([admin.NewTopic("events", 1, replica_assignment=[[2, 3]], config=configs)]))
+        source.cluster.nodes[3].stop()
+        source.write("events", numbered(300, 10_000))
+        source.job("Create", "first")
+        source.cluster.nodes[2].stop()
+        source.cluster.nodes[3].start()
+        source.write("events", numbered(400, 10_000, first=1000))
+        source.job("Create", "second")
+        target = self.site("target")
+        target.job("Restore", "second", prefix="source")
+        self.check_same(target.read("events", text="%k"), [f"k{i}" for i in range(1000, 1400)])
 
     def test_another_broker_continues_a_restore(self):
         source = self.site("source", brokers=3)

@@ -1,6 +1,6 @@
 # The namespace and the CRDs that manifests/install.yaml needs. Keep them when you uninstall the operator.
 #
-# Warning: deleting this file's objects deletes every KafkaCluster, KafkaTopic and KafkaUser.
+# Warning: deleting this file's objects deletes every KafkaCluster, KafkaTopic, KafkaUser and KafkaBackup.
 #
 # Derived from crds/ and manifests/operator/ by scripts/checks/manifests.py --update.
 apiVersion: v1
@@ -14,6 +14,267 @@ metadata:
   annotations:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     kustomize.toolkit.fluxcd.io/prune: disabled
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: kafkabackups.penstock.dev
+  # Deleting a CRD deletes every resource of its kind. This label and these annotations protect the CRD
+  # from deletion by kubectl (with the deletion protection policy) and from pruning by Argo CD and Flux.
+  labels:
+    penstock.dev/deletion-protection: "true"
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+spec:
+  group: penstock.dev
+  scope: Namespaced
+  names:
+    kind: KafkaBackup
+    listKind: KafkaBackupList
+    plural: kafkabackups
+    singular: kafkabackup
+    shortNames: [kbk]
+    categories: [penstock]
+  versions:
+  - name: v1alpha1
+    served: true
+    storage: true
+    subresources:
+      status: {}
+    additionalPrinterColumns:
+    - name: Cluster
+      type: string
+      jsonPath: .spec.clusterRef.name
+      description: KafkaCluster that is backed up.
+    - name: Ready
+      type: string
+      jsonPath: .status.conditions[?(@.type=="Ready")].status
+      description: Whether the backup has completed.
+    - name: Status
+      type: string
+      jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      description: Reason of the Ready condition.
+    - name: Bytes
+      type: integer
+      jsonPath: .status.sizeBytes
+      description: Size of all records in the backup.
+    - name: Time
+      type: string
+      jsonPath: .status.time
+      description: Time of the consistent cut.
+    - name: Prefix
+      type: string
+      jsonPath: .status.prefix
+      description: Prefix to restore the backup from.
+    - name: Uploaded
+      type: integer
+      jsonPath: .status.uploadedBytes
+      priority: 1
+      description: Bytes that this backup uploaded.
+    - name: Offsets
+      type: integer
+      jsonPath: .status.offsets
+      priority: 1
+      description: Number of offsets in all partitions.
+    - name: Age
+      type: date
+      jsonPath: .metadata.creationTimestamp
+      description: Time since the resource was created.
+    schema:
+      openAPIV3Schema:
+        type: object
+        description: A consistent backup of a KafkaCluster in its object storage. The operator takes it once.
+        required: [spec]
+        properties:
+          apiVersion:
+            type: string
+            description: The version of this schema, penstock.dev/v1alpha1.
+          kind:
+            type: string
+            description: Always KafkaBackup.
+          metadata:
+            type: object
+            properties:
+              name:
+                type: string
+                maxLength: 253
+                description: Name of the resource, which is also the name of the backup in the bucket.
+          spec:
+            type: object
+            description: What to back up.
+            required: [clusterRef]
+            properties:
+              clusterRef:
+                type: object
+                description: KafkaCluster to back up. It must have spec.objectStorage. Immutable.
+                required: [name]
+                properties:
+                  name:
+                    type: string
+                    maxLength: 253
+                    pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                    description: Name of a KafkaCluster in the same namespace.
+              full:
+                type: boolean
+                description: If true, all records are uploaded again. By default the backup shares the objects of earlier backups.
+              deletionPolicy:
+                type: string
+                enum: [Retain, Delete]
+                default: Retain
+                description: What happens to the backup in the bucket when this resource is deleted. Retain keeps it. Delete deletes it if the cluster is still running, and otherwise keeps it.
+            x-kubernetes-validations:
+            - rule: "self.clusterRef == oldSelf.clusterRef"
+              message: "clusterRef cannot be changed; create a new KafkaBackup instead"
+          status:
+            type: object
+            description: Observed state of the backup. Only the operator writes it.
+            default:
+              conditions:
+              - {type: Ready, status: Unknown, reason: Pending, message: Waiting for the operator, lastTransitionTime: "1970-01-01T00:00:00Z"}
+            properties:
+              observedGeneration:
+                type: integer
+                format: int64
+                description: The metadata.generation that this status reflects.
+              state:
+                type: string
+                description: Pending, Running, Completed, Failed or Deleting. A failed backup is not retried.
+              startTime:
+                type: string
+                format: date-time
+                description: Time at which the backup started.
+              completionTime:
+                type: string
+                format: date-time
+                description: Time at which the operator saw the backup complete or fail.
+              time:
+                type: string
+                format: date-time
+                description: Time of the consistent cut. The backup holds the state of the cluster at this time.
+              backupId:
+                type: string
+                description: ID of the backup in the bucket.
+              clusterId:
+                type: string
+                description: Kafka cluster ID of the cluster that was backed up.
+              location:
+                type: string
+                description: Bucket or directory and prefix that hold the backup.
+              prefix:
+                type: string
+                description: Prefix of the cluster that was backed up. Use it as spec.restoreFrom.prefix of a new KafkaCluster.
+              sizeBytes:
+                type: integer
+                format: int64
+                description: Size of all records in the backup.
+              uploadedBytes:
+                type: integer
+                format: int64
+                description: Bytes that this backup uploaded. It shares the rest with earlier backups.
+              topics:
+                type: integer
+                format: int64
+                description: Number of topics in the backup.
+              partitions:
+                type: integer
+                format: int64
+                description: Number of partitions in the backup.
+              offsets:
+                type: integer
+                format: int64
+                description: Sum of the end offset minus the start offset over all partitions.
+              groups:
+                type: integer
+                format: int64
+                description: Number of groups whose committed offsets are in the backup.
+              warnings:
+                type: array
+                description: The first warnings that the job reported.
+                items:
+                  type: string
+                  description: Text of a warning.
+              job:
+                type: object
+                description: The job that a broker runs for this work. Absent after it has completed.
+                properties:
+                  pod:
+                    type: string
+                    description: Pod of the broker that runs the job. Its log has the details.
+                  id:
+                    type: string
+                    description: ID of the job on that broker. Absent between attempts.
+                  attempts:
+                    type: integer
+                    format: int32
+                    description: Number of attempts that failed or were interrupted.
+                  retryTime:
+                    type: string
+                    format: date-time
+                    description: Time of the next attempt, after one has failed.
+                  reason:
+                    type: string
+                    description: Reason why the last attempt failed.
+                  message:
+                    type: string
+                    description: Explanation of why the last attempt failed.
+                  step:
+                    type: string
+                    description: What the job is doing.
+                  partitionsDone:
+                    type: integer
+                    format: int64
+                    description: Number of partitions that the job has finished.
+                  partitionsTotal:
+                    type: integer
+                    format: int64
+                    description: Total number of partitions.
+                  bytesDone:
+                    type: integer
+                    format: int64
+                    description: Bytes that the job has processed.
+                  bytesTotal:
+                    type: integer
+                    format: int64
+                    description: Total number of bytes, or 0 if it is unknown.
+                  updateTime:
+                    type: string
+                    format: date-time
+                    description: Time at which the progress last changed.
+              conditions:
+                type: array
+                description: Conditions of the backup, one for each type.
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys: [type]
+                items:
+                  type: object
+                  description: A standard Kubernetes status condition.
+                  required: [type, status, lastTransitionTime, reason]
+                  properties:
+                    type:
+                      type: string
+                      description: Type of the condition. Ready summarizes the state of the resource.
+                    status:
+                      type: string
+                      enum: ["True", "False", Unknown]
+                      description: Status of the condition.
+                    observedGeneration:
+                      type: integer
+                      format: int64
+                      description: The metadata.generation that this condition reflects.
+                    lastTransitionTime:
+                      type: string
+                      format: date-time
+                      description: Time at which the status of the condition last changed.
+                    reason:
+                      type: string
+                      minLength: 1
+                      maxLength: 1024
+                      description: Machine-readable reason for the status, in CamelCase.
+                    message:
+                      type: string
+                      maxLength: 32768
+                      description: Human-readable explanation of the status.
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -100,6 +361,16 @@ spec:
       jsonPath: .status.clusterId
       priority: 1
       description: Kafka cluster ID.
+    - name: Prefix
+      type: string
+      jsonPath: .status.objectStorage.prefix
+      priority: 1
+      description: Prefix of the cluster's objects in the bucket.
+    - name: LastBackup
+      type: date
+      jsonPath: .status.backups.lastSuccessfulTime
+      priority: 1
+      description: Time since the last completed backup.
     - name: Age
       type: date
       jsonPath: .metadata.creationTimestamp
@@ -114,6 +385,8 @@ spec:
           message: 'spec.storage.size: a volume cannot shrink; the size must be at least the current volume size (status.volumeSize)'
         - rule: '!has(oldSelf.status) || !has(oldSelf.status.boundStorageClassName) || (has(self.spec.storage.storageClassName) ? self.spec.storage.storageClassName : '''') in [oldSelf.status.boundStorageClassName, has(oldSelf.spec.storage.storageClassName) ? oldSelf.spec.storage.storageClassName : '''']'
           message: 'spec.storage.storageClassName: the storage class cannot be changed, added or removed after a PVC is bound (status.boundStorageClassName)'
+        - rule: "!has(self.spec.restoreFrom) || (has(oldSelf.status) && has(oldSelf.status.restore) ? oldSelf.status.restore.state != 'Completed' || (has(oldSelf.spec.restoreFrom) && self.spec.restoreFrom.backup == oldSelf.spec.restoreFrom.backup && self.spec.restoreFrom.prefix == oldSelf.spec.restoreFrom.prefix) : has(oldSelf.spec.restoreFrom))"
+          message: "spec.restoreFrom can be set only when the KafkaCluster is created, and its backup and prefix cannot change after the restore; create a new KafkaCluster to restore a backup"
         properties:
           apiVersion:
             type: string
@@ -753,6 +1026,139 @@ spec:
                       maxLength: 250
                       pattern: '^[a-zA-Z0-9._-]*\*?$'
                       description: Name of a topic in Kafka, or a prefix followed by *.
+              objectStorage:
+                type: object
+                description: S3 bucket or shared directory for tiered topics and backups. Adding, changing or removing it restarts the brokers one at a time. The operator refuses to change the location while a topic is tiered.
+                properties:
+                  bucket:
+                    type: string
+                    maxLength: 255
+                    pattern: ^[a-zA-Z0-9][a-zA-Z0-9._-]+[a-zA-Z0-9]$
+                    description: Name of an existing S3 bucket, without s3:// or a path.
+                  directory:
+                    type: object
+                    description: A directory that all brokers share, instead of a bucket.
+                    properties:
+                      claimName:
+                        type: string
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                        default: penstock-objects
+                        description: Name of an existing ReadWriteMany PVC. Without Kubernetes, penstock-local provides the default as the directory objects in its home.
+                  prefix:
+                    type: string
+                    maxLength: 200
+                    pattern: ^[a-zA-Z0-9_=-][a-zA-Z0-9._=-]*(/[a-zA-Z0-9_=-][a-zA-Z0-9._=-]*)*/?$
+                    description: Folder in the bucket or directory that holds all objects of this cluster. Defaults to NAMESPACE/NAME/. No two clusters may use the same prefix.
+                  endpoint:
+                    type: string
+                    maxLength: 300
+                    pattern: '^https?://([a-zA-Z0-9._-]+|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?/?$'
+                    description: URL of the S3 server. Defaults to the AWS endpoint of the region.
+                  region:
+                    type: string
+                    maxLength: 63
+                    pattern: ^[a-zA-Z0-9_-]+$
+                    description: Region of the bucket. Required for AWS. Defaults to us-east-1 if endpoint is set.
+                  credentialsSecretRef:
+                    type: object
+                    description: Secret with the keys AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. The brokers load changes to it without a restart.
+                    required: [name]
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                        description: Name of a Secret in the namespace of the cluster.
+                  serviceAccountAnnotations:
+                    type: object
+                    maxProperties: 20
+                    description: Annotations for the ServiceAccount CLUSTER-brokers that select web identity, such as eks.amazonaws.com/role-arn. An admission webhook must then set AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE in the pods.
+                    additionalProperties:
+                      type: string
+                      maxLength: 2048
+                      description: Value of the annotation.
+                  podIdentity:
+                    type: boolean
+                    description: If true, the brokers use EKS Pod Identity. Create the association for the ServiceAccount CLUSTER-brokers first.
+                  caSecretRef:
+                    type: object
+                    description: Secret with the CA certificates to trust instead of the system's. The brokers read it when they start.
+                    required: [name]
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                        description: Name of a Secret in the namespace of the cluster.
+                      key:
+                        type: string
+                        maxLength: 253
+                        pattern: ^[a-zA-Z0-9_-][a-zA-Z0-9._-]*$
+                        default: ca.crt
+                        description: Key of the Secret that holds the certificates in PEM format.
+                  stsEndpoint:
+                    type: string
+                    maxLength: 300
+                    pattern: '^https?://([a-zA-Z0-9._-]+|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?/?$'
+                    description: URL of STS for web identity. Defaults to the AWS endpoint of the region.
+                  addressing:
+                    type: string
+                    enum: [Auto, Path, VirtualHost]
+                    description: Whether the bucket is part of the path or of the host name. By default it is part of the path if endpoint is set or its name contains a dot.
+                  checksum:
+                    type: string
+                    enum: [CRC32C, MD5]
+                    description: Checksum that the server verifies on upload. Defaults to CRC32C. Use MD5, which takes more CPU, only if the server rejects or ignores CRC32C.
+                x-kubernetes-validations:
+                - rule: "has(self.bucket) != has(self.directory)"
+                  message: "set exactly one of bucket and directory"
+                - rule: "!has(self.bucket) || has(self.region) || has(self.endpoint)"
+                  message: "a bucket needs region, or endpoint if it is not in AWS"
+                - rule: "!has(self.bucket) || [has(self.credentialsSecretRef), has(self.serviceAccountAnnotations) && size(self.serviceAccountAnnotations) > 0, has(self.podIdentity) && self.podIdentity].exists_one(x, x)"
+                  message: "a bucket needs exactly one of credentialsSecretRef, serviceAccountAnnotations and podIdentity"
+                - rule: "!has(self.directory) || !(has(self.endpoint) || has(self.region) || has(self.credentialsSecretRef) || has(self.serviceAccountAnnotations) || has(self.podIdentity) || has(self.caSecretRef) || has(self.stsEndpoint) || has(self.addressing) || has(self.checksum))"
+                  message: "directory can be combined only with prefix"
+              backups:
+                type: object
+                description: Schedule on which the operator creates KafkaBackups, and how many it keeps. Requires objectStorage.
+                required: [schedule, keep]
+                properties:
+                  schedule:
+                    type: string
+                    maxLength: 200
+                    pattern: '^\s*(@(yearly|annually|monthly|weekly|daily|midnight|hourly)|[0-9a-zA-Z*?,/-]+(\s+[0-9a-zA-Z*?,/-]+){4})\s*$'
+                    description: Schedule in the syntax of a CronJob, such as "0 2 * * *" or "@daily". After missed runs, only one backup is created.
+                  timeZone:
+                    type: string
+                    maxLength: 64
+                    pattern: ^[A-Z][a-zA-Z0-9_+-]*(/[a-zA-Z0-9_+-]+)*$
+                    default: UTC
+                    description: IANA time zone of the schedule, such as Europe/Berlin.
+                  keep:
+                    type: integer
+                    format: int32
+                    minimum: 1
+                    maximum: 1000
+                    description: Number of completed scheduled backups to keep. The operator deletes older ones from the bucket. It never deletes a backup that the schedule did not create.
+              restoreFrom:
+                type: object
+                description: Backup to restore into this cluster before it serves clients. It can be set only when the KafkaCluster is created, and can be removed after the restore. Requires objectStorage.
+                required: [backup, prefix]
+                properties:
+                  backup:
+                    type: string
+                    maxLength: 253
+                    pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                    description: Name of the backup.
+                  prefix:
+                    type: string
+                    maxLength: 200
+                    pattern: ^[a-zA-Z0-9_=-][a-zA-Z0-9._=-]*(/[a-zA-Z0-9_=-][a-zA-Z0-9._=-]*)*/?$
+                    description: Prefix of the cluster that was backed up, in the same bucket or directory. It is that cluster's status.objectStorage.prefix, by default NAMESPACE/NAME/. It must not overlap this cluster's own prefix.
+                  suspendRetention:
+                    type: boolean
+                    description: If true, topics are restored with retention.ms=-1 and retention.bytes=-1, so that records that have expired since the backup stay. KafkaTopics do not change these two configs while this field is true.
               deletionProtection:
                 type: boolean
                 default: false
@@ -840,6 +1246,8 @@ spec:
               message: nodeTLS cannot be Disabled when listeners, authorization or certificates is set, because any client could then impersonate a broker
             - rule: "has(self.authorization) || !has(oldSelf.authorization) || !has(self.listeners) || self.listeners.all(l, !has(l.authentication) || l.authentication.all(a, a.type != 'MutualTLS'))"
               message: authorization cannot be removed while a listener accepts MutualTLS, because every certificate ever issued, including those of deleted users, would have full access
+            - rule: "has(self.objectStorage) || !(has(self.backups) || has(self.restoreFrom))"
+              message: "backups and restoreFrom need objectStorage"
           status:
             type: object
             description: Observed state of the cluster. Only the operator writes it.
@@ -1136,6 +1544,126 @@ spec:
                       type: integer
                       format: int32
                       description: Node ID of a broker.
+              objectStorage:
+                type: object
+                description: Where the cluster stores its objects. Present only with spec.objectStorage.
+                properties:
+                  prefix:
+                    type: string
+                    description: Prefix of this cluster. Use it as spec.restoreFrom.prefix of a new cluster.
+                  location:
+                    type: string
+                    description: Bucket or directory and prefix, as a broker reports them.
+              backups:
+                type: object
+                description: The schedule and the last completed KafkaBackup of this cluster.
+                properties:
+                  schedule:
+                    type: string
+                    description: Schedule from which nextScheduleTime was computed.
+                  timeZone:
+                    type: string
+                    description: Time zone in which nextScheduleTime was computed.
+                  lastScheduleTime:
+                    type: string
+                    format: date-time
+                    description: Scheduled time of the last KafkaBackup that the operator created.
+                  nextScheduleTime:
+                    type: string
+                    format: date-time
+                    description: Time at which the next backup is due.
+                  lastSuccessfulBackup:
+                    type: string
+                    description: Name of the newest completed KafkaBackup.
+                  lastSuccessfulTime:
+                    type: string
+                    format: date-time
+                    description: Time at which that backup took its consistent cut.
+              restore:
+                type: object
+                description: State of the restore. Present only if the cluster was created with spec.restoreFrom.
+                properties:
+                  state:
+                    type: string
+                    default: Pending
+                    description: Pending, Running, Completed or Failed. The cluster serves clients only when it is Completed.
+                  backup:
+                    type: string
+                    description: Name of the backup.
+                  prefix:
+                    type: string
+                    description: Prefix that the backup is read from.
+                  reason:
+                    type: string
+                    description: Reason why the last attempt failed, such as BackupNotFound or BackupCorrupt.
+                  message:
+                    type: string
+                    description: What the restore is doing or waiting for, or why it failed.
+                  startTime:
+                    type: string
+                    format: date-time
+                    description: Time at which the restore started.
+                  completionTime:
+                    type: string
+                    format: date-time
+                    description: Time at which the operator saw the restore complete.
+                  backupTime:
+                    type: string
+                    format: date-time
+                    description: Time at which the restored backup took its consistent cut.
+                  warnings:
+                    type: array
+                    description: The first warnings that the job reported.
+                    items:
+                      type: string
+                      description: Text of a warning.
+                  job:
+                    type: object
+                    description: The job that a broker runs for this work. Absent after it has completed.
+                    properties:
+                      pod:
+                        type: string
+                        description: Pod of the broker that runs the job. Its log has the details.
+                      id:
+                        type: string
+                        description: ID of the job on that broker. Absent between attempts.
+                      attempts:
+                        type: integer
+                        format: int32
+                        description: Number of attempts that failed or were interrupted.
+                      retryTime:
+                        type: string
+                        format: date-time
+                        description: Time of the next attempt, after one has failed.
+                      reason:
+                        type: string
+                        description: Reason why the last attempt failed.
+                      message:
+                        type: string
+                        description: Explanation of why the last attempt failed.
+                      step:
+                        type: string
+                        description: What the job is doing.
+                      partitionsDone:
+                        type: integer
+                        format: int64
+                        description: Number of partitions that the job has finished.
+                      partitionsTotal:
+                        type: integer
+                        format: int64
+                        description: Total number of partitions.
+                      bytesDone:
+                        type: integer
+                        format: int64
+                        description: Bytes that the job has processed.
+                      bytesTotal:
+                        type: integer
+                        format: int64
+                        description: Total number of bytes, or 0 if it is unknown.
+                      updateTime:
+                        type: string
+                        format: date-time
+                        description: Time at which the progress last changed.
               rollout:
                 type: object
                 description: Progress of a rolling restart. Present only while one is in progress.

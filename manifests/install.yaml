@@ -21,15 +21,19 @@ metadata:
 rules:
 # The operator's permissions in each namespace that it watches. When you add a verb, state what uses it.
 #
-# The custom resources. The operator never creates or deletes one and never changes a spec. It uses patch for finalizers.
+# The custom resources. The operator never changes a spec. It uses patch for finalizers.
 - apiGroups: [penstock.dev]
   resources: [kafkaclusters]
   verbs: [get, list, watch]
 - apiGroups: [penstock.dev]
   resources: [kafkatopics, kafkausers]
   verbs: [get, list, watch, patch]
+# spec.backups of a KafkaCluster creates KafkaBackups on a schedule, and deletes the old ones.
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status]
+  resources: [kafkabackups]
+  verbs: [get, list, watch, patch, create, delete]
+- apiGroups: [penstock.dev]
+  resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status, kafkabackups/status]
   verbs: [patch]
 # Required to set blockOwnerDeletion in owner references if the API server enforces owner reference permissions.
 - apiGroups: [penstock.dev]
@@ -143,7 +147,7 @@ subjects:
   namespace: penstock-system
 ---
 # Kubernetes aggregates these roles into the built-in ClusterRoles view, edit and admin, so that users with those roles can also
-# view or edit KafkaClusters, KafkaTopics and KafkaUsers.
+# view or edit KafkaClusters, KafkaTopics, KafkaUsers and KafkaBackups.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -155,7 +159,8 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters, kafkaclusters/status, kafkaclusters/scale, kafkatopics, kafkatopics/status, kafkausers, kafkausers/status]
+  resources: [kafkaclusters, kafkaclusters/status, kafkaclusters/scale, kafkatopics, kafkatopics/status, kafkausers, kafkausers/status,
+              kafkabackups, kafkabackups/status]
   verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -168,7 +173,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters, kafkatopics, kafkausers]
+  resources: [kafkaclusters, kafkatopics, kafkausers, kafkabackups]
   verbs: [create, update, patch, delete, deletecollection]
 - apiGroups: [penstock.dev]
   resources: [kafkaclusters/scale]

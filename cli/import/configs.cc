@@ -28,8 +28,6 @@ struct DroppedConfigs {
   std::string_view action;
 };
 
-constexpr std::string_view kNoTiers = "The operator cannot set up tiered storage, so data stays on disk.";
-constexpr std::string_view kSizeForRetention = "Check that spec.storage.size holds the whole retention.";
 constexpr std::string_view kKafka4Removed = "Kafka 4.0 removed this config.";
 
 constexpr DroppedConfigs kDroppedBrokerConfigs[] = {
@@ -47,8 +45,14 @@ constexpr DroppedConfigs kDroppedBrokerConfigs[] = {
     {"cordoned.log.dirs group.share.dlq.manager.class.name group.share.persister.class.name "
      "transaction.two.phase.commit.enable delegation.token. group.streams.topology.description.plugin.class",
      Severity::kWarning, "The broker does not support this feature.", "Check whether you depend on it."},
-    {"remote. log.remote. log.local.retention. follower.fetch.last.tiered.offset.enable", Severity::kWarning,
-     kNoTiers, kSizeForRetention},
+    {"remote.log.storage.system.enable", Severity::kWarning,
+     "The operator sets this config from spec.objectStorage.", "To tier topics, set spec.objectStorage."},
+    {"remote.fetch. remote.list. remote.log.index. remote.log.metadata. remote.log.reader. "
+     "remote.log.storage. "
+     "remote.log.manager.copier. remote.log.manager.copy.quota. remote.log.manager.expiration. "
+     "remote.log.manager.fetch.quota. remote.log.manager.follower. remote.log.manager.task.retry. "
+     "remote.log.manager.thread. rlmm.config. rsm.config. follower.fetch.last.tiered.offset.enable",
+     Severity::kNote, "Tiered storage is built in, and does not use this config.", kNoAction},
     {"broker.rack", Severity::kNote, "Strimzi ignores this config.", "For rack awareness, set spec.rack."},
     {"inter.broker.protocol.version log.message.format.version log.message.downconversion.enable zookeeper. "
      "auto.include.jmx.reporter",
@@ -73,7 +77,6 @@ constexpr DroppedConfigs kDroppedBrokerConfigs[] = {
 };
 
 constexpr DroppedConfigs kDroppedTopicConfigs[] = {
-    {"remote. local.retention.", Severity::kWarning, kNoTiers, kSizeForRetention},
     {"message.format.version message.downconversion.enable", Severity::kNote, kKafka4Removed, kNoAction},
     {"message.timestamp.difference.max.ms", Severity::kWarning, kKafka4Removed,
      "Set message.timestamp.before.max.ms and message.timestamp.after.max.ms."},
@@ -220,8 +223,12 @@ void translate_broker_configs(const Field& configs, std::int64_t brokers, Json& 
 void translate_topic_configs(const Field& configs, Json& spec) {
   for (const auto& [key, field] : configs.members()) {
     if (key != "min.insync.replicas") {
-      if (!drop_unsupported(key, field, kDroppedTopicConfigs, kKafkaTopicConfigs))
-        spec["config"][key] = config_value(field);
+      if (drop_unsupported(key, field, kDroppedTopicConfigs, kKafkaTopicConfigs)) continue;
+      spec["config"][key] = config_value(field);
+      if (key == "remote.storage.enable" && config_text(spec["config"][key]) == "true") {
+        field.report(Severity::kWarning, "A tiered topic is created only if its cluster has object storage.",
+                     "Set spec.objectStorage of the KafkaCluster, or remove this config.");
+      }
     } else if (const auto min_isr = config_count(field)) {
       const std::int64_t factor = kube::number_at(spec, "/replicationFactor", *min_isr);
       spec["minInSyncReplicas"] = std::min(*min_isr, factor);

@@ -6,7 +6,8 @@ namespace {
 // Early Topic Operators created a KafkaTopic for every topic in the cluster, including these.
 bool is_internal_topic(std::string_view name) {
   return name == "__consumer_offsets" || name == "__transaction_state" || name == "__share_group_state" ||
-         name.starts_with("__strimzi") || name.starts_with("strimzi.cruisecontrol.");
+         name == "__remote_log_metadata" || name.starts_with("__strimzi") ||
+         name.starts_with("strimzi.cruisecontrol.");
 }
 
 }  // namespace

@@ -20,6 +20,7 @@
 #include "cli/home/location.h"
 #include "cli/home/programs.h"
 #include "cli/local/background.h"
+#include "cli/local/default_storage.h"
 #include "cli/local/instructions.h"
 #include "cli/local/supervisor.h"
 #include "cli/local/tls_wait.h"
@@ -69,8 +70,11 @@ Result<> stop_and_clean(const LocalHome& home, bool deletes_data) {
   TRY_ASSIGN(const HomeLock lock, stop_supervisor(home));
   TRY(stop_programs(home));
   if (deletes_data) {
+    const bool has_objects = remove_unused_default_storage(home);
     TRY(home.remove_data());
     say(fmt::format("Stopped the cluster and deleted its data from {}.", home.path()));
+    if (has_objects)
+      say(fmt::format("Kept {}, which holds backups or tiered records.", home.file("objects")));
     for (const std::string& entry : home.entries_in_use())
       say(fmt::format("Kept {}: Penstock has no record of writing what is left there.", home.file(entry)));
   } else {

@@ -13,6 +13,7 @@
 
 #include "base/disk.h"
 #include "cli/kube/manifests.h"
+#include "cli/local/default_storage.h"
 #include "operator/kube/object/object.h"
 #include "operator/resources/desired.h"
 
@@ -57,7 +58,10 @@ bool is_unmodified_default(const LocalHome& home, const StartPlan& plan) {
     if (plan.manifests != home.file(default_manifest_name(is_secure))) continue;
     // Deleting the file is how a user restores the default.
     const Result<std::string> text = read_whole_file(plan.manifests);
-    return text ? *text == default_manifest_text(is_secure) : text.error().code() == Errc::kNotFound;
+    if (!text) return text.error().code() == Errc::kNotFound;
+    // Earlier releases wrote it without object storage.
+    const std::string_view plain = default_manifest_text(is_secure);
+    return *text == plain || *text == with_default_storage(plain);
   }
   return false;
 }
@@ -151,7 +155,7 @@ Result<> write_default_manifest(const LocalHome& home, const StartPlan& plan) {
   const char* name = default_manifest_name(plan.is_secure);
   std::error_code ignored;
   if (plan.manifests != home.file(name) || fs::exists(plan.manifests, ignored)) return {};
-  return home.write(name, default_manifest_text(plan.is_secure));
+  return home.write(name, with_default_storage(default_manifest_text(plan.is_secure)));
 }
 
 Result<> record_start(const LocalHome& home, const StartPlan& plan) {

@@ -6,7 +6,9 @@
 #include "operator/resources/changes.h"
 #include "operator/resources/controller_port.h"
 #include "operator/resources/lineage.h"
+#include "operator/resources/object_storage_pods.h"
 #include "operator/resources/pod_template.h"
+#include "operator/resources/restore.h"
 
 namespace penstock::plan {
 
@@ -58,6 +60,7 @@ class ClusterPlanner {
   void add_steps() {
     std::string conflict = find_controller_port_conflict(after_.cluster.security, identity_.controller_port);
     if (!conflict.empty()) return steps_.push_back({Effect::kRefusal, std::move(conflict)});
+    add_storage_change();
     add_live_config();
     add_restarts();
     add_move_steps(target_, steps_);
@@ -95,13 +98,24 @@ class ClusterPlanner {
     return resources::read_broker_config(find_named(live_.config_maps, resources::mounted_config(pod_spec)));
   }
 
+  void add_storage_change() {
+    const std::string before = resources::object_location(before_.cluster);
+    if (before.empty() || before == resources::object_location(after_.cluster)) return;
+    steps_.push_back({Effect::kUnknown, fmt::format("the cluster stops using {}; its backups stay there, and "
+                                                    "the operator refuses the change if a topic is tiered",
+                                                    before)});
+  }
+
   // What is new goes to the running brokers if they say that it can.
   void add_live_config() {
     const base::Properties before =
         properties_in(resources::server_properties(before_.cluster, before_.plan));
+    // These configs always need a restart.
+    const auto storage = resources::object_storage_properties(after_.cluster, after_.plan.brokers());
     for (const auto& [name, value] : wanted_) {
       const auto old = before.find(name);
       if (old != before.end() && old->second == value) continue;
+      if (storage.contains(name) && !after_.cluster.config.contains(name)) continue;
       const bool is_told = live_.kafka && !live_.kafka->broker.configs.empty();
       const view::Config* kind = is_told ? live_.kafka->broker.find(name) : nullptr;
       if (set_live_.contains(name) || (kind != nullptr && !kind->is_read_only)) {
@@ -137,6 +151,7 @@ class ClusterPlanner {
   NameList why_restart(const Json& pod, const resources::Node& node) const {
     const std::string started = config_of(kube::value_at(pod, "/spec")).properties;
     NameList names = resources::outdated_properties(properties_in(started), wanted_, set_live_);
+    resources::ignore_completed_restore(live_.resource, names);
     const auto restarts =
         resources::next_restarts(after_.cluster.restarted_at, live_pool(after_.cluster, node.pool).restarts);
     if (resources::is_restart_due(restarts.last, pod)) names.emplace_back("a requested restart");
@@ -209,6 +224,8 @@ void add_cluster_steps(const Target& target, Steps& steps) {
         {Effect::kLoss, "all brokers stop; their PVCs are kept unless the spec sets them to be deleted"});
   if (!target.parsed) return;
   const KafkaCluster& after = *target.parsed;
+  if (std::string overlap = resources::find_prefix_overlap(after); !overlap.empty())
+    return steps.push_back({Effect::kRefusal, std::move(overlap)});
   if (after.is_suspended)
     return steps.push_back(
         {Effect::kNote, "the KafkaCluster is suspended, so the operator applies no changes"});

@@ -1,14 +1,18 @@
 # The operator's permissions in each namespace that it watches. When you add a verb, state what uses it.
 #
-# The custom resources. The operator never creates or deletes one and never changes a spec. It uses patch for finalizers.
+# The custom resources. The operator never changes a spec. It uses patch for finalizers.
 - apiGroups: [penstock.dev]
   resources: [kafkaclusters]
   verbs: [get, list, watch]
 - apiGroups: [penstock.dev]
   resources: [kafkatopics, kafkausers]
   verbs: [get, list, watch, patch]
+# spec.backups of a KafkaCluster creates KafkaBackups on a schedule, and deletes the old ones.
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status]
+  resources: [kafkabackups]
+  verbs: [get, list, watch, patch, create, delete]
+- apiGroups: [penstock.dev]
+  resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status, kafkabackups/status]
   verbs: [patch]
 # Required to set blockOwnerDeletion in owner references if the API server enforces owner reference permissions.
 - apiGroups: [penstock.dev]

@@ -100,6 +100,11 @@ struct StopAnswer {
   std::string reason;  // Why not, for people.
 };
 
+struct AdminResponse {
+  int status = 0;
+  std::string body;
+};
+
 class BrokerAdmin {
  public:
   virtual ~BrokerAdmin() = default;
@@ -110,6 +115,10 @@ class BrokerAdmin {
   // Where it runs, from now on and after its restarts; empty for nowhere special. kConflict: its config says
   // it.
   virtual aio::Task<base::Result<>> set_rack(AdminPort port, std::string rack) = 0;
+  // Calls a route for object storage or backups, and returns the response whatever its HTTP status is.
+  // operator/backup/backup_api.h interprets it.
+  virtual aio::Task<base::Result<AdminResponse>> call_backup_route(AdminPort port, std::string method,
+                                                                   std::string target, std::string body) = 0;
   // The rest at the active controller.
   virtual aio::Task<base::Result<StopAnswer>> reserve_stop(AdminPort port, std::int32_t broker,
                                                            std::string holder) = 0;

@@ -121,7 +121,8 @@ aio::Task<Result<HttpBrokerAdmin::Reply>> HttpBrokerAdmin::call(AdminPort port, 
                                                                 std::string target, std::string body,
                                                                 std::optional<std::uint16_t> other_port) {
   const std::uint16_t number = other_port.value_or(port_);
-  const base::MonoTime deadline = reactor_.now() + kCallTimeout;
+  const base::MonoTime deadline =
+      reactor_.now() + (target.starts_with("/v1/backups") ? kBucketCallTimeout : kCallTimeout);
   const std::string host = port.host.contains(':') ? "[" + port.host + "]" : port.host;
   const std::string where = host + ":" + std::to_string(number) + " " + method + " " + target;
   const bool has_keys = nodes_ != nullptr && !port.keys_of.empty();
@@ -202,6 +203,11 @@ aio::Task<Result<>> HttpBrokerAdmin::wake_leaders(AdminPort port, std::int32_t b
   CO_TRY_ASSIGN(const Reply reply, co_await call(std::move(port), "DELETE", target, ""));
   CO_TRY(object_of(reply.status, reply.body, target));
   co_return Result<>();
+}
+
+aio::Task<Result<AdminResponse>> HttpBrokerAdmin::call_backup_route(AdminPort port, std::string method,
+                                                                    std::string target, std::string body) {
+  return call(std::move(port), std::move(method), std::move(target), std::move(body));
 }
 
 aio::Task<Result<bool>> HttpBrokerAdmin::report_dead(AdminPort port, BrokerProcess process) {

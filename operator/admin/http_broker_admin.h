@@ -15,6 +15,8 @@ class NodeDialer;
 class HttpBrokerAdmin final : public BrokerAdmin {
  public:
   static constexpr base::Duration kCallTimeout = base::seconds(3);
+  // This timeout applies to /v1/backups, for which the broker reads from the bucket.
+  static constexpr base::Duration kBucketCallTimeout = base::seconds(60);
   static constexpr std::size_t kReplyBytesMax = 1 << 20;
 
   // Without `nodes` it speaks no TLS.
@@ -32,12 +34,11 @@ class HttpBrokerAdmin final : public BrokerAdmin {
   aio::Task<base::Result<StopAnswer>> rest_leaders(AdminPort port, std::int32_t broker) override;
   aio::Task<base::Result<>> wake_leaders(AdminPort port, std::int32_t broker) override;
   aio::Task<base::Result<bool>> report_dead(AdminPort port, BrokerProcess process) override;
+  aio::Task<base::Result<AdminResponse>> call_backup_route(AdminPort port, std::string method,
+                                                           std::string target, std::string body) override;
 
  private:
-  struct Reply {
-    int status = 0;
-    std::string body;
-  };
+  using Reply = AdminResponse;
   aio::Task<base::Result<Reply>> call(AdminPort port, std::string method, std::string target,
                                       std::string body, std::optional<std::uint16_t> other_port = {});
 

@@ -8,7 +8,7 @@ file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/generated/operator/cluster/broker_con
 
 penstock_module(operator/cluster FOLDERS steps
                 DEPS base base/aio kafka operator/kube operator/kube/object operator/resources
-                     operator/admin operator/controller operator/doctor/collect operator/doctor/rules operator/pki
+                     operator/admin operator/backup operator/controller operator/doctor/collect operator/doctor/rules operator/pki
                      operator/rebalance operator/rebalance/planner operator/topic kafka/client kafka/tls
                 LIBS nlohmann_json::nlohmann_json)
 penstock_precompile(operator/cluster <cmake/json_templates.h> <base/log.h> <operator/cluster/cluster_context.h>)

@@ -13,6 +13,7 @@
 #include "operator/cluster/security_state.h"
 #include "operator/controller/deps.h"
 #include "operator/controller/step.h"
+#include "operator/kube/object/conditions.h"
 #include "operator/resources/broker_config.h"
 #include "operator/resources/deleted_topic.h"
 #include "operator/resources/kafka_cluster.h"
@@ -33,6 +34,13 @@ struct PodStart {
 };
 
 struct BalancingOutcome;
+
+// What the brokers reported about their object storage. The fields are empty if none did.
+struct ObjectStorageState {
+  std::string location;
+  std::string prefix;
+  std::optional<kube::Condition> condition;
+};
 
 struct ClusterContext {
   Deps& deps;
@@ -80,6 +88,8 @@ struct ClusterContext {
   std::shared_ptr<const BalancingOutcome> balancing{};  // It is null until a step reports it (balancing.h).
   std::optional<FeatureLevels> features{};  // The finalized levels, if a broker reported them in this pass.
   std::vector<Finding> findings{};          // Of the steps so far.
+  ObjectStorageState object_storage{};
+  std::shared_ptr<const Json> restore{};  // It is the new status.restore if the restore step has run.
 
   // Nothing is done for a resource that is suspended or wrong.
   bool is_left_alone() const { return !is_spec_valid || cluster.is_suspended; }

@@ -4,6 +4,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "operator/resources/restore.h"
+
 namespace penstock::reconcile {
 namespace {
 
@@ -26,7 +28,9 @@ std::vector<std::string> outdated_properties(const ClusterContext& context, cons
   const base::Properties before = properties_of(context, mounted);
   const base::Properties wanted =
       base::parse_properties(context.config.properties).value_or(base::Properties());
-  return resources::outdated_properties(before, wanted, context.config.live);
+  std::vector<std::string> names = resources::outdated_properties(before, wanted, context.config.live);
+  resources::ignore_completed_restore(*context.object, names);
+  return names;
 }
 
 std::string what_restart_changes(const ClusterContext& context, const Json& pod) {

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/resources/diff.h"
+#include "operator/resources/restore.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -65,6 +66,10 @@ StepOutcome reach(Deps& deps, const resources::ClusterRef& cluster, std::shared_
   if (!live.is_object() || kube::is_being_deleted(live))
     return StepOutcome::stop().with(
         waiting("ClusterNotFound", "KafkaCluster " + cluster.key() + " not found"));
+  if (resources::is_awaiting_restore(live)) {
+    return StepOutcome::stop().with(waiting(
+        "ClusterNotReady", "Waiting for KafkaCluster " + cluster.name + " to be restored from its backup"));
+  }
   const std::string endpoints = ready_endpoints(deps, cluster.ns, cluster.name);
   if (endpoints.empty()) {
     const std::string name = "KafkaCluster " + cluster.name;

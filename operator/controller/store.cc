@@ -78,6 +78,7 @@ kube::ObjectSink& Store::sink_of(kube::Kind kind) {
 
 kube::ObjectCache& Store::of(kube::Kind kind) {
   if (kind == kube::kKafkaClusterKind) return clusters;
+  if (kind == kube::kKafkaBackupKind) return backups;
   if (kind == kube::kStatefulSetKind) return stateful_sets;
   if (kind == kube::kPodKind) return pods;
   if (kind == kube::kServiceKind) return services;

@@ -32,6 +32,7 @@ struct Store {
   kube::ObjectCache clusters;
   kube::PackedCache topics;  // By topic_key().
   kube::PackedCache users;   // By user_key().
+  kube::ObjectCache backups;
   kube::ObjectCache stateful_sets;
   kube::ObjectCache pods;
   kube::ObjectCache services;
@@ -46,6 +47,8 @@ struct Store {
   enum class Sight { kNotYet, kRefused, kWhole };
   Sight of_nodes = Sight::kNotYet;
   bool sees_nodes() const { return of_nodes == Sight::kWhole; }
+  // The CRD of KafkaBackup, or the permission to list it, may be missing after an upgrade.
+  Sight of_backups = Sight::kNotYet;
 
   // REQUIRES: one of the kinds above, and none that is packed.
   kube::ObjectCache& of(kube::Kind kind);

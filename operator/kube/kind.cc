@@ -27,6 +27,7 @@ std::span<const Kind> all_kinds() {
   static constexpr std::array kKinds = {kKafkaClusterKind,
                                         kKafkaTopicKind,
                                         kKafkaUserKind,
+                                        kKafkaBackupKind,
                                         kStatefulSetKind,
                                         kPodKind,
                                         kServiceKind,

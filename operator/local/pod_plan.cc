@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/base64.h"
+#include "operator/resources/object_storage_pods.h"
 
 namespace penstock::local {
 
@@ -78,7 +79,11 @@ class Planner {
   base::Result<> add_volume(const Json& volume) {
     const std::string name = text_at(volume, "/name");
     std::string directory = paths_.pod_directory(ns_, name_) + "/" + name;
-    if (const std::string claim = text_at(volume, "/persistentVolumeClaim/claimName"); !claim.empty()) {
+    const std::string claim = text_at(volume, "/persistentVolumeClaim/claimName");
+    if (claim == resources::kDefaultObjectsClaim) {
+      // Like a bucket, it is shared by all namespaces and outlives them.
+      directory = paths_.home + "/objects";
+    } else if (!claim.empty()) {
       TRY_ASSIGN(const ObjectPtr found, referred("persistentvolumeclaims", claim));
       // It would go with the pod, and all that was written until then.
       if (is_being_deleted(*found) && !has_started(pod_))

@@ -13,7 +13,7 @@ bool is_throttle_mark(std::string_view config) {
 }
 
 bool is_internal_topic(std::string_view topic) {
-  return topic == "__consumer_offsets" || topic == "__transaction_state" || topic == "__share_group_state";
+  return std::ranges::find(kRaisedTopics, topic) != kRaisedTopics.end();
 }
 
 std::size_t count_moves(const ClusterLayout& layout) {

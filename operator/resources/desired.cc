@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "operator/resources/admin_secret.h"
 #include "operator/resources/build_json.h"
+#include "operator/resources/object_storage_pods.h"
 #include "operator/resources/pod_security.h"
 
 namespace penstock::resources {
@@ -232,6 +233,8 @@ base::Result<ClusterIdentity> read_identity_annotations(const Json& metadata) {
 Json build_service_account(const KafkaCluster& cluster, const BuildOptions& options) {
   Json object = object_of(cluster, "v1", "ServiceAccount", service_account_name(cluster), "broker");
   object["automountServiceAccountToken"] = false;
+  if (const auto& storage = cluster.object_storage; storage && !storage->service_account_annotations.empty())
+    object["metadata"]["annotations"] = storage->service_account_annotations;
   for (const std::string& secret : options.pull_secrets)
     object["imagePullSecrets"].push_back({{"name", secret}});
   return sealed(std::move(object));
@@ -277,6 +280,7 @@ std::string server_properties(const KafkaCluster& cluster, const Plan& plan) {
   };
   if (const auto& partitions = cluster.topic_defaults.partitions)
     properties["num.partitions"] = std::to_string(*partitions);
+  properties.merge(object_storage_properties(cluster, plan.brokers()));
   for (const auto& [name, value] : cluster.config) properties[name] = value;
   std::string text;
   for (const auto& [name, value] : properties) text += name + "=" + escaped(value) + "\n";

@@ -99,6 +99,9 @@ base::Result<KafkaCluster> KafkaCluster::parse(const Json& object) {
   cluster.lost_brokers.is_replaced = kube::text_at(spec, "/lostBrokers/policy") == "Replace";
   cluster.lost_brokers.after_ms = parse_duration_ms(kube::text_at(spec, "/lostBrokers/after")).value_or(0);
   cluster.security = read_security(cluster.meta.name, spec);
+  cluster.object_storage = read_object_storage(cluster.meta, spec);
+  cluster.backups = read_backup_schedule(spec);
+  cluster.restore_from = read_restore_source(spec);
   cluster.is_suspended = spec.value("suspend", false);
   cluster.is_hibernated = kube::text_at(spec, "/state") == "Hibernated";
   if (spec.contains("networkPolicy")) cluster.has_network_policy = spec["networkPolicy"] == "Managed";

@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "operator/kube/object/object.h"
 #include "operator/resources/balancing.h"
+#include "operator/resources/object_storage.h"
 #include "operator/resources/pool.h"
 #include "operator/resources/schema.h"
 #include "operator/resources/security.h"
@@ -45,6 +46,9 @@ struct KafkaCluster {
   LostBrokers lost_brokers;
   Balancing balancing;
   Security security;
+  std::optional<ObjectStorage> object_storage;
+  std::optional<BackupSchedule> backups;
+  std::optional<RestoreSource> restore_from;
   bool is_suspended = false;
   bool is_hibernated = false;  // No broker is to run.
   std::optional<bool> has_network_policy;

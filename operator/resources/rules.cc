@@ -294,6 +294,7 @@ std::span<const Rule> rules() {
     std::vector<Rule> all(kRules.begin(), kRules.end());
     std::ranges::copy(security_rules(), std::back_inserter(all));
     std::ranges::copy(user_rules(), std::back_inserter(all));
+    std::ranges::copy(backup_rules(), std::back_inserter(all));
     return all;
   }();
   return kAll;

@@ -28,5 +28,7 @@ std::span<const Rule> rules();
 std::span<const Rule> security_rules();
 // Those of KafkaUser.
 std::span<const Rule> user_rules();
+// Returns the rules for object storage, backups and restores.
+std::span<const Rule> backup_rules();
 
 }  // namespace penstock::resources

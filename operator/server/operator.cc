@@ -7,8 +7,11 @@
 
 #include "base/aio/sleep.h"
 #include "base/log.h"
+#include "operator/backup/backups.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/resources/console.h"
+#include "operator/resources/restore.h"
+#include "operator/server/backup_metrics.h"
 #include "operator/server/balancing_metrics.h"
 #include "operator/server/own_image.h"
 #include "operator/server/pipeline.h"
@@ -43,6 +46,10 @@ constexpr int kSilentLooks = 2;
 
 // The cluster that a child object belongs to; empty for objects of others.
 std::string cluster_of(const Json& object) { return kube::label_of(object, resources::kClusterLabel); }
+
+std::string cluster_key_of_backup(const Json& backup) {
+  return kube::namespace_of(backup) + "/" + kube::text_at(backup, "/spec/clusterRef/name");
+}
 
 void add_certificate_ends(const kube::ObjectCache& clusters, MetricsText& text) {
   text.family("penstock_certificate_expiration_timestamp_seconds", "gauge",
@@ -96,7 +103,10 @@ Operator::Operator(aio::Reactor& reactor, base::Random& random, kube::KubeClient
           kTopicLimits, [this](const std::string& key) { return group_of_topic(key); }),
       users_(
           reactor, random, [this](std::string key) { return reconcile_user(std::move(key)); }, kUserLimits,
-          [this](const std::string& key) { return store_.users.key_of(key); }) {}
+          [this](const std::string& key) { return store_.users.key_of(key); }),
+      backups_(
+          reactor, random, [this](std::string key) { return reconcile_backups(std::move(key)); },
+          kClusterLimits) {}
 
 std::string Operator::group_of_topic(const std::string& key) const {
   if (key.starts_with(kDriftPrefix)) return key.substr(kDriftPrefix.size());
@@ -108,6 +118,7 @@ void Operator::start() {
   add_informers(informers_, kube::kKafkaClusterKind, "");
   add_informers(informers_, kube::kKafkaTopicKind, "");
   add_informers(user_informers_, kube::kKafkaUserKind, "");
+  add_informers(backup_informers_, kube::kKafkaBackupKind, "");
   for (const kube::Kind kind :
        {kube::kStatefulSetKind, kube::kPodKind, kube::kServiceKind, kube::kConfigMapKind,
         kube::kServiceAccountKind, kube::kPersistentVolumeClaimKind, kube::kPodDisruptionBudgetKind}) {
@@ -165,11 +176,13 @@ aio::Task<> Operator::stop_watching() {
   co_await gate_.close();
   for (auto& informer : informers_) co_await informer->stop();
   for (auto& informer : user_informers_) co_await informer->stop();
+  for (auto& informer : backup_informers_) co_await informer->stop();
   if (nodes_) co_await nodes_->stop();
 }
 
 aio::Task<> Operator::stop() {
   co_await examinations_.stop();
+  co_await backups_.stop();
   co_await users_.stop();
   co_await topics_.stop();
   co_await clusters_.stop();
@@ -193,6 +206,7 @@ void Operator::lead() {
   is_leading_ = true;
   for (auto& informer : informers_) informer->relist();
   for (auto& informer : user_informers_) informer->relist();
+  for (auto& informer : backup_informers_) informer->relist();
   if (nodes_) nodes_->relist();
   work_if_ready();
 }
@@ -214,6 +228,7 @@ void Operator::work_if_ready() {
 aio::Task<> Operator::resync() {
   for (const std::string& topic : store_.topics.names_with_key("")) topics_.add(topic);
   for (const std::string& user : store_.users.names_with_key("")) users_.add(user);
+  for (const Json* backup : store_.backups.all()) backups_.add(cluster_key_of_backup(*backup));
   do {
     for (const Json* cluster : store_.clusters.all())
       add_cluster(kube::namespace_of(*cluster), kube::name_of(*cluster));
@@ -240,6 +255,12 @@ void Operator::on_change(kube::Kind kind, const Json& object) {
     topics_.add(kube::object_key(object));
   } else if (kind == kube::kKafkaUserKind) {
     users_.add(kube::object_key(object));
+  } else if (kind == kube::kKafkaBackupKind) {
+    backups_.add(cluster_key_of_backup(object));
+    // The cluster's status does not show a backup's progress.
+    const bool is_progress = reconcile::backup_state(object) == "Running" &&
+                             store_.backups.find(ns, kube::name_of(object)).is_object();
+    if (!is_progress) clusters_.add(cluster_key_of_backup(object));
   } else if (kind == kube::kKafkaClusterKind) {
     add_cluster(ns, kube::name_of(object));
   } else if (const std::string name = cluster_of(object); !name.empty()) {
@@ -263,7 +284,8 @@ Operator::News Operator::news_for_topics(const std::string& ns, const std::strin
   const Json& cluster = store_.clusters.find(ns, name);
   if (!cluster.is_object()) return seen_by_topics_.erase(key) > 0 ? News::kForAll : News::kNone;
   const kube::ObjectMeta meta = kube::read_meta(cluster);
-  const SeenCluster now{fmt::format("{} {} {}", meta.uid, meta.generation, meta.is_deleting),
+  const SeenCluster now{fmt::format("{} {} {} {}", meta.uid, meta.generation, meta.is_deleting,
+                                    resources::is_awaiting_restore(cluster)),
                         reconcile::ready_endpoints(deps_, ns, name)};
   const SeenCluster before = std::exchange(seen_by_topics_[key], now);
   if (now.resource != before.resource || now.endpoints.empty() != before.endpoints.empty())
@@ -276,6 +298,7 @@ void Operator::add_cluster(const std::string& ns, const std::string& name) {
   const std::string key = ns + "/" + name;
   deaths_.add(key);
   clusters_.add(key);
+  if (store_.backups.size() > 0) backups_.add(key);
   if (checkups_ != nullptr) examinations_.add(key);
   const News news = news_for_topics(ns, name);
   add_users_of(ns, name, news);
@@ -311,6 +334,7 @@ aio::Task<Result<reconcile::PassOutcome>> Operator::reconcile(std::string key, b
   store_.of_nodes = !nodes_->is_served() || !nodes_->problem().empty() ? reconcile::Store::Sight::kRefused
                     : nodes_->has_synced()                             ? reconcile::Store::Sight::kWhole
                                                                        : reconcile::Store::Sight::kNotYet;
+  store_.of_backups = sight_of_backups();
   reconcile::Attention attention;
   if (is_cluster && checkups_ != nullptr) attention = checkups_->attention(store_.clusters.find(ns, name));
   auto outcome = is_cluster ? co_await reconcile::reconcile_cluster(deps_, std::move(ns), std::move(name),
@@ -332,6 +356,28 @@ aio::Task<Result<reconcile::PassOutcome>> Operator::reconcile_user(std::string k
   co_return outcome;
 }
 
+reconcile::Store::Sight Operator::sight_of_backups() const {
+  using Sight = reconcile::Store::Sight;
+  Sight sight = Sight::kWhole;
+  for (const auto& informer : backup_informers_) {
+    if (!informer->is_served() || (!informer->has_synced() && !informer->problem().empty()))
+      return Sight::kRefused;
+    if (!informer->has_synced() || informer->is_stale()) sight = Sight::kNotYet;
+  }
+  return sight;
+}
+
+aio::Task<Result<reconcile::PassOutcome>> Operator::reconcile_backups(std::string key) {
+  if (!co_await wait_for_current_caches()) co_return reconcile::PassOutcome{};
+  if (sight_of_backups() != reconcile::Store::Sight::kWhole)
+    co_return reconcile::PassOutcome{store_.backups.size() > 0 ? kUserListPoll : base::Duration()};
+  const std::size_t slash = key.find('/');
+  auto outcome = co_await reconcile::reconcile_backups(deps_, key.substr(0, slash), key.substr(slash + 1),
+                                                       reactor_.wall_ms());
+  count(backup_passes_, outcome);
+  co_return outcome;
+}
+
 void Operator::count(PassCounts& counts, const Result<reconcile::PassOutcome>& outcome) {
   if (!outcome) {
     ++counts.errors;
@@ -348,6 +394,9 @@ aio::Task<Result<reconcile::PassOutcome>> Operator::report_deaths(std::string ke
 
 aio::Task<Result<reconcile::PassOutcome>> Operator::examine(std::string key) {
   const std::size_t slash = key.find('/');
+  // The brokers reject the requests of an examination until then.
+  if (resources::is_awaiting_restore(store_.clusters.find(key.substr(0, slash), key.substr(slash + 1))))
+    co_return reconcile::PassOutcome{};
   const auto outcome =
       co_await checkups_->check(deps_, key.substr(0, slash), key.substr(slash + 1), stopping_.token());
   if (outcome.has_news) clusters_.add(key);
@@ -376,27 +425,30 @@ aio::Task<Result<reconcile::PassOutcome>> Operator::look_at_topics(std::string k
 
 void Operator::add_metrics(MetricsText& text) const {
   text.family("controller_runtime_reconcile_total", "counter", "Reconciliations by controller and result.");
-  for (const PassCounts* counts : {&cluster_passes_, &topic_passes_, &user_passes_}) {
+  for (const PassCounts* counts : {&cluster_passes_, &topic_passes_, &user_passes_, &backup_passes_}) {
     text.sample({{"controller", counts->controller}, {"result", "success"}}, counts->successes);
     text.sample({{"controller", counts->controller}, {"result", "requeue_after"}}, counts->requeues);
     text.sample({{"controller", counts->controller}, {"result", "error"}}, counts->errors);
   }
   text.family("controller_runtime_reconcile_errors_total", "counter",
               "Failed reconciliations by controller.");
-  for (const PassCounts* counts : {&cluster_passes_, &topic_passes_, &user_passes_})
+  for (const PassCounts* counts : {&cluster_passes_, &topic_passes_, &user_passes_, &backup_passes_})
     text.sample({{"controller", counts->controller}}, counts->errors);
   text.family("penstock_operator_last_success_timestamp_seconds", "gauge",
               "Time of each controller's last successful reconciliation, in seconds since the Unix epoch, or "
               "0 if there was none.");
-  for (const PassCounts* counts : {&cluster_passes_, &topic_passes_, &user_passes_})
+  for (const PassCounts* counts : {&cluster_passes_, &topic_passes_, &user_passes_, &backup_passes_})
     text.sample({{"controller", counts->controller}}, counts->last_success_ms / 1000);
   add_certificate_ends(store_.clusters, text);
   add_hibernation(store_.clusters, text);
   add_balancing_metrics(store_.clusters, text);
+  add_backup_metrics(store_.clusters, text);
   text.family("workqueue_depth", "gauge", "Resources that are queued for reconciliation.");
-  text.sample({{"name", "penstock"}}, deaths_.depth() + clusters_.depth() + topics_.depth() + users_.depth());
+  text.sample({{"name", "penstock"}},
+              deaths_.depth() + clusters_.depth() + topics_.depth() + users_.depth() + backups_.depth());
   text.family("penstock_operator_resources", "gauge", "Custom resources that the operator watches, by kind.");
   text.sample({{"kind", "KafkaCluster"}}, store_.clusters.size());
+  text.sample({{"kind", "KafkaBackup"}}, store_.backups.size());
   text.sample({{"kind", "KafkaUser"}}, store_.users.size());
   text.sample({{"kind", "KafkaTopic"}}, store_.topics.size());
 }

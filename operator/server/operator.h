@@ -90,6 +90,9 @@ class Operator {
   aio::Task<> resync();
   aio::Task<base::Result<reconcile::PassOutcome>> reconcile(std::string key, bool is_cluster);
   aio::Task<base::Result<reconcile::PassOutcome>> reconcile_user(std::string key);
+  // `key` is that of the KafkaCluster.
+  aio::Task<base::Result<reconcile::PassOutcome>> reconcile_backups(std::string key);
+  reconcile::Store::Sight sight_of_backups() const;
   void count(PassCounts& counts, const base::Result<reconcile::PassOutcome>& outcome);
   aio::Task<base::Result<reconcile::PassOutcome>> report_deaths(std::string key);
   aio::Task<base::Result<reconcile::PassOutcome>> examine(std::string key);
@@ -112,9 +115,12 @@ class Operator {
   reconcile::WorkQueue clusters_;
   reconcile::WorkQueue topics_;
   reconcile::WorkQueue users_;
+  reconcile::WorkQueue backups_;
   Informers informers_;
   // Only users wait for these: the kind, or the right to it, may come later than this operator.
   Informers user_informers_;
+  // Only backups wait for these, for the same reason.
+  Informers backup_informers_;
   std::unique_ptr<kube::Informer> nodes_;
   std::map<std::string, int> silent_looks_;  // At the topics of a cluster, in a row.
   struct SeenCluster {
@@ -126,6 +132,7 @@ class Operator {
   PassCounts cluster_passes_{"kafkacluster"};
   PassCounts topic_passes_{"kafkatopic"};
   PassCounts user_passes_{"kafkauser"};
+  PassCounts backup_passes_{"kafkabackup"};
   // Why the operator is waiting for its own image; empty if it is not.
   std::string own_image_problem_;
   bool is_synced_ = false;

@@ -5,9 +5,11 @@
 
 #include <nlohmann/json.hpp>
 
+#include "operator/backup/schedule.h"
 #include "operator/cluster/attention.h"
 #include "operator/cluster/balancing.h"
 #include "operator/cluster/console.h"
+#include "operator/cluster/object_storage.h"
 #include "operator/cluster/volumes.h"
 #include "operator/controller/ownership.h"
 #include "operator/controller/report.h"
@@ -50,6 +52,8 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     // Before everything that is made for as many brokers as there are.
     {"scale-down", reconcile_scale_down},
     {"quorum voters", reconcile_quorum_voters},
+    // This precedes the ServiceAccount and the pods, which carry the access to the object storage.
+    {"object storage", reconcile_object_storage},
     {"service account", reconcile_service_account},
     {"services", reconcile_services},
     // Before the first StatefulSet, by which it knows a new cluster.
@@ -78,6 +82,8 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     {"old configs", remove_old_configs},
     // The rest needs brokers that answer.
     {"unregister brokers", unregister_brokers},
+    // This precedes every step that changes topics.
+    {"restore", reconcile_restore},
     {"pending topic deletions", delete_marked_topics},
     // After it: whoever is marked still has neither been taken back nor gone.
     {"full volumes", make_room},
@@ -130,6 +136,7 @@ constexpr auto kTopicPipeline = std::to_array<StepRow<TopicContext>>({
     {"undelete", take_back_topic},
     {"reassignments", observe_moves},
     {"min ISR", check_min_isr},
+    {"tiering", wait_for_object_storage},
     {"create", create_topic},
     // Before partitions: these cannot be taken back if the configs are then refused.
     {"config", reconcile_topic_config},
@@ -244,7 +251,14 @@ aio::Task<Result<PassOutcome>> reconcile_cluster(Deps& deps, std::string ns, std
   // However the pass ended: a budget that stays closed holds up drains.
   const base::Duration look_again = co_await reconcile_disruption_budget(context);
   if (outcome) look_again_in(*outcome, look_again);
+  require_restore(context);
   Json status = cluster_status(context);
+  // Backups go on while another step is blocked.
+  if (context.spec_error.empty() && !context.is_inactive_copy) {
+    const base::Duration next_backup =
+        co_await reconcile_backup_schedule(deps, context.cluster, *context.object, status, wall_ms);
+    if (outcome) look_again_in(*outcome, next_backup);
+  }
   add_balancing_status(context, status);
   set_console_ready(context, status);
   set_attention(status, attention, context.cluster.meta.generation, wall_ms);

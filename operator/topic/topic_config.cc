@@ -70,6 +70,24 @@ StepOutcome report_config_error(const TopicState& state, base::Duration check_ag
                         state.config_error));
 }
 
+// A restore with suspendRetention saves records that have expired since the backup. The KafkaTopic's own
+// retention would delete them at once.
+std::vector<Finding> keep_suspended_retention(const TopicContext& context, ConfigChanges& changes) {
+  const resources::ClusterRef& cluster = context.topic.cluster;
+  const Json& resource = context.deps.store.clusters.find(cluster.ns, cluster.name);
+  if (!kube::flag_at(resource, "/spec/restoreFrom/suspendRetention")) return {};
+  std::size_t kept = 0;
+  for (const char* name : {"retention.ms", "retention.bytes"}) {
+    const auto live = context.state->configs.find(name);
+    if (live != context.state->configs.end() && live->second == "-1") kept += changes.erase(name);
+  }
+  if (kept == 0) return {};
+  return {
+      {Severity::kWarning, "RetentionSuspended",
+       "The topic keeps all records until spec.restoreFrom.suspendRetention is removed from KafkaCluster " +
+           cluster.name}};
+}
+
 void set_or_erase(Json& status, const char* record, const Configs& configs) {
   status.erase(record);
   if (!configs.empty()) status[record] = configs;
@@ -106,6 +124,7 @@ StepResult reconcile_topic_config(TopicContext& context) {
   Configs own = resources::own_configs(*context.object, context.state->configs);
   ConfigChanges changes = resources::config_changes(wanted_for_now(context), context.state->configs, own,
                                                     context.topic.is_exclusive);
+  std::ranges::move(keep_suspended_retention(context, changes), std::back_inserter(context.findings));
   Configs pending;
   for (const auto& [name, value] : changes) {
     if (value) pending[name] = *value;

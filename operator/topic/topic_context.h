@@ -68,6 +68,7 @@ StepResult validate_topic(TopicContext& context);
 StepResult check_permission(TopicContext& context);
 StepResult check_conflicts(TopicContext& context);
 StepResult reach_cluster(TopicContext& context);
+StepResult wait_for_object_storage(TopicContext& context);
 StepResult hold_topic(TopicContext& context);
 StepResult observe_topic(TopicContext& context);
 StepResult take_back_topic(TopicContext& context);

@@ -104,4 +104,28 @@ StepResult reach_cluster(TopicContext& context) {
   co_return reach(context.deps, context.topic.cluster, context.admin);
 }
 
+// While a change of the cluster rolls out, some brokers may still have another object storage, or none.
+StepResult wait_for_object_storage(TopicContext& context) {
+  const auto is_tiered = [](const Configs& configs) {
+    const auto found = configs.find("remote.storage.enable");
+    return found != configs.end() && found->second == "true";
+  };
+  if (!is_tiered(context.topic.config) || (context.state && is_tiered(context.state->configs)))
+    co_return StepOutcome::go_on();
+  const resources::ClusterRef& name = context.topic.cluster;
+  const Json& cluster = context.deps.store.clusters.find(name.ns, name.name);
+  if (!kube::value_at(cluster, "/spec/objectStorage").is_object()) {
+    co_return StepOutcome::stop().with(
+        blocked("InvalidConfig",
+                "spec.config: remote.storage.enable needs spec.objectStorage in KafkaCluster " + name.name));
+  }
+  const bool is_observed =
+      kube::number_at(cluster, "/status/observedGeneration", 0) == kube::read_meta(cluster).generation;
+  if (is_observed && !kube::value_at(cluster, "/status/rollout").is_object()) co_return StepOutcome::go_on();
+  co_return StepOutcome::stop()
+      .again_in(base::seconds(2))
+      .with(waiting("ClusterNotReady", "Waiting for KafkaCluster " + name.name +
+                                           " to finish its rolling restart before the topic is tiered"));
+}
+
 }  // namespace penstock::reconcile

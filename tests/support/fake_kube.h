@@ -39,6 +39,8 @@ class FakeKube final : public kube::KubeClient {
 
   // What the server's clock says when it marks an object as deleted.
   std::string now = "2026-01-02T00:00:00Z";
+  // If it is set, new objects get it as their creationTimestamp.
+  std::string creation_time;
   // Patches of this kind are refused with these words, when there are any.
   kube::Kind refused_kind = kube::kPersistentVolumeClaimKind;
   std::string refusal;
@@ -198,6 +200,7 @@ class FakeKube final : public kube::KubeClient {
       meta["uid"] = "uid-" + std::to_string(++version_);
       meta["generation"] = 1;
       meta["creationTimestamp"] = "2026-01-01T00:00:" + std::to_string(10 + version_ % 50) + "Z";
+      if (!creation_time.empty()) meta["creationTimestamp"] = creation_time;
     } else {
       Json same = object;
       same["metadata"]["resourceVersion"] = found->second["metadata"]["resourceVersion"];

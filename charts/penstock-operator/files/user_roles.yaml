@@ -1,5 +1,5 @@
 # Kubernetes aggregates these roles into the built-in ClusterRoles view, edit and admin, so that users with those roles can also
-# view or edit KafkaClusters, KafkaTopics and KafkaUsers.
+# view or edit KafkaClusters, KafkaTopics, KafkaUsers and KafkaBackups.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -11,7 +11,8 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters, kafkaclusters/status, kafkaclusters/scale, kafkatopics, kafkatopics/status, kafkausers, kafkausers/status]
+  resources: [kafkaclusters, kafkaclusters/status, kafkaclusters/scale, kafkatopics, kafkatopics/status, kafkausers, kafkausers/status,
+              kafkabackups, kafkabackups/status]
   verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -24,7 +25,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters, kafkatopics, kafkausers]
+  resources: [kafkaclusters, kafkatopics, kafkausers, kafkabackups]
   verbs: [create, update, patch, delete, deletecollection]
 - apiGroups: [penstock.dev]
   resources: [kafkaclusters/scale]

@@ -9,6 +9,7 @@
 #include "operator/cluster/pod_config.h"
 #include "operator/controller/live_objects.h"
 #include "operator/controller/logger.h"
+#include "operator/resources/object_storage_pods.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -41,7 +42,8 @@ bool is_known(std::string_view name) {
 #include "operator/cluster/broker_configs.inc"  // Generated from the broker's table.
   };
   // Of our own, validation lets through only those that a broker has.
-  return name.starts_with("penstock.") || std::ranges::find(kNames, name) != std::end(kNames);
+  return name.starts_with("penstock.") || name.starts_with(resources::kRemoteMetadataConfigPrefix) ||
+         std::ranges::find(kNames, name) != std::end(kNames);
 }
 
 // What is wrong with the configuration; empty for nothing.

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/cluster/cluster_context.h"
+#include "operator/cluster/object_storage.h"
 #include "operator/cluster/volumes.h"
 #include "operator/controller/live_objects.h"
 #include "operator/controller/report.h"
@@ -223,6 +224,9 @@ Verdict judge_cluster(const ClusterContext& context, int ready) {
 
 Condition available(const ClusterContext& context, int ready) {
   if (ready == 0) return {"Available", "False", "NoBrokerReady", "No broker is ready"};
+  if (is_restoring(context))
+    return {"Available", "False", "Restoring",
+            "The brokers keep clients out until the restore has completed"};
   // First: what the brokers tell of partitions is from before then. Without a controller no ISR shrinks and
   // no leader moves.
   if (context.lacks_controller())
@@ -376,6 +380,8 @@ Json cluster_status(const ClusterContext& context) {
   add_features(context, status);
   if (!context.is_left_alone()) add_rollout(context, status);
   status["conditions"] = std::move(conditions);
+  add_object_storage_status(context, status);
+  add_restore_status(context, status);
   return status;
 }
 

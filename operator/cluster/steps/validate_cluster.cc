@@ -10,6 +10,7 @@
 #include "operator/controller/live_objects.h"
 #include "operator/resources/first_start.h"
 #include "operator/resources/quantity.h"
+#include "operator/resources/restore.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -168,6 +169,7 @@ ClusterContext begin_cluster_pass(Deps& deps, const Json& object, std::int64_t w
 
 StepResult validate_cluster(ClusterContext& context) {
   std::string wrong = context.spec_error;
+  if (wrong.empty()) wrong = resources::find_prefix_overlap(context.cluster);
   if (wrong.empty()) wrong = compare_with_running(context);
   if (wrong.empty()) wrong = compare_with_volumes(context);
   if (!wrong.empty()) co_return StepOutcome::stop().with(blocked("InvalidSpec", std::move(wrong)));

@@ -47,7 +47,8 @@ TEST(ImportConfigs, CarriesEverySupportedConfigThatNeitherOperatorOwns) {
         "default.replication.factor "
         "inter.broker.listener.name listener log.dir metadata.log.dir min.insync.replicas node.id "
         "num.partitions "
-        "penstock. process.roles replica.selector.class sasl. security. ssl. super.users",
+        "penstock. process.roles remote.log.storage.system.enable replica.selector.class rlmm.config. sasl. "
+        "security. ssl. super.users",
         " ");
     return std::ranges::any_of(owned,
                                [&name](const std::string& prefix) { return name.starts_with(prefix); });
@@ -91,7 +92,7 @@ TEST(ImportTopics, TranslatesNamesAndValues) {
                  "minInSyncReplicas: 2, "
                  "config: {cleanup.policy: 'compact,delete', retention.ms: 604800000, "
                  "min.cleanable.dirty.ratio: 0.25, "
-                 "preallocate: true, flush.ms: '9223372036854775807'}}")
+                 "remote.storage.enable: true, preallocate: true, flush.ms: '9223372036854775807'}}")
                 .dump());
   EXPECT_TRUE(one.has(Severity::kWarning, "spec.config.remote.storage.enable"));
   EXPECT_TRUE(one.has(Severity::kWarning, "spec.config.min.insync.replicas"));

@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "cli/home/own_files.h"
+#include "cli/local/default_storage.h"
 #include "cli/local/logs.h"
 #include "cli/local/readiness.h"
 #include "cli/local/start_plan.h"
@@ -155,13 +156,30 @@ TEST_F(LocalHomeTest, ManifestsWithoutAClusterDoNotReplaceThoseWithOne) {
   EXPECT_FALSE(choose_start_plan(home_, home_.file("topics.yaml"), false));
 }
 
+TEST_F(LocalHomeTest, OnlyANewDefaultGetsObjectStorage) {
+  for (const bool is_secure : {false, true})
+    EXPECT_GT(fs::file_size(start({}, is_secure).manifests), default_manifest_text(is_secure).size());
+  ASSERT_TRUE(home_.write("default-manifests/quickstart.yaml", default_manifest_text(false)));
+  EXPECT_EQ(fs::file_size(start({}, false).manifests), default_manifest_text(false).size());
+  EXPECT_TRUE(choose_start_plan(home_, {}, true).value().is_secure);
+}
+
+TEST_F(LocalHomeTest, CleaningKeepsTheObjects) {
+  append("objects/default/demo/backups/one", "");
+  fs::create_directory(home_.file("objects/.penstock-tmp"));
+  EXPECT_TRUE(remove_unused_default_storage(home_));
+  EXPECT_TRUE(fs::remove(home_.file("objects/default/demo/backups/one")));
+  EXPECT_FALSE(remove_unused_default_storage(home_));
+  EXPECT_FALSE(fs::exists(home_.file("objects")));
+}
+
 TEST_F(LocalHomeTest, AnEditedDefaultCountsAsTheUsers) {
   const StartPlan secure = start({}, true);
   append("default-manifests/quickstart-secure.yaml", "# edited\n");
   const StartPlan next = start({}, false);
   EXPECT_EQ(next.manifests, secure.manifests);
   EXPECT_TRUE(next.is_secure);
-  EXPECT_GT(fs::file_size(next.manifests), default_manifest_text(true).size());
+  EXPECT_GT(fs::file_size(next.manifests), with_default_storage(default_manifest_text(true)).size());
 }
 
 json condition(const char* type, bool is_true, const char* reason) {

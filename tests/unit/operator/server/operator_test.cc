@@ -17,10 +17,12 @@ using reconcile::World;
 struct Running {
   explicit Running(OperatorOptions options = {.namespaces = {},
                                               .build = {.default_image = "localhost/penstock:0.1.0"}},
-                   std::optional<base::Errc> users_error = {}, std::optional<base::Errc> pod_error = {})
+                   std::optional<base::Errc> users_error = {}, std::optional<base::Errc> pod_error = {},
+                   std::optional<base::Errc> backups_error = {})
       : app(reactor, random, client, world.admin, world.brokers, std::move(options)) {
     client.users_error = users_error;
     client.pod_error = pod_error;
+    client.backups_error = backups_error;
     app.start();
     app.lead();
   }
@@ -93,6 +95,25 @@ TEST(Operator, ServesClustersAndTopicsWithoutTheKindOfUsers) {
     running.scheduler.run_for(base::seconds(60));
     EXPECT_TRUE(
         kube::is_condition_true(running.world.kube.find(kube::kKafkaUserKind, "kafka", "u"), "Ready"));
+  }
+}
+
+TEST(Operator, StartsScheduledBackupsOnceTheirKindIsAvailable) {
+  for (const base::Errc error : {base::Errc::kNotFound, base::Errc::kPermissionDenied}) {
+    Running running({.namespaces = {}, .build = {.default_image = "localhost/penstock:0.1.0"}}, {}, {},
+                    error);
+    running.add(kube::kKafkaClusterKind, "demo", R"({"replicas":1,"storage":{"size":"1Gi"},
+        "objectStorage":{"directory":{}},"backups":{"schedule":"* * * * *","keep":1}})");
+    const auto reason = [&running] {
+      return kube::text_at(kube::find_condition(running.world.cluster(), "BackupsHealthy"), "/reason");
+    };
+    running.run_for(base::seconds(10));
+    EXPECT_TRUE(kube::is_condition_true(running.world.cluster(), "Ready"));
+    EXPECT_TRUE(running.app.is_ready());
+    EXPECT_EQ(reason(), "BackupsUnavailable");
+    running.client.backups_error.reset();
+    running.scheduler.run_for(base::seconds(180));
+    EXPECT_EQ(reason(), "LastBackupCompleted");
   }
 }
 

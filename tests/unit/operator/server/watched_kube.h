@@ -31,6 +31,8 @@ class WatchedKube final : public kube::KubeClient {
                                                   kube::PageCallback callback) override {
     if (are_lists_failing) co_return base::fail(base::Errc::kUnavailable, "no lists");
     if (kind == kube::kKafkaUserKind && users_error) co_return base::fail(*users_error, "no kafkausers");
+    if (kind == kube::kKafkaBackupKind && backups_error)
+      co_return base::fail(*backups_error, "no kafkabackups");
     co_return co_await kube_.list_pages(kind, std::move(selection), std::move(callback));
   }
   aio::Task<base::Result<>> watch(kube::Kind kind, kube::Selection, std::string, kube::WatchCallback callback,
@@ -70,8 +72,9 @@ class WatchedKube final : public kube::KubeClient {
     return kube_.remove(kind, std::move(ns), std::move(name), std::move(options));
   }
 
-  std::optional<base::Errc> users_error;  // What a list of KafkaUsers gets.
-  std::optional<base::Errc> pod_error;    // The result of getting a pod.
+  std::optional<base::Errc> users_error;    // What a list of KafkaUsers gets.
+  std::optional<base::Errc> pod_error;      // The result of getting a pod.
+  std::optional<base::Errc> backups_error;  // The result of listing KafkaBackups.
   bool are_lists_failing = false;
   int server_restarts = 0;  // Incrementing it ends every watch without an error.
 

@@ -12,13 +12,14 @@
 
 #include "operator/admin/broker_admin.h"
 #include "tests/support/fake_kube.h"
+#include "tests/unit/operator/world/fake_backups.h"
 #include "tests/unit/operator/world/fake_topic_admin.h"
 
 namespace penstock::reconcile {
 
 class FakeBrokerAdmin final : public BrokerAdmin {
  public:
-  explicit FakeBrokerAdmin(testing::FakeKube& kube) : kube_(kube) {}
+  explicit FakeBrokerAdmin(testing::FakeKube& kube) : backups(kube), kube_(kube) {}
 
   aio::Task<base::Result<ClusterView>> describe_cluster(AdminPort port) override;
   aio::Task<base::Result<BrokerProcess>> describe_broker(AdminPort port) override {
@@ -68,6 +69,11 @@ class FakeBrokerAdmin final : public BrokerAdmin {
     dead.push_back({process.id, process.epoch});
     co_return true;
   }
+  aio::Task<base::Result<AdminResponse>> call_backup_route(AdminPort port, std::string method,
+                                                           std::string target, std::string body) override {
+    CO_TRY(check_answers(port));
+    co_return backups.serve(port.host, method, target, body);
+  }
 
   bool is_ready(std::int32_t id) const {
     for (const Json& pod : kube_.all(kube::kPodKind)) {
@@ -80,6 +86,7 @@ class FakeBrokerAdmin final : public BrokerAdmin {
     return !fenced.contains(id) && (is_ready(id) || serving.contains(id));
   }
 
+  FakeBackups backups;
   ClusterView changed;  // Counts and failover as they are to be told.
   std::int32_t controller = 0;
   std::set<std::int32_t> fenced;

@@ -1,5 +1,7 @@
 #include "tests/unit/operator/world/world.h"
 
+#include "operator/backup/backups.h"
+
 namespace penstock::testing {
 
 aio::Task<base::Result<FakeKube::Json>> FakeKube::get(kube::Kind kind, std::string ns, std::string name) {
@@ -64,6 +66,10 @@ aio::Task<> run_user(Deps& deps, kube::ObjectMeta meta, std::int64_t now_ms, boo
   is_ok = (co_await reconcile_user(deps, meta.ns, meta.name, now_ms)).has_value();
 }
 
+aio::Task<> run_backups(Deps& deps, std::string ns, std::string cluster, std::int64_t now_ms, bool& is_ok) {
+  is_ok = (co_await reconcile_backups(deps, ns, cluster, now_ms)).has_value();
+}
+
 }  // namespace
 
 void World::run_controllers() {
@@ -71,6 +77,7 @@ void World::run_controllers() {
   run_stateful_sets();
   for (const std::int32_t id : admin.unregistered) brokers.gone.erase(id);
   admin.finish_moves();
+  brokers.backups.now_ms = now_ms;
 }
 
 int World::pass() {
@@ -81,6 +88,7 @@ int World::pass() {
   refresh();
   for (const Json& one : kube.all(kube::kKafkaTopicKind)) failures += !run(one, false);
   for (const Json& one : kube.all(kube::kKafkaUserKind)) failures += !run(one, false);
+  for (const Json& one : kube.all(kube::kKafkaBackupKind)) failures += !run(one, false);
   return failures;
 }
 
@@ -123,6 +131,7 @@ void World::refresh() {
   for (Json& node : kube.all(kube::kNodeKind)) nodes.push_back(std::move(node));
   store_->nodes.replace(nodes);
   store_->of_nodes = sees_nodes ? Store::Sight::kWhole : Store::Sight::kRefused;
+  store_->of_backups = sees_backups ? Store::Sight::kWhole : Store::Sight::kRefused;
 }
 
 std::vector<std::string> World::find_unsettled() {
@@ -170,8 +179,14 @@ bool World::run(const Json& object, bool is_cluster) {
   aio::Gate gate;
   const kube::ObjectMeta meta = kube::read_meta(object);
   const bool is_user = kube::text_at(object, "/kind") == kube::kKafkaUserKind.kind;
-  aio::spawn(gate, "pass",
-             is_user ? run_user(deps, meta, now_ms, is_ok) : run_one(deps, meta, is_cluster, now_ms, is_ok));
+  if (kube::text_at(object, "/kind") == kube::kKafkaBackupKind.kind) {
+    aio::spawn(gate, "pass",
+               run_backups(deps, meta.ns, kube::text_at(object, "/spec/clusterRef/name"), now_ms, is_ok));
+  } else {
+    aio::spawn(
+        gate, "pass",
+        is_user ? run_user(deps, meta, now_ms, is_ok) : run_one(deps, meta, is_cluster, now_ms, is_ok));
+  }
   EXPECT_EQ(gate.count(), 0u);
   return is_ok;
 }

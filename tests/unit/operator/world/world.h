@@ -31,6 +31,7 @@ namespace penstock::reconcile {
 inline constexpr std::array kViewedKinds = {kube::kKafkaClusterKind,
                                             kube::kKafkaTopicKind,
                                             kube::kKafkaUserKind,
+                                            kube::kKafkaBackupKind,
                                             kube::kStatefulSetKind,
                                             kube::kPodKind,
                                             kube::kServiceKind,
@@ -131,6 +132,7 @@ class World {
   std::set<std::string> pods_not_ready;  // By name.
   std::map<std::string, std::string> pod_nodes;
   bool sees_nodes = true;
+  bool sees_backups = true;
 
  private:
   static Json resource(const char* name, const char* spec);

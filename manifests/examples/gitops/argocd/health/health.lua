@@ -1,4 +1,4 @@
--- The Argo CD health check for KafkaCluster, KafkaTopic and KafkaUser.
+-- The Argo CD health check for KafkaCluster, KafkaTopic, KafkaUser and KafkaBackup.
 -- It needs no useOpenLibs: of the standard libraries, it uses only base, os.time and os.date.
 local os = require("os")
 
@@ -13,7 +13,7 @@ local failures = {
 }
 
 -- These reasons are Progressing without a time limit, because the work can take hours.
-local long_running = { Progressing = true, Reassigning = true, RotationWaits = true }
+local long_running = { Progressing = true, Queued = true, Reassigning = true, Restoring = true, RotationWaits = true, Running = true }
 
 local metadata = obj.metadata or {}
 local status = obj.status or {}

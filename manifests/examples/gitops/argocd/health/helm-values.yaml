@@ -4,7 +4,7 @@
 configs:
   cm:
     resource.customizations.health.penstock.dev_KafkaCluster: &penstock |
-      -- The Argo CD health check for KafkaCluster, KafkaTopic and KafkaUser.
+      -- The Argo CD health check for KafkaCluster, KafkaTopic, KafkaUser and KafkaBackup.
       -- It needs no useOpenLibs: of the standard libraries, it uses only base, os.time and os.date.
       local os = require("os")
 
@@ -19,7 +19,7 @@ configs:
       }
 
       -- These reasons are Progressing without a time limit, because the work can take hours.
-      local long_running = { Progressing = true, Reassigning = true, RotationWaits = true }
+      local long_running = { Progressing = true, Queued = true, Reassigning = true, Restoring = true, RotationWaits = true, Running = true }
 
       local metadata = obj.metadata or {}
       local status = obj.status or {}
@@ -103,3 +103,4 @@ configs:
       return health("Degraded", degraded)
     resource.customizations.health.penstock.dev_KafkaTopic: *penstock
     resource.customizations.health.penstock.dev_KafkaUser: *penstock
+    resource.customizations.health.penstock.dev_KafkaBackup: *penstock

@@ -1,0 +1,94 @@
+#include "operator/backup/backup_context.h"
+
+#include <algorithm>
+
+#include "operator/controller/report.h"
+#include "operator/kube/object/rfc3339.h"
+#include "operator/resources/admin_secret.h"
+#include "operator/resources/restore.h"
+
+namespace penstock::reconcile {
+namespace {
+
+constexpr auto kBrokerRetryInterval = base::seconds(5);
+
+aio::Task<base::Result<std::string>> read_cluster_token(const BackupContext& context) {
+  resources::KafkaCluster cluster;
+  cluster.meta = kube::read_meta(context.cluster);
+  CO_TRY_ASSIGN(const Json secret, co_await context.deps.kube.get(kube::kSecretKind, context.ns,
+                                                                  resources::admin_secret_name(cluster)));
+  CO_TRY(check_owner(kube::kSecretKind, resources::build_admin_secret(cluster, ""), secret));
+  co_return resources::read_admin_token(secret);
+}
+
+std::unexpected<Finding> cluster_not_ready(BackupContext& context, const std::string& why) {
+  context.requeue_in(kBrokerRetryInterval);
+  return std::unexpected(
+      waiting("ClusterNotReady", "Waiting for KafkaCluster " + context.cluster_name + ": " + why));
+}
+
+}  // namespace
+
+void BackupContext::requeue_in(base::Duration delay) {
+  requeue_after = requeue_after == base::Duration::zero() ? delay : std::min(requeue_after, delay);
+}
+
+aio::Task<std::expected<std::vector<BackupApi>, Finding>> reach_backup_brokers(BackupContext& context) {
+  const std::string title = "KafkaCluster " + context.ns + "/" + context.cluster_name;
+  if (context.cluster.is_null()) co_return std::unexpected(waiting("ClusterNotFound", title + " not found"));
+  if (!kube::value_at(context.cluster, "/spec/objectStorage").is_object())
+    co_return std::unexpected(blocked("ObjectStorageNotConfigured", "Set spec.objectStorage of " + title));
+  if (resources::is_awaiting_restore(context.cluster))
+    co_return cluster_not_ready(context, "its restore has not completed");
+  if (context.cluster_id().empty()) co_return cluster_not_ready(context, "it has not started");
+  if (!context.token) {
+    auto token = co_await read_cluster_token(context);
+    if (!token) co_return cluster_not_ready(context, token.error().what());
+    context.token = std::move(*token);
+  }
+  std::vector<BackupApi> brokers;
+  for (const Json* pod : broker_pods(context.deps, context.ns, context.cluster_name)) {
+    if (is_pod_ready(*pod)) brokers.emplace_back(context.deps.brokers, *pod, *context.token);
+  }
+  if (brokers.empty()) co_return cluster_not_ready(context, "no broker is ready");
+  co_return brokers;
+}
+
+aio::Task<std::expected<BackupBroker, Finding>> choose_backup_broker(BackupContext& context,
+                                                                     std::string preferred_pod) {
+  const auto brokers = co_await reach_backup_brokers(context);
+  if (!brokers) co_return std::unexpected(brokers.error());
+  const auto preferred = std::ranges::find(*brokers, preferred_pod, &BackupApi::pod);
+  const BackupApi& api = preferred == brokers->end() ? brokers->front() : *preferred;
+  const auto storage = co_await api.describe_storage();
+  if (!storage) co_return cluster_not_ready(context, storage.error().what());
+  std::string location = kube::text_at(*storage, "/location");
+  const std::string prefix = kube::text_at(context.cluster, "/status/objectStorage/prefix");
+  if (!kube::flag_at(*storage, "/configured") || prefix.empty() || !location.ends_with(prefix))
+    co_return cluster_not_ready(context,
+                                "pod " + api.pod() + " has not restarted with spec.objectStorage yet");
+  co_return BackupBroker{api, std::move(location)};
+}
+
+aio::Task<base::Result<bool>> write_backup_status(BackupContext& context, Seen& backup, Json status,
+                                                  std::optional<Finding> finding) {
+  const std::int64_t generation = kube::read_meta(*backup).generation;
+  Verdict verdict{"True", false, "Completed",
+                  "The backup holds the state of the cluster at " + kube::text_at(status, "/time")};
+  if (finding)
+    verdict = {"False", finding->severity == Severity::kBlocked, finding->reason, finding->message};
+  Json conditions = kube::list_at(status, "/conditions");
+  set_verdict(conditions, verdict, generation, kube::rfc3339(context.wall_ms));
+  status["conditions"] = std::move(conditions);
+  status["observedGeneration"] = generation;
+  status.emplace("state", "Pending");
+  const Seen before = backup;
+  CO_TRY_ASSIGN(const bool is_written,
+                co_await write_status_as_seen(context.deps, kube::kKafkaBackupKind, backup, status));
+  // The events follow the write, so that an outdated view reports nothing.
+  if (is_written && backup != before)
+    co_await tell_of_pass(context.deps, *before, {}, status, context.wall_ms);
+  co_return is_written;
+}
+
+}  // namespace penstock::reconcile

@@ -1,0 +1,61 @@
+// The state that the steps share during one reconcile of a cluster's KafkaBackups.
+//
+// Threads: one reactor.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/backup/backup_api.h"
+#include "operator/controller/dependent.h"
+
+namespace penstock::reconcile {
+
+// A ready broker that has object storage.
+struct BackupBroker {
+  BackupApi api;
+  std::string location;
+};
+
+struct BackupContext {
+  Deps& deps;
+  std::int64_t wall_ms;
+  std::string ns;
+  std::string cluster_name;
+  Json cluster;                        // It is null if the KafkaCluster is absent or being deleted.
+  std::optional<std::string> token{};  // It is read when a broker is first needed.
+  std::string running{};               // This KafkaBackup has its turn, so others must wait.
+  base::Duration requeue_after{};      // It is zero if no backup needs another reconcile.
+
+  std::string cluster_id() const { return kube::text_at(cluster, "/status/clusterId"); }
+  void requeue_in(base::Duration delay);
+};
+
+// Returns the ready brokers, or why there are none.
+aio::Task<std::expected<std::vector<BackupApi>, Finding>> reach_backup_brokers(BackupContext& context);
+// Returns the broker in `preferred_pod` if it is ready, and otherwise the first ready one.
+aio::Task<std::expected<BackupBroker, Finding>> choose_backup_broker(BackupContext& context,
+                                                                     std::string preferred_pod);
+
+// Writes `status` with the conditions for `finding`, or for a completed backup if there is none. Returns
+// false if the resource has changed since it was read.
+aio::Task<base::Result<bool>> write_backup_status(BackupContext& context, Seen& backup, Json status,
+                                                  std::optional<Finding> finding);
+
+// Advances a backup that is Pending or Running.
+aio::Task<base::Result<>> take_backup(BackupContext& context, Seen backup);
+// Applies the deletionPolicy of a KafkaBackup that is being deleted, and removes its finalizer.
+aio::Task<base::Result<>> finalize_backup(BackupContext& context, Seen backup);
+// Deletes the scheduled backups that spec.backups.keep does not cover, and old failed ones.
+aio::Task<base::Result<>> apply_backup_retention(BackupContext& context);
+
+// Runs the job that deletes the resource's own backup from the bucket, and reports its progress in the
+// status. Returns true once the bucket has no backup that is proven to be this resource's.
+aio::Task<base::Result<bool>> delete_from_bucket(BackupContext& context, const BackupBroker& broker,
+                                                 Seen& backup);
+
+}  // namespace penstock::reconcile

@@ -1,0 +1,91 @@
+#include "operator/backup/backups.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "operator/backup/backup_context.h"
+#include "operator/kube/object/conditions.h"
+
+namespace penstock::reconcile {
+namespace {
+
+bool needs_backup_finalizer(const Json& backup) {
+  return kube::text_at(backup, "/spec/deletionPolicy") == "Delete";
+}
+
+bool is_backup_unfinished(const Json& backup) {
+  const std::string state = backup_state(backup);
+  return state == "Pending" || state == "Running";
+}
+
+bool is_generation_observed(const Json& backup) {
+  return kube::number_at(backup, "/status/observedGeneration", 0) == kube::read_meta(backup).generation;
+}
+
+bool needs_backup_reconcile(const Json& backup) {
+  const bool is_held = has_finalizer(backup, kBackupFinalizer);
+  if (kube::is_being_deleted(backup)) return is_held;
+  return is_backup_unfinished(backup) || is_held != needs_backup_finalizer(backup) ||
+         !is_generation_observed(backup);
+}
+
+aio::Task<base::Result<>> reconcile_one_backup(BackupContext& context, Seen backup) {
+  if (kube::is_being_deleted(*backup)) co_return co_await finalize_backup(context, std::move(backup));
+  CO_TRY(co_await set_finalizer(context.deps, kube::kKafkaBackupKind, backup, kBackupFinalizer,
+                                needs_backup_finalizer(*backup)));
+  if (is_backup_unfinished(*backup)) co_return co_await take_backup(context, std::move(backup));
+  // The result is final, so only the generation that it reflects changes.
+  const Json& ready = kube::find_condition(*backup, "Ready");
+  std::optional<Finding> finding;
+  if (const std::string state = backup_state(*backup); state != "Completed") {
+    finding = Finding{state == "Failed" ? Severity::kBlocked : Severity::kWaiting,
+                      kube::text_at(ready, "/reason", state), kube::text_at(ready, "/message")};
+  }
+  CO_TRY(
+      co_await write_backup_status(context, backup, kube::object_at(*backup, "/status"), std::move(finding)));
+  co_return base::Result<>();
+}
+
+}  // namespace
+
+std::vector<const Json*> backups_of(const Store& store, const std::string& ns, const std::string& cluster) {
+  std::vector<const Json*> backups = store.backups.all();
+  std::erase_if(backups, [&](const Json* backup) {
+    return kube::namespace_of(*backup) != ns || kube::text_at(*backup, "/spec/clusterRef/name") != cluster;
+  });
+  std::ranges::sort(backups, {}, [](const Json* backup) {
+    return std::tuple(kube::text_at(*backup, "/metadata/creationTimestamp"), kube::name_of(*backup));
+  });
+  return backups;
+}
+
+bool is_scheduled_backup(const Json& backup) { return kube::label_of(backup, kScheduledLabel) == "true"; }
+
+std::string backup_state(const Json& backup) { return kube::text_at(backup, "/status/state", "Pending"); }
+
+aio::Task<base::Result<PassOutcome>> reconcile_backups(Deps& deps, std::string ns, std::string cluster,
+                                                       std::int64_t wall_ms) {
+  std::vector<Seen> backups;
+  for (const Json* backup : backups_of(deps.store, ns, cluster)) {
+    if (!needs_backup_reconcile(*backup)) continue;
+    // A running backup comes first, so that the others see that they must wait.
+    backups.insert(backup_state(*backup) == "Running" ? backups.begin() : backups.end(),
+                   std::make_shared<const Json>(*backup));
+  }
+  const Json& live = deps.store.clusters.find(ns, cluster);
+  BackupContext context{.deps = deps,
+                        .wall_ms = wall_ms,
+                        .ns = ns,
+                        .cluster_name = cluster,
+                        .cluster = kube::is_being_deleted(live) ? Json() : live};
+  base::Result<> result;
+  for (Seen& backup : backups) {
+    auto done = co_await reconcile_one_backup(context, std::move(backup));
+    if (result) result = std::move(done);
+  }
+  CO_TRY(co_await apply_backup_retention(context));
+  CO_TRY(std::move(result));
+  co_return PassOutcome{context.requeue_after};
+}
+
+}  // namespace penstock::reconcile

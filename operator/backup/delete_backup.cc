@@ -1,0 +1,109 @@
+// Deletes the backup of a KafkaBackup from the bucket. A name alone does not prove whose backup it is, so the
+// ID in the bucket must be the one in the status.
+#include <fmt/core.h>
+
+#include "operator/backup/backup_context.h"
+#include "operator/backup/backups.h"
+#include "operator/backup/job.h"
+#include "operator/controller/logger.h"
+#include "operator/controller/report.h"
+#include "operator/kube/object/rfc3339.h"
+
+namespace penstock::reconcile {
+namespace {
+
+// After this time, a deleted KafkaBackup is released and its backup stays in the bucket.
+constexpr std::int64_t kFinalizerTimeoutMs = 300'000;
+constexpr auto kDeleteRetryInterval = base::seconds(5);
+
+// A backup that was deleted while it ran has no ID yet, but it had proven that the name was unused.
+bool is_own_backup(const Json& stored, const Json& status) {
+  const std::string id = kube::text_at(status, "/backupId");
+  if (!id.empty()) return kube::text_at(stored, "/id") == id;
+  return kube::text_at(stored, "/clusterId") == kube::text_at(status, "/clusterId");
+}
+
+// Returns why the backup stays in the bucket, an empty string if it is gone, or nothing to try again later.
+aio::Task<base::Result<std::optional<std::string>>> try_delete(BackupContext& context, Seen& backup) {
+  // The cache may not show yet that the cluster is being deleted with its namespace.
+  const auto cluster =
+      co_await context.deps.kube.get(kube::kKafkaClusterKind, context.ns, context.cluster_name);
+  if (!cluster && cluster.error().code() != base::Errc::kNotFound) co_return base::fail(cluster.error());
+  if (!cluster || kube::is_being_deleted(*cluster)) co_return "its KafkaCluster no longer exists";
+  const auto broker = co_await choose_backup_broker(context, kube::text_at(*backup, "/status/job/pod"));
+  if (!broker && broker.error().severity == Severity::kBlocked)
+    co_return "its KafkaCluster has no object storage";
+  if (!broker) {
+    CO_TRY(
+        co_await write_backup_status(context, backup, kube::object_at(*backup, "/status"), broker.error()));
+    co_return std::nullopt;
+  }
+  if (broker->location != kube::text_at(*backup, "/status/location"))
+    co_return "its KafkaCluster now uses " + broker->location;
+  CO_TRY_ASSIGN(const bool is_gone, co_await delete_from_bucket(context, *broker, backup));
+  if (!is_gone) co_return std::nullopt;
+  co_return "";
+}
+
+}  // namespace
+
+aio::Task<base::Result<bool>> delete_from_bucket(BackupContext& context, const BackupBroker& broker,
+                                                 Seen& backup) {
+  const std::string name = kube::name_of(*backup);
+  Json status = kube::object_at(*backup, "/status");
+  context.requeue_in(kJobPollInterval);
+  if (backup_state(*backup) != "Deleting") {
+    status["state"] = "Deleting";
+    status.erase("job");
+    CO_TRY_ASSIGN(
+        const bool is_written,
+        co_await write_backup_status(context, backup, status, waiting("Deleting", "Deleting the backup")));
+    if (!is_written) co_return false;
+    log.info("Deleting backup {} of KafkaCluster {}/{} from {}", name, context.ns, context.cluster_name,
+             broker.location);
+    status = kube::object_at(*backup, "/status");
+  }
+  if (kube::text_at(status, "/job/id").empty()) {
+    CO_TRY_ASSIGN(const Json stored, co_await broker.api.find_backup(name));
+    if (stored.is_object() && !is_own_backup(stored, status)) co_return true;
+    CO_TRY_ASSIGN(const bool is_current,
+                  co_await is_still_there(context.deps, kube::kKafkaBackupKind, *backup));
+    if (!is_current) co_return false;
+  }
+  Json request = {{"action", "Delete"}, {"backup", name}};
+  const JobOutcome job = co_await advance_job(broker.api, std::move(request), status, context.wall_ms);
+  if (job.state == JobOutcome::State::kCompleted) co_return true;
+  const bool is_running = job.state == JobOutcome::State::kRunning;
+  CO_TRY(co_await write_backup_status(context, backup, std::move(status),
+                                      waiting("Deleting", is_running ? "Deleting the backup" : job.message)));
+  co_return false;
+}
+
+aio::Task<base::Result<>> finalize_backup(BackupContext& context, Seen backup) {
+  const std::string state = backup_state(*backup);
+  const bool may_have_backup = state != "Pending" && state != "Failed";
+  if (may_have_backup && kube::text_at(*backup, "/spec/deletionPolicy") == "Delete") {
+    const auto deleted_ms = kube::parse_rfc3339(kube::text_at(*backup, "/metadata/deletionTimestamp"));
+    const bool is_late = !deleted_ms || context.wall_ms - *deleted_ms >= kFinalizerTimeoutMs;
+    const auto outcome = co_await try_delete(context, backup);
+    const bool is_decided = outcome && outcome->has_value();
+    if (!is_decided && !is_late) {
+      if (!outcome)
+        log.warn("Failed to delete backup {}: {}", kube::name_of(*backup), outcome.error().what());
+      context.requeue_in(kDeleteRetryInterval);
+      co_return base::Result<>();
+    }
+    const std::string why = is_decided ? outcome->value_or("") : "it was not deleted within five minutes";
+    if (!why.empty()) {
+      const std::string message =
+          fmt::format("Backup {} may remain in {}, because {}. Delete it with `penstock backup delete`",
+                      kube::name_of(*backup), kube::text_at(*backup, "/status/location"), why);
+      log.warn("{}", message);
+      co_await tell(context.deps, *backup, {Severity::kWarning, "BackupLeftBehind", message},
+                    context.wall_ms);
+    }
+  }
+  co_return co_await set_finalizer(context.deps, kube::kKafkaBackupKind, backup, kBackupFinalizer, false);
+}
+
+}  // namespace penstock::reconcile

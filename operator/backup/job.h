@@ -1,0 +1,39 @@
+// Drives a backup, restore or deletion that a broker runs, across restarts of the broker and the operator.
+//
+// All state is in the field `job` of a resource's status. Losing a write of it is safe, because a broker
+// treats a repeated request as the same work. Threads: one reactor.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include <nlohmann/json.hpp>
+
+#include "base/clock.h"
+#include "operator/backup/backup_api.h"
+
+namespace penstock::reconcile {
+
+inline constexpr base::Duration kJobPollInterval = base::seconds(1);
+
+struct JobOutcome {
+  enum class State {
+    kRunning,
+    kWaiting,  // The job could not be started or observed. `message` says why.
+    kFailed,   // The last attempt failed. A later call starts another, at the earliest at `job.retryTime`.
+    kCompleted,
+  };
+  State state = State::kWaiting;
+  std::string reason{};  // It is set for kFailed.
+  std::string message{};
+  kube::Json result{};  // It describes the backup for kCompleted.
+};
+
+// Starts or observes the job for `request`, and updates the fields `job` and `warnings` of `status`.
+aio::Task<JobOutcome> advance_job(const BackupApi& api, kube::Json request, kube::Json& status,
+                                  std::int64_t wall_ms);
+
+// Returns whether an attempt that failed for this reason can succeed later without anybody's action.
+bool is_transient_failure(const std::string& reason);
+
+}  // namespace penstock::reconcile

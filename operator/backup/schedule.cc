@@ -1,0 +1,166 @@
+#include "operator/backup/schedule.h"
+
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/backup/backups.h"
+#include "operator/backup/cron.h"
+#include "operator/controller/logger.h"
+#include "operator/controller/report.h"
+#include "operator/kube/object/conditions.h"
+#include "operator/kube/object/rfc3339.h"
+#include "operator/resources/restore.h"
+
+namespace penstock::reconcile {
+namespace {
+
+using kube::Condition;
+
+// The timer does not follow steps of the wall clock.
+constexpr std::int64_t kScheduleWaitMaxMs = 3'600'000;
+
+struct BackupHistory {
+  Json last_completed;     // It is the newest of this Kafka cluster, or null.
+  Json last_failed;        // It is the newest scheduled one, or null.
+  std::string unfinished;  // It is the name of a scheduled one, or empty.
+};
+
+BackupHistory read_backup_history(const Store& store, const kube::ObjectMeta& cluster,
+                                  const std::string& cluster_id) {
+  const Json none;
+  const Json* completed = &none;
+  const Json* failed = &none;
+  std::string unfinished;
+  for (const Json* backup : backups_of(store, cluster.ns, cluster.name)) {
+    if (kube::is_being_deleted(*backup)) continue;
+    const std::string state = backup_state(*backup);
+    if (state == "Completed" && kube::text_at(*backup, "/status/clusterId") == cluster_id &&
+        kube::text_at(*backup, "/status/time") >= kube::text_at(*completed, "/status/time"))
+      completed = backup;
+    if (!is_scheduled_backup(*backup)) continue;
+    if (state == "Failed") failed = backup;
+    if (state == "Pending" || state == "Running") unfinished = kube::name_of(*backup);
+  }
+  return {*completed, *failed, unfinished};
+}
+
+Condition backups_unhealthy(std::string reason, std::string message) {
+  return {kBackupsHealthy, "False", std::move(reason), std::move(message)};
+}
+
+Condition judge_backup_history(const BackupHistory& history) {
+  const auto ended = [](const Json& backup) { return kube::text_at(backup, "/status/completionTime"); };
+  if (ended(history.last_failed) > ended(history.last_completed)) {
+    return backups_unhealthy(
+        "LastBackupFailed",
+        "KafkaBackup " + kube::name_of(history.last_failed) +
+            " failed: " + kube::text_at(kube::find_condition(history.last_failed, "Ready"), "/message"));
+  }
+  if (history.last_completed.is_null())
+    return {kBackupsHealthy, "Unknown", "NoBackupYet", "No KafkaBackup of this cluster has completed yet"};
+  return {kBackupsHealthy, "True", "LastBackupCompleted",
+          "KafkaBackup " + kube::name_of(history.last_completed) + " has completed"};
+}
+
+// It has no owner, so it outlives the cluster and still names the prefix to restore from.
+aio::Task<base::Result<>> create_scheduled_backup(Deps& deps, const Json& cluster, std::int64_t due_ms) {
+  const kube::ObjectMeta meta = kube::read_meta(cluster);
+  CO_TRY_ASSIGN(const bool is_current, co_await is_still_there(deps, kube::kKafkaClusterKind, cluster));
+  if (!is_current) co_return base::fail(base::Errc::kCancelled, "the KafkaCluster has changed");
+  const std::string name =
+      meta.name + absl::FormatTime("-%Y%m%d-%H%M", absl::FromUnixMillis(due_ms), absl::UTCTimeZone());
+  Json backup = {{"apiVersion", kube::kKafkaBackupKind.api_version()}, {"kind", kube::kKafkaBackupKind.kind}};
+  backup["metadata"] = {{"name", name},
+                        {"namespace", meta.ns},
+                        {"labels", {{resources::kClusterLabel, meta.name}, {kScheduledLabel, "true"}}}};
+  backup["spec"]["clusterRef"]["name"] = meta.name;
+  const auto created = co_await deps.kube.create(kube::kKafkaBackupKind, std::move(backup));
+  if (!created && created.error().code() == base::Errc::kAlreadyExists) co_return base::Result<>();
+  if (!created) co_return base::fail(created.error());
+  log.info("Created KafkaBackup {}/{} on schedule", meta.ns, name);
+  deps.store.backups.put_answer(*created);
+  co_return base::Result<>();
+}
+
+// Returns the condition BackupsHealthy. `record` is status.backups.
+aio::Task<Condition> run_backup_schedule(Deps& deps, const resources::BackupSchedule& spec,
+                                         const Json& resource, const BackupHistory& history, Json& record,
+                                         std::int64_t wall_ms) {
+  const auto schedule = CronSchedule::parse(spec.schedule, spec.time_zone);
+  if (!schedule) {
+    record.erase("nextScheduleTime");
+    co_return backups_unhealthy("InvalidSchedule", "spec.backups." + schedule.error().what());
+  }
+  const auto next_ms = kube::parse_rfc3339(kube::text_at(record, "/nextScheduleTime"));
+  if (!next_ms || record["schedule"] != spec.schedule || record["timeZone"] != spec.time_zone) {
+    record["schedule"] = spec.schedule;
+    record["timeZone"] = spec.time_zone;
+    record["nextScheduleTime"] = kube::rfc3339(schedule->next_after(wall_ms));
+    co_return judge_backup_history(history);
+  }
+  const bool is_paused = kube::flag_at(resource, "/spec/suspend") ||
+                         resources::is_awaiting_restore(resource) ||
+                         kube::text_at(resource, "/spec/state") == "Hibernated";
+  if (wall_ms < *next_ms || is_paused) co_return judge_backup_history(history);
+  if (!history.unfinished.empty()) {
+    co_return backups_unhealthy("BackupOverdue", "The backup that was due at " + kube::rfc3339(*next_ms) +
+                                                     " is waiting for KafkaBackup " + history.unfinished +
+                                                     " to finish");
+  }
+  const std::int64_t due_ms = schedule->last_until(wall_ms);
+  const auto created = co_await create_scheduled_backup(deps, resource, due_ms);
+  if (created) {
+    record["lastScheduleTime"] = kube::rfc3339(due_ms);
+    record["nextScheduleTime"] = kube::rfc3339(schedule->next_after(wall_ms));
+  } else if (created.error().code() != base::Errc::kCancelled) {
+    co_return backups_unhealthy("BackupsUnavailable",
+                                "Failed to create a KafkaBackup: " + created.error().what());
+  }
+  co_return judge_backup_history(history);
+}
+
+void record_last_backup(const Json& backup, Json& record) {
+  record.erase("lastSuccessfulBackup");
+  record.erase("lastSuccessfulTime");
+  if (backup.is_null()) return;
+  record["lastSuccessfulBackup"] = kube::name_of(backup);
+  record["lastSuccessfulTime"] = kube::text_at(backup, "/status/time");
+}
+
+}  // namespace
+
+aio::Task<base::Duration> reconcile_backup_schedule(Deps& deps, const resources::KafkaCluster& cluster,
+                                                    const Json& resource, Json& status,
+                                                    std::int64_t wall_ms) {
+  const Store::Sight sight = deps.store.of_backups;
+  if (sight == Store::Sight::kNotYet)
+    co_return cluster.backups ? base::Duration(base::seconds(1)) : base::Duration();
+  Json record = kube::object_at(status, "/backups");
+  const BackupHistory history =
+      read_backup_history(deps.store, cluster.meta, kube::text_at(status, "/clusterId"));
+  if (sight == Store::Sight::kWhole) record_last_backup(history.last_completed, record);
+  if (cluster.backups) {
+    Condition condition = backups_unhealthy(
+        "BackupsUnavailable",
+        "No backups are taken, because the operator cannot list KafkaBackups. Apply the CRD "
+        "kafkabackups.penstock.dev and the RBAC rules of this release");
+    if (sight == Store::Sight::kWhole)
+      condition = co_await run_backup_schedule(deps, *cluster.backups, resource, history, record, wall_ms);
+    if (condition.status == "False" &&
+        condition.message != kube::text_at(kube::find_condition(resource, kBackupsHealthy), "/message"))
+      co_await tell(deps, resource, {Severity::kWarning, condition.reason, condition.message}, wall_ms);
+    kube::set_condition(status["conditions"], condition, cluster.meta.generation, kube::rfc3339(wall_ms));
+  } else {
+    for (const char* field : {"schedule", "timeZone", "lastScheduleTime", "nextScheduleTime"})
+      record.erase(field);
+    std::erase_if(status["conditions"].get_ref<Json::array_t&>(),
+                  [](const Json& condition) { return kube::text_at(condition, "/type") == kBackupsHealthy; });
+  }
+  const std::int64_t next_ms = kube::parse_rfc3339(kube::text_at(record, "/nextScheduleTime")).value_or(0);
+  status.erase("backups");
+  if (!record.empty()) status["backups"] = std::move(record);
+  co_return base::milliseconds(std::clamp<std::int64_t>(next_ms - wall_ms, 0, kScheduleWaitMaxMs));
+}
+
+}  // namespace penstock::reconcile

@@ -1,0 +1,171 @@
+// Restores spec.restoreFrom into a new cluster. The brokers keep clients out until it has completed, and a
+// repeated request resumes it, so the operator only has to keep requesting it.
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/backup/job.h"
+#include "operator/cluster/object_storage.h"
+#include "operator/controller/report.h"
+#include "operator/kube/object/conditions.h"
+#include "operator/kube/object/rfc3339.h"
+#include "operator/resources/restore.h"
+
+namespace penstock::reconcile {
+namespace {
+
+constexpr const char* kWaitingForRestoreBrokers =
+    "Waiting for all brokers to be ready before the restore starts";
+
+// Returns status.restore as it is before this reconcile's restore step, or null if there is no restore.
+Json stored_restore(const ClusterContext& context) {
+  const Json& stored = kube::value_at(*context.object, "/status/restore");
+  const auto& source = context.cluster.restore_from;
+  if (!source || !resources::is_awaiting_restore(*context.object)) return stored;
+  const bool is_same_source = kube::text_at(stored, "/backup") == source->backup &&
+                              kube::text_at(stored, "/prefix") == source->prefix;
+  if (is_same_source) return stored;
+  return {{"state", "Pending"},
+          {"backup", source->backup},
+          {"prefix", source->prefix},
+          {"message", kWaitingForRestoreBrokers}};
+}
+
+Json current_restore(const ClusterContext& context) {
+  return context.restore ? *context.restore : stored_restore(context);
+}
+
+bool is_restore_unfinished(const Json& restore) {
+  return restore.is_object() && kube::text_at(restore, "/state") != "Completed";
+}
+
+// A job stays on its pod, which keeps its name across restarts, so that two never run at once. With fewer
+// brokers than planned, a restore would lower the replication factor of the topics.
+std::optional<BackupApi> choose_restore_broker(const ClusterContext& context, const Json& restore) {
+  const std::vector<const Json*> pods = context.pods();
+  const auto is_serving = [&context](const Json* pod) {
+    return is_pod_ready(*pod) && context.view && context.view->is_serving(context.node_id_of(*pod));
+  };
+  const bool are_all_serving = !pods.empty() && std::ssize(pods) >= context.plan.brokers() &&
+                               std::ranges::all_of(pods, is_serving) && !context.rollout;
+  const auto last = std::ranges::find(pods, kube::text_at(restore, "/job/pod"),
+                                      [](const Json* pod) { return kube::name_of(*pod); });
+  const bool is_observable =
+      last != pods.end() && is_serving(*last) && !kube::text_at(restore, "/job/id").empty();
+  if (!are_all_serving && !is_observable) return std::nullopt;
+  return BackupApi(context.deps.brokers, last == pods.end() ? *pods.front() : **last, context.admin_token);
+}
+
+std::string advise_on_restore(const std::string& reason) {
+  if (reason == "BackupNotFound")
+    return "Correct spec.restoreFrom; its prefix is the source cluster's, by default NAMESPACE/NAME/";
+  if (reason == "ClusterNotEmpty")
+    return "Remove spec.restoreFrom to keep this cluster's data, or delete the KafkaCluster and its PVCs and "
+           "create it again";
+  return "Correct the cause, and the restore resumes within five minutes. To restore another backup, delete "
+         "the "
+         "KafkaCluster and its PVCs and create it again";
+}
+
+Finding finding_of_restore(const Json& restore) {
+  const std::string message = kube::text_at(restore, "/message");
+  if (kube::text_at(restore, "/state") != "Failed") return waiting("Restoring", message);
+  const bool is_abandoned = kube::text_at(restore, "/reason") == "RestoreIncomplete";
+  return blocked(is_abandoned ? "RestoreIncomplete" : "RestoreFailed", message);
+}
+
+void mark_restored(const ClusterContext& context, Json& restore) {
+  restore["state"] = "Completed";
+  restore["completionTime"] = kube::rfc3339(context.wall_ms);
+  for (const char* field : {"reason", "message", "job"}) restore.erase(field);
+}
+
+aio::Task<> run_restore_job(ClusterContext& context, const BackupApi& api, Json& restore) {
+  const resources::RestoreSource& source = *context.cluster.restore_from;
+  Json request = {{"action", "Restore"},
+                  {"backup", source.backup},
+                  {"prefix", source.prefix},
+                  {"suspendRetention", source.suspends_retention}};
+  const JobOutcome job = co_await advance_job(api, std::move(request), restore, context.wall_ms);
+  restore.emplace("startTime", kube::rfc3339(context.wall_ms));
+  if (job.state == JobOutcome::State::kCompleted) {
+    mark_restored(context, restore);
+    if (const std::int64_t time_ms = kube::number_at(job.result, "/timeMs", 0); time_ms > 0)
+      restore["backupTime"] = kube::rfc3339(time_ms);
+    co_return;
+  }
+  const std::string what = "backup " + source.backup + " from " + source.prefix;
+  restore["state"] = "Running";
+  restore["message"] = "Restoring " + what + ". " + job.message;
+  restore.erase("reason");
+  if (job.state != JobOutcome::State::kFailed) co_return;
+  const bool is_transient = is_transient_failure(job.reason);
+  if (!is_transient) restore["state"] = "Failed";
+  restore["reason"] = job.reason;
+  restore["message"] = "Failed to restore " + what + " (" + job.reason + "): " + job.message + ". " +
+                       (is_transient ? "It will be retried" : advise_on_restore(job.reason));
+}
+
+// Handles a spec.restoreFrom that was removed early. A cluster that got no data yet starts empty.
+aio::Task<> abandon_restore(ClusterContext& context, const BackupApi& api, Json& restore) {
+  const auto jobs = co_await api.list_jobs();
+  const bool has_no_store = !jobs && jobs.error().code() == base::Errc::kConflict;
+  if (!jobs && !has_no_store) co_return;
+  // Without a store, only the status tells whether a restore has ever started.
+  const std::string state = jobs                            ? kube::text_at(*jobs, "/restore/state")
+                            : restore.contains("startTime") ? "Running"
+                                                            : "None";
+  if (state == "Completed" && kube::text_at(*jobs, "/restore/backup") == kube::text_at(restore, "/backup")) {
+    mark_restored(context, restore);
+  } else if (state == "None" || state == "Completed") {
+    restore = Json();
+  } else if (state == "Running") {
+    restore["state"] = "Failed";
+    restore["reason"] = "RestoreIncomplete";
+    restore["message"] =
+        "spec.restoreFrom was removed before the restore had completed, so the brokers keep clients out. Add "
+        "it "
+        "again to resume, or delete the KafkaCluster and its PVCs";
+  }
+}
+
+}  // namespace
+
+StepResult reconcile_restore(ClusterContext& context) {
+  Json restore = stored_restore(context);
+  if (!is_restore_unfinished(restore)) co_return StepOutcome::go_on();
+  if (const auto api = choose_restore_broker(context, restore)) {
+    if (context.cluster.restore_from) {
+      co_await run_restore_job(context, *api, restore);
+    } else {
+      co_await abandon_restore(context, *api, restore);
+    }
+  } else if (kube::text_at(restore, "/state") == "Running") {
+    restore["message"] = "Waiting for all brokers to be ready before the restore resumes";
+  }
+  context.restore = std::make_shared<const Json>(restore);
+  if (restore.is_null()) co_return StepOutcome::go_on();
+  if (!is_restore_unfinished(restore))
+    co_return StepOutcome::go_on().with(
+        {Severity::kNote, "Restored", "Restored backup " + kube::text_at(restore, "/backup")});
+  const bool has_failed = kube::text_at(restore, "/state") == "Failed";
+  // Another step's finding explains better why the brokers are not ready.
+  StepOutcome outcome = StepOutcome::stop().again_in(has_failed ? base::seconds(5) : kJobPollInterval);
+  if (has_failed || !judge(context.findings)) outcome.findings.push_back(finding_of_restore(restore));
+  co_return outcome;
+}
+
+bool is_restoring(const ClusterContext& context) { return is_restore_unfinished(current_restore(context)); }
+
+void require_restore(ClusterContext& context) {
+  if (is_restoring(context) && !judge(context.findings))
+    context.findings.push_back(finding_of_restore(current_restore(context)));
+}
+
+void add_restore_status(const ClusterContext& context, Json& status) {
+  const Json restore = current_restore(context);
+  status.erase("restore");
+  if (restore.is_object()) status["restore"] = restore;
+}
+
+}  // namespace penstock::reconcile

@@ -1,0 +1,48 @@
+// The fields objectStorage, backups and restoreFrom of a KafkaCluster's spec.
+//
+// Threads: values.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "operator/kube/object/object.h"
+
+namespace penstock::resources {
+
+struct ObjectStorage {
+  std::string bucket;      // Exactly one of `bucket` and `claim_name` is set.
+  std::string claim_name;  // The PVC holds the directory that replaces a bucket.
+  std::string prefix;      // It is never empty, and ends with a slash.
+  std::string endpoint;
+  std::string region;
+  std::string addressing;
+  std::string checksum;
+  std::string sts_endpoint;
+  std::string ca_secret;
+  std::string ca_key;
+  // A bucket without either of these two uses EKS Pod Identity.
+  std::string credentials_secret;
+  std::map<std::string, std::string> service_account_annotations;
+};
+
+struct BackupSchedule {
+  std::string schedule;
+  std::string time_zone;
+  std::int32_t keep = 0;
+};
+
+struct RestoreSource {
+  std::string backup;
+  std::string prefix;  // It ends with a slash.
+  bool suspends_retention = false;
+};
+
+// These functions return nothing if the spec lacks the field. REQUIRES: the spec is valid and has defaults.
+std::optional<ObjectStorage> read_object_storage(const kube::ObjectMeta& cluster, const kube::Json& spec);
+std::optional<BackupSchedule> read_backup_schedule(const kube::Json& spec);
+std::optional<RestoreSource> read_restore_source(const kube::Json& spec);
+
+}  // namespace penstock::resources

@@ -1,0 +1,124 @@
+#include "operator/resources/object_storage_pods.h"
+
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "operator/resources/desired.h"
+#include "operator/resources/pod_security.h"
+#include "operator/resources/restore.h"
+
+namespace penstock::resources {
+namespace {
+
+constexpr const char* kStoreConfigPrefix = "penstock.object.store.";
+constexpr const char* kObjectsDirectory = "/var/lib/penstock-objects";
+constexpr const char* kObjectsVolume = "objects";
+constexpr const char* kStoreCredentialsVolume = "object-storage";
+constexpr const char* kStoreCaVolume = "object-storage-ca";
+// A webhook reads the ServiceAccount's annotations only when a pod is created, so a change must restart it.
+constexpr const char* kWebIdentityAnnotation = "penstock.dev/web-identity-hash";
+
+std::string secret_directory(const char* volume) { return std::string(kSecurityDirectory) + "/" + volume; }
+
+const Json& find_operator_volume(const Json& pod, const char* name) {
+  for (const Json& volume : kube::list_at(pod, "/spec/volumes")) {
+    if (kube::text_at(volume, "/name") == std::string(kSecurityVolumePrefix) + name) return volume;
+  }
+  static const Json kNone;
+  return kNone;
+}
+
+// The keys lack kStoreConfigPrefix, and an empty value stands for the broker's default.
+std::map<std::string, std::string> store_settings(const ObjectStorage& storage) {
+  if (storage.bucket.empty()) return {{"directory", kObjectsDirectory}, {"prefix", storage.prefix}};
+  std::map<std::string, std::string> settings = {{"bucket", storage.bucket},
+                                                 {"prefix", storage.prefix},
+                                                 {"endpoint", storage.endpoint},
+                                                 {"region", storage.region},
+                                                 {"sts.endpoint", storage.sts_endpoint}};
+  if (storage.addressing == "Path") settings["addressing"] = "path";
+  if (storage.addressing == "VirtualHost") settings["addressing"] = "virtual-host";
+  if (storage.checksum == "MD5") settings["checksum"] = "md5";
+  if (!storage.ca_secret.empty())
+    settings["ca.file"] = secret_directory(kStoreCaVolume) + "/" + storage.ca_key;
+  if (storage.credentials_secret.empty()) {
+    settings["credentials"] = storage.service_account_annotations.empty() ? "pod-identity" : "web-identity";
+  } else {
+    settings["credentials"] = "files";
+    settings["credentials.directory"] = secret_directory(kStoreCredentialsVolume);
+  }
+  return settings;
+}
+
+std::string describe_location(const std::string& bucket, const std::string& claim_name,
+                              const std::string& prefix, const std::string& endpoint) {
+  if (bucket.empty()) return claim_name.empty() ? "" : prefix + " on PVC " + claim_name;
+  return "s3://" + bucket + "/" + prefix + (endpoint.empty() ? "" : " at " + endpoint);
+}
+
+}  // namespace
+
+std::map<std::string, std::string> object_storage_properties(const KafkaCluster& cluster,
+                                                             std::int32_t brokers) {
+  if (!cluster.object_storage) return {};
+  const std::string metadata_topic = kRemoteMetadataConfigPrefix;
+  std::map<std::string, std::string> properties = {
+      {"remote.log.storage.system.enable", "true"},
+      {metadata_topic + "replication.factor", std::to_string(std::min(3, brokers))},
+      {metadata_topic + "min.isr", brokers < 3 ? "1" : "2"}};
+  for (const auto& [name, value] : store_settings(*cluster.object_storage)) {
+    if (!value.empty()) properties[kStoreConfigPrefix + name] = value;
+  }
+  if (cluster.restore_from) properties[kRestoreRequiredConfig] = "true";
+  return properties;
+}
+
+void add_object_storage(const ObjectStorage& storage, Json& pod_template) {
+  Json& spec = pod_template["spec"];
+  const auto mount = [&spec](const char* name, const std::string& directory, Json volume) {
+    volume["name"] = std::string(kSecurityVolumePrefix) + name;
+    Json entry = {{"name", volume["name"]}, {"mountPath", directory}};
+    if (volume.contains("secret")) entry["readOnly"] = true;
+    spec["containers"][0]["volumeMounts"].push_back(std::move(entry));
+    spec["volumes"].push_back(std::move(volume));
+  };
+  if (!storage.claim_name.empty())
+    mount(kObjectsVolume, kObjectsDirectory,
+          {{"persistentVolumeClaim", {{"claimName", storage.claim_name}}}});
+  // A missing Secret must not keep a broker down. The broker reports it, and loads it once it exists.
+  if (!storage.credentials_secret.empty()) {
+    mount(kStoreCredentialsVolume, secret_directory(kStoreCredentialsVolume),
+          {{"secret",
+            {{"secretName", storage.credentials_secret}, {"defaultMode", 0440}, {"optional", true}}}});
+  }
+  // Only the one key is mounted, because the Secret may also hold the server's private key.
+  if (!storage.ca_secret.empty()) {
+    const Json item = {{"key", storage.ca_key}, {"path", storage.ca_key}};
+    mount(kStoreCaVolume, secret_directory(kStoreCaVolume),
+          {{"secret",
+            {{"secretName", storage.ca_secret}, {"defaultMode", 0440}, {"items", Json::array({item})}}}});
+  }
+  if (!storage.service_account_annotations.empty()) {
+    pod_template["metadata"]["annotations"][kWebIdentityAnnotation] =
+        content_hash(Json(storage.service_account_annotations).dump());
+  }
+}
+
+std::string object_location(const KafkaCluster& cluster) {
+  const auto& storage = cluster.object_storage;
+  return storage ? describe_location(storage->bucket, storage->claim_name, storage->prefix, storage->endpoint)
+                 : "";
+}
+
+std::string object_location(const base::Properties& properties, const Json& pod) {
+  const auto setting = [&properties](const char* name) {
+    const auto found = properties.find(std::string(kStoreConfigPrefix) + name);
+    return found == properties.end() ? std::string() : found->second;
+  };
+  const Json& volume = find_operator_volume(pod, kObjectsVolume);
+  return describe_location(setting("bucket"), kube::text_at(volume, "/persistentVolumeClaim/claimName"),
+                           setting("prefix"), setting("endpoint"));
+}
+
+}  // namespace penstock::resources

@@ -1,0 +1,26 @@
+// The rules for a cluster that is created with spec.restoreFrom.
+//
+// Threads: pure functions. A `resource` is a KafkaCluster as the API server stores it.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "operator/resources/kafka_cluster.h"
+
+namespace penstock::resources {
+
+// This broker config keeps clients out from the first start until a restore has completed.
+inline constexpr const char* kRestoreRequiredConfig = "penstock.restore.required";
+
+// Returns whether the cluster needs a restore that has not completed.
+bool is_awaiting_restore(const Json& resource);
+
+// Removes kRestoreRequiredConfig from the configs for which a broker restarts if the restore has completed,
+// because it has no effect then.
+void ignore_completed_restore(const Json& resource, std::vector<std::string>& outdated_configs);
+
+// Returns what to change if the prefix of the source overlaps the cluster's own, or else an empty string.
+std::string find_prefix_overlap(const KafkaCluster& cluster);
+
+}  // namespace penstock::resources

@@ -1,0 +1,102 @@
+#include "tests/unit/operator/world/fake_backups.h"
+
+#include "operator/resources/broker_config.h"
+#include "operator/resources/changes.h"
+
+namespace penstock::reconcile {
+namespace {
+
+AdminResponse respond(int status, const nlohmann::json& body) { return {status, body.dump()}; }
+
+}  // namespace
+
+void FakeBackups::end_job(Job& job) {
+  const std::string name = job.json["backup"];
+  auto& own = stores[job.bucket + job.prefix];
+  std::string failure = job_failure;
+  if (failure.empty() && job.json["action"] == "Create") {
+    const Json cluster = kube_.all(kube::kKafkaClusterKind).at(0);
+    const Json backup = {
+        {"name", name},     {"id", job.json["id"]}, {"clusterId", cluster["status"]["clusterId"]},
+        {"timeMs", now_ms}, {"sizeBytes", 1000},    {"offsets", 42}};
+    job.json["result"] = own.emplace(name, backup).first->second;
+  } else if (failure.empty() && job.json["action"] == "Delete") {
+    own.erase(name);
+  } else if (failure.empty()) {
+    const auto& source = stores[job.bucket + job.json["prefix"].get<std::string>()];
+    if (source.contains(name)) {
+      job.json["result"] = source.at(name);
+      restore_state = "Completed";
+    } else {
+      failure = "BackupNotFound";
+      restore_state = "None";
+    }
+  }
+  job.json["state"] = failure.empty() ? "Completed" : "Failed";
+  if (!failure.empty())
+    job.json.update({{"reason", failure}, {"message", "the job for " + name + " failed"}});
+}
+
+AdminResponse FakeBackups::start_job(Job job) {
+  for (const Job& other : jobs_) {
+    if (other.pod_uid != job.pod_uid || other.json["state"] != "Running") continue;
+    const bool is_same =
+        other.json["action"] == job.json["action"] && other.json["backup"] == job.json["backup"];
+    return is_same ? respond(202, other.json) : respond(409, {{"error", "another job is running"}});
+  }
+  requests.push_back(job.json);
+  if (job.json["action"] == "Restore" && restore_state != "Completed") {
+    restore_state = "Running";
+    restored_backup = job.json["backup"];
+  }
+  job.json.update({{"id", "job-" + std::to_string(requests.size())},
+                   {"state", "Running"},
+                   {"step", "Copying partitions"},
+                   {"partitionsDone", 1},
+                   {"partitionsTotal", 3}});
+  return respond(202, jobs_.emplace_back(std::move(job)).json);
+}
+
+AdminResponse FakeBackups::serve(const std::string& host, const std::string& method,
+                                 const std::string& target, const std::string& body) {
+  if (lacks_routes) return respond(404, {{"error", "no such route"}});
+  Json pod;
+  for (Json& one : kube_.all(kube::kPodKind)) {
+    if (kube::text_at(one, "/status/podIP") == host) pod = std::move(one);
+  }
+  const Json config_map = kube_.find(kube::kConfigMapKind, "kafka", resources::mounted_config(pod["spec"]));
+  base::Properties config =
+      base::parse_properties(resources::read_broker_config(config_map).properties).value();
+  const std::string bucket = "s3://" + config["penstock.object.store.bucket"] + "/";
+  const std::string prefix = config["penstock.object.store.prefix"];
+  const std::string location = bucket + prefix;
+  const bool is_failing = faults.contains(location);
+  if (target == "/v1/object-storage") {
+    return respond(200, {{"configured", !prefix.empty()},
+                         {"location", location},
+                         {"state", is_failing ? "Failing" : "Ready"},
+                         {"fault", is_failing ? faults[location] : ""},
+                         {"message", is_failing ? "the server refused" : ""}});
+  }
+  if (prefix.empty()) return respond(409, {{"error", "no store is configured"}});
+  Json jobs = Json::array();
+  for (Job& job : jobs_) {
+    if (job.pod_uid != kube::uid_of(pod)) continue;
+    if (job.json["state"] == "Running" && !holds_jobs) end_job(job);
+    jobs.push_back(job.json);
+  }
+  if (method == "POST") return start_job({kube::uid_of(pod), bucket, prefix, Json::parse(body)});
+  if (target == "/v1/backup-jobs")
+    return respond(200,
+                   {{"jobs", jobs}, {"restore", {{"state", restore_state}, {"backup", restored_backup}}}});
+  if (is_failing) return respond(502, {{"error", "the server refused"}});
+  Json backups = Json::array();
+  for (const auto& [name, backup] : stores[location]) {
+    if (target == "/v1/backups/" + name) return respond(200, backup);
+    backups.push_back(backup);
+  }
+  if (target == "/v1/backups") return respond(200, {{"backups", backups}});
+  return respond(404, {{"error", "no such backup"}, {"reason", "BackupNotFound"}});
+}
+
+}  // namespace penstock::reconcile

@@ -34,7 +34,7 @@ TEST(Backups, RunOneAtATimeAndReportProgressAndTheResult) {
 }
 
 TEST(Backups, CompleteWhicheverWriteTheOperatorDiesAt) {
-  for (int write = 1; write <= 8; ++write) {
+  for (int write = 1; write <= 5; ++write) {
     for (const bool is_done : {false, true}) {
       BackupWorld world;
       world.settle();

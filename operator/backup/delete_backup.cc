@@ -51,8 +51,14 @@ aio::Task<base::Result<bool>> delete_from_bucket(BackupContext& context, const B
                                                  Seen& backup) {
   const std::string name = kube::name_of(*backup);
   Json status = kube::object_at(*backup, "/status");
+  const bool is_deleting = backup_state(*backup) == "Deleting";
+  if (const base::Duration pause = time_until_retry(status, context.wall_ms);
+      is_deleting && pause > base::Duration::zero()) {
+    context.requeue_in(pause);
+    co_return false;
+  }
   context.requeue_in(kJobPollInterval);
-  if (backup_state(*backup) != "Deleting") {
+  if (!is_deleting) {
     status["state"] = "Deleting";
     status.erase("job");
     CO_TRY_ASSIGN(

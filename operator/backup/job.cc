@@ -109,7 +109,7 @@ aio::Task<JobOutcome> poll_job(const BackupApi& api, Json request, Json& status,
 aio::Task<JobOutcome> advance_job(const BackupApi& api, Json request, Json& status, std::int64_t wall_ms) {
   if (!kube::text_at(status, "/job/id").empty())
     co_return co_await poll_job(api, std::move(request), status, wall_ms);
-  if (wall_ms < job_time_ms(status, "/job/retryTime")) co_return last_failure(status["job"]);
+  if (time_until_retry(status, wall_ms) > base::Duration::zero()) co_return last_failure(status["job"]);
   const auto job = co_await api.start_job(std::move(request));
   if (!job && job.error().code() == base::Errc::kInvalidArgument)
     co_return record_failure(status["job"], "Rejected", job.error().what(), wall_ms);
@@ -119,6 +119,10 @@ aio::Task<JobOutcome> advance_job(const BackupApi& api, Json request, Json& stat
   record["id"] = kube::text_at(*job, "/id");
   record.erase("retryTime");
   co_return observe_job(*job, status, wall_ms);
+}
+
+base::Duration time_until_retry(const Json& status, std::int64_t wall_ms) {
+  return base::milliseconds(std::max<std::int64_t>(0, job_time_ms(status, "/job/retryTime") - wall_ms));
 }
 
 bool is_transient_failure(const std::string& reason) {

@@ -33,6 +33,9 @@ struct JobOutcome {
 aio::Task<JobOutcome> advance_job(const BackupApi& api, kube::Json request, kube::Json& status,
                                   std::int64_t wall_ms);
 
+// Returns the time until the next attempt may start, which is zero unless the last one has failed.
+base::Duration time_until_retry(const kube::Json& status, std::int64_t wall_ms);
+
 // Returns whether an attempt that failed for this reason can succeed later without anybody's action.
 bool is_transient_failure(const std::string& reason);
 

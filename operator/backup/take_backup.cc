@@ -3,6 +3,8 @@
 // A broker completes a job at once if the bucket has the name, which makes a retry safe but would pass an
 // older backup off as new. A KafkaBackup therefore becomes Running only after the bucket has proven the name
 // unused, and its job starts only after that state is written.
+#include <algorithm>
+
 #include <fmt/core.h>
 
 #include "operator/backup/backup_context.h"
@@ -15,6 +17,7 @@ namespace {
 
 constexpr std::int64_t kBackupAttemptsMax = 5;
 constexpr auto kQueuePollInterval = base::seconds(2);
+constexpr auto kBucketRetryInterval = base::seconds(10);
 
 // It is empty if the backup has completed.
 using BackupVerdict = std::optional<Finding>;
@@ -69,11 +72,14 @@ aio::Task<std::optional<Finding>> wait_for_other_jobs(BackupContext& context) {
 
 aio::Task<BackupVerdict> claim_backup_name(BackupContext& context, const BackupBroker& broker,
                                            std::string name, Json& status) {
-  context.requeue_in(kQueuePollInterval);
-  if (auto finding = co_await wait_for_other_jobs(context)) co_return finding;
+  if (auto finding = co_await wait_for_other_jobs(context)) {
+    context.requeue_in(kQueuePollInterval);
+    co_return finding;
+  }
   const auto existing = co_await broker.api.find_backup(std::move(name));
   // The error is left out, because it varies and each write of the status triggers another request.
   if (!existing) {
+    context.requeue_in(kBucketRetryInterval);
     co_return waiting("ObjectStorageNotReady", "Failed to read " + broker.location +
                                                    ". See the condition ObjectStorageReady of KafkaCluster " +
                                                    context.cluster_name);
@@ -84,6 +90,7 @@ aio::Task<BackupVerdict> claim_backup_name(BackupContext& context, const BackupB
   status["clusterId"] = context.cluster_id();
   status["location"] = broker.location;
   status["prefix"] = kube::text_at(context.cluster, "/status/objectStorage/prefix");
+  context.requeue_in(kJobPollInterval);
   co_return waiting("Running", "Starting the backup");
 }
 
@@ -98,7 +105,7 @@ aio::Task<BackupVerdict> run_backup_job(BackupContext& context, const BackupBrok
   Json request = {{"action", "Create"}, {"backup", name}, {"full", kube::flag_at(backup, "/spec/full")}};
   const JobOutcome job = co_await advance_job(broker.api, std::move(request), status, context.wall_ms);
   if (job.state == JobOutcome::State::kCompleted) co_return complete_backup(context, status, job.result);
-  context.requeue_in(kJobPollInterval);
+  context.requeue_in(std::max(kJobPollInterval, time_until_retry(status, context.wall_ms)));
   if (job.state != JobOutcome::State::kFailed) co_return waiting("Running", job.message);
   const std::int64_t attempts = kube::number_at(status, "/job/attempts", 0);
   if (is_transient_failure(job.reason) && attempts < kBackupAttemptsMax)

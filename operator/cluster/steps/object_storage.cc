@@ -172,11 +172,10 @@ std::string explain_storage_in_use(const ClusterContext& context, const std::str
                                          meta.name, kAcceptStorageAnnotation, token);
   if (before == after) {
     return fmt::format(
-        "spec.objectStorage: this cluster is a copy of the one in namespace {}, and both would delete each "
-        "other's "
-        "objects in {}. Copy the objects to another prefix and set spec.objectStorage.prefix to it. Only if "
-        "the "
-        "original no longer exists, run: {}",
+        "spec.objectStorage: this cluster is a copy of the one in namespace {}, and only one of them can "
+        "write to {}. "
+        "Copy the objects to another prefix and set spec.objectStorage.prefix to it. To keep the location "
+        "anyway, run: {}",
         owner, before, accept);
   }
   return fmt::format(

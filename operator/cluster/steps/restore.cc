@@ -22,6 +22,8 @@ Json stored_restore(const ClusterContext& context) {
   const Json& stored = kube::value_at(*context.object, "/status/restore");
   const auto& source = context.cluster.restore_from;
   if (!source || !resources::is_awaiting_restore(*context.object)) return stored;
+  // A record would make an invalid spec.restoreFrom look like one that the cluster was created with.
+  if (!context.is_spec_valid) return stored;
   const bool is_same_source = kube::text_at(stored, "/backup") == source->backup &&
                               kube::text_at(stored, "/prefix") == source->prefix;
   if (is_same_source) return stored;

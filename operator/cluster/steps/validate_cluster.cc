@@ -5,6 +5,7 @@
 
 #include "operator/cluster/cluster_context.h"
 #include "operator/cluster/never_started.h"
+#include "operator/cluster/pod_config.h"
 #include "operator/cluster/unused_claim.h"
 #include "operator/cluster/volumes.h"
 #include "operator/controller/live_objects.h"
@@ -22,6 +23,12 @@ std::string compare_with_running(const ClusterContext& context) {
     if (set.is_object() && resources::read_plan(set).has_brokers != pool.has_brokers)
       return "spec.pools." + pool.name +
              ".roles: the role of a pool cannot be changed; add a new pool instead";
+  }
+  if (context.cluster.restore_from && !kube::value_at(*context.object, "/status/restore").is_object()) {
+    const base::Properties running = properties_of(context, mounted_by_sets(context));
+    if (!running.empty() && !running.contains(resources::kRestoreRequiredConfig))
+      return "spec.restoreFrom can be set only when the KafkaCluster is created; remove it, and create a new "
+             "KafkaCluster to restore a backup";
   }
   return check_storage_classes(context);
 }

@@ -187,7 +187,9 @@ base::Result<> Partition::truncate_to_agreement(const storage::EpochEndOffset& l
       target = std::min(ours.epoch == leader.epoch ? target : end, ours.end_offset);
     }
   }
-  target = std::max(target, log_->log_start_offset());
+  // After an unclean election the target can be below the log start, which then goes back, as in Kafka. This
+  // replica would otherwise count as in sync without the new records below its old log start.
+  target = std::max(target, Offset(0));
   if (target < log_->high_watermark()) {
     logger.warn(
         "Truncating partition {} to offset {}, below the high watermark {}: the log of leader {} (epoch {}) "

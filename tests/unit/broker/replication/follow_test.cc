@@ -131,6 +131,17 @@ TEST_F(FollowTest, TruncatesToWhereTheLogsPart) {
   EXPECT_EQ(partition_->position().last_epoch, LeaderEpoch(3));
 }
 
+TEST_F(FollowTest, ADivergenceBelowTheLogStartLowersIt) {
+  follow(5);
+  ASSERT_TRUE(take(batch_at(0, 4, 1), 4));
+  ASSERT_TRUE(take(batch_at(4, 8, 3), 12, 8));
+  ASSERT_EQ(partition_->log_start_offset(), Offset(8));
+  ASSERT_TRUE(agree(1, 4));
+  EXPECT_EQ(end(), 4);
+  ASSERT_TRUE(take(batch_at(4, 6, 5), 10));
+  EXPECT_EQ(partition_->log_start_offset(), Offset(4));
+}
+
 TEST_F(FollowTest, AnEpochThatIsUnknownHereTakesAnotherRound) {
   follow(5);
   ASSERT_TRUE(take(batch_at(0, 4, 1), 2));

@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <fmt/core.h>
@@ -154,8 +155,10 @@ class FaultyBucket {
                                 .value());
     }
     cluster_.host(stale).kill();
+    auto faults = std::exchange(bucket_.inject, nullptr);
     expect([&] { return log_of(current, "kept").local_start_offset().value() > common_ends.front(); },
            "the last in-sync replica uploads nothing");
+    bucket_.inject = std::move(faults);
     cluster_.run_for(cluster_.some_time(base::seconds(25)));
     // Until it is back in sync, the deposed leader may serve the discarded records.
     for (auto& reader : readers_) reader->set_suspended(true);

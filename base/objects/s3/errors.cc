@@ -110,7 +110,7 @@ std::string describe_response(const ErrorResponse& response,
 StoreError s3_error(const ErrorResponse& response, const S3Settings& settings, const AccessKey& key) {
   const std::initializer_list<std::string_view> secrets = {key.id, key.secret.text, key.session_token.text};
   const Fault fault = fault_of(response, settings.region);
-  const StoreError error(fault, describe_response(response, secrets));
+  StoreError error(fault, describe_response(response, secrets));
   if (fault == Fault::kWrongBucket) {
     return error.context(
         fmt::format("bucket \"{}\" was not found at {}", settings.bucket, settings.endpoint.authority));

@@ -89,7 +89,7 @@ TEST_F(MetadataCacheTest, AnUnreadableRecordStopsChangesButNotReads) {
 
 TEST_F(MetadataCacheTest, NothingRemainsOfDeletedSegmentsAndTopics) {
   for (int i = 0; i < 100; ++i) {
-    SegmentMetadata segment = segment_of(i, 10 * i, 10 * i + 10, {{i, 10 * i}});
+    SegmentMetadata segment = segment_of(i, 10L * i, 10L * i + 10, {{i, 10L * i}});
     segment.partition.topic_id = id_of(i);
     replay(segment);
     EXPECT_EQ(cache_.partitions(), std::vector{segment.partition});

@@ -21,7 +21,7 @@ class TieringTest : public ::testing::Test {
  protected:
   // Segment n holds the offsets from 100 n.
   void upload_hundreds(int count) {
-    for (int i = 0; i < count; ++i) add_finished(segments_, segment_of(i, 100 * i, 100 * i + 100));
+    for (std::int64_t i = 0; i < count; ++i) add_finished(segments_, segment_of(i, 100 * i, 100 * i + 100));
   }
   RemoteLog remote() const { return {segments_, log_.lineage}; }
   std::int64_t next_upload() const {
@@ -76,7 +76,7 @@ TEST_F(TieringTest, AnEpochWithoutRecordsInKafkasMetadataIsIgnored) {
 
 TEST_F(TieringTest, ALookUpByTimeVisitsCandidatesInOffsetOrder) {
   for (const auto& [number, timestamp] : {std::pair(0, 10), {1, 50}, {2, 20}, {3, 60}, {4, 70}}) {
-    SegmentMetadata segment = segment_of(number, 100 * number, 100 * number + 100);
+    SegmentMetadata segment = segment_of(number, 100L * number, 100L * number + 100);
     segment.max_timestamp_ms = timestamp;
     add_finished(segments_, segment);
   }

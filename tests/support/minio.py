@@ -20,10 +20,10 @@ SECRET_ACCESS_KEY = "canary/secret+key"
 class Minio:
     """A server with one empty bucket. `identity` and `ca`, from secure.py, enable TLS. Call close() at the end."""
 
-    def __init__(self, identity=None, ca=None):
+    def __init__(self, identity=None, ca=None, parent=None):
         if not shutil.which("minio"):
             raise unittest.SkipTest("minio is not installed; run scripts/install-tools")
-        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="penstock-minio-"))
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="penstock-minio-", dir=parent))
         self.port, self.console_port = free_port(), free_port()
         self.endpoint = f"{'https' if identity else 'http'}://127.0.0.1:{self.port}"
         self.process = None

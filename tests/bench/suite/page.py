@@ -31,6 +31,10 @@ def write(page: pathlib.Path, results: Results) -> None:
         (page.parent / "images" / name).write_text(svg)
     if drawn:
         sections["plots"] = "\n\n".join(f"![{title}](images/{name})" for name, (title, _) in drawn.items())
+    write_sections(page, sections)
+
+
+def write_sections(page: pathlib.Path, sections: dict[str, str]) -> None:
     page.write_text(SECTION.sub(lambda old: marked(old[1], sections[old[1]]) if old[1] in sections else old[0], page.read_text()))
 
 

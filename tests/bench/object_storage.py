@@ -1,0 +1,181 @@
+#!/usr/bin/env python3
+"""Measures tiered storage and backups against MinIO on loopback, and prints a Markdown section.
+
+    ninja -C build/release penstock penstock-broker bench-load
+    tests/bench/object_storage.py --page docs/benchmarks.md      Measure every row, and write the page's section.
+    tests/bench/object_storage.py --quick --pairs 1 --megabytes 60 --rows read
+
+The programs come from PENSTOCK_BIN, and minio from PATH.
+"""
+import argparse
+import contextlib
+import functools
+import os
+import pathlib
+import signal
+import statistics
+import sys
+import tempfile
+from collections.abc import Callable, Sequence
+
+from suite import ROOT, BenchError, Sample, machine, page, stats, tiered
+from suite.report import table
+from suite.results import RowResult
+from suite.session import QUIET_TIMEOUT_SECONDS, progress
+from suite.targets import Check
+
+SECTION = "object-storage"
+DEFAULTS = {"pairs": 5, "megabytes": 600}  # These are also the least that the page accepts.
+SEGMENTS = 20  # The data of a run fills this many segments.
+MEGABYTES_MIN = 60  # A segment must hold at least two batches.
+Lines = list[list[str]]
+
+
+class Benchmark:
+    """Each row returns lines with a figure, two measured values, their comparison, the target and the result."""
+
+    def __init__(self, options: argparse.Namespace, directory: pathlib.Path, bucket: tiered.Bucket) -> None:
+        self.options, self.directory, self.bucket = options, directory, bucket
+        self.megabytes = options.megabytes
+        self.segment_bytes = options.megabytes * 1_000_000 // SEGMENTS
+
+    def interleave(self, runs: dict[str, Callable[[], Sample]]) -> RowResult:
+        result = RowResult({name: [] for name in runs})
+        for name in stats.interleaved(list(runs), self.options.pairs):
+            if not self.options.quick:
+                os.sync()
+                machine.wait_until_quiet(QUIET_TIMEOUT_SECONDS)
+            result.samples[name].append(runs[name]())
+            progress(f"{name}: " + ", ".join(f"{key} {stats.number(value)}" for key, value in result.samples[name][-1].items()))
+        return result
+
+    def read(self) -> Lines:
+        with tiered.brokers(self.directory, self.bucket) as system:
+            system.create_topic("1", self.segment_bytes, is_tiered=True)
+            system.produce(self.megabytes)
+            system.wait_for_one_segment()
+            tiered.seal(system)
+            keys = [key for key in self.bucket.keys(system.prefix) if key.endswith(".log")]
+            self.bucket.download(keys)  # Both readers find the objects in MinIO's page cache.
+            result = self.interleave({"consumer": lambda: tiered.measure_remote_read(system),
+                                      "download": lambda: self.bucket.download(keys)})
+        return [ratio_line("Remote read in MB/s: one consumer, and a plain download", result, "megabytes_per_second", 0.7, True)]
+
+    def upload(self) -> Lines:
+        def run(bucket: tiered.Bucket | None) -> Sample:
+            with tiered.brokers(self.directory, bucket) as system:
+                return tiered.measure_produce(system, self.megabytes, self.segment_bytes)
+
+        result = self.interleave({"tiered": lambda: run(self.bucket), "untiered": lambda: run(None)})
+        added = [a - b for a, b in zip(result.values("tiered", "memory_mb"), result.values("untiered", "memory_mb"), strict=True)]
+        return [ratio_line("Broker CPU s/GB produced: with uploads, and without", result, "cpu_seconds_per_gb", 1.25),
+                ["Peak anonymous memory in MB: tiered, and untiered", *medians(result, "memory_mb"), f"Adds {stats.spread(added)}",
+                 "Adds at most 64", verdict(statistics.median(added) <= 64)]]
+
+    def replace(self) -> Lines:
+        with contextlib.ExitStack() as stack:
+            runs: dict[str, Callable[[], Sample]] = {}
+            for name, megabytes in (("10x", self.megabytes), ("1x", self.megabytes // 10)):
+                system = stack.enter_context(tiered.brokers(self.directory, self.bucket, nodes=2))
+                system.create_topic("1:2", self.segment_bytes, is_tiered=True)
+                system.produce(megabytes)
+                tiered.seal(system)
+                system.produce(max(self.segment_bytes // 2_000_000, 1), batch_records=24)
+                runs[name] = functools.partial(tiered.measure_replacement, system)
+            result = self.interleave(runs)
+        sizes = f"{self.megabytes:,} MB of remote data, and {self.megabytes // 10:,} MB"
+        return [ratio_line(f"Seconds to replace a broker: {sizes}", result, "seconds", 1),
+                ["MB that the new broker copies, in the same two cases", *medians(result, "copied_mb"), "", "", ""]]
+
+    def backup(self) -> Lines:
+        result = self.interleave({"backup": lambda: tiered.measure_backups(self.directory, self.bucket, self.megabytes,
+                                                                           self.segment_bytes)})
+
+        def line(label: str, key: str, target: str = "", is_met: bool = True) -> list[str]:
+            values = result.values("backup", key)
+            measured = f"{statistics.median(values):,.0f} ({min(values):,.0f}-{max(values):,.0f})"
+            return [label, measured, "", "", target, verdict(is_met) if target else ""]
+
+        return [line("Backup in MB/s", "backup_megabytes_per_second"), line("Restore in MB/s", "restore_megabytes_per_second"),
+                line("Objects added by a second backup of an idle cluster", "second_objects", "Only its manifest and metadata",
+                     max(result.values("backup", "second_data_objects")) == 0),
+                line("Bytes uploaded by that backup", "second_bytes")]
+
+
+ROWS = {"read": Benchmark.read, "upload": Benchmark.upload, "replace": Benchmark.replace, "backup": Benchmark.backup}
+
+
+def verdict(is_met: bool) -> str:
+    return "Met" if is_met else "**Missed**"
+
+
+def medians(result: RowResult, key: str) -> list[str]:
+    return [stats.number(statistics.median(result.values(name, key))) for name in result.samples]
+
+
+def ratio_line(label: str, result: RowResult, key: str, limit: float, is_minimum: bool = False) -> list[str]:
+    check = Check(label, limit, is_minimum, result.ratio(key, *result.samples))
+    return [label, *medians(result, key), str(check.measured), f"At {'least' if is_minimum else 'most'} {limit:g}", check.verdict]
+
+
+def section_text(options: argparse.Namespace, lines: Sequence[Sequence[str]]) -> str:
+    return (f"Measured on {machine.describe(options.directory)}.\nEach row has {options.pairs} interleaved runs with "
+            f"{options.megabytes:,} MB in {SEGMENTS} segments. A figure is the median. A ratio is the first divided by the\n"
+            "second: the geometric mean over the pairs, with the range in parentheses.\n\n"
+            + table(["Figure", "First", "Second", "Ratio", "Target", "Result"], lines))
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    add = parser.add_argument
+    add("--rows", default=",".join(ROWS), help="Comma-separated rows (default %(default)s).")
+    add("--pairs", type=int, default=DEFAULTS["pairs"], help="Runs of each side of a row (default %(default)s).")
+    add("--megabytes", type=int, default=DEFAULTS["megabytes"], help="Data of one run (default %(default)s).")
+    add("--directory", type=pathlib.Path, default=ROOT / "build/bench", help="Holds the data (default build/bench).")
+    add("--page", type=pathlib.Path, help=f"Write the section {SECTION} of this page. It needs every row and the default sizes.")
+    add("--quick", action="store_true", help="Accept a busy machine.")
+    options = parser.parse_args()
+    options.rows = options.rows.split(",")
+    if unknown := set(options.rows) - set(ROWS):
+        parser.error(f"unknown rows: {', '.join(sorted(unknown))}")
+    if options.pairs < 1 or options.megabytes < MEGABYTES_MIN:
+        parser.error(f"--pairs must be positive, and --megabytes at least {MEGABYTES_MIN}")
+    is_reduced = set(options.rows) != set(ROWS) or any(getattr(options, name) < least for name, least in DEFAULTS.items())
+    if options.page and (options.quick or is_reduced):
+        parser.error("--page needs a quiet machine, every row, and at least the default --pairs and --megabytes")
+    options.directory = options.directory.resolve()
+    return options
+
+
+def run(options: argparse.Namespace) -> None:
+    if options.page:
+        page.check_markers(options.page, [SECTION])
+    options.directory.mkdir(parents=True, exist_ok=True)
+    lines: Lines = []
+    with tempfile.TemporaryDirectory(prefix="data-", dir=options.directory) as directory:
+        bucket = tiered.Bucket(pathlib.Path(directory))
+        try:
+            bucket.server.start()
+            for name in options.rows:
+                lines += ROWS[name](Benchmark(options, pathlib.Path(directory), bucket))
+        finally:
+            bucket.server.close()
+            if lines:  # A row that fails does not discard the earlier ones.
+                print(section_text(options, lines))
+    if options.page:
+        page.write_sections(options.page, {SECTION: section_text(options, lines)})
+        progress(f"wrote {options.page}")
+
+
+def main() -> None:
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # The servers must be stopped, and their data removed.
+    try:
+        run(parse_arguments())
+    except (BenchError, OSError) as error:
+        sys.exit(str(error))
+    except KeyboardInterrupt:
+        sys.exit("Interrupted.")
+
+
+if __name__ == "__main__":
+    main()

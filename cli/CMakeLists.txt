@@ -4,6 +4,7 @@ if(PENSTOCK_SANITIZE)
   add_compile_options(-O0)
 endif()
 
+add_subdirectory(backup)
 add_subdirectory(import)
 add_subdirectory(view)
 
@@ -39,7 +40,7 @@ ${pointers}};
 set(cli_folders "")
 set(cli_sources "")
 set(cli_libs "")
-set(cli_modules cli/import cli/view)
+set(cli_modules cli/backup cli/import cli/view)
 file(GLOB entries LIST_DIRECTORIES true CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*")
 foreach(folder ${entries})
   if(IS_DIRECTORY "${folder}" AND NOT EXISTS "${folder}/CMakeLists.txt")
@@ -52,7 +53,7 @@ endforeach()
 penstock_module(cli FOLDERS ${cli_folders} SOURCES ${cli_sources}
                 DEPS ${cli_modules} operator/resources operator/kube operator/kube/object kafka/client kafka/config kafka/sasl kafka/tls
                      kafka base/aio base operator/doctor/rules operator/doctor/collect operator/kube/document
-                     operator/admin operator/rebalance operator/rebalance/planner
+                     operator/admin operator/rebalance operator/rebalance/planner kafka/backup base/objects
                 LIBS nlohmann_json::nlohmann_json PkgConfig::RDKAFKA PkgConfig::RE2 fmt::fmt yaml-cpp ${cli_libs})
 penstock_join(penstock_cli APART commands console)
 target_compile_definitions(penstock_cli PRIVATE PENSTOCK_VERSION="${PROJECT_VERSION}")

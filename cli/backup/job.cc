@@ -1,0 +1,170 @@
+#include "cli/backup/job.h"
+
+#include <algorithm>
+#include <array>
+
+#include <fmt/format.h>
+
+#include "base/aio/sleep.h"
+#include "operator/doctor/rules/words.h"
+#include "operator/kube/object/rfc3339.h"
+
+namespace penstock::cli::backups {
+namespace {
+
+using diagnosis::bytes_text;
+using diagnosis::counted;
+using kube::number_at;
+using kube::text_at;
+
+constexpr std::array<std::string_view, 4> kActionNames = {"Create", "Verify", "Delete", "Restore"};
+constexpr std::array<std::string_view, 4> kActionVerbs = {"create", "verify", "delete", "restore"};
+constexpr std::array<std::string_view, 4> kStateNames = {"Completed", "Started", "Unfinished", "Failed"};
+constexpr base::Duration kPollMin = base::milliseconds(20);
+constexpr base::Duration kPollMax = base::milliseconds(500);
+constexpr base::Duration kOutageMax = base::seconds(60);
+
+Json text_or_null(const std::string& text) { return text.empty() ? Json() : Json(text); }
+
+std::string contents_text(const Json& backup) {
+  return fmt::format("{}, {}, {} and {}, as of {}", counted(number_at(backup, "/topics", 0), "topic"),
+                     counted(number_at(backup, "/partitions", 0), "partition"),
+                     counted(number_at(backup, "/groups", 0), "group"),
+                     bytes_text(number_at(backup, "/sizeBytes", 0)),
+                     kube::rfc3339(number_at(backup, "/timeMs", 0)));
+}
+
+std::string completed_text(const JobRequest& request, const Outcome& outcome) {
+  const std::string contents = outcome.backup.is_object() ? ": " + contents_text(outcome.backup) : "";
+  switch (request.action) {
+    case Action::kCreate:
+      return fmt::format("Created backup {}{}.\nUploaded {} to {}\n", request.name, contents,
+                         bytes_text(number_at(outcome.backup, "/uploadedBytes", 0)),
+                         text_at(outcome.backup, "/location"));
+    case Action::kVerify:
+      return fmt::format("Backup {} is intact{}.\n", request.name, contents);
+    case Action::kDelete:
+      return outcome.message.empty() ? fmt::format("Deleted backup {}.\n", request.name)
+                                     : outcome.message + "\n";
+    case Action::kRestore:
+      return fmt::format("Restored backup {}{}{}.\n", request.name,
+                         outcome.cluster.empty() ? "" : " into KafkaCluster " + outcome.cluster, contents);
+  }
+  return {};
+}
+
+std::string_view advice_for(const JobRequest& request, const Outcome& outcome) {
+  if (outcome.reason == "BackupNotFound") return "List the backups to check the name and the prefix.\n";
+  if (outcome.reason == "BackupCorrupt")
+    return "Restore that object in the bucket, or use another backup. Create the next backup with --full.\n";
+  if (outcome.reason == "Conflict") return "Retry when the other job has finished.\n";
+  if (outcome.reason == "ClusterNotEmpty") return "Restore into a new cluster that has no topics.\n";
+  const bool is_transient = outcome.reason == "StoreError" || outcome.reason == "ClusterUnavailable";
+  if (is_transient && request.action == Action::kRestore && outcome.cluster.empty())
+    return "Correct the cause, then repeat the command to resume the restore.\n";
+  return {};
+}
+
+}  // namespace
+
+std::string_view action_name(Action action) { return kActionNames.at(static_cast<std::size_t>(action)); }
+
+std::string_view verb_of(Action action) { return kActionVerbs.at(static_cast<std::size_t>(action)); }
+
+Outcome failed_outcome(std::string reason, std::string message) {
+  return {.state = Outcome::State::kFailed, .reason = std::move(reason), .message = std::move(message)};
+}
+
+int exit_status(const Outcome& outcome) {
+  if (outcome.state == Outcome::State::kUnfinished) return 3;
+  if (outcome.state != Outcome::State::kFailed) return 0;
+  return outcome.reason == "BackupNotFound" || outcome.reason == "BackupCorrupt" ? 2 : 1;
+}
+
+Json outcome_json(const JobRequest& request, const Outcome& outcome) {
+  return {{"action", action_name(request.action)},
+          {"name", request.name},
+          {"result", kStateNames.at(static_cast<std::size_t>(outcome.state))},
+          {"reason", text_or_null(outcome.reason)},
+          {"message", text_or_null(outcome.message)},
+          {"warnings", outcome.warnings},
+          {"backup", outcome.backup},
+          {"cluster", text_or_null(outcome.cluster)}};
+}
+
+base::Result<Outcome> parse_outcome(const Json& json) {
+  const auto* const state = std::ranges::find(kStateNames, text_at(json, "/result"));
+  if (state == kStateNames.end()) return base::fail(base::Errc::kCorrupt, "the job has no known result");
+  return Outcome{.state = static_cast<Outcome::State>(state - kStateNames.begin()),
+                 .reason = text_at(json, "/reason"),
+                 .message = text_at(json, "/message"),
+                 .warnings = strings_at(json, "/warnings"),
+                 .backup = kube::value_at(json, "/backup"),
+                 .cluster = text_at(json, "/cluster")};
+}
+
+std::string outcome_text(const JobRequest& request, const Outcome& outcome) {
+  const std::string job = fmt::format("{} backup {}{}", verb_of(request.action), request.name,
+                                      outcome.cluster.empty() ? "" : " into KafkaCluster " + outcome.cluster);
+  switch (outcome.state) {
+    case Outcome::State::kCompleted:
+      return completed_text(request, outcome);
+    case Outcome::State::kStarted:
+      return fmt::format("Started to {}.\n", job);
+    case Outcome::State::kUnfinished:
+      return fmt::format("error: timed out waiting to {}: {}\nThe job continues.\n", job, outcome.message);
+    case Outcome::State::kFailed:
+      return fmt::format("error: failed to {} ({}): {}\n{}", job, outcome.reason, outcome.message,
+                         advice_for(request, outcome));
+  }
+  return {};
+}
+
+std::vector<std::string> strings_at(const Json& object, std::string_view path) {
+  std::vector<std::string> strings;
+  for (const Json& item : kube::list_at(object, path))
+    if (item.is_string()) strings.push_back(item.get<std::string>());
+  return strings;
+}
+
+JobProgress progress_of(const Json& job) {
+  std::vector<std::string> amounts;
+  if (const std::int64_t total = number_at(job, "/partitionsTotal", 0); total > 0)
+    amounts.push_back(
+        fmt::format("{} of {}", number_at(job, "/partitionsDone", 0), counted(total, "partition")));
+  const std::int64_t bytes = number_at(job, "/bytesDone", 0);
+  if (const std::int64_t total = number_at(job, "/bytesTotal", 0); total > 0) {
+    amounts.push_back(bytes_text(bytes) + " of " + bytes_text(total));
+  } else if (bytes > 0) {
+    amounts.push_back(bytes_text(bytes));
+  }
+  return {.step = text_at(job, "/step"), .amounts = fmt::format("{}", fmt::join(amounts, ", "))};
+}
+
+aio::Task<base::Result<Outcome>> follow_job(aio::Reactor& reactor, const Following& following,
+                                            const JobCheck& check) {
+  if (!following.waits) co_return Outcome{.state = Outcome::State::kStarted};
+  const base::MonoTime started = reactor.now();
+  base::MonoTime responded = started;
+  for (base::Duration pause = kPollMin;; pause = std::min(pause * 2, kPollMax)) {
+    JobProgress progress;
+    auto outcome = co_await check(progress);
+    if (outcome && outcome->has_value()) co_return std::move(**outcome);
+    if (outcome) {
+      responded = reactor.now();
+    } else {
+      const base::Errc code = outcome.error().code();
+      const bool is_transient = code == base::Errc::kUnavailable || code == base::Errc::kTimedOut;
+      if (!is_transient || reactor.now() - responded >= kOutageMax)
+        co_return base::fail(outcome.error().context("failed to follow the job, which may still be running"));
+      progress = {.step = "Retrying: " + outcome.error().what()};
+    }
+    if (progress.step.empty()) progress.step = "Waiting for the job to start";
+    following.report(progress);
+    if (following.timeout && reactor.now() - started >= *following.timeout)
+      co_return Outcome{.state = Outcome::State::kUnfinished, .message = progress.step};
+    CO_TRY(co_await aio::sleep_for(reactor, pause));
+  }
+}
+
+}  // namespace penstock::cli::backups

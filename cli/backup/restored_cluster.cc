@@ -1,0 +1,139 @@
+#include "cli/backup/restored_cluster.h"
+
+#include <fmt/format.h>
+
+#include "cli/backup/pod_target.h"
+#include "operator/kube/object/conditions.h"
+
+namespace penstock::cli::backups {
+namespace {
+
+std::string as_folder(std::string prefix) {
+  if (!prefix.empty() && !prefix.ends_with('/')) prefix += '/';
+  return prefix;
+}
+
+std::string own_prefix_of(const Json& cluster) {
+  const std::string in_spec =
+      kube::text_at(cluster, "/spec/objectStorage/prefix", kube::read_meta(cluster).key());
+  return as_folder(kube::text_at(cluster, "/status/objectStorage/prefix", in_spec));
+}
+
+std::string restore_source_of(const Json& cluster) {
+  return as_folder(kube::text_at(cluster, "/spec/restoreFrom/prefix")) + " " +
+         kube::text_at(cluster, "/spec/restoreFrom/backup");
+}
+
+// Without them the pods would never start. A user who may not read Secrets skips the check.
+aio::Task<base::Result<>> check_store_secrets(kube::KubeClient& client, Json cluster) {
+  const std::string ns = kube::namespace_of(cluster);
+  for (const char* field : {"credentialsSecretRef", "caSecretRef"}) {
+    const std::string name = kube::text_at(cluster, fmt::format("/spec/objectStorage/{}/name", field));
+    if (name.empty()) continue;
+    const auto secret = co_await client.get(kube::kSecretKind, ns, name);
+    if (secret || secret.error().code() != base::Errc::kNotFound) continue;
+    co_return base::fail(
+        base::Errc::kNotFound,
+        fmt::format("create the Secret {}/{} first, which spec.objectStorage.{} names", ns, name, field));
+  }
+  co_return base::Result<>{};
+}
+
+std::optional<Outcome> restore_outcome_of(const Json& cluster) {
+  const Json& restore = kube::object_at(cluster, "/status/restore");
+  const std::string state = kube::text_at(restore, "/state");
+  if (state == "Failed")
+    return failed_outcome(kube::text_at(restore, "/reason"), kube::text_at(restore, "/message"));
+  if (state == "Completed" && kube::is_condition_true(cluster, "Available")) return Outcome{};
+  if (!kube::is_condition_true(cluster, "Stalled")) return std::nullopt;
+  const Json& stalled = kube::find_condition(cluster, "Stalled");
+  return failed_outcome(kube::text_at(stalled, "/reason"), kube::text_at(stalled, "/message"));
+}
+
+aio::Task<base::Result<std::optional<Outcome>>> check_restore(kube::KubeClient& client, kube::ObjectMeta meta,
+                                                              JobProgress& progress) {
+  CO_TRY_ASSIGN(const Json cluster, co_await client.get(kube::kKafkaClusterKind, meta.ns, meta.name));
+  if (auto outcome = restore_outcome_of(cluster)) {
+    outcome->warnings = strings_at(cluster, "/status/restore/warnings");
+    co_return outcome;
+  }
+  const Json& store = kube::find_condition(cluster, "ObjectStorageReady");
+  const Json& job = kube::object_at(cluster, "/status/restore/job");
+  if (kube::text_at(store, "/status") == "False") {
+    progress.step = kube::text_at(store, "/message");
+  } else if (kube::text_at(cluster, "/status/restore/state") == "Running" && !job.contains("retryTime")) {
+    progress = progress_of(job);
+  }
+  if (progress.step.empty())
+    progress.step =
+        kube::text_at(kube::find_condition(cluster, "Ready"), "/message", "Waiting for the operator");
+  co_return std::nullopt;
+}
+
+}  // namespace
+
+Json manifest_like(const Json& cluster) {
+  Json manifest = {{"apiVersion", kube::kKafkaClusterKind.api_version()},
+                   {"kind", kube::kKafkaClusterKind.kind}};
+  manifest["metadata"] = {{"name", kube::name_of(cluster)}};
+  Json& spec = manifest["spec"] = kube::object_at(cluster, "/spec");
+  spec.erase("state");
+  spec.erase("suspend");
+  if (kube::value_at(spec, "/objectStorage").is_object()) spec["objectStorage"].erase("prefix");
+  spec["restoreFrom"] = {{"prefix", own_prefix_of(cluster)}};
+  return manifest;
+}
+
+base::Result<Json> restored_cluster(Json manifest, const JobRequest& request, const RestorePlace& place) {
+  manifest.erase("status");
+  Json& metadata = manifest["metadata"];
+  for (const char* field : {"uid", "resourceVersion", "managedFields"}) metadata.erase(field);
+  metadata["namespace"] = place.ns;
+  if (!place.name.empty()) metadata["name"] = place.name;
+  TRY(require_object_storage(manifest));
+  Json& spec = manifest["spec"];
+  if (!place.new_prefix.empty()) spec["objectStorage"]["prefix"] = as_folder(place.new_prefix);
+  const std::string source =
+      as_folder(request.prefix.empty() ? kube::text_at(spec, "/restoreFrom/prefix") : request.prefix);
+  if (source.empty()) {
+    return base::fail(base::Errc::kInvalidArgument,
+                      "pass --prefix with the prefix of the cluster that was backed up. By default, that was "
+                      "its NAMESPACE/NAME");
+  }
+  const std::string own = own_prefix_of(manifest);
+  if (own.starts_with(source) || source.starts_with(own)) {
+    return base::fail(base::Errc::kInvalidArgument,
+                      fmt::format("the new cluster's prefix {} overlaps the backup's prefix {}. Give the new "
+                                  "cluster another one with --new-prefix",
+                                  own, source));
+  }
+  const bool suspends = request.suspends_retention || kube::flag_at(spec, "/restoreFrom/suspendRetention");
+  spec["restoreFrom"] = {{"backup", request.name}, {"prefix", source}};
+  if (suspends) spec["restoreFrom"]["suspendRetention"] = true;
+  return manifest;
+}
+
+aio::Task<base::Result<Outcome>> create_restored_cluster(aio::Reactor& reactor, kube::KubeClient& client,
+                                                         Json cluster, const Following& following) {
+  const kube::ObjectMeta meta = kube::read_meta(cluster);
+  CO_TRY(co_await check_store_secrets(client, cluster));
+  const auto created = co_await client.create(kube::kKafkaClusterKind, cluster);
+  if (!created && created.error().code() != base::Errc::kAlreadyExists) co_return base::fail(created.error());
+  if (!created) {
+    CO_TRY_ASSIGN(const Json existing, co_await client.get(kube::kKafkaClusterKind, meta.ns, meta.name));
+    if (kube::is_being_deleted(existing) || restore_source_of(existing) != restore_source_of(cluster)) {
+      co_return base::fail(base::Errc::kAlreadyExists,
+                           fmt::format("KafkaCluster {} already exists. A restore creates a new cluster, so "
+                                       "choose another name with --to",
+                                       meta.key()));
+    }
+  }
+  const JobCheck check = [&](JobProgress& progress) { return check_restore(client, meta, progress); };
+  CO_TRY_ASSIGN(Outcome outcome, co_await follow_job(reactor, following, check));
+  outcome.cluster = meta.key();
+  if (!created && outcome.state == Outcome::State::kCompleted)
+    outcome.warnings.push_back("KafkaCluster " + meta.key() + " already existed, and was not restored again");
+  co_return outcome;
+}
+
+}  // namespace penstock::cli::backups

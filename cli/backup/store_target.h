@@ -1,0 +1,32 @@
+// A BackupTarget that reads a bucket or a directory itself, so it needs no cluster. It lists, verifies and
+// deletes backups.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "base/objects/settings.h"
+#include "cli/backup/target.h"
+
+namespace penstock::cli::backups {
+
+// Each field is the value of an option, and all but the location may be empty.
+struct StoreOptions {
+  std::string location{};  // It is "s3://BUCKET/PREFIX", or the path of a directory including the prefix.
+  std::string endpoint{};
+  std::string region{};
+  std::string ca_file{};
+  std::string checksum{};
+};
+
+// `environment` holds the AWS_* variables, which give the credentials and the default endpoint and region.
+// ERRORS: kInvalidArgument.
+base::Result<objects::StoreSettings> store_settings_of(const StoreOptions& options,
+                                                       const base::Properties& environment);
+
+// Does not contact the store. ERRORS: those of loading the CA file.
+base::Result<std::unique_ptr<BackupTarget>> open_store_target(Runtime runtime,
+                                                              objects::StoreSettings settings,
+                                                              const Following& following);
+
+}  // namespace penstock::cli::backups

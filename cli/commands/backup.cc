@@ -1,0 +1,384 @@
+#include <algorithm>
+#include <iostream>
+
+#include <fmt/format.h>
+
+#include "cli/backup/backup_resource.h"
+#include "cli/backup/pod_target.h"
+#include "cli/backup/restored_cluster.h"
+#include "cli/client/answer.h"
+#include "cli/client/socket_session.h"
+#include "cli/framework/columns.h"
+#include "cli/framework/output.h"
+#include "cli/framework/refuse.h"
+#include "cli/framework/words.h"
+#include "cli/kube/backup_session.h"
+#include "cli/kube/manifests.h"
+#include "kafka/backup/manifest.h"
+#include "operator/kube/object/rfc3339.h"
+
+namespace penstock::cli {
+namespace backup_verbs {
+namespace {
+
+using aio::Task;
+using backups::Action;
+using backups::BackupTarget;
+using backups::JobRequest;
+using backups::Outcome;
+using base::Result;
+using kube::Json;
+
+constexpr OptionSpec kCluster = {"kafka", "CLUSTER",
+                                 "KafkaCluster to use (default: the only one in the namespace)."};
+constexpr OptionSpec kAdminUrl = {
+    "admin-url", "URL", "Use a broker's admin port instead of Kubernetes, such as http://127.0.0.1:9644."};
+constexpr OptionSpec kTokenFile = {"token-file", "FILE", "File with the admin port's bearer token."};
+constexpr OptionSpec kTlsDirectory = {"tls-dir", "DIRECTORY",
+                                      "The broker's penstock.nodes.tls.dir, if its admin port uses TLS."};
+constexpr OptionSpec kStore = {"store", "LOCATION",
+                               "Use s3://BUCKET/PREFIX or DIRECTORY/PREFIX directly, without a cluster."};
+constexpr OptionSpec kEndpoint = {"endpoint", "URL",
+                                  "S3 server of --store (default: $AWS_ENDPOINT_URL, then AWS)."};
+constexpr OptionSpec kRegion = {"region", "REGION", "Region of --store (default: $AWS_REGION)."};
+constexpr OptionSpec kCaFile = {"ca-file", "FILE",
+                                "CA certificates of the S3 server (default: the system's)."};
+constexpr OptionSpec kChecksum = {"checksum", "crc32c|md5",
+                                  "Checksum for writes to --store (default crc32c)."};
+constexpr OptionSpec kOtherPrefix = {"prefix", "PREFIX",
+                                     "Read another cluster's prefix in the same bucket or directory."};
+constexpr OptionSpec kNoWait = {"no-wait", "", "Start the job and return without waiting for it."};
+constexpr OptionSpec kJobTimeout = {
+    "timeout", "SECONDS", "Maximum time to wait. The job continues after a timeout (default: no limit)."};
+constexpr OptionSpec kResultOnly = {backups::kResultOnlyOption, "", ""};
+
+constexpr OptionSpec kCreateOptions[] = {
+    {"full", "", "Copy all records, including those that earlier backups have."},
+    kNoWait,
+    kJobTimeout,
+    kOutputOption,
+    kCluster,
+    kNamespaceOption,
+    kKubeconfigOption,
+    kContextOption,
+    kAdminUrl,
+    kTokenFile,
+    kTlsDirectory};
+constexpr OptionSpec kListOptions[] = {
+    kOtherPrefix, kOutputOption, kCluster, kNamespaceOption, kKubeconfigOption, kContextOption, kAdminUrl,
+    kTokenFile,   kTlsDirectory, kStore,   kEndpoint,        kRegion,           kCaFile};
+constexpr OptionSpec kVerifyOptions[] = {kOtherPrefix,     kJobTimeout,       kOutputOption,  kCluster,
+                                         kNamespaceOption, kKubeconfigOption, kContextOption, kAdminUrl,
+                                         kTokenFile,       kTlsDirectory,     kStore,         kEndpoint,
+                                         kRegion,          kCaFile,           kResultOnly};
+constexpr OptionSpec kRestoreOptions[] = {
+    {"to", "NAME", "Name of the new KafkaCluster (default: the name in the manifest)."},
+    {"like", "[NAMESPACE/]NAME", "Copy the spec of this KafkaCluster, and restore from its prefix."},
+    {"file", "FILE", "Manifest with one KafkaCluster, or - for standard input.", 'f'},
+    {"prefix", "PREFIX", "Prefix of the cluster that was backed up."},
+    {"new-prefix", "PREFIX",
+     "Prefix of the new KafkaCluster (default: the manifest's, then NAMESPACE/NAME)."},
+    {"suspend-retention", "",
+     "Restore topics with unlimited retention, so that old records are not deleted."},
+    kNoWait,
+    kJobTimeout,
+    kOutputOption,
+    kNamespaceOption,
+    kKubeconfigOption,
+    kContextOption,
+    kAdminUrl,
+    kTokenFile,
+    kTlsDirectory};
+constexpr OptionSpec kDeleteOptions[] = {
+    {"yes", "", "Delete without asking for confirmation.", 'y'},
+    {"ignore-not-found", "", "Succeed if there is no such backup, and complete any interrupted deletion."},
+    kJobTimeout,
+    kOutputOption,
+    kCluster,
+    kNamespaceOption,
+    kKubeconfigOption,
+    kContextOption,
+    kAdminUrl,
+    kTokenFile,
+    kTlsDirectory,
+    kStore,
+    kEndpoint,
+    kRegion,
+    kCaFile,
+    kChecksum,
+    kResultOnly};
+
+using Work = std::function<Task<Result<int>>(BackupSession& session, Format format)>;
+
+Task<int> run_session(backups::Runtime runtime, const Options& options, std::optional<base::Duration> timeout,
+                      Format format, const Work& work) {
+  BackupSession session(runtime, options, timeout);
+  const Result<int> status = co_await work(session, format);
+  co_await session.stop();
+  if (!status) fmt::print(stderr, "error: {}\n", status.error().what());
+  co_return status.value_or(1);
+}
+
+Result<int> run_work(const Options& options, const Work& work) {
+  TRY(check_backup_target_options(options));
+  TRY_ASSIGN(const Format format, format_of(options));
+  TRY_ASSIGN(const auto timeout_s, options.number("timeout", 0, INT32_MAX));
+  std::optional<base::Duration> timeout;
+  if (timeout_s) timeout = base::seconds(*timeout_s);
+  return run_with_sockets([&](aio::Reactor& reactor, aio::Transport& sockets, base::Random& random) {
+    return run_session({reactor, sockets, random}, options, timeout, format, work);
+  });
+}
+
+using Job = Task<Result<Outcome>> (*)(BackupSession& session, JobRequest request);
+
+Task<Result<int>> run_and_print(BackupSession& session, Format format, JobRequest request, Job job) {
+  CO_TRY_ASSIGN(const Outcome outcome, co_await job(session, request));
+  session.clear_progress();
+  const int status = backups::exit_status(outcome);
+  if (format != Format::kTable) write_output(formatted(backups::outcome_json(request, outcome), format));
+  if (session.options().has(backups::kResultOnlyOption)) co_return 0;
+  for (const std::string& warning : outcome.warnings) fmt::print(stderr, "warning: {}\n", printable(warning));
+  if (status != 0) fmt::print(stderr, "{}", backups::outcome_text(request, outcome));
+  if (status == 0 && format == Format::kTable) write_output(backups::outcome_text(request, outcome));
+  co_return status;
+}
+
+// Returns a name such as "manual-20270102-030405".
+std::string default_name() {
+  std::string time = kube::rfc3339(base::SystemClock().wall_ms());
+  std::erase_if(time, [](char c) { return c == '-' || c == ':' || c == 'Z'; });
+  std::ranges::replace(time, 'T', '-');
+  return "manual-" + time;
+}
+
+Result<int> run_job(const Options& options, Action action, Job job) {
+  const JobRequest request{
+      .action = action,
+      .name = options.positional().empty() ? default_name() : options.positional().front(),
+      .prefix = options.value_or("prefix", ""),
+      .is_full = options.has("full"),
+      .suspends_retention = options.has("suspend-retention")};
+  TRY(backup::validate_backup_name(request.name));
+  if (std::ranges::any_of(request.prefix, [](char c) { return c < ' ' || c > '~'; }))
+    return refuse("--prefix must consist of printable ASCII characters");
+  return run_work(options, [&](BackupSession& session, Format format) {
+    return run_and_print(session, format, request, job);
+  });
+}
+
+Task<Result<Outcome>> run_on_target(BackupSession& session, JobRequest request) {
+  CO_TRY_ASSIGN(BackupTarget* const target, co_await session.target());
+  co_return co_await target->run(std::move(request));
+}
+
+Task<Result<Outcome>> create_job(BackupSession& session, JobRequest request) {
+  if (session.uses_kubernetes()) {
+    CO_TRY_ASSIGN(const InKube kube, session.kubernetes());
+    CO_TRY_ASSIGN(Json cluster, co_await session.cluster());
+    co_return co_await backups::create_backup_resource(kube.reactor, kube.client, std::move(cluster),
+                                                       std::move(request), session.following());
+  }
+  CO_TRY_ASSIGN(BackupTarget* const target, co_await session.target());
+  // The broker would report the old backup as the job's result.
+  CO_TRY_ASSIGN(const Json existing, co_await target->find(request.name));
+  if (!existing.is_null())
+    co_return backups::failed_outcome("NameInUse",
+                                      "a backup of that name already exists. Choose another name");
+  co_return co_await target->run(std::move(request));
+}
+
+Result<Json> cluster_in_file(const std::string& path) {
+  TRY_ASSIGN(const Manifests manifests, load_manifests({path}, false));
+  if (!manifests.errors.empty()) return refuse(fmt::format("{}", fmt::join(manifests.errors, "\n")));
+  for (const std::string& warning : manifests.warnings) fmt::print(stderr, "warning: {}\n", warning);
+  if (std::ranges::count(manifests.objects, kube::kKafkaClusterKind, &LoadedObject::kind) != 1)
+    return refuse(path + " must contain exactly one KafkaCluster");
+  if (manifests.objects.size() > 1)
+    fmt::print(stderr,
+               "warning: only the KafkaCluster in {} is created. Apply the other resources yourself.\n",
+               path);
+  return *std::ranges::find(manifests.objects, kube::kKafkaClusterKind, &LoadedObject::kind)->document.object;
+}
+
+Task<Result<Json>> manifest_to_restore(InKube kube, const Options& options) {
+  if (const auto file = options.value("file")) co_return cluster_in_file(*file);
+  std::string name = options.value_or("like", "");
+  if (const std::size_t slash = name.find('/'); slash != std::string::npos) {
+    kube.ns = name.substr(0, slash);
+    name.erase(0, slash + 1);
+  }
+  if (kube.ns.empty() || name.empty()) co_return refuse("--like must be NAME or NAMESPACE/NAME");
+  CO_TRY_ASSIGN(const Json original, co_await find_cluster(kube, name));
+  CO_TRY(backups::require_object_storage(original));
+  co_return backups::manifest_like(original);
+}
+
+Task<Result<Outcome>> restore_job(BackupSession& session, JobRequest request) {
+  if (!session.uses_kubernetes()) co_return co_await run_on_target(session, std::move(request));
+  const Options& options = session.options();
+  CO_TRY_ASSIGN(const InKube kube, session.kubernetes());
+  CO_TRY_ASSIGN(Json manifest, co_await manifest_to_restore(kube, options));
+  const backups::RestorePlace place{
+      .ns = options.value_or("namespace", kube::text_at(manifest, "/metadata/namespace", kube.ns)),
+      .name = options.value_or("to", ""),
+      .new_prefix = options.value_or("new-prefix", "")};
+  CO_TRY_ASSIGN(Json cluster, backups::restored_cluster(std::move(manifest), request, place));
+  co_return co_await backups::create_restored_cluster(kube.reactor, kube.client, std::move(cluster),
+                                                      session.following());
+}
+
+Result<> confirm_deletion(const std::string& name, const Json& backup) {
+  const std::string location = kube::text_at(backup, "/location");
+  fmt::print(stderr, "Permanently delete backup {}{}? [y/N] ", name,
+             location.empty() ? "" : " from " + location);
+  std::string answer;
+  if (!std::getline(std::cin, answer)) {
+    fmt::print(stderr, "\n");
+    return refuse(
+        "standard input closed before the deletion was confirmed; use --yes to skip the confirmation");
+  }
+  if (answer == "y" || answer == "Y" || answer == "yes") return {};
+  return refuse("the deletion was not confirmed, so nothing was changed");
+}
+
+Task<Result<Outcome>> delete_job(BackupSession& session, JobRequest request) {
+  CO_TRY_ASSIGN(BackupTarget* const target, co_await session.target());
+  CO_TRY_ASSIGN(const Json backup, co_await target->find(request.name));
+  Json resource;
+  if (session.uses_kubernetes()) {
+    CO_TRY_ASSIGN(const InKube kube, session.kubernetes());
+    CO_TRY_ASSIGN(Json cluster, co_await session.cluster());
+    CO_TRY_ASSIGN(resource,
+                  co_await backups::find_backup_resource(kube.client, std::move(cluster), request.name));
+  }
+  const bool exists = !backup.is_null() || !resource.is_null();
+  if (!exists && !session.options().has("ignore-not-found"))
+    co_return backups::failed_outcome("BackupNotFound", "there is no backup of that name");
+  if (!session.options().has("yes")) CO_TRY(confirm_deletion(request.name, backup));
+  CO_TRY_ASSIGN(Outcome outcome, co_await target->run(request));
+  if (outcome.state != Outcome::State::kCompleted) co_return outcome;
+  outcome.backup = backup;
+  outcome.message = exists ? "" : fmt::format("Backup {} does not exist.", request.name);
+  if (!resource.is_null()) {
+    CO_TRY_ASSIGN(const InKube kube, session.kubernetes());
+    CO_TRY(co_await backups::delete_backup_resource(kube.client, std::move(resource)));
+  }
+  co_return outcome;
+}
+
+std::string backup_table(const Json& all) {
+  Columns table({"NAME", "TIME", "AGE", "SIZE", "UPLOADED", "TOPICS", "PARTITIONS", "GROUPS"});
+  const std::int64_t now_ms = base::SystemClock().wall_ms();
+  for (const Json& backup : all) {
+    const auto number = [&](const char* path) { return kube::number_at(backup, path, 0); };
+    if (backup.contains("error")) {
+      table.add({kube::text_at(backup, "/name"), "unreadable", "", "", "", "", "", ""});
+      continue;
+    }
+    const std::int64_t time_ms = std::max<std::int64_t>(number("/timeMs"), 0);
+    table.add({kube::text_at(backup, "/name"), kube::rfc3339(time_ms),
+               diagnosis::span_text(std::max<std::int64_t>(now_ms - time_ms, 0)),
+               size_text(number("/sizeBytes")), size_text(number("/uploadedBytes")),
+               number_text(number("/topics")), number_text(number("/partitions")),
+               number_text(number("/groups"))});
+  }
+  return table.text();
+}
+
+Task<Result<int>> list_work(BackupSession& session, Format format) {
+  CO_TRY_ASSIGN(BackupTarget* const target, co_await session.target());
+  CO_TRY_ASSIGN(const Json all, co_await target->list(session.options().value_or("prefix", "")));
+  if (format != Format::kTable) {
+    write_output(formatted({{"backups", all}}, format));
+    co_return 0;
+  }
+  if (all.empty()) {
+    const bool is_direct = session.options().has("store");
+    fmt::print(stderr, "No backups found.{}\n",
+               is_direct ? " Check that --store ends with the cluster's prefix." : "");
+    co_return 0;
+  }
+  write_output(backup_table(all));
+  CO_TRY(flush_output());
+  for (const Json& backup : all) {
+    if (!backup.contains("error")) continue;
+    fmt::print(stderr, "warning: could not read backup {}: {}\n", printable(kube::text_at(backup, "/name")),
+               printable(kube::text_at(backup, "/error")));
+  }
+  co_return 0;
+}
+
+Result<int> run_create(const Options& options) { return run_job(options, Action::kCreate, create_job); }
+
+Result<int> run_list(const Options& options) { return run_work(options, list_work); }
+
+Result<int> run_verify(const Options& options) { return run_job(options, Action::kVerify, run_on_target); }
+
+Result<int> run_restore(const Options& options) {
+  if (options.has("admin-url")) {
+    if (!options.has("prefix")) return refuse("--admin-url requires --prefix, with the prefix of the backup");
+  } else if (!options.has("like") && !options.has("file")) {
+    return refuse(
+        "describe the new cluster with --like CLUSTER or -f FILE, or name an empty one with --admin-url");
+  } else if (options.has("like") && !options.has("to")) {
+    return refuse("--like requires --to, with the name of the new cluster");
+  }
+  return run_job(options, Action::kRestore, restore_job);
+}
+
+Result<int> run_delete(const Options& options) {
+  TRY_ASSIGN(const Format format, format_of(options));
+  if (format != Format::kTable && !options.has("yes")) return refuse("--output requires --yes");
+  return run_job(options, Action::kDelete, delete_job);
+}
+
+constexpr Verb kVerbs[] = {
+    {"create", "[NAME]", "Create a consistent backup of a running cluster.",
+     "The default name is manual-YYYYMMDD-HHMMSS, in UTC. On Kubernetes, the command creates a KafkaBackup.\n"
+     "Ctrl-C stops waiting, but does not cancel the backup.",
+     kCreateOptions, run_create},
+    {"list", "", "List the backups in the object store, oldest first.",
+     "--store reads its credentials from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN.",
+     kListOptions, run_list},
+    {"verify", "NAME", "Read every object of a backup, and check that it is intact.",
+     "The exit status is 2 if the backup or one of its objects is missing or corrupt.", kVerifyOptions,
+     run_verify},
+    {"restore", "NAME", "Restore a backup into a new cluster.",
+     "On Kubernetes, the command creates a KafkaCluster with spec.restoreFrom, from --like or -f. With\n"
+     "--admin-url, it restores into that running cluster, which must have no topics. Ctrl-C stops waiting,\n"
+     "but does not cancel the restore. Repeat the command to follow it again.",
+     kRestoreOptions, run_restore},
+    {"delete", "NAME", "Permanently delete a backup from the object store.",
+     "Objects that other backups need are kept. On Kubernetes, the command also deletes the KafkaBackup.",
+     kDeleteOptions, run_delete},
+};
+
+}  // namespace
+}  // namespace backup_verbs
+
+extern const Command backup_command;
+const Command backup_command = {
+    .name = "backup",
+    .tool_name = "",
+    .summary = "Create, list, verify, restore and delete backups.",
+    .synopsis = "VERB [options]",
+    .details =
+        "exit status:\n"
+        "  0  The job has completed, or has started with --no-wait.\n"
+        "  1  An error occurred, or the deletion was not confirmed.\n"
+        "  2  The backup is missing or corrupt.\n"
+        "  3  The job was still running when --timeout expired.\n\n"
+        "JSON fields (unknown values are null or absent):\n"
+        "  list: backups[]\n"
+        "  other verbs: action, name, result (Completed, Started, Unfinished or Failed), reason, message,\n"
+        "    warnings[], backup, cluster\n"
+        "  each backup: name, id, clusterId, location, timeMs, durationMs, sizeBytes, uploadedBytes, "
+        "topics,\n"
+        "    partitions, offsets, groups, users, acls, brokers, replicationFactorMax, error",
+    .options = {},
+    .run = nullptr,
+    .verbs = backup_verbs::kVerbs,
+};
+
+}  // namespace penstock::cli

@@ -1,0 +1,77 @@
+#include <gtest/gtest.h>
+
+#include "cli/backup/pod_target.h"
+#include "cli/backup/restored_cluster.h"
+#include "cli/backup/store_target.h"
+
+namespace penstock::cli::backups::backup_test {
+namespace {
+
+Json live_cluster() {
+  return Json::parse(R"({"metadata": {"name": "main", "namespace": "kafka", "uid": "1"},
+    "spec": {"replicas": 3, "state": "Hibernated", "suspend": true, "objectStorage": {"bucket": "b", "prefix": "old"},
+             "restoreFrom": {"backup": "earlier", "prefix": "oldest/", "suspendRetention": true}},
+    "status": {"objectStorage": {"prefix": "old/"}}})");
+}
+
+TEST(RestoredCluster, ACopyRunsAndHasItsOwnPrefix) {
+  const auto cluster =
+      restored_cluster(manifest_like(live_cluster()), {.name = "nightly"}, {"other", "copy"});
+  ASSERT_TRUE(cluster) << cluster.error().what();
+  EXPECT_EQ(*cluster, Json::parse(R"({"apiVersion": "penstock.dev/v1alpha1", "kind": "KafkaCluster",
+    "metadata": {"name": "copy", "namespace": "other"},
+    "spec": {"replicas": 3, "objectStorage": {"bucket": "b"}, "restoreFrom": {"backup": "nightly", "prefix": "old/"}}})"));
+}
+
+TEST(RestoredCluster, ThePrefixesMustNotOverlap) {
+  const auto restore = [](const char* prefix, const char* new_prefix) {
+    return restored_cluster(live_cluster(), {.name = "nightly", .prefix = prefix}, {"kafka", "", new_prefix});
+  };
+  EXPECT_FALSE(restore("old", ""));
+  EXPECT_FALSE(restore("old", "old/new"));
+  EXPECT_FALSE(restore("old/a", "old"));
+  EXPECT_EQ(kube::text_at(restore("old", "old2").value(), "/spec/objectStorage/prefix"), "old2/");
+}
+
+TEST(PodTarget, PassesTheTokenAndTheNodeKeysOfThePod) {
+  const Json pod = Json::parse(R"({"status": {"podIP": "fd00::7"},
+    "metadata": {"name": "main-2", "namespace": "kafka", "labels": {"penstock.dev/cluster": "main"}},
+    "spec": {"volumes": [{"name": "nodes", "secret": {"secretName": "main-nodes-tls"}}],
+             "containers": [{"name": "broker", "volumeMounts": [{"name": "nodes", "mountPath": "/keys"}]}]}})");
+  EXPECT_EQ(
+      exec_arguments(pod, {"list"}),
+      (std::vector<std::string>{"--namespace=kafka", "exec", "main-2", "--container=broker", "--", "penstock",
+                                "backup", "list", "--output=json", "--admin-url=http://[fd00::7]:9644",
+                                "--token-file=/etc/penstock-admin/token", "--tls-dir=/keys"}));
+}
+
+TEST(Outcome, SurvivesTheWayThroughAPod) {
+  Outcome failed = failed_outcome("BackupCorrupt", "data/a is missing");
+  failed.warnings = {"slow"};
+  for (const auto& [outcome, status] :
+       {std::pair(Outcome{.backup = {{"topics", 1}}}, 0), std::pair(failed_outcome("Conflict", "busy"), 1),
+        std::pair(failed, 2), std::pair(Outcome{.state = Outcome::State::kUnfinished}, 3)}) {
+    const Outcome parsed = parse_outcome(outcome_json({}, outcome)).value();
+    EXPECT_EQ(outcome_json({}, parsed), outcome_json({}, outcome));
+    EXPECT_EQ(exit_status(parsed), status);
+  }
+  EXPECT_FALSE(parse_outcome(Json::object()));
+}
+
+TEST(StoreSettings, ComeFromTheOptionsAndThenTheEnvironment) {
+  const base::Properties environment = {
+      {"AWS_ACCESS_KEY_ID", "id"}, {"AWS_SECRET_ACCESS_KEY", "key"}, {"AWS_REGION", "eu-west-1"}};
+  const auto settings = store_settings_of({.location = "s3://kafka/shop/main"}, environment).value();
+  EXPECT_EQ(settings.prefix, "shop/main/");
+  EXPECT_EQ(std::get<objects::S3Settings>(settings.backend).bucket, "kafka");
+  EXPECT_EQ(std::get<objects::S3Settings>(settings.backend).region, "eu-west-1");
+  const auto other =
+      store_settings_of({.location = "s3://kafka", .region = "us-east-2"}, environment).value();
+  EXPECT_EQ(std::get<objects::S3Settings>(other.backend).region, "us-east-2");
+  EXPECT_FALSE(store_settings_of({.location = "s3://kafka", .region = "us-east-2"}, {}));
+  for (const char* location : {"s3://", "s3://kafka/../other", "gs://kafka"})
+    EXPECT_FALSE(store_settings_of({.location = location}, environment)) << location;
+}
+
+}  // namespace
+}  // namespace penstock::cli::backups::backup_test

@@ -116,6 +116,18 @@ Json samples_of(const History& history) {
   return json;
 }
 
+// Returns null if the brokers report no use of an object store.
+Json object_storage_json(const diagnosis::ObjectStorageMetrics& metrics, std::int64_t now_ms) {
+  const bool is_used = metrics.is_failing || metrics.has_transfers || metrics.last_backup_ms ||
+                       metrics.upload_lag_bytes > 0 || metrics.errors() > 0;
+  if (!is_used) return nullptr;
+  const auto& backup_ms = metrics.last_backup_ms;
+  return {{"failing", metrics.is_failing},
+          {"uploadLagBytes", metrics.upload_lag_bytes},
+          {"errors", metrics.errors_by_fault},
+          {"backupAgeMs", backup_ms ? Json(std::max<std::int64_t>(now_ms - *backup_ms, 0)) : Json()}};
+}
+
 }  // namespace
 
 Answer cluster_call(const Call& call) {
@@ -162,6 +174,7 @@ Answer pulse_call(const Call& call) {
   const std::string& trouble = call.watcher.trouble();
   if (trouble.empty() || history.read_brokers() > 0) {
     json["samples"] = samples_of(history);
+    json["objectStorage"] = object_storage_json(history.object_storage(), call.reactor.wall_ms());
     if (!trouble.empty())
       json["note"] = "The charts are incomplete. Failed to read the metrics of " + trouble;
   } else {

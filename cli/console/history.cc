@@ -85,6 +85,12 @@ std::optional<Traffic> History::traffic_of(std::string_view topic) const {
   return Traffic();
 }
 
+diagnosis::ObjectStorageMetrics History::object_storage() const {
+  diagnosis::ObjectStorageMetrics total;
+  for (const auto& [id, reading] : last_.readings) total.add(reading.object_storage);
+  return total;
+}
+
 void History::note_brokers(const Look& look) {
   if (look.is_silent && !last_.is_silent) note(look.at_ms, "bad", "No broker is reachable");
   if (!look.is_up.empty() && last_.is_silent) note(look.at_ms, "good", "The cluster is reachable again");

@@ -51,6 +51,8 @@ class History {
   std::optional<Traffic> traffic_of(std::string_view topic) const;
   // How many brokers gave a reading at the last look.
   std::size_t read_brokers() const { return last_.readings.size(); }
+  // Returns the total over the brokers that gave a reading at the last look.
+  diagnosis::ObjectStorageMetrics object_storage() const;
 
  private:
   void add_sample(const Look& look);

@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "operator/doctor/rules/object_storage_metrics.h"
+
 namespace penstock::console {
 
 // The label under which a broker sums the topics that it does not name.
@@ -30,6 +32,7 @@ struct Reading {
   double lag = 0;  // Of the groups that it coordinates.
   TrafficByTopic traffic;
   Buckets produces;
+  diagnosis::ObjectStorageMetrics object_storage;
 };
 
 // Lines that it does not know, or cannot read, are left out.

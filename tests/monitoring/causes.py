@@ -1,8 +1,10 @@
 """For each alert about brokers, what really causes it. A cause makes the trouble, sees its alert fire, and mends the trouble."""
 import contextlib
+import json
 import signal
 import subprocess
 import sys
+import urllib.request
 
 from prometheus import ROOT
 
@@ -16,7 +18,9 @@ LABELS = {"namespace": "shop", "penstock_cluster": "main"}
 VICTIM = {"pod": "main-4"}
 VICTIM_DISK_MB = 96
 OVERRIDES = {"log.segment.bytes": "1048576", "log.cleaner.backoff.ms": "500", "penstock.scrub.interval.ms": "5000",
-             "transaction.state.log.num.partitions": "1", "auto.create.topics.enable": "false"}
+             "transaction.state.log.num.partitions": "1", "auto.create.topics.enable": "false",
+             "remote.log.storage.system.enable": "true", "remote.log.manager.task.interval.ms": "500",
+             "rlmm.config.remote.log.metadata.topic.num.partitions": "1"}
 CAUSES = {}
 
 
@@ -44,9 +48,12 @@ class World:
         self.directory, self.fires = directory, None
         test.enterContext(disk(directory / "nodes", 1024))
         test.enterContext(disk(directory / "nodes/4/data", VICTIM_DISK_MB))
-        self.cluster = Cluster(directory / "nodes", dict.fromkeys((1, 2, 3), "broker,controller"), OVERRIDES)
+        self.bucket = directory / "bucket"
+        self.bucket.mkdir()
+        overrides = {**OVERRIDES, "penstock.object.store.directory": str(self.bucket)}
+        self.cluster = Cluster(directory / "nodes", dict.fromkeys((1, 2, 3), "broker,controller"), overrides)
         test.addCleanup(self.cluster.kill)
-        self.nodes, self.victim = self.cluster.nodes, self.cluster.add(4, "broker", OVERRIDES)
+        self.nodes, self.victim = self.cluster.nodes, self.cluster.add(4, "broker", overrides)
         self.victim.environment = {"LD_PRELOAD": str(shim()), "FAULT_SHIM_SLOW": str(directory / "slow")}
         self.cluster.start()
 
@@ -95,6 +102,17 @@ class World:
                 yield process
             finally:
                 process.kill()
+
+    @contextlib.contextmanager
+    def without_bucket(self):
+        moved = self.bucket.rename(self.directory / "moved")
+        try:
+            yield
+        finally:
+            moved.rename(self.bucket)
+
+    def backup(self, node, *arguments):
+        return run([BIN / "penstock", "backup", *arguments, "--admin-url", f"http://127.0.0.1:{node.admin_port}"])
 
     def flip_a_byte(self, topic):
         """In the first of several segments."""
@@ -225,6 +243,39 @@ def compaction_fails(world):
         world.flip_a_byte(topic)
         world.tool("kafka-configs", "--alter", "--topic", topic, "--add-config", "cleanup.policy=compact")
         world.fires(VICTIM)
+
+
+@cause
+def uploads_behind(world):
+    with world.topic("tiered", "1", "remote.storage.enable=true") as topic, world.without_bucket():
+        world.write(topic, 8, 400_000)
+        world.fires({"pod": "main-1"})
+
+
+@cause
+def object_storage_fails(world):
+    with world.without_bucket():
+        with world.killed(4):
+            pass  # A broker checks the store at startup.
+        world.fires()
+
+
+@cause
+def backup_fails(world):
+    def call(body=None):
+        with urllib.request.urlopen(f"http://127.0.0.1:{world.nodes[1].admin_port}/v1/backup-jobs", body) as response:
+            return json.load(response)
+    with world.without_bucket():
+        world.fires(meanwhile=lambda: call(b'{"action": "Create", "backup": "failed"}'))
+        wait_until(lambda: call()["jobs"][-1]["state"] == "Failed", 60, "the job ends")
+
+
+@cause
+def backup_too_old(world):
+    world.backup(world.nodes[1], "create", "aging")
+    world.fires()
+    for node in world.nodes.values():  # A broker rereads the list of backups after each of its jobs.
+        world.backup(node, "delete", "aging", "--yes", "--ignore-not-found")
 
 
 @cause

@@ -237,3 +237,48 @@ tests:
   promql_expr_test:
   - {eval_time: 20m, expr: &OperatorFails 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockOperatorFails",alertstate="firing"})'}
   - {eval_time: 21m, expr: *OperatorFails, exp_samples: [{labels: '{namespace="s",controller="kafkacluster"}', value: 1}]}
+- name: PenstockObjectStorageFails; also for the failing reads of cluster c, but not for a short outage
+  interval: 1m
+  input_series:
+  - {series: 'penstock_object_storage_failing{namespace="n",penstock_cluster="a",pod="a-0"}', values: 0 1x20}
+  - {series: 'penstock_object_storage_failing{namespace="n",penstock_cluster="b",pod="b-0"}', values: 0 1x3 0x20}
+  - {series: 'penstock_remote_store_errors_total{namespace="n",penstock_cluster="b",pod="b-0",fault="unavailable"}', values: 0+1x4 4x20}
+  - {series: 'penstock_remote_store_errors_total{namespace="n",penstock_cluster="c",pod="c-0",fault="not_found"}', values: 0+1x20}
+  promql_expr_test:
+  - {eval_time: 15m, expr: &ObjectStorageFails 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockObjectStorageFails",alertstate="firing"})'}
+  - {eval_time: 16m, expr: *ObjectStorageFails, exp_samples: [{labels: '{namespace="n",penstock_cluster="a"}', value: 1}, {labels: '{namespace="n",penstock_cluster="c"}', value: 1}]}
+- name: PenstockUploadsBehind; not for a constant lag, nor while most segments are uploaded
+  interval: 1m
+  input_series:
+  - {series: 'penstock_remote_upload_lag_bytes{namespace="n",penstock_cluster="a",pod="a-0"}', values: 0+100x40}
+  - {series: 'penstock_remote_uploaded_bytes_total{namespace="n",penstock_cluster="a",pod="a-0"}', values: 0+10x40}
+  - {series: 'penstock_remote_upload_lag_bytes{namespace="n",penstock_cluster="b",pod="b-0"}', values: 5000x40}
+  - {series: 'penstock_remote_uploaded_bytes_total{namespace="n",penstock_cluster="b",pod="b-0"}', values: 0x40}
+  - {series: 'penstock_remote_upload_lag_bytes{namespace="n",penstock_cluster="c",pod="c-0"}', values: 0+10x40}
+  - {series: 'penstock_remote_uploaded_bytes_total{namespace="n",penstock_cluster="c",pod="c-0"}', values: 0+100x40}
+  promql_expr_test:
+  - {eval_time: 30m, expr: &UploadsBehind 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockUploadsBehind",alertstate="firing"})'}
+  - {eval_time: 31m, expr: *UploadsBehind, exp_samples: [{labels: '{namespace="n",penstock_cluster="a",pod="a-0"}', value: 1}]}
+- name: PenstockBackupFails; also for the schedule of cluster d, but not if a retry succeeds, nor for a failed verification
+  interval: 1m
+  input_series:
+  - {series: 'penstock_backup_job_failures_total{namespace="n",penstock_cluster="a",pod="a-0",action="Create"}', values: 0 1x20}
+  - {series: 'penstock_backup_job_failures_total{namespace="n",penstock_cluster="b",pod="b-0",action="Create"}', values: 0 1x20}
+  - {series: 'penstock_backup_last_success_timestamp_seconds{namespace="n",penstock_cluster="b",pod="b-0"}', values: _x5 300x15}
+  - {series: 'penstock_backup_job_failures_total{namespace="n",penstock_cluster="c",pod="c-0",action="Verify"}', values: 0 1x20}
+  - {series: 'penstock_cluster_backups_healthy{namespace="n",cluster="c"}', values: 1x20}
+  - {series: 'penstock_cluster_backups_healthy{namespace="n",cluster="d"}', values: 1 0x20}
+  promql_expr_test:
+  - {eval_time: 15m, expr: &BackupFails 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockBackupFails",alertstate="firing"})'}
+  - {eval_time: 16m, expr: *BackupFails, exp_samples: [{labels: '{namespace="n",penstock_cluster="a"}', value: 1}, {labels: '{namespace="n",penstock_cluster="d"}', value: 1}]}
+- name: PenstockBackupTooOld; not if a backup completes in time, nor for the weekly schedule of cluster c or for cluster d, which has no backup
+  interval: 4m
+  input_series:
+  - {series: 'penstock_backup_last_success_timestamp_seconds{namespace="n",penstock_cluster="c",pod="c-0"}', values: 60x400}
+  - {series: 'penstock_cluster_next_backup_timestamp_seconds{namespace="n",cluster="c"}', values: 500000x400}
+  - {series: 'penstock_backup_last_success_timestamp_seconds{namespace="n",penstock_cluster="a",pod="a-0"}', values: 60x400}
+  - {series: 'penstock_backup_last_success_timestamp_seconds{namespace="n",penstock_cluster="b",pod="b-0"}', values: 60x200 50000x200}
+  - {series: 'penstock_backup_last_success_timestamp_seconds{namespace="n",penstock_cluster="d",pod="d-0"}', values: 0x400}
+  promql_expr_test:
+  - {eval_time: 1571m, expr: &BackupTooOld 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockBackupTooOld",alertstate="firing"})'}
+  - {eval_time: 1572m, expr: *BackupTooOld, exp_samples: [{labels: '{namespace="n",penstock_cluster="a"}', value: 1}]}

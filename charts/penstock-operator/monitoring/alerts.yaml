@@ -123,6 +123,53 @@ groups:
       summary: "Log compaction is failing for {{ $value }} partitions on {{ $labels.namespace }}/{{ $labels.pod }}, so they keep growing."
       runbook: docs/runbooks/compaction-fails.md
 
+- name: penstock.object-storage
+  rules:
+  - alert: PenstockObjectStorageFails
+    # The periodic check of the bucket can pass while other requests fail, for example for a missing object.
+    expr: |
+      max by (namespace, penstock_cluster) (penstock_object_storage_failing) > 0
+        or sum by (namespace, penstock_cluster) (increase(penstock_remote_store_errors_total[5m])) > 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: "Requests from {{ $labels.namespace }}/{{ $labels.penstock_cluster }} to its object store are failing."
+      runbook: docs/runbooks/object-storage-fails.md
+  - alert: PenstockUploadsBehind
+    # A constant lag is normal with remote.copy.lag.ms, so this compares the lag's growth with the uploads.
+    expr: |
+      max by (namespace, penstock_cluster, pod) (penstock_remote_upload_lag_bytes - min_over_time(penstock_remote_upload_lag_bytes[1h]))
+        > sum by (namespace, penstock_cluster, pod) (increase(penstock_remote_uploaded_bytes_total[1h]))
+    for: 30m
+    labels: {severity: warning}
+    annotations:
+      summary: "The tiered storage upload lag of {{ $labels.namespace }}/{{ $labels.pod }} grew by {{ $value | humanize1024 }}B in the last hour."
+      runbook: docs/runbooks/uploads-behind.md
+  - alert: PenstockBackupFails
+    # A cluster whose backups have never succeeded has no age for PenstockBackupTooOld.
+    expr: |
+      sum by (namespace, penstock_cluster) (increase(penstock_backup_job_failures_total{action="Create"}[1h])) > 0
+        unless time() - max by (namespace, penstock_cluster) (penstock_backup_last_success_timestamp_seconds) < 7200
+        or min by (namespace, penstock_cluster) (
+          label_replace(penstock_cluster_backups_healthy, "penstock_cluster", "$1", "cluster", "(.+)")) == 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: "A backup of {{ $labels.namespace }}/{{ $labels.penstock_cluster }} has failed or is overdue."
+      runbook: docs/runbooks/backup-fails.md
+  - alert: PenstockBackupTooOld
+    # The threshold is 26 hours, which allows a daily backup to take two. A schedule whose next run is not due yet may be slower.
+    expr: |
+      time() - max by (namespace, penstock_cluster) (penstock_backup_last_success_timestamp_seconds) > 93600
+        and max by (namespace, penstock_cluster) (penstock_backup_last_success_timestamp_seconds) > 0
+        unless on (namespace, penstock_cluster)
+          label_replace(penstock_cluster_next_backup_timestamp_seconds > time() - 7200, "penstock_cluster", "$1", "cluster", "(.+)")
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: "The newest backup of {{ $labels.namespace }}/{{ $labels.penstock_cluster }} is {{ $value | humanizeDuration }} old."
+      runbook: docs/runbooks/backup-too-old.md
+
 - name: penstock.clients
   rules:
   - alert: PenstockProduceSlow

@@ -4,6 +4,7 @@ import {h, href, patch} from './dom.js';
 import {byteRate, compact, count, duration, number, rate} from './format.js';
 import {card, empty, events, facts, gaps, groupLink, heading, isDown, pill, state, table, topicLink} from './parts.js';
 import {Plot} from './plot.js';
+import {storageCard} from './storage.js';
 
 const SHOWN_MAX = 6;
 const SEVERITIES = {critical: ['bad', 'Critical'], warning: ['warn', 'Warning'], note: ['idle', 'Note']};
@@ -61,7 +62,7 @@ export default function overview(life) {
     [new Plot(life, 'Produce latency', ['median', 'p99'], duration), 'produceMedianMs', 'produceP99Ms'],
     [new Plot(life, 'Consumer lag', ['records, all groups'], compact), 'lag']];
   const grid = h('.grid.two', plots.map(([plot]) => plot.element));
-  const found = h('.stack');
+  const [found, storage] = [h('.stack'), h('.stack')];
   const balancing = new Balancing();
   let examining;
   const lately = card('Recent events', latest);
@@ -82,10 +83,11 @@ export default function overview(life) {
     grid.hidden = !pulse.samples;
     lately.hidden = !pulse.events;
     patch(notes, pulse.note && h('p.notice', pulse.note));
+    patch(storage, storageCard(pulse.objectStorage));
     if (pulse.samples) plots.forEach(([plot, ...lines]) => plot.set(pulse.samples.atMs, ...lines.map((line) => pulse.samples[line])));
     patch(latest, pulse.events?.length ? events(pulse.events.slice(0, SHOWN_MAX)) : empty('No events yet.'));
   });
   life.every(async () => patch(groups, behind(await life.ask('groups'))), 4000);
-  return [heading('Overview'), top, found, notes, grid,
+  return [heading('Overview'), top, found, notes, grid, storage,
     h('.grid', card('Busiest topics', topics), card('Groups with the most lag', groups), lately), unknown];
 }

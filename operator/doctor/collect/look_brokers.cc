@@ -138,7 +138,10 @@ aio::Task<> Look::read_broker_configs(std::int32_t id) {
                                  "leader.replication.throttled.rate",
                                  "follower.replication.throttled.rate",
                                  "penstock.admin.listener",
-                                 "penstock.monitor.listener"};
+                                 "penstock.monitor.listener",
+                                 "penstock.restore.required",
+                                 "penstock.restore.running",
+                                 "penstock.restore.completed"};
   const auto answer = co_await ask(node.link, std::move(request), what);
   if (!answer || answer->results.empty()) co_return;
   // A broker tells its own configs alone.
@@ -150,6 +153,10 @@ aio::Task<> Look::read_broker_configs(std::int32_t id) {
   broker.is_controller = configs["process.roles"].contains("controller");
   broker.leader_rate = rate_of(configs["leader.replication.throttled.rate"]);
   broker.follower_rate = rate_of(configs["follower.replication.throttled.rate"]);
+  const std::string& restoring = configs["penstock.restore.running"];
+  broker.restoring_backup = restoring.substr(0, restoring.find('/'));
+  broker.requires_restore =
+      configs["penstock.restore.required"] == "true" && configs["penstock.restore.completed"].empty();
   const std::string& voters = configs["controller.quorum.voters"];
   facts_.quorum.addresses = voters.empty() ? configs["controller.quorum.bootstrap.servers"] : voters;
   const std::string& monitor = configs["penstock.monitor.listener"];

@@ -14,6 +14,7 @@
 
 #include "operator/doctor/rules/balancing_status.h"
 #include "operator/doctor/rules/finding.h"
+#include "operator/doctor/rules/object_storage_metrics.h"
 
 namespace penstock::diagnosis {
 
@@ -67,6 +68,7 @@ struct Gauges {
   std::map<std::string, Calls> disk_calls;               // By kind: "read", "flush".
   std::map<std::string, std::int64_t> certificate_ends;  // By listener.
   std::vector<Throttled> throttled;
+  ObjectStorageMetrics object_storage{};
 };
 
 struct DiskFacts {
@@ -89,6 +91,8 @@ struct BrokerFacts {
   std::int64_t follower_rate = -1;  // and as it receives.
   std::vector<DiskFacts> disks;
   std::optional<Gauges> gauges;
+  std::string restoring_backup{};  // This names the backup of an unfinished restore.
+  bool requires_restore = false;   // The broker is configured to wait for a restore, and none has completed.
 };
 
 struct QuorumFacts {
@@ -214,6 +218,12 @@ struct ResourceFacts {
   std::string kubeconfig{};       // That this was read by, unless kubectl takes the same by itself.
   std::string context{};          // Likewise.
   BalancingStatus balancing{};
+  // These are the reason and message of a condition that is False, and are empty otherwise.
+  std::string object_storage_failure{};
+  std::string backup_failure{};
+  bool has_backup_schedule = false;
+  std::string restore_state{};  // This and the message are those of status.restore.
+  std::string restore_message{};
 };
 
 struct Facts {

@@ -70,6 +70,7 @@ std::optional<Remedy> disk_relief_remedy(const Case& found, std::int32_t id);
 std::optional<Remedy> own_throttle_remedy(const Case& found, std::int64_t rate);
 
 void check_resources(Case& found);
+void check_object_storage(Case& found);
 void check_disks(Case& found);
 void check_logs(Case& found);
 void check_certificates(Case& found);

@@ -76,6 +76,7 @@ void tell_of_room(Case& found, std::int32_t id, const DiskFacts* disk, bool is_f
   }
   finding.remedies.push_back({"List the size of each partition",
                               found.ask(fmt::format("kafka-log-dirs.sh --describe --broker-list {}", id))});
+  found.blame(finding, broker_name(id), {"UploadsBehind"});
 }
 
 void check_room(Case& found, std::int32_t id, const BrokerFacts& broker) {

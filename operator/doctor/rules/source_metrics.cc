@@ -67,6 +67,7 @@ void take_labelled(const Sample& sample, Gauges& gauges) {
 Gauges read_gauges(std::string_view text, std::int64_t asked_ms, std::int64_t answered_ms) {
   Gauges gauges;
   for_each_sample(text, [&](const Sample& sample) {
+    gauges.object_storage.read(sample);
     if (!sample.labels.empty()) return take_labelled(sample, gauges);
     for (const auto& [name, member] : kCounts)
       if (sample.name == name) gauges.*member = sample.count();

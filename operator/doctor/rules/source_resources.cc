@@ -72,6 +72,12 @@ void note_stalled(const char* kind, const Json& object, ResourceFacts& facts) {
                             text_at(stalled, "/reason") + ": " + text_at(stalled, "/message")});
 }
 
+std::string failure_of(const Json& cluster, std::string_view type) {
+  const Json& condition = kube::find_condition(cluster, type);
+  if (text_at(condition, "/status") != "False") return {};
+  return text_at(condition, "/reason") + ": " + text_at(condition, "/message");
+}
+
 }  // namespace
 
 ResourceFacts read_resources(const Json& cluster, const std::vector<const Json*>& pods,
@@ -91,6 +97,11 @@ ResourceFacts read_resources(const Json& cluster, const std::vector<const Json*>
         read_pod(*object, pod);
   }
   facts.balancing = read_balancing_status(kube::object_at(cluster, "/status/balancing"));
+  facts.object_storage_failure = failure_of(cluster, "ObjectStorageReady");
+  facts.backup_failure = failure_of(cluster, "BackupsHealthy");
+  facts.has_backup_schedule = !kube::object_at(cluster, "/spec/backups").empty();
+  facts.restore_state = text_at(cluster, "/status/restore/state");
+  facts.restore_message = text_at(cluster, "/status/restore/message");
   note_stalled("kafkacluster", cluster, facts);
   for (const Json* topic : topics) {
     if (text_at(*topic, "/spec/clusterRef/name") == meta.name &&

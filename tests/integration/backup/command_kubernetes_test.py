@@ -22,7 +22,8 @@ class CommandKubernetesTest(LocalClusterTest):
                ("minInSyncReplicas: 2", "minInSyncReplicas: 1"))
 
     def backup(self, *arguments, status=0):
-        done = run([BIN / "penstock", "backup", *arguments, "--kubeconfig", self.home / "kubeconfig", "-o", "json"], check=False, timeout=120)
+        done = run([BIN / "penstock", "backup", *arguments, "--kubeconfig", self.home / "kubeconfig", "-o", "json"],
+                   check=False, timeout=120)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr + self.logs())
         return json.loads(done.stdout) if done.stdout else done.stderr
 

@@ -103,6 +103,26 @@ TEST(Redactor, TakesOutWhatPeopleWriteIntoAnnotations) {
     EXPECT_TRUE(object["annotations"][key].dump().contains("kept")) << key;
 }
 
+TEST(Redactor, TakesOutObjectStoreCredentials) {
+  json objects = json::parse(R"json([
+    {"config": {"penstock.object.store.access.key.id": "hidden-1", "penstock.object.store.bucket": "kept-1",
+                "penstock.object.store.secret.access.key": "hidden/2+"}},
+    {"data": {"server.properties": "penstock.object.store.secret.access.key=hidden-3\nx=kept-2"}},
+    {"configs": [{"name": "penstock.object.store.access.key.id", "value": "hidden-4"}]},
+    {"env": [{"name": "AWS_ACCESS_KEY_ID", "value": "hidden-5"},
+             {"name": "AWS_SECRET_ACCESS_KEY", "value": "hidden-6"},
+             {"name": "AWS_SESSION_TOKEN", "value": "hidden-7"}]},
+    {"endpoint": "https://hidden-8:hidden-9@kept-3/", "credentialsSecretRef": {"name": "kept-4"}}])json");
+  Redactor redactor;
+  redactor.clean(objects);
+  redactor.clean_texts(objects);
+  EXPECT_FALSE(objects.dump().contains("hidden")) << objects;
+  for (const char* kept : {"kept-1", "kept-2", "kept-3", "kept-4"})
+    EXPECT_TRUE(objects.dump().contains(kept));
+  EXPECT_FALSE(
+      redactor.text("hidden-1 hidden/2+ hidden-3 hidden-4 hidden-5 hidden-6 hidden-7").contains("hidden"));
+}
+
 json demo_cluster() {
   return plan::as_applied(json::parse(R"({"apiVersion": "penstock.dev/v1alpha1", "kind": "KafkaCluster",
     "metadata": {"name": "demo", "namespace": "kafka"}, "spec": {"replicas": 3, "storage": {"size": "1Gi"}}})"),

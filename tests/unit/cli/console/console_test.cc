@@ -61,6 +61,18 @@ TEST(ConsoleHistory, RatesAndLatenciesAreOfTheTimeBetweenTwoLooks) {
   EXPECT_EQ(history.events()[0].text, "Broker 1 restarted");
 }
 
+TEST(ConsoleHistory, ObjectStorageIsTheTotalOfAllBrokers) {
+  const std::string lag = "penstock_remote_upload_lag_bytes 5\n";
+  History history;
+  history.add({.at_ms = 1,
+               .readings = {{1, read_metrics(lag + "penstock_object_storage_failing 1\n")},
+                            {2, read_metrics(lag + "penstock_object_storage_failing 0\n"
+                                                   "penstock_backup_last_success_timestamp_seconds 7\n")}}});
+  EXPECT_TRUE(history.object_storage().is_failing);
+  EXPECT_EQ(history.object_storage().upload_lag_bytes, 10);
+  EXPECT_EQ(history.object_storage().last_backup_ms, 7000);
+}
+
 TEST(ConsoleHistory, AFailoverIsToldOnceAndNothingGrows) {
   History history;
   history.add({.at_ms = 1, .is_up = {{1, true}, {2, true}}, .controller = 1});

@@ -365,10 +365,10 @@ const Command backup_command = {
     .synopsis = "VERB [options]",
     .details =
         "exit status:\n"
-        "  0  The job has completed, or has started with --no-wait.\n"
+        "  0  The job has completed, or has started and was not to be awaited.\n"
         "  1  An error occurred, or the deletion was not confirmed.\n"
         "  2  The backup is missing or corrupt.\n"
-        "  3  The job was still running when --timeout expired.\n\n"
+        "  3  The job was still running when the timeout expired.\n\n"
         "JSON fields (unknown values are null or absent):\n"
         "  list: backups[]\n"
         "  other verbs: action, name, result (Completed, Started, Unfinished or Failed), reason, message,\n"

@@ -66,11 +66,13 @@ void take_labelled(const Sample& sample, Gauges& gauges) {
 
 Gauges read_gauges(std::string_view text, std::int64_t asked_ms, std::int64_t answered_ms) {
   Gauges gauges;
+  bool is_restoring = false;
   for_each_sample(text, [&](const Sample& sample) {
     gauges.object_storage.read(sample);
     if (!sample.labels.empty()) return take_labelled(sample, gauges);
     for (const auto& [name, member] : kCounts)
       if (sample.name == name) gauges.*member = sample.count();
+    if (sample.name == "penstock_restore_running") is_restoring = sample.value > 0;
     if (sample.name == "penstock_disk_full") gauges.is_disk_full = sample.value > 0;
     if (sample.name == "penstock_certificate_files_unusable") gauges.are_keys_unusable = sample.value > 0;
     if (sample.name == "penstock_disk_oldest_call_seconds") gauges.disk_wait_seconds = sample.value;
@@ -79,6 +81,8 @@ Gauges read_gauges(std::string_view text, std::int64_t asked_ms, std::int64_t an
       gauges.clock_ahead_ms =
           sample.ms() - std::clamp(sample.ms(), asked_ms, std::max(asked_ms, answered_ms));
   });
+  // A restore that has resumed supersedes the attempts that failed.
+  if (is_restoring) gauges.object_storage.failed_restores = 0;
   return gauges;
 }
 

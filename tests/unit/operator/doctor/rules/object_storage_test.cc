@@ -108,6 +108,9 @@ TEST(DoctorObjectStorage, ReportsARestoreUntilItCompletes) {
   EXPECT_EQ(reason(), "") << "the requirement does not apply to a cluster that has topics";
   facts.brokers[1].restoring_backup = "nightly";
   EXPECT_EQ(reason(), "RestoreUnfinished");
+  facts.brokers[2].gauges = read_gauges(
+      "penstock_restore_running 1\npenstock_backup_job_failures_total{action=\"Restore\"} 1\n", 0, 0);
+  EXPECT_EQ(reason(), "RestoreUnfinished");
   facts.brokers[2].gauges = read_gauges("penstock_backup_job_failures_total{action=\"Restore\"} 1\n", 0, 0);
   EXPECT_EQ(reason(), "RestoreFailed");
   facts.resource =

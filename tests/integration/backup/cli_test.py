@@ -13,7 +13,8 @@ import unittest
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 import minio  # noqa: E402
 import secure  # noqa: E402
-from penstock import BIN, Broker, free_port, kcat  # noqa: E402
+from console import Console  # noqa: E402
+from penstock import BIN, Broker, free_port, kcat, wait_until  # noqa: E402
 
 RECORDS = "".join(f"record {number}\n" for number in range(100))
 CLUSTERS = "/apis/penstock.dev/v1alpha1/namespaces/default/kafkaclusters"
@@ -164,6 +165,15 @@ class CommandTest(unittest.TestCase):
         broker.start()
         self.assertIn("--tls-dir", self.backup("list", "--admin-url", f"http://{url}", status=1).stderr)
         self.assertEqual(self.names("--admin-url", f"https://{url}", "--tls-dir", keys), [])
+
+    def test_the_console_shows_the_age_of_the_last_backup(self):
+        source, at_source = self.start("source")
+        console = Console(source.bootstrap, {1: source})
+        self.addCleanup(console.stop)
+        self.backup("create", *at_source)
+        storage = wait_until(lambda: console.call("pulse")[1].get("objectStorage"), 60, "the console shows the object store")
+        self.assertGreaterEqual(storage.pop("backupAgeMs"), 0)
+        self.assertEqual(storage, {"errors": {}, "failing": False, "uploadLagBytes": 0})
 
     def test_ambiguous_options_are_rejected(self):
         self.environment["KUBECONFIG"] = str(self.directory / "none")

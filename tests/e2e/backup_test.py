@@ -77,8 +77,8 @@ class BackupTest(NamespaceTest):
         for topic in ("input", "output"):
             place.wait_ready("kafkatopic", topic)
 
-    def committed(self, place: Namespace, topic: str) -> list[str]:
-        done = self.kubectl("exec", "client", "--", "kcat", "-b", place.bootstrap, "-C", "-t", topic, "-e", "-q", "-X",
+    def committed(self, place: Namespace, topic: str, end: str = "-e") -> list[str]:
+        done = self.kubectl("exec", "client", "--", "kcat", "-b", place.bootstrap, "-C", "-t", topic, end, "-q", "-X",
                             "isolation.level=read_committed")
         return list(done.stdout.split())
 
@@ -96,7 +96,7 @@ class BackupTest(NamespaceTest):
         self.start(self.source, backups={"schedule": "@yearly", "timeZone": "Europe/Berlin", "keep": 1})
         self.source.produce(RECORDS, "input")
         application = self.start_application(self.source, transaction_size=5)
-        before = wait_until(lambda: self.committed(self.source, "output"), READY_SECONDS, "the application commits")
+        before = self.committed(self.source, "output", end="-c100")
         self.source.apply(resource("KafkaBackup", "under-load", clusterRef={"name": "demo"}))
         self.source.wait_ready("kafkabackup", "under-load")
         self.assertIsNone(application.poll(), "the application ended before the backup did")

@@ -17,7 +17,7 @@ from gitops import EXAMPLES, EXPECTED, HEALTH_CHECK, HOUR_SECONDS, ROOT, argo_he
 STATES = captured()
 FAILURES = {"DiskFull", "FeaturesRefused", "Forbidden", "NoActiveController", "PartitionsOffline", "PartitionsUnderMinISR", "QuorumLost",
             "Refused", "RefusedByBroker", "CertificateIssuanceFailed", "LoadBalancerFailed", "RouteRefsUnresolved", "RouteRefused"}
-LONG_RUNNING = {"Progressing", "Reassigning", "RotationWaits"}
+LONG_RUNNING = {"Progressing", "Reassigning", "RotationWaits", "Queued", "Restoring", "Running"}
 
 
 def documented_reasons():

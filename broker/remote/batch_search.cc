@@ -14,19 +14,32 @@ namespace {
 // Iterates over the batches that have an offset at or after `from`.
 class VerifiedBatches {
  public:
-  VerifiedBatches(base::ByteSpan bytes, kafka::Offset from) : bytes_(bytes), cursor_(bytes), from_(from) {}
+  VerifiedBatches(base::ByteSpan bytes, kafka::Offset from, const OffsetBounds& bounds)
+      : bytes_(bytes), from_(from), bounds_(bounds), next_offset_(bounds.start) {}
 
   // Skipped batches are verified too, because a corrupt offset delta could hide the wanted records.
   base::Result<std::optional<kafka::RecordBatchView>> next() {
     while (true) {
-      TRY_ASSIGN(const auto batch, cursor_.next());
+      TRY_ASSIGN(const auto batch, kafka::BatchCursor(bytes_.subspan(position_)).next());
       if (!batch) return std::nullopt;
-      // The CRC does not cover the base offset.
       const kafka::Offset base = batch->base_offset();
-      if (!batch->is_crc_valid() || base < next_offset_ || base > kafka::Offset{INT64_MAX / 2}) {
+      const base::ByteSpan rest = bytes_.subspan(position_ + batch->size_bytes());
+      bool is_valid = batch->is_crc_valid() && base >= next_offset_ && base < bounds_.end &&
+                      batch->next_offset() <= bounds_.end;
+      // Compaction leaves gaps, but so does a base offset that corruption has raised. Only the latter
+      // overlaps the next batch.
+      if (is_valid && base > std::max(next_offset_, from_)) {
+        const bool has_successor = rest.size() >= sizeof(std::int64_t);
+        if (!has_successor && !bounds_.reaches_end_of_object) return std::nullopt;
+        is_valid =
+            (position_ > 0 || !bounds_.is_indexed) &&
+            (!has_successor || base::load_be<std::int64_t>(rest.data()) >= batch->next_offset().value());
+      }
+      if (!is_valid) {
         return base::fail(base::Errc::kCorrupt,
                           fmt::format("the batch at offset {} has a wrong CRC or is out of order", base));
       }
+      position_ += batch->size_bytes();
       next_offset_ = batch->next_offset();
       if (next_offset_ > from_) return batch;
     }
@@ -34,23 +47,27 @@ class VerifiedBatches {
 
   // Call this after next() has returned no batch.
   MoreBytes more() const {
-    const std::int64_t claimed = kafka::claimed_batch_bytes(bytes_.subspan(cursor_.position())).value_or(0);
-    return {cursor_.position(),
-            static_cast<std::size_t>(std::max<std::int64_t>(claimed, kafka::kBatchHeaderBytes))};
+    const base::ByteSpan rest = bytes_.subspan(position_);
+    auto wanted = static_cast<std::size_t>(
+        std::max<std::int64_t>(kafka::claimed_batch_bytes(rest).value_or(0), kafka::kBatchHeaderBytes));
+    if (wanted <= rest.size()) wanted += sizeof(std::int64_t);  // The next batch's offset is missing.
+    return {position_, wanted, next_offset_};
   }
 
  private:
   base::ByteSpan bytes_;
-  kafka::BatchCursor cursor_;
   kafka::Offset from_;
-  kafka::Offset next_offset_{0};
+  OffsetBounds bounds_;
+  std::size_t position_ = 0;
+  kafka::Offset next_offset_;
 };
 
 }  // namespace
 
-base::Result<SelectedBatches> select_batches(base::ByteSpan bytes, const storage::ReadRequest& request) {
+base::Result<SelectedBatches> select_batches(base::ByteSpan bytes, const storage::ReadRequest& request,
+                                             const OffsetBounds& bounds) {
   SelectedBatches selected{.end = request.from};
-  VerifiedBatches batches(bytes, request.from);
+  VerifiedBatches batches(bytes, request.from, bounds);
   while (selected.end < request.end) {
     const bool is_first = selected.records.empty();
     const auto next = batches.next();
@@ -69,8 +86,9 @@ base::Result<SelectedBatches> select_batches(base::ByteSpan bytes, const storage
 }
 
 base::Result<TimestampMatch> find_timestamp(base::ByteSpan bytes, std::int64_t timestamp_ms,
-                                            kafka::Offset from, kafka::Offset end) {
-  VerifiedBatches batches(bytes, from);
+                                            kafka::Offset from, kafka::Offset end,
+                                            const OffsetBounds& bounds) {
+  VerifiedBatches batches(bytes, from, bounds);
   for (kafka::Offset searched = from; searched < end;) {
     TRY_ASSIGN(const auto batch, batches.next());
     if (!batch) return TimestampMatch{.more = batches.more()};

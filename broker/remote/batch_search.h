@@ -23,6 +23,16 @@ namespace penstock::remote {
 struct MoreBytes {
   std::size_t position = 0;
   std::size_t bytes_min = 0;
+  kafka::Offset next_offset{0};  // The batch at `position` starts here or later.
+};
+
+// What is known about the offsets in the bytes. A batch's CRC does not cover its base offset.
+struct OffsetBounds {
+  kafka::Offset start{0};
+  kafka::Offset end{INT64_MAX / 2};
+  // The offset index chose the first batch, so it does not start after the wanted offset.
+  bool is_indexed = false;
+  bool reaches_end_of_object = true;
 };
 
 struct SelectedBatches {
@@ -33,7 +43,8 @@ struct SelectedBatches {
 };
 
 // Selects the whole batches that answer `request`. REQUIRES: request.end is at most the SegmentRange's end.
-base::Result<SelectedBatches> select_batches(base::ByteSpan bytes, const storage::ReadRequest& request);
+base::Result<SelectedBatches> select_batches(base::ByteSpan bytes, const storage::ReadRequest& request,
+                                             const OffsetBounds& bounds = {});
 
 struct TimestampMatch {
   std::optional<storage::TimestampOffset> found;
@@ -42,6 +53,7 @@ struct TimestampMatch {
 
 // Finds the first record in [from, end) whose timestamp is at least `timestamp_ms`.
 base::Result<TimestampMatch> find_timestamp(base::ByteSpan bytes, std::int64_t timestamp_ms,
-                                            kafka::Offset from, kafka::Offset end);
+                                            kafka::Offset from, kafka::Offset end,
+                                            const OffsetBounds& bounds = {});
 
 }  // namespace penstock::remote

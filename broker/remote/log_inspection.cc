@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include <fmt/format.h>
 #include "base/assert.h"
+
 #include "broker/storage/producer_rebuild.h"
 
 namespace penstock::remote {
@@ -23,6 +25,30 @@ base::Result<LocalSegment> inspect_segment(const storage::Segment& segment, Offs
     if (modified_ms) facts.modified_ms = *modified_ms;
   }
   return facts;
+}
+
+std::string snapshot_path(const storage::Segment& segment) {
+  return segment.log_files()->path(segment.base(), ".snapshot");
+}
+
+base::Result<bool> has_snapshot(const storage::Segment& segment) {
+  const auto content =
+      base::read_file(segment.log_files()->disk, snapshot_path(segment), storage::kSideFileBytesMax);
+  if (!content && content.error().code() != base::Errc::kNotFound) return base::fail(content.error());
+  return content && storage::ProducerState(INT64_MAX).load_snapshot(*content, segment.base());
+}
+
+// storage::producers_before() assumes that nothing precedes the first local segment.
+base::Result<storage::ProducerState> proven_producers_before(const storage::LogView& view,
+                                                             std::size_t index) {
+  bool is_known = view.segment(0)->base() <= view.log_start;
+  for (std::size_t i = index + 1; !is_known && i-- > 0;) {
+    TRY_ASSIGN(is_known, has_snapshot(*view.segment(i)));
+  }
+  if (is_known) return storage::producers_before(view, index);
+  return base::fail(base::Errc::kCorrupt,
+                    fmt::format("the open transactions are unknown, because {} is missing or corrupt",
+                                snapshot_path(*view.segment(0))));
 }
 
 }  // namespace
@@ -55,7 +81,7 @@ base::Result<IndexFiles> read_index_files(const storage::LogView& view, const Li
   TRY_ASSIGN(const storage::OpenSegmentPtr open, segment.open());
   TRY_ASSIGN(const storage::TimeIndex times, segment.times());
   TRY_ASSIGN(const storage::AbortedList aborted, segment.aborted());
-  TRY_ASSIGN(const storage::ProducerState producers, storage::producers_before(view, index + 1));
+  TRY_ASSIGN(const storage::ProducerState producers, proven_producers_before(view, index + 1));
   storage::LeaderEpochCache epochs = lineage.epochs;
   epochs.truncate_from_end(view.end_of(index));
   const std::string checkpoint = epochs.encode();
@@ -64,6 +90,18 @@ base::Result<IndexFiles> read_index_files(const storage::LogView& view, const Li
                     .producer_snapshot = producers.encode_snapshot(),
                     .leader_epochs = {checkpoint.begin(), checkpoint.end()},
                     .transactions = storage::encode_aborted(aborted)};
+}
+
+base::Result<> ensure_producer_snapshots(const storage::LogView& view, Offset until) {
+  for (std::size_t i = 1; i < view.size() && view.segment(i)->base() <= until; ++i) {
+    const storage::Segment& segment = *view.segment(i);
+    TRY_ASSIGN(const bool is_there, has_snapshot(segment));
+    if (is_there) continue;
+    TRY_ASSIGN(const storage::ProducerState producers, proven_producers_before(view, i));
+    TRY(base::write_file_atomically(segment.log_files()->disk, snapshot_path(segment),
+                                    producers.encode_snapshot()));
+  }
+  return {};
 }
 
 }  // namespace penstock::remote

@@ -25,4 +25,9 @@ base::Result<LocalLog> inspect_log(const storage::LogView& view, Lineage lineage
 base::Result<IndexFiles> read_index_files(const storage::LogView& view, const Lineage& lineage,
                                           std::size_t index);
 
+// Rewrites each missing or corrupt producer snapshot at the start of a segment up to `until`. After the
+// earlier segments are dropped, only that snapshot knows which transactions were open there. ERRORS: kCorrupt
+// if no earlier snapshot is left, and those of storage::Segment and of the disk.
+base::Result<> ensure_producer_snapshots(const storage::LogView& view, Offset until);
+
 }  // namespace penstock::remote

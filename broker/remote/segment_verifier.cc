@@ -13,9 +13,14 @@ SegmentVerifier::SegmentVerifier(const storage::LogView& view, std::size_t index
       is_gapless_(view.is_gapless),
       epochs_(epochs),
       scanner_(file, 0, segment_.size_bytes(), storage::BatchScanner::kScanBytes),
-      next_(segment_.base()) {}
+      next_(segment_.base()),
+      aborted_(view.segment(index), {.view = view, .i = index, .may_have_gaps = !view.is_gapless}) {}
 
 base::Result<bool> SegmentVerifier::advance(std::int64_t bytes) {
+  if (scanner_.next_position() == 0) {
+    TRY_ASSIGN(const storage::AbortedList aborted, segment_.aborted());
+    aborted_.set_index(storage::encode_aborted(aborted));
+  }
   for (const std::int64_t until = scanner_.next_position() + bytes; scanner_.next_position() < until;) {
     const base::Result<bool> is_done = verify_next();
     if (!is_done) return base::fail(is_done.error().context(segment_.path()));
@@ -41,6 +46,7 @@ base::Result<bool> SegmentVerifier::verify_next() {
         fmt::format("the batch at position {} has a wrong CRC, offset or leader epoch", scanner_.position()));
   }
   next_ = batch.next_offset();
+  TRY(aborted_.add(batch));
   digest_.add(batch);
   crc32c_ = base::crc32c(batch.bytes(), crc32c_);
   return false;
@@ -49,6 +55,8 @@ base::Result<bool> SegmentVerifier::verify_next() {
 base::Result<> SegmentVerifier::verify_end() const {
   if (is_gapless_ ? next_ != end_ : next_ > end_)
     return base::fail(base::Errc::kCorrupt, fmt::format("it ends at offset {} instead of {}", next_, end_));
+  if (aborted_.judge())
+    return base::fail(base::Errc::kCorrupt, "its transaction index contradicts its batches");
   const auto sound = segment_.known_sound();
   if (sound && sound->digest.content() == digest_.content() && sound->digest.places() != digest_.places())
     return base::fail(base::Errc::kCorrupt, "an offset or a leader epoch has changed since it was written");

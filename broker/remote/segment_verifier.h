@@ -1,5 +1,6 @@
-// Verifies a sealed segment before its upload: the CRC, the offsets and the leader epoch of every batch. It
-// also computes the checksum of the file, with which the upload proves that it sent the verified bytes.
+// Verifies a sealed segment before its upload: the CRC, the offsets and the leader epoch of every batch, and
+// the transaction index. It also computes the checksum of the file, with which the upload proves that it sent
+// the verified bytes.
 //
 // Lifetime: It borrows its arguments.
 // Threads:  One at a time. It waits for the disk.
@@ -8,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "broker/storage/aborted_check.h"
 #include "broker/storage/batch_scanner.h"
 #include "broker/storage/leader_epoch_cache.h"
 #include "broker/storage/log_view.h"
@@ -36,6 +38,7 @@ class SegmentVerifier {
   const storage::LeaderEpochCache& epochs_;
   storage::BatchScanner scanner_;
   kafka::Offset next_;
+  storage::AbortedCheck aborted_;
   storage::SegmentDigest digest_;
   std::uint32_t crc32c_ = 0;
 };

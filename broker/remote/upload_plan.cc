@@ -33,9 +33,12 @@ base::Result<std::optional<std::size_t>> plan_upload(const PartitionSegments& se
   // Without an epoch, the uploaded segment would not count as part of the log and be uploaded endlessly.
   const bool has_epoch = log.lineage.epochs.epoch_at(from).has_value();
   if (segment->needs_repair || !segment->newest_ms || !has_epoch || segment->size_bytes > INT32_MAX) {
+    const auto& epochs = log.lineage.epochs.entries();
+    const std::string unknown = fmt::format("no leader epoch is known below offset {}",
+                                            epochs.empty() ? log.lineage.log_end : epochs.front().start);
     return base::fail(base::Errc::kCorrupt,
                       fmt::format("the segment at offset {} cannot be uploaded, because {}", segment->start,
-                                  has_epoch ? "it is corrupt or unreadable" : "its leader epoch is unknown"));
+                                  has_epoch ? "it is corrupt or unreadable" : unknown));
   }
   if (!has_copy_lag_passed(log, index, config, base::saturating_sub(now_ms, *segment->newest_ms)))
     return std::nullopt;

@@ -14,6 +14,7 @@
 #include "broker/remote/local_log.h"
 #include "broker/remote/manager/metadata_topic.h"
 #include "broker/remote/manager/segment_catalog.h"
+#include "broker/remote/manager/store_owner.h"
 #include "broker/replication/disk_reads.h"
 #include "broker/replication/partition_set.h"
 
@@ -47,6 +48,7 @@ struct TieringContext {
   // A request to the object store that has failed no longer takes effect after this time.
   base::Duration store_settle_time;
   aio::CancelToken stopping;
+  SampleUploads sample_uploads;
   // The remote segments of these partitions are being deleted although they hold offsets of the log.
   std::set<PartitionKey> removals{};
 

@@ -23,12 +23,18 @@ struct ScanWindow {
   std::int64_t object_bytes = 0;
   std::int64_t position = 0;
   std::int64_t size_bytes = 0;
+  OffsetBounds offsets;
 
+  OffsetBounds bounds() const {
+    return {offsets.start, offsets.end, offsets.is_indexed && position > 0, end() == object_bytes};
+  }
   std::int64_t end() const { return std::min(position + size_bytes, object_bytes); }
 
   // Returns false at the end of the object.
   base::Result<bool> advance(const MoreBytes& more) {
     position += static_cast<std::int64_t>(more.position);
+    offsets.start = more.next_offset;
+    offsets.is_indexed &= more.position == 0;
     if (position == object_bytes) return false;
     if (std::cmp_greater(more.bytes_min, object_bytes - position))
       return base::fail(base::Errc::kCorrupt, "a batch extends beyond the end of the object");
@@ -88,14 +94,17 @@ aio::Task<base::Result<storage::ReadResult>> RemoteReader::read_range(Range rang
   request.end = std::min(request.end, range.end);
   request.is_one_batch_required = true;
   CO_TRY_ASSIGN(const auto indexes, co_await downloads_.indexes(range.segment, kNoDeadline));
-  ScanWindow window{segment.size_bytes, indexes->position_of(request.from),
-                    request.bytes_max + kIndexSlackBytes};
+  // The scan includes the preceding batch, which shows if corruption has lowered the wanted batch's offset.
+  ScanWindow window{segment.size_bytes,
+                    indexes->position_of(std::max(request.from - 1, segment.start)),
+                    request.bytes_max + kIndexSlackBytes,
+                    {segment.start, segment.end, true}};
   downloads_.prefetch(range.segment, window.position, window.end());
   while (true) {
     CO_TRY_ASSIGN(base::Bytes bytes,
                   co_await downloads_.read(range.segment, window.position, window.end(), kNoDeadline));
     kafka::RecordsRef records = kafka::RecordsRef::shared(std::move(bytes));
-    const auto selected = select_batches(records.bytes, request);
+    const auto selected = select_batches(records.bytes, request, window.bounds());
     if (!selected) co_return base::fail(in_segment(segment, selected.error()));
     records.bytes = selected->records;
     if (!selected->more) co_return storage::ReadResult{.records = std::move(records), .end = selected->end};
@@ -149,13 +158,17 @@ aio::Task<base::Result<std::optional<storage::TimestampOffset>>> RemoteReader::s
     Range range, std::int64_t timestamp_ms, base::MonoTime deadline) {
   const SegmentMetadata& segment = *range.segment;
   CO_TRY_ASSIGN(const auto indexes, co_await downloads_.indexes(range.segment, deadline));
-  ScanWindow window{segment.size_bytes, indexes->position_of_time(timestamp_ms, range.from),
-                    kSearchWindowBytes};
+  ScanWindow window{segment.size_bytes,
+                    indexes->position_of_time(timestamp_ms, range.from),
+                    kSearchWindowBytes,
+                    {segment.start, segment.end}};
   while (true) {
     CO_TRY_ASSIGN(const base::Bytes bytes,
                   co_await downloads_.read(range.segment, window.position, window.end(), deadline));
     // The search decompresses batches.
-    const auto search = [&] { return find_timestamp(bytes, timestamp_ms, range.from, range.end); };
+    const auto search = [&] {
+      return find_timestamp(bytes, timestamp_ms, range.from, range.end, window.bounds());
+    };
     const auto match = co_await aio::run_blocking(context_.reactor(), search);
     if (!match) co_return base::fail(in_segment(segment, match.error()));
     if (!match->more) co_return match->found;

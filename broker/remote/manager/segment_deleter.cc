@@ -105,7 +105,8 @@ aio::Task<base::Result<>> SegmentDeleter::delete_each(TopicIdPartition partition
   for (const SegmentDeletion& deletion : deletions) {
     CO_TRY(co_await context_.limits.deletions.enter(context_.reactor(), base::MonoTime::max(),
                                                     context_.stopping));
-    base::Result<> deleted = co_await claim_store(context_.store, context_.cluster_id, context_.stopping);
+    base::Result<> deleted =
+        co_await claim_store(context_.store, context_.cluster_id, context_.stopping, context_.sample_uploads);
     if (deleted) deleted = permit();
     if (deleted) deleted = co_await delete_segment(partition, deletion);
     context_.limits.deletions.leave();

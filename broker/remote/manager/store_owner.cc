@@ -27,6 +27,22 @@ std::string owner_key(std::string_view cluster_id) {
   return key;
 }
 
+aio::Task<base::Result<>> check_has_uploads(objects::ObjectStore& store, std::vector<std::string> uploads,
+                                            std::string claim, aio::CancelToken cancel) {
+  if (uploads.empty()) co_return base::Result<>{};
+  for (const std::string& key : uploads) {
+    const auto found = counted(co_await store.head(key, cancel));
+    if (found) co_return base::Result<>{};
+    if (found.error().fault() != objects::Fault::kNotFound) co_return base::fail(found.error());
+  }
+  co_return base::fail(
+      base::Errc::kPermissionDenied,
+      fmt::format(
+          "{0} lacks this cluster's remote segments, such as {1}. Correct this broker's bucket, directory "
+          "or prefix. If those segments are lost for good, create an empty object {0}{2}",
+          store.location(), uploads.front(), claim));
+}
+
 }  // namespace
 
 aio::Task<base::Result<bool>> check_store_owner(objects::ObjectStore& store, std::string cluster_id,
@@ -53,10 +69,11 @@ aio::Task<base::Result<bool>> check_store_owner(objects::ObjectStore& store, std
 }
 
 aio::Task<base::Result<>> claim_store(objects::ObjectStore& store, std::string cluster_id,
-                                      aio::CancelToken cancel) {
+                                      aio::CancelToken cancel, SampleUploads sample) {
   CO_TRY_ASSIGN(bool is_owned, co_await check_store_owner(store, cluster_id, cancel));
   if (is_owned) co_return base::Result<>{};
   const std::string key = owner_key(cluster_id);
+  if (sample) CO_TRY(co_await check_has_uploads(store, co_await sample(), key, cancel));
   CO_TRY(counted(co_await store.put(key, base::as_bytes(kOwnerContent), cancel)));
   CO_TRY_ASSIGN(is_owned, co_await check_store_owner(store, cluster_id, cancel));
   if (is_owned) co_return base::Result<>{};

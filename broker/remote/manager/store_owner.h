@@ -9,7 +9,9 @@
 // ERRORS:  kPermissionDenied (another cluster has a claim), and those of the store.
 #pragma once
 
+#include <functional>
 #include <string>
+#include <vector>
 
 #include "base/aio/cancel.h"
 #include "base/aio/task.h"
@@ -22,8 +24,12 @@ namespace penstock::remote {
 aio::Task<base::Result<bool>> check_store_owner(objects::ObjectStore& store, std::string cluster_id,
                                                 aio::CancelToken cancel);
 
-// Succeeds if this cluster owns the prefix. It first claims a prefix that has no owner.
+// Returns the keys of a few objects that the cluster has uploaded, or none if it has no remote segments.
+using SampleUploads = std::function<aio::Task<std::vector<std::string>>()>;
+
+// Succeeds if this cluster owns the prefix. It first claims a prefix that has no owner, unless all of the
+// sampled objects are missing there: this broker then has another store than the one that the cluster uses.
 aio::Task<base::Result<>> claim_store(objects::ObjectStore& store, std::string cluster_id,
-                                      aio::CancelToken cancel);
+                                      aio::CancelToken cancel, SampleUploads sample = nullptr);
 
 }  // namespace penstock::remote

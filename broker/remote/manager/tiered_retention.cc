@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/aio/sleep.h"
 #include "broker/remote/log_inspection.h"
 #include "broker/remote/manager/counters.h"
 #include "broker/remote/manager/logger.h"
@@ -25,7 +26,12 @@ class RetentionCheck {
     CO_TRY_ASSIGN(Partition * partition, find());
     const HeldView held(context_.reactor(), partition->log().view());
     CO_TRY_ASSIGN(const LocalLog log, co_await inspect_partition(context_.set, *partition, held.view));
-    CO_TRY(drop_local_segments(log));
+    CO_TRY_ASSIGN(const Offset droppable, plan_drop(log));
+    if (droppable > log.lineage.local_start) {
+      CO_TRY(co_await aio::run_blocking(context_.reactor(),
+                                        [&] { return ensure_producer_snapshots(held.view, droppable); }));
+    }
+    CO_TRY(drop_local_segments(log, droppable));
     const base::Result<> advanced = co_await advance_log_start(log);
     CO_TRY(co_await save_log_start());
     co_return advanced;
@@ -41,7 +47,17 @@ class RetentionCheck {
                       "the partition is offline, being truncated, or no longer tiered");
   }
 
-  base::Result<> drop_local_segments(const LocalLog& log) const {
+  base::Result<Offset> plan_drop(const LocalLog& log) const {
+    TRY_ASSIGN(Partition * partition, find());
+    if (context_.removals.contains(key_)) return log.lineage.local_start;
+    TRY_ASSIGN(const PartitionSegments* segments, context_.catalog.segments_to_change(name_));
+    const LocalRetention plan =
+        plan_local_retention(*segments, log, partition->config().tiering, context_.reactor().wall_ms());
+    // Above the recovery point, a snapshot may still be on its way to the disk.
+    return std::min(plan.drop_until, partition->log().recovery_point());
+  }
+
+  base::Result<> drop_local_segments(const LocalLog& log, Offset droppable) const {
     TRY_ASSIGN(Partition * partition, find());
     if (context_.removals.contains(key_)) return {};
     TRY_ASSIGN(const PartitionSegments* segments, context_.catalog.segments_to_change(name_));
@@ -50,7 +66,7 @@ class RetentionCheck {
     // The inspection took a while, so the proof is repeated with the log as it is in this turn.
     const Lineage lineage = lineage_of(partition->log());
     TRY(partition->log().drop_tiered_segments(
-        std::min(plan.drop_until, RemoteLog(*segments, lineage).tiered_end())));
+        std::min({plan.drop_until, droppable, RemoteLog(*segments, lineage).tiered_end()})));
     base::Result<> rolled;
     if (plan.should_roll && lineage.log_end == log.lineage.log_end) rolled = partition->log().roll(now_ms);
     if (!rolled && partition->log().is_poisoned()) partition->fail(rolled.error());

@@ -13,6 +13,7 @@
 #include "broker/remote/manager/reactor_tier.h"
 #include "broker/remote/manager/store_owner.h"
 #include "broker/remote/manager/tiering_tasks.h"
+#include "broker/remote/object_names.h"
 
 namespace penstock::remote {
 
@@ -33,6 +34,18 @@ std::vector<MetadataTopic::Destination> destinations_of(replication::ReplicaMana
   return destinations;
 }
 
+// Returns the manifest of the newest segment of up to two partitions.
+std::vector<std::string> sample_manifests(const SegmentCatalog& catalog) {
+  std::vector<std::string> keys;
+  for (const TopicIdPartition& partition : catalog.partitions()) {
+    const auto segments = catalog.segments_to_read(partition);
+    if (!segments || (*segments)->finished().empty()) continue;
+    keys.push_back(object_name(*(*segments)->finished().rbegin()->second, ObjectKind::kManifest));
+    if (keys.size() == 2) break;
+  }
+  return keys;
+}
+
 }  // namespace
 
 struct TieredStorage::Shard {
@@ -50,7 +63,8 @@ struct TieredStorage::Shard {
                 .limits = owner.limits_,
                 .sync_cluster_metadata = parts.sync_cluster_metadata,
                 .store_settle_time = parts.store_settle_time,
-                .stopping = stopping.token()},
+                .stopping = stopping.token(),
+                .sample_uploads = [&owner, this] { return owner.sample_uploads(reactor); }},
         tier(context, static_cast<std::size_t>(parts.config.cache_bytes()) / parts.replicas.reactor_count(),
              std::max(kRemoteReadsMax / parts.replicas.reactor_count(), kRemoteReadsPerReactorMin)),
         tasks(context) {}
@@ -105,6 +119,16 @@ aio::Task<> TieredStorage::start(aio::Reactor& home) {
     };
     co_await aio::run_on(home, shard->reactor, begin);
   }
+}
+
+aio::Task<std::vector<std::string>> TieredStorage::sample_uploads(aio::Reactor& here) {
+  std::vector<std::string> keys;
+  for (const std::unique_ptr<Shard>& shard : shards_) {
+    const auto sampled = co_await aio::run_on(here, shard->reactor,
+                                              [&shard] { return sample_manifests(shard->context.catalog); });
+    keys.insert(keys.end(), sampled.begin(), sampled.end());
+  }
+  co_return keys;
 }
 
 // The broker starts whatever the outcome is, because producers and tail consumers do not need the store.

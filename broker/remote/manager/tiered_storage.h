@@ -51,6 +51,7 @@ class TieredStorage {
  private:
   struct Shard;
   aio::Task<> check_store();
+  aio::Task<std::vector<std::string>> sample_uploads(aio::Reactor& here);
   aio::Task<bool> stop_shard(Shard& shard);
 
   const Parts parts_;

@@ -94,14 +94,63 @@ class ReadTest(TieredTest):
         self.write_remote(2)
         first = self.objects(".log")[0]
         content = first.read_bytes()
-        first.write_bytes(content[:70] + bytes([content[70] ^ 1]) + content[71:])
-        self.assertEqual(self.fetch(0)[0], "KAFKA_STORAGE_ERROR")
+        for at in (70, 5, 7):  # The last two are in the base offset, which the CRC does not cover.
+            first.write_bytes(content[:at] + bytes([content[at] ^ 1]) + content[at + 1:])
+            self.assertEqual(self.fetch(0)[0], "KAFKA_STORAGE_ERROR")
         first.unlink()
         self.assertEqual(self.fetch(0)[0], "KAFKA_STORAGE_ERROR")
         self.wait_log(first.name)
         self.assertEqual(self.list_offset(EARLIEST), 0)
         first.write_bytes(content)
         self.check_read()
+
+    def test_a_broker_with_another_store_uploads_nothing(self):
+        self.start()
+        self.create()
+        self.write_remote(1)
+        self.broker.stop()
+        self.broker.properties["penstock.object.store.prefix"] = "mistyped"
+        self.broker.write_config()
+        self.broker.start()
+        self.write(10)
+        self.wait_log("mistyped/ lacks this cluster's remote segments")
+        self.assertEqual((list(self.bucket.glob("mistyped/[!.]*/*")), self.list_offset(EARLIEST_LOCAL)), ([], 10))
+
+    def abort_across_segments(self):
+        """Stops the broker after it has aborted a transaction three segments after its record."""
+        self.start()
+        self.create({"remote.storage.enable": "false", "local.retention.ms": "-2", "segment.ms": "1"})
+        self.client.prepare([NAME])
+        producer = self.client.begin("writer")
+        start_ms = int(time.time() * 1000) - 10_000
+        self.assertEqual(self.client.produce(transactional(producer, timestamp=start_ms), transactional_id="writer"), "at 0")
+        for i in (1, 2):
+            self.client.produce(batch(record(value=b"kept"), timestamp=start_ms + 1000 * i))
+        self.client.end("writer", producer, commit=False)
+        self.broker.stop()
+        return self.broker.data / f"{NAME}-0"
+
+    def check_abort_is_tiered(self):
+        self.alter(TIERED)
+        self.wait_offset(EARLIEST_LOCAL, 4)
+        self.assertEqual(self.read("-X", "isolation.level=read_committed"), ["kept", "kept"])
+
+    def test_lost_producer_snapshots_expose_no_aborted_record(self):
+        folder = self.abort_across_segments()
+        for offset in (1, 2):
+            (folder / f"{offset:020}.snapshot").unlink()
+        # The quota lets local retention run between the uploads.
+        self.broker.properties["remote.log.manager.copy.max.bytes.per.second"] = "60"
+        self.broker.write_config()
+        self.broker.start()
+        self.check_abort_is_tiered()
+
+    def test_a_corrupt_transaction_index_is_repaired_before_its_upload(self):
+        (index,) = (path for path in self.abort_across_segments().glob("*.txnindex") if path.stat().st_size)
+        content = index.read_bytes()
+        index.write_bytes(content[:8] + bytes([content[8] ^ 64]) + content[9:])
+        self.broker.start()
+        self.check_abort_is_tiered()
 
     def test_the_fetch_quota_can_change_at_run_time(self):
         self.start()

@@ -162,6 +162,21 @@ TEST_F(RoundTripTest, AReadStopsAtItsLimitsAndBeforeCorruption) {
   EXPECT_EQ(find_timestamp(bytes, 5000, Offset(0), Offset(4)).error().code(), base::Errc::kCorrupt);
 }
 
+TEST_F(RoundTripTest, AChangedBaseOffsetIsNotTakenForAGap) {
+  for (int i = 0; i < 4; ++i) add({});
+  roll();
+  tier();
+  const base::Bytes original = object(*range_at(Offset(0)).segment, ObjectKind::kLog);
+  for (std::size_t batch = 0; batch < 4; ++batch) {
+    for (std::size_t bit = 0; bit < 64; ++bit) {
+      base::Bytes bytes = original;
+      bytes[batch * bytes.size() / 4 + bit / 8] ^= 1U << (bit % 8);
+      const Offset from(static_cast<std::int64_t>(batch));
+      EXPECT_FALSE(select_batches(bytes, {.from = from, .end = Offset(4)}, {.end = Offset(4)}));
+    }
+  }
+}
+
 TEST_F(RoundTripTest, Kafka17801AbortedTransactionsMatchTheReturnedBatchesAcrossTiers) {
   for (int producer = 0; producer < 12; ++producer) {
     begin(producer);

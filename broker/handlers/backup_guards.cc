@@ -41,7 +41,10 @@ bool BackupGuards::has_drained_commits(std::string_view token, base::MonoTime no
 }
 
 bool waits_for_restore(kafka::ApiKey key, const std::optional<std::string>& client_id) {
-  if (client_id && client_id->starts_with("broker-")) return false;
+  constexpr std::string_view kBroker = "broker-";
+  if (client_id && client_id->starts_with(kBroker) &&
+      client_id->find_first_of("0123456789") == kBroker.size())
+    return false;
   switch (key) {
     using enum kafka::ApiKey;
     case kProduce:

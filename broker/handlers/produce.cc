@@ -132,6 +132,10 @@ class Produce {
       } else if (error == ErrorCode::kNone && coordinator::is_internal_topic(name) &&
                  context_.client_id != kAdminClient) {
         error = ErrorCode::kInvalidTopicException;
+      } else if (error == ErrorCode::kNone && !is_restore_ && is_restoring(context_.services) &&
+                 name != coordinator::kRemoteMetadataTopic) {
+        // A client whose ID looks like a broker's gets here. Its records would take restored offsets.
+        error = ErrorCode::kNotLeaderOrFollower;
       }
     }
     auto& response = response_.responses.emplace_back();

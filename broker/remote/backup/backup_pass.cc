@@ -32,7 +32,6 @@ class BackupPass {
     CO_TRY(co_await copy_all(false));
     const metadata::ImagePtr now = job_.cluster.image();
     co_await aio::run_blocking(job_.cluster.reactor(), [&] {
-      find_unconsumed_deletions();
       settle_topics(*now);
       fit_offsets(result_.contents.groups, result_.contents.topics);
       return true;
@@ -106,8 +105,11 @@ class BackupPass {
 
   aio::Task<base::Result<>> copy_all(bool is_held) {
     std::vector<std::size_t> chosen;
-    for (std::size_t i = 0; i < places_.size(); ++i) {
-      if (is_urgent(result_.contents.topics[places_[i].topic]) == is_held) chosen.push_back(i);
+    for (const bool is_compacted : {false, true}) {
+      for (std::size_t i = 0; i < places_.size(); ++i) {
+        const TopicEntry& topic = result_.contents.topics[places_[i].topic];
+        if (is_urgent(topic) == is_held && topic.is_compacted == is_compacted) chosen.push_back(i);
+      }
     }
     co_return co_await run_concurrently(chosen.size(), kPartitionsAtOnce,
                                         [&](std::size_t i) { return copy(chosen[i], is_held); });
@@ -130,33 +132,15 @@ class BackupPass {
          .renew = [this, is_held] { return renew(is_held); }});
     ++job_.progress.partitions_done;
     if (!entry) co_return note_failure(cut_.data[i], entry.error());
+    if (entry->start_offset > cut_.data[i].start_offset) {
+      result_.deleted_records =
+          fmt::format("The records of {} below offset {} were deleted before they could be copied.",
+                      cut_.data[i].partition.name(), entry->start_offset);
+    }
     topic.partitions[places_[i].partition] = *entry;
     copies_[folder] = {*entry, topic.is_compacted};
     copied_.push_back(i);
     co_return base::Result<>{};
-  }
-
-  void find_unconsumed_deletions() {
-    std::map<std::pair<std::string, std::int64_t>, std::pair<std::int64_t, std::int64_t>> deleted;
-    for (const std::size_t i : copied_) {
-      const TopicEntry& topic = result_.contents.topics[places_[i].topic];
-      const std::int64_t start = topic.partitions[places_[i].partition].start_offset;
-      if (start > cut_.data[i].start_offset)
-        deleted[{topic.name, cut_.data[i].partition.index}] = {cut_.data[i].start_offset, start};
-    }
-    for (const GroupEntry& group : result_.contents.groups) {
-      for (const OffsetEntry& entry : group.offsets) {
-        const auto range = deleted.find({entry.topic, entry.partition});
-        if (range == deleted.end() || entry.offset < range->second.first ||
-            entry.offset >= range->second.second)
-          continue;
-        result_.unconsumed_deleted = fmt::format(
-            "The records of {}-{} below offset {} were deleted before they could be copied, but group {} was "
-            "at "
-            "offset {}.",
-            entry.topic, entry.partition, range->second.second, group.id, entry.offset);
-      }
-    }
   }
 
   // Drops each topic that was deleted before all of it had been copied.

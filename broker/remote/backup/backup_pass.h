@@ -22,9 +22,8 @@ struct PassResult {
   Contents contents{};
   // If this is set, the contents are incomplete and must not become a backup.
   std::optional<base::Error> outdated{};
-  // If this is set, it says which records were deleted between the cut and their copy although a group had
-  // not consumed them at the cut.
-  std::string unconsumed_deleted{};
+  // If this is set, it names records that were deleted between the cut and their copy.
+  std::string deleted_records{};
 };
 
 // It adds each finished copy to `copies`, so that another pass uploads only what is new.

@@ -61,7 +61,7 @@ aio::Task<base::Result<PassResult>> copy_cluster(JobContext& job, Lock& lock, st
   }
   for (int passes = 1;; ++passes) {
     CO_TRY_ASSIGN(PassResult pass, co_await run_pass(job, lock, fmt::format("{}-{}", id, passes), copies));
-    const std::string flaw = pass.outdated ? pass.outdated->what() : pass.unconsumed_deleted;
+    const std::string flaw = pass.outdated ? pass.outdated->what() : pass.deleted_records;
     if (flaw.empty()) co_return pass;
     if (passes < kBackupPassesMax) {
       logger.info("Taking a new cut for the backup: {}", flaw);

@@ -126,10 +126,7 @@ class PartitionRestore {
     CO_TRY_ASSIGN(const auto response, co_await cluster_.call(leader.broker, std::move(request)));
     if (response.topics.empty() || response.topics.front().partitions.empty())
       co_return incomplete_response();
-    const std::int16_t error = response.topics.front().partitions.front().error_code;
-    // The log of a topic that is only compacted keeps starting at zero, with a gap before its first record.
-    if (error == kafka::to_wire(kafka::ErrorCode::kPolicyViolation)) co_return base::Result<>{};
-    co_return check_response(error);
+    co_return check_response(response.topics.front().partitions.front().error_code);
   }
 
   JobContext& job_;

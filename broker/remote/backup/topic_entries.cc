@@ -76,6 +76,8 @@ RestoredConfigs restored_configs(const TopicEntry& topic, const base::Properties
   }
   configs.during = configs.after;
   lift_retention(configs.during);
+  // Followers of a compacted log refetch it when they meet an old gap, which would stall the restore.
+  configs.during["cleanup.policy"] = "delete";
   return configs;
 }
 

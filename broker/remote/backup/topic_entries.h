@@ -21,7 +21,7 @@ std::vector<TopicEntry> describe_topics(const metadata::MetadataImage& image,
                                         const metadata::BrokerConfigView& view);
 
 struct RestoredConfigs {
-  Configs during;  // Retention deletes nothing under these.
+  Configs during;  // Neither retention nor compaction deletes anything under these.
   Configs after;
   // These were inherited, and are now set on the topic because this cluster has other defaults.
   std::vector<std::string> pinned;

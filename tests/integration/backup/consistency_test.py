@@ -4,6 +4,7 @@ import collections
 import sys
 import threading
 import unittest
+import uuid
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from backup_cluster import WAIT_SECONDS, BackupTest, admin, ck, numbered, results  # noqa: E402
@@ -56,6 +57,12 @@ class Load:
         self.is_stopping = True
         for thread in self.threads:
             thread.join()
+
+
+def latest_offsets(site):
+    """Returns the offset of each key's last record in "events", which compaction does not change."""
+    records = sorted((int(offset), key) for offset, key in map(str.split, site.read("events", text="%o %k")))
+    return sorted({key: offset for offset, key in records}.items())
 
 
 class ConsistencyTest(BackupTest):
@@ -122,7 +129,6 @@ class ConsistencyTest(BackupTest):
         source = self.site("source", overrides=STRICT_QUOTAS)
         source.create("queue")
         source.write("queue", numbered(800, 10_000))
-        source.commit("app", "queue", 0)
         self.start_slow_backup(source)
         source.commit("app", "queue", 790)
         source.delete_records("queue", 790)
@@ -162,21 +168,28 @@ class ConsistencyTest(BackupTest):
 
     def test_another_broker_continues_a_restore(self):
         source = self.site("source", brokers=3)
-        source.create("events", 3)
+        source.create("events", 3, {"segment.ms": "1", "min.cleanable.dirty.ratio": "0", "delete.retention.ms": "0"})
         source.write("events", numbered(1000, 10_000))
         source.delete_records("events", 17)
-        expected = source.read("events")
+        # The log starts inside a batch and has gaps, which followers of a compacted log take for missed tombstones.
+        change = admin.ConfigEntry("cleanup.policy", "compact", incremental_operation=admin.AlterConfigOpType.SET)
+        results(source.admin.incremental_alter_configs([admin.ConfigResource("topic", "events", incremental_configs=[change])]))
+        source.write("events", numbered(100, first=800))
+        wait_until(lambda: source.write("events", [(str(uuid.uuid4()), "x")]) or "850" not in source.read("events", text="%o"),
+                   WAIT_SECONDS, "the log is compacted")
+        expected = latest_offsets(source)
+        bounds = source.bounds("events")
         source.job("Create", "first")
         source.cluster.kill()
-        target = self.site("target", brokers=3, overrides=STRICT_QUOTAS)
+        target = self.site("target", brokers=3, overrides={**STRICT_QUOTAS, "min.insync.replicas": "2"})
         target.throttle("broker-2-penstock-backup-restore", "producer_byte_rate", 500_000)
         target.start_job("Restore", "first", node=2, prefix="source")
         wait_until(lambda: any(path.stat().st_size for path in target.cluster.nodes[3].data.glob("events-0/*.log")),
                    WAIT_SECONDS, "the restore has begun")
         target.cluster.nodes[2].kill()
         target.job("Restore", "first", node=3, prefix="source")
-        self.check_same(target.read("events"), expected)
-        self.assertEqual(target.bounds("events"), (17, 1000))
+        self.check_same(latest_offsets(target), expected)
+        self.assertEqual(target.bounds("events"), bounds)
 
 
 if __name__ == "__main__":

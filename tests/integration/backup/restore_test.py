@@ -5,8 +5,9 @@ import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from backup_cluster import WAIT_SECONDS, BackupTest, admin, numbered, results  # noqa: E402
+from kafka_wire import batch  # noqa: E402
 from minio import Minio  # noqa: E402
-from odd_client import CLOSED  # noqa: E402
+from odd_client import CLOSED, ERRORS  # noqa: E402
 from penstock import free_port, kcat, metrics, wait_until  # noqa: E402
 
 AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -137,6 +138,10 @@ class RestoreTest(BackupTest):
         target.broker.start()
         request = {"ReplicaId": -1, "Topics": [{"Name": "events", "Partitions": [{"PartitionIndex": 0, "Timestamp": -1}]}]}
         self.assertEqual(target.wire.ask("ListOffsets", 6, request), CLOSED)
+        produce = {"Acks": -1, "TopicData": [{"Name": "events", "PartitionData": [{"Index": 0, "Records": batch()}]}]}
+        self.assertEqual(target.wire.ask("Produce", 9, produce, client="broker-gateway"), CLOSED)
+        response = target.wire.ask("Produce", 9, produce, client="broker-1-gateway")
+        self.assertEqual(ERRORS[response["Responses"][0]["PartitionResponses"][0]["ErrorCode"]], "NOT_LEADER_OR_FOLLOWER")
         self.assertEqual(target.try_job("Create", "partial")["reason"], "Conflict")
 
         target.job("Restore", "first", prefix="source")

@@ -128,7 +128,8 @@ TEST(RestoredConfigs, DeleteNoMoreThanTheSourceDid) {
                          .inherited = {{"cleanup.policy", "delete"}, {"retention.ms", "5"}}};
   const base::Properties defaults = {{"cleanup.policy", "delete"}, {"retention.ms", "1"}};
   const Configs unlimited = {{"retention.bytes", "-1"}, {"retention.ms", "-1"}};
-  EXPECT_EQ(restored_configs(topic, defaults, false).during, unlimited);
+  EXPECT_EQ(restored_configs(topic, defaults, false).during,
+            (Configs{{"cleanup.policy", "delete"}, {"retention.bytes", "-1"}, {"retention.ms", "-1"}}));
   EXPECT_EQ(restored_configs(topic, defaults, false).after,
             (Configs{{"retention.bytes", "9"}, {"retention.ms", "5"}}));
   EXPECT_EQ(restored_configs(topic, defaults, true).after, unlimited);

@@ -48,7 +48,7 @@ struct TieringContext {
   // A request to the object store that has failed no longer takes effect after this time.
   base::Duration store_settle_time;
   aio::CancelToken stopping;
-  SampleUploads sample_uploads;
+  FindUploads find_uploads;
   // The remote segments of these partitions are being deleted although they hold offsets of the log.
   std::set<PartitionKey> removals{};
 

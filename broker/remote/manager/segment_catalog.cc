@@ -1,5 +1,6 @@
 #include "broker/remote/manager/segment_catalog.h"
 
+#include <algorithm>
 #include <tuple>
 
 #include "broker/remote/metadata_records.h"
@@ -41,6 +42,12 @@ base::Result<const PartitionSegments*> SegmentCatalog::segments_to_change(
 
 bool SegmentCatalog::is_marked_for_deletion(const TopicIdPartition& partition) const {
   return cache_of(partition).is_marked_for_deletion(partition);
+}
+
+bool SegmentCatalog::is_complete() const {
+  return !caches_.empty() && std::ranges::all_of(caches_, [](const MetadataCache& cache) {
+    return cache.segments_to_change({}).has_value();
+  });
 }
 
 std::vector<TopicIdPartition> SegmentCatalog::partitions() const {

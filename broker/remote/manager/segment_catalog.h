@@ -37,6 +37,8 @@ class SegmentCatalog {
   bool is_marked_for_deletion(const TopicIdPartition& partition) const;
 
   std::vector<TopicIdPartition> partitions() const;
+  // Returns whether every partition of the metadata topic has been read and understood.
+  bool is_complete() const;
   // Returns the cache of that partition of the metadata topic. It never loads if there is no such partition.
   const MetadataCache& cache_at(std::int32_t index) const;
 

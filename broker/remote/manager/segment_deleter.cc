@@ -106,7 +106,7 @@ aio::Task<base::Result<>> SegmentDeleter::delete_each(TopicIdPartition partition
     CO_TRY(co_await context_.limits.deletions.enter(context_.reactor(), base::MonoTime::max(),
                                                     context_.stopping));
     base::Result<> deleted =
-        co_await claim_store(context_.store, context_.cluster_id, context_.stopping, context_.sample_uploads);
+        co_await claim_store(context_.store, context_.cluster_id, context_.stopping, context_.find_uploads);
     if (deleted) deleted = permit();
     if (deleted) deleted = co_await delete_segment(partition, deletion);
     context_.limits.deletions.leave();

@@ -82,8 +82,7 @@ aio::Task<base::Result<bool>> SegmentUploader::upload_next(PartitionKey key) {
   const auto index = plan_upload(*segments, log, config, reactor.wall_ms());
   if (!index) co_return base::fail(index.error());
   if (!*index) co_return false;
-  CO_TRY(
-      co_await claim_store(context_.store, context_.cluster_id, context_.stopping, context_.sample_uploads));
+  CO_TRY(co_await claim_store(context_.store, context_.cluster_id, context_.stopping, context_.find_uploads));
   quota.spend(log.segments[**index].size_bytes, reactor.now());
   auto prepared = co_await prepare(held, log.lineage, **index);
   CO_TRY(find_unchanged(context_.set, key, stamp));

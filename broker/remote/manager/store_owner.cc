@@ -1,5 +1,6 @@
 #include "broker/remote/manager/store_owner.h"
 
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -12,8 +13,9 @@ namespace penstock::remote {
 namespace {
 
 constexpr std::string_view kOwnerFolder = "tiered-storage-owner/";
+constexpr std::string_view kTakeoverSuffix = ".takeover";
 constexpr std::string_view kOwnerContent =
-    "The name of this object is the ID of the Kafka cluster that may upload and delete tiered segments "
+    "The name of this object is the ID of a Kafka cluster that may upload and delete tiered segments "
     "here.\n";
 
 // Kafka accepts any text as a cluster ID. The usual base64 form is not changed.
@@ -43,42 +45,65 @@ aio::Task<base::Result<>> check_has_uploads(objects::ObjectStore& store, std::ve
           store.location(), uploads.front(), claim));
 }
 
-}  // namespace
-
-aio::Task<base::Result<bool>> check_store_owner(objects::ObjectStore& store, std::string cluster_id,
-                                                aio::CancelToken cancel) {
-  const std::string own_key = owner_key(cluster_id);
-  bool is_claimed = false;
+aio::Task<base::Result<std::set<std::string>>> list_claims(objects::ObjectStore& store,
+                                                           aio::CancelToken cancel) {
+  std::set<std::string> claims;
   objects::ListRequest request{.prefix = std::string(kOwnerFolder)};
   do {
     CO_TRY_ASSIGN(objects::ListPage page, counted(co_await store.list(request, cancel)));
-    for (const objects::ObjectInfo& object : page.objects) {
-      is_claimed = true;
-      if (object.key == own_key) continue;
-      co_return base::fail(
-          base::Errc::kPermissionDenied,
-          fmt::format(
-              "{0} belongs to cluster {1}, so cluster {2} neither uploads nor deletes segments there. "
-              "Give this cluster its own prefix. To take over this one instead, stop cluster {1} "
-              "permanently and delete the object {0}{3}",
-              store.location(), object.key.substr(kOwnerFolder.size()), cluster_id, object.key));
-    }
+    for (objects::ObjectInfo& object : page.objects) claims.insert(std::move(object.key));
     request.page_token = std::move(page.next_page_token);
   } while (!request.page_token.empty());
-  co_return is_claimed;
+  co_return claims;
+}
+
+std::unexpected<base::Error> owned_by_another(const objects::ObjectStore& store, std::string_view claim,
+                                              std::string_view cluster_id) {
+  const std::string_view name = claim.substr(kOwnerFolder.size());
+  return base::fail(
+      base::Errc::kPermissionDenied,
+      fmt::format("{0} belongs to cluster {1}, so cluster {2} neither uploads nor deletes segments there. "
+                  "Give this cluster its own prefix. To take over this one instead, stop cluster {1} "
+                  "permanently and delete the object {0}{3}",
+                  store.location(), name.substr(0, name.find('.')), cluster_id, claim));
+}
+
+}  // namespace
+
+aio::Task<base::Result<std::optional<std::string>>> check_store_owner(objects::ObjectStore& store,
+                                                                      std::string cluster_id,
+                                                                      aio::CancelToken cancel,
+                                                                      FindUploads find) {
+  const std::string key = owner_key(cluster_id);
+  const std::string takeover = key + std::string(kTakeoverSuffix);
+  CO_TRY_ASSIGN(std::set<std::string> claims, co_await list_claims(store, cancel));
+  if (claims.contains(key)) co_return std::nullopt;
+  if (claims.erase(takeover) > 0) {
+    for (const std::string& other : claims) {
+      if (other.ends_with(kTakeoverSuffix)) co_return owned_by_another(store, other, cluster_id);
+    }
+    co_return std::nullopt;
+  }
+  CO_TRY_ASSIGN(KnownUploads uploads, co_await find());
+  if (!uploads.has_any) co_return key;
+  // Another broker of this cluster may have written the claim and started an upload since the listing.
+  CO_TRY_ASSIGN(claims, co_await list_claims(store, cancel));
+  if (claims.contains(key)) co_return std::nullopt;
+  claims.erase(takeover);
+  if (!claims.empty()) co_return owned_by_another(store, *claims.begin(), cluster_id);
+  CO_TRY(co_await check_has_uploads(store, std::move(uploads.sample), key, cancel));
+  co_return takeover;
 }
 
 aio::Task<base::Result<>> claim_store(objects::ObjectStore& store, std::string cluster_id,
-                                      aio::CancelToken cancel, SampleUploads sample) {
-  CO_TRY_ASSIGN(bool is_owned, co_await check_store_owner(store, cluster_id, cancel));
-  if (is_owned) co_return base::Result<>{};
-  const std::string key = owner_key(cluster_id);
-  if (sample) CO_TRY(co_await check_has_uploads(store, co_await sample(), key, cancel));
-  CO_TRY(counted(co_await store.put(key, base::as_bytes(kOwnerContent), cancel)));
-  CO_TRY_ASSIGN(is_owned, co_await check_store_owner(store, cluster_id, cancel));
-  if (is_owned) co_return base::Result<>{};
+                                      aio::CancelToken cancel, FindUploads find) {
+  CO_TRY_ASSIGN(const auto key, co_await check_store_owner(store, cluster_id, cancel, find));
+  if (!key) co_return base::Result<>{};
+  CO_TRY(counted(co_await store.put(*key, base::as_bytes(kOwnerContent), cancel)));
+  CO_TRY_ASSIGN(const auto missing, co_await check_store_owner(store, cluster_id, cancel, find));
+  if (!missing) co_return base::Result<>{};
   co_return base::fail(base::Errc::kUnavailable,
-                       fmt::format("the object {}{} was written, but is not listed", store.location(), key));
+                       fmt::format("the object {}{} was written, but is not listed", store.location(), *key));
 }
 
 }  // namespace penstock::remote

@@ -1,15 +1,19 @@
-// Only one cluster may upload and delete segments under a prefix. A copy of a cluster has the same topic IDs
-// and the same __remote_log_metadata as its original, so its retention would delete the original's objects.
+// A copy of a cluster has the same topic IDs and the same __remote_log_metadata as its original, so its
+// retention would delete the original's objects. A cluster therefore uploads and deletes segments only while
+// it has a claim, which is an object in the folder `tiered-storage-owner/`.
 //
-// The owner is the cluster whose ID names the only object in the folder `tiered-storage-owner/`. Some S3
-// servers ignore conditional writes, so each claim has its own key. If two clusters claim a prefix at once,
-// at least one sees both claims, and from then on neither owns it.
+// A cluster without remote segments claims the prefix as `CLUSTERID`, also beside other claims, because it
+// will only ever delete what it has uploaded. A cluster that has segments but no claim is a copy. It may take
+// over a prefix that has no claims, as `CLUSTERID.takeover`. Some S3 servers ignore conditional writes, so it
+// lists the folder again. Of two takeovers at once, at least one sees both, and from then on neither counts.
 //
 // Threads: The store's reactor.
-// ERRORS:  kPermissionDenied (another cluster has a claim), and those of the store.
+// ERRORS:  kPermissionDenied (the segments belong to another cluster, or are not in this store), and those of
+//          the store and of the sample.
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,16 +24,21 @@
 
 namespace penstock::remote {
 
-// Returns whether this cluster owns the prefix. False means that no cluster has claimed it.
-aio::Task<base::Result<bool>> check_store_owner(objects::ObjectStore& store, std::string cluster_id,
-                                                aio::CancelToken cancel);
+struct KnownUploads {
+  bool has_any = false;               // Unfinished uploads count too.
+  std::vector<std::string> sample{};  // These are the keys of a few finished ones.
+};
+// ERRORS: kUnavailable until all of __remote_log_metadata is loaded.
+using FindUploads = std::function<aio::Task<base::Result<KnownUploads>>()>;
 
-// Returns the keys of a few objects that the cluster has uploaded, or none if it has no remote segments.
-using SampleUploads = std::function<aio::Task<std::vector<std::string>>()>;
+// Returns the key of the claim that this cluster may write, or nullopt if it already has one.
+aio::Task<base::Result<std::optional<std::string>>> check_store_owner(objects::ObjectStore& store,
+                                                                      std::string cluster_id,
+                                                                      aio::CancelToken cancel,
+                                                                      FindUploads find);
 
-// Succeeds if this cluster owns the prefix. It first claims a prefix that has no owner, unless all of the
-// sampled objects are missing there: this broker then has another store than the one that the cluster uses.
+// Succeeds if this cluster has a claim, which it first writes if it may.
 aio::Task<base::Result<>> claim_store(objects::ObjectStore& store, std::string cluster_id,
-                                      aio::CancelToken cancel, SampleUploads sample = nullptr);
+                                      aio::CancelToken cancel, FindUploads find);
 
 }  // namespace penstock::remote

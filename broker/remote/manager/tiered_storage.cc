@@ -24,6 +24,7 @@ constexpr std::size_t kRemoteReadsMax = 32;
 constexpr std::size_t kRemoteReadsPerReactorMin = 4;
 // A shorter interval would occupy a core.
 constexpr base::Duration kTaskIntervalMin = base::milliseconds(10);
+constexpr base::Duration kMetadataLoadPause = base::milliseconds(200);
 constexpr base::Duration kStoreCheckPause = base::seconds(30);
 
 std::vector<MetadataTopic::Destination> destinations_of(replication::ReplicaManager& replicas,
@@ -34,16 +35,19 @@ std::vector<MetadataTopic::Destination> destinations_of(replication::ReplicaMana
   return destinations;
 }
 
-// Returns the manifest of the newest segment of up to two partitions.
-std::vector<std::string> sample_manifests(const SegmentCatalog& catalog) {
-  std::vector<std::string> keys;
+// The sample has the manifest of the newest segment of up to two partitions.
+base::Result<KnownUploads> uploads_in(const SegmentCatalog& catalog) {
+  if (!catalog.is_complete())
+    return base::fail(base::Errc::kUnavailable, "__remote_log_metadata is not completely loaded");
+  KnownUploads uploads;
   for (const TopicIdPartition& partition : catalog.partitions()) {
-    const auto segments = catalog.segments_to_read(partition);
-    if (!segments || (*segments)->finished().empty()) continue;
-    keys.push_back(object_name(*(*segments)->finished().rbegin()->second, ObjectKind::kManifest));
-    if (keys.size() == 2) break;
+    uploads.has_any = true;
+    TRY_ASSIGN(const PartitionSegments* segments, catalog.segments_to_read(partition));
+    if (segments->finished().empty()) continue;
+    uploads.sample.push_back(object_name(*segments->finished().rbegin()->second, ObjectKind::kManifest));
+    if (uploads.sample.size() == 2) break;
   }
-  return keys;
+  return uploads;
 }
 
 }  // namespace
@@ -64,7 +68,7 @@ struct TieredStorage::Shard {
                 .sync_cluster_metadata = parts.sync_cluster_metadata,
                 .store_settle_time = parts.store_settle_time,
                 .stopping = stopping.token(),
-                .sample_uploads = [&owner, this] { return owner.sample_uploads(reactor); }},
+                .find_uploads = [&owner, this] { return owner.find_uploads(reactor); }},
         tier(context, static_cast<std::size_t>(parts.config.cache_bytes()) / parts.replicas.reactor_count(),
              std::max(kRemoteReadsMax / parts.replicas.reactor_count(), kRemoteReadsPerReactorMin)),
         tasks(context) {}
@@ -121,14 +125,26 @@ aio::Task<> TieredStorage::start(aio::Reactor& home) {
   }
 }
 
-aio::Task<std::vector<std::string>> TieredStorage::sample_uploads(aio::Reactor& here) {
-  std::vector<std::string> keys;
+aio::Task<base::Result<KnownUploads>> TieredStorage::find_uploads(aio::Reactor& here) {
+  KnownUploads all;
   for (const std::unique_ptr<Shard>& shard : shards_) {
-    const auto sampled = co_await aio::run_on(here, shard->reactor,
-                                              [&shard] { return sample_manifests(shard->context.catalog); });
-    keys.insert(keys.end(), sampled.begin(), sampled.end());
+    CO_TRY_ASSIGN(const KnownUploads found, co_await aio::run_on(here, shard->reactor, [&shard] {
+                    return uploads_in(shard->context.catalog);
+                  }));
+    all.has_any |= found.has_any;
+    all.sample.insert(all.sample.end(), found.sample.begin(), found.sample.end());
   }
-  co_return keys;
+  co_return all;
+}
+
+// Until the metadata is loaded, it is not known whether this cluster is a copy. If the metadata topic cannot
+// be created or read, that is logged elsewhere.
+aio::Task<base::Result<KnownUploads>> TieredStorage::wait_for_uploads(Shard& shard) {
+  while (true) {
+    auto found = co_await find_uploads(shard.reactor);
+    if (found) co_return found;
+    CO_TRY(co_await aio::sleep_for(shard.reactor, kMetadataLoadPause, shard.stopping.token()));
+  }
 }
 
 // The broker starts whatever the outcome is, because producers and tail consumers do not need the store.
@@ -138,8 +154,10 @@ aio::Task<> TieredStorage::check_store() {
     objects::ObjectStore& store = *shard.store;
     const aio::CancelToken stopping = shard.stopping.token();
     const auto writable = counted(co_await objects::check_writable(store, parts_.random, stopping));
-    base::Result<bool> owned = false;
-    if (writable) owned = co_await check_store_owner(store, parts_.cluster_id, stopping);
+    base::Result<std::optional<std::string>> owned;
+    if (writable)
+      owned = co_await check_store_owner(store, parts_.cluster_id, stopping,
+                                         [&] { return wait_for_uploads(shard); });
     if (stopping.is_cancelled()) break;
     if (!writable) {
       logger.error("Tiered storage cannot use {} ({}): {}. Segments stay on the disk until it can.",

@@ -51,7 +51,8 @@ class TieredStorage {
  private:
   struct Shard;
   aio::Task<> check_store();
-  aio::Task<std::vector<std::string>> sample_uploads(aio::Reactor& here);
+  aio::Task<base::Result<KnownUploads>> find_uploads(aio::Reactor& here);
+  aio::Task<base::Result<KnownUploads>> wait_for_uploads(Shard& shard);
   aio::Task<bool> stop_shard(Shard& shard);
 
   const Parts parts_;

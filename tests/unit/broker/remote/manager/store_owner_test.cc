@@ -8,10 +8,13 @@
 namespace penstock::remote::store_owner_test {
 namespace {
 
+aio::Task<base::Result<KnownUploads>> no_uploads() { co_return KnownUploads{}; }
+aio::Task<base::Result<KnownUploads>> inherited_uploads() { co_return KnownUploads{.has_any = true}; }
+
 class StoreOwnerTest : public ::testing::Test {
  protected:
-  base::Result<> claim(std::string cluster_id) {
-    return calls_.wait(claim_store(store_, std::move(cluster_id), {}));
+  base::Result<> claim(std::string cluster_id, FindUploads find = inherited_uploads) {
+    return calls_.wait(claim_store(store_, std::move(cluster_id), {}, std::move(find)));
   }
 
   objects::test::SimulatedCalls calls_;
@@ -20,8 +23,7 @@ class StoreOwnerTest : public ::testing::Test {
 };
 
 TEST_F(StoreOwnerTest, TheFirstClusterOwnsThePrefixUntilItsObjectIsDeleted) {
-  EXPECT_EQ(calls_.wait(check_store_owner(store_, "copy", {})), false);
-  EXPECT_TRUE(claim("original"));
+  EXPECT_TRUE(claim("original", no_uploads));
   const base::Error refused = claim("copy").error();
   EXPECT_EQ(refused.code(), base::Errc::kPermissionDenied);
   EXPECT_TRUE(refused.what().contains("delete the object memory://kafka/tiered-storage-owner/original"));
@@ -32,14 +34,22 @@ TEST_F(StoreOwnerTest, TheFirstClusterOwnsThePrefixUntilItsObjectIsDeleted) {
   EXPECT_FALSE(claim("original"));
 }
 
+TEST_F(StoreOwnerTest, ANewClusterSharesThePrefixOfItsPredecessor) {
+  EXPECT_TRUE(claim("restored"));
+  EXPECT_TRUE(claim("new", no_uploads));
+  EXPECT_TRUE(claim("new"));
+  EXPECT_TRUE(claim("restored"));
+  EXPECT_FALSE(claim("copy"));
+}
+
 TEST_F(StoreOwnerTest, TwoClustersThatClaimAtOnceNeverBothSucceed) {
   base::SeededRandom random(1);
   bucket_.inject = testing::random_store_faults(random, 10);
   int owned = 0;
   for (int round = 0; round < 200; ++round) {
     bucket_.objects.clear();
-    const auto first = calls_.start(claim_store(store_, "first", {}));
-    const auto second = calls_.start(claim_store(store_, "second", {}));
+    const auto first = calls_.start(claim_store(store_, "first", {}, inherited_uploads));
+    const auto second = calls_.start(claim_store(store_, "second", {}, inherited_uploads));
     calls_.scheduler.run_for(base::seconds(100));
     EXPECT_FALSE(first->value() && second->value());
     owned += first->value() || second->value() ? 1 : 0;
@@ -57,7 +67,7 @@ TEST_F(StoreOwnerTest, AListingThatFailsIsNoProofThatThePrefixIsFree) {
 }
 
 TEST_F(StoreOwnerTest, AnyClusterIdGivesOneValidKey) {
-  EXPECT_TRUE(claim("../a b"));
+  EXPECT_TRUE(claim("../a b", no_uploads));
   EXPECT_TRUE(bucket_.objects.contains("kafka/tiered-storage-owner/%2E%2E%2Fa%20b"));
 }
 

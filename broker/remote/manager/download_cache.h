@@ -65,8 +65,9 @@ class DownloadCache {
 
   // Starts the download unless the key is cached or being downloaded.
   void prefetch(const Key& key, Download download) {
-    if (!values_.contains(key) && !waiters_.contains(key)) start(key, std::move(download), {});
+    if (!contains(key)) start(key, std::move(download), {});
   }
+  bool contains(const Key& key) const { return values_.contains(key) || waiters_.contains(key); }
 
   // Evicts the keys in [first, last].
   void forget(const Key& first, const Key& last) {

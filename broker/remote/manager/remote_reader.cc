@@ -16,6 +16,7 @@ namespace {
 
 // With the default index.interval.bytes, an index entry is at most this far before its offset's batch.
 constexpr std::int64_t kIndexSlackBytes = 8 << 10;
+constexpr std::size_t kResumePositionsMax = 4096;
 constexpr std::int64_t kSearchWindowBytes = 256 << 10;
 
 // The bytes of a .log object that a scan needs next.
@@ -99,13 +100,22 @@ aio::Task<base::Result<storage::ReadResult>> RemoteReader::read_range(Range rang
                     indexes->position_of(std::max(request.from - 1, segment.start)),
                     request.bytes_max + kIndexSlackBytes,
                     {segment.start, segment.end, true}};
-  downloads_.prefetch(range.segment, window.position, window.end());
+  if (const auto resumed = resume_positions_.extract({segment.id, request.from})) {
+    window.position = resumed.mapped();
+    window.offsets = {request.from, segment.end};
+  }
   while (true) {
+    downloads_.prefetch(range.segment, window.position, window.end());
     CO_TRY_ASSIGN(base::Bytes bytes,
                   co_await downloads_.read(range.segment, window.position, window.end(), kNoDeadline));
     kafka::RecordsRef records = kafka::RecordsRef::shared(std::move(bytes));
     const auto selected = select_batches(records.bytes, request, window.bounds());
     if (!selected) co_return base::fail(in_segment(segment, selected.error()));
+    if (!selected->records.empty() && selected->end < segment.end) {
+      if (resume_positions_.size() >= kResumePositionsMax) resume_positions_.clear();
+      resume_positions_[{segment.id, selected->end}] =
+          window.position + (selected->records.data() - records.bytes.data()) + std::ssize(selected->records);
+    }
     records.bytes = selected->records;
     if (!selected->more) co_return storage::ReadResult{.records = std::move(records), .end = selected->end};
     const auto has_more = window.advance(*selected->more);

@@ -51,6 +51,9 @@ class RemoteReader {
 
   TieringContext& context_;
   SegmentDownloads& downloads_;
+  // This maps a segment and the offset at which a read ended to its position. The index leads only to the
+  // batch before, which a consumer's next read would download and verify again.
+  std::map<std::pair<base::Uuid, Offset>, std::int64_t> resume_positions_;
 };
 
 }  // namespace penstock::remote

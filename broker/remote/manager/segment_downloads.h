@@ -42,8 +42,17 @@ class SegmentDownloads {
   using Chunks = DownloadCache<std::pair<base::Uuid, std::int64_t>, base::Bytes>;
   using Indexes = DownloadCache<base::Uuid, SegmentIndexes>;
 
-  Chunks::Download chunk_download(const Segment& segment, std::int64_t chunk);
-  aio::Task<base::Result<Chunks::Downloaded>> download_chunk(Segment segment, std::int64_t chunk);
+  // One request downloads the chunks [first, end).
+  struct Run {
+    std::int64_t first = 0;
+    std::int64_t end = 0;
+    friend auto operator<=>(const Run&, const Run&) = default;
+  };
+  using Runs = DownloadCache<std::pair<base::Uuid, Run>, base::Bytes>;
+
+  Chunks::Download chunk_download(const Segment& segment, std::int64_t chunk, Run run);
+  aio::Task<base::Result<Chunks::Downloaded>> download_chunk(Segment segment, std::int64_t chunk, Run run);
+  aio::Task<base::Result<Runs::Downloaded>> download_run(Segment segment, Run run);
   aio::Task<base::Result<Indexes::Downloaded>> download_indexes(Segment segment);
 
   aio::Reactor& reactor_;
@@ -51,6 +60,7 @@ class SegmentDownloads {
   const aio::CancelToken stopping_;
   const std::int64_t chunks_max_;
   Chunks chunks_;
+  Runs runs_;  // It lets the chunks of a run share its request, and keeps only the last result.
   Indexes indexes_;
   // These segments were read in the last second, so they share the cache. It has at most `chunks_max_`
   // entries.

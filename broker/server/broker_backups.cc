@@ -3,6 +3,7 @@
 
 #include "base/metrics.h"
 #include "broker/remote/backup/cluster_state.h"
+#include "broker/remote/manager/counters.h"
 #include "broker/replication/restored_append.h"
 #include "broker/server/broker_parts.h"
 #include "broker/server/env/logger.h"
@@ -40,7 +41,8 @@ base::Result<> Broker::Parts::open_backups() {
                                    .own_prefix = std::move(prefix),
                                    .self = kafka::NodeId(metadata_config.node_id()),
                                    .cluster_id = logs->meta().cluster_id,
-                                   .is_restore_required = backup_config.is_restore_required()},
+                                   .is_restore_required = backup_config.is_restore_required(),
+                                   .count_store_errors = remote::store_error_count},
       make_links("backup"), make_links(replication::kRestoreClient));
   return {};
 }

@@ -20,8 +20,9 @@ std::string own_prefix_of(const Json& cluster) {
 }
 
 std::string restore_source_of(const Json& cluster) {
-  return as_folder(kube::text_at(cluster, "/spec/restoreFrom/prefix")) + " " +
-         kube::text_at(cluster, "/spec/restoreFrom/backup");
+  return fmt::format("{} {} {}", as_folder(kube::text_at(cluster, "/spec/restoreFrom/prefix")),
+                     kube::text_at(cluster, "/spec/restoreFrom/backup"),
+                     kube::flag_at(cluster, "/spec/restoreFrom/suspendRetention"));
 }
 
 // Without them the pods would never start. A user who may not read Secrets skips the check.
@@ -39,6 +40,21 @@ aio::Task<base::Result<>> check_store_secrets(kube::KubeClient& client, Json clu
   co_return base::Result<>{};
 }
 
+// The new cluster would start with their data, and a restore that they have completed would not be repeated.
+// A user who may not list PVCs skips the check.
+aio::Task<base::Result<>> check_no_old_volumes(kube::KubeClient& client, kube::ObjectMeta meta) {
+  const auto existing = co_await client.get(kube::kKafkaClusterKind, meta.ns, meta.name);
+  const std::string selector = "penstock.dev/cluster=" + meta.name;
+  const auto volumes = co_await client.list(kube::kPersistentVolumeClaimKind, {meta.ns, selector});
+  if (existing || !volumes || kube::list_at(*volumes, "/items").empty()) co_return base::Result<>{};
+  co_return base::fail(
+      base::Errc::kAlreadyExists,
+      fmt::format(
+          "the PVCs of an earlier KafkaCluster {} still exist. Choose another name with --to, or delete "
+          "them and their data with: kubectl delete pvc -n {} -l {}",
+          meta.key(), meta.ns, selector));
+}
+
 std::optional<Outcome> restore_outcome_of(const Json& cluster) {
   const Json& restore = kube::object_at(cluster, "/status/restore");
   const std::string state = kube::text_at(restore, "/state");
@@ -47,6 +63,9 @@ std::optional<Outcome> restore_outcome_of(const Json& cluster) {
   if (state == "Completed" && kube::is_condition_true(cluster, "Available")) return Outcome{};
   if (!kube::is_condition_true(cluster, "Stalled")) return std::nullopt;
   const Json& stalled = kube::find_condition(cluster, "Stalled");
+  // Only status.restore says whether this restore has failed. The condition may still be about an earlier
+  // one.
+  if (kube::text_at(stalled, "/reason") == "RestoreFailed") return std::nullopt;
   return failed_outcome(kube::text_at(stalled, "/reason"), kube::text_at(stalled, "/message"));
 }
 
@@ -79,6 +98,7 @@ Json manifest_like(const Json& cluster) {
   Json& spec = manifest["spec"] = kube::object_at(cluster, "/spec");
   spec.erase("state");
   spec.erase("suspend");
+  spec.erase("backups");
   if (kube::value_at(spec, "/objectStorage").is_object()) spec["objectStorage"].erase("prefix");
   spec["restoreFrom"] = {{"prefix", own_prefix_of(cluster)}};
   return manifest;
@@ -117,6 +137,7 @@ aio::Task<base::Result<Outcome>> create_restored_cluster(aio::Reactor& reactor, 
                                                          Json cluster, const Following& following) {
   const kube::ObjectMeta meta = kube::read_meta(cluster);
   CO_TRY(co_await check_store_secrets(client, cluster));
+  CO_TRY(co_await check_no_old_volumes(client, meta));
   const auto created = co_await client.create(kube::kKafkaClusterKind, cluster);
   if (!created && created.error().code() != base::Errc::kAlreadyExists) co_return base::fail(created.error());
   if (!created) {

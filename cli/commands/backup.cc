@@ -252,6 +252,16 @@ Task<Result<Outcome>> delete_job(BackupSession& session, JobRequest request) {
     CO_TRY_ASSIGN(resource,
                   co_await backups::find_backup_resource(kube.client, std::move(cluster), request.name));
   }
+  const std::string recorded = kube::text_at(resource, "/status/location");
+  if (backup.is_null() && !recorded.empty()) {
+    CO_TRY_ASSIGN(const Json cluster, co_await session.cluster());
+    if (recorded != kube::text_at(cluster, "/status/objectStorage/location")) {
+      co_return refuse(
+          fmt::format("backup {} is in {}, which this cluster does not use. Delete it with "
+                      "--store, and then delete the KafkaBackup with kubectl",
+                      request.name, recorded));
+    }
+  }
   const bool exists = !backup.is_null() || !resource.is_null();
   if (!exists && !session.options().has("ignore-not-found"))
     co_return backups::failed_outcome("BackupNotFound", "there is no backup of that name");
@@ -296,7 +306,9 @@ Task<Result<int>> list_work(BackupSession& session, Format format) {
   if (all.empty()) {
     const bool is_direct = session.options().has("store");
     fmt::print(stderr, "No backups found.{}\n",
-               is_direct ? " Check that --store ends with the cluster's prefix." : "");
+               is_direct
+                   ? " Check that --store ends with the cluster's whole prefix, by default NAMESPACE/NAME."
+                   : "");
     co_return 0;
   }
   write_output(backup_table(all));

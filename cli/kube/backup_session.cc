@@ -83,7 +83,11 @@ base::Result<InKube> BackupSession::kubernetes() {
 aio::Task<base::Result<kube::Json>> BackupSession::cluster() {
   if (cluster_.is_null()) {
     CO_TRY_ASSIGN(const InKube kube, kubernetes());
-    CO_TRY_ASSIGN(cluster_, co_await find_cluster(kube, options_.value_or("kafka", "")));
+    auto found = co_await find_cluster(kube, options_.value_or("kafka", ""));
+    if (!found && found.error().code() == base::Errc::kNotFound && !options_.has("kafka"))
+      co_return base::fail(found.error().code(),
+                           found.error().what() + "\nName the cluster with --kafka NAME.");
+    CO_TRY_ASSIGN(cluster_, std::move(found));
   }
   co_return cluster_;
 }

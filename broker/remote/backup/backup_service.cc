@@ -53,7 +53,8 @@ JsonReply error_reply(int status, std::string_view why) {
 
 BackupService::BackupService(Parts parts)
     : parts_(std::move(parts)),
-      monitor_(parts_.reactor, *parts_.own_store, parts_.random, parts_.cluster_id) {}
+      monitor_(parts_.reactor, *parts_.own_store, parts_.random, parts_.cluster_id,
+               parts_.count_store_errors) {}
 
 void BackupService::start() { aio::spawn(gate_, "object store monitor", monitor_.run(stopping_.token())); }
 

@@ -41,6 +41,7 @@ class BackupService {
     kafka::NodeId self;
     std::string cluster_id;
     bool is_restore_required = false;
+    std::function<std::uint64_t()> count_store_errors;  // See StoreMonitor.
   };
 
   explicit BackupService(Parts parts);

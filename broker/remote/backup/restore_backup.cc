@@ -171,7 +171,10 @@ aio::Task<base::Result<Manifest>> restore_backup(JobContext& job, std::string na
   CO_TRY_ASSIGN(Manifest manifest, co_await find_backup(job.bucket, std::move(name)));
   std::string marker = manifest.name + "/" + manifest.id;
   const RestoreStatus status = restore_status(*job.cluster.image(), false);
-  if (status.state == RestoreStatus::State::kCompleted && status.marker == marker) co_return manifest;
+  if (status.state == RestoreStatus::State::kCompleted && status.marker == marker) {
+    job.progress.warn("This cluster was already restored from this backup, so nothing was restored now.");
+    co_return manifest;
+  }
   if (status.state == RestoreStatus::State::kRunning && status.marker != marker) {
     co_return base::fail(
         base::Errc::kAlreadyExists,

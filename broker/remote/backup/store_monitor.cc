@@ -31,10 +31,13 @@ aio::Task<> StoreMonitor::run(aio::CancelToken cancel) {
   const auto stopping = cancel.on_cancel([this] { wake_.cancel(); });
   while (!cancel.is_cancelled()) {
     wake_ = {};
+    const std::uint64_t errors = count_errors_();
     co_await check(cancel);
     const bool is_failing = outcome_ && !*outcome_;
-    std::ignore = co_await aio::sleep_for(
-        reactor_, is_failing ? kFailingStoreCheckInterval : kStoreCheckInterval, wake_.token());
+    const base::MonoTime due = reactor_.now() + kStoreCheckInterval;
+    while (co_await aio::sleep_for(reactor_, kFailingStoreCheckInterval, wake_.token())) {
+      if (is_failing || count_errors_() != errors || reactor_.now() >= due) break;
+    }
   }
 }
 

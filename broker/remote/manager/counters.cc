@@ -1,5 +1,7 @@
 #include "broker/remote/manager/counters.h"
 
+#include <atomic>
+
 namespace penstock::remote {
 
 base::Counter uploaded_bytes("penstock_remote_uploaded_bytes_total",
@@ -25,6 +27,7 @@ base::Gauge loading_metadata_partitions(
 
 namespace {
 
+std::atomic<std::uint64_t> all_store_errors = 0;
 base::CounterArray store_errors("penstock_remote_store_errors_total",
                                 "Calls to the object store that failed after all their attempts, by cause.",
                                 "fault", [](std::size_t fault) {
@@ -34,7 +37,11 @@ base::CounterArray store_errors("penstock_remote_store_errors_total",
 }  // namespace
 
 void count_store_error(const objects::StoreError& error) {
-  if (error.fault() != objects::Fault::kCancelled) store_errors.add(static_cast<std::size_t>(error.fault()));
+  if (error.fault() == objects::Fault::kCancelled) return;
+  store_errors.add(static_cast<std::size_t>(error.fault()));
+  ++all_store_errors;
 }
+
+std::uint64_t store_error_count() { return all_store_errors; }
 
 }  // namespace penstock::remote

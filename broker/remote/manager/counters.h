@@ -19,6 +19,8 @@ extern base::Gauge upload_lag_bytes;
 extern base::Gauge loading_metadata_partitions;
 
 void count_store_error(const objects::StoreError& error);
+// Returns how many have been counted in this process.
+std::uint64_t store_error_count();
 
 // Passes on the result of a call to the object store, and counts it if it failed.
 template <typename T>

@@ -39,6 +39,7 @@ class CommandKubernetesTest(LocalClusterTest):
         self.assertEqual(self.backup("restore", "first", "--like", "demo", "--to", "copy")["cluster"], "default/copy")
         self.assertEqual(self.backup("create", "of-copy", "--kafka", "copy")["backup"]["offsets"], 3)
 
+        self.assertIn("--kafka NAME", self.backup("list", status=1))
         self.backup("delete", "of-copy", "--kafka", "demo", "--yes", status=2)
         self.backup("delete", "first", "--kafka", "demo", "--yes")
         self.assertEqual(self.backup("list", "--kafka", "demo")["backups"], [])
@@ -47,6 +48,10 @@ class CommandKubernetesTest(LocalClusterTest):
         self.write(self.manifests / "vault.yaml", WITH_TLS)
         wait_until(lambda: [one["ready"] for one in self.status()["clusters"]] == [True] * 3, READY_SECONDS, "vault is ready")
         self.assertEqual(self.backup("verify", "of-copy", "--kafka", "vault", "--prefix", "default/copy")["result"], "Completed")
+
+        self.api(f"{RESOURCES}/kafkaclusters/copy", "DELETE")
+        wait_until(lambda: len(self.api(f"{RESOURCES}/kafkaclusters")["items"]) == 2, READY_SECONDS, "the copy is gone")
+        self.assertIn("kubectl delete pvc", self.backup("restore", "first", "--like", "demo", "--to", "copy", status=1))
 
 
 if __name__ == "__main__":

@@ -84,7 +84,7 @@ class RestoreTest(BackupTest):
         # The first producer of each cluster gets the same ID, and its records must not count as duplicates.
         target.write("events", numbered(100, 1000))
         self.assertEqual(target.bounds("events"), (1234, 3100))
-        target.job("Restore", "first", prefix="source")
+        self.assertIn("already restored", target.job("Restore", "first", prefix="source")["warnings"][0])
         self.assertEqual(self.authenticate(target, "pw"), "1234")
         self.assertEqual(target.bounds("events"), (1234, 3100))
 
@@ -177,6 +177,11 @@ class RestoreTest(BackupTest):
         self.assertEqual(wrong.http("object-storage")[1]["fault"], "wrong_credentials")
         self.assertEqual(wrong.try_job("Create", "first")["reason"], "StoreError")
         self.assertNotIn("mistyped-secret", wrong.broker.log_path.read_text())
+
+        # A failed upload triggers the check, which is otherwise not due within WAIT_SECONDS.
+        minio.kill()
+        target.write("events", numbered(1))
+        wait_until(lambda: target.http("object-storage")[1]["state"] == "Failing", WAIT_SECONDS, "the outage is reported")
 
 
 if __name__ == "__main__":

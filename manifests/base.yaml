@@ -122,7 +122,7 @@ spec:
                 type: string
                 enum: [Retain, Delete]
                 default: Retain
-                description: What happens to the backup in the bucket when this resource is deleted. Retain keeps it. Delete deletes it if the cluster is still running, and otherwise keeps it.
+                description: What happens to the backup in the bucket when this resource is deleted. Retain keeps it. Delete deletes it if the cluster is still running and the namespace is not being deleted, and otherwise keeps it.
             x-kubernetes-validations:
             - rule: "self.clusterRef == oldSelf.clusterRef"
               message: "clusterRef cannot be changed; create a new KafkaBackup instead"
@@ -387,6 +387,8 @@ spec:
           message: 'spec.storage.storageClassName: the storage class cannot be changed, added or removed after a PVC is bound (status.boundStorageClassName)'
         - rule: "!has(self.spec.restoreFrom) || (has(oldSelf.status) && has(oldSelf.status.restore) ? oldSelf.status.restore.state != 'Completed' || (has(oldSelf.spec.restoreFrom) && self.spec.restoreFrom.backup == oldSelf.spec.restoreFrom.backup && self.spec.restoreFrom.prefix == oldSelf.spec.restoreFrom.prefix) : has(oldSelf.spec.restoreFrom))"
           message: "spec.restoreFrom can be set only when the KafkaCluster is created, and its backup and prefix cannot change after the restore; create a new KafkaCluster to restore a backup"
+        - rule: "!has(self.spec.restoreFrom) || !has(self.spec.restoreFrom.suspendRetention) || !self.spec.restoreFrom.suspendRetention || !has(oldSelf.spec.restoreFrom) || (has(oldSelf.spec.restoreFrom.suspendRetention) && oldSelf.spec.restoreFrom.suspendRetention) || !has(oldSelf.status) || !has(oldSelf.status.restore) || oldSelf.status.restore.state == 'Pending' || oldSelf.status.restore.state == 'Completed' || (has(oldSelf.status.restore.reason) && oldSelf.status.restore.reason == 'BackupNotFound')"
+          message: "spec.restoreFrom.suspendRetention cannot be enabled after the restore has started; delete the KafkaCluster and its PVCs, and create it again with suspendRetention"
         properties:
           apiVersion:
             type: string
@@ -1048,12 +1050,12 @@ spec:
                   prefix:
                     type: string
                     maxLength: 200
-                    pattern: ^[a-zA-Z0-9_=-][a-zA-Z0-9._=-]*(/[a-zA-Z0-9_=-][a-zA-Z0-9._=-]*)*/?$
+                    pattern: ^/?[a-zA-Z0-9_=-][a-zA-Z0-9._=-]*(/[a-zA-Z0-9_=-][a-zA-Z0-9._=-]*)*/?$
                     description: Folder in the bucket or directory that holds all objects of this cluster. Defaults to NAMESPACE/NAME/. No two clusters may use the same prefix.
                   endpoint:
                     type: string
                     maxLength: 300
-                    pattern: '^https?://([a-zA-Z0-9._-]+|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?/?$'
+                    pattern: '^(https?://)?([a-zA-Z0-9._-]+|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?/?$'
                     description: URL of the S3 server. Defaults to the AWS endpoint of the region.
                   region:
                     type: string
@@ -1100,7 +1102,7 @@ spec:
                   stsEndpoint:
                     type: string
                     maxLength: 300
-                    pattern: '^https?://([a-zA-Z0-9._-]+|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?/?$'
+                    pattern: '^(https?://)?([a-zA-Z0-9._-]+|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?/?$'
                     description: URL of STS for web identity. Defaults to the AWS endpoint of the region.
                   addressing:
                     type: string
@@ -1119,6 +1121,12 @@ spec:
                   message: "a bucket needs exactly one of credentialsSecretRef, serviceAccountAnnotations and podIdentity"
                 - rule: "!has(self.directory) || !(has(self.endpoint) || has(self.region) || has(self.credentialsSecretRef) || has(self.serviceAccountAnnotations) || has(self.podIdentity) || has(self.caSecretRef) || has(self.stsEndpoint) || has(self.addressing) || has(self.checksum))"
                   message: "directory can be combined only with prefix"
+                - rule: "!has(self.endpoint) || self.endpoint.startsWith('http://') || self.endpoint.startsWith('https://')"
+                  message: "endpoint must start with https:// or http://, such as https://s3.example.com:9000"
+                - rule: "!has(self.stsEndpoint) || self.stsEndpoint.startsWith('http://') || self.stsEndpoint.startsWith('https://')"
+                  message: "stsEndpoint must start with https:// or http://, such as https://sts.example.com"
+                - rule: "!has(self.prefix) || !self.prefix.startsWith('/')"
+                  message: "prefix must not start with a slash; write it like prod/demo/"
               backups:
                 type: object
                 description: Schedule on which the operator creates KafkaBackups, and how many it keeps. Requires objectStorage.
@@ -1154,11 +1162,14 @@ spec:
                   prefix:
                     type: string
                     maxLength: 200
-                    pattern: ^[a-zA-Z0-9_=-][a-zA-Z0-9._=-]*(/[a-zA-Z0-9_=-][a-zA-Z0-9._=-]*)*/?$
+                    pattern: ^/?[a-zA-Z0-9_=-][a-zA-Z0-9._=-]*(/[a-zA-Z0-9_=-][a-zA-Z0-9._=-]*)*/?$
                     description: Prefix of the cluster that was backed up, in the same bucket or directory. It is that cluster's status.objectStorage.prefix, by default NAMESPACE/NAME/. It must not overlap this cluster's own prefix.
                   suspendRetention:
                     type: boolean
-                    description: If true, topics are restored with retention.ms=-1 and retention.bytes=-1, so that records that have expired since the backup stay. KafkaTopics do not change these two configs while this field is true.
+                    description: If true, topics are restored with retention.ms=-1 and retention.bytes=-1, so that records that have expired since the backup stay. KafkaTopics do not change these two configs while this field is true. It cannot be enabled while the restore runs.
+                x-kubernetes-validations:
+                - rule: "!self.prefix.startsWith('/')"
+                  message: "prefix must not start with a slash; write it like prod/demo/"
               deletionProtection:
                 type: boolean
                 default: false

@@ -23,6 +23,45 @@ bool is_own_backup(const Json& stored, const Json& status) {
   return kube::text_at(stored, "/clusterId") == kube::text_at(status, "/clusterId");
 }
 
+// A namespace's deletion may reach its KafkaBackups before its KafkaCluster. The operator may not read
+// Namespaces, but the API server creates nothing in a terminating one. This Event is specific to the
+// resource, so it can exist only if the resource was deleted before its namespace.
+aio::Task<base::Result<>> prove_namespace_active(BackupContext& context, const Json& backup) {
+  const kube::ObjectMeta meta = kube::read_meta(backup);
+  const std::string now = kube::rfc3339(context.wall_ms);
+  Json event = {
+      {"apiVersion", "v1"}, {"kind", "Event"}, {"type", "Normal"}, {"reason", "Deleting"}, {"count", 1}};
+  event["metadata"] = {{"name", "delete-backup." + meta.uid}, {"namespace", meta.ns}};
+  event["involvedObject"] = {{"apiVersion", kube::kKafkaBackupKind.api_version()},
+                             {"kind", kube::kKafkaBackupKind.kind},
+                             {"name", meta.name},
+                             {"namespace", meta.ns},
+                             {"uid", meta.uid}};
+  event["message"] = "Deleting the backup from the bucket, because spec.deletionPolicy is Delete";
+  event["source"]["component"] = "penstock-operator";
+  event["firstTimestamp"] = now;
+  event["lastTimestamp"] = now;
+  CO_TRY(co_await context.deps.kube.apply(kube::kEventKind, std::move(event), {}));
+  co_return base::Result<>();
+}
+
+// A deletion removes the manifest first, and then keeps all objects if another backup is unreadable. The
+// first deletion that succeeds removes them, so waiting here would keep retention from reaching that backup.
+aio::Task<bool> accept_unswept_deletion(BackupContext& context, const BackupBroker& broker, std::string name,
+                                        std::string cause) {
+  const auto stored = co_await broker.api.find_backup(name);
+  if (!stored || !stored->is_null()) co_return false;
+  Finding warning{
+      Severity::kWarning, "BackupCorrupt",
+      fmt::format(
+          "Backup {} was deleted, but its objects remain in {} until the unreadable backup is deleted: {}",
+          name, broker.location, cause)};
+  warning.about = name;
+  log.warn("{}", warning.message);
+  co_await tell(context.deps, context.cluster, std::move(warning), context.wall_ms);
+  co_return true;
+}
+
 // Returns why the backup stays in the bucket, an empty string if it is gone, or nothing to try again later.
 aio::Task<base::Result<std::optional<std::string>>> try_delete(BackupContext& context, Seen& backup) {
   // The cache may not show yet that the cluster is being deleted with its namespace.
@@ -40,6 +79,7 @@ aio::Task<base::Result<std::optional<std::string>>> try_delete(BackupContext& co
   }
   if (broker->location != kube::text_at(*backup, "/status/location"))
     co_return "its KafkaCluster now uses " + broker->location;
+  if (backup_state(*backup) != "Deleting") CO_TRY(co_await prove_namespace_active(context, *backup));
   CO_TRY_ASSIGN(const bool is_gone, co_await delete_from_bucket(context, *broker, backup));
   if (!is_gone) co_return std::nullopt;
   co_return "";
@@ -79,6 +119,9 @@ aio::Task<base::Result<bool>> delete_from_bucket(BackupContext& context, const B
   Json request = {{"action", "Delete"}, {"backup", name}};
   const JobOutcome job = co_await advance_job(broker.api, std::move(request), status, context.wall_ms);
   if (job.state == JobOutcome::State::kCompleted) co_return true;
+  if (job.reason == "BackupCorrupt") {
+    if (co_await accept_unswept_deletion(context, broker, name, job.message)) co_return true;
+  }
   const bool is_running = job.state == JobOutcome::State::kRunning;
   CO_TRY(co_await write_backup_status(context, backup, std::move(status),
                                       waiting("Deleting", is_running ? "Deleting the backup" : job.message)));

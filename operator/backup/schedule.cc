@@ -19,18 +19,31 @@ using kube::Condition;
 
 // The timer does not follow steps of the wall clock.
 constexpr std::int64_t kScheduleWaitMaxMs = 3'600'000;
+// A deletion is reported after this many failed jobs, or if it has no running job after this time.
+constexpr std::int64_t kDeletionAttemptsReported = 3;
+constexpr std::int64_t kDeletionOverdueMs = 3'600'000;
 
 struct BackupHistory {
   Json last_completed;     // It is the newest of this Kafka cluster, or null.
   Json last_failed;        // It is the newest scheduled one, or null.
   std::string unfinished;  // It is the name of a scheduled one, or empty.
+  Json undeletable;        // It is one whose deletion keeps failing, or null.
 };
 
+bool is_deletion_failing(const Json& backup, std::int64_t wall_ms) {
+  if (kube::number_at(backup, "/status/job/attempts", 0) >= kDeletionAttemptsReported) return true;
+  const auto since_ms =
+      kube::parse_rfc3339(kube::text_at(kube::find_condition(backup, "Ready"), "/lastTransitionTime"));
+  return kube::text_at(backup, "/status/job/id").empty() && since_ms &&
+         wall_ms - *since_ms >= kDeletionOverdueMs;
+}
+
 BackupHistory read_backup_history(const Store& store, const kube::ObjectMeta& cluster,
-                                  const std::string& cluster_id) {
+                                  const std::string& cluster_id, std::int64_t wall_ms) {
   const Json none;
   const Json* completed = &none;
   const Json* failed = &none;
+  const Json* undeletable = &none;
   std::string unfinished;
   for (const Json* backup : backups_of(store, cluster.ns, cluster.name)) {
     if (kube::is_being_deleted(*backup)) continue;
@@ -40,9 +53,12 @@ BackupHistory read_backup_history(const Store& store, const kube::ObjectMeta& cl
       completed = backup;
     if (!is_scheduled_backup(*backup)) continue;
     if (state == "Failed") failed = backup;
+    if (state == "Deleting" && kube::text_at(*backup, "/status/clusterId") == cluster_id &&
+        is_deletion_failing(*backup, wall_ms))
+      undeletable = backup;
     if (state == "Pending" || state == "Running") unfinished = kube::name_of(*backup);
   }
-  return {*completed, *failed, unfinished};
+  return {*completed, *failed, unfinished, *undeletable};
 }
 
 Condition backups_unhealthy(std::string reason, std::string message) {
@@ -56,6 +72,13 @@ Condition judge_backup_history(const BackupHistory& history) {
         "LastBackupFailed",
         "KafkaBackup " + kube::name_of(history.last_failed) +
             " failed: " + kube::text_at(kube::find_condition(history.last_failed, "Ready"), "/message"));
+  }
+  if (history.undeletable.is_object()) {
+    const std::string cause = kube::text_at(history.undeletable, "/status/job/message",
+                                            "see the condition ObjectStorageReady and the operator's log");
+    return backups_unhealthy("RetentionFailing", "No backups expire, because KafkaBackup " +
+                                                     kube::name_of(history.undeletable) +
+                                                     " cannot be deleted: " + cause);
   }
   if (history.last_completed.is_null())
     return {kBackupsHealthy, "Unknown", "NoBackupYet", "No KafkaBackup of this cluster has completed yet"};
@@ -138,7 +161,7 @@ aio::Task<base::Duration> reconcile_backup_schedule(Deps& deps, const resources:
     co_return cluster.backups ? base::Duration(base::seconds(1)) : base::Duration();
   Json record = kube::object_at(status, "/backups");
   const BackupHistory history =
-      read_backup_history(deps.store, cluster.meta, kube::text_at(status, "/clusterId"));
+      read_backup_history(deps.store, cluster.meta, kube::text_at(status, "/clusterId"), wall_ms);
   if (sight == Store::Sight::kWhole) record_last_backup(history.last_completed, record);
   if (cluster.backups) {
     Condition condition = backups_unhealthy(

@@ -10,6 +10,7 @@
 #include "operator/backup/backup_context.h"
 #include "operator/backup/backups.h"
 #include "operator/backup/job.h"
+#include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
 
 namespace penstock::reconcile {
@@ -52,8 +53,26 @@ BackupVerdict complete_backup(const BackupContext& context, Json& status, const 
   return std::nullopt;
 }
 
-// The job of a deleted KafkaBackup goes on, and may be about to write the same name.
-aio::Task<std::optional<Finding>> wait_for_other_jobs(BackupContext& context) {
+// Each write of the status triggers another request, and the errors of requests vary. The cause is therefore
+// the cluster's condition, or else the first error.
+Finding wait_for_bucket(BackupContext& context, const BackupBroker& broker, const Json& backup,
+                        const base::Error& error) {
+  context.requeue_in(kBucketRetryInterval);
+  const Json& storage = kube::find_condition(context.cluster, "ObjectStorageReady");
+  const Json& ready = kube::find_condition(backup, "Ready");
+  std::string message = "Failed to read " + broker.location + ": " + error.what();
+  if (kube::text_at(storage, "/status") == "False") {
+    message = "Waiting for the object storage of KafkaCluster " + context.cluster_name + ": " +
+              kube::text_at(storage, "/message");
+  } else if (kube::text_at(ready, "/reason") == "ObjectStorageNotReady") {
+    message = kube::text_at(ready, "/message");
+  }
+  return waiting("ObjectStorageNotReady", std::move(message));
+}
+
+// The job of a deleted KafkaBackup goes on, and may be about to write the same name. A Verify job writes
+// nothing, so it occupies only its own broker.
+aio::Task<std::optional<Finding>> wait_for_other_jobs(BackupContext& context, const BackupBroker& broker) {
   const auto brokers = co_await reach_backup_brokers(context);
   if (!brokers) co_return brokers.error();
   for (const BackupApi& api : *brokers) {
@@ -63,6 +82,7 @@ aio::Task<std::optional<Finding>> wait_for_other_jobs(BackupContext& context) {
       co_return waiting("ClusterNotReady", "Failed to list the running jobs: " + jobs.error().what());
     for (const Json& job : kube::list_at(*jobs, "/jobs")) {
       if (kube::text_at(job, "/state") != "Running") continue;
+      if (kube::text_at(job, "/action") == "Verify" && api.pod() != broker.api.pod()) continue;
       co_return waiting("Queued", fmt::format("Waiting for pod {} to finish the job {} {}", api.pod(),
                                               kube::text_at(job, "/action"), kube::text_at(job, "/backup")));
     }
@@ -71,19 +91,13 @@ aio::Task<std::optional<Finding>> wait_for_other_jobs(BackupContext& context) {
 }
 
 aio::Task<BackupVerdict> claim_backup_name(BackupContext& context, const BackupBroker& broker,
-                                           std::string name, Json& status) {
-  if (auto finding = co_await wait_for_other_jobs(context)) {
+                                           const Json& backup, Json& status) {
+  if (auto finding = co_await wait_for_other_jobs(context, broker)) {
     context.requeue_in(kQueuePollInterval);
     co_return finding;
   }
-  const auto existing = co_await broker.api.find_backup(std::move(name));
-  // The error is left out, because it varies and each write of the status triggers another request.
-  if (!existing) {
-    context.requeue_in(kBucketRetryInterval);
-    co_return waiting("ObjectStorageNotReady", "Failed to read " + broker.location +
-                                                   ". See the condition ObjectStorageReady of KafkaCluster " +
-                                                   context.cluster_name);
-  }
+  const auto existing = co_await broker.api.find_backup(kube::name_of(backup));
+  if (!existing) co_return wait_for_bucket(context, broker, backup, existing.error());
   if (existing->is_object()) co_return fail_for_name(context, status, *existing);
   status["state"] = "Running";
   status["startTime"] = kube::rfc3339(context.wall_ms);
@@ -94,6 +108,23 @@ aio::Task<BackupVerdict> claim_backup_name(BackupContext& context, const BackupB
   co_return waiting("Running", "Starting the backup");
 }
 
+bool has_attempts_left(const Json& status) {
+  return is_transient_failure(kube::text_at(status, "/job/reason")) &&
+         kube::number_at(status, "/job/attempts", 0) < kBackupAttemptsMax;
+}
+
+// The last attempt may have written the manifest before it failed, which only the bucket can tell.
+aio::Task<BackupVerdict> conclude_backup(BackupContext& context, const BackupBroker& broker,
+                                         const Json& backup, Json& status) {
+  const std::string reason = kube::text_at(status, "/job/reason");
+  const auto written = co_await broker.api.find_backup(kube::name_of(backup));
+  if (!written && is_transient_failure(reason))
+    co_return wait_for_bucket(context, broker, backup, written.error());
+  if (written && written->is_object() && !written->contains("error"))
+    co_return complete_backup(context, status, *written);
+  co_return fail_backup(context, status, reason, kube::text_at(status, "/job/message"));
+}
+
 aio::Task<BackupVerdict> run_backup_job(BackupContext& context, const BackupBroker& broker,
                                         const Json& backup, Json& status) {
   if (kube::text_at(status, "/clusterId") != context.cluster_id() ||
@@ -101,20 +132,16 @@ aio::Task<BackupVerdict> run_backup_job(BackupContext& context, const BackupBrok
     co_return fail_backup(context, status, "Interrupted",
                           "The cluster or its object storage was replaced before the backup had completed");
   }
+  if (kube::number_at(status, "/job/attempts", 0) >= kBackupAttemptsMax)
+    co_return co_await conclude_backup(context, broker, backup, status);
   const std::string name = kube::name_of(backup);
   Json request = {{"action", "Create"}, {"backup", name}, {"full", kube::flag_at(backup, "/spec/full")}};
   const JobOutcome job = co_await advance_job(broker.api, std::move(request), status, context.wall_ms);
   if (job.state == JobOutcome::State::kCompleted) co_return complete_backup(context, status, job.result);
   context.requeue_in(std::max(kJobPollInterval, time_until_retry(status, context.wall_ms)));
   if (job.state != JobOutcome::State::kFailed) co_return waiting("Running", job.message);
-  const std::int64_t attempts = kube::number_at(status, "/job/attempts", 0);
-  if (is_transient_failure(job.reason) && attempts < kBackupAttemptsMax)
-    co_return waiting("Retrying", job.reason + ": " + job.message);
-  // The last attempt may have written the manifest before it failed.
-  const auto written = co_await broker.api.find_backup(name);
-  if (written && written->is_object() && !written->contains("error"))
-    co_return complete_backup(context, status, *written);
-  co_return fail_backup(context, status, job.reason, job.message);
+  if (has_attempts_left(status)) co_return waiting("Retrying", job.reason + ": " + job.message);
+  co_return co_await conclude_backup(context, broker, backup, status);
 }
 
 aio::Task<BackupVerdict> advance_backup(BackupContext& context, const Json& backup, Json& status) {
@@ -124,7 +151,7 @@ aio::Task<BackupVerdict> advance_backup(BackupContext& context, const Json& back
   const auto broker = co_await choose_backup_broker(context, kube::text_at(status, "/job/pod"));
   if (!broker) co_return broker.error();
   if (is_running) co_return co_await run_backup_job(context, *broker, backup, status);
-  co_return co_await claim_backup_name(context, *broker, kube::name_of(backup), status);
+  co_return co_await claim_backup_name(context, *broker, backup, status);
 }
 
 }  // namespace

@@ -27,6 +27,27 @@ bool is_restore_source_allowed(const Json& cluster, const Json& old_cluster) {
          source["prefix"] == old_source["prefix"];
 }
 
+// A running job keeps the value that it was started with. A restore that found no backup has not started.
+bool is_retention_change_allowed(const Json& cluster, const Json& old_cluster) {
+  const Json& old_source = kube::value_at(old_cluster, "/spec/restoreFrom");
+  if (!kube::flag_at(cluster, "/spec/restoreFrom/suspendRetention") || old_source.is_null() ||
+      kube::flag_at(old_source, "/suspendRetention"))
+    return true;
+  const std::string state = kube::text_at(old_cluster, "/status/restore/state", "Pending");
+  return state == "Pending" || state == "Completed" ||
+         kube::text_at(old_cluster, "/status/restore/reason") == "BackupNotFound";
+}
+
+// The CRD's patterns leave these two common mistakes to rules, whose messages can say what is expected.
+bool has_url_scheme(const Json& storage, const char* path) {
+  const std::string url = kube::text_at(storage, path);
+  return url.empty() || url.starts_with("http://") || url.starts_with("https://");
+}
+
+bool has_relative_prefix(const Json& self, const Json&) {
+  return !kube::text_at(self, "/prefix").starts_with('/');
+}
+
 constexpr auto kBackupRules = std::to_array<Rule>({
     {"KafkaCluster", "spec.objectStorage", "has(self.bucket) != has(self.directory)",
      "set exactly one of bucket and directory", false,
@@ -64,6 +85,29 @@ constexpr auto kBackupRules = std::to_array<Rule>({
      "spec.restoreFrom can be set only when the KafkaCluster is created, and its backup and prefix cannot "
      "change after the restore; create a new KafkaCluster to restore a backup",
      true, is_restore_source_allowed},
+    {"KafkaCluster", "spec.objectStorage",
+     "!has(self.endpoint) || self.endpoint.startsWith('http://') || self.endpoint.startsWith('https://')",
+     "endpoint must start with https:// or http://, such as https://s3.example.com:9000", false,
+     [](const Json& self, const Json&) { return has_url_scheme(self, "/endpoint"); }},
+    {"KafkaCluster", "spec.objectStorage",
+     "!has(self.stsEndpoint) || self.stsEndpoint.startsWith('http://') || "
+     "self.stsEndpoint.startsWith('https://')",
+     "stsEndpoint must start with https:// or http://, such as https://sts.example.com", false,
+     [](const Json& self, const Json&) { return has_url_scheme(self, "/stsEndpoint"); }},
+    {"KafkaCluster", "spec.objectStorage", "!has(self.prefix) || !self.prefix.startsWith('/')",
+     "prefix must not start with a slash; write it like prod/demo/", false, has_relative_prefix},
+    {"KafkaCluster", "spec.restoreFrom", "!self.prefix.startsWith('/')",
+     "prefix must not start with a slash; write it like prod/demo/", false, has_relative_prefix},
+    {"KafkaCluster", "",
+     "!has(self.spec.restoreFrom) || !has(self.spec.restoreFrom.suspendRetention) || "
+     "!self.spec.restoreFrom.suspendRetention || !has(oldSelf.spec.restoreFrom) || "
+     "(has(oldSelf.spec.restoreFrom.suspendRetention) && oldSelf.spec.restoreFrom.suspendRetention) || "
+     "!has(oldSelf.status) || !has(oldSelf.status.restore) || oldSelf.status.restore.state == 'Pending' ||"
+     " oldSelf.status.restore.state == 'Completed' || (has(oldSelf.status.restore.reason) && "
+     "oldSelf.status.restore.reason == 'BackupNotFound')",
+     "spec.restoreFrom.suspendRetention cannot be enabled after the restore has started; delete the "
+     "KafkaCluster and its PVCs, and create it again with suspendRetention",
+     true, is_retention_change_allowed},
     {"KafkaBackup", "spec", "self.clusterRef == oldSelf.clusterRef",
      "clusterRef cannot be changed; create a new KafkaBackup instead", true,
      [](const Json& self, const Json& old_self) {

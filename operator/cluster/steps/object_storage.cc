@@ -64,6 +64,15 @@ std::string fault_as_reason(const std::string& fault) {
   return reason.empty() ? "Failing" : reason;
 }
 
+// The broker knows only the files that the Secret is mounted as.
+std::string advise_on_credentials(const ClusterContext& context, const std::string& reason) {
+  const auto& storage = context.cluster.object_storage;
+  if (reason != "WrongCredentials" || !storage || storage->credentials_secret.empty()) return {};
+  return fmt::format(
+      ". Check that Secret {}/{} exists and has valid keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+      context.cluster.meta.ns, storage->credentials_secret);
+}
+
 struct StorageObservation {
   bool is_applied_usable = false;  // A broker can use the location that new pods get.
   std::string failure;             // It is the reason of the condition if some broker's check fails.
@@ -99,8 +108,9 @@ aio::Task<StorageObservation> observe_object_storage(ClusterContext& context,
     if (check == "Failing") {
       observation.failure = fault_as_reason(kube::text_at(*storage, "/fault"));
       state.condition = {kObjectStorageReady, "False", observation.failure,
-                         fmt::format("Pod {} cannot use {}: {}", broker.api.pod(), broker.location,
-                                     kube::text_at(*storage, "/message"))};
+                         fmt::format("Pod {} cannot use {}: {}{}", broker.api.pod(), broker.location,
+                                     kube::text_at(*storage, "/message"),
+                                     advise_on_credentials(context, observation.failure))};
     } else if (check == "Ready" && broker.location == resources::object_location(context.cluster)) {
       state.condition = {kObjectStorageReady, "True", "Accessible", "The brokers can use " + broker.location};
     }

@@ -82,8 +82,43 @@ void mark_restored(const ClusterContext& context, Json& restore) {
   for (const char* field : {"reason", "message", "job"}) restore.erase(field);
 }
 
+// Records a restore that the cluster reports as completed. `jobs` is the broker's response to list_jobs().
+void adopt_completed_restore(const ClusterContext& context, const Json& jobs, Json& restore) {
+  const std::string backup = kube::text_at(restore, "/backup");
+  // A restore that found no backup has written nothing.
+  bool has_started = restore.contains("startTime") && kube::text_at(restore, "/reason") != "BackupNotFound";
+  // The write of the status that recorded the job may have been lost.
+  for (const Json& job : kube::list_at(jobs, "/jobs")) {
+    if (kube::text_at(job, "/action") != "Restore" || kube::text_at(job, "/backup") != backup ||
+        kube::text_at(job, "/state") != "Completed")
+      continue;
+    has_started = true;
+    if (const std::int64_t time_ms = kube::number_at(job, "/result/timeMs", 0); time_ms > 0)
+      restore["backupTime"] = kube::rfc3339(time_ms);
+  }
+  mark_restored(context, restore);
+  if (has_started) return;
+  restore["warnings"].push_back("The volumes already held a completed restore of backup " + backup +
+                                ", so nothing was restored now. To restore it again, delete the "
+                                "KafkaCluster and its PVCs and create it again");
+}
+
 aio::Task<> run_restore_job(ClusterContext& context, const BackupApi& api, Json& restore) {
   const resources::RestoreSource& source = *context.cluster.restore_from;
+  // A KafkaCluster that is recreated over its PVCs has lost its status, and the backup may be gone by now.
+  if (kube::text_at(restore, "/job/id").empty()) {
+    const auto jobs = co_await api.list_jobs();
+    if (!jobs) {
+      if (kube::text_at(restore, "/state") != "Failed")
+        restore["message"] = "Failed to get the state of the restore: " + jobs.error().what();
+      co_return;
+    }
+    if (kube::text_at(*jobs, "/restore/state") == "Completed" &&
+        kube::text_at(*jobs, "/restore/backup") == source.backup) {
+      adopt_completed_restore(context, *jobs, restore);
+      co_return;
+    }
+  }
   Json request = {{"action", "Restore"},
                   {"backup", source.backup},
                   {"prefix", source.prefix},

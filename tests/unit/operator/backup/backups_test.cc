@@ -1,5 +1,7 @@
 #include "operator/backup/backups.h"
 
+#include <algorithm>
+
 #include "tests/unit/operator/backup/backup_world.h"
 
 namespace penstock::reconcile::backups_test {
@@ -9,6 +11,12 @@ constexpr const char* kHourly = R"({"backups":{"schedule":"@hourly","keep":2}})"
 
 std::string reason_of_backup(const BackupWorld& world, const char* name) {
   return BackupWorld::reason_in(world.backup(name));
+}
+
+bool has_event(const BackupWorld& world, const char* type, const char* reason) {
+  return std::ranges::any_of(world.kube.all(kube::kEventKind), [&](const Json& event) {
+    return event["type"] == type && event["reason"] == reason;
+  });
 }
 
 TEST(Backups, RunOneAtATimeAndReportProgressAndTheResult) {
@@ -70,6 +78,62 @@ TEST(Backups, FailAfterFiveAttempts) {
   for (int i = 0; i < 8; ++i) world.advance_minutes(5);
   EXPECT_EQ(world.bucket.requests.size(), 5U);
   EXPECT_EQ(BackupWorld::reason_in(world.backup("once"), "Stalled"), "StoreError");
+}
+
+TEST(Backups, WaitForTheBucketToTellTheOutcomeOfTheLastAttempt) {
+  for (const bool is_written : {false, true}) {
+    BackupWorld world;
+    world.bucket.job_failure = "StoreError";
+    world.add_backup("once");
+    world.settle();
+    world.bucket.faults[kOwnLocation] = "unavailable";
+    for (int i = 0; i < 8; ++i) world.advance_minutes(5);
+    EXPECT_EQ(reason_of_backup(world, "once"), "ObjectStorageNotReady");
+    if (is_written)
+      world.bucket.stores[kOwnLocation]["once"] = {{"id", "a"},
+                                                   {"clusterId", world.cluster()["status"]["clusterId"]}};
+    world.bucket.faults.clear();
+    world.settle();
+    EXPECT_EQ(reason_of_backup(world, "once"), is_written ? "Completed" : "StoreError");
+    EXPECT_EQ(world.bucket.requests.size(), 5U);
+  }
+}
+
+TEST(Backups, DoNotWaitForAVerificationOnAnotherBroker) {
+  BackupWorld world(R"({"replicas":3})");
+  world.settle();
+  world.bucket.holds_jobs = true;
+  world.bucket.serve(kube::text_at(world.kube.find(kube::kPodKind, "kafka", "demo-2"), "/status/podIP"),
+                     "POST", "/v1/backup-jobs", R"({"action":"Verify","backup":"old"})");
+  world.add_backup("new");
+  world.settle();
+  EXPECT_EQ(reason_of_backup(world, "new"), "Running");
+}
+
+TEST(Backups, NameTheSecretThatTheyAndTheClusterWaitFor) {
+  BackupWorld world;
+  world.bucket.faults[kOwnLocation] = "wrong_credentials";
+  world.add_backup("once");
+  world.settle();
+  const std::string cause = world.message("ObjectStorageReady");
+  EXPECT_TRUE(cause.ends_with(
+      "Secret kafka/s3 exists and has valid keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"));
+  EXPECT_TRUE(
+      kube::text_at(kube::find_condition(world.backup("once"), "Ready"), "/message").ends_with(cause));
+}
+
+TEST(Backups, StayInTheBucketIfTheirNamespaceDeletesThemBeforeTheCluster) {
+  BackupWorld world;
+  world.add_backup("a", "Delete");
+  world.settle();
+  // A terminating namespace rejects new objects.
+  world.kube.unappliable_plural = "events";
+  world.delete_backup("a");
+  world.settle();
+  world.delete_namespace();
+  world.settle();
+  EXPECT_TRUE(world.backup("a").is_null());
+  EXPECT_EQ(world.stored_names(), Names{"a"});
 }
 
 TEST(Backups, NeitherAdoptNorDeleteAnOlderBackupWithTheirName) {
@@ -159,6 +223,26 @@ TEST(BackupSchedule, KeepsGoodBackupsAndThreeFailedOnesWhileBackupsFail) {
   EXPECT_EQ(world.kube.all(kube::kKafkaBackupKind).size(), 5U);
   EXPECT_EQ(world.reason("BackupsHealthy"), "LastBackupFailed");
   EXPECT_TRUE(kube::is_condition_true(world.cluster(), "Ready"));
+}
+
+TEST(BackupSchedule, ReportsAFailingDeletionAndContinuesOnceTheManifestIsGone) {
+  BackupWorld world(R"({"backups":{"schedule":"@hourly","keep":3}})");
+  world.settle();
+  for (int i = 0; i < 3; ++i) world.advance_minutes(60);
+  world.bucket.job_failure = "BackupCorrupt";
+  world.change(R"({"backups":{"keep":1}})");
+  for (int i = 0; i < 3; ++i) world.advance_minutes(5);
+  EXPECT_EQ(world.reason("BackupsHealthy"), "RetentionFailing");
+  EXPECT_FALSE(has_event(world, "Warning", "BackupCorrupt"));
+
+  world.bucket.stores[kOwnLocation].erase("demo-20260102-0100");
+  world.advance_minutes(5);
+  EXPECT_TRUE(world.backup("demo-20260102-0100").is_null());
+  EXPECT_TRUE(has_event(world, "Warning", "BackupCorrupt"));
+  world.bucket.job_failure.clear();
+  world.advance_minutes(5);
+  EXPECT_EQ(world.stored_names(), Names{"demo-20260102-0300"});
+  EXPECT_EQ(world.reason("BackupsHealthy"), "LastBackupCompleted");
 }
 
 TEST(BackupSchedule, CountsOnlyBackupsThatTheBucketStillHas) {

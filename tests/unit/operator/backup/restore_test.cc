@@ -56,6 +56,39 @@ TEST_F(Restore, CanBeRemovedAfterwardsWithoutARestartButNotChangedOrAdded) {
   EXPECT_FALSE(may_become(R"({"restoreFrom":{"backup":"nightly","prefix":"prod/demo"}})"));
 }
 
+TEST_F(Restore, IsNotRepeatedOverItsVolumesAfterTheBackupIsDeleted) {
+  world.settle();
+  EXPECT_FALSE(world.cluster()["status"]["restore"].contains("warnings"));
+  world.delete_cluster();
+  world.settle();
+  world.bucket.stores.clear();
+  world.add_demo(R"({"replicas":3,"restoreFrom":{"backup":"nightly","prefix":"prod/demo"}})");
+  world.settle();
+  EXPECT_TRUE(kube::is_condition_true(world.cluster(), "Ready")) << world.cluster()["status"];
+  EXPECT_TRUE(
+      kube::text_at(world.cluster(), "/status/restore/warnings/0").contains("nothing was restored now"));
+  EXPECT_EQ(world.bucket.requests.size(), 1U);
+}
+
+TEST_F(Restore, CannotSuspendRetentionOnceItHasStarted) {
+  const char* suspend = R"({"restoreFrom":{"suspendRetention":true}})";
+  EXPECT_TRUE(may_become(suspend));
+  world.change(R"({"restoreFrom":{"backup":"typo"}})");
+  EXPECT_TRUE(may_become(suspend));
+  world.bucket.holds_jobs = true;
+  world.change(R"({"restoreFrom":{"backup":"nightly"}})");
+  EXPECT_FALSE(may_become(suspend));
+}
+
+TEST_F(Restore, SaysWhatAnEndpointAndAPrefixMustLookLike) {
+  world.change(R"({"objectStorage":{"endpoint":"minio.test:9000"}})");
+  EXPECT_TRUE(world.message("Ready").contains("endpoint must start with https:// or http://"));
+  world.change(R"({"objectStorage":{"endpoint":null,"prefix":"/new"}})");
+  EXPECT_TRUE(world.message("Ready").contains("spec.objectStorage: prefix must not start with a slash"));
+  world.change(R"({"objectStorage":{"prefix":null},"restoreFrom":{"prefix":"/prod/demo"}})");
+  EXPECT_TRUE(world.message("Ready").contains("spec.restoreFrom: prefix must not start with a slash"));
+}
+
 TEST_F(Restore, NamesAMissingBackupAndLetsItBeCorrected) {
   world.change(R"({"restoreFrom":{"backup":"typo"}})");
   EXPECT_EQ(world.reason("Stalled"), "RestoreFailed");

@@ -21,6 +21,7 @@ constexpr std::string_view kRequests = "kafka.request.logger";
 constexpr base::Duration kRequestsTime = std::chrono::minutes(10);
 // Every base::Logger of a broker; a test compares them with the source.
 constexpr auto kModules = std::to_array<std::string_view>({"authorizer",
+                                                           "backup",
                                                            "cleaner",
                                                            "controller-registrar",
                                                            "controller-router",
@@ -32,6 +33,7 @@ constexpr auto kModules = std::to_array<std::string_view>({"authorizer",
                                                            "lifecycle",
                                                            "metadata",
                                                            "net",
+                                                           "objects",
                                                            "raft",
                                                            "reactor",
                                                            "replication",
@@ -41,6 +43,7 @@ constexpr auto kModules = std::to_array<std::string_view>({"authorizer",
                                                            "share",
                                                            "share-coordinator",
                                                            "storage",
+                                                           "tiered-storage",
                                                            "transactions"});
 constexpr std::array<std::string_view, 4> kLevelNames = {"DEBUG", "INFO", "WARN", "ERROR"};
 

@@ -25,7 +25,7 @@ class ManifestsTest(unittest.TestCase):
             self.assertEqual([line.split()[0] for line in lines], ["image:"], name)
 
     def test_the_base_holds_the_rest_and_is_protected(self):
-        self.assertEqual(kinds("base.yaml"), ["Namespace"] + ["CustomResourceDefinition"] * 3)
+        self.assertEqual(kinds("base.yaml"), ["Namespace"] + ["CustomResourceDefinition"] * 4)
         text = (MANIFESTS / "base.yaml").read_text()
         self.assertEqual(text.count('\n    penstock.dev/deletion-protection: "true"\n'), 3)
         self.assertEqual(text.count("\n    kustomize.toolkit.fluxcd.io/prune: disabled\n"), 4)

@@ -35,7 +35,8 @@ aio::Task<base::Result<>> check_has_uploads(objects::ObjectStore& store, std::ve
   for (const std::string& key : uploads) {
     const auto found = counted(co_await store.head(key, cancel));
     if (found) co_return base::Result<>{};
-    if (found.error().fault() != objects::Fault::kNotFound) co_return base::fail(found.error());
+    if (found.error().fault() != objects::Fault::kNotFound)
+      co_return base::fail(found.error().code(), found.error().what());
   }
   co_return base::fail(
       base::Errc::kPermissionDenied,

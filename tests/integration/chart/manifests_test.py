@@ -27,9 +27,9 @@ class ManifestsTest(unittest.TestCase):
     def test_the_base_holds_the_rest_and_is_protected(self):
         self.assertEqual(kinds("base.yaml"), ["Namespace"] + ["CustomResourceDefinition"] * 4)
         text = (MANIFESTS / "base.yaml").read_text()
-        self.assertEqual(text.count('\n    penstock.dev/deletion-protection: "true"\n'), 3)
-        self.assertEqual(text.count("\n    kustomize.toolkit.fluxcd.io/prune: disabled\n"), 4)
-        self.assertEqual(text.count("\n    argocd.argoproj.io/sync-options: Prune=false,Delete=false\n"), 4)
+        self.assertEqual(text.count('\n    penstock.dev/deletion-protection: "true"\n'), 4)
+        self.assertEqual(text.count("\n    kustomize.toolkit.fluxcd.io/prune: disabled\n"), 5)
+        self.assertEqual(text.count("\n    argocd.argoproj.io/sync-options: Prune=false,Delete=false\n"), 5)
 
 
 if __name__ == "__main__":

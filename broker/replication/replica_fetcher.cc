@@ -135,7 +135,7 @@ aio::Task<base::Result<std::shared_ptr<kafka::Connection>>> ReplicaFetcher::open
   kafka::ConnectionOptions options;
   options.client_id = fmt::format("broker-{}-fetcher", parts_.options.self);
   // A batch comes whole, as large as its topic once allowed. If it were refused, every partition that comes
-  // with it would wait for ever.
+  // with it would wait indefinitely.
   options.response_bytes_max = std::numeric_limits<std::int32_t>::max();
   co_return co_await kafka::Connection::open(reactor(), parts_.transport, parts_.gate, where, options,
                                              reactor().now() + kLeaderConnectWait);

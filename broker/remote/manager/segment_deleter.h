@@ -29,7 +29,7 @@ class SegmentDeleter {
   void note_failed_upload(SegmentMetadata segment, base::MonoTime delete_at);
   // The uploader keeps this at or below kPendingCleanupsMax.
   std::size_t failed_upload_count(const TopicIdPartition& partition) const;
-  // It works whoever leads the partitions now.
+  // It does not require this broker to lead the partitions.
   aio::Task<base::Result<>> delete_failed_uploads();
 
  private:

@@ -124,7 +124,7 @@ TopicSettingsReader::Outcome TopicSettingsReader::read(const metadata::MetadataI
   const bool is_tiered = (enable.error || enable.text == "true") && !is_remote_metadata &&
                          !coordinator::is_internal_topic(topic);
   Outcome outcome = convert(view_.topic_values(image, topic), is_tiered);
-  // Whoever created the topic, its records are needed for as long as their segments exist.
+  // However the topic was created, its records are needed for as long as their segments exist.
   if (is_remote_metadata && view_.has_tiered_storage()) {
     outcome.settings.log.retention_ms = storage::LogConfig::kNoLimit;
     outcome.settings.log.retention_bytes = storage::LogConfig::kNoLimit;

@@ -44,7 +44,7 @@ class Signing(StoreTest):
         self.token.write_text("canary.token+1\n")
 
     def assert_signed(self, request, key_id, secret, session_token=None):
-        """botocore encodes the path and the query anew, and signs what the server has received."""
+        """botocore re-encodes the path and the query, and signs what the server has received."""
         path, _, query = request.target.partition("?")
         url = f"http://{request.headers['Host']}{urllib.parse.quote(urllib.parse.unquote(path), safe='/~')}"
         ignored = ("authorization", "accept-encoding", "content-length")

@@ -8,6 +8,7 @@
 
 #include <fmt/core.h>
 
+#include "base/percent_decode.h"
 #include "base/text.h"
 
 namespace penstock::kube {
@@ -23,25 +24,12 @@ bool parse_whole_number(std::string_view text, Number& number, int base) {
   return error == std::errc() && end == text.data() + text.size();
 }
 
-std::optional<std::string> percent_decode(std::string_view text) {
-  std::string decoded;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    auto byte = static_cast<std::uint8_t>(text[i]);
-    if (byte == '%') {
-      if (i + 2 >= text.size() || !parse_whole_number(text.substr(i + 1, 2), byte, 16)) return std::nullopt;
-      i += 2;
-    }
-    decoded += static_cast<char>(byte);
-  }
-  return decoded;
-}
-
 bool parse_host_and_port(std::string_view text, Url& url) {
   const bool has_brackets = text.starts_with('[');
   const std::size_t end = has_brackets ? text.find(']') : std::min(text.find(':'), text.size());
   if (end == std::string_view::npos) return false;
   url.host = base::to_lower(
-      percent_decode(has_brackets ? text.substr(1, end - 1) : text.substr(0, end)).value_or(""));
+      base::percent_decode(has_brackets ? text.substr(1, end - 1) : text.substr(0, end)).value_or(""));
   const std::string_view punctuation = has_brackets ? "-._:%" : "-._";
   if (url.host.empty() || url.host.size() > 255 ||
       !std::ranges::all_of(url.host, [&](char c) { return is_alphanumeric_or(c, punctuation); }))
@@ -72,7 +60,7 @@ std::optional<Url> parse_url(std::string_view text) {
   text = text.substr(0, text.find_first_of("?#"));
   std::string_view authority = text.substr(0, text.find('/'));
   const std::string_view path = text.substr(authority.size());
-  if (!percent_decode(path)) return std::nullopt;
+  if (!base::percent_decode(path)) return std::nullopt;
   for (const char c : path) {
     url.path += is_alphanumeric_or(c, "-._~!$&'()*+,;=:@/%")
                     ? std::string(1, c)
@@ -80,7 +68,7 @@ std::optional<Url> parse_url(std::string_view text) {
   }
   while (url.path.ends_with('/')) url.path.pop_back();
   if (const std::size_t at = authority.rfind('@'); at != std::string_view::npos) {
-    const auto user_info = percent_decode(authority.substr(0, at));
+    const auto user_info = base::percent_decode(authority.substr(0, at));
     if (!user_info) return std::nullopt;
     url.user_info = user_info->contains(':') ? *user_info : *user_info + ":";
     authority.remove_prefix(at + 1);

@@ -1,12 +1,12 @@
 #include "broker/server/admin/backups.h"
 
-#include <charconv>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "base/aio/cross_reactor.h"
 #include "base/aio/sleep.h"
+#include "base/percent_decode.h"
 #include "base/text.h"
 #include "broker/remote/backup/broker_calls.h"
 #include "broker/server/env/json_text.h"
@@ -27,20 +27,12 @@ net::HttpReply to_http(backup::JsonReply reply) {
 
 base::Result<std::optional<std::string>> prefix_in_query(std::string_view target) {
   constexpr std::string_view kParameter = "?prefix=";
-  std::string_view query = target.substr(route_path(target).size());
+  const std::string_view query = target.substr(route_path(target).size());
   if (query.empty()) return std::nullopt;
   if (!query.starts_with(kParameter) || query.contains('&'))
     return base::fail(base::Errc::kInvalidArgument, "The only query parameter is prefix");
-  std::string prefix;
-  for (query.remove_prefix(kParameter.size()); !query.empty();) {
-    auto byte = static_cast<unsigned char>(query.front());
-    const bool is_escaped = byte == '%';
-    if (is_escaped &&
-        (query.size() < 3 || std::from_chars(&query[1], &query[2] + 1, byte, 16).ptr != &query[2] + 1))
-      return base::fail(base::Errc::kInvalidArgument, "prefix: invalid percent-encoding");
-    prefix += static_cast<char>(byte);
-    query.remove_prefix(is_escaped ? 3 : 1);
-  }
+  auto prefix = base::percent_decode(query.substr(kParameter.size()));
+  if (!prefix) return base::fail(base::Errc::kInvalidArgument, "prefix: invalid percent-encoding");
   return prefix;
 }
 

@@ -28,23 +28,16 @@ class DirectoryStore final : public ObjectStore {
  public:
   DirectoryStore(aio::Reactor& reactor, base::Disk& disk, base::Random& random, std::string directory,
                  std::string prefix)
-      : reactor_(reactor), random_(random), files_(disk, std::move(directory)), prefix_(std::move(prefix)) {}
+      : ObjectStore(reactor),
+        random_(random),
+        files_(disk, std::move(directory)),
+        prefix_(std::move(prefix)) {}
 
   std::string location() const override { return files_.root() + prefix_; }
 
  private:
-  aio::Task<StoreResult<PutReceipt>> do_put(const std::string& key, base::ByteSpan content,
+  aio::Task<StoreResult<PutReceipt>> do_put(const std::string& key, UploadSource& source,
                                             aio::CancelToken cancel) override {
-    return upload(key, {reactor_, content}, cancel);
-  }
-
-  aio::Task<StoreResult<PutReceipt>> do_put_file(const std::string& key, const FileRange& range,
-                                                 aio::CancelToken cancel) override {
-    return upload(key, {reactor_, range}, cancel);
-  }
-
-  aio::Task<StoreResult<PutReceipt>> upload(const std::string& key, UploadSource source,
-                                            aio::CancelToken cancel) {
     const bool sweeps = !next_sweep_ || reactor_.now() >= *next_sweep_;
     if (sweeps) next_sweep_ = reactor_.now() + kTemporaryAgeMax;
     const std::int64_t abandoned_ms = reactor_.wall_ms() - base::milliseconds(kTemporaryAgeMax).count();
@@ -121,7 +114,6 @@ class DirectoryStore final : public ObjectStore {
     co_return failed;
   }
 
-  aio::Reactor& reactor_;
   base::Random& random_;
   const ObjectFiles files_;
   const std::string prefix_;

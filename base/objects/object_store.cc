@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include "base/objects/store_try.h"
+#include "base/objects/upload_source.h"
 #include "base/text.h"
 
 namespace penstock::objects {
@@ -133,7 +134,8 @@ aio::Task<StoreResult<PutReceipt>> ObjectStore::put(std::string key, base::ByteS
   const CallName named{*this, "put", key};
   STORE_CO_TRY(named(check_call(key, cancel)));
   STORE_CO_TRY(named(check_range(0, std::ssize(content))));
-  co_return named(co_await do_put(key, content, cancel));
+  UploadSource source(reactor_, content);
+  co_return named(co_await do_put(key, source, cancel));
 }
 
 aio::Task<StoreResult<PutReceipt>> ObjectStore::put_file(std::string key, FileRange range,
@@ -142,7 +144,8 @@ aio::Task<StoreResult<PutReceipt>> ObjectStore::put_file(std::string key, FileRa
   const CallName named{*this, "put", key};
   STORE_CO_TRY(named(check_call(key, cancel)));
   STORE_CO_TRY(named(check_range(range.position, range.size_bytes)));
-  co_return named(co_await do_put_file(key, range, cancel));
+  UploadSource source(reactor_, range);
+  co_return named(co_await do_put(key, source, cancel));
 }
 
 aio::Task<StoreResult<std::int64_t>> ObjectStore::read(std::string key, std::int64_t position,

@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "base/aio/cancel.h"
+#include "base/aio/reactor.h"
 #include "base/aio/task.h"
 #include "base/bytes.h"
 #include "base/disk.h"
@@ -122,9 +123,14 @@ inline constexpr std::string_view kTemporaryFolder = ".penstock-tmp";
 // directories and some S3 servers cannot hold both. ERRORS: kInvalidRequest.
 StoreResult<> validate_key(std::string_view key);
 
+class UploadSource;
+
 class ObjectStore {
  public:
+  explicit ObjectStore(aio::Reactor& reactor) : reactor_(reactor) {}
   virtual ~ObjectStore() = default;
+
+  aio::Reactor& reactor() const { return reactor_; }
 
   // Returns "s3://bucket/prefix/" or the directory's path. It ends with a slash.
   virtual std::string location() const = 0;
@@ -159,10 +165,8 @@ class ObjectStore {
  protected:
   // The public functions validate the arguments, keep them alive, and add the operation and the object to
   // errors. `into` is never empty, and `keys` has 1 to 1000 entries.
-  virtual aio::Task<StoreResult<PutReceipt>> do_put(const std::string& key, base::ByteSpan content,
+  virtual aio::Task<StoreResult<PutReceipt>> do_put(const std::string& key, UploadSource& source,
                                                     aio::CancelToken cancel) = 0;
-  virtual aio::Task<StoreResult<PutReceipt>> do_put_file(const std::string& key, const FileRange& range,
-                                                         aio::CancelToken cancel) = 0;
   virtual aio::Task<StoreResult<std::int64_t>> do_read(const std::string& key, std::int64_t position,
                                                        std::span<std::uint8_t> into,
                                                        aio::CancelToken cancel) = 0;
@@ -177,6 +181,8 @@ class ObjectStore {
   static StoreResult<> check_within_object(std::int64_t position, std::size_t size_bytes,
                                            std::int64_t object_bytes);
   static StoreResult<> check_within_limit(std::int64_t object_bytes, std::size_t bytes_max);
+
+  aio::Reactor& reactor_;
 };
 
 }  // namespace penstock::objects

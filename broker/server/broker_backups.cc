@@ -19,32 +19,22 @@ base::Gauge restore_pending(
 
 }  // namespace
 
-base::Result<> Broker::Parts::open_backups() {
+void Broker::Parts::open_backups(const kafka::StoreFactory& factory) {
   aio::Reactor& lane = *environment->lanes().front();
-  TRY_ASSIGN(auto settings, objects::parse_store_settings(store_config, objects::aws_environment()));
-  TRY_ASSIGN(const auto own, kafka::StoreFactory::create(settings, environment->disk()));
-  std::string prefix = std::exchange(settings.prefix, "");
-  TRY_ASSIGN(const auto root, kafka::StoreFactory::create(std::move(settings), environment->disk()));
-  const auto open = [&](const kafka::StoreFactory& factory) {
-    if (auto store = environment->object_store(lane)) return store;
-    aio::Transport& transport = *store_transports.emplace_back(environment->transport(lane));
-    return factory.open(lane, transport, environment->disk(), environment->random());
-  };
   backups = std::make_unique<Backups>(
       environment->control(),
       backup::BackupService::Parts{.reactor = lane,
                                    .images = metadata->images(),
                                    .configs = *config_view,
                                    .random = environment->random(),
-                                   .own_store = open(own),
-                                   .root_store = open(root),
-                                   .own_prefix = std::move(prefix),
+                                   .own_store = open_store(factory, lane),
+                                   .root_store = open_store(factory.without_prefix(), lane),
+                                   .own_prefix = factory.prefix(),
                                    .self = kafka::NodeId(metadata_config.node_id()),
                                    .cluster_id = logs->meta().cluster_id,
                                    .is_restore_required = backup_config.is_restore_required(),
                                    .count_store_errors = remote::store_error_count},
       make_links("backup"), make_links(replication::kRestoreClient));
-  return {};
 }
 
 void Broker::Parts::follow_restore(const metadata::MetadataImage& image) {

@@ -62,6 +62,7 @@
 #include "broker/server/transactions/transaction_markers.h"
 #include "broker/share/share_manager.h"
 #include "broker/storage/log_directory.h"
+#include "kafka/objects/store_factory.h"
 
 namespace penstock::server {
 
@@ -145,8 +146,8 @@ struct Broker::Parts {
   std::unique_ptr<replication::ReplicaManager> replicas;
   std::unique_ptr<replication::LogCleaner> cleaner;
   std::unique_ptr<replication::LogScrubber> scrubber;
-  // These four are null unless tiered storage is enabled.
   std::vector<std::unique_ptr<aio::Transport>> store_transports;
+  // These three are null unless tiered storage is enabled.
   std::unique_ptr<BrokerLinks> remote_metadata_read_links;
   std::unique_ptr<BrokerLinks> remote_metadata_write_links;
   std::unique_ptr<remote::TieredStorage> tiered_storage;
@@ -242,13 +243,15 @@ struct Broker::Parts {
 
   // broker_tiered_storage.cc
   base::Result<> check_tiered_storage() const;  // A part of load().
-  base::Result<> open_tiered_storage();
+  base::Result<> open_object_storage();
+  std::unique_ptr<objects::ObjectStore> open_store(const kafka::StoreFactory& factory, aio::Reactor& lane);
+  void open_tiered_storage(const kafka::StoreFactory& factory);
   void reconfigure_tiered_storage(const base::Properties& in_effect);
   aio::Task<base::Result<>> sync_cluster_metadata();
   aio::Task<> stop_tiered_storage();
 
   // broker_backups.cc
-  base::Result<> open_backups();
+  void open_backups(const kafka::StoreFactory& factory);
   void follow_restore(const metadata::MetadataImage& image);
   void follow_holds(const metadata::MetadataImage& image);
   aio::Task<net::HttpReply> answer_backups(net::HttpRequest request);

@@ -179,8 +179,7 @@ base::Result<> Broker::Parts::open_broker() {
   open_transactions();
   open_share_state();
   open_shares();
-  if (tiered_storage_config.is_enabled()) TRY(open_tiered_storage());
-  if (store_config.is_configured()) TRY(open_backups());
+  if (store_config.is_configured()) TRY(open_object_storage());
   auto on_broker_configs = [this](const base::Properties& in_effect) {
     set_connection_limits(in_effect);
     if (tiered_storage) reconfigure_tiered_storage(in_effect);

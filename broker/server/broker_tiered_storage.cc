@@ -44,16 +44,24 @@ base::Result<> Broker::Parts::check_tiered_storage() const {
   return {};
 }
 
-base::Result<> Broker::Parts::open_tiered_storage() {
+base::Result<> Broker::Parts::open_object_storage() {
   TRY_ASSIGN(auto settings, objects::parse_store_settings(store_config, objects::aws_environment()));
   TRY_ASSIGN(const auto factory, kafka::StoreFactory::create(std::move(settings), environment->disk()));
+  if (tiered_storage_config.is_enabled()) open_tiered_storage(factory);
+  open_backups(factory);
+  return {};
+}
+
+std::unique_ptr<objects::ObjectStore> Broker::Parts::open_store(const kafka::StoreFactory& factory,
+                                                                aio::Reactor& lane) {
+  if (auto store = environment->object_store(lane)) return store;
+  aio::Transport& transport = *store_transports.emplace_back(environment->transport(lane));
+  return factory.open(lane, transport, environment->disk(), environment->random());
+}
+
+void Broker::Parts::open_tiered_storage(const kafka::StoreFactory& factory) {
   remote_metadata_read_links = make_links("remote-metadata-reads");
   remote_metadata_write_links = make_links("remote-metadata-writes");
-  auto open_store = [this, factory](aio::Reactor& lane) {
-    if (auto store = environment->object_store(lane)) return store;
-    aio::Transport& transport = *store_transports.emplace_back(environment->transport(lane));
-    return factory.open(lane, transport, environment->disk(), environment->random());
-  };
   auto sync = [this](aio::Reactor& here) {
     return aio::call_on(here, environment->control(), [this] { return sync_cluster_metadata(); });
   };
@@ -67,10 +75,9 @@ base::Result<> Broker::Parts::open_tiered_storage() {
       .links = {.fetch = call_through<kafka::FetchRequest>(*remote_metadata_read_links),
                 .produce = call_through<kafka::ProduceRequest>(*remote_metadata_write_links),
                 .list_offsets = call_through<kafka::ListOffsetsRequest>(*remote_metadata_write_links)},
-      .open_store = std::move(open_store),
+      .open_store = [this, factory](aio::Reactor& lane) { return open_store(factory, lane); },
       .store_settle_time = 2 * base::Duration(base::milliseconds(store_config.timeout_ms())),
       .sync_cluster_metadata = std::move(sync)});
-  return {};
 }
 
 void Broker::Parts::reconfigure_tiered_storage(const base::Properties& in_effect) {

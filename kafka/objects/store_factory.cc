@@ -22,6 +22,12 @@ base::Result<StoreFactory> StoreFactory::create(objects::StoreSettings settings,
   return factory;
 }
 
+StoreFactory StoreFactory::without_prefix() const {
+  StoreFactory whole = *this;
+  whole.settings_.prefix.clear();
+  return whole;
+}
+
 std::unique_ptr<objects::ObjectStore> StoreFactory::open(aio::Reactor& reactor, aio::Transport& transport,
                                                          base::Disk& disk, base::Random& random) const {
   if (const auto* directory = std::get_if<objects::DirectorySettings>(&settings_.backend))

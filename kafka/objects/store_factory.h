@@ -23,6 +23,10 @@ class StoreFactory {
   // ERRORS: those of reading and parsing the CA file.
   static base::Result<StoreFactory> create(objects::StoreSettings settings, base::Disk& disk);
 
+  const std::string& prefix() const { return settings_.prefix; }
+  // Returns a factory for the whole bucket or directory.
+  StoreFactory without_prefix() const;
+
   // `transport` is plain TCP. The arguments outlive the store, but the factory need not.
   std::unique_ptr<objects::ObjectStore> open(aio::Reactor& reactor, aio::Transport& transport,
                                              base::Disk& disk, base::Random& random) const;

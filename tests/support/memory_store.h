@@ -75,7 +75,7 @@ class MemoryStore final : public objects::ObjectStore {
  public:
   // `prefix` is empty or ends with a slash.
   MemoryStore(aio::Reactor& reactor, MemoryBucket& bucket, std::string prefix = "")
-      : reactor_(reactor), bucket_(bucket), prefix_(std::move(prefix)) {}
+      : ObjectStore(reactor), bucket_(bucket), prefix_(std::move(prefix)) {}
 
   std::string location() const override { return "memory://" + prefix_; }
 
@@ -110,8 +110,8 @@ class MemoryStore final : public objects::ObjectStore {
     co_return &found->second;
   }
 
-  Call<objects::PutReceipt> upload(const std::string& key, objects::UploadSource source,
-                                   aio::CancelToken cancel) {
+  Call<objects::PutReceipt> do_put(const std::string& key, objects::UploadSource& source,
+                                   aio::CancelToken cancel) override {
     base::Bytes content;
     const auto append = [&](std::int64_t, base::ByteSpan piece) {
       content.insert(content.end(), piece.begin(), piece.end());
@@ -125,16 +125,6 @@ class MemoryStore final : public objects::ObjectStore {
     };
     STORE_CO_TRY(co_await perform(StoreOperation::kPut, key, cancel, std::move(write)));
     co_return objects::PutReceipt{crc32c};
-  }
-
-  Call<objects::PutReceipt> do_put(const std::string& key, base::ByteSpan content,
-                                   aio::CancelToken cancel) override {
-    return upload(key, {reactor_, content}, cancel);
-  }
-
-  Call<objects::PutReceipt> do_put_file(const std::string& key, const objects::FileRange& range,
-                                        aio::CancelToken cancel) override {
-    return upload(key, {reactor_, range}, cancel);
   }
 
   Call<std::int64_t> do_read(const std::string& key, std::int64_t position, std::span<std::uint8_t> into,
@@ -194,7 +184,6 @@ class MemoryStore final : public objects::ObjectStore {
     co_return failed;
   }
 
-  aio::Reactor& reactor_;
   MemoryBucket& bucket_;
   const std::string prefix_;
 };

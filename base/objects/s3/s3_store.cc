@@ -52,7 +52,7 @@ StoreResult<std::int64_t> object_bytes_of(const Response& response, std::int64_t
 class S3Store final : public ObjectStore {
  public:
   S3Store(Environment environment, S3Settings settings, std::string prefix)
-      : reactor_(environment.reactor),
+      : ObjectStore(environment.reactor),
         client_(environment, std::move(settings)),
         prefix_(std::move(prefix)) {}
 
@@ -61,18 +61,8 @@ class S3Store final : public ObjectStore {
   }
 
  private:
-  aio::Task<StoreResult<PutReceipt>> do_put(const std::string& key, base::ByteSpan content,
+  aio::Task<StoreResult<PutReceipt>> do_put(const std::string& key, UploadSource& source,
                                             aio::CancelToken cancel) override {
-    return upload(key, {reactor_, content}, cancel);
-  }
-
-  aio::Task<StoreResult<PutReceipt>> do_put_file(const std::string& key, const FileRange& range,
-                                                 aio::CancelToken cancel) override {
-    return upload(key, {reactor_, range}, cancel);
-  }
-
-  aio::Task<StoreResult<PutReceipt>> upload(const std::string& key, UploadSource source,
-                                            aio::CancelToken cancel) {
     Request request{.method = "PUT",
                     .key = prefix_ + key,
                     .headers = {{"content-type", "application/octet-stream"}},
@@ -263,7 +253,6 @@ class S3Store final : public ObjectStore {
     co_return failed;
   }
 
-  aio::Reactor& reactor_;
   Client client_;
   const std::string prefix_;
 };

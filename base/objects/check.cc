@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "base/objects/cleanup_token.h"
 #include "base/objects/store_try.h"
 
 namespace penstock::objects {
@@ -45,9 +46,11 @@ aio::Task<StoreResult<>> check_readable(ObjectStore& store, aio::CancelToken can
 aio::Task<StoreResult<>> check_writable(ObjectStore& store, base::Random& random, aio::CancelToken cancel) {
   STORE_CO_TRY(co_await check_readable(store, cancel));
   const std::string key = fmt::format("{}{:016x}", kProbePrefix, random.next());
-  STORE_CO_TRY(co_await store.put(key, base::as_bytes(kProbeContent), cancel));
+  // A cancelled put could take effect after the delete, so it gets the same time to finish.
+  const CleanupToken cleanup(store.reactor(), cancel);
+  STORE_CO_TRY(co_await store.put(key, base::as_bytes(kProbeContent), cleanup.token()));
   const auto abandoned = co_await verify_probe(store, key, cancel);
-  const auto removed = co_await store.remove(key, cancel);
+  const auto removed = co_await store.remove(key, cleanup.token());
   if (!abandoned) co_return std::unexpected(abandoned.error());
   if (!removed) co_return removed;
   const std::vector<FailedDelete> failed = co_await store.remove_batch(*abandoned, cancel);

@@ -11,9 +11,9 @@ namespace penstock::objects {
 // Lists the store and writes nothing. Use it for the source of a restore.
 aio::Task<StoreResult<>> check_readable(ObjectStore& store, aio::CancelToken cancel = {});
 
-// Also writes, reads, lists and deletes a small object, ".penstock-check-" and a random suffix. It deletes
-// such objects that interrupted checks left more than an hour ago. The error names the first operation that
-// failed.
+// Also writes, reads, lists and deletes a small object, ".penstock-check-" and a random suffix. A cancelled
+// check still deletes it. It also deletes such objects that a crash or an outage left more than an hour ago.
+// The error names the first operation that failed.
 aio::Task<StoreResult<>> check_writable(ObjectStore& store, base::Random& random,
                                         aio::CancelToken cancel = {});
 

@@ -38,6 +38,10 @@ std::string partition_folder(const TopicEntry& topic, std::size_t partition) {
 Bucket::Bucket(aio::Reactor& reactor, objects::ObjectStore& store, Options options)
     : reactor_(reactor), store_(store), options_(std::move(options)) {}
 
+Bucket Bucket::with_cancel(aio::CancelToken cancel) const {
+  return {reactor_, store_, {options_.prefix, options_.retry_for, std::move(cancel)}};
+}
+
 std::string Bucket::full_key(std::string_view key) const {
   return fmt::format("{}backups/{}", options_.prefix, key);
 }

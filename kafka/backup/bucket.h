@@ -42,6 +42,9 @@ class Bucket {
   std::string location() const { return store_.location() + options_.prefix; }
   std::string location_of(std::string_view key) const { return store_.location() + full_key(key); }
   std::int64_t uploaded_bytes() const { return uploaded_bytes_; }
+  const aio::CancelToken& cancel() const { return options_.cancel; }
+  // Returns the same folder, with calls that only `cancel` ends.
+  Bucket with_cancel(aio::CancelToken cancel) const;
 
   aio::Task<base::Result<>> put(std::string key, base::ByteSpan content);
   // Returns nullopt only if the store proves that the object is absent.

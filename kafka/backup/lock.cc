@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "base/objects/cleanup_token.h"
+
 namespace penstock::backup {
 
 namespace {
@@ -34,7 +36,10 @@ base::Duration Lock::age() const {
 aio::Task<base::Result<>> Lock::write() {
   const base::MonoTime started = bucket_.reactor().now();
   const std::int64_t started_ms = bucket_.reactor().wall_ms();
-  CO_TRY(co_await bucket_.put(std::string(kLockFolder) + name_, base::as_bytes(name_)));
+  // A cancelled put could take effect after release().
+  const objects::CleanupToken cleanup(bucket_.reactor(), bucket_.cancel());
+  Bucket bucket = bucket_.with_cancel(cleanup.token());
+  CO_TRY(co_await bucket.put(std::string(kLockFolder) + name_, base::as_bytes(name_)));
   is_lost_ |= is_renewing_ && age() > kLockTrusted;
   written_at_ = started;
   written_at_ms_ = started_ms;
@@ -88,7 +93,9 @@ aio::Task<base::Result<>> Lock::renew() {
 aio::Task<> Lock::release() {
   is_lost_ = true;
   std::vector<std::string> keys = {std::string(kLockFolder) + name_};
-  std::ignore = co_await bucket_.remove(std::move(keys));
+  const objects::CleanupToken cleanup(bucket_.reactor(), bucket_.cancel());
+  Bucket bucket = bucket_.with_cancel(cleanup.token());
+  std::ignore = co_await bucket.remove(std::move(keys));
 }
 
 }  // namespace penstock::backup

@@ -28,7 +28,7 @@ class Lock {
   aio::Task<base::Result<>> acquire();
   // Call it before each step that relies on the lock. ERRORS: kConflict if the lock may have expired.
   aio::Task<base::Result<>> renew();
-  // If this fails, the lock expires.
+  // It also works after the bucket's calls have been cancelled. If it fails, the lock expires.
   aio::Task<> release();
 
  private:

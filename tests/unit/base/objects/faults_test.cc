@@ -71,5 +71,23 @@ TEST_F(FaultyStore, TheCheckDeletesOnlyOldProbes) {
   EXPECT_TRUE(bucket_.objects.size() == 1 && bucket_.objects.contains(".penstock-check-of-a-user"));
 }
 
+TEST_F(FaultyStore, ACheckThatIsCancelledAtAnyStepLeavesNoProbe) {
+  bucket_.inject = [](StoreOperation, const std::string&) { return StoreInjection{base::milliseconds(10)}; };
+  for (int delay_ms = 5; delay_ms < 70; delay_ms += 10) {
+    aio::CancelSource stop;
+    reactor.call_after(base::milliseconds(delay_ms), [stop]() mutable { stop.cancel(); });
+    const StoreResult<> checked = wait(check_writable(store_, scheduler.random(), stop.token()));
+    EXPECT_TRUE(checked || outcome(checked) == "cancelled");
+    EXPECT_TRUE(bucket_.objects.empty()) << delay_ms;
+  }
+}
+
+TEST_F(FaultyStore, ACancelledCheckGivesUpOnAnUnresponsiveStore) {
+  inject(StoreOperation::kDelete, {.delay = std::chrono::hours(1)});
+  aio::CancelSource stop;
+  reactor.call_after(base::seconds(1), [stop]() mutable { stop.cancel(); });
+  EXPECT_EQ(outcome(wait(check_writable(store_, scheduler.random(), stop.token()))), "cancelled");
+}
+
 }  // namespace
 }  // namespace penstock::objects::faults_test

@@ -105,6 +105,23 @@ TEST_F(Repository, ADeletionPreventsBackups) {
   EXPECT_EQ(memory.objects.size(), 1U);
 }
 
+TEST_F(Repository, ADeletionThatIsCancelledAtAnyStepReleasesItsLock) {
+  memory.inject = [](testing::StoreOperation, const std::string&) {
+    return testing::StoreInjection{base::milliseconds(10)};
+  };
+  for (int delay_ms = 5;; delay_ms += 10) {
+    memory.objects.clear();
+    add_backup("old", {"a"});
+    aio::CancelSource stop;
+    calls.reactor.call_after(base::milliseconds(delay_ms), [stop]() mutable { stop.cancel(); });
+    Bucket stopping = bucket.with_cancel(stop.token());
+    const base::Result<> deleted = calls.wait(delete_backup(stopping, "old", random, progress));
+    ASSERT_TRUE(calls.wait(bucket.list(std::string(kLockFolder)))->empty()) << delay_ms;
+    if (deleted) break;
+    ASSERT_EQ(deleted.error().code(), Errc::kCancelled) << deleted.error().what();
+  }
+}
+
 TEST_F(Repository, ADeniedReadIsNotAMissingBackup) {
   add_backup("old", {"a"});
   EXPECT_EQ(verify("other").error().code(), Errc::kNotFound);

@@ -64,9 +64,8 @@ bool is_superseded(const SegmentMetadata& segment, const RemoteLog& remote) {
   return true;
 }
 
-// Kafka looks up the segment with the closest start offset. Once an enclosed segment is restated in the
-// metadata topic, Kafka would find that one, and miss the offsets behind it. Both segments must agree with
-// the log up to their ends, so the larger one outlives the smaller one in every history.
+// Both segments must agree with the log up to their ends, so the larger one outlives the smaller one in every
+// history.
 SegmentIds find_enclosed(const RemoteLog& remote) {
   SegmentIds enclosed;
   // Of the segments that end later, this one starts first.

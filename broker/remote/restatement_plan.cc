@@ -27,12 +27,35 @@ std::vector<const SegmentMetadata*> next_to_restate(const PartitionSegments& seg
   return rest;
 }
 
-void restate(const SegmentMetadata& segment, std::vector<MetadataRecord>& records) {
-  SegmentMetadata started = segment;
-  started.state = SegmentState::kCopyStarted;
-  records.emplace_back(std::move(started));
-  if (segment.state != SegmentState::kCopyStarted)
-    records.emplace_back(update_of(segment, segment.state, segment.broker, segment.event_timestamp_ms));
+// Returns whether `outer` has the leader epoch of `inner` both before and after it, and so all its records.
+bool encloses(const SegmentMetadata& outer, const SegmentMetadata& inner) {
+  if (inner.epochs.size() != 1) return false;
+  const auto run = std::ranges::find(outer.epochs, inner.epochs.front().epoch, &EpochStart::epoch);
+  if (run == outer.epochs.end()) return false;
+  const Offset run_end = run + 1 == outer.epochs.end() ? outer.end : (run + 1)->start;
+  return run->start < inner.epochs.front().start && inner.end < run_end;
+}
+
+std::vector<MetadataRecord> restate(const PartitionSegments& segments,
+                                    const std::vector<const SegmentMetadata*>& batch) {
+  std::vector<const SegmentMetadata*> overlapping;
+  const PartitionSegments::Finished& finished = segments.finished();
+  for (auto at = finished.lower_bound({batch.front()->end, {}}); at != finished.end(); ++at) {
+    if (at->second->start < batch.back()->end) overlapping.push_back(at->second);
+  }
+  std::vector<MetadataRecord> records;
+  for (const SegmentMetadata* segment : batch) {
+    SegmentMetadata started = *segment;
+    started.state = SegmentState::kCopyStarted;
+    records.emplace_back(std::move(started));
+    // Kafka looks up the finished segment with the closest start offset, and forgets an enclosed one only
+    // when the newest segment replaces it. Finishing it again would hide the offsets behind it.
+    const auto is_outer = [segment](const SegmentMetadata* outer) { return encloses(*outer, *segment); };
+    if (segment->state == SegmentState::kCopyFinished && std::ranges::any_of(overlapping, is_outer)) continue;
+    if (segment->state != SegmentState::kCopyStarted)
+      records.emplace_back(update_of(*segment, segment->state, segment->broker, segment->event_timestamp_ms));
+  }
+  return records;
 }
 
 }  // namespace
@@ -47,8 +70,8 @@ base::Result<Restatement> plan_restatement(const MetadataCache& cache, const Res
     const auto batch = next_to_restate(
         *segments, partition == after.partition ? after.last_segment : RestatementPosition().last_segment);
     if (batch.empty()) continue;
-    Restatement plan{.next = {partition, restatement_key(batch.back())}};
-    for (const SegmentMetadata* segment : batch) restate(*segment, plan.records);
+    Restatement plan{.records = restate(*segments, batch),
+                     .next = {partition, restatement_key(batch.back())}};
     if (cache.is_marked_for_deletion(partition))
       plan.records.emplace_back(PartitionDeletion{partition, self, now_ms, PartitionDeletionState::kMarked});
     return plan;

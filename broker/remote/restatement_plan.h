@@ -1,7 +1,7 @@
 // Restates the live segments of a partition of __remote_log_metadata, so that its earlier records can be
 // deleted. Kafka has no snapshot record for that topic, so a segment is restated with the records that led to
-// its state. A broker that already knows the segment ignores them, and one that starts reading later learns
-// it from them.
+// its state. They change nothing for a broker that already knows the segment, and one that starts reading
+// later learns it from them.
 //
 // That holds only if no other record is appended between the state that was planned from and the batch. A
 // segment that was deleted in between would come back.

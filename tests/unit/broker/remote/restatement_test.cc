@@ -84,6 +84,28 @@ TEST_P(RestatementTest, OverlappingSegmentsShareABatchOfBoundedSize) {
   EXPECT_EQ(plan({}).value().records.size(), overlap == 0 ? kRestatedSegments : kRestatedSegmentsMax);
 }
 
+// Kafka would look up a segment that is finished again for the offsets behind its end too.
+TEST(Restatement, AnEnclosedSegmentIsNotFinishedAgain) {
+  MetadataCache cache;
+  cache.set_loaded();
+  std::int64_t offset = 0;
+  for (const SegmentMetadata& segment :
+       {segment_of(1, 20, 50), segment_of(2, 60, 70, {{1, 60}}), segment_of(3, 70, 90),
+        segment_of(4, 0, 100, {{0, 0}, {2, 80}}), segment_of(5, 100, 200, {{2, 100}})}) {
+    ASSERT_TRUE(cache.replay(Offset(offset++), encode_record(segment).value()));
+    const SegmentUpdate update = update_of(segment, kCopyFinished, kBroker, kNowMs);
+    ASSERT_TRUE(cache.replay(Offset(offset++), encode_record(update).value()));
+  }
+  const Restatement plan = plan_restatement(cache, {}, kBroker, kNowMs).value();
+  SegmentIds finished;
+  for (const MetadataRecord& record : plan.records) {
+    if (const auto* update = std::get_if<SegmentUpdate>(&record)) finished.insert(update->id);
+  }
+  // Segments 2 and 3 hold records of another history, which segment 4 lacks.
+  EXPECT_EQ(finished, (SegmentIds{id_of(2), id_of(3), id_of(4), id_of(5)}));
+  EXPECT_EQ(plan.records.size(), 5 + finished.size());
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, RestatementTest, ::testing::Range(0, 3));
 
 TEST(Restatement, MetadataThatIsNotCompletelyKnownIsNotRestated) {

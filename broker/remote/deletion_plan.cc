@@ -31,8 +31,11 @@ std::vector<SegmentDeletion> select_deletions(const PartitionSegments& segments,
       reason = judge(segment);
     }
     if (reason) deletions.push_back({id, *reason});
-    if (deletions.size() == kDeletionsMax) break;
   }
+  // A leader that missed an advance of the log start can skip missing offsets only at the start of the log.
+  std::ranges::stable_sort(deletions, {},
+                           [&](const SegmentDeletion& deletion) { return segments.find(deletion.id)->end; });
+  if (deletions.size() > kDeletionsMax) deletions.resize(kDeletionsMax);
   return deletions;
 }
 

@@ -14,7 +14,7 @@
 
 namespace penstock::remote {
 
-// A plan is cut off after this many segments. The next plan has the rest.
+// A plan ascends by end offset, and is cut off after this many segments. The next plan has the rest.
 inline constexpr std::size_t kDeletionsMax = 1000;
 // An unfinished upload counts as abandoned after this time, so an uploader must give up well before it.
 // Objects that are written after their segment was deleted would otherwise stay indefinitely.

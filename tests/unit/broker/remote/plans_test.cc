@@ -224,6 +224,20 @@ TEST_F(TieringTest, ALeaderThatMissedADeletionAdvancesToTheFirstStoredOffset) {
             (LogStartAdvance{Offset(100), LogStartAdvance::Reason::kNotStored}));
 }
 
+TEST_F(TieringTest, AnInterruptedDeletionLeavesNoGap) {
+  const auto count = static_cast<std::int64_t>(kDeletionsMax) + 1;
+  for (std::int64_t i = 0; i < count; ++i)
+    add_finished(segments_, segment_of(count - i, 10 * i, 10 * i + 10));
+  log_ = log_of({10 * count, 10 * count + 5}, {{0, 10 * count}});
+  evidence_.durable_log_start = log_.lineage.log_start;
+  for (const auto& plan : {plan_deletions(segments_, log_.lineage, evidence_).value(),
+                           plan_partition_removal(segments_, evidence_)}) {
+    ASSERT_EQ(plan.size(), kDeletionsMax);
+    for (std::int64_t i = 0; i < std::ssize(plan); ++i)
+      ASSERT_EQ(segments_.find(plan[i].id)->start, Offset(10 * i));
+  }
+}
+
 TEST_F(TieringTest, ALostEpochCheckpointStopsRetentionAndDeletion) {
   upload_hundreds(2);
   log_ = log_of({200, 250}, {{4, 200}});

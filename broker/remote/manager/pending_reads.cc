@@ -5,6 +5,7 @@
 
 #include "broker/remote/manager/counters.h"
 #include "broker/remote/manager/logger.h"
+#include "broker/remote/untaken_reads.h"
 #include "kafka/record_batch.h"
 
 namespace penstock::remote {
@@ -12,8 +13,6 @@ namespace penstock::remote {
 namespace {
 
 constexpr std::int64_t kRemoteReadBytesMax = 2 << 20;
-// A result that no fetch has taken after this time gives way to a new read.
-constexpr base::Duration kUntakenMax = base::seconds(2);
 
 // Returns the size of the whole batches that fit the request. Its limit may be lower than when the read
 // began.
@@ -37,7 +36,7 @@ std::optional<PendingReads::Outcome> PendingReads::poll(const Partition& partiti
                   read.stamp.generation};
   if (!reads_.contains(id)) {
     if (context_.limits.fetch_quota.is_spent(context_.reactor().now())) return std::nullopt;
-    if (!make_room()) {
+    if (!make_room_for_read(reads_, reads_max_, context_.reactor().now())) {
       refused_.insert(id.key);
       return std::nullopt;
     }
@@ -57,14 +56,6 @@ std::optional<PendingReads::Outcome> PendingReads::poll(const Partition& partiti
   reads_.erase(id);
   for (const PartitionKey& key : std::exchange(refused_, {})) announce(key);
   return outcome;
-}
-
-bool PendingReads::make_room() {
-  const base::MonoTime now = context_.reactor().now();
-  std::erase_if(reads_, [now](const auto& entry) {
-    return entry.second.outcome && now - entry.second.finished_at > kUntakenMax;
-  });
-  return reads_.size() < reads_max_;
 }
 
 aio::Task<> PendingReads::run(ReadId id, replication::RemoteRead read, std::string name) {

@@ -38,12 +38,11 @@ class PendingReads {
   };
   struct Pending {
     std::optional<Outcome> outcome{};
-    base::MonoTime finished_at{};
+    base::MonoTime finished_at = base::MonoTime::max();
     // This is false while poll() is starting the read, which may finish at once.
     bool is_awaited = false;
   };
 
-  bool make_room();
   aio::Task<> run(ReadId id, replication::RemoteRead read, std::string name);
   void announce(const PartitionKey& key);
 

@@ -66,8 +66,12 @@ OffsetAnswer tiered_offset(PartitionSet& set, Partition& partition, std::int64_t
   if (set.remote_tier() == nullptr) return {.error = ErrorCode::kKafkaStorageError};
   const auto summary = set.remote_tier()->summarize(partition);
   if (!summary) return {.error = remote_search_error(summary.error())};
-  if (!summary->tiered_end) return {};
-  const kafka::Offset offset = *summary->tiered_end - (timestamp == kLatestTieredTimestamp ? 1 : 0);
+  std::optional<kafka::Offset> end = summary->tiered_end;
+  if (!end && timestamp == kEarliestPendingUploadTimestamp &&
+      partition.log_start_offset() == partition.log().local_start_offset())
+    end = partition.log_start_offset();
+  if (!end) return {};
+  const kafka::Offset offset = *end - (timestamp == kLatestTieredTimestamp ? 1 : 0);
   return {.offset = offset, .leader_epoch = partition.log().epoch_at(offset).value_or(kafka::kNoLeaderEpoch)};
 }
 

@@ -50,6 +50,12 @@ class ReadTest(TieredTest):
         self.assertEqual(self.metric("penstock_remote_read_failures_total"), 0)
         self.stop()
 
+    def test_the_whole_log_is_pending_before_the_first_upload(self):
+        self.start()
+        self.create(KEEP_LOCAL)
+        self.write(10)
+        self.assertEqual([self.list_offset(LATEST_TIERED), self.wait_offset(PENDING_UPLOAD, 0)], [-1, 0])
+
     def test_a_look_up_by_time_searches_both_tiers(self):
         self.start()
         self.create()

@@ -21,6 +21,7 @@ base::Gauge restore_pending(
 
 void Broker::Parts::open_backups(const kafka::StoreFactory& factory) {
   aio::Reactor& lane = *environment->lanes().front();
+  const auto is_paused = [this, &lane] { return backup_guards.is_compaction_held(lane.now()); };
   backups = std::make_unique<Backups>(
       environment->control(),
       backup::BackupService::Parts{.reactor = lane,
@@ -33,7 +34,8 @@ void Broker::Parts::open_backups(const kafka::StoreFactory& factory) {
                                    .self = kafka::NodeId(metadata_config.node_id()),
                                    .cluster_id = logs->meta().cluster_id,
                                    .is_restore_required = backup_config.is_restore_required(),
-                                   .count_store_errors = remote::store_error_count},
+                                   .count_store_errors = remote::store_error_count,
+                                   .is_compaction_paused = is_paused},
       make_links("backup"), make_links(replication::kRestoreClient));
 }
 

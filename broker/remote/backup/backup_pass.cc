@@ -48,7 +48,7 @@ class BackupPass {
   }
 
   aio::Task<base::Result<>> copy_while_held() {
-    CO_TRY(co_await hold_.acquire());
+    CO_TRY(co_await hold_.acquire(job_.is_compaction_paused()));
     CO_TRY_ASSIGN(cut_, co_await take_cut(job_.cluster, job_.random));
     result_.image = cut_.image;
     result_.time_ms = cut_.time_ms;

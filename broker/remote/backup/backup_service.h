@@ -42,6 +42,7 @@ class BackupService {
     std::string cluster_id;
     bool is_restore_required = false;
     std::function<std::uint64_t()> count_store_errors;  // See StoreMonitor.
+    std::function<bool()> is_compaction_paused;         // See CompactionHold.
   };
 
   explicit BackupService(Parts parts);

@@ -30,11 +30,11 @@ aio::Task<base::Result<>> CompactionHold::write_token() {
   co_return base::Result<>{};
 }
 
-aio::Task<base::Result<>> CompactionHold::acquire() {
+aio::Task<base::Result<>> CompactionHold::acquire(bool is_compaction_paused) {
   const metadata::ImagePtr image = cluster_.image();
   const kafka::NodeId owner = hold_owner(live_hold(*image, kCompactionHold));
   const metadata::BrokerRegistration* other = owner == cluster_.self() ? nullptr : image->broker(owner);
-  if (other != nullptr && !other->is_fenced) {
+  if (other != nullptr && !other->is_fenced && is_compaction_paused) {
     co_return base::fail(
         base::Errc::kConflict,
         fmt::format("broker {} is running another backup; if it is not, start this one there", owner));

@@ -1,6 +1,7 @@
 // What a backup or a restore works with. All of it outlives the job.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "base/random.h"
@@ -17,6 +18,7 @@ struct JobContext {
   base::Random& random;
   Progress& progress;
   std::string cluster_id;
+  std::function<bool()> is_compaction_paused;
 };
 
 }  // namespace penstock::backup

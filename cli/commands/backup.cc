@@ -314,6 +314,10 @@ Task<Result<int>> list_work(BackupSession& session, Format format) {
   write_output(backup_table(all));
   CO_TRY(flush_output());
   for (const Json& backup : all) {
+    if (backup.contains("warning")) {
+      fmt::print(stderr, "warning: backup {}: {}\n", printable(kube::text_at(backup, "/name")),
+                 printable(kube::text_at(backup, "/warning")));
+    }
     if (!backup.contains("error")) continue;
     fmt::print(stderr, "warning: could not read backup {}: {}\n", printable(kube::text_at(backup, "/name")),
                printable(kube::text_at(backup, "/error")));

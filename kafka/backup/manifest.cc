@@ -42,6 +42,7 @@ std::string summary_members(const Manifest& manifest) {
   std::string text = identity_members(manifest) + R"(,"clusterId":)" + base::json_string(manifest.cluster_id);
   for (const auto& [name, member] : kManifestNumbers)
     text += fmt::format(R"(,"{}":{})", name, manifest.*member);
+  if (!manifest.warning.empty()) text += R"(,"warning":)" + base::json_string(manifest.warning);
   return text;
 }
 
@@ -77,6 +78,7 @@ base::Result<Manifest> decode_manifest(std::string_view text) {
   for (const auto& [name, member] : kManifestNumbers) TRY(read_member(root, name, manifest.*member));
   TRY(read_member(root, "metadataBytes", manifest.metadata.size_bytes));
   TRY(read_member(root, "metadataSha256", manifest.metadata.sha256));
+  if (root.contains("warning")) TRY(read_member(root, "warning", manifest.warning));
   manifest.metadata.name = manifest.id;
   return manifest;
 }

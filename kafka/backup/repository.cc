@@ -131,6 +131,7 @@ aio::Task<base::Result<Manifest>> verify_backup(Bucket& bucket, std::string name
   progress.step = "Verifying objects";
   CO_TRY_ASSIGN(Manifest manifest, co_await find_backup(bucket, std::move(name)));
   CO_TRY_ASSIGN(const Contents contents, co_await read_backup(bucket, manifest));
+  if (!manifest.warning.empty()) progress.warn(manifest.warning);
   const std::vector<PartitionPlace> places = partitions_of(contents);
   progress.partitions_total = std::ssize(places);
   progress.bytes_total = manifest.size_bytes;

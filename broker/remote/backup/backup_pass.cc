@@ -133,9 +133,10 @@ class BackupPass {
     ++job_.progress.partitions_done;
     if (!entry) co_return note_failure(cut_.data[i], entry.error());
     if (entry->start_offset > cut_.data[i].start_offset) {
-      result_.deleted_records =
-          fmt::format("The records of {} below offset {} were deleted before they could be copied.",
-                      cut_.data[i].partition.name(), entry->start_offset);
+      result_.deleted_records = fmt::format(
+          "The backup lacks records of {} of its partitions, such as those of {} below offset {}, because "
+          "they were deleted before they could be copied.",
+          ++short_partitions_, cut_.data[i].partition.name(), entry->start_offset);
     }
     topic.partitions[places_[i].partition] = *entry;
     copies_[folder] = {*entry, topic.is_compacted};
@@ -175,6 +176,7 @@ class BackupPass {
   std::vector<PartitionPlace> places_;  // These are in the order of Cut::data.
   std::vector<std::size_t> copied_;
   std::vector<std::string> deleted_;
+  std::int64_t short_partitions_ = 0;
   PassResult result_;
 };
 

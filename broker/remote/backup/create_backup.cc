@@ -18,6 +18,7 @@ constexpr int kBackupPassesMax = 4;
 
 void summarize(const PassResult& pass, Manifest& manifest) {
   manifest.time_ms = pass.time_ms;
+  manifest.warning = pass.deleted_records;
   manifest.topics = std::ssize(pass.contents.topics);
   manifest.groups = std::ssize(pass.contents.groups);
   manifest.users = static_cast<std::int64_t>(pass.image->scram_users().size());

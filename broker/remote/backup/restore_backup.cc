@@ -182,6 +182,7 @@ aio::Task<base::Result<Manifest>> restore_backup(JobContext& job, std::string na
                     status.marker));
   }
   CO_TRY_ASSIGN(Contents contents, co_await read_backup(job.bucket, manifest));
+  if (!manifest.warning.empty()) job.progress.warn(manifest.warning);
   job.progress.partitions_total = manifest.partitions;
   job.progress.bytes_total = manifest.size_bytes;
   Restore restore(job, std::move(marker), std::move(contents), suspends_retention);

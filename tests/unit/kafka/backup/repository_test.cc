@@ -19,14 +19,15 @@ class Repository : public ::testing::Test {
   }
 
   // Stores a backup of one partition. Chunks of the same name are shared.
-  void add_backup(const std::string& name, const std::vector<std::string>& chunks) {
-    TopicEntry topic{.name = "events", .id = "topic-id"};
+  void add_backup(const std::string& name, const std::vector<std::string>& chunks,
+                  const std::string& topic_id = "topic-id", const std::string& warning = "") {
+    TopicEntry topic{.name = "events", .id = topic_id};
     const std::string folder = partition_folder(topic, 0);
     ChunkIndex index;
     for (const std::string& chunk : chunks)
       index.emplace_back().object = put(folder, chunk, {chunk.begin(), chunk.end()});
     topic.partitions.emplace_back().index = put(folder, name + ".index", encode_index(index));
-    Manifest manifest{.name = name, .id = "id-" + name};
+    Manifest manifest{.name = name, .id = "id-" + name, .warning = warning};
     manifest.metadata = put("metadata/", manifest.id, encode_contents({{topic}, {}, {}}));
     const std::string text = encode_manifest(manifest);
     put("", manifest_key(manifest), {text.begin(), text.end()});
@@ -120,6 +121,12 @@ TEST_F(Repository, ADeletionThatIsCancelledAtAnyStepReleasesItsLock) {
     if (deleted) break;
     ASSERT_EQ(deleted.error().code(), Errc::kCancelled) << deleted.error().what();
   }
+}
+
+TEST_F(Repository, ABackupThatLacksRecordsKeepsItsWarning) {
+  add_backup("short", {"a"}, "topic-id", "It lacks records.");
+  EXPECT_TRUE(describe_backup(verify("short").value()).contains(R"("warning":"It lacks records.")"));
+  EXPECT_EQ(progress.warnings, std::vector<std::string>{"It lacks records."});
 }
 
 TEST_F(Repository, ADeniedReadIsNotAMissingBackup) {

@@ -1,28 +1,36 @@
 #include "kafka/backup/sweep.h"
 
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "kafka/backup/concurrently.h"
+
 namespace penstock::backup {
 
 namespace {
 
+constexpr std::size_t kIndexesAtOnce = 16;
+
 class Sweep {
  public:
-  Sweep(Bucket& bucket, Lock& lock, Progress& progress) : bucket_(bucket), lock_(lock), progress_(progress) {}
+  Sweep(Bucket& bucket, Lock& lock, Progress& progress, std::size_t references_max)
+      : bucket_(bucket), lock_(lock), progress_(progress), references_max_(references_max) {}
 
   aio::Task<base::Result<>> run() {
-    CO_TRY_ASSIGN(const auto manifests, co_await list_backups(bucket_));
-    for (const Manifest& manifest : manifests) CO_TRY(co_await note_references(manifest));
+    CO_TRY_ASSIGN(manifests_, co_await list_backups(bucket_));
+    CO_TRY(co_await load_references(""));
     for (const std::string_view folder : {kDataFolder, kMetadataFolder, kUnfinishedFolder})
       CO_TRY(co_await sweep_folder(std::string(folder)));
     co_return base::Result<>{};
   }
 
  private:
+  using Indexes = std::map<ObjectRef, const Manifest*>;  // Each index maps to one backup that has it.
+
   static std::unexpected<base::Error> in_doubt(const base::Error& error, std::string_view backup) {
     if (error.code() != base::Errc::kCorrupt && error.code() != base::Errc::kUnsupported)
       return base::fail(error);
@@ -30,29 +38,55 @@ class Sweep {
         "unreferenced objects are kept until the unreadable backup {} is repaired or deleted", backup)));
   }
 
-  aio::Task<base::Result<>> note_references(const Manifest& manifest) {
-    CO_TRY(co_await lock_.renew());
-    const auto contents = co_await read_backup(bucket_, manifest);
-    if (!contents) co_return in_doubt(contents.error(), manifest.name);
-    metadata_.insert(manifest.metadata.name);
-    for (const auto [topic, partition] : partitions_of(*contents)) {
-      const TopicEntry& entry = contents->topics[topic];
-      indexes_[partition_folder(entry, partition)].emplace(entry.partitions[partition].index, manifest.name);
+  // Loads the references of `first` and of as many later folders as the limit allows.
+  aio::Task<base::Result<>> load_references(std::string first) {
+    indexes_.clear();
+    loaded_from_ = std::move(first);
+    loaded_until_.reset();
+    std::size_t count = 0;
+    for (const Manifest& manifest : manifests_) {
+      CO_TRY(co_await lock_.renew());
+      const auto contents = co_await read_backup(bucket_, manifest);
+      if (!contents) co_return in_doubt(contents.error(), manifest.name);
+      metadata_.insert(manifest.metadata.name);
+      for (const auto [topic, partition] : partitions_of(*contents)) {
+        const TopicEntry& entry = contents->topics[topic];
+        const std::string folder = partition_folder(entry, partition);
+        if (is_loaded(folder) &&
+            indexes_[folder].emplace(entry.partitions[partition].index, &manifest).second)
+          ++count;
+      }
+      while (count > references_max_ && indexes_.size() > 1) {
+        const auto last = indexes_.extract(std::prev(indexes_.end()));
+        count -= last.mapped().size();
+        loaded_until_ = last.key();
+      }
     }
+    co_return base::Result<>{};
+  }
+
+  bool is_loaded(const std::string& folder) const {
+    return folder >= loaded_from_ && (!loaded_until_ || folder < *loaded_until_);
+  }
+
+  aio::Task<base::Result<>> note_chunks(std::string folder, ObjectRef index, const Manifest& backup) {
+    CO_TRY(co_await lock_.renew());
+    const auto chunks = co_await bucket_.read_index(std::move(folder), index);
+    if (!chunks) co_return in_doubt(chunks.error(), backup.name);
+    needed_.insert(index.name);
+    for (const Chunk& chunk : *chunks) needed_.insert(chunk.object.name);
     co_return base::Result<>{};
   }
 
   // A listing is sorted, so the objects of one folder are adjacent.
   aio::Task<base::Result<>> enter(std::string folder) {
+    if (folder.starts_with(kDataFolder) && !is_loaded(folder)) CO_TRY(co_await load_references(folder));
     needed_ = folder == kMetadataFolder ? metadata_ : std::set<std::string>();
     if (const auto found = indexes_.find(folder); found != indexes_.end()) {
-      for (const auto& [index, backup] : found->second) {
-        CO_TRY(co_await lock_.renew());
-        const auto chunks = co_await bucket_.read_index(folder, index);
-        if (!chunks) co_return in_doubt(chunks.error(), backup);
-        needed_.insert(index.name);
-        for (const Chunk& chunk : *chunks) needed_.insert(chunk.object.name);
-      }
+      const std::vector<Indexes::value_type> indexes(found->second.begin(), found->second.end());
+      CO_TRY(co_await run_concurrently(indexes.size(), kIndexesAtOnce, [&](std::size_t i) {
+        return note_chunks(folder, indexes[i].first, *indexes[i].second);
+      }));
     }
     folder_ = std::move(folder);
     co_return base::Result<>{};
@@ -83,17 +117,21 @@ class Sweep {
   Bucket& bucket_;
   Lock& lock_;
   Progress& progress_;
+  const std::size_t references_max_;
+  std::vector<Manifest> manifests_;
   std::set<std::string> metadata_;
-  // This maps each partition's folder to its indexes, and each index to one backup that has it.
-  std::map<std::string, std::map<ObjectRef, std::string>> indexes_;
+  // This is complete for the partitions' folders in [loaded_from_, loaded_until_).
+  std::map<std::string, Indexes> indexes_;
+  std::string loaded_from_;
+  std::optional<std::string> loaded_until_;
   std::string folder_;
   std::set<std::string> needed_;  // These are the referenced names in `folder_`.
 };
 
 }  // namespace
 
-aio::Task<base::Result<>> sweep(Bucket& bucket, Lock& lock, Progress& progress) {
-  Sweep work(bucket, lock, progress);
+aio::Task<base::Result<>> sweep(Bucket& bucket, Lock& lock, Progress& progress, std::size_t references_max) {
+  Sweep work(bucket, lock, progress, references_max);
   co_return co_await work.run();
 }
 

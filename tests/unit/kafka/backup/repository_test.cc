@@ -1,9 +1,13 @@
 #include "kafka/backup/repository.h"
 
+#include <set>
+
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include "base/aio/sleep.h"
 #include "kafka/backup/lock.h"
+#include "kafka/backup/sweep.h"
 #include "tests/support/memory_store.h"
 #include "tests/unit/base/objects/simulated_calls.h"
 
@@ -127,6 +131,32 @@ TEST_F(Repository, ABackupThatLacksRecordsKeepsItsWarning) {
   add_backup("short", {"a"}, "topic-id", "It lacks records.");
   EXPECT_TRUE(describe_backup(verify("short").value()).contains(R"("warning":"It lacks records.")"));
   EXPECT_EQ(progress.warnings, std::vector<std::string>{"It lacks records."});
+}
+
+TEST_F(Repository, ASweepDeletesTheSameObjectsWithAnyLimitOnItsReferences) {
+  for (int i = 0; i < 12; ++i)
+    add_backup(fmt::format("b{}", i), {fmt::format("c{}", i), "shared"}, fmt::format("t{}", i * 7 % 5));
+  Lock lock(bucket, Lock::Purpose::kDeletion, "1");
+  ASSERT_TRUE(calls.wait(lock.acquire()));
+  const std::size_t referenced = memory.objects.size();
+  for (std::size_t limit = 0; limit <= 12; ++limit) {
+    for (const char* folder : {"a/0/", "t0/0/", "t0/1/", "t2/0/", "t2/0/x/", "t4/0/", "z/0/"})
+      put("data/", std::string(folder) + "unreferenced", {1});
+    ASSERT_TRUE(calls.wait(sweep(bucket, lock, progress, limit)));
+    ASSERT_EQ(memory.objects.size(), referenced) << limit;
+    for (int i = 0; i < 12; ++i) ASSERT_TRUE(verify(fmt::format("b{}", i))) << limit;
+  }
+}
+
+TEST_F(Repository, ASweepReadsTheIndexesOfAPartitionConcurrently) {
+  for (const char* name : {"a", "b", "c"}) add_backup(name, {name});
+  std::set<base::MonoTime> starts;
+  memory.inject = [&](testing::StoreOperation, const std::string& key) {
+    if (key.ends_with(".index") && !key.ends_with("/a.index")) starts.insert(calls.reactor.now());
+    return testing::StoreInjection{base::seconds(1)};
+  };
+  ASSERT_TRUE(remove("a"));
+  EXPECT_EQ(starts.size(), 1U);
 }
 
 TEST_F(Repository, ADeniedReadIsNotAMissingBackup) {

@@ -54,7 +54,8 @@ class ReadTest(TieredTest):
         self.start()
         self.create(KEEP_LOCAL)
         self.write(10)
-        self.assertEqual([self.list_offset(LATEST_TIERED), self.wait_offset(PENDING_UPLOAD, 0)], [-1, 0])
+        self.wait_offset(PENDING_UPLOAD, 0)
+        self.assertEqual(self.list_offset(LATEST_TIERED), -1)
 
     def test_a_look_up_by_time_searches_both_tiers(self):
         self.start()

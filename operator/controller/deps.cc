@@ -17,6 +17,8 @@ namespace {
 using base::Errc;
 using base::Result;
 
+constexpr int kStatusRetriesMax = 3;
+
 std::string title(kube::Kind kind, const Json& object) {
   return std::string(kind.kind) + " " + kube::read_meta(object).key();
 }
@@ -103,7 +105,17 @@ aio::Task<Result<>> write_status(Deps& deps, kube::Kind kind, const Json& object
   const kube::ObjectMeta meta = kube::read_meta(object);
   Json body;
   body["status"] = patch;
-  auto written = co_await deps.kube.merge_patch(kind, meta.ns, meta.name, std::move(body), "status");
+  // Kubernetes ignores a UID in a patch of the status, so only the version keeps it from a recreated object.
+  body["metadata"]["resourceVersion"] = kube::text_at(object, "/metadata/resourceVersion");
+  auto written = co_await deps.kube.merge_patch(kind, meta.ns, meta.name, body, "status");
+  for (int retries = 0; !written && written.error().code() == Errc::kConflict && retries < kStatusRetriesMax;
+       ++retries) {
+    written = co_await deps.kube.get(kind, meta.ns, meta.name);
+    if (!written) break;
+    if (kube::uid_of(*written) != meta.uid) co_return Result<>();
+    body["metadata"]["resourceVersion"] = kube::text_at(*written, "/metadata/resourceVersion");
+    written = co_await deps.kube.merge_patch(kind, meta.ns, meta.name, body, "status");
+  }
   // It may have been deleted meanwhile: then there is nothing to report on.
   if (!written && written.error().code() == Errc::kNotFound) co_return Result<>();
   if (!written) co_return base::fail(written.error());

@@ -70,6 +70,18 @@ TEST_F(Restore, IsNotRepeatedOverItsVolumesAfterTheBackupIsDeleted) {
   EXPECT_EQ(world.bucket.requests.size(), 1U);
 }
 
+TEST_F(Restore, LeavesItsStatusOffARecreatedKafkaCluster) {
+  world.kube.keeps_history = true;
+  world.bucket.holds_jobs = true;
+  world.settle();
+  const std::size_t running = world.kube.history().size() - 1;
+  world.delete_cluster();
+  world.add_demo(R"({"replicas":3,"restoreFrom":{"backup":"nightly","prefix":"prod/demo"}})");
+  world.bucket.holds_jobs = false;
+  world.pass_on_old_view(running);
+  EXPECT_FALSE(world.cluster().contains("status")) << world.cluster()["status"];
+}
+
 TEST_F(Restore, CannotSuspendRetentionOnceItHasStarted) {
   const char* suspend = R"({"restoreFrom":{"suspendRetention":true}})";
   EXPECT_TRUE(may_become(suspend));

@@ -116,7 +116,9 @@ aio::Task<Condition> run_backup_schedule(Deps& deps, const resources::BackupSche
     co_return backups_unhealthy("InvalidSchedule", "spec.backups." + schedule.error().what());
   }
   const auto next_ms = kube::parse_rfc3339(kube::text_at(record, "/nextScheduleTime"));
-  if (!next_ms || record["schedule"] != spec.schedule || record["timeZone"] != spec.time_zone) {
+  // A clock that was ahead may have put the next run too far into the future.
+  if (!next_ms || *next_ms > schedule->next_after(wall_ms) || record["schedule"] != spec.schedule ||
+      record["timeZone"] != spec.time_zone) {
     record["schedule"] = spec.schedule;
     record["timeZone"] = spec.time_zone;
     record["nextScheduleTime"] = kube::rfc3339(schedule->next_after(wall_ms));

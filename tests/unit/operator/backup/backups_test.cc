@@ -203,6 +203,15 @@ TEST(BackupSchedule, MergesMissedRunsAndKeepsOnlyItsNewestBackups) {
   EXPECT_TRUE(world.backup("demo-20260102-1200").is_null());
 }
 
+TEST(BackupSchedule, ResumesAfterTheClockWasAhead) {
+  BackupWorld world(kHourly);
+  world.settle();
+  world.advance_minutes(24 * 60);
+  world.advance_minutes(-24 * 60);
+  world.advance_minutes(60);
+  EXPECT_EQ(world.stored_names(), (Names{"demo-20260102-0100", "demo-20260103-0000"}));
+}
+
 TEST(BackupSchedule, StartsNoRunWhileOneIsUnfinished) {
   BackupWorld world(kHourly);
   world.bucket.holds_jobs = true;

@@ -30,8 +30,9 @@ bool is_restore_source_allowed(const Json& cluster, const Json& old_cluster) {
 // A running job keeps the value that it was started with. A restore that found no backup has not started.
 bool is_retention_change_allowed(const Json& cluster, const Json& old_cluster) {
   const Json& old_source = kube::value_at(old_cluster, "/spec/restoreFrom");
-  if (!kube::flag_at(cluster, "/spec/restoreFrom/suspendRetention") || old_source.is_null() ||
-      kube::flag_at(old_source, "/suspendRetention"))
+  if (!kube::flag_at(cluster, "/spec/restoreFrom/suspendRetention") ||
+      kube::flag_at(old_source, "/suspendRetention") ||
+      kube::flag_at(old_cluster, "/status/restore/suspendRetention"))
     return true;
   const std::string state = kube::text_at(old_cluster, "/status/restore/state", "Pending");
   return state == "Pending" || state == "Completed" ||
@@ -100,9 +101,10 @@ constexpr auto kBackupRules = std::to_array<Rule>({
      "prefix must not start with a slash; write it like prod/demo/", false, has_relative_prefix},
     {"KafkaCluster", "",
      "!has(self.spec.restoreFrom) || !has(self.spec.restoreFrom.suspendRetention) || "
-     "!self.spec.restoreFrom.suspendRetention || !has(oldSelf.spec.restoreFrom) || "
-     "(has(oldSelf.spec.restoreFrom.suspendRetention) && oldSelf.spec.restoreFrom.suspendRetention) || "
-     "!has(oldSelf.status) || !has(oldSelf.status.restore) || oldSelf.status.restore.state == 'Pending' ||"
+     "!self.spec.restoreFrom.suspendRetention || (has(oldSelf.spec.restoreFrom) && "
+     "has(oldSelf.spec.restoreFrom.suspendRetention) && oldSelf.spec.restoreFrom.suspendRetention) || "
+     "!has(oldSelf.status) || !has(oldSelf.status.restore) || (has(oldSelf.status.restore.suspendRetention) "
+     "&& oldSelf.status.restore.suspendRetention) || oldSelf.status.restore.state == 'Pending' ||"
      " oldSelf.status.restore.state == 'Completed' || (has(oldSelf.status.restore.reason) && "
      "oldSelf.status.restore.reason == 'BackupNotFound')",
      "spec.restoreFrom.suspendRetention cannot be enabled after the restore has started; delete the "

@@ -108,6 +108,10 @@ std::string describe_job(const Job& job) {
       job.end_ms ? ended : "Running", base::json_string(progress.step), job.start_ms,
       progress.partitions_done, progress.partitions_total, progress.bytes_done, progress.bytes_total,
       fmt::join(warnings, ","));
+  if (job.request.action == Action::kRestore) {
+    text += fmt::format(R"(,"prefix":{},"suspendRetention":{})", base::json_string(job.request.prefix),
+                        job.request.suspends_retention);
+  }
   if (job.end_ms) text += fmt::format(R"(,"endTimeMs":{})", *job.end_ms);
   if (job.error) {
     text += fmt::format(R"(,"reason":"{}","message":{})", reason_of(job.error->code()),

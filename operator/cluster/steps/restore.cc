@@ -26,7 +26,8 @@ Json stored_restore(const ClusterContext& context) {
   if (!context.is_spec_valid) return stored;
   const bool is_same_source = kube::text_at(stored, "/backup") == source->backup &&
                               kube::text_at(stored, "/prefix") == source->prefix;
-  if (is_same_source) return stored;
+  // A running job cannot be stopped, so the record describes it until it has ended.
+  if (is_same_source || !kube::text_at(stored, "/job/id").empty()) return stored;
   return {{"state", "Pending"},
           {"backup", source->backup},
           {"prefix", source->prefix},
@@ -76,10 +77,26 @@ Finding finding_of_restore(const Json& restore) {
   return blocked(is_abandoned ? "RestoreIncomplete" : "RestoreFailed", message);
 }
 
+std::string describe_restore_source(const Json& restore) {
+  return "backup " + kube::text_at(restore, "/backup") + " from " + kube::text_at(restore, "/prefix");
+}
+
 void mark_restored(const ClusterContext& context, Json& restore) {
   restore["state"] = "Completed";
   restore["completionTime"] = kube::rfc3339(context.wall_ms);
   for (const char* field : {"reason", "message", "job"}) restore.erase(field);
+  const auto& source = context.cluster.restore_from;
+  if (!source) return;
+  if (kube::text_at(restore, "/backup") != source->backup ||
+      kube::text_at(restore, "/prefix") != source->prefix) {
+    restore["warnings"].push_back(
+        "spec.restoreFrom changed too late: the cluster holds " + describe_restore_source(restore) +
+        ". To restore another backup, delete the KafkaCluster and its PVCs and create it again");
+  } else if (source->suspends_retention && !restore.value("suspendRetention", true)) {
+    restore["warnings"].push_back(
+        "spec.restoreFrom.suspendRetention was enabled too late, so retention may have deleted restored "
+        "records");
+  }
 }
 
 // Records a restore that the cluster reports as completed. `jobs` is the broker's response to list_jobs().
@@ -93,6 +110,8 @@ void adopt_completed_restore(const ClusterContext& context, const Json& jobs, Js
         kube::text_at(job, "/state") != "Completed")
       continue;
     has_started = true;
+    restore["prefix"] = kube::text_at(job, "/prefix");
+    restore["suspendRetention"] = kube::flag_at(job, "/suspendRetention");
     if (const std::int64_t time_ms = kube::number_at(job, "/result/timeMs", 0); time_ms > 0)
       restore["backupTime"] = kube::rfc3339(time_ms);
   }
@@ -118,10 +137,11 @@ aio::Task<> run_restore_job(ClusterContext& context, const BackupApi& api, Json&
       adopt_completed_restore(context, *jobs, restore);
       co_return;
     }
+    restore["suspendRetention"] = source.suspends_retention;
   }
   Json request = {{"action", "Restore"},
-                  {"backup", source.backup},
-                  {"prefix", source.prefix},
+                  {"backup", kube::text_at(restore, "/backup")},
+                  {"prefix", kube::text_at(restore, "/prefix")},
                   {"suspendRetention", source.suspends_retention}};
   const JobOutcome job = co_await advance_job(api, std::move(request), restore, context.wall_ms);
   restore.emplace("startTime", kube::rfc3339(context.wall_ms));
@@ -131,7 +151,7 @@ aio::Task<> run_restore_job(ClusterContext& context, const BackupApi& api, Json&
       restore["backupTime"] = kube::rfc3339(time_ms);
     co_return;
   }
-  const std::string what = "backup " + source.backup + " from " + source.prefix;
+  const std::string what = describe_restore_source(restore);
   restore["state"] = "Running";
   restore["message"] = "Restoring " + what + ". " + job.message;
   restore.erase("reason");

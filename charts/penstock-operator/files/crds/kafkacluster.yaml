@@ -109,7 +109,7 @@ spec:
           message: 'spec.storage.storageClassName: the storage class cannot be changed, added or removed after a PVC is bound (status.boundStorageClassName)'
         - rule: "!has(self.spec.restoreFrom) || (has(oldSelf.status) && has(oldSelf.status.restore) ? oldSelf.status.restore.state != 'Completed' || (has(oldSelf.spec.restoreFrom) && self.spec.restoreFrom.backup == oldSelf.spec.restoreFrom.backup && self.spec.restoreFrom.prefix == oldSelf.spec.restoreFrom.prefix) : has(oldSelf.spec.restoreFrom))"
           message: "spec.restoreFrom can be set only when the KafkaCluster is created, and its backup and prefix cannot change after the restore; create a new KafkaCluster to restore a backup"
-        - rule: "!has(self.spec.restoreFrom) || !has(self.spec.restoreFrom.suspendRetention) || !self.spec.restoreFrom.suspendRetention || !has(oldSelf.spec.restoreFrom) || (has(oldSelf.spec.restoreFrom.suspendRetention) && oldSelf.spec.restoreFrom.suspendRetention) || !has(oldSelf.status) || !has(oldSelf.status.restore) || oldSelf.status.restore.state == 'Pending' || oldSelf.status.restore.state == 'Completed' || (has(oldSelf.status.restore.reason) && oldSelf.status.restore.reason == 'BackupNotFound')"
+        - rule: "!has(self.spec.restoreFrom) || !has(self.spec.restoreFrom.suspendRetention) || !self.spec.restoreFrom.suspendRetention || (has(oldSelf.spec.restoreFrom) && has(oldSelf.spec.restoreFrom.suspendRetention) && oldSelf.spec.restoreFrom.suspendRetention) || !has(oldSelf.status) || !has(oldSelf.status.restore) || (has(oldSelf.status.restore.suspendRetention) && oldSelf.status.restore.suspendRetention) || oldSelf.status.restore.state == 'Pending' || oldSelf.status.restore.state == 'Completed' || (has(oldSelf.status.restore.reason) && oldSelf.status.restore.reason == 'BackupNotFound')"
           message: "spec.restoreFrom.suspendRetention cannot be enabled after the restore has started; delete the KafkaCluster and its PVCs, and create it again with suspendRetention"
         properties:
           apiVersion:
@@ -1326,6 +1326,9 @@ spec:
                   prefix:
                     type: string
                     description: Prefix that the backup is read from.
+                  suspendRetention:
+                    type: boolean
+                    description: Value of spec.restoreFrom.suspendRetention that the last attempt was started with.
                   reason:
                     type: string
                     description: Reason why the last attempt failed, such as BackupNotFound or BackupCorrupt.

@@ -90,7 +90,48 @@ TEST_F(Restore, CannotSuspendRetentionOnceItHasStarted) {
   world.bucket.holds_jobs = true;
   world.change(R"({"restoreFrom":{"backup":"nightly"}})");
   EXPECT_FALSE(may_become(suspend));
+  world.change(R"({"restoreFrom":null})");
+  EXPECT_FALSE(
+      may_become(R"({"restoreFrom":{"backup":"nightly","prefix":"prod/demo","suspendRetention":true}})"));
 }
+
+TEST_F(Restore, KeepsSuspendingRetentionIfItsSourceIsAddedAgain) {
+  const char* source = R"({"restoreFrom":{"backup":"nightly","prefix":"prod/demo","suspendRetention":true}})";
+  world.bucket.holds_jobs = true;
+  world.change(source);
+  world.change(R"({"restoreFrom":null})");
+  EXPECT_TRUE(may_become(source));
+}
+
+TEST_F(Restore, WarnsIfRetentionWasSuspendedBeforeTheStatusShowedTheStart) {
+  world.bucket.holds_jobs = true;
+  world.settle();
+  world.bucket.holds_jobs = false;
+  world.change(R"({"restoreFrom":{"suspendRetention":true}})");
+  EXPECT_TRUE(kube::text_at(world.cluster(), "/status/restore/warnings/0").contains("enabled too late"));
+}
+
+class RestoreWithChangedSource : public Restore, public ::testing::WithParamInterface<bool> {};
+
+TEST_P(RestoreWithChangedSource, ReportsTheSourceThatItHasRead) {
+  world.bucket.stores["s3://bucket/staging/demo/"]["nightly"] = Json::object();
+  world.bucket.holds_jobs = true;
+  world.settle();
+  if (const bool is_status_lost = GetParam(); is_status_lost) {
+    Json cluster = world.cluster();
+    cluster["status"].erase("restore");
+    world.kube.put(kube::kKafkaClusterKind, cluster);
+  }
+  world.bucket.holds_jobs = false;
+  world.change(R"({"restoreFrom":{"prefix":"staging/demo"}})");
+  const Json restore = world.cluster()["status"]["restore"];
+  EXPECT_EQ(restore["state"], "Completed");
+  EXPECT_EQ(restore["prefix"], "prod/demo/");
+  EXPECT_TRUE(kube::text_at(restore, "/warnings/0").contains("holds backup nightly from prod/demo/"))
+      << restore;
+}
+
+INSTANTIATE_TEST_SUITE_P(LostStatus, RestoreWithChangedSource, ::testing::Bool());
 
 TEST_F(Restore, SaysWhatAnEndpointAndAPrefixMustLookLike) {
   world.change(R"({"objectStorage":{"endpoint":"minio.test:9000"}})");

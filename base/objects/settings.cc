@@ -51,9 +51,11 @@ base::Result<CredentialSource> pod_identity_of(const StoreConfig& config,
   constexpr std::string_view kUrlVariable = "AWS_CONTAINER_CREDENTIALS_FULL_URI";
   // The AWS SDKs also send the token without TLS only to loopback and to the agent on the node.
   static const RE2 kLocalHost(R"(localhost|127(\.\d+){3}|::1|169\.254\.170\.23|fd00:ec2::23)");
-  TRY_ASSIGN(const std::string text, required_variable(config, environment, kUrlVariable));
-  TRY_ASSIGN(std::string token_file,
-             required_variable(config, environment, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"));
+  constexpr std::string_view kTokenVariable = "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE";
+  const std::string text = variable_or_empty(environment, kUrlVariable);
+  std::string token_file = variable_or_empty(environment, kTokenVariable);
+  if (text.empty() || token_file.empty())
+    return MissingIdentity{std::string(text.empty() ? kUrlVariable : kTokenVariable)};
   auto url = net::parse_http_url(text);
   if (!url || (!url->is_tls && !RE2::FullMatch(url->host, kLocalHost))) {
     return bad_config(config.credentials,
@@ -72,8 +74,11 @@ base::Result<CredentialSource> credential_source_of(const StoreConfig& config,
   if (source == "web-identity") {
     WebIdentity identity;
     TRY_ASSIGN(identity.sts_endpoint, service_url(config.sts_endpoint, "sts", region));
-    TRY_ASSIGN(identity.role_arn, required_variable(config, environment, "AWS_ROLE_ARN"));
-    TRY_ASSIGN(identity.token_file, required_variable(config, environment, "AWS_WEB_IDENTITY_TOKEN_FILE"));
+    for (const auto& [name, value] : {std::pair("AWS_ROLE_ARN", &identity.role_arn),
+                                      {"AWS_WEB_IDENTITY_TOKEN_FILE", &identity.token_file}}) {
+      *value = variable_or_empty(environment, name);
+      if (value->empty()) return MissingIdentity{name};
+    }
     identity.session_name = variable_or_empty(environment, "AWS_ROLE_SESSION_NAME");
     if (identity.session_name.empty()) identity.session_name = "penstock";
     return identity;

@@ -38,7 +38,13 @@ struct PodIdentity {
   std::string token_file;
 };
 
-using CredentialSource = std::variant<AccessKey, KeyFiles, WebIdentity, PodIdentity>;
+// EKS adds the variables of both identities when it creates a pod, unless its webhook is down. A broker must
+// start without them, so only the calls to the store fail.
+struct MissingIdentity {
+  std::string variable;
+};
+
+using CredentialSource = std::variant<AccessKey, KeyFiles, WebIdentity, PodIdentity, MissingIdentity>;
 
 struct S3Settings {
   net::HttpUrl endpoint;

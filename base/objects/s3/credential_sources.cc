@@ -144,6 +144,12 @@ aio::Task<StoreResult<Credentials>> fetch_credentials(const Environment& environ
     co_return from_source("the EKS Pod Identity Agent at " + pod->url.authority,
                           co_await call_pod_identity_agent(environment, *pod, settings.timeout, cancel));
   }
+  if (const auto* missing = std::get_if<MissingIdentity>(&settings.credentials)) {
+    co_return store_failure(Fault::kWrongCredentials,
+                            fmt::format("the environment variable {} is not set; on EKS, give the "
+                                        "ServiceAccount an IAM role, and then recreate the pod",
+                                        missing->variable));
+  }
   co_return Credentials{std::get<AccessKey>(settings.credentials)};
 }
 

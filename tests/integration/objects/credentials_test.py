@@ -105,6 +105,14 @@ class Signing(StoreTest):
         self.assertEqual([(request.target, request.headers["Authorization"]) for request in self.service.requests],
                          [("/v1/credentials", f"canary.token+{number}") for number in (1, 2)])
 
+    def test_a_missing_identity_fails_only_the_calls(self):
+        for source, variable in (("web-identity", "AWS_ROLE_ARN"), ("pod-identity", "AWS_CONTAINER_CREDENTIALS_FULL_URI")):
+            store = self.open(self.s3.endpoint, credentials=source, sts_endpoint=self.service.endpoint)
+            fault, message = store.call("put", "a", "x")
+            self.assertEqual(fault, "wrong_credentials")
+            self.assertIn(f"{variable} is not set", message)
+        self.assertEqual(self.s3.requests + self.service.requests, [])
+
     def test_files(self):
         def write_key(number):
             for name, value in zip(("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"), temporary_key(number)):

@@ -70,8 +70,11 @@ TEST(StoreSettings, UsesOnlyTheSelectedCredentialSource) {
   EXPECT_EQ(std::get<AccessKey>(s3_of({}, keys).credentials).id, "id");
   EXPECT_EQ(std::get<AccessKey>(s3_of({{"credentials", "environment"}}, keys).credentials).secret.text, "s");
   EXPECT_TRUE(parse({{"credentials", "environment"}}).error().what().ends_with("AWS_ACCESS_KEY_ID"));
-  EXPECT_TRUE(parse({{"credentials", "web-identity"}}, keys).error().what().ends_with("AWS_ROLE_ARN"));
-  EXPECT_TRUE(parse({{"credentials", "pod-identity"}}, keys).error().what().ends_with("FULL_URI"));
+  const auto missing = [&](const char* source) {
+    return std::get<MissingIdentity>(s3_of({{"credentials", source}}, keys).credentials).variable;
+  };
+  EXPECT_EQ(missing("web-identity"), "AWS_ROLE_ARN");
+  EXPECT_EQ(missing("pod-identity"), "AWS_CONTAINER_CREDENTIALS_FULL_URI");
   const S3Settings web = s3_of({{"credentials", "web-identity"}},
                                {{"AWS_ROLE_ARN", "r"}, {"AWS_WEB_IDENTITY_TOKEN_FILE", "/t"}});
   EXPECT_EQ(std::get<WebIdentity>(web.credentials).sts_endpoint.host, "sts.eu-west-1.amazonaws.com");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <ranges>
+#include <utility>
 
 #include "base/saturating.h"
 #include "broker/remote/remote_log.h"
@@ -33,8 +34,9 @@ std::vector<SegmentDeletion> select_deletions(const PartitionSegments& segments,
     if (reason) deletions.push_back({id, *reason});
   }
   // A leader that missed an advance of the log start can skip missing offsets only at the start of the log.
-  std::ranges::stable_sort(deletions, {},
-                           [&](const SegmentDeletion& deletion) { return segments.find(deletion.id)->end; });
+  std::ranges::sort(deletions, {}, [&](const SegmentDeletion& deletion) {
+    return std::pair(segments.find(deletion.id)->end, deletion.id);
+  });
   if (deletions.size() > kDeletionsMax) deletions.resize(kDeletionsMax);
   return deletions;
 }

@@ -1,7 +1,7 @@
 # Registers tests with ctest and schedules them.
 #
-# scripts/test gives ctest eight slots per core, and three more. A test takes eight slots, or four if it is listed below as one
-# that mostly waits. The three spare slots fit only background tests, which take one each and use the CPU time that the others
+# scripts/test gives ctest eight slots per core, and seven more. A test takes eight slots, or four if it is listed below as one
+# that mostly waits. The last three slots fit only background tests, which take one each and use the CPU time that the others
 # leave idle. Tests with a higher cost start first, so that no long test is left to run alone at the end.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(kafka_libs "${CMAKE_SOURCE_DIR}/build/kafka-libs")
@@ -17,7 +17,9 @@ set(PENSTOCK_TESTS_ON_9092 "^integration\\.quickstart\\." "^integration\\.docs\\
 set(PENSTOCK_TESTS_THAT_WAIT
     "^integration\\.(console|kube|metrics|releases)\\."
     "^integration\\.quorum\\.(admin_port|snapshots|static)_test$" "^integration\\.broker\\.(lost_metadata|stop)_test$"
-    "^integration\\.client\\.(lag|verbs|where)_test$" "^integration\\.replication\\.min_isr_test$" "^troubles\\.")
+    "^integration\\.client\\.(groups|lag|tools_in_trouble|verbs|where)_test$" "^integration\\.replication\\.min_isr_test$"
+    "^integration\\.backup\\." "^integration\\.broker\\.(compaction|config_safety|file_sweep)_test$"
+    "^integration\\.(environment|local|tiered)\\." "^troubles\\.")
 # These only compute, so they pass at any speed. They run at a low priority, in three queues: the linters, and two for the rest.
 set(PENSTOCK_TESTS_IN_BACKGROUND
     "^checks\\.(format|lint)$" "^sim\\." "^unit\\.operator/(cluster|topic|user)$" "^unit\\.broker/raft$")
@@ -48,7 +50,7 @@ endfunction()
 # Lets only background tests run at the same time as this one.
 function(penstock_test_takes_all_cores name)
   execute_process(COMMAND nproc OUTPUT_VARIABLE cores OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
-  math(EXPR slots "8 * ${cores}")
+  math(EXPR slots "8 * ${cores} + 4")
   # A negative cost starts it last, also after an earlier run has recorded how long it takes.
   set_tests_properties(${name} PROPERTIES PROCESSORS ${slots} COST -1)
 endfunction()

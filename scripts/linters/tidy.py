@@ -1,9 +1,10 @@
 """Runs clang-tidy on some files of a build whose modules are unity builds.
 
-Parsing the library headers takes most of clang-tidy's time. A module and its unit tests are therefore checked as one
-translation unit, without their exempt files. A unit that passed is not checked again until its flags, the config,
-clang-tidy or a file that it includes changes. The cache holds one entry for each unit.
+Parsing headers takes most of clang-tidy's time. The modules of a top-level folder and their unit tests are therefore
+checked as one translation unit, without their exempt files. A unit that passed is not checked again until its flags,
+the config, clang-tidy or a file that it includes changes. The cache holds one entry for each unit.
 """
+import ctypes.util
 import functools
 import hashlib
 import json
@@ -17,8 +18,11 @@ from pathlib import Path
 
 from linters.install import ROOT
 
-CLANG_TIDY = "clang-tidy-19"
+CLANG_TIDY = "clang-tidy-22"
 CONFIG = ROOT / ".clang-tidy"
+# Like the compiler, clang-tidy is faster with jemalloc and large pages.
+JEMALLOC = ctypes.util.find_library("jemalloc")
+ALLOCATOR = {"LD_PRELOAD": JEMALLOC, "MALLOC_CONF": "thp:always,metadata_thp:always"} if JEMALLOC else {}
 
 
 @dataclass(frozen=True)
@@ -67,13 +71,13 @@ def group(files: list[Path], build: Path) -> dict[Unit, list[Path]]:
     return groups
 
 
-def by_module(groups: dict[Unit, list[Path]]) -> list[dict[Unit, list[Path]]]:
-    """Puts the unity translation units of a module and of its unit tests together. Every other unit stays alone."""
-    modules: dict[str, dict[Unit, list[Path]]] = {}
+def by_folder(groups: dict[Unit, list[Path]]) -> list[dict[Unit, list[Path]]]:
+    """Puts the unity translation units of a top-level folder's modules and unit tests together. Every other unit stays alone."""
+    folders: dict[str, dict[Unit, list[Path]]] = {}
     for unit, files in groups.items():
-        module = re.search(r"CMakeFiles/(?:penstock|unit)_(\w+)\.dir/Unity/", unit.output)
-        modules.setdefault(module[1] if module else unit.output, {})[unit] = files
-    return list(modules.values())
+        folder = re.search(r"CMakeFiles/(?:penstock|unit)_([a-z]+)\w*\.dir/Unity/", unit.output)
+        folders.setdefault(folder[1] if folder else unit.output, {})[unit] = files
+    return list(folders.values())
 
 
 @functools.cache
@@ -104,22 +108,21 @@ def check(unit: Unit, files: list[Path], build: Path) -> str:
     if stamp.exists() and depfile.exists() and stamp.read_text() == _fingerprint(command, depfile):
         return ""
     stamp.unlink(missing_ok=True)
-    done = subprocess.run(command, capture_output=True, text=True)
+    done = subprocess.run(command, env={**os.environ, **ALLOCATOR}, capture_output=True, text=True)
     if done.returncode != 0:
         return done.stdout or f"{CLANG_TIDY} exited with {done.returncode} on {files[0]}: {done.stderr}"
     stamp.write_text(_fingerprint(command, depfile))
     return ""
 
 
-def check_module(units: dict[Unit, list[Path]], build: Path) -> str:
+def check_together(units: dict[Unit, list[Path]], build: Path) -> str:
     """Checks the units as one, or one by one if they do not compile together, for example because two define the same name."""
     if len(units) > 1:
-        # The output of the module sorts before that of its tests.
         ordered = sorted(units, key=lambda unit: unit.output)
         flags = tuple(flag for unit in ordered for flag in unit.flags if flag != "-fno-exceptions")
         findings = check(Unit(f"{ordered[0].output} and others", flags), [file for unit in ordered for file in units[unit]], build)
         error = re.search(r".*\[clang-diagnostic-error\]", findings)
         if not error:
             return findings
-        print(f"lint: checking a module and its tests separately, which is slower, because of {error[0]}", file=sys.stderr)
+        print(f"lint: checking each module separately, which is slower, because of {error[0]}", file=sys.stderr)
     return "".join(check(unit, files, build) for unit, files in units.items())

@@ -6,6 +6,8 @@ penstock_module(tests/sim
   DEPS tests/support broker/server broker/net broker/coordinator/group broker/coordinator/runtime
        broker/replication broker/storage broker/raft broker/node broker/controller broker/metadata
        broker/maintenance kafka/client kafka base base/aio base/objects)
+# The harness takes little of a run's time, and much of the build's. The modules that it runs are compiled as they ship.
+target_compile_options(penstock_tests_sim PRIVATE $<$<CONFIG:Release>:-O1>)
 penstock_precompile(tests/sim <tests/sim/client.h> <tests/sim/cluster.h> <tests/sim/history.h>)
 penstock_unit_tests(tests/sim)
 penstock_program(sim tests/sim)

@@ -42,10 +42,10 @@ class LintTest(unittest.TestCase):
         self.assertEqual(done.returncode, 1)
         self.assertRegex(done.stdout, r"a\.cc:2.*bugprone-integer-division")
 
-    def test_a_module_and_its_tests_are_checked_together_unless_their_names_collide(self):
+    def test_the_modules_of_a_folder_are_checked_together_unless_their_names_collide(self):
         (self.folder / "Unity").mkdir()
         entries = []
-        for target, source in (("penstock_m", "m.cc"), ("unit_m", "m_test.cc")):
+        for target, source in (("penstock_m", "m.cc"), ("unit_m_other", "m_test.cc")):
             unity = self.folder / "Unity" / f"{target}.cxx"
             unity.write_text(f'#include "{self.folder / source}"\n')
             entries.append({"file": str(unity), "command": f"c++ -o m/CMakeFiles/{target}.dir/Unity/unity.o -c {unity}"})

@@ -18,7 +18,7 @@ using namespace simulated;
 void for_each_seed(int count, void (*check)(base::Random&)) {
   const char* all = std::getenv("PENSTOCK_TEST_ALL");
   if (all != nullptr && std::string_view(all) == "1") count *= 30;
-  for (int seed = 0; seed < count && !testing::Test::HasFailure(); ++seed) {
+  for (int seed = 0; seed < count && !::testing::Test::HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     base::SeededRandom random(seed);
     check(random);
@@ -173,7 +173,7 @@ Execution execute(base::Random& random, Snapshot& cluster, const Options& option
   Execution execution;
   std::map<const Partition*, BrokerIds> changed;
   bool may_promise_more = true;
-  for (int batch = 0; batch < 1000 && !testing::Test::HasFailure(); ++batch) {
+  for (int batch = 0; batch < 1000 && !::testing::Test::HasFailure(); ++batch) {
     Plan planned = plan(cluster, options);
     if (std::exchange(may_promise_more, false)) {
       execution.promised_copies =

@@ -82,6 +82,9 @@ class BackupTest(NamespaceTest):
                             "isolation.level=read_committed")
         return list(done.stdout.split())
 
+    def backup(self, place: Namespace, *arguments: str) -> str:
+        return str(penstock.run([penstock.BIN / "penstock", "backup", *arguments, "-n", place.namespace], timeout=120).stdout)
+
     def start_application(self, place: Namespace, transaction_size: int) -> "subprocess.Popen[bytes]":
         """Starts Kafka's transactional copier, which aborts at random and exits at the end of its input."""
         java = ["java", *penstock.quick_jvm(), "-cp", f"{penstock.KAFKA_LIBS}/*", f"org.apache.kafka.tools.{copier.NAME}",
@@ -97,14 +100,17 @@ class BackupTest(NamespaceTest):
         self.source.produce(RECORDS, "input")
         application = self.start_application(self.source, transaction_size=5)
         before = self.committed(self.source, "output", end="-c100")
-        self.source.apply(resource("KafkaBackup", "under-load", clusterRef={"name": "demo"}))
+        self.source.apply(resource("KafkaBackup", "under-load", clusterRef={"name": "demo"}, deletionPolicy="Delete"))
         self.source.wait_ready("kafkabackup", "under-load")
         self.assertIsNone(application.poll(), "the application ended before the backup did")
         prefix = self.source.get("kafkabackup", "under-load")["status"]["prefix"]
         # The image has the time zones.
         self.assertRegex(self.source.get("kafkacluster", "demo")["status"]["backups"]["nextScheduleTime"], "-12-31T23:00:00Z$")
+        self.assertIn("under-load", self.backup(self.source, "list"))
+        self.assertIn("is intact", self.backup(self.source, "verify", "under-load"))
 
         self.kubectl("exec", "client", "--", "sh", "-c", "kill -9 $(cat /copier.pid)")
+        # Deleting the namespace keeps the backup in the bucket, whatever its deletionPolicy is.
         kubectl("delete", "namespace", self.source.namespace, "--timeout=110s")
         self.start(self.target, restoreFrom={"backup": "under-load", "prefix": prefix})
 
@@ -115,6 +121,21 @@ class BackupTest(NamespaceTest):
         self.assertEqual(self.start_application(self.target, transaction_size=5000).wait(3 * READY_SECONDS), 0)
         output = self.committed(self.target, "output")
         self.assertTrue(output == expected, f"the output has {len(output)} records, of which {len(set(output))} are distinct")
+
+    def test_retention_cannot_be_suspended_by_adding_the_source_again(self) -> None:
+        source = {"backup": "nightly", "prefix": "prod/demo"}
+        # The operator leaves a suspended cluster's restore alone, so the test can set its status.
+        self.apply_cluster(self.target, suspend=True, restoreFrom=source)
+        for was_suspended in (False, True):
+            status = {"status": {"restore": {**source, "state": "Running", "suspendRetention": was_suspended}}}
+            self.target.patch("kafkacluster", "demo", {"restoreFrom": None})
+            generation = self.target.get("kafkacluster", "demo")["metadata"]["generation"]
+            self.target.kubectl("wait", "kafkacluster/demo", f"--for=jsonpath={{.status.observedGeneration}}={generation}")
+            self.target.kubectl("patch", "kafkacluster", "demo", "--subresource=status", "--type=merge", "-p", json.dumps(status))
+            change = json.dumps({"spec": {"restoreFrom": {**source, "suspendRetention": True}}})
+            done = self.target.kubectl("patch", "kafkacluster", "demo", "--type=merge", "-p", change, check=False)
+            self.assertEqual(done.returncode == 0, was_suspended, done.stderr)
+            self.assertEqual("cannot be enabled after the restore has started" in done.stderr, not was_suspended, done.stderr)
 
     def test_a_wrong_key_is_reported_and_corrected_without_a_restart(self) -> None:
         def wait_for_storage(reason: str) -> None:

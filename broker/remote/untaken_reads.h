@@ -17,7 +17,7 @@ inline constexpr base::Duration kUntakenMax = base::seconds(300);
 
 // Returns whether another read fits. The values of `reads` have a `finished_at`, which is MonoTime::max()
 // while the read is running. Results stay as long as possible, because a slow consumer that also has local
-// records to fetch never waits for a read, and advances only by taking the result of an earlier fetch's.
+// records to fetch never waits for a read, and advances only by taking an earlier fetch's result.
 template <typename Reads>
 bool make_room_for_read(Reads& reads, std::size_t reads_max, base::MonoTime now) {
   const auto finished_at = [](const auto& entry) { return entry.second.finished_at; };

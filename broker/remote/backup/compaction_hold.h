@@ -19,8 +19,8 @@ class CompactionHold {
   CompactionHold(ClusterClient& cluster, base::Random& random) : cluster_(cluster), random_(random) {}
 
   // A broker follows the hold once it has confirmed a later hold of commits. `is_compaction_paused` is the
-  // state of this broker's cleaner, which resumes when a hold that was never released expires. ERRORS:
-  // kConflict if another broker runs a backup.
+  // state of this broker's cleaner, which resumes when a hold that was never released expires.
+  // ERRORS: kConflict if another broker runs a backup.
   aio::Task<base::Result<>> acquire(bool is_compaction_paused);
   // Call it after each read that relies on the hold. ERRORS: kConflict if the hold may have ended.
   aio::Task<base::Result<>> renew();

@@ -1,7 +1,3 @@
-if(NOT PENSTOCK_TESTS)
-  return()
-endif()
-
 penstock_module(tests/sim
   DEPS tests/support broker/server broker/net broker/coordinator/group broker/coordinator/runtime
        broker/replication broker/storage broker/raft broker/node broker/controller broker/metadata

@@ -31,4 +31,5 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      - run: tests/e2e/nest-cgroups
       - run: .ci/run

@@ -55,7 +55,12 @@ class WorkflowsTest(unittest.TestCase):
 
     def test_they_run_only_the_projects_scripts(self):
         commands = [line for path in self.workflows for line in re.findall(r"\brun: (.*)", path.read_text())]
-        self.assertEqual(commands, [".ci/run", 'scripts/release "$REGISTRY" dist'])
+        self.assertEqual(commands, ["tests/e2e/nest-cgroups", ".ci/run", "tests/e2e/nest-cgroups", 'scripts/test --all "$STAGE"',
+                                    'scripts/release "$REGISTRY" dist'])
+
+    def test_the_scheduled_workflow_runs_every_stage(self):
+        stages = re.search(r"^all_stages=\((.*)\)$", (ROOT / "scripts/test").read_text(), re.MULTILINE)[1].split()
+        self.assertIn(f"stage: [{', '.join(stages)}]", (ROOT / ".github/workflows/extended.yaml").read_text())
 
     @unittest.skipUnless(shutil.which("actionlint"), "actionlint is not installed")
     def test_actionlint_finds_nothing(self):

@@ -1,8 +1,12 @@
-add_executable(bench-rdkafka rdkafka_client.cc)
+# No test runs these two programs, so they are built only by name and by `scripts/test --all`.
+if(NOT PENSTOCK_TEST_ALL)
+  set(on_demand EXCLUDE_FROM_ALL)
+endif()
+add_executable(bench-rdkafka ${on_demand} rdkafka_client.cc)
 target_link_libraries(bench-rdkafka PRIVATE PkgConfig::RDKAFKA)
 set_target_properties(bench-rdkafka PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
 
-add_executable(bench-planner planner.cc)
+add_executable(bench-planner ${on_demand} planner.cc)
 target_link_libraries(bench-planner PRIVATE penstock_operator_rebalance_planner)
 set_target_properties(bench-planner PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Benchmarks Penstock against a warm Apache Kafka, the floor and an earlier release, and writes docs/benchmarks.md.
 
-    ninja -C build/release penstock penstock-broker bench-load bench-floor
+    ninja -C build/release penstock penstock-broker bench-load bench-floor bench-planner bench-rdkafka
     tests/bench/run.py                                        Measure the rows, and write the page.
     tests/bench/run.py --rows all                             Also run the other sections' scripts, which need every target built.
     tests/bench/run.py --quick --rows small --previous DIR    Compare two builds on one row.

@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 """Faults on three real brokers under load, and a checker of every acknowledged record.
 
-    tests/faults/run.py --fault F1 --episodes 20 [--seed 7] [--writers java,go] [--compacted] [--transactions] [--record]
-    tests/faults/run.py --list
+    tests/faults/run.py --fault F1 --episodes 20 [--seed 7] [--writers java,go] [--compacted] [--transactions]
+    tests/faults/run.py --list | --write-page
 
 An episode does harm and takes it back; then records must be acknowledged again and every replica be in sync within
 60 seconds. At the end of a run each acknowledged record must be where its producer was told, once, and the replicas
-be equal byte by byte. --record replaces the fault's result in docs/faults.tsv and docs/internals/faults.md.
+be equal byte by byte. --write-page updates the list of faults in docs/internals/faults.md.
 
 Writers are Java's VerifiableProducer and a franz-go producer (needs Go), each with a topic of its own: three replicas,
 min.insync.replicas=2, acks=all, idempotent. With --compacted the cleaner never leaves the topics alone, and of each key
@@ -61,8 +61,7 @@ def run(fault, args):
                 if some:
                     is_good = False
                     print(f"  {what}: {some[:5]}", flush=True)
-            name = fault.name + report.suffix(needs, fault.needs)
-            return report.Run(name, episodes, seed, "+".join(writers), acked, len(lost), len(doubled), len(failed),
+            return report.Run(fault.name, episodes, acked, len(lost), len(doubled), len(failed),
                               max(recovered), statistics.median(pauses), max(pauses))
     finally:
         if is_good:
@@ -80,28 +79,28 @@ def main():
     parser.add_argument("--compacted", action="store_true", help="with the log cleaner at work")
     parser.add_argument("--transactions", action="store_true", help="with clients that copy records in transactions")
     parser.add_argument("--copiers", default="java,go,python", help="which: Kafka's own, franz-go, librdkafka")
-    parser.add_argument("--record", action="store_true")
+    parser.add_argument("--write-page", action="store_true", help="update the list of faults in the manual, and exit")
     parser.add_argument("--list", action="store_true")
     args = parser.parse_args()
     if args.compacted and args.transactions:
         parser.error("of a compacted topic not every record is copied")
+    if args.write_page:
+        report.write_page()
+        return 0
     if args.list:
         for fault in CATALOGUE.values():
             print(f"{fault.name:4} {fault.what}")
         return 0
     names = list(CATALOGUE) if args.fault == "all" else args.fault.split(",")
-    is_good = True
+    runs = []
     for name in names:
         try:
-            done = run(CATALOGUE[name], args)
+            runs.append(run(CATALOGUE[name], args))
         except AssertionError as error:
             print(f"{name} failed: {error}", flush=True)
-            is_good = False
-            continue
-        is_good = is_good and done.is_good
-        if args.record:
-            report.record(done)
-    return 0 if is_good else 1
+    if runs:
+        print(f"\n{report.results_table(runs)}")
+    return 0 if len(runs) == len(names) and all(done.is_good for done in runs) else 1
 
 
 if __name__ == "__main__":

@@ -22,7 +22,6 @@ from suite import ROOT, BenchError, Sample, machine, page, stats, tiered
 from suite.report import table
 from suite.results import RowResult
 from suite.session import QUIET_TIMEOUT_SECONDS, progress
-from suite.targets import Check
 
 SECTION = "object-storage"
 DEFAULTS = {"pairs": 5, "megabytes": 600}  # These are also the least that the page accepts.
@@ -32,7 +31,7 @@ Lines = list[list[str]]
 
 
 class Benchmark:
-    """Each row returns lines with a figure, two measured values, their comparison, the target and the result."""
+    """Each row returns lines with a figure, two measured values and their comparison."""
 
     def __init__(self, options: argparse.Namespace, directory: pathlib.Path, bucket: tiered.Bucket) -> None:
         self.options, self.directory, self.bucket = options, directory, bucket
@@ -59,7 +58,7 @@ class Benchmark:
             self.bucket.download(keys)  # Both readers find the objects in MinIO's page cache.
             result = self.interleave({"consumer": lambda: tiered.measure_remote_read(system),
                                       "download": lambda: self.bucket.download(keys)})
-        return [ratio_line("Remote read in MB/s: one consumer, and a plain download", result, "megabytes_per_second", 0.7, True)]
+        return [ratio_line("Remote read in MB/s: one consumer, and a plain download", result, "megabytes_per_second")]
 
     def upload(self) -> Lines:
         def run(bucket: tiered.Bucket | None) -> Sample:
@@ -68,9 +67,8 @@ class Benchmark:
 
         result = self.interleave({"tiered": lambda: run(self.bucket), "untiered": lambda: run(None)})
         added = [a - b for a, b in zip(result.values("tiered", "memory_mb"), result.values("untiered", "memory_mb"), strict=True)]
-        return [ratio_line("Broker CPU s/GB produced: with uploads, and without", result, "cpu_seconds_per_gb", 1.25),
-                ["Peak anonymous memory in MB: tiered, and untiered", *medians(result, "memory_mb"), f"Adds {stats.spread(added)}",
-                 "Adds at most 64", verdict(statistics.median(added) <= 64)]]
+        return [ratio_line("Broker CPU s/GB produced: with uploads, and without", result, "cpu_seconds_per_gb"),
+                ["Peak anonymous memory in MB: tiered, and untiered", *medians(result, "memory_mb"), f"Adds {stats.spread(added)}"]]
 
     def replace(self) -> Lines:
         with contextlib.ExitStack() as stack:
@@ -84,45 +82,41 @@ class Benchmark:
                 runs[name] = functools.partial(tiered.measure_replacement, system)
             result = self.interleave(runs)
         sizes = f"{self.megabytes:,} MB of remote data, and {self.megabytes // 10:,} MB"
-        return [ratio_line(f"Seconds to replace a broker: {sizes}", result, "seconds", 1),
-                ["MB that the new broker copies, in the same two cases", *medians(result, "copied_mb"), "", "", ""]]
+        return [ratio_line(f"Seconds to replace a broker: {sizes}", result, "seconds"),
+                ["MB that the new broker copies, in the same two cases", *medians(result, "copied_mb"), ""]]
 
     def backup(self) -> Lines:
         result = self.interleave({"backup": lambda: tiered.measure_backups(self.directory, self.bucket, self.megabytes,
                                                                            self.segment_bytes)})
+        if any(result.values("backup", "second_data_objects")):
+            raise BenchError("The second backup of an idle cluster uploaded records again.")
 
-        def line(label: str, key: str, target: str = "", is_met: bool = True) -> list[str]:
+        def line(label: str, key: str) -> list[str]:
             values = result.values("backup", key)
             measured = f"{statistics.median(values):,.0f} ({min(values):,.0f}-{max(values):,.0f})"
-            return [label, measured, "", "", target, verdict(is_met) if target else ""]
+            return [label, measured, "", ""]
 
         return [line("Backup in MB/s", "backup_megabytes_per_second"), line("Restore in MB/s", "restore_megabytes_per_second"),
-                line("Objects added by a second backup of an idle cluster", "second_objects", "Only its manifest and metadata",
-                     max(result.values("backup", "second_data_objects")) == 0),
+                line("Objects added by a second backup of an idle cluster", "second_objects"),
                 line("Bytes uploaded by that backup", "second_bytes")]
 
 
 ROWS = {"read": Benchmark.read, "upload": Benchmark.upload, "replace": Benchmark.replace, "backup": Benchmark.backup}
 
 
-def verdict(is_met: bool) -> str:
-    return "Met" if is_met else "**Missed**"
-
-
 def medians(result: RowResult, key: str) -> list[str]:
     return [stats.number(statistics.median(result.values(name, key))) for name in result.samples]
 
 
-def ratio_line(label: str, result: RowResult, key: str, limit: float, is_minimum: bool = False) -> list[str]:
-    check = Check(label, limit, is_minimum, result.ratio(key, *result.samples))
-    return [label, *medians(result, key), str(check.measured), f"At {'least' if is_minimum else 'most'} {limit:g}", check.verdict]
+def ratio_line(label: str, result: RowResult, key: str) -> list[str]:
+    return [label, *medians(result, key), str(result.ratio(key, *result.samples))]
 
 
 def section_text(options: argparse.Namespace, lines: Sequence[Sequence[str]]) -> str:
     return (f"Measured on {machine.describe(options.directory)}.\nEach row has {options.pairs} interleaved runs with "
             f"{options.megabytes:,} MB in {SEGMENTS} segments. A figure is the median. A ratio is the first divided by the\n"
             "second: the geometric mean over the pairs, with the range in parentheses.\n\n"
-            + table(["Figure", "First", "Second", "Ratio", "Target", "Result"], lines))
+            + table(["Figure", "First", "Second", "Ratio"], lines))
 
 
 def parse_arguments() -> argparse.Namespace:

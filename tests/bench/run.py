@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""Benchmarks Penstock against a warm Apache Kafka, the floor and an earlier release, and writes docs/benchmarks.md.
+"""Benchmarks Penstock against a warm Apache Kafka and the floor, and writes docs/benchmarks.md.
 
     ninja -C build/release penstock penstock-broker bench-load bench-floor bench-planner bench-rdkafka
     tests/bench/run.py                                        Measure the rows, and write the page.
-    tests/bench/run.py --rows all                             Also run the other sections' scripts, which need every target built.
+    tests/bench/run.py --rows all                             Also run the other benchmarks, which need every target built.
     tests/bench/run.py --quick --rows small --previous DIR    Compare two builds on one row.
 
 Results are saved after each row, and the same command resumes an interrupted run. The page is written only when every row
-has been measured on every system with at least the default settings. The clients come from PENSTOCK_BIN, and Kafka's jars
-from PENSTOCK_KAFKA_LIBS.
+has been measured on Penstock, Kafka and the floor with at least the default settings, and it never shows an earlier build.
+The clients come from PENSTOCK_BIN, and Kafka's jars from PENSTOCK_KAFKA_LIBS.
 """
 import argparse
 import hashlib
@@ -24,7 +24,7 @@ from suite.results import Results
 from suite.rows import MEMORY, ROW_BY_NAME, ROWS, Kind
 from suite.scripts import SCRIPTS, run_script
 from suite.session import QUIET_TIMEOUT_SECONDS, Session, progress
-from suite.systems import BENCH_PROGRAMS, FLOOR, KAFKA, PENSTOCK, PREVIOUS, SYSTEMS, release_programs
+from suite.systems import BENCH_PROGRAMS, FLOOR, KAFKA, PAGE_SYSTEMS, PENSTOCK, PREVIOUS, SYSTEMS, release_programs
 from suite.workload import Workload
 
 import penstock  # isort: skip  The suite package puts it on the path.
@@ -32,7 +32,7 @@ import penstock  # isort: skip  The suite package puts it on the path.
 ROW_GROUPS = {"load": [*ROW_BY_NAME, MEMORY], "scripts": [*SCRIPTS], "all": [*ROW_BY_NAME, MEMORY, *SCRIPTS]}
 # These defaults are also the least that the page accepts.
 DEFAULTS = {"pairs": 5, "seconds": 3, "warmup_window": 15, "warmup_max": 900}
-BASELINE = "7755a15"  # The targets are relative to this release.
+LAST_RELEASE = (ROOT / "tests/fixtures/releases.txt").read_text().split()[-1]
 FREE_GB_PER_WINDOW_SECOND = 2
 
 
@@ -40,9 +40,9 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
     add("--rows", default="load", help=f"Comma-separated rows, or load (the default), scripts or all: {', '.join(ROW_GROUPS['all'])}.")
-    add("--systems", help=f"Comma-separated systems (default {','.join(SYSTEMS)}).")
+    add("--systems", help=f"Comma-separated systems (default {','.join(PAGE_SYSTEMS)}, and {PREVIOUS} with --previous).")
     add("--penstock", type=pathlib.Path, default=penstock.BIN, metavar="DIR", help="The build to measure (default PENSTOCK_BIN).")
-    add("--previous", default=BASELINE, metavar="DIR|REVISION", help="The earlier build, or a revision to build (default %(default)s).")
+    add("--previous", metavar="DIR|REVISION", help=f"The earlier build, or a revision to build (default {LAST_RELEASE}).")
     add("--pairs", type=int, help="Runs of each row on each system (default 5).")
     add("--seconds", type=float, help="Length of a run's window (default 3).")
     add("--warmup-window", type=float, metavar="SECONDS", help="Length of the windows that show whether Kafka is warm (default 15).")
@@ -61,7 +61,8 @@ def parse_arguments() -> argparse.Namespace:
         if not getattr(options, name) > 0:
             parser.error(f"--{name.replace('_', '-')} must be positive")
     options.rows = [name for word in options.rows.split(",") for name in ROW_GROUPS.get(word, [word])]
-    systems = options.systems.split(",") if options.systems else [PENSTOCK, PREVIOUS] if options.quick else SYSTEMS
+    default_systems = [PENSTOCK, PREVIOUS] if options.quick else SYSTEMS if options.previous else PAGE_SYSTEMS
+    systems = options.systems.split(",") if options.systems else default_systems
     options.systems = [system for system in SYSTEMS if system in systems]
     if unknown := (set(options.rows) - set(ROW_GROUPS["all"])) | (set(systems) - set(SYSTEMS)):
         parser.error(f"unknown rows or systems: {', '.join(sorted(unknown))}")
@@ -143,15 +144,13 @@ def run_scripts(options: argparse.Namespace, results: Results) -> list[str]:
 
 def run(options: argparse.Namespace) -> None:
     is_full_strength = not options.quick and all(getattr(options, name) >= least for name, least in DEFAULTS.items())
-    if is_full_strength and set(ROW_GROUPS["load"]) <= set(options.rows) and len(options.systems) == len(SYSTEMS):
+    if is_full_strength and set(ROW_GROUPS["load"]) <= set(options.rows) and set(PAGE_SYSTEMS) <= set(options.systems):
         page.check_markers(options.page)
     programs = {PENSTOCK: options.penstock.resolve()}
     if PREVIOUS in options.systems:
-        programs[PREVIOUS] = release_programs(options.previous)
+        programs[PREVIOUS] = release_programs(options.previous or LAST_RELEASE)
     options.directory.mkdir(parents=True, exist_ok=True)
-    # A directory is named after the revision in its path, if it is the baseline's.
-    previous_name = options.previous if "/" not in options.previous else BASELINE if BASELINE in options.previous else "Previous"
-    results = Results(describe_setup(options, programs), machine.describe(options.directory), previous_name)
+    results = Results(describe_setup(options, programs), machine.describe(options.directory))
     if not options.quick:
         results.resume(options.directory / "results.json")
         machine.wait_until_quiet(timeout_seconds=5)
@@ -161,10 +160,10 @@ def run(options: argparse.Namespace) -> None:
     measure_rows(options, session, results)
     failed_scripts = run_scripts(options, results)
     sections = report.sections(results) | report.script_sections(results)
-    print("\n\n".join(text for name, text in sections.items() if not (options.quick and name in ("conditions", "targets"))))
-    if is_full_strength and all(is_measured(results, name, SYSTEMS) for name in ROW_GROUPS["load"]):
+    print("\n\n".join(text for name, text in sections.items() if not (options.quick and name == "conditions")))
+    if is_full_strength and all(is_measured(results, name, PAGE_SYSTEMS) for name in ROW_GROUPS["load"]):
         page.check_markers(options.page)
-        page.write(options.page, results)
+        page.write(options.page, results.only(PAGE_SYSTEMS))
         progress(f"wrote {options.page}")
     elif not options.quick:
         progress(f"wrote {options.directory / 'report.md'}; the page needs every row and system, with at least the default settings")

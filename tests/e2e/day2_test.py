@@ -2,7 +2,7 @@
 """What is done to three brokers on Kubernetes, and what befalls them, while Java's producer in the cluster writes with
 acks=all: nothing is lost, nothing falls below min.insync.replicas by our act, and how long a client waits.
 
-Prints a row for each phase: the longest time between two acknowledgements of one partition. docs/benchmarks.md has them.
+Prints a row for each phase: the longest time between two acknowledgements of one partition.
 Only on a cluster of tests/e2e/cluster: what is killed is killed at its containerd.
 """
 import json

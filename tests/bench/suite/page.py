@@ -7,7 +7,7 @@ from . import BenchError, report
 from .plots import plots
 from .results import Results
 
-REQUIRED_SECTIONS = ("load", "plots", "conditions", "memory", "targets")
+REQUIRED_SECTIONS = ("load", "plots", "conditions", "memory")
 END = "<!-- /bench -->"
 # A section that lacks its end marker must not reach into the next one.
 SECTION = re.compile(rf"^<!-- bench: (\S+) -->\n(?:(?!<!-- bench: ).*\n)*?{END}$", re.MULTILINE)

@@ -7,8 +7,7 @@ from .results import Results, RowResult
 from .rows import MEMORY, ROWS, Figure, Row
 from .scripts import SCRIPTS
 from .stats import number, spread
-from .systems import FLOOR, KAFKA, PENSTOCK, PREVIOUS, SYSTEMS
-from .targets import Check, every_row_checks, named_checks, system_label
+from .systems import FLOOR, KAFKA, PENSTOCK, SYSTEMS
 
 
 def table(header: Sequence[str], lines: Iterable[Sequence[str]]) -> str:
@@ -28,26 +27,38 @@ def median_cell(result: RowResult, system: str, key: str) -> str:
     return number(statistics.median(values)) if values else ""
 
 
+def ratio_cell(result: RowResult, figure: Figure, other: str) -> str:
+    """Marks the ratio if the other system is ahead, unless that is the floor."""
+    ratio = result.ratio(figure.key, PENSTOCK, other)
+    if ratio is None:
+        return ""
+    if other == FLOOR or (ratio.mean >= 1 if figure.is_rate else ratio.mean <= 1):
+        return str(ratio)
+    low, high = ratio.interval
+    return f"**{ratio}**" + (", within noise" if low < 1 < high else "")
+
+
 def figure_cells(row: Row, result: RowResult, figure: Figure, systems: Sequence[str]) -> list[str]:
     cells = {system: median_cell(result, system, figure.key) for system in systems}
     if cells.get(KAFKA) and not result.is_kafka_settled:
         cells[KAFKA] += f" (not settled after {result.warmup_seconds / 60:.0f} min)"
     if FLOOR in cells and row.why_no_floor:
         cells[FLOOR] = "No floor"
-    return [*cells.values(), *(str(result.ratio(figure.key, PENSTOCK, other) or "") for other in systems if other != PENSTOCK)]
+    return [*cells.values(), *(ratio_cell(result, figure, other) for other in systems if other != PENSTOCK)]
 
 
 def load_section(results: Results) -> str:
     systems = measured_systems(results)
-    header = ["Row", "Figure", *(system_label(results, system) for system in systems),
-              *(f"÷ {system_label(results, system)}" for system in systems if system != PENSTOCK)]
+    header = ["Row", "Figure", *(system.capitalize() for system in systems),
+              *(f"÷ {system.capitalize()}" for system in systems if system != PENSTOCK)]
     lines = [["" if index else f"{row.title} (`{row.name}`)", figure.label, *figure_cells(row, result, figure, systems)]
              for row, result in measured_rows(results) for index, figure in enumerate(row.figures)]
     notes = [f"- `{row.name}` has no floor. {row.why_no_floor}" for row, _ in measured_rows(results)
              if row.why_no_floor and FLOOR in systems]
     method = (f"Measured on {results.machine}.\nEach row has {results.setup['pairs']} interleaved runs on each system, with windows of "
               f"{results.setup['seconds']} s. A figure is the median. A ratio is Penstock divided by\nthe other system: the geometric mean "
-              "over the pairs, with the range in parentheses.")
+              "over the pairs, with the range in parentheses. A bold ratio means that the other broker is ahead,\n"
+              'and "within noise" that the 95% confidence interval of that ratio contains 1.')
     return "\n\n".join(filter(None, [method, table(header, lines), "\n".join(notes)]))
 
 
@@ -79,24 +90,8 @@ def memory_section(results: Results) -> str:
     def cell(values: Sequence[float]) -> str:
         return spread(values) if values else ""
 
-    return table(["Anonymous memory in MB", *(system_label(results, system) for system in result.samples)],
+    return table(["Anonymous memory in MB", *(system.capitalize() for system in result.samples)],
                  [[label, *(cell(result.values(system, key)) for system in result.samples)] for key, label in labels.items()])
-
-
-def targets_section(results: Results) -> str:
-    def line(check: Check) -> list[str]:
-        return [check.subject, f"At {'least' if check.is_minimum else 'most'} {check.limit:g}", str(check.measured or ""), check.verdict]
-
-    lines = [line(check) for check in named_checks(results)]
-    for other in (KAFKA, PREVIOUS):
-        checks = every_row_checks(results, other)
-        met, measured = sum(check.is_met for check in checks), [check for check in checks if check.measured]
-        exceptions = [line(check) for check in measured if check.verdict != "Met"]
-        verdict = "**Missed**" if met < len(measured) else "Not measured" if met < len(checks) else "Met"
-        lines += [[f"Every figure of every row, against {system_label(results, other)}", "Not behind", f"{met} of {len(checks)} figures",
-                   verdict + ("; see the next lines" if exceptions else "")], *exceptions]
-    return (table(["Target", "Limit", "Measured", "Result"], lines)
-            + '\n\nThe geometric mean decides. "Within noise" means that its 95% confidence interval contains the limit.')
 
 
 def script_sections(results: Results) -> dict[str, str]:
@@ -108,4 +103,4 @@ def sections(results: Results) -> dict[str, str]:
     found = {"load": load_section(results), "conditions": conditions_section(results)} if measured_rows(results) else {}
     if MEMORY in results.rows:
         found[MEMORY] = memory_section(results)
-    return found | ({"targets": targets_section(results)} if results.rows else {})
+    return found

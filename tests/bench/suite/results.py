@@ -2,6 +2,7 @@
 import dataclasses
 import json
 import pathlib
+from collections.abc import Collection
 
 from . import BenchError, Sample
 from .stats import Ratio
@@ -26,9 +27,14 @@ class RowResult:
 class Results:
     setup: dict[str, str]  # It holds the settings and the programs' checksums, which a resumed run must share.
     machine: str
-    previous_name: str
     rows: dict[str, RowResult] = dataclasses.field(default_factory=dict)
     scripts: dict[str, str] = dataclasses.field(default_factory=dict)
+
+    def only(self, systems: Collection[str]) -> "Results":
+        """Returns a copy without the samples of other systems."""
+        rows = {name: dataclasses.replace(row, samples={system: found for system, found in row.samples.items() if system in systems})
+                for name, row in self.rows.items()}
+        return dataclasses.replace(self, rows=rows)
 
     def save(self, path: pathlib.Path) -> None:
         path.with_suffix(".new").write_text(json.dumps(dataclasses.asdict(self), indent=1))

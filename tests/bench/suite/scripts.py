@@ -1,4 +1,4 @@
-"""Runs the scripts behind the other sections of docs/benchmarks.md. Each has its own method and prints its own figures."""
+"""Runs the other benchmarks of docs/benchmarks.md. Each has its own method and prints its own figures."""
 import pathlib
 import subprocess
 import sys

@@ -14,6 +14,7 @@ from . import ROOT, BenchError
 from .rows import Row
 
 PENSTOCK, KAFKA, FLOOR, PREVIOUS = SYSTEMS = ("penstock", "kafka", "floor", "previous")
+PAGE_SYSTEMS = (PENSTOCK, KAFKA, FLOOR)
 BENCH_PROGRAMS = penstock.BIN.parent / "tests"
 JVM = ("-Xms1g", "-Xmx1g", "-XX:+UseParallelGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")
 # Kafka gets one network thread for each of two cores. The delay lets it remove the files of a deleted topic from the start.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the benchmark's statistics, verdicts, saved results and page writer."""
+"""Checks the benchmark's statistics, tables, saved results and page writer."""
 import pathlib
 import sys
 import tempfile
@@ -8,18 +8,19 @@ from unittest import mock
 from xml.etree import ElementTree
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
-from suite import ROOT, BenchError, machine, page, plots, report, stats, targets
+from suite import ROOT, BenchError, machine, page, plots, report, stats
 from suite.results import Results, RowResult
 from suite.rows import MEMORY, ROWS
 from suite.scripts import SCRIPTS
 from suite.stats import Ratio
+from suite.systems import PAGE_SYSTEMS
 
 COSTS = {"penstock": 10, "kafka": 40, "floor": 8, "previous": 20}
 
 
 def complete_results():
-    """Returns results that meet every target."""
-    results = Results({"pairs": "5", "seconds": "3"}, "a test machine", "1234abc")
+    """Returns results in which Penstock is ahead of every system but the floor."""
+    results = Results({"pairs": "5", "seconds": "3"}, "a test machine")
     for row in ROWS:
         conditions = {"client_cores": 0.5, "idle_systems_cores": 0.01, "other_cores": 0.02, "compiler_share": 0.01}
         samples = {system: [conditions | {figure.key: 1000 / cost if figure.is_rate else cost for figure in row.figures} for _ in range(5)]
@@ -64,7 +65,7 @@ class StatsTest(unittest.TestCase):
             machine.wait_until_quiet(-1)
 
 
-class TargetsTest(unittest.TestCase):
+class ReportTest(unittest.TestCase):
     def setUp(self):
         self.results = complete_results()
 
@@ -72,37 +73,36 @@ class TargetsTest(unittest.TestCase):
         for sample, value in zip(self.results.rows[row].samples["penstock"], values):
             sample[key] = value
 
-    def missed(self):
-        return [check.subject for check in targets.named_checks(self.results) if not check.is_met]
+    def marked(self):
+        return lines_with(report.load_section(self.results), "**")
 
-    def test_good_results_meet_every_target(self):
-        self.assertEqual(len(lines_with(report.targets_section(self.results), "| Met |")), 14)
-
-    def test_a_cost_must_be_below_its_limit_and_a_rate_above(self):
-        self.set_figure("small", "cpu_us_per_request", [11] * 5)
-        self.set_figure("fsync", "requests_per_second", [74] * 5)
-        self.set_figure(MEMORY, "connections_2000_mb", [11] * 5)
-        self.assertEqual([subject.split(": ")[-1] for subject in self.missed()],
-                         ["CPU µs/request ÷ Floor", "Requests/s ÷ Kafka", "Memory added by 2,000 connections ÷ by 200"])
-
-    def test_a_figure_that_is_behind_is_named(self):
+    def test_only_a_broker_that_is_ahead_is_marked(self):
+        self.assertEqual(self.marked(), [])
         self.set_figure("cold", "end_to_end_p99_ms", [30] * 5)
-        summary, detail = lines_with(report.targets_section(self.results), "**Missed**")
-        self.assertIn("against 1234abc", summary)
-        self.assertIn("cold reader: End-to-end p99 ms ÷ 1234abc | At most 1 | 1.50 (1.50-1.50)", detail)
+        (line,) = self.marked()
+        self.assertTrue(line.endswith("| 0.75 (0.75-0.75) |  | **1.50 (1.50-1.50)** |"), line)
+
+    def test_a_higher_cost_and_a_lower_rate_are_behind(self):
+        self.results = self.results.only(PAGE_SYSTEMS)
+        self.set_figure("small", "cpu_us_per_request", [50] * 5)
+        self.set_figure("fsync", "requests_per_second", [20] * 5)
+        self.assertEqual([line.split("**")[1] for line in self.marked()], ["1.25 (1.25-1.25)", "0.80 (0.80-0.80)"])
 
     def test_a_wide_spread_is_reported_as_noise(self):
-        self.set_figure("small-3", "cpu_us_per_request", [6, 8, 11, 15, 19])
-        self.assertEqual([check.verdict for check in targets.named_checks(self.results) if "noise" in check.verdict], ["Met, within noise"])
+        self.set_figure("small-3", "cpu_us_per_request", [12, 16, 22, 30, 38])
+        (line,) = self.marked()
+        self.assertTrue(line.endswith("**1.09 (0.60-1.90)**, within noise |"), line)
 
-    def test_a_missing_row_meets_no_target(self):
-        del self.results.rows["fsync"], self.results.rows[MEMORY]
-        self.assertEqual(len(lines_with(report.targets_section(self.results), "| Not measured |")), 8)
+    def test_the_page_leaves_out_the_earlier_build(self):
+        def text(results):
+            return "".join([*report.sections(results).values(), *(svg for _, svg in plots.plots(results).values())])
+
+        self.assertNotIn("Previous", text(self.results.only(PAGE_SYSTEMS)))
+        self.assertIn("Previous", text(self.results))
 
     def test_an_unsettled_kafka_is_flagged_wherever_it_appears(self):
         self.results.rows["small"].is_kafka_settled, self.results.rows["small"].warmup_seconds = False, 905
         self.assertIn("| 10.0 | 40.0 (not settled after 15 min) | 8.00 | 20.0 | 0.25 (", report.load_section(self.results))
-        self.assertIn("Met, but Kafka had not settled", report.targets_section(self.results))
         self.assertIn(">small (not settled)<", plots.plots(self.results)["benchmark-cpu.svg"][1])
 
 
@@ -142,10 +142,10 @@ class FilesTest(unittest.TestCase):
     def test_a_run_resumes_only_with_the_same_setup(self):
         path, saved = self.directory / "results.json", complete_results()
         saved.save(path)
-        resumed = Results(dict(saved.setup), "the next day", "1234abc")
+        resumed = Results(dict(saved.setup), "the next day")
         resumed.resume(path)
         self.assertEqual(resumed, saved)
-        self.assertRaisesRegex(BenchError, "different values of: pairs", Results({"pairs": "6"}, "", "").resume, path)
+        self.assertRaisesRegex(BenchError, "different values of: pairs", Results({"pairs": "6"}, "").resume, path)
 
     def test_every_script_exists(self):
         scripts = [word for command in SCRIPTS.values() for word in command.split() if word.endswith(".py")]

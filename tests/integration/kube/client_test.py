@@ -20,6 +20,14 @@ class ClientTest(KubeTest):
         answer = client.call(op, **fields)
         return answer, time.monotonic() - begin
 
+    def check_times_out(self, client, attempts):
+        """The client's own deadline of 1 s ends each attempt of a call, and it makes no further attempt."""
+        before = client.ok("requests").get("GET 0", 0)
+        answer = client.call("get", **GET_A)
+        self.assertEqual(answer["error"], "timed_out")
+        self.assertIn("timed out waiting for the response after 1 s", answer["what"])
+        self.assertEqual(client.ok("requests")["GET 0"] - before, attempts)
+
     def test_lists_in_pages_and_starts_again_when_they_expire(self):
         for i in range(5):
             self.put(f"n{i}")
@@ -107,10 +115,8 @@ class ClientTest(KubeTest):
         for fault in (Silence(), Silence(30), Trickle(0.2)):
             self.proxy.clear()
             self.proxy.on("GET", ONE, fault, times=None)
-            answer, seconds = self.timed(client, "get", **GET_A)
-            self.assertEqual(answer["error"], "timed_out", fault)
-            self.assertIn("timed out waiting for the response after 1 s", answer["what"])
-            self.assertLess(seconds, 10, fault)
+            with self.subTest(fault):
+                self.check_times_out(client, attempts=2)
 
     def test_connecting_is_bounded_too(self):
         with socket.socket() as full, socket.socket() as first, socket.socket() as second:
@@ -123,9 +129,7 @@ class ClientTest(KubeTest):
             for scheme in ("http", "https"):
                 self.config.write_text(kubeconfig(f"{scheme}://127.0.0.1:{full.getsockname()[1]}"))
                 client = self.client("--call-timeout-ms", "1000", "--attempts", "1")
-                answer, seconds = self.timed(client, "get", **GET_A)
-                self.assertEqual(answer["error"], "timed_out")
-                self.assertLess(seconds, 5)
+                self.check_times_out(client, attempts=1)
 
     def test_a_handshake_that_hangs_is_bounded_too(self):
         with socket.socket() as silent:
@@ -133,9 +137,7 @@ class ClientTest(KubeTest):
             silent.listen(5)
             self.config.write_text(kubeconfig(f"https://127.0.0.1:{silent.getsockname()[1]}"))
             client = self.client("--call-timeout-ms", "1000", "--attempts", "2")
-            answer, seconds = self.timed(client, "get", **GET_A)
-            self.assertEqual(answer["error"], "timed_out")
-            self.assertLess(seconds, 8)
+            self.check_times_out(client, attempts=2)
 
     def test_a_slow_server_is_waited_for(self):
         client = self.client("--call-timeout-ms", "20000")

@@ -5,7 +5,6 @@ import pathlib
 import re
 import signal
 import subprocess
-import time
 import unittest
 import urllib.error
 import urllib.request
@@ -93,12 +92,14 @@ class OperatorTest(KubeTest):
 
     def test_a_leader_that_is_stopped_gives_the_lease_back(self):
         first, second = self.two_replicas()
-        begin = time.monotonic()
         first.process.send_signal(signal.SIGTERM)
         self.assertEqual(first.process.wait(timeout=30), 0, first.log())
+        before = second.proxy.count(".*", LEASE)
+        self.assertIn("Released leader lease", first.log())
         wait_until(second.leads, PATIENCE, f"the second leads: {second.log()}")
-        # Much sooner than the lease expires.
-        self.assertLess(time.monotonic() - begin, 12)
+        # The second acquires the lease on its first read after the release. Waiting for it to expire would take several reads.
+        methods = [request.method for request in second.proxy.find(".*", LEASE)]
+        self.assertLessEqual(methods.index("PATCH"), before + 1, methods)
         wait_until(lambda: second.passes() > 0, PATIENCE, f"the second works: {second.log()}")
         self.assertEqual(self.server("GET", LEASE)["spec"]["leaseTransitions"], 1)
         second.process.send_signal(signal.SIGTERM)
@@ -131,11 +132,14 @@ class OperatorTest(KubeTest):
         wait_until(operator.leads, PATIENCE, operator.log())
         operator.proxy.set_silent(True)
         self.put_topic()
-        begin = time.monotonic()
         operator.process.send_signal(signal.SIGTERM)
-        operator.process.wait(timeout=60)
-        # A pod has 30 s.
-        self.assertLess(time.monotonic() - begin, 20)
+        status = operator.process.wait(timeout=30)
+        # Only the election's timeouts delay the exit: the attempt to release the lease times out, or the renew deadline passes first.
+        stopping = operator.log().partition("Received SIGTERM")[2]
+        self.assertIn(status, (0, 1), stopping)
+        self.assertIn("Leader election lost" if status else "Failed to release the leader lease", stopping)
+        for line in re.findall(r"(?m)^.*timed out.*$", stopping):
+            self.assertRegex(line, r"leader lease.* after 5 s")
 
     def test_a_start_over_what_is_there_writes_nothing(self):
         self.put_topic()

@@ -4,7 +4,6 @@ is started again."""
 import shutil
 import sys
 import tempfile
-import time
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
@@ -15,7 +14,8 @@ from penstock import topics, wait_until  # noqa: E402
 from safety import check_acked, wait_isr, wait_replicas_equal  # noqa: E402
 
 TOPIC = "safe"
-SESSION_SECONDS = 30  # Nothing below may wait for it, however busy the machine is.
+# These timeouts outlast the test, so a step that waits for one of them fails.
+LONG_TIMEOUTS = dict.fromkeys(("broker.session.timeout.ms", "controller.quorum.fetch.timeout.ms", "replica.lag.time.max.ms"), "3600000")
 
 
 class FailoverTest(unittest.TestCase):
@@ -24,10 +24,7 @@ class FailoverTest(unittest.TestCase):
     def setUp(self):
         self.directory = tempfile.mkdtemp(prefix="penstock-test-")
         self.addCleanup(shutil.rmtree, self.directory, ignore_errors=True)
-        self.cluster = Cluster(self.directory, dict.fromkeys((1, 2, 3), "broker,controller"), {
-            "broker.session.timeout.ms": str(SESSION_SECONDS * 1000),
-            "controller.quorum.fetch.timeout.ms": str(SESSION_SECONDS * 1000),
-            "replica.lag.time.max.ms": str(SESSION_SECONDS * 1000)})
+        self.cluster = Cluster(self.directory, dict.fromkeys((1, 2, 3), "broker,controller"), LONG_TIMEOUTS)
         self.addCleanup(self.cluster.stop)
         self.cluster.start()
         topics(self.cluster.nodes[1], "--create", "--topic", TOPIC, "--partitions", "1", "--replication-factor", "3",
@@ -39,17 +36,18 @@ class FailoverTest(unittest.TestCase):
         others = [id for id in self.cluster.nodes if id != node.node_id]
         self.mover.move(self.cluster.nodes[1], TOPIC, 0, [node.node_id, *others])
 
+    def early_fencings(self, node):
+        line = f"Fencing broker {node.node_id} without waiting for its session to time out"
+        return sum(other.log_path.read_text().count(line) for other in self.cluster.nodes.values())
+
     def kill_and_restart(self, node, writer):
         wait_until(lambda goal=len(writer.acked) + 100: len(writer.acked) >= goal, 60, "records are acknowledged")
-        begin = time.monotonic()
+        before = self.early_fencings(node)
         node.kill()
+        wait_until(lambda: self.early_fencings(node) > before, 60, "the controller fences the broker early")
         wait_until(lambda goal=len(writer.acked) + 200: len(writer.acked) >= goal, 60, "records are acknowledged again")
-        served = time.monotonic() - begin
         node.start()
-        ready = time.monotonic() - begin
-        print(f"records again after at most {served:.1f} s, node {node.node_id} back after {ready - served:.1f} s")
         wait_isr(self.cluster.nodes[1], TOPIC, {1, 2, 3})
-        self.assertLess(ready, SESSION_SECONDS)
 
     def test_killed_brokers_are_replaced_and_come_back_at_once(self):
         writer = verifiable.Writer(self.cluster.nodes[1], TOPIC, self.directory, 500)
@@ -70,9 +68,8 @@ class FailoverTest(unittest.TestCase):
 
     def test_all_of_them_killed_and_started_serve_without_waiting_for_sessions(self):
         self.cluster.kill()
-        begin = time.monotonic()
         self.cluster.start()
-        self.assertLess(time.monotonic() - begin, SESSION_SECONDS)
+        wait_isr(self.cluster.nodes[1], TOPIC, {1, 2, 3})
 
 
 if __name__ == "__main__":

@@ -4,7 +4,6 @@ waits for none. What was acknowledged is there when they are started again."""
 import shutil
 import sys
 import tempfile
-import time
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
@@ -14,8 +13,10 @@ from penstock import topics, wait_until  # noqa: E402
 from safety import check_acked, wait_isr, wait_replicas_equal  # noqa: E402
 
 TOPIC = "safe"
-LEADS_ALONE_SECONDS = 45  # One and a half fetch time-outs: so long a leader does not see that it has lost the others.
-SILENCE_SECONDS = 5       # A broker that hears of no controller waits so long for one.
+# A node that waits for one of these timeouts does not stop within the test.
+LONG_TIMEOUTS = dict.fromkeys(("controller.quorum.fetch.timeout.ms", "penstock.stop.wait.max.ms"), "3600000")
+NOT_GRANTED = "Controlled shutdown did not complete"
+NO_MAJORITY = "too many controllers are down"
 
 
 class StopTest(unittest.TestCase):
@@ -24,20 +25,24 @@ class StopTest(unittest.TestCase):
     def start_cluster(self, roles=None, overrides=None):
         directory = tempfile.mkdtemp(prefix="penstock-test-")
         self.addCleanup(shutil.rmtree, directory, ignore_errors=True)
-        self.cluster = Cluster(directory, roles or dict.fromkeys((1, 2, 3), "broker,controller"), {
-            "controller.quorum.fetch.timeout.ms": str(LEADS_ALONE_SECONDS * 1000 * 2 // 3), **(overrides or {})})
+        self.cluster = Cluster(directory, roles or dict.fromkeys((1, 2, 3), "broker,controller"),
+                               {**LONG_TIMEOUTS, **(overrides or {})})
         self.addCleanup(self.cluster.kill)
         self.cluster.start()
 
-    def seconds_to_stop(self, nodes):
-        begin = time.monotonic()
+    def stop(self, nodes):
+        """Stops the nodes together, and returns what each logged meanwhile."""
+        sizes = [node.log_path.stat().st_size for node in nodes]
         for node in nodes:
             node.process.terminate()
         for node in nodes:
             node.stop()
-        took = time.monotonic() - begin
-        print(f"nodes {[node.node_id for node in nodes]} stopped within {took:.2f} s", flush=True)
-        return took
+        return [node.log_path.read_bytes()[size:].decode() for node, size in zip(nodes, sizes)]
+
+    def check_stop_without_timeout(self, nodes):
+        """Each broker is released by the controller, or sees that no majority is left. Any other way to give up is a timeout."""
+        for log in self.stop(nodes):
+            self.assertTrue(NOT_GRANTED not in log or NO_MAJORITY in log, log)
 
     def test_together_under_load(self):
         self.start_cluster()
@@ -48,7 +53,7 @@ class StopTest(unittest.TestCase):
             for _ in range(3):
                 wait_until(lambda goal=len(writer.acked) + 300: len(writer.acked) >= goal, 60,
                            "records are acknowledged")
-                self.assertLess(self.seconds_to_stop(list(self.cluster.nodes.values())), LEADS_ALONE_SECONDS / 3)
+                self.check_stop_without_timeout(self.cluster.running())
                 self.cluster.start()
         finally:
             writer.stop()
@@ -58,11 +63,10 @@ class StopTest(unittest.TestCase):
 
     def test_one_after_another_where_nobody_leads_at_the_end(self):
         self.start_cluster(overrides={"penstock.stop.wait.max.ms": "0"})
-        self.seconds_to_stop([self.cluster.leader()])
-        self.seconds_to_stop([self.cluster.leader()])
-        last, = self.cluster.running()
-        self.assertLess(self.seconds_to_stop([last]), SILENCE_SECONDS)
-        self.assertIn("too many controllers are down", last.log_tail())
+        self.stop([self.cluster.leader()])
+        self.stop([self.cluster.leader()])
+        log, = self.stop(self.cluster.running())
+        self.assertIn(NO_MAJORITY, log)
 
     def test_a_leader_whose_others_were_killed(self):
         self.start_cluster()
@@ -70,12 +74,11 @@ class StopTest(unittest.TestCase):
         for node in self.cluster.running():
             if node is not leader:
                 node.kill()
-        self.assertLess(self.seconds_to_stop([leader]), LEADS_ALONE_SECONDS / 3)
+        self.check_stop_without_timeout([leader])
 
     def test_brokers_whose_controllers_stop_with_them(self):
         self.start_cluster({**dict.fromkeys((1, 2, 3), "controller"), **dict.fromkeys((11, 12, 13), "broker")})
-        nodes = list(self.cluster.nodes.values())
-        self.assertLess(self.seconds_to_stop(nodes), SILENCE_SECONDS)
+        self.check_stop_without_timeout(self.cluster.running())
 
 
 if __name__ == "__main__":

@@ -2,9 +2,7 @@
 """The data directories that earlier releases wrote open with all of their content. tests/fixtures/write.py wrote them."""
 import json
 import pathlib
-import shutil
 import sys
-import tarfile
 import tempfile
 import unittest
 
@@ -12,7 +10,7 @@ TESTS = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(TESTS / "support"), str(TESTS / "fixtures")]
 from content import records
 from penstock import kcat
-from programs import FIXTURES, PASSWORDS, FixtureBroker, is_basic, releases
+from programs import FIXTURES, PASSWORDS, FixtureBroker, releases
 from secure import Client
 
 TOPIC_AUTHORIZATION_FAILED = 29
@@ -29,10 +27,8 @@ class BrokerDataTest(unittest.TestCase):
 
     def check(self, release, archive):
         expected = json.loads((FIXTURES / release / "broker.json").read_text())
-        broker = FixtureBroker(self.enterContext(tempfile.TemporaryDirectory(prefix="penstock-test-")), is_basic(release))
-        shutil.rmtree(broker.data)
-        with tarfile.open(FIXTURES / release / archive) as tar:
-            tar.extractall(broker.directory)
+        broker = FixtureBroker(self.enterContext(tempfile.TemporaryDirectory(prefix="penstock-test-")), release)
+        broker.extract(FIXTURES / release / archive)
         self.addCleanup(broker.stop)
         self.assertEqual(broker.start().content(), expected)
         if not broker.basic:

@@ -1,4 +1,5 @@
-// ListOffsets: each partition's leader is asked; what moved meanwhile is asked again.
+// Sends ListOffsets to each partition's leader, and retries the partitions whose leader has moved. It always
+// sends the request as a consumer, so no result is beyond the high watermark.
 #include <map>
 
 #include "kafka/client/admin_call.h"
@@ -129,6 +130,9 @@ class Round {
 Task<Result<ListOffsetsResponse>> AdminClient::list_offsets(ListOffsetsRequest request) {
   const GateHold hold(gate_);
   if (!hold.is_inside()) co_return fail(Errc::kShuttingDown, "the Kafka client is shutting down");
+  // The field defaults to 0, which is a broker's ID, and a leader reports its log end offset to a broker.
+  constexpr std::int32_t kConsumerReplicaId = -1;
+  request.replica_id = kConsumerReplicaId;
   const base::MonoTime deadline = call_deadline();
   ListOffsetsResponse done;
   for (std::uint32_t tries = 0;; ++tries) {

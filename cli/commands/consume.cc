@@ -3,7 +3,6 @@
 #include <chrono>
 #include <cstdio>
 #include <set>
-#include <vector>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -153,6 +152,7 @@ void warn_of_java_classes(const Options& options, const base::Properties& format
 
 Result<ConsumeRequest> read_consume_request(const Options& options) {
   ConsumeRequest request;
+  request.flush = flush_output;
   for (const std::string_view name : {"topic", "include", "whitelist"}) {
     if (!options.has(name)) continue;
     if (!request.topic.empty()) {
@@ -219,15 +219,10 @@ Result<> read_and_print(TopicConsumer& consumer, const ConsumeRequest& request, 
   constexpr int kPollMs = 200;
   constexpr std::size_t kUnwrittenBytesMax = 64 << 10;
   std::string out;
-  std::vector<KafkaMessage> unwritten;  // Printed, but maybe still buffered.
-  std::size_t unwritten_bytes = 0;
-  // A group goes on behind a record only when that was really written out.
-  const auto write_out = [&]() -> Result<> {
-    TRY(flush_output());
-    for (const KafkaMessage& message : unwritten) consumer.store(*message);
-    unwritten.clear();
+  std::size_t unwritten_bytes = 0;  // This much is printed, but may still be buffered.
+  const auto write_out = [&] {
     unwritten_bytes = 0;
-    return {};
+    return consumer.checkpoint();
   };
   auto last_record = Clock::now();
   while (!is_interrupted() && (!request.messages_max || count < *request.messages_max)) {
@@ -241,7 +236,9 @@ Result<> read_and_print(TopicConsumer& consumer, const ConsumeRequest& request, 
       }
       wait_ms = static_cast<int>(std::min<std::int64_t>(kPollMs, *request.timeout_ms - idle));
     }
-    TRY_ASSIGN(KafkaMessage message, consumer.poll(wait_ms));
+    // Output stays in the buffer only while more records are ready.
+    TRY_ASSIGN(const KafkaMessage message, consumer.poll(unwritten_bytes > 0 ? 0 : wait_ms));
+    last_record += consumer.take_lookup_time();
     if (!message) {
       TRY(write_out());
       continue;
@@ -255,7 +252,6 @@ Result<> read_and_print(TopicConsumer& consumer, const ConsumeRequest& request, 
     write_verbatim(out);
     ++count;
     unwritten_bytes += std::max(out.size(), message->len) + sizeof(*message);
-    unwritten.push_back(std::move(message));
     if (unwritten_bytes >= kUnwrittenBytesMax) TRY(write_out());
     last_record = Clock::now();
   }

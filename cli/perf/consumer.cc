@@ -13,43 +13,19 @@ using base::Result;
 namespace {
 
 constexpr int kPollMs = 100;  // Between looks at Ctrl-C and the time.
+constexpr std::int64_t kCheckpointIntervalUs = 100'000;
 constexpr std::int64_t kStatisticsWaitUs = 3'000'000;
 
 // What librdkafka's callbacks have seen.
 struct Seen {
   std::int64_t joining_us = 0;
   std::optional<std::int64_t> joins_since_us;  // While it has no partitions.
-  int partitions = 0;
   std::string statistics;
 
   std::int64_t joining_until(std::int64_t now) const {
     return joining_us + (joins_since_us ? now - *joins_since_us : 0);
   }
 };
-
-void on_rebalance(rd_kafka_t* consumer, rd_kafka_resp_err_t what, rd_kafka_topic_partition_list_t* partitions,
-                  void* opaque) {
-  Seen& seen = *static_cast<Seen*>(opaque);
-  const bool is_given = what == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS;
-  if (std::string_view(rd_kafka_rebalance_protocol(consumer)) == "COOPERATIVE") {
-    rd_kafka_error_t* error = is_given ? rd_kafka_incremental_assign(consumer, partitions)
-                                       : rd_kafka_incremental_unassign(consumer, partitions);
-    if (error != nullptr) cli::report_client_error(rd_kafka_error_string(error));
-    rd_kafka_error_destroy(error);
-    seen.partitions += is_given ? partitions->cnt : -partitions->cnt;
-  } else {
-    rd_kafka_assign(consumer, is_given ? partitions : nullptr);
-    seen.partitions = is_given ? partitions->cnt : 0;
-  }
-  const std::int64_t now = now_us();
-  seen.joining_us = seen.joining_until(now);
-  seen.joins_since_us = seen.partitions > 0 ? std::nullopt : std::optional(now);
-}
-
-int on_statistics(rd_kafka_t*, char* text, std::size_t size, void* opaque) {
-  static_cast<Seen*>(opaque)->statistics.assign(text, size);
-  return 0;
-}
 
 cli::ConsumeRequest request_of(const ConsumeLoad& load, Seen& seen) {
   cli::ConsumeRequest request;
@@ -70,7 +46,7 @@ cli::ConsumeRequest request_of(const ConsumeLoad& load, Seen& seen) {
       cli::warn_ignored_property(name, fmt::format("this tool sets it to {}", value));
     properties[name] = value;
   }
-  properties["enable.auto.offset.store"] = "true";
+  properties.try_emplace("check.crcs", "false");  // Kafka's tool does not verify checksums either.
   properties.try_emplace("client.id", "perf-consumer-client");
   // librdkafka pauses for up to a second when its queue is full, which would be measured instead of brokers.
   properties.try_emplace("queued.min.messages", "1000000");
@@ -78,11 +54,12 @@ cli::ConsumeRequest request_of(const ConsumeLoad& load, Seen& seen) {
   // So would a first fetch that is only for an empty partition, and that the others wait behind.
   properties.try_emplace("fetch.wait.max.ms", "10");
   if (load.wants_metrics) properties["statistics.interval.ms"] = kStatisticsIntervalMs;
-  request.prepare = [&seen](rd_kafka_conf_t* config) {
-    rd_kafka_conf_set_rebalance_cb(config, on_rebalance);
-    rd_kafka_conf_set_stats_cb(config, on_statistics);
-    rd_kafka_conf_set_opaque(config, &seen);
+  request.on_assignment = [&seen](int partition_count) {
+    const std::int64_t now = now_us();
+    seen.joining_us = seen.joining_until(now);
+    seen.joins_since_us = partition_count > 0 ? std::nullopt : std::optional(now);
   };
+  request.on_statistics = [&seen](std::string_view text) { seen.statistics = text; };
   return request;
 }
 
@@ -111,6 +88,7 @@ Result<ConsumeResult> consume(const ConsumeLoad& load, const ConsumeReport& repo
   const std::int64_t start_us = now_us();
   seen.joins_since_us = start_us;
   std::int64_t last_record_us = start_us;
+  std::int64_t last_checkpoint_us = start_us;
   ConsumeResult result;
   Received& all = result.all;
   Received reported;
@@ -119,6 +97,10 @@ Result<ConsumeResult> consume(const ConsumeLoad& load, const ConsumeReport& repo
     const std::int64_t now = now_us();
     all.elapsed_us = now - start_us;
     all.joining_us = seen.joining_until(now);
+    if (now - last_checkpoint_us >= kCheckpointIntervalUs) {
+      TRY(consumer.checkpoint());
+      last_checkpoint_us = now;
+    }
     if (!message) {
       result.has_timed_out = (now - last_record_us) / 1000 > load.timeout_ms;
       continue;
@@ -130,6 +112,7 @@ Result<ConsumeResult> consume(const ConsumeLoad& load, const ConsumeReport& repo
     if (report) report(elapsed_since(reported, all), all);
     reported = all;
   }
+  TRY(consumer.checkpoint());
   if (load.wants_metrics) result.metrics = final_metrics(consumer, seen);
   return result;
 }

@@ -1,2 +1,3 @@
-penstock_module(kafka/backup DEPS base/objects base/aio base LIBS OpenSSL::Crypto nlohmann_json::nlohmann_json)
+penstock_module(kafka/backup DEPS base/objects base/aio base
+                LIBS OpenSSL::Crypto PkgConfig::RE2 nlohmann_json::nlohmann_json)
 penstock_unit_tests(kafka/backup DEPS tests/support)

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/aio/sleep.h"
+#include "kafka/backup/keys.h"
 
 namespace penstock::backup {
 
@@ -90,6 +91,8 @@ aio::Task<base::Result<objects::ListPage>> Bucket::list_page(std::string folder,
   auto page = co_await with_retries([&] { return store_.list(request, options_.cancel); });
   if (!page) co_return store_failed(page.error());
   for (objects::ObjectInfo& object : page->objects) object.key.erase(0, request.prefix.size());
+  std::erase_if(page->objects,
+                [&](const objects::ObjectInfo& object) { return !is_backup_key(folder + object.key); });
   co_return std::move(*page);
 }
 

@@ -20,6 +20,7 @@ inline constexpr std::string_view kManifestFolder = "manifests/";
 inline constexpr std::string_view kMetadataFolder = "metadata/";
 inline constexpr std::string_view kDataFolder = "data/";
 inline constexpr std::string_view kLockFolder = "locks/";
+inline constexpr std::string_view kRestoreFolder = "restores/";
 // An object here says that a backup or a deletion may have left unreferenced objects.
 inline constexpr std::string_view kUnfinishedFolder = "unfinished/";
 
@@ -50,7 +51,8 @@ class Bucket {
   // Returns nullopt only if the store proves that the object is absent.
   aio::Task<base::Result<std::optional<base::Bytes>>> get(std::string key, std::int64_t bytes_max);
   aio::Task<base::Result<>> remove(std::vector<std::string> keys);
-  // The keys in the results are relative to `folder`.
+  // The keys in the results are relative to `folder`. Objects that fail is_backup_key() are left out, so
+  // nothing deletes them, and a page may be empty without being the last.
   aio::Task<base::Result<objects::ListPage>> list_page(std::string folder, std::string page_token);
   aio::Task<base::Result<std::vector<objects::ObjectInfo>>> list(std::string folder);
 

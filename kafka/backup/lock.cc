@@ -14,12 +14,22 @@ namespace {
 constexpr base::Duration kLockRenewal = base::seconds(60);
 constexpr base::Duration kLockTrusted = base::seconds(300);
 constexpr std::int64_t kLockExpiryMs = 600'000;
+constexpr std::size_t kDeletionSuffixDigits = 20;
 constexpr std::string_view kBackupLock = "backup-";
 
 }  // namespace
 
 std::string new_id(std::int64_t now_ms, base::Random& random) {
   return fmt::format("{:013}-{:016x}", now_ms, random.next());
+}
+
+// A name may be too long to be part of a lock's key.
+std::string deletion_suffix(std::string_view name) {
+  return "-" + digest_of(base::as_bytes(name)).substr(0, kDeletionSuffixDigits);
+}
+
+bool is_lock_expired(const objects::ObjectInfo& lock, std::int64_t now_ms) {
+  return now_ms - lock.modified_ms > kLockExpiryMs;
 }
 
 Lock::Lock(Bucket& bucket, Purpose purpose, const std::string& id)
@@ -53,11 +63,12 @@ aio::Task<base::Result<>> Lock::check_others() {
     co_return base::fail(base::Errc::kIo, fmt::format("{} does not list an object that was just written",
                                                       bucket_.location_of(kLockFolder)));
   }
+  acquired_at_ms_ = own->modified_ms;
   std::vector<std::string> expired;
   for (const objects::ObjectInfo& other : locks) {
     const std::string key = std::string(kLockFolder) + other.key;
     const bool is_backup = other.key.starts_with(kBackupLock);
-    if (own->modified_ms - other.modified_ms > kLockExpiryMs) {
+    if (is_lock_expired(other, acquired_at_ms_)) {
       expired.push_back(key);
     } else if (other.key != name_ && (purpose_ == Purpose::kDeletion || !is_backup)) {
       co_return base::fail(base::Errc::kConflict,

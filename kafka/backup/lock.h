@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "base/random.h"
 #include "kafka/backup/bucket.h"
@@ -17,6 +18,11 @@ namespace penstock::backup {
 
 // Returns an ID for a backup or a lock.
 std::string new_id(std::int64_t now_ms, base::Random& random);
+
+// Returns how the ID of a lock ends if its holder deletes the backup `name`.
+std::string deletion_suffix(std::string_view name);
+// `now_ms` is by the server's clock.
+bool is_lock_expired(const objects::ObjectInfo& lock, std::int64_t now_ms);
 
 class Lock {
  public:
@@ -30,6 +36,8 @@ class Lock {
   aio::Task<base::Result<>> renew();
   // It also works after the bucket's calls have been cancelled. If it fails, the lock expires.
   aio::Task<> release();
+  // Returns the time of acquire() by the server's clock.
+  std::int64_t acquired_at_ms() const { return acquired_at_ms_; }
 
  private:
   aio::Task<base::Result<>> write();
@@ -41,6 +49,7 @@ class Lock {
   const std::string name_;
   base::MonoTime written_at_{};
   std::int64_t written_at_ms_ = 0;
+  std::int64_t acquired_at_ms_ = 0;
   bool is_renewing_ = false;
   bool is_lost_ = false;
 };

@@ -7,6 +7,7 @@
 
 #include "kafka/backup/concurrently.h"
 #include "kafka/backup/lock.h"
+#include "kafka/backup/restore_hold.h"
 #include "kafka/backup/sweep.h"
 
 namespace penstock::backup {
@@ -69,23 +70,29 @@ aio::Task<base::Result<>> verify_partition(Bucket& bucket, const TopicEntry& top
   co_return base::Result<>{};
 }
 
-aio::Task<base::Result<>> delete_locked(Bucket& bucket, Lock& lock, std::vector<std::string> manifests,
-                                        std::string id, Progress& progress) {
+aio::Task<base::Result<>> delete_locked(Bucket& bucket, Lock& lock, std::string name,
+                                        std::vector<std::string> manifests, std::string id,
+                                        Progress& progress) {
   if (!manifests.empty()) {
+    CO_TRY(co_await check_not_held(bucket, lock, std::move(name)));
     // A full bucket must not prevent the deletion that frees space, so a failure is ignored.
     std::ignore = co_await bucket.put(std::string(kUnfinishedFolder) + id, base::as_bytes(id));
+    CO_TRY(co_await lock.renew());
     CO_TRY(co_await bucket.remove(std::move(manifests)));
   }
   co_return co_await sweep(bucket, lock, progress);
 }
 
-aio::Task<base::Result<>> delete_and_sweep(Bucket& bucket, std::vector<std::string> manifests,
-                                           base::Random& random, Progress& progress) {
+// `manifests` are the keys of the backup `name`. Both are empty to delete only unreferenced objects.
+aio::Task<base::Result<>> delete_and_sweep(Bucket& bucket, std::string name,
+                                           std::vector<std::string> manifests, base::Random& random,
+                                           Progress& progress) {
   progress.step = "Deleting unreferenced objects";
   const std::string id = new_id(bucket.reactor().wall_ms(), random);
-  Lock lock(bucket, Lock::Purpose::kDeletion, id);
+  Lock lock(bucket, Lock::Purpose::kDeletion, id + deletion_suffix(name));
   CO_TRY(co_await lock.acquire());
-  const base::Result<> deleted = co_await delete_locked(bucket, lock, std::move(manifests), id, progress);
+  const base::Result<> deleted =
+      co_await delete_locked(bucket, lock, std::move(name), std::move(manifests), id, progress);
   co_await lock.release();
   co_return deleted;
 }
@@ -149,13 +156,13 @@ aio::Task<base::Result<>> delete_backup(Bucket& bucket, std::string name, base::
   if (objects.empty()) co_return co_await delete_leftovers(bucket, random, progress);
   std::vector<std::string> keys;
   for (const objects::ObjectInfo& object : objects) keys.push_back(folder + object.key);
-  co_return co_await delete_and_sweep(bucket, std::move(keys), random, progress);
+  co_return co_await delete_and_sweep(bucket, std::move(name), std::move(keys), random, progress);
 }
 
 aio::Task<base::Result<>> delete_leftovers(Bucket& bucket, base::Random& random, Progress& progress) {
   CO_TRY_ASSIGN(const auto unfinished, co_await bucket.list(std::string(kUnfinishedFolder)));
   if (unfinished.empty()) co_return base::Result<>{};
-  co_return co_await delete_and_sweep(bucket, {}, random, progress);
+  co_return co_await delete_and_sweep(bucket, "", {}, random, progress);
 }
 
 }  // namespace penstock::backup

@@ -127,13 +127,10 @@ aio::Task<base::Result<>> BackupService::perform(Job& job) {
        .brokers = request.action == Action::kRestore ? *parts_.restore_calls : *parts_.backup_calls,
        .self = parts_.self,
        .cancel = stopping_.token()});
-  JobContext context{cluster,
-                     bucket,
-                     parts_.configs,
-                     parts_.random,
-                     job.progress,
-                     parts_.cluster_id,
-                     parts_.is_compaction_paused};
+  JobContext context{cluster,           bucket,
+                     parts_.configs,    parts_.random,
+                     job.progress,      parts_.cluster_id,
+                     parts_.own_prefix, parts_.is_compaction_paused};
   if (request.action == Action::kDelete)
     co_return co_await delete_backup(bucket, request.backup, parts_.random, job.progress);
   if (request.action == Action::kVerify) {

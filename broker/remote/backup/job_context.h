@@ -18,6 +18,7 @@ struct JobContext {
   base::Random& random;
   Progress& progress;
   std::string cluster_id;
+  std::string own_prefix;
   std::function<bool()> is_compaction_paused;
 };
 

@@ -6,17 +6,22 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/aio/gate.h"
+#include "base/aio/sleep.h"
 #include "broker/remote/backup/config.h"
 #include "broker/remote/backup/group_offsets.h"
 #include "broker/remote/backup/partition_restore.h"
 #include "broker/remote/backup/settings.h"
 #include "broker/remote/backup/topic_entries.h"
 #include "kafka/backup/concurrently.h"
+#include "kafka/backup/restore_hold.h"
 #include "kafka/error_codes.h"
 
 namespace penstock::backup {
 
 namespace {
+
+constexpr base::Duration kRestoreHoldRenewal = base::seconds(60);
 
 base::Result<> check_no_topics(const metadata::MetadataImage& image) {
   const std::vector<TopicPtr> topics = user_topics(image);
@@ -164,15 +169,63 @@ class Restore {
   std::vector<TopicPtr> topics_;  // These are in the order of the contents.
 };
 
+std::string restore_marker(const Manifest& manifest) { return manifest.name + "/" + manifest.id; }
+
+// A hold that is not renewed lasts for a day, and one that could not be written gets another chance.
+aio::Task<> renew_hold_until(aio::Reactor& reactor, RestoreHold& hold, aio::CancelToken finished) {
+  while (co_await aio::sleep_for(reactor, kRestoreHoldRenewal, finished))
+    std::ignore = co_await hold.acquire();
+}
+
+aio::Task<base::Result<>> restore_held(JobContext& job, RestoreHold& hold, const Manifest& manifest,
+                                       bool suspends_retention) {
+  if (const base::Result<> held = co_await hold.acquire(); !held) {
+    if (held.error().code() != base::Errc::kIo) co_return held;
+    // A full bucket, or a source that this cluster may only read, must not prevent a recovery.
+    job.progress.warn(
+        "Do not delete this backup before the restore has completed. It could not be protected: " +
+        held.error().what());
+  }
+  CO_TRY_ASSIGN(const Manifest current, co_await find_backup(job.bucket, manifest.name));
+  if (current.id != manifest.id) {
+    co_return base::fail(base::Errc::kConflict,
+                         fmt::format("the backup {} was replaced while its restore started", manifest.name));
+  }
+  CO_TRY_ASSIGN(Contents contents, co_await read_backup(job.bucket, manifest));
+  if (!manifest.warning.empty()) job.progress.warn(manifest.warning);
+  job.progress.partitions_total = manifest.partitions;
+  job.progress.bytes_total = manifest.size_bytes;
+  Restore restore(job, restore_marker(manifest), std::move(contents), suspends_retention);
+  aio::CancelSource finished;
+  aio::Gate gate;
+  aio::spawn(gate, "restore hold", renew_hold_until(job.cluster.reactor(), hold, finished.token()));
+  const base::Result<> restored = co_await restore.run();
+  finished.cancel();
+  co_await gate.close();
+  co_return restored;
+}
+
+// Returns whether a later attempt can continue the restore that failed with `error`.
+bool can_restore_resume(JobContext& job, const Manifest& manifest, const base::Error& error) {
+  if (cluster_config(*job.cluster.image(), kRestoreRunning) == restore_marker(manifest)) return true;
+  using enum base::Errc;
+  return error.code() != kNotFound && error.code() != kAlreadyExists && error.code() != kCorrupt &&
+         error.code() != kUnsupported;
+}
+
 }  // namespace
 
 aio::Task<base::Result<Manifest>> restore_backup(JobContext& job, std::string name, bool suspends_retention) {
   job.progress.step = "Reading the backup";
   CO_TRY_ASSIGN(Manifest manifest, co_await find_backup(job.bucket, std::move(name)));
-  std::string marker = manifest.name + "/" + manifest.id;
+  // Clusters can have the same ID, but those that share a bucket have different prefixes.
+  RestoreHold hold(job.bucket, manifest.name,
+                   fmt::format("cluster {} with the prefix \"{}\"", job.cluster_id, job.own_prefix));
+  const std::string marker = restore_marker(manifest);
   const RestoreStatus status = restore_status(*job.cluster.image(), false);
   if (status.state == RestoreStatus::State::kCompleted && status.marker == marker) {
     job.progress.warn("This cluster was already restored from this backup, so nothing was restored now.");
+    co_await hold.release();
     co_return manifest;
   }
   if (status.state == RestoreStatus::State::kRunning && status.marker != marker) {
@@ -181,12 +234,9 @@ aio::Task<base::Result<Manifest>> restore_backup(JobContext& job, std::string na
         fmt::format("this cluster has part of another backup, {}; restore into a new cluster",
                     status.marker));
   }
-  CO_TRY_ASSIGN(Contents contents, co_await read_backup(job.bucket, manifest));
-  if (!manifest.warning.empty()) job.progress.warn(manifest.warning);
-  job.progress.partitions_total = manifest.partitions;
-  job.progress.bytes_total = manifest.size_bytes;
-  Restore restore(job, std::move(marker), std::move(contents), suspends_retention);
-  CO_TRY(co_await restore.run());
+  const base::Result<> restored = co_await restore_held(job, hold, manifest, suspends_retention);
+  if (restored || !can_restore_resume(job, manifest, restored.error())) co_await hold.release();
+  CO_TRY(restored);
   co_return manifest;
 }
 

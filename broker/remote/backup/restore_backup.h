@@ -1,5 +1,5 @@
 // Restores a backup into this cluster, which rejects producers and consumers until all of it is there. It
-// only reads the bucket. docs/internals/backups.md describes the steps.
+// writes nothing to the bucket but a RestoreHold. docs/internals/backups.md describes the steps.
 //
 // Threads: one reactor.
 #pragma once

@@ -117,6 +117,62 @@ class RestoreTest(BackupTest):
             source.job("Delete", name)
         self.assertEqual(self.objects(), set())
 
+    def test_a_backup_cannot_be_deleted_until_its_restore_has_completed(self):
+        source = self.site("source")
+        source.create("events")
+        source.write("events", numbered(100))
+        source.job("Create", "first")
+        (chunk,) = self.objects("**/*.log")
+        content = chunk.read_bytes()
+        chunk.unlink()
+        target = self.site("target")
+        self.assertEqual(target.try_job("Restore", "first", prefix="source")["reason"], "BackupCorrupt")
+        target.broker.kill()
+        chunk.write_bytes(content)
+
+        refused = source.try_job("Delete", "first")
+        self.assertEqual(refused.get("reason"), "Conflict", refused)
+        self.assertIn('with the prefix "target/"', refused["message"])
+        source.job("Create", "second")
+        source.job("Delete", "second")
+
+        target.broker.start()
+        target.job("Restore", "first", prefix="source")
+        self.check_same(target.read("events"), source.read("events"))
+        source.job("Delete", "first")
+        self.assertEqual(self.objects(), set())
+
+    def test_a_restore_that_cannot_protect_its_backup_warns_and_completes(self):
+        source = self.site("source")
+        source.create("events")
+        source.write("events", numbered(100))
+        source.job("Create", "first")
+        # The directory store denies access through a symbolic link, also to root.
+        (self.bucket / "source" / "backups" / "restores").symlink_to(self.directory)
+        target = self.site("target")
+        self.assertIn("could not be protected", target.job("Restore", "first", prefix="source")["warnings"][0])
+        self.check_same(target.read("events"), source.read("events"))
+
+    def test_a_deletion_keeps_the_objects_of_a_cluster_with_a_nested_prefix(self):
+        outer = self.site("outer", overrides={"penstock.object.store.prefix": ""})
+        inner = self.site("inner", overrides={**TIERING, "penstock.object.store.prefix": "backups/data"})
+        outer.create("events")
+        inner.create("events", configs={"remote.storage.enable": "true", "local.retention.ms": "1", "retention.ms": "-1"})
+        for site in (outer, inner):
+            site.write("events", numbered(100))
+        wait_until(lambda: any(self.bucket.glob("backups/data/events-*/0/*.rsm-manifest")), WAIT_SECONDS, "a segment is tiered")
+        inner.job("Create", "first")
+
+        def files():
+            return {path for path in self.bucket.glob("backups/**/*") if path.is_file() and not path.name.startswith(".")}
+        before = files()
+        outer.job("Create", "first")
+        added = {path for path in files() - before if not path.match("data/events-*/0/*")}
+        outer.job("Delete", "first")
+        self.assertEqual(before - files(), set())
+        self.assertEqual(added & files(), set())
+        inner.job("Verify", "first")
+
     def test_redpanda_9959_a_damaged_backup_fails_by_name_and_exposes_nothing(self):
         source = self.site("source")
         source.create("events")

@@ -5,8 +5,10 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "base/aio/gate.h"
 #include "base/aio/sleep.h"
 #include "kafka/backup/lock.h"
+#include "kafka/backup/restore_hold.h"
 #include "kafka/backup/sweep.h"
 #include "tests/support/memory_store.h"
 #include "tests/unit/base/objects/simulated_calls.h"
@@ -14,6 +16,13 @@
 namespace penstock::backup::repository_test {
 
 using base::Errc;
+
+// These return the names that a backup gives to its objects, for a short label.
+std::string id_of(const std::string& label) {
+  return "1700000000000-" + digest_of(base::as_bytes(label)).substr(0, 16);
+}
+std::string chunk_of(const std::string& label) { return fmt::format("{:020}-{}-1-0.log", 0, id_of(label)); }
+std::string index_of(const std::string& label) { return id_of(label) + "-1.index"; }
 
 class Repository : public ::testing::Test {
  protected:
@@ -29,16 +38,16 @@ class Repository : public ::testing::Test {
     const std::string folder = partition_folder(topic, 0);
     ChunkIndex index;
     for (const std::string& chunk : chunks)
-      index.emplace_back().object = put(folder, chunk, {chunk.begin(), chunk.end()});
-    topic.partitions.emplace_back().index = put(folder, name + ".index", encode_index(index));
-    Manifest manifest{.name = name, .id = "id-" + name, .warning = warning};
+      index.emplace_back().object = put(folder, chunk_of(chunk), {chunk.begin(), chunk.end()});
+    topic.partitions.emplace_back().index = put(folder, index_of(name), encode_index(index));
+    Manifest manifest{.name = name, .id = id_of(name), .warning = warning};
     manifest.metadata = put("metadata/", manifest.id, encode_contents({{topic}, {}, {}}));
     const std::string text = encode_manifest(manifest);
     put("", manifest_key(manifest), {text.begin(), text.end()});
   }
 
   bool has_chunk(const std::string& name) const {
-    return memory.objects.contains("backups/data/topic-id/0/" + name);
+    return memory.objects.contains("backups/data/topic-id/0/" + chunk_of(name));
   }
   base::Result<> remove(const std::string& name) {
     return calls.wait(delete_backup(bucket, name, random, progress));
@@ -74,10 +83,11 @@ TEST_F(Repository, FaultsOfTheStoreNeverCostAnotherBackupAndNothingLeaks) {
 }
 
 TEST_F(Repository, AnUnreadableBackupStopsTheDeletionOfObjects) {
-  for (const char* key : {"manifests/new/id-new", "metadata/id-new", "data/topic-id/0/new.index"}) {
+  for (const std::string& key :
+       {"manifests/new/" + id_of("new"), "metadata/" + id_of("new"), "data/topic-id/0/" + index_of("new")}) {
     add_backup("old", {"a", "b"});
     add_backup("new", {"b", "c"});
-    memory.objects.at(std::string("backups/") + key).content.front() ^= 1;
+    memory.objects.at("backups/" + key).content.front() ^= 1;
     const auto removed = remove("old");
     ASSERT_FALSE(removed);
     EXPECT_TRUE(removed.error().what().contains(key)) << removed.error().what();
@@ -89,7 +99,7 @@ TEST_F(Repository, AnUnreadableBackupStopsTheDeletionOfObjects) {
 
 TEST_F(Repository, ARunningBackupPreventsDeletionsUntilItsLockExpires) {
   add_backup("old", {"a"});
-  Lock running(bucket, Lock::Purpose::kBackup, "1");
+  Lock running(bucket, Lock::Purpose::kBackup, id_of("1"));
   ASSERT_TRUE(calls.wait(running.acquire()));
   for (int i = 0; i < 5; ++i) {
     pass_minutes(4);
@@ -102,9 +112,105 @@ TEST_F(Repository, ARunningBackupPreventsDeletionsUntilItsLockExpires) {
   EXPECT_EQ(calls.wait(running.renew()).error().code(), Errc::kConflict);
 }
 
+TEST_F(Repository, ADeletionKeepsTheObjectsOfClustersWithNestedPrefixes) {
+  const std::string segment = fmt::format("events-Lq2zT1PlRc6mXbkqk0Y0ig/0/{:020}-u7N3bq9XQ1-eZ_0aVw5kHg", 0);
+  const std::vector<std::string> keys = {segment + ".log",
+                                         segment + ".indexes",
+                                         segment + ".rsm-manifest",
+                                         "tiered-storage-owner/4L6g3nShT-eMCtK--X86sw",
+                                         ".penstock-check-0123456789abcdef",
+                                         "backups/manifests/old/" + id_of("old"),
+                                         "backups/metadata/" + id_of("old"),
+                                         "backups/unfinished/" + id_of("old"),
+                                         "backups/locks/backup-" + id_of("old"),
+                                         "backups/restores/old/" + digest_of({}),
+                                         "backups/data/topic-id/0/" + chunk_of("a"),
+                                         "backups/data/topic-id/0/" + index_of("old")};
+  for (const char* prefix : {"", "data/", "data/topic-id/", "data/topic-id/0/", "metadata/", "unfinished/",
+                             "locks/", "manifests/", "manifests/old/", "restores/", "restores/old/"}) {
+    for (const std::string& key : keys) put(prefix, key, {1});
+  }
+  const std::size_t foreign = memory.objects.size();
+  add_backup("old", {"a"});
+  pass_minutes(25 * 60);
+  EXPECT_EQ(calls.wait(list_backups(bucket))->size(), 1U);
+  ASSERT_TRUE(remove("old"));
+  EXPECT_FALSE(has_chunk("a"));
+  EXPECT_EQ(memory.objects.size(), foreign);
+}
+
+TEST_F(Repository, ABackupIsKeptUntilEveryRestoreHasReleasedIt) {
+  add_backup("old", {"a", "b"});
+  add_backup("older", {"b", "c"});
+  RestoreHold first(bucket, "old", "cluster one");
+  RestoreHold second(bucket, "old", "cluster two");
+  ASSERT_TRUE(calls.wait(first.acquire()));
+  ASSERT_TRUE(calls.wait(second.acquire()));
+  ASSERT_TRUE(remove("older"));
+  aio::start_detached(first.release());
+  pass_minutes(1);
+  const auto removed = remove("old");
+  ASSERT_FALSE(removed);
+  EXPECT_EQ(removed.error().code(), Errc::kConflict);
+  EXPECT_TRUE(removed.error().what().contains("restored by cluster two")) << removed.error().what();
+  EXPECT_TRUE(verify("old"));
+  aio::start_detached(second.release());
+  pass_minutes(1);
+  ASSERT_TRUE(remove("old"));
+  EXPECT_TRUE(memory.objects.empty());
+}
+
+TEST_F(Repository, TheHoldOfAnAbandonedRestoreExpiresADayAfterItsLastAttempt) {
+  add_backup("old", {"a"});
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    RestoreHold hold(bucket, "old", "cluster one");
+    ASSERT_TRUE(calls.wait(hold.acquire()));
+    pass_minutes(23 * 60);
+    ASSERT_FALSE(remove("old"));
+  }
+  pass_minutes(61);
+  ASSERT_TRUE(remove("old"));
+  EXPECT_TRUE(memory.objects.empty());
+}
+
+TEST_F(Repository, ARestoreAndADeletionOfItsBackupNeverBothProceed) {
+  memory.inject = [this](testing::StoreOperation, const std::string&) {
+    return testing::StoreInjection{base::milliseconds(1 + random.below(20))};
+  };
+  const auto start_restore = [](Bucket& from, RestoreHold& hold, int delay_ms,
+                                bool& has_started) -> aio::Task<> {
+    std::ignore = co_await aio::sleep_for(from.reactor(), base::milliseconds(delay_ms));
+    if (co_await hold.acquire()) has_started = (co_await find_backup(from, "old")).has_value();
+  };
+  std::set<bool> outcomes;
+  for (int delay_ms = 0; delay_ms < 200; ++delay_ms) {
+    memory.objects.clear();
+    add_backup("old", {"a"});
+    RestoreHold hold(bucket, "old", "cluster one");
+    bool has_started = false;
+    aio::start_detached(start_restore(bucket, hold, delay_ms, has_started));
+    ASSERT_TRUE(calls.wait(aio::sleep_for(calls.reactor, base::milliseconds(50))));
+    std::ignore = remove("old");
+    pass_minutes(1);
+    ASSERT_TRUE(!has_started || verify("old")) << delay_ms;
+    outcomes.insert(has_started);
+  }
+  EXPECT_EQ(outcomes.size(), 2U);
+}
+
+TEST_F(Repository, ADeletionThatCannotListTheHoldsKeepsTheBackup) {
+  add_backup("old", {"a"});
+  memory.inject = [](testing::StoreOperation, const std::string& key) {
+    return key.contains(kRestoreFolder) ? testing::StoreInjection{.fault = objects::Fault::kDenied}
+                                        : testing::StoreInjection{};
+  };
+  ASSERT_FALSE(remove("old"));
+  EXPECT_TRUE(verify("old"));
+}
+
 TEST_F(Repository, ADeletionPreventsBackups) {
-  Lock deletion(bucket, Lock::Purpose::kDeletion, "1");
-  Lock backup(bucket, Lock::Purpose::kBackup, "2");
+  Lock deletion(bucket, Lock::Purpose::kDeletion, id_of("1"));
+  Lock backup(bucket, Lock::Purpose::kBackup, id_of("2"));
   ASSERT_TRUE(calls.wait(deletion.acquire()));
   EXPECT_EQ(calls.wait(backup.acquire()).error().code(), Errc::kConflict);
   EXPECT_EQ(memory.objects.size(), 1U);
@@ -136,12 +242,12 @@ TEST_F(Repository, ABackupThatLacksRecordsKeepsItsWarning) {
 TEST_F(Repository, ASweepDeletesTheSameObjectsWithAnyLimitOnItsReferences) {
   for (int i = 0; i < 12; ++i)
     add_backup(fmt::format("b{}", i), {fmt::format("c{}", i), "shared"}, fmt::format("t{}", i * 7 % 5));
-  Lock lock(bucket, Lock::Purpose::kDeletion, "1");
+  Lock lock(bucket, Lock::Purpose::kDeletion, id_of("1"));
   ASSERT_TRUE(calls.wait(lock.acquire()));
   const std::size_t referenced = memory.objects.size();
   for (std::size_t limit = 0; limit <= 12; ++limit) {
-    for (const char* folder : {"a/0/", "t0/0/", "t0/1/", "t2/0/", "t2/0/x/", "t4/0/", "z/0/"})
-      put("data/", std::string(folder) + "unreferenced", {1});
+    for (const char* folder : {"a/0/", "t0/0/", "t0/1/", "t2/0/", "t2/00/", "t4/0/", "z/0/"})
+      put("data/", std::string(folder) + chunk_of("unreferenced"), {1});
     ASSERT_TRUE(calls.wait(sweep(bucket, lock, progress, limit)));
     ASSERT_EQ(memory.objects.size(), referenced) << limit;
     for (int i = 0; i < 12; ++i) ASSERT_TRUE(verify(fmt::format("b{}", i))) << limit;
@@ -152,7 +258,7 @@ TEST_F(Repository, ASweepReadsTheIndexesOfAPartitionConcurrently) {
   for (const char* name : {"a", "b", "c"}) add_backup(name, {name});
   std::set<base::MonoTime> starts;
   memory.inject = [&](testing::StoreOperation, const std::string& key) {
-    if (key.ends_with(".index") && !key.ends_with("/a.index")) starts.insert(calls.reactor.now());
+    if (key.ends_with(".index") && !key.ends_with(index_of("a"))) starts.insert(calls.reactor.now());
     return testing::StoreInjection{base::seconds(1)};
   };
   ASSERT_TRUE(remove("a"));

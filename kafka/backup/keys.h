@@ -1,0 +1,15 @@
+// Recognizes the keys that backups write. Another cluster's prefix, or anything else, may lie within
+// `backups/`, so an object's place there does not prove that it belongs to a backup.
+//
+// Threads: pure functions.
+#pragma once
+
+#include <string_view>
+
+namespace penstock::backup {
+
+// `key` is relative to `backups/`. No key of a cluster with a longer prefix matches: its backups lie deeper
+// than the patterns allow, and its other objects have other names.
+bool is_backup_key(std::string_view key);
+
+}  // namespace penstock::backup

@@ -5,6 +5,7 @@
 #include "operator/backup/backup_context.h"
 #include "operator/backup/backups.h"
 #include "operator/backup/job.h"
+#include "operator/backup/restoring_cluster.h"
 #include "operator/controller/logger.h"
 #include "operator/controller/report.h"
 #include "operator/kube/object/rfc3339.h"
@@ -97,8 +98,8 @@ aio::Task<base::Result<bool>> delete_from_bucket(BackupContext& context, const B
     context.requeue_in(pause);
     co_return false;
   }
-  context.requeue_in(kJobPollInterval);
   if (!is_deleting) {
+    context.requeue_in(kJobPollInterval);
     status["state"] = "Deleting";
     status.erase("job");
     CO_TRY_ASSIGN(
@@ -109,6 +110,14 @@ aio::Task<base::Result<bool>> delete_from_bucket(BackupContext& context, const B
              broker.location);
     status = kube::object_at(*backup, "/status");
   }
+  if (const std::string restoring = find_restoring_cluster(context, name);
+      !restoring.empty() && kube::text_at(status, "/job/id").empty()) {
+    CO_TRY(co_await write_backup_status(
+        context, backup, std::move(status),
+        waiting("Deleting", "Waiting for KafkaCluster " + restoring + " to finish restoring this backup")));
+    co_return false;
+  }
+  context.requeue_in(kJobPollInterval);
   if (kube::text_at(status, "/job/id").empty()) {
     CO_TRY_ASSIGN(const Json stored, co_await broker.api.find_backup(name));
     if (stored.is_object() && !is_own_backup(stored, status)) co_return true;

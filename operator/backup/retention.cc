@@ -9,6 +9,7 @@
 
 #include "operator/backup/backup_context.h"
 #include "operator/backup/backups.h"
+#include "operator/backup/restoring_cluster.h"
 #include "operator/controller/logger.h"
 
 namespace penstock::reconcile {
@@ -39,8 +40,8 @@ aio::Task<base::Result<>> remove_backup_resource(BackupContext& context, Seen ba
   co_return base::Result<>();
 }
 
-// Returns the oldest of `completed` that has expired, or null. It marks those that the bucket lacks as
-// failed.
+// Returns the oldest of `completed` that has expired and that no restore needs, or null. It marks those that
+// the bucket lacks as failed.
 aio::Task<base::Result<Seen>> find_expired(BackupContext& context, const BackupBroker& broker,
                                            std::vector<Seen> completed, std::size_t keep) {
   CO_TRY_ASSIGN(const Json stored, co_await broker.api.list_backups());
@@ -51,7 +52,7 @@ aio::Task<base::Result<Seen>> find_expired(BackupContext& context, const BackupB
       return kube::text_at(one, "/id") == kube::text_at(*backup, "/status/backupId");
     });
     if (intact >= keep) {
-      expired = backup;
+      if (find_restoring_cluster(context, kube::name_of(*backup)).empty()) expired = backup;
     } else if (entry == stored.end()) {
       Json status = kube::object_at(*backup, "/status");
       status["state"] = "Failed";

@@ -19,6 +19,14 @@ bool has_event(const BackupWorld& world, const char* type, const char* reason) {
   });
 }
 
+// It is suspended, so its restore stays as the test sets it.
+Json restoring_cluster(const char* backup, const char* prefix = "kafka/demo") {
+  Json cluster = Json::parse(R"({"metadata":{"name":"drill","namespace":"other"},"spec":{"suspend":true,
+      "storage":{"size":"1Gi"},"objectStorage":{"bucket":"bucket","region":"eu-west-1"}}})");
+  cluster["spec"]["restoreFrom"] = {{"backup", backup}, {"prefix", prefix}};
+  return cluster;
+}
+
 TEST(Backups, RunOneAtATimeAndReportProgressAndTheResult) {
   BackupWorld world;
   world.bucket.holds_jobs = true;
@@ -201,6 +209,50 @@ TEST(BackupSchedule, MergesMissedRunsAndKeepsOnlyItsNewestBackups) {
   world.delete_backup("demo-20260102-1200");
   world.settle();
   EXPECT_TRUE(world.backup("demo-20260102-1200").is_null());
+}
+
+TEST(BackupSchedule, KeepsABackupUntilAnotherClusterHasRestoredIt) {
+  BackupWorld world(R"({"backups":{"schedule":"@hourly","keep":1}})");
+  world.settle();
+  world.advance_minutes(60);
+  world.kube.put(kube::kKafkaClusterKind, restoring_cluster("demo-20260102-0100"));
+  for (int i = 0; i < 2; ++i) world.advance_minutes(60);
+  EXPECT_EQ(world.stored_names(), (Names{"demo-20260102-0100", "demo-20260102-0300"}));
+  EXPECT_EQ(reason_of_backup(world, "demo-20260102-0100"), "Completed");
+  EXPECT_EQ(world.reason("BackupsHealthy"), "LastBackupCompleted");
+
+  Json restored = restoring_cluster("demo-20260102-0100");
+  restored["status"]["restore"] = {
+      {"state", "Completed"}, {"backup", "demo-20260102-0100"}, {"prefix", "kafka/demo/"}};
+  world.kube.put(kube::kKafkaClusterKind, restored);
+  world.advance_minutes(1);
+  EXPECT_EQ(world.stored_names(), Names{"demo-20260102-0300"});
+}
+
+TEST(BackupSchedule, IgnoresARestoreFromAnotherPrefix) {
+  BackupWorld world(R"({"backups":{"schedule":"@hourly","keep":1}})");
+  world.kube.put(kube::kKafkaClusterKind, restoring_cluster("demo-20260102-0100", "staging/demo"));
+  world.settle();
+  for (int i = 0; i < 2; ++i) world.advance_minutes(60);
+  EXPECT_EQ(world.stored_names(), Names{"demo-20260102-0200"});
+}
+
+TEST(Backups, StayInTheBucketWhileAnUnfinishedRestoreNamesThem) {
+  BackupWorld world;
+  world.add_backup("first", "Delete");
+  world.settle();
+  // A restore that has started goes on with its backup after the spec has changed.
+  Json cluster = restoring_cluster("second");
+  cluster["status"]["restore"] = {{"state", "Running"}, {"backup", "first"}, {"prefix", "kafka/demo/"}};
+  world.kube.put(kube::kKafkaClusterKind, cluster);
+  world.delete_backup("first");
+  world.settle();
+  EXPECT_EQ(kube::text_at(kube::find_condition(world.backup("first"), "Ready"), "/message"),
+            "Waiting for KafkaCluster other/drill to finish restoring this backup");
+  world.advance_minutes(6);
+  EXPECT_TRUE(world.backup("first").is_null());
+  EXPECT_TRUE(has_event(world, "Warning", "BackupLeftBehind"));
+  EXPECT_EQ(world.stored_names(), Names{"first"});
 }
 
 TEST(BackupSchedule, ResumesAfterTheClockWasAhead) {

@@ -109,6 +109,10 @@ class TieredTest(unittest.TestCase):
         for _ in range(segments):
             self.write(count, size)
             self.wait_offset(EARLIEST_LOCAL, len(self.written))
+        # The files are deleted after the offset has moved. A broker that is killed in between loads them again.
+        folder = self.leader().data / f"{NAME}-0"
+        self.wait(lambda: all(int(path.stem) >= len(self.written) for path in folder.glob("*.log")),
+                  "the leader has deleted the files of its uploaded segments")
 
     def read(self, *arguments, start="beginning"):
         return kcat(self.broker, "-C", "-t", NAME, "-e", "-q", "-o", start, *arguments).stdout.splitlines()

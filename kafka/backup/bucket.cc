@@ -86,14 +86,35 @@ aio::Task<base::Result<>> Bucket::remove(std::vector<std::string> keys) {
   co_return base::Result<>{};
 }
 
-aio::Task<base::Result<objects::ListPage>> Bucket::list_page(std::string folder, std::string page_token) {
+aio::Task<base::Result<objects::ListPage>> Bucket::list_unfiltered(std::string folder,
+                                                                   std::string page_token) {
   const objects::ListRequest request{.prefix = full_key(folder), .page_token = std::move(page_token)};
   auto page = co_await with_retries([&] { return store_.list(request, options_.cancel); });
   if (!page) co_return store_failed(page.error());
   for (objects::ObjectInfo& object : page->objects) object.key.erase(0, request.prefix.size());
-  std::erase_if(page->objects,
-                [&](const objects::ObjectInfo& object) { return !is_backup_key(folder + object.key); });
   co_return std::move(*page);
+}
+
+aio::Task<base::Result<objects::ListPage>> Bucket::list_page(std::string folder, std::string page_token) {
+  CO_TRY_ASSIGN(objects::ListPage page, co_await list_unfiltered(folder, std::move(page_token)));
+  std::erase_if(page.objects,
+                [&](const objects::ObjectInfo& object) { return !is_backup_key(folder + object.key); });
+  co_return page;
+}
+
+aio::Task<base::Result<std::optional<std::string>>> Bucket::find_unknown(std::string folder) {
+  std::string token;
+  do {
+    CO_TRY_ASSIGN(objects::ListPage page, co_await list_unfiltered(folder, token));
+    for (const objects::ObjectInfo& object : page.objects) {
+      std::string key = folder + object.key;
+      // Consoles and file gateways create an empty object for each folder.
+      const bool is_folder = key.ends_with('/') && object.size_bytes == 0;
+      if (!is_folder && !is_backup_key(key) && !is_key_of_nested_prefix(key)) co_return key;
+    }
+    token = std::move(page.next_page_token);
+  } while (!token.empty());
+  co_return std::nullopt;
 }
 
 aio::Task<base::Result<std::vector<objects::ObjectInfo>>> Bucket::list(std::string folder) {

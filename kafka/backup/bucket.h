@@ -55,6 +55,9 @@ class Bucket {
   // nothing deletes them, and a page may be empty without being the last.
   aio::Task<base::Result<objects::ListPage>> list_page(std::string folder, std::string page_token);
   aio::Task<base::Result<std::vector<objects::ObjectInfo>>> list(std::string folder);
+  // Returns the key of an object in `folder` that listings leave out, and that does not provably belong to a
+  // cluster with a longer prefix.
+  aio::Task<base::Result<std::optional<std::string>>> find_unknown(std::string folder);
 
   aio::Task<ObjectRef> describe(std::string name, base::ByteSpan content);
   aio::Task<base::Result<base::Bytes>> read(std::string folder, ObjectRef object);
@@ -63,6 +66,7 @@ class Bucket {
 
  private:
   std::string full_key(std::string_view key) const;
+  aio::Task<base::Result<objects::ListPage>> list_unfiltered(std::string folder, std::string page_token);
   // Waits and returns true if a call that began at `started` should be repeated.
   aio::Task<bool> should_retry(objects::StoreError error, base::MonoTime started);
   template <typename Call>

@@ -15,4 +15,14 @@ bool is_backup_key(std::string_view key) {
   return RE2::FullMatch(key, kKeys);
 }
 
+bool is_key_of_nested_prefix(std::string_view key) {
+  constexpr std::string_view kFolder = "/backups/";
+  for (std::size_t at = key.find(kFolder); at != std::string_view::npos; at = key.find(kFolder, at + 1)) {
+    if (is_backup_key(key.substr(at + kFolder.size()))) return true;
+  }
+  static const RE2 kOtherKeys(R"(/([\w.-]+-[\w-]{22}/\d+/\d{20}-[\w-]{22}\.(log|indexes|rsm-manifest))"
+                              R"(|tiered-storage-owner/[\w%-]+|\.penstock-check-[0-9a-f]{16})$)");
+  return RE2::PartialMatch(key, kOtherKeys);
+}
+
 }  // namespace penstock::backup

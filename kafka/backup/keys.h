@@ -12,4 +12,8 @@ namespace penstock::backup {
 // than the patterns allow, and its other objects have other names.
 bool is_backup_key(std::string_view key);
 
+// Returns whether `key`, which is relative to `backups/`, ends with the whole key of a backup's object, a
+// tiered segment, an owner claim or an access probe. It then belongs to a cluster with a longer prefix.
+bool is_key_of_nested_prefix(std::string_view key);
+
 }  // namespace penstock::backup

@@ -21,6 +21,7 @@ class Sweep {
       : bucket_(bucket), lock_(lock), progress_(progress), references_max_(references_max) {}
 
   aio::Task<base::Result<>> run() {
+    CO_TRY(co_await check_manifest_keys());
     CO_TRY_ASSIGN(manifests_, co_await list_backups(bucket_));
     CO_TRY(co_await load_references(""));
     for (const std::string_view folder : {kDataFolder, kMetadataFolder, kUnfinishedFolder})
@@ -36,6 +37,18 @@ class Sweep {
       return base::fail(error);
     return base::fail(error.context(fmt::format(
         "unreferenced objects are kept until the unreadable backup {} is repaired or deleted", backup)));
+  }
+
+  // A manifest that was renamed, or that a later release wrote, may refer to any object.
+  aio::Task<base::Result<>> check_manifest_keys() {
+    CO_TRY_ASSIGN(const auto unknown, co_await bucket_.find_unknown(std::string(kManifestFolder)));
+    if (!unknown) co_return base::Result<>{};
+    co_return base::fail(
+        base::Errc::kCorrupt,
+        fmt::format("unreferenced objects are kept because {} may be the manifest of a backup, but its key "
+                    "is not of the form manifests/NAME/ID. Restore its original key, or delete the object "
+                    "if you do not need that backup",
+                    bucket_.location_of(*unknown)));
   }
 
   // Loads the references of `first` and of as many later folders as the limit allows.

@@ -1,8 +1,9 @@
 // Deletes the objects that no backup refers to.
 //
 // An object is deleted only if it has the key of a backup's object, and only after every manifest, every
-// metadata object and every index of the object's partition has been read and verified. Memory grows with the
-// number of partitions times the number of backups, and with the chunks of one partition.
+// metadata object and every index of the object's partition has been read and verified. An unknown object
+// among the manifests stops all deletions. Memory grows with the number of partitions times the number of
+// backups, and with the chunks of one partition.
 //
 // Threads: the bucket's reactor.
 #pragma once

@@ -139,6 +139,33 @@ TEST_F(Repository, ADeletionKeepsTheObjectsOfClustersWithNestedPrefixes) {
   EXPECT_EQ(memory.objects.size(), foreign);
 }
 
+TEST_F(Repository, AManifestUnderAnUnknownKeyStopsTheDeletionOfObjects) {
+  const std::string id = id_of("new");
+  const std::string original = "backups/manifests/new/" + id;
+  for (const std::string& key :
+       {"new/" + id + ".json", "Keep_Me/" + id, "v2/new/" + id, id, "backups/" + id}) {
+    add_backup("old", {"a", "b"});
+    add_backup("new", {"b", "c"});
+    const std::string renamed = "backups/manifests/" + key;
+    memory.objects[renamed] = memory.objects.extract(original).mapped();
+    const auto removed = remove("old");
+    EXPECT_TRUE(has_chunk("a") && has_chunk("b") && has_chunk("c")) << key;
+    ASSERT_FALSE(removed);
+    EXPECT_TRUE(removed.error().what().contains(renamed)) << removed.error().what();
+    memory.objects[original] = memory.objects.extract(renamed).mapped();
+    ASSERT_TRUE(remove("old"));
+    EXPECT_FALSE(has_chunk("a"));
+    EXPECT_TRUE(verify("new"));
+  }
+}
+
+TEST_F(Repository, FolderMarkersAmongTheManifestsDoNotStopADeletion) {
+  add_backup("old", {"a"});
+  for (const char* folder : {"manifests/", "manifests/old/"}) put(folder, "", {});
+  ASSERT_TRUE(remove("old"));
+  EXPECT_FALSE(has_chunk("a"));
+}
+
 TEST_F(Repository, ABackupIsKeptUntilEveryRestoreHasReleasedIt) {
   add_backup("old", {"a", "b"});
   add_backup("older", {"b", "c"});

@@ -54,6 +54,7 @@ class LogReplay {
     kafka::Offset at;
     base::ByteSpan key;
     std::optional<base::ByteSpan> value;
+    std::int64_t written_ms;
     bool is_outdated;
   };
 
@@ -88,7 +89,8 @@ class LogReplay {
       if (batch.is_control()) {
         end_transaction(batch, record);
       } else if (record.key) {  // Else it is no coordinator's record; compaction would refuse it, too.
-        keep({record.offset, *record.key, record.value, false});
+        keep({record.offset, *record.key, record.value, record.timestamp >= 0 ? record.timestamp : wall_ms_,
+              false});
         if (is_ordered) TRY(flush(batch.producer_id()));
       }
     }
@@ -103,7 +105,7 @@ class LogReplay {
   base::Result<> flush(kafka::ProducerId transaction = kafka::kNoProducerId) {
     for (const Entry& entry : entries_) {
       if (entry.is_outdated) continue;
-      const auto done = shard_.replay(entry.at, transaction, entry.key, entry.value, wall_ms_);
+      const auto done = shard_.replay(entry.at, transaction, entry.key, entry.value, entry.written_ms);
       // Its batch is sound, so no coordinator has written it: a client may write to these topics, too.
       if (!done && done.error().code() == base::Errc::kCorrupt) {
         logger.error(

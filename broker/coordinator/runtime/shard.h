@@ -97,8 +97,8 @@ class Shard {
 
   // Loading: every record of the log, in order, of each key perhaps the newest only; then finish_loading()
   // once. Before that a standby may go on for days. Some records may come twice, at once after each other.
-  // `transaction` is the producer of a transactional batch, else kNoProducerId. ERRORS: kCorrupt,
-  // kUnsupported.
+  // `transaction` is the producer of a transactional batch, else kNoProducerId. `wall_ms` is the record's
+  // timestamp, or the current time if it has none. ERRORS: kCorrupt, kUnsupported.
   virtual base::Result<> replay(kafka::Offset at, kafka::ProducerId transaction, base::ByteSpan key,
                                 std::optional<base::ByteSpan> value, std::int64_t wall_ms) = 0;
   // A shard whose records are changes, not whole values, returns true. Loading then skips no record.

@@ -262,9 +262,9 @@ bool ClassicGroup::can_expire_offsets() const {
   return uses_consumer_protocol() && subscribed_ && is(GroupState::kStable);
 }
 
-std::optional<std::int64_t> ClassicGroup::idle_since_ms() const {
+std::int64_t ClassicGroup::retention_start_ms(std::int64_t commit_ms) const {
   if (protocol_type_ && is_empty() && state_timestamp_ms_ >= 0) return state_timestamp_ms_;
-  return std::nullopt;
+  return commit_ms;
 }
 
 void ClassicGroup::add_tombstones(RecordList& records) const { records.add(group_tombstone(group_id())); }

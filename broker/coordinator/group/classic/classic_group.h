@@ -71,7 +71,7 @@ class ClassicGroup final : public Group {
   kafka::ErrorCode check_offset_delete() const override;
   bool is_subscribed_to(const std::string& topic) const override;
   bool can_expire_offsets() const override;
-  std::optional<std::int64_t> idle_since_ms() const override;
+  std::int64_t retention_start_ms(std::int64_t commit_ms) const override;
   // Members that have received an ID and are about to rejoin still need the group.
   bool can_expire() const override { return is_empty() && pending_members.empty(); }
   void add_tombstones(RecordList& records) const override;

@@ -63,8 +63,8 @@ class Group {
 
   // Returns false while the group's subscriptions are not fully known.
   virtual bool can_expire_offsets() const { return true; }
-  // Returns the time from which offset retention counts. Without one, it counts from each commit.
-  virtual std::optional<std::int64_t> idle_since_ms() const { return std::nullopt; }
+  // Returns the time from which the retention of an offset counts that was committed at `commit_ms`.
+  virtual std::int64_t retention_start_ms(std::int64_t commit_ms) const { return commit_ms; }
   // Returns whether the group is deleted once it has no offsets left.
   virtual bool can_expire() const { return is_empty(); }
 

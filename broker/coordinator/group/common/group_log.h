@@ -19,8 +19,8 @@ namespace penstock::coordinator {
 
 struct ReplayPosition {
   kafka::Offset at{0};
-  std::int64_t wall_ms = 0;
-  bool is_loading = false;  // This is false for a record that the shard has just appended.
+  std::int64_t wall_ms = 0;  // This is the record's timestamp.
+  bool is_loading = false;   // This is false for a record that the shard has just appended.
 };
 
 // A Change applies one parsed record to the shard's state. It cannot fail.

@@ -28,14 +28,21 @@ base::Result<CoordinatorRecord> encode_record(const Key& key, const Value& value
 }
 
 // Returns a Change that calls target.replay(const Key&, std::optional<Value>). A tombstone has no value.
+// A replay() with a third parameter also receives the ReplayPosition.
 // `key` is positioned after the record type. Errors: kCorrupt, kUnsupported.
 template <typename Key, typename Value, typename Target>
 base::Result<Change> parse_change(Target& target, base::ByteReader& key,
                                   std::optional<base::ByteSpan> value) {
   TRY_ASSIGN(Key parsed_key, kafka::decode<Key>(key, 0));
   TRY_ASSIGN(std::optional<Value> parsed_value, decode_value<Value>(value));
-  return Change([&target, parsed_key = std::move(parsed_key), parsed_value = std::move(parsed_value)](
-                    const ReplayPosition&) mutable { target.replay(parsed_key, std::move(parsed_value)); });
+  return Change([&target, parsed_key = std::move(parsed_key),
+                 parsed_value = std::move(parsed_value)](const ReplayPosition& position) mutable {
+    if constexpr (requires { target.replay(parsed_key, std::move(parsed_value), position); }) {
+      target.replay(parsed_key, std::move(parsed_value), position);
+    } else {
+      target.replay(parsed_key, std::move(parsed_value));
+    }
+  });
 }
 
 }  // namespace penstock::coordinator

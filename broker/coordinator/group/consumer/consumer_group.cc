@@ -92,6 +92,11 @@ ErrorCode ConsumerGroup::check_offset_fetch(const std::optional<std::string>& me
   return epoch == member->current.epoch ? ErrorCode::kNone : stale_epoch_error(*member);
 }
 
+// The removal of the last member raises the group epoch, so that record shows when the group became empty.
+std::int64_t ConsumerGroup::retention_start_ms(std::int64_t commit_ms) const {
+  return is_empty() ? std::max(commit_ms, epochs_.changed_at_ms) : commit_ms;
+}
+
 void ConsumerGroup::add_tombstones(RecordList& list) const {
   ConsumerRecords records(group_id(), list);
   for (const auto& [id, member] : members_) records.delete_current(id);

@@ -32,6 +32,7 @@ class ConsumerGroup final : public Group {
   struct Epochs {
     std::int32_t group = 1;
     std::int64_t metadata_hash = 0;  // This is the hash of the subscribed topics in that epoch.
+    std::int64_t changed_at_ms = 0;  // This is the timestamp of the group epoch's record.
     std::int32_t assignment = 1;
     std::int64_t assigned_at_ms = 0;  // It is 0 if the next assignment need not wait.
   };
@@ -56,6 +57,7 @@ class ConsumerGroup final : public Group {
                                       std::int32_t epoch) const override;
   bool is_subscribed_to(const std::string& topic) const override { return subscriptions_.includes(topic); }
   bool can_expire_offsets() const override { return !subscriptions_.has_unresolved_regex(); }
+  std::int64_t retention_start_ms(std::int64_t commit_ms) const override;
   void add_tombstones(RecordList& records) const override;
   void add_records(RecordList& records) const override;
 

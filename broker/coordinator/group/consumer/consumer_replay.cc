@@ -41,13 +41,15 @@ ConsumerGroup* ConsumerReplay::find(const std::string& group_id, bool creates_gr
 }
 
 void ConsumerReplay::replay(const kafka::ConsumerGroupMetadataKey& key,
-                            std::optional<kafka::ConsumerGroupMetadataValue> value) {
+                            std::optional<kafka::ConsumerGroupMetadataValue> value,
+                            const ReplayPosition& position) {
   ConsumerGroup* group = find(key.group_id, value.has_value());
   if (group == nullptr) return;
   if (!value) return groups_.erase(key.group_id);
   ConsumerGroup::Epochs epochs = group->epochs();
   epochs.group = value->epoch;
   epochs.metadata_hash = value->metadata_hash;
+  epochs.changed_at_ms = position.wall_ms;
   group->set_epochs(epochs);
 }
 

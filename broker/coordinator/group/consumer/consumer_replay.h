@@ -24,7 +24,7 @@ class ConsumerReplay {
   base::Result<Change> parse(std::int16_t type, base::ByteReader& key, std::optional<base::ByteSpan> value);
 
   void replay(const kafka::ConsumerGroupMetadataKey& key,
-              std::optional<kafka::ConsumerGroupMetadataValue> value);
+              std::optional<kafka::ConsumerGroupMetadataValue> value, const ReplayPosition& position);
   void replay(const kafka::ConsumerGroupPartitionMetadataKey& key,
               std::optional<kafka::ConsumerGroupPartitionMetadataValue> value);
   void replay(const kafka::ConsumerGroupMemberMetadataKey& key, std::optional<ConsumerMetadata> value);

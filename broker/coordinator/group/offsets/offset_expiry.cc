@@ -14,7 +14,7 @@ constexpr std::int64_t kMinuteMs = 60'000;
 bool is_expired(const Group& group, const kafka::OffsetCommitValue& value, std::int64_t wall_ms,
                 std::int64_t retention_ms) {
   if (value.expire_timestamp >= 0) return wall_ms >= value.expire_timestamp;
-  const std::int64_t idle_since = group.idle_since_ms().value_or(value.commit_timestamp);
+  const std::int64_t idle_since = group.retention_start_ms(value.commit_timestamp);
   return wall_ms - idle_since >= retention_ms;
 }
 

@@ -204,6 +204,11 @@ bool StreamsGroup::is_subscribed_to(const std::string& topic) const {
   return !members_.empty() && (!topology_ || topology_->consumer_of(topic) != nullptr);
 }
 
+// The removal of the last member raises the group epoch, so that record shows when the group became empty.
+std::int64_t StreamsGroup::retention_start_ms(std::int64_t commit_ms) const {
+  return is_empty() ? std::max(commit_ms, metadata_written_ms_) : commit_ms;
+}
+
 void StreamsGroup::add_tombstones(RecordList& records) const {
   StreamsRecords out(group_id(), records);
   for (const auto& [member_id, tasks] : targets_) {

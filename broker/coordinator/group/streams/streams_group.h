@@ -61,7 +61,10 @@ class StreamsGroup final : public Group {
   const std::string* static_member_id(const std::string& instance_id) const;
   const StreamsTasks* target(const std::string& member_id) const;
 
-  void set_metadata(Metadata metadata) { metadata_ = std::move(metadata); }
+  void set_metadata(Metadata metadata, std::int64_t written_ms) {
+    metadata_ = std::move(metadata);
+    metadata_written_ms_ = written_ms;
+  }
   void set_target_metadata(std::optional<TargetMetadata> metadata) { target_metadata_ = metadata; }
   void set_topology(std::optional<StreamsTopology> topology);
   void set_member(const std::string& member_id, StreamsMemberMetadata metadata);
@@ -92,6 +95,7 @@ class StreamsGroup final : public Group {
   kafka::ErrorCode check_offset_fetch(const std::optional<std::string>& member_id,
                                       std::int32_t epoch) const override;
   bool is_subscribed_to(const std::string& topic) const override;
+  std::int64_t retention_start_ms(std::int64_t commit_ms) const override;
   void add_tombstones(RecordList& records) const override;
   void add_records(RecordList& records) const override;
 
@@ -101,6 +105,7 @@ class StreamsGroup final : public Group {
   void index(const std::string& member_id, const StreamsMember& member);
 
   Metadata metadata_ = initial_metadata();
+  std::int64_t metadata_written_ms_ = 0;
   std::optional<TargetMetadata> target_metadata_;
   std::optional<StreamsTopology> topology_;
   std::map<std::string, StreamsMember> members_;

@@ -38,10 +38,10 @@ StreamsGroup* StreamsReplay::find(const std::string& group_id, bool create) {
 }
 
 void StreamsReplay::replay(const kafka::StreamsGroupMetadataKey& key,
-                           std::optional<StreamsGroup::Metadata> value) {
+                           std::optional<StreamsGroup::Metadata> value, const ReplayPosition& position) {
   StreamsGroup* group = find(key.group_id, value.has_value());
   if (group == nullptr) return;
-  if (value) return group->set_metadata(std::move(*value));
+  if (value) return group->set_metadata(std::move(*value), position.wall_ms);
   timers_.cancel({StreamsTimer::Kind::kInitialDelay, key.group_id});
   timers_.cancel({StreamsTimer::Kind::kAssignmentBackoff, key.group_id});
   groups_.erase(key.group_id);

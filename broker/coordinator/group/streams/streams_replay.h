@@ -34,7 +34,8 @@ class StreamsReplay {
   // See GroupManager::parse().
   base::Result<Change> parse(std::int16_t type, base::ByteReader& key, std::optional<base::ByteSpan> value);
 
-  void replay(const kafka::StreamsGroupMetadataKey& key, std::optional<StreamsGroup::Metadata> value);
+  void replay(const kafka::StreamsGroupMetadataKey& key, std::optional<StreamsGroup::Metadata> value,
+              const ReplayPosition& position);
   void replay(const kafka::StreamsGroupTopologyKey& key, std::optional<StreamsTopology::Record> value);
   void replay(const kafka::StreamsGroupMemberMetadataKey& key, std::optional<StreamsMemberMetadata> value);
   void replay(const kafka::StreamsGroupTargetAssignmentMetadataKey& key,

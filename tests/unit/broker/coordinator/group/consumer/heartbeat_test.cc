@@ -243,6 +243,26 @@ TEST_F(ConsumerHeartbeats, AnAbandonedGroupLeavesOnlyTombstones) {
     EXPECT_FALSE(is_set) << "record type " << static_cast<int>(key[1]);
 }
 
+TEST_F(ConsumerHeartbeats, OffsetRetentionCountsFromWhenTheGroupBecameEmpty) {
+  constexpr std::int64_t kDayMs = 24 * 3'600'000;
+  for (const bool leaves : {true, false}) {
+    Consumer consumer{"quiet"};
+    converge({&consumer});
+    ASSERT_EQ(commit_as(consumer.id, consumer.epoch, {id_of("t"), 0}), ErrorCode::kNone);
+    now.wall_ms += 30 * kDayMs;
+    if (leaves) ASSERT_EQ(depart(consumer), ErrorCode::kNone);
+    advance(600'000);
+    ASSERT_EQ(fetched(fetch(true)), 7);
+    ASSERT_TRUE(group()->is_empty());
+    now.wall_ms += 6 * kDayMs;
+    advance(600'000);
+    EXPECT_EQ(fetched(fetch(true)), 7);
+    now.wall_ms += kDayMs;
+    advance(600'000);
+    EXPECT_EQ(group(), nullptr);
+  }
+}
+
 TEST_F(ConsumerHeartbeats, OffsetsDoNotExpireWhileARegexIsUnresolved) {
   ASSERT_TRUE(config.load({{"offsets.retention.minutes", "1"}}));
   ASSERT_EQ(commit_as("", -1, {id_of("t"), 0}), ErrorCode::kNone);

@@ -82,6 +82,10 @@ TEST_F(StreamsAdministrationTest, OffsetsOfSourceTopicsExpireOnlyOnceTheGroupIsE
   }
   EXPECT_EQ(shard_->offsets().size(), 1U);
   step(heartbeat("a", -1));
+  now_.wall_ms += 6LL * 24 * 3'600'000;
+  advance(600'000);
+  EXPECT_EQ(shard_->offsets().size(), 1U) << "retention counts from when the group became empty";
+  now_.wall_ms += 24 * 3'600'000;
   advance(600'000);
   EXPECT_EQ(shard_->offsets().size(), 0U);
   EXPECT_EQ(state(), "none");

@@ -160,6 +160,7 @@ aio::Task<> LogScrubber::look() {
   }
   co_await forget_gone_failures();
   std::erase_if(alarms_, [now = home_.now() - kPauseMax](auto& of) { return now > of.second.deaf_until; });
+  std::erase_if(unsupported_, [now = home_.now()](const auto& skipped) { return now >= skipped.second; });
   suspects_ = suspected_;
   closing_ = std::exchange(to_close_, {});
   Survey all;
@@ -232,6 +233,13 @@ base::Result<> LogScrubber::note(const SegmentId& id, const base::Result<Finding
     return base::fail(Errc::kUnavailable, found.error().what());
   }
   segments_total.add();
+  if (!found && found.error().code() == Errc::kUnsupported) {
+    damaged_.erase(id);
+    damaged_segments.set(static_cast<std::int64_t>(damaged_.size()));
+    unsupported_[id] = home_.now() + options_.interval / 2;
+    scrubber_log.warn("Skipping a segment that cannot be verified: {}", found.error().what());
+    return {};
+  }
   const bool is_damaged = !found || !found->damage.empty();
   if (is_damaged) damaged_total.add();
   if (!is_damaged || (found && found->mended)) {
@@ -323,6 +331,8 @@ void LogScrubber::survey_log(Partition& partition, base::MonoTime now, std::int6
     }
     if (sound) known.push_back({segment->base(), *sound});
     std::int64_t since_ms = sound ? sound->checked_ms : 0;
+    const SegmentId id{.key = partition.key(), .base = segment->base()};
+    if (unsupported_.contains(id)) continue;
     if (suspect != suspects_.end() && since_ms < suspect->second) {
       since_ms = -1;
       into.suspects.insert(partition.key());
@@ -330,7 +340,6 @@ void LogScrubber::survey_log(Partition& partition, base::MonoTime now, std::int6
     if (segment->needs_repair()) since_ms = -2;  // Before the other segments of a suspect log.
     // The clock may have been set back.
     if (since_ms <= now_ms && now_ms - since_ms < interval_ms / 2) continue;
-    const SegmentId id{.key = partition.key(), .base = segment->base()};
     const auto failure = damaged_.find(id);
     if (failure == damaged_.end() || failure->second.retry_at <= now) into.due.push_back({id, since_ms});
   }
@@ -363,7 +372,7 @@ aio::Task<base::Result<LogScrubber::Finding>> LogScrubber::check(PartitionSet& s
   });
   place = find();
   if (!place || place->segment != segment) co_return gone();
-  if (!read && !is_worth_another_try(read.error())) {
+  if (!read && !is_worth_another_try(read.error()) && read.error().code() != Errc::kUnsupported) {
     verdict.damage = {{.from = segment->base(),
                        .to = place->expected.end,
                        .position = 0,

@@ -138,6 +138,8 @@ class LogScrubber {
   aio::CancelSource alarm_;  // Cancelled: do not wait for the next look.
   double bytes_per_second_ = 0;
   std::map<SegmentId, Failure> damaged_;  // Not mended.
+  // Segments in an unsupported message format are skipped until these times.
+  std::map<SegmentId, base::MonoTime> unsupported_;
   std::int64_t mended_ = 0;
   bool has_looked_ = false;
   std::atomic<bool> is_stopping_ = false;

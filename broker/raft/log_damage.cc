@@ -191,7 +191,7 @@ class Search {
     BatchScanner scanner(file, from, size, BatchScanner::kScanBytes);
     while (true) {
       const auto header = scanner.next();
-      if (!header && header.error().code() == Errc::kIo) return base::fail(header.error());
+      if (!header && header.error().code() != Errc::kCorrupt) return base::fail(header.error());
       if (!header) return Bad{scanner.position(), header.error().what()};
       if (!*header) return std::nullopt;
       TRY_ASSIGN(const RecordBatchView batch, scanner.whole());

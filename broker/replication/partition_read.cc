@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/replication/logger.h"
 #include "broker/replication/partition.h"
 
 namespace penstock::replication {
@@ -15,6 +16,8 @@ ErrorCode Partition::read_error(const base::Error& error) {
   if (error.code() == base::Errc::kUnavailable) return ErrorCode::kNotLeaderOrFollower;  // Ask again.
   if (error.code() == base::Errc::kIo) fail(error);
   if (error.code() == base::Errc::kCorrupt && damage_listener_) damage_listener_(key_);
+  if (error.code() == base::Errc::kUnsupported)
+    logger.error("Failed to read partition {}: {}", name_, error.what());
   return ErrorCode::kKafkaStorageError;
 }
 

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "broker/storage/unsupported_format.h"
+
 namespace penstock::storage {
 
 namespace {
@@ -52,6 +54,8 @@ base::Result<std::optional<kafka::RecordBatchView>> BatchScanner::next() {
   TRY_ASSIGN(const base::ByteSpan bytes, bytes_at(position_, kafka::kBatchHeaderBytes));
   auto header = kafka::RecordBatchView::parse_header(bytes);
   if (!header) {
+    const auto read = [this](std::int64_t position, std::size_t size) { return bytes_at(position, size); };
+    TRY(reject_unsupported_format({file_.path(), end_, read}, position_));
     return base::fail(base::Errc::kCorrupt,
                       fmt::format("{} at position {}: {}", file_.path(), position_, header.error().what()));
   }

@@ -28,6 +28,7 @@ base::Result<std::vector<std::vector<std::string>>> parse_checkpoint(std::string
   const auto lines = base::split_terminated(text, '\n');
   if (lines.size() < 2) return base::fail(Errc::kCorrupt, "checkpoint file has no version or entry count");
   TRY_ASSIGN(const std::int64_t version, parse_number(lines[0]));
+  if (version < 0) return base::fail(Errc::kCorrupt, "checkpoint file has a negative version");
   if (version != 0)
     return base::fail(Errc::kUnsupported, fmt::format("unsupported checkpoint file version {}", version));
   TRY_ASSIGN(const std::int64_t count, parse_number(lines[1]));

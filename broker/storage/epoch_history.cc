@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "broker/storage/logger.h"
+#include "broker/storage/unsupported_format.h"
 
 namespace penstock::storage {
 
@@ -15,6 +16,8 @@ base::Result<bool> EpochHistory::load() {
   if (!files_->disk.exists(name)) return true;
   TRY_ASSIGN(const base::Bytes content, base::read_file(files_->disk, name, kSideFileBytesMax));
   auto decoded = LeaderEpochCache::decode(base::as_text(content));
+  if (!decoded && decoded.error().code() == base::Errc::kUnsupported)
+    return base::fail(unsupported_file(name, decoded.error()));
   if (!decoded) {
     // It is written atomically, so this is damage; the batches say the same.
     logger.warn("Rebuilding the unreadable leader epoch checkpoint {} from the log: {}", name,

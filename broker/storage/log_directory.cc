@@ -11,6 +11,7 @@
 #include "broker/storage/checkpoint_file.h"
 #include "broker/storage/logger.h"
 #include "broker/storage/segment_audit.h"
+#include "broker/storage/unsupported_format.h"
 
 namespace penstock::storage {
 
@@ -108,6 +109,8 @@ base::Result<> load_offsets(base::Disk& disk, const std::string& path, const Off
   if (!disk.exists(name)) return {};
   TRY_ASSIGN(const base::Bytes content, base::read_file(disk, name));
   auto entries = parse_checkpoint(base::as_text(content), 3);
+  if (!entries && entries.error().code() == Errc::kUnsupported)
+    return base::fail(unsupported_file(name, entries.error()));
   if (!entries) {
     // Without it more is scanned and less is known, but nothing is lost.
     logger.warn("Ignoring the unreadable checkpoint file {}: {}", name, entries.error().what());

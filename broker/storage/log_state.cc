@@ -53,10 +53,11 @@ Offset LogState::last_stable() const {
 
 base::Result<> LogState::check_usable() const {
   if (!poison) return {};
-  // Damage says nothing of the disk, and must not look as if it did.
-  const bool is_damage = poison->code() == base::Errc::kCorrupt;
+  // Corrupt or unsupported content says nothing of the disk, and must not look as if it did.
+  const bool is_content =
+      poison->code() == base::Errc::kCorrupt || poison->code() == base::Errc::kUnsupported;
   return base::fail(
-      is_damage ? base::Errc::kCorrupt : base::Errc::kIo,
+      is_content ? poison->code() : base::Errc::kIo,
       fmt::format("log {} is unusable after an earlier error: {}", options.directory, poison->what()));
 }
 

@@ -6,6 +6,7 @@
 
 #include "broker/storage/batch_scanner.h"
 #include "broker/storage/logger.h"
+#include "broker/storage/unsupported_format.h"
 
 namespace penstock::storage {
 
@@ -113,6 +114,8 @@ base::Result<RebuiltProducers> rebuild_producers(const LogView& view, std::vecto
               name, recalled.error().what());
         break;
       }
+      if (loaded.error().code() == Errc::kUnsupported)
+        return base::fail(unsupported_file(name, loaded.error()));
       if (content)
         logger.warn(
             "Failed to load producer snapshot {}: {}; rebuilding producer state from an older snapshot or "

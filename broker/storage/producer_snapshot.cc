@@ -1,6 +1,8 @@
 // Producer snapshots: what ProducerState keeps across restarts.
 #include <fmt/format.h>
 
+#include <bit>
+
 #include "base/crc32c.h"
 #include "broker/storage/producer_state.h"
 
@@ -61,13 +63,20 @@ base::Result<> ProducerState::load_snapshot(base::ByteSpan file, Offset end_offs
   const std::int16_t version = in.read_int16();
   const std::uint32_t crc = in.read_uint32();
   if (in.failed()) return base::fail(Errc::kCorrupt, "producer snapshot is truncated");
-  if (version != kSnapshotVersion)
-    return base::fail(Errc::kUnsupported, fmt::format("unsupported producer snapshot version {}", version));
   if (base::crc32c(in.rest()) != crc)
     return base::fail(Errc::kCorrupt, "producer snapshot is corrupt: CRC mismatch");
   const std::int32_t count = in.read_int32();
-  if (count < 0 || static_cast<std::size_t>(count) != in.remaining() / kEntryBytes ||
-      in.remaining() % kEntryBytes != 0) {
+  const bool has_known_layout = count >= 0 && static_cast<std::size_t>(count) * kEntryBytes == in.remaining();
+  if (version != kSnapshotVersion) {
+    // The CRC does not cover the version.
+    const bool is_flipped_bit =
+        has_known_layout && std::has_single_bit(static_cast<std::uint16_t>(version ^ kSnapshotVersion));
+    if (version < kSnapshotVersion || is_flipped_bit)
+      return base::fail(Errc::kCorrupt,
+                        fmt::format("producer snapshot is corrupt: invalid version {}", version));
+    return base::fail(Errc::kUnsupported, fmt::format("unsupported producer snapshot version {}", version));
+  }
+  if (!has_known_layout) {
     return base::fail(
         Errc::kCorrupt,
         fmt::format("producer snapshot is corrupt: its entry count {} does not match its size", count));

@@ -12,6 +12,7 @@
 #include "broker/storage/logger.h"
 #include "broker/storage/producer_rebuild.h"
 #include "broker/storage/segment_changes.h"
+#include "broker/storage/unsupported_format.h"
 
 namespace penstock::storage {
 
@@ -133,7 +134,10 @@ base::Result<bool> may_have_markers(const SegmentList& segments, std::size_t i,
   const auto content = base::read_file(files.disk, files.path(offset, ".snapshot"), kSideFileBytesMax);
   if (!content) return base::fail(content.error());
   ProducerState producers(INT64_MAX);
-  if (!producers.load_snapshot(*content, offset)) return true;
+  const auto loaded = producers.load_snapshot(*content, offset);
+  if (!loaded && loaded.error().code() == base::Errc::kUnsupported)
+    return base::fail(unsupported_file(files.path(offset, ".snapshot"), loaded.error()));
+  if (!loaded) return true;
   return std::ranges::any_of(producers.all(),
                              [](const ActiveProducer& producer) { return producer.coordinator_epoch >= 0; });
 }
@@ -258,6 +262,8 @@ base::Result<bool> ends_before(base::Disk& disk, const std::string& directory, O
   if (last >= offset) return false;
   if (last < Offset{0}) return true;
   const auto end = end_of_segment(disk, directory + "/" + segment_file_name(last, ""), "", last);
+  // Nothing shows a loss, and only this log fails to open.
+  if (!end && end.error().code() == base::Errc::kUnsupported) return false;
   if (!end && end.error().code() != base::Errc::kCorrupt) return base::fail(end.error());
   return !end || *end < offset;
 }

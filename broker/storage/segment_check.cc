@@ -7,6 +7,7 @@
 
 #include "base/crc32c.h"
 #include "broker/storage/batch_scanner.h"
+#include "broker/storage/unsupported_format.h"
 
 namespace penstock::storage {
 
@@ -208,6 +209,8 @@ base::Result<> SegmentCheck::begin_batch() {
   TRY_ASSIGN(const base::ByteSpan bytes, bytes_at(position_, kafka::kBatchHeaderBytes));
   const base::ByteSpan header = bytes.first(std::min(bytes.size(), kafka::kBatchHeaderBytes));
   if (std::string fault = fault_of_header(header, position_); !fault.empty()) {
+    const auto read = [this](std::int64_t position, std::size_t size) { return bytes_at(position, size); };
+    TRY(reject_unsupported_format({segment_->path(), segment_->size_bytes(), read}, position_));
     note_damage({position_, next_}, std::move(fault));
     searched_from_ = position_ + 1;
     return {};

@@ -8,6 +8,7 @@
 
 #include "broker/storage/checkpoint_file.h"
 #include "broker/storage/logger.h"
+#include "broker/storage/unsupported_format.h"
 
 namespace penstock::storage {
 
@@ -58,6 +59,8 @@ base::Result<std::optional<ManifestEntries>> read_manifest(base::Disk& disk, con
   if (!content) return base::fail(content.error());
   auto entries = decode_manifest(base::as_text(*content));
   if (entries) return std::move(*entries);
+  if (entries.error().code() == base::Errc::kUnsupported)
+    return base::fail(unsupported_file(path, entries.error()));
   logger.warn("Ignoring the malformed segment manifest {}: {}", path, entries.error().what());
   return std::nullopt;
 }

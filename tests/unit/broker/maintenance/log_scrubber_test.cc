@@ -6,6 +6,7 @@
 #include "base/metrics.h"
 #include "kafka/record_batch_builder.h"
 #include "tests/unit/broker/replication/replica_manager_fixture.h"
+#include "tests/unit/broker/storage/legacy_messages.h"
 
 namespace penstock::replication::log_scrubber_test {
 namespace {
@@ -141,6 +142,25 @@ TEST_P(LogScrubberTest, AFlippedBitInEachSealedSegmentIsFoundAndMended) {
   for (const std::int32_t partition : {0, 1, 2})
     EXPECT_EQ(content(partition), before[static_cast<std::size_t>(partition)]);
   EXPECT_FALSE(manager_->has_failed());
+}
+
+TEST_P(LogScrubberTest, ASegmentInALegacyFormatIsNeitherCorruptNorRepaired) {
+  host(1, {}, {1}, log_);
+  append(0, 30);
+  add_other_broker(1);
+  start();
+  scheduler_.run_for(kInterval / 10);
+  const auto size_bytes = static_cast<std::size_t>(log(0).view().segment(0)->size_bytes());
+  const auto file = *disk_.open(segment(0, 0), base::OpenMode::kReadWrite);
+  ASSERT_TRUE(file->write_at(0, storage::legacy_message(1, 0, size_bytes)));
+  ASSERT_TRUE(file->sync());
+  const base::Bytes before = content(0);
+  const std::int64_t damaged = metric("penstock_scrub_damaged_total");
+  scheduler_.run_for(kInterval);
+  EXPECT_EQ(content(0), before);
+  EXPECT_TRUE(asked_.empty());
+  EXPECT_EQ(metric("penstock_scrub_damaged_total"), damaged);
+  EXPECT_EQ(scrubber_->report().segments, 0);
 }
 
 TEST_P(LogScrubberTest, ALogInWhichSomebodyHasFoundDamageComesNext) {

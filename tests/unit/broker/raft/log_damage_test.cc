@@ -9,6 +9,7 @@
 #include "kafka/record_batch_builder.h"
 #include "tests/support/sim_disk.h"
 #include "tests/support/watched_disk.h"
+#include "tests/unit/broker/storage/legacy_messages.h"
 
 namespace penstock::raft::log_damage_test {
 namespace {
@@ -87,6 +88,18 @@ class LogDamageTest : public ::testing::Test {
 
   testing::SimDisk disk_;
 };
+
+TEST_F(LogDamageTest, AnUnsupportedMessageFormatIsKeptAndRefused) {
+  format(3);
+  const std::int64_t size = write_three().back();
+  ASSERT_TRUE(
+      (*disk_.open(kLog, base::OpenMode::kReadWrite))->write_at(size, storage::legacy_message(1, 6, 200)));
+  const base::Bytes before = *base::read_file(disk_, kLog);
+  const auto log = open();
+  EXPECT_EQ(*base::read_file(disk_, kLog), before);
+  ASSERT_FALSE(log);
+  EXPECT_TRUE(log.error().what().contains("message format 1 at offset 6")) << log.error().what();
+}
 
 TEST_F(LogDamageTest, WhatPowerLossLeavesOfUnsyncedWritesIsNoDamage) {
   for (std::uint64_t seed = 1; seed <= 1'500; ++seed) {

@@ -577,7 +577,7 @@ spec:
                     description: Default for min.insync.replicas, the number of in-sync replicas that a produce request with acks=all requires. Defaults to 2 if replicationFactor is at least 3, otherwise 1.
               config:
                 type: object
-                description: Broker configs by their Kafka names, such as log.retention.hours, plus penstock.log.level, penstock.log.format, penstock.share.retry.backoff.ms and penstock.share.retry.backoff.max.ms. Configs that the operator manages are rejected. Dynamic configs are applied without a restart. Changing any other config triggers a rolling restart.
+                description: Broker configs by their Kafka names, such as log.retention.hours, plus penstock.disk.reserve.bytes, penstock.fast.failover.enable, penstock.log.format, penstock.log.level, penstock.metrics.partitions.max, penstock.metrics.topics.max, penstock.object.store.attempts, penstock.object.store.retry.backoff.ms, penstock.object.store.timeout.ms, penstock.reactors, penstock.remote.cache.bytes, penstock.scrub.interval.ms, penstock.share.retry.backoff.max.ms, penstock.share.retry.backoff.ms, penstock.stop.wait.max.ms and penstock.tail.cache.bytes.max. Configs that the operator manages are rejected. Dynamic configs are applied without a restart. Changing any other config triggers a rolling restart.
                 maxProperties: 200
                 additionalProperties:
                   x-kubernetes-preserve-unknown-fields: true

@@ -25,6 +25,17 @@ bool starts_with_one_of(std::string_view key, std::initializer_list<std::string_
                      [key](std::string_view prefix) { return key.starts_with(prefix); });
 }
 
+// Returns whether `key` is one of Penstock's own configs that neither the operator nor a backup sets.
+bool is_tuning_config(std::string_view key) {
+  return is_one_of(
+      key, {"penstock.disk.reserve.bytes", "penstock.fast.failover.enable", "penstock.log.format",
+            "penstock.log.level", "penstock.metrics.partitions.max", "penstock.metrics.topics.max",
+            "penstock.object.store.attempts", "penstock.object.store.retry.backoff.ms",
+            "penstock.object.store.timeout.ms", "penstock.reactors", "penstock.remote.cache.bytes",
+            "penstock.scrub.interval.ms", "penstock.share.retry.backoff.max.ms",
+            "penstock.share.retry.backoff.ms", "penstock.stop.wait.max.ms", "penstock.tail.cache.bytes.max"});
+}
+
 bool min_isr_fits(const Json& self, int default_factor) {
   if (!self.contains("minInSyncReplicas")) return true;
   if (!self.contains("replicationFactor") && default_factor == 0) return true;
@@ -138,14 +149,12 @@ constexpr auto kRules = std::to_array<Rule>({
      }},
     {kCluster, "spec.config", "",
      "properties that start with listener, advertised., controller. or penstock. are set by the operator, "
-     "except penstock.log.level, penstock.log.format, penstock.share.retry.backoff.ms and "
-     "penstock.share.retry.backoff.max.ms",
+     "except the penstock. tuning configs that the description of spec.config lists",
      false,
      [](const Json& self, const Json&) {
        return no_key(self, [](std::string_view key) {
          return starts_with_one_of(key, {"listener", "advertised.", "controller.", "penstock."}) &&
-                !is_one_of(key, {"penstock.log.level", "penstock.log.format",
-                                 "penstock.share.retry.backoff.ms", "penstock.share.retry.backoff.max.ms"});
+                !is_tuning_config(key);
        });
      }},
     // A broker does not start with another value.

@@ -71,8 +71,15 @@ TEST(Validation, RefusesBadResourcesNamingTheField) {
        "inter.broker.listener.name are set by the operator"},
       {"listeners", cluster(R"({"storage":{"size":"1Gi"},"config":{"listeners":"PLAINTEXT://:1"}})"),
        "spec.config: properties that start with listener, advertised., controller. or penstock. are set by "
-       "the operator, except penstock.log.level, penstock.log.format, penstock.share.retry.backoff.ms and "
-       "penstock.share.retry.backoff.max.ms"},
+       "the operator, except the penstock. tuning configs that the description of spec.config lists"},
+      {"a managed config of Penstock",
+       cluster(R"({"storage":{"size":"1Gi"},"config":{"penstock.object.store.bucket":"b"}})"),
+       "spec.config: properties that start with listener, advertised., controller. or penstock. are set by "
+       "the operator, except the penstock. tuning configs that the description of spec.config lists"},
+      {"a tuning config beside a managed key",
+       cluster(R"({"storage":{"size":"1Gi"},"config":{"penstock.reactors":2,"num.partitions":3}})"),
+       "spec.config: use spec.topicDefaults for num.partitions, default.replication.factor and "
+       "min.insync.replicas"},
       {"a log level", cluster(R"({"storage":{"size":"1Gi"},"config":{"penstock.log.level":3}})"),
        "spec.config: penstock.log.level must be debug, info, warn or error, and penstock.log.format must be "
        "text or json"},

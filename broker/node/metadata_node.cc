@@ -12,6 +12,7 @@
 #include "broker/metadata/features.h"
 #include "broker/metadata/logger.h"
 #include "broker/metadata/static_voters.h"
+#include "broker/raft/foreign_quorum_files.h"
 #include "broker/raft/snapshot.h"
 
 namespace penstock::metadata {
@@ -75,6 +76,42 @@ ControllerOptions controller_options(const MetadataNodeOptions& options,
   return controller;
 }
 
+// Returns whether the cluster has topics at the end of the log, which continues `state` at offset `from`.
+base::Result<bool> has_topics(const raft::RaftNode& raft, const MetadataImage& state, kafka::Offset from) {
+  ImageBuilder builder(state);
+  while (from < raft.end_offset()) {
+    TRY_ASSIGN(const base::Bytes bytes, raft.read_waiting(from, kReadBytes));
+    kafka::BatchCursor cursor(bytes);
+    const kafka::Offset before = from;
+    while (true) {
+      TRY_ASSIGN(const auto batch, cursor.next());
+      if (!batch) break;
+      TRY(replay_batch(*batch, builder));
+      from = batch->next_offset();
+    }
+    if (from <= before)
+      return base::fail(base::Errc::kCorrupt,
+                        fmt::format("the metadata log has no complete record batch at offset {}", before));
+  }
+  return builder.image().topic_count() > 0;
+}
+
+// A node that stopped as a duplicate quorum stays stopped unless it has topics. Earlier releases stopped
+// those too.
+base::Result<> check_duplicate_marker(const MetadataNodeOptions& options, const raft::RaftNode& raft,
+                                      const MetadataImage& state, kafka::Offset from) {
+  const std::string directory = raft_options(options).directory;
+  if (!raft::is_marked_duplicate(*options.disk, directory)) return {};
+  TRY_ASSIGN(const bool is_used, has_topics(raft, state, from));
+  if (!is_used) return base::fail(raft::duplicate_quorum_error(directory));
+  log.warn(
+      "Removing the duplicate-quorum marker from {}, because this cluster has topics. Requests from the "
+      "other "
+      "metadata quorum will be rejected",
+      directory);
+  return raft::unmark_duplicate_quorum(*options.disk, directory);
+}
+
 }  // namespace
 
 MetadataNode::MetadataNode(MetadataNodeOptions options)
@@ -106,7 +143,7 @@ base::Result<> MetadataNode::load() {
     next_to_replay_ = snapshot->offset;
     committed_.set_position(snapshot->offset - 1, snapshot->epoch);
   }
-  return {};
+  return check_duplicate_marker(options_, *raft_, committed_.image(), next_to_replay_);
 }
 
 base::Result<> MetadataNode::open_raft() {
@@ -124,6 +161,7 @@ base::Result<> MetadataNode::open_raft() {
   }
   raft::RaftNodeOptions raft = raft_options(options_);
   raft.core.endpoints = channel.identity.endpoints;
+  raft.is_cluster_empty = [this] { return has_caught_up_ && images_.current()->topic_count() == 0; };
   TRY_ASSIGN(raft.static_voters, static_voters(*options_.config));
   channel_ = std::make_unique<raft::QuorumChannel>(std::move(channel));
   if (options_.transport != nullptr) raft.peers = channel_.get();

@@ -22,12 +22,4 @@ base::Result<VoterSet> read_initial_voters(base::Disk& disk, const std::string& 
 // directory ID. ERRORS: those of read_initial_voters(), kNoSpace.
 base::Result<> guard_initial_voter(base::Disk& disk, const std::string& directory);
 
-// Durably records that node `peer` has shown this node's quorum to duplicate an older one.
-// ERRORS: kIo, kNoSpace.
-base::Result<> mark_duplicate_quorum(base::Disk& disk, const std::string& directory, NodeId peer);
-// Returns the error with which such a node stops. It says how to rejoin the older quorum.
-base::Error duplicate_quorum_error(const std::string& directory);
-// ERRORS: duplicate_quorum_error(), if the directory is marked.
-base::Result<> check_no_duplicate_quorum(base::Disk& disk, const std::string& directory);
-
 }  // namespace penstock::raft

@@ -34,7 +34,8 @@ aio::Task<kafka::BeginQuorumEpochResponse> QuorumService::begin_here(
     const kafka::BeginQuorumEpochRequest& request) {
   auto ask = read_ask(channel_.identity(), node_.self().id, request);
   if (!ask) co_return refuse<kafka::BeginQuorumEpochResponse>(ask.error());
-  if (ask->epoch >= node_.epoch()) channel_.learn(leader_of(channel_.identity(), request, ask->leader));
+  if (ask->epoch >= node_.epoch() && !node_.would_reject(*ask))
+    channel_.learn(leader_of(channel_.identity(), request, ask->leader));
   const auto answer = co_await node_.ask(std::move(*ask));
   if (!answer) co_return refuse<kafka::BeginQuorumEpochResponse>(ErrorCode::kBrokerNotAvailable);
   const auto& begun = std::get<EpochAnswer>(*answer);

@@ -72,33 +72,21 @@ void RaftCore::start(base::MonoTime now) {
   if (!is_self_voter() || owed_) fetch();
 }
 
-NodeId RaftCore::peer_of_older_quorum(const Message& message) const {
-  // A voter that joined and was later left alone is different: removed voters may remember its earlier disk.
-  if (!options_.is_sole_founder || voters().size() != 1 || !is_self_voter()) return kafka::kNoNode;
-  const auto is_lost_disk = [this](const ReplicaKey& key) {
-    return key.id == options_.self.id && !is_meant_for_us(key);
-  };
-  if (const auto* vote = std::get_if<VoteAsk>(&message); vote && is_lost_disk(vote->to)) return vote->from.id;
-  if (const auto* begin = std::get_if<BeginEpochAsk>(&message); begin && is_lost_disk(begin->to))
-    return begin->leader;
-  if (const auto* end = std::get_if<EndEpochAsk>(&message);
-      end && std::ranges::any_of(end->preferred, is_lost_disk))
-    return end->leader;
-  // No replica can be ahead of a quorum's first leader. In a later epoch, this log may be a restored backup.
-  if (const auto* ask = std::get_if<FetchAsk>(&message);
-      ask && election_.epoch == LeaderEpoch(1) &&
-      last() < OffsetAndEpoch{ask->offset, ask->last_fetched_epoch})
-    return ask->from.id;
-  return kafka::kNoNode;
+bool RaftCore::would_reject(const Message& request) const {
+  return foreign_.check(request, election_.epoch).verdict != ForeignQuorumGuard::Verdict::kAccept;
 }
 
 void RaftCore::receive(base::MonoTime now, const Message& message) {
-  // Adopting the sender's epoch would let this node elect itself in the next one, and lead the older quorum.
-  if (const NodeId peer = peer_of_older_quorum(message); peer >= NodeId(0)) {
-    effects_.emplace_back(DuplicateQuorum{peer});
-    return;
-  }
-  std::visit([&](const auto& m) { on(now, m); }, message);
+  const ForeignQuorumGuard::Finding finding = foreign_.check(message, election_.epoch);
+  if (foreign_.learn(message, finding)) effects_.emplace_back(PersistForeignReplicas{foreign_.known()});
+  if (finding.verdict == ForeignQuorumGuard::Verdict::kAccept)
+    return std::visit([&](const auto& m) { on(now, m); }, message);
+  // Adopting the sender's epoch would let this node follow the other quorum, or lead it in the next epoch.
+  effects_.emplace_back(
+      RejectRequest{.id = std::visit([](const auto& request) { return request.id; }, message),
+                    .sender = finding.sender,
+                    .may_be_duplicate = finding.verdict == ForeignQuorumGuard::Verdict::kForeign &&
+                                        options_.is_sole_founder && voters().size() == 1});
 }
 
 base::MonoTime RaftCore::next_deadline() const {

@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/random.h"
+#include "broker/raft/foreign_quorum_guard.h"
 #include "broker/raft/lost_disk_guard.h"
 #include "broker/raft/raft_log.h"
 #include "broker/raft/types.h"
@@ -45,6 +46,7 @@ struct CoreOptions {
   bool is_copy = false;
   // This directory was formatted as the only initial voter, so its quorum began with it.
   bool is_sole_founder = false;
+  ForeignReplicas foreign_replicas{};
   // These configure the LostDiskGuard.
   DiskLoss disk_loss = DiskLoss::kNone;
   base::Duration lost_disk_timeout = base::seconds(30);
@@ -88,10 +90,16 @@ struct LeaderChanged {
 struct LogFailed {
   base::Error error;
 };
-// A request from `peer` has proved that an older quorum with this cluster ID exists. The request gets no
-// response, and this node must stop.
-struct DuplicateQuorum {
-  NodeId peer{};
+// The request with this ID appears to come from another quorum. Its response must name no epoch and no
+// leader, or that quorum could follow this node.
+struct RejectRequest {
+  std::uint64_t id = 0;
+  ReplicaKey sender{};
+  // The request proves that the other quorum exists, and this node is the founder and only voter of its own.
+  bool may_be_duplicate = false;
+};
+struct PersistForeignReplicas {
+  ForeignReplicas replicas{};
 };
 // The piece is to be read from the file of the snapshot, and the answer sent.
 struct SendPiece {
@@ -122,7 +130,7 @@ struct LoadSnapshot {
 };
 using Effect = std::variant<PersistElection, Send, StartEpoch, WriteVoters, FlushLog, AdvanceHighWatermark,
                             BecomeActive, LoseLeadership, LeaderChanged, LogFailed, SendPiece, TakePiece,
-                            DropPieces, ReadRecords, LoadSnapshot, DuplicateQuorum>;
+                            DropPieces, ReadRecords, LoadSnapshot, RejectRequest, PersistForeignReplicas>;
 
 // How far a replica has come, as the leader knows it.
 struct ReplicaProgress {
@@ -192,6 +200,8 @@ class RaftCore {
   // Returns the voters, with their directory IDs, that an upgrade to kraft.version 1 would write now.
   // ERRORS: kConflict (not the active leader at level 0), kUnavailable and kUnsupported (naming the voter).
   base::Result<VoterSet> voters_for_upgrade() const;
+  // Returns whether receive() would reject the request as one of another quorum.
+  bool would_reject(const Message& request) const;
   // The id of the newest fetch.
   std::uint64_t fetches() const { return fetch_id_; }
   // Voters and observers, this node among them. Empty unless this node leads.
@@ -249,8 +259,6 @@ class RaftCore {
   void settle_debt();
   // Returns the offset below which this log is known to be committed, even just after a restart.
   Offset committed_end() const;
-  // Returns the sender of a request that proves this node's quorum to duplicate an older one, or kNoNode.
-  NodeId peer_of_older_quorum(const Message& message) const;
   bool can_grant(const VoteAsk& ask) const;
   // Returns whether a voter that won its pre-vote may become a candidate.
   bool may_stand(base::MonoTime now);
@@ -360,6 +368,7 @@ class RaftCore {
   base::MonoTime mend_at_ = base::MonoTime::max();
   bool has_reported_ = false;  // The current leader has responded to report_to_leader().
   LostDiskGuard lost_disk_{options_.disk_loss, options_.lost_disk_timeout};
+  ForeignQuorumGuard foreign_{options_.self, options_.is_sole_founder, log_, options_.foreign_replicas};
   std::uint64_t fetch_id_ = 0;
   bool is_fetching_ = false;
   bool has_fetched_ = false;                         // From the leader that is followed.

@@ -7,14 +7,25 @@
 
 #include "base/aio/sleep.h"
 #include "base/assert.h"
+#include "base/metrics.h"
 #include "broker/raft/acknowledged.h"
+#include "broker/raft/foreign_quorum_files.h"
 #include "broker/raft/initial_voters.h"
 #include "broker/raft/logger.h"
 #include "broker/raft/quorum_state.h"
+#include "kafka/record_batch.h"
 #include "kafka/record_batch_builder.h"
 
 namespace penstock::raft {
 namespace {
+
+// An older quorum contacts its reformatted founder within seconds, unless its own nodes are down.
+constexpr std::int64_t kNewQuorumMs = 10 * 60 * 1000;
+constexpr base::Duration kRejectionWarningInterval = base::seconds(60);
+
+base::Counter foreign_requests("penstock_quorum_foreign_requests_total",
+                               "Requests that this node rejected because they came from another metadata "
+                               "quorum with the same cluster ID.");
 
 bool is_ask(const Message& message) {
   return std::visit(
@@ -41,7 +52,6 @@ base::Result<std::unique_ptr<RaftNode>> RaftNode::open(RaftNodeOptions options) 
 
 base::Result<> RaftNode::load() {
   TRY(options_.disk->create_directories(options_.directory));
-  TRY(check_no_duplicate_quorum(*options_.disk, options_.directory));
   TRY_ASSIGN(const auto election, read_quorum_state(*options_.disk, options_.directory));
   TRY_ASSIGN(log_,
              StorageRaftLog::open({.disk = options_.disk,
@@ -64,6 +74,8 @@ base::Result<> RaftNode::load() {
   // A corrupt bootstrap snapshot must not prevent a start from a newer snapshot.
   const VoterSet initial = read_initial_voters(*options_.disk, options_.directory).value_or(VoterSet());
   core.is_sole_founder = initial.size() == 1 && initial.front().key == self();
+  if (core.is_sole_founder) founded_at_ms_ = read_first_timestamp_ms();
+  TRY_ASSIGN(core.foreign_replicas, read_foreign_replicas(*options_.disk, options_.directory));
   core.acknowledged = log_->acknowledged();
   TRY_ASSIGN(core.is_copy, is_copy(*options_.disk, options_.directory, options_.identify));
   is_in_debt_ = core.acknowledged || core.is_copy;
@@ -128,9 +140,43 @@ aio::Task<> RaftNode::remove_catch_up_marker() {
   if (!done) logger.warn("Failed to remove the catch-up marker: {}", done.error().what());
 }
 
+std::optional<std::int64_t> RaftNode::read_first_timestamp_ms() const {
+  if (log_->start_offset() != Offset(0) || log_->end_offset() == Offset(0)) return std::nullopt;
+  const auto bytes = read_waiting(Offset(0), 1);
+  if (!bytes) return std::nullopt;
+  const auto batch = kafka::BatchCursor(*bytes).next();
+  if (!batch || !*batch) return std::nullopt;
+  return (*batch)->max_timestamp();
+}
+
+bool RaftNode::is_new_and_empty() const {
+  const std::int64_t now_ms = options_.reactor->wall_ms();
+  // The clock may have been set back since the first start.
+  const bool is_new =
+      founded_at_ms_ && *founded_at_ms_ > now_ms - kNewQuorumMs && *founded_at_ms_ < now_ms + kNewQuorumMs;
+  return is_new && options_.is_cluster_empty && options_.is_cluster_empty();
+}
+
+aio::Task<> RaftNode::reject(RejectRequest request) {
+  foreign_requests.add();
+  if (request.may_be_duplicate && is_new_and_empty()) co_return co_await stop_as_duplicate(request.sender.id);
+  if (const base::MonoTime now = options_.reactor->now(); now >= next_rejection_warning_) {
+    next_rejection_warning_ = now + kRejectionWarningInterval;
+    logger.warn("{}", foreign_request_warning(request.sender));
+  }
+  if (auto pending = asks_.extract(request.id))
+    options_.reactor->post([response = pending.mapped()] { response.set(std::nullopt); });
+}
+
+aio::Task<> RaftNode::persist_foreign_replicas(ForeignReplicas replicas) {
+  auto work = [&] { return write_foreign_replicas(*options_.disk, options_.directory, replicas); };
+  const base::Result<> done = co_await aio::run_blocking(*options_.reactor, std::move(work));
+  if (!done) logger.warn("Failed to record the replicas of another metadata quorum: {}", done.error().what());
+}
+
 aio::Task<> RaftNode::stop_as_duplicate(NodeId peer) {
-  logger.error("Received a request from node {}, which belongs to an older metadata quorum", peer);
-  // Without the marker, every restart would raise this node's epoch until it passed the older quorum's.
+  logger.error("Received a request from node {}, which belongs to another metadata quorum", peer);
+  // Without the marker, a restart would serve the empty cluster again.
   auto work = [this, peer] { return mark_duplicate_quorum(*options_.disk, options_.directory, peer); };
   const base::Result<> done = co_await aio::run_blocking(*options_.reactor, std::move(work));
   if (!done) logger.warn("Failed to write the duplicate-quorum marker: {}", done.error().what());
@@ -139,6 +185,7 @@ aio::Task<> RaftNode::stop_as_duplicate(NodeId peer) {
 
 void RaftNode::start(RaftListener& listener) {
   listener_ = &listener;
+  if (log_->end_offset() == Offset(0)) founded_at_ms_ = options_.reactor->wall_ms();
   core_->start(options_.reactor->now());
   pump();
   arm_cleaning();
@@ -276,8 +323,10 @@ aio::Task<> RaftNode::run_effects() {
     if (const auto* state = std::get_if<PersistElection>(&effect)) {
       const auto done = co_await persist(state->state);
       if (!done) fail(done.error());
-    } else if (const auto* duplicate = std::get_if<DuplicateQuorum>(&effect)) {
-      co_await stop_as_duplicate(duplicate->peer);
+    } else if (const auto* rejected = std::get_if<RejectRequest>(&effect)) {
+      co_await reject(*rejected);
+    } else if (auto* foreign = std::get_if<PersistForeignReplicas>(&effect)) {
+      co_await persist_foreign_replicas(std::move(foreign->replicas));
     } else {
       carry_out(std::move(effect));
     }

@@ -67,6 +67,8 @@ struct RaftNodeOptions {
   Identify identify{};              // Without it no directory counts as a copy.
   VoterSet static_voters{};         // controller.quorum.voters
   bool has_partition_logs = false;  // If so, an empty metadata log is not a first start.
+  // Returns whether the cluster is known to have no topics. Without it, no request stops this node.
+  std::function<bool()> is_cluster_empty{};
 };
 
 // What a state machine writes its snapshot with, where blocking is allowed.
@@ -93,6 +95,8 @@ class RaftNode {
   // Another replica's question, and what this one answers; nullopt once stopped.
   // Bounds: kAsksMax at a time, further ones get nullopt.
   aio::Task<std::optional<Message>> ask(Message ask);
+  // Returns whether ask() would reject the request as one of another quorum.
+  bool would_reject(const Message& request) const { return core_->would_reject(request); }
   // An answer to one of ours.
   void receive(const Message& answer);
   void unanswered(const ReplicaKey& to, const Message& ask);
@@ -158,6 +162,10 @@ class RaftNode {
   base::Result<DiskLoss> load_disk_loss(bool has_quorum_state);
   void follow_lost_disk_guard();
   aio::Task<> remove_catch_up_marker();
+  std::optional<std::int64_t> read_first_timestamp_ms() const;
+  bool is_new_and_empty() const;
+  aio::Task<> reject(RejectRequest request);
+  aio::Task<> persist_foreign_replicas(ForeignReplicas replicas);
   aio::Task<> stop_as_duplicate(NodeId peer);
 
   void pump();
@@ -212,6 +220,8 @@ class RaftNode {
   std::atomic<std::int16_t> kraft_version_ = 0;
   NodeId vote_ = kafka::kNoNode;
   RaftTally tally_;
+  std::optional<std::int64_t> founded_at_ms_;  // When a sole founder first started, if its log still tells.
+  base::MonoTime next_rejection_warning_ = base::MonoTime::min();
   // The end of each batch, and when it was appended. Who appends bounds how many are not committed.
   std::deque<std::pair<Offset, base::MonoTime>> uncommitted_;
   aio::TimerId timer_ = aio::TimerId::kNone;

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/aio/sim_scheduler.h"
+#include "broker/raft/foreign_quorum_files.h"
 #include "broker/raft/raft_node.h"
 #include "broker/raft/snapshot.h"
 #include "tests/support/sim_disk.h"
@@ -53,7 +54,8 @@ class InitialVoter : public ::testing::Test, private RaftListener {
                                      .disk = &disk,
                                      .random = &random,
                                      .directory = kDirectory,
-                                     .core = {.self = key_of(1)}}));
+                                     .core = {.self = key_of(1)},
+                                     .is_cluster_empty = [this] { return !has_topics; }}));
     reactor.post([this] { node->start(*this); });
     scheduler.run_for(base::milliseconds(500));
     return {};
@@ -80,12 +82,14 @@ class InitialVoter : public ::testing::Test, private RaftListener {
     EXPECT_FALSE(ask(request)) << "the older quorum must not learn of this leader";
     EXPECT_EQ(node->epoch(), LeaderEpoch(1));
     EXPECT_TRUE(failure.starts_with("Duplicate metadata quorum")) << failure;
-    const auto refused = restart();
-    ASSERT_FALSE(refused);
-    EXPECT_EQ(refused.error().what(), failure);
-    ASSERT_TRUE(disk.remove(path_of("duplicate-quorum")));
-    ASSERT_TRUE(restart());
+    EXPECT_TRUE(is_marked_duplicate(disk, kDirectory));
+  }
+  void expect_rejection_of(const Message& request) {
+    const LeaderEpoch epoch = node->epoch();
+    EXPECT_FALSE(ask(request)) << "the other quorum must not learn of this leader";
+    EXPECT_EQ(node->epoch(), epoch);
     EXPECT_TRUE(node->is_leader());
+    EXPECT_EQ(failure, "");
   }
   static std::string path_of(const std::string& name) { return std::string(kDirectory) + "/" + name; }
 
@@ -95,6 +99,7 @@ class InitialVoter : public ::testing::Test, private RaftListener {
   base::SeededRandom random{1};
   std::unique_ptr<RaftNode> node;
   std::string failure;
+  bool has_topics = false;
 
  private:
   void on_high_watermark(Offset /*offset*/) override {}
@@ -164,9 +169,59 @@ TEST_F(InitialVoter, KeepsRunningWithoutProofOfAnOlderQuorum) {
   EXPECT_TRUE(ask(fetch_request(node->end_offset())));
   ASSERT_TRUE(restart());
   EXPECT_TRUE(ask(fetch_request(kOlderQuorumEnd.offset))) << "the log may be a restored backup";
-  for (const ReplicaKey& to : {key_of(1), key_of(3), ReplicaKey{.id = NodeId(1)}})
-    EXPECT_TRUE(ask(vote_request(to)));
+  EXPECT_TRUE(ask(vote_request(key_of(1))));
   EXPECT_EQ(failure, "");
+}
+
+TEST_F(InitialVoter, WithTopicsRejectsAnotherQuorumAcrossRestarts) {
+  has_topics = true;
+  format({1});
+  for (int start = 0; start < 2; ++start) {
+    ASSERT_TRUE(restart());
+    expect_rejection_of(fetch_request(kOlderQuorumEnd.offset));
+    expect_rejection_of(vote_request(kLostDisk));
+    expect_rejection_of(BeginEpochAsk{.to = kLostDisk, .leader = NodeId(2), .epoch = kOlderQuorumEpoch});
+    expect_rejection_of(
+        EndEpochAsk{.leader = NodeId(2), .epoch = kOlderQuorumEpoch, .preferred = {kLostDisk}});
+  }
+  EXPECT_TRUE(ask(fetch_request(Offset(0)))) << "a replica with an empty log may join";
+  EXPECT_TRUE(ask(fetch_request(Offset(1))));
+}
+
+TEST_F(InitialVoter, WithoutTopicsKeepsServingLongAfterItsFirstStart) {
+  format({1});
+  ASSERT_TRUE(restart());
+  scheduler.run_for(base::seconds(11 * 60));
+  expect_rejection_of(vote_request(kLostDisk));
+  ASSERT_TRUE(restart());
+  expect_rejection_of(vote_request(kLostDisk));
+}
+
+TEST_F(InitialVoter, StopsAfterARestartSoonAfterItsFirstStart) {
+  format({1});
+  ASSERT_TRUE(restart());
+  ASSERT_TRUE(restart());
+  EXPECT_FALSE(ask(vote_request(kLostDisk)));
+  EXPECT_TRUE(failure.starts_with("Duplicate metadata quorum")) << failure;
+}
+
+TEST_F(InitialVoter, RejectsRequestsForAnotherNodeOrFromAStaticQuorum) {
+  format({1});
+  ASSERT_TRUE(restart());
+  for (const ReplicaKey& to : {key_of(3), ReplicaKey{.id = NodeId(1)}}) {
+    expect_rejection_of(vote_request(to));
+    expect_rejection_of(BeginEpochAsk{.to = to, .leader = NodeId(2), .epoch = kOlderQuorumEpoch});
+  }
+}
+
+TEST_F(InitialVoter, RejectsTheNodeOfARemovedMarkerInALaterEpoch) {
+  has_topics = true;
+  format({1});
+  ASSERT_TRUE(restart());
+  ASSERT_TRUE(mark_duplicate_quorum(disk, kDirectory, NodeId(2)));
+  ASSERT_TRUE(unmark_duplicate_quorum(disk, kDirectory));
+  ASSERT_TRUE(restart());
+  expect_rejection_of(fetch_request(kOlderQuorumEnd.offset));
 }
 
 TEST(ReplacedVoter, KeepsLeadingAloneWhenARemovedVoterAddressesItsLostDisk) {

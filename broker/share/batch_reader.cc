@@ -71,7 +71,8 @@ aio::Task<BatchRead> BatchReader::read_bytes(Request request) {
   replication::ReadOutcome& outcome = outcomes.front().read;
   BatchRead read{.error = outcome.error,
                  .is_disk_busy = (outcomes.front().has_more && outcome.records.size() == 0) ||
-                                 outcomes.front().is_downloading};
+                                 outcomes.front().is_downloading,
+                 .is_downloading = outcomes.front().is_downloading};
   if (!outcome.is_ok()) co_return read;
   read.records = std::move(outcome.records);
   read.batches = list_batches(read.records.bytes, std::move(outcome.aborted));

@@ -185,7 +185,7 @@ bool DeliveryState::select(const LogBatch& batch, Selection& selection, base::Mo
     if (deliveries == 0 && offset >= window_end) return false;
     const auto isolated = isolated_records_max(deliveries, range.end - offset);
     if (isolated && !selection.is_isolated) {
-      if (selection.records > 0) return false;
+      if (selection.records > 0 || !selection.limits.may_isolate) return false;
       selection.is_isolated = true;
       selection.limits.records_max = std::min(selection.limits.records_max, *isolated);
       selection.overshoot = 0;
@@ -200,6 +200,10 @@ bool DeliveryState::select(const LogBatch& batch, Selection& selection, base::Mo
     offset = end;
   }
   return true;
+}
+
+bool DeliveryState::is_isolated(const AcquiredRange& range) const {
+  return isolated_records_max(static_cast<std::int16_t>(range.delivery_count - 1), 1).has_value();
 }
 
 // A record that crashes its consumer also uses up the deliveries of the records around it. From half of the
@@ -348,13 +352,15 @@ std::int64_t DeliveryState::expire(base::MonoTime now) {
 
 void DeliveryState::advance_to_log_start(std::int64_t log_start_offset) {
   if (log_start_offset <= ranges_.start()) return;
-  const auto dead_letter = ranges_.find([](const RecordStatus& status) {
-    return status.outcome.value_or(status.state) == RecordState::kArchiving;
+  const auto dead_letter = ranges_.find([this](const RecordStatus& status) {
+    return status.outcome.value_or(status.state) == RecordState::kArchiving ||
+           (settings_.has_dead_letter_queue && is_locked(status));
   });
   const std::int64_t start = dead_letter ? std::min(dead_letter->first, log_start_offset) : log_start_offset;
-  if (start == ranges_.start()) return;
+  is_dirty_ = is_dirty_ || start != ranges_.start();
   ranges_.drop_below(start);
-  is_dirty_ = true;
+  // Deleted records behind one that is kept must not hold up the records that the log still has.
+  archive(start, log_start_offset, RecordState::kAvailable);
   advance_start();
 }
 

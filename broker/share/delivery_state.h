@@ -64,6 +64,8 @@ class DeliveryState {
   std::vector<AcquiredRange> acquire(const Member& member, const AcquireLimits& limits,
                                      std::int64_t read_offset, std::span<const LogBatch> batches,
                                      base::MonoTime now);
+  // Returns whether these records are so near their delivery limit that a response may have no others.
+  bool is_isolated(const AcquiredRange& range) const;
   // Offsets below the start offset are ignored, as in Kafka.
   Acknowledged acknowledge(std::string_view member_id, std::span<const AcknowledgementBatch> batches,
                            base::MonoTime now);
@@ -71,7 +73,7 @@ class DeliveryState {
   void release(const Member& member, base::MonoTime now);
   // Ends the locks and backoffs that are due. Returns the number of records whose lock expired.
   std::int64_t expire(base::MonoTime now);
-  // Forgets deleted records, but stops at one that has yet to reach the dead-letter queue.
+  // Forgets deleted records, but keeps those that may yet need a dead letter.
   void advance_to_log_start(std::int64_t log_start_offset);
 
   // Returns the records whose ARCHIVING state is committed, in order.

@@ -14,6 +14,7 @@ void LanePoll::add(const replication::PartitionKey& key, std::size_t position) {
 aio::Task<bool> LanePoll::poll(const Consumer& consumer, FetchBudget& budget,
                                std::vector<FetchResult>& results, bool may_wait) {
   bool has_result = false;
+  budget.spend_if_session_closed();
   for (Item& item : items_) {
     if (budget.is_spent()) break;
     FetchResult& result = results[item.position];
@@ -29,7 +30,7 @@ aio::Task<bool> LanePoll::poll(const Consumer& consumer, FetchBudget& budget,
     }
     has_result = has_result || !result.is_empty();
   }
-  if (has_result || !may_wait) co_return has_result;
+  if (has_result || !may_wait || budget.is_spent()) co_return has_result;
   for (Item& item : items_) {
     if (item.partition) item.partition->wait(item);
   }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -30,8 +31,14 @@ struct FetchBudget {
   AcquireLimits limits{};
   std::int64_t bytes_max = 0;
   bool has_records = false;  // Only the first batch of a response may exceed bytes_max.
+  // The ShareManager sets this. It may be called on any reactor.
+  std::function<bool()> is_session_open{};
 
   bool is_spent() const { return limits.records_max <= 0 || bytes_max <= 0; }
+  // A closed session cannot acknowledge records, so acquiring them would only use up a delivery.
+  void spend_if_session_closed() {
+    if (!is_session_open()) limits.records_max = 0;
+  }
 };
 
 struct FetchPlan {

@@ -90,10 +90,11 @@ void ShareManager::release(const SessionKey& key, std::uint64_t session) {
 
 aio::Task<std::vector<FetchResult>> ShareManager::fetch(aio::Reactor& here, const Consumer& consumer,
                                                         FetchPlan plan, aio::CancelToken disconnected) {
+  const SessionKey key{consumer.group_id, consumer.member.id};
+  plan.budget.is_session_open = [&] { return sessions_.is_open(key, consumer.member.session); };
   PendingFetch pending(replicas_, lanes_, here, consumer, std::move(plan));
   std::vector<FetchResult> results = co_await pending.run(std::move(disconnected));
-  // A session that closed during the fetch may have acquired records after its release.
-  const SessionKey key{consumer.group_id, consumer.member.id};
+  // A session that closed during the fetch may have been attached again after its release.
   if (!sessions_.is_open(key, consumer.member.session)) {
     release(key, consumer.member.session);
     for (FetchResult& result : results) result = {.status = std::move(result.status)};

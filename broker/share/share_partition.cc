@@ -8,6 +8,7 @@
 #include "base/metrics.h"
 #include "base/saturating.h"
 #include "broker/share/dead_letter_queue.h"
+#include "broker/share/log_loss.h"
 #include "broker/share/logger.h"
 
 namespace penstock::share {
@@ -37,6 +38,8 @@ base::Gauge records_in_flight("penstock_share_in_flight_records",
 
 // This is the pause before a failed state read or write is repeated.
 constexpr base::Duration kStateRetryDelay = base::milliseconds(200);
+// A download that has to wait for the remote fetch quota is not announced, so the read is also repeated.
+constexpr base::Duration kDownloadRetryDelay = base::milliseconds(500);
 // One acquisition reads at most this often while it finds only records that cannot be delivered.
 constexpr int kReadsPerAcquisitionMax = 4;
 
@@ -108,11 +111,16 @@ aio::Task<FetchResult> SharePartition::acquire(const Member& member, FetchBudget
     const BatchRead read = co_await reader_.read(request);
     is_reading_ = false;
     follow_log();
-    if (is_closed()) break;
+    budget.spend_if_session_closed();
+    if (is_closed() || budget.is_spent()) break;
     if (read.error == ErrorCode::kOffsetOutOfRange) continue;
     result.status.error = read.error;
     if (read.batches.empty()) {
       if (result.status.is_ok() && !read.is_disk_busy) empty_span_ = *span;
+      if (read.is_downloading) {
+        read_again_at_ = reactor().now() + kDownloadRetryDelay;
+        set_timer(read_again_at_);
+      }
       break;
     }
     if (budget.has_records && std::cmp_greater(read.records.size(), budget.bytes_max)) break;
@@ -127,6 +135,8 @@ aio::Task<FetchResult> SharePartition::acquire(const Member& member, FetchBudget
     records_acquired.add(static_cast<std::uint64_t>(records));
     budget.limits.records_max -= records;
     budget.has_records = true;
+    budget.limits.may_isolate = false;
+    if (state_->is_isolated(range)) budget.limits.records_max = 0;
   }
   budget.bytes_max -= static_cast<std::int64_t>(result.records.size());
   if (result.acquired.empty()) wake_next();
@@ -166,6 +176,7 @@ void SharePartition::wake_next() {
 
 // The log partition is in the middle of a change, so the reaction is posted.
 void SharePartition::on_change(std::int64_t /*bytes*/, bool must_answer) {
+  if (must_answer) read_again_at_ = base::MonoTime::min();
   if ((!must_answer && waiters_.is_empty()) || std::exchange(is_change_posted_, true)) return;
   reactor().post([self = shared_from_this()] {
     self->is_change_posted_ = false;
@@ -186,9 +197,7 @@ void SharePartition::follow_log() {
   const std::int32_t epoch = partition->leader_epoch().value();
   if (epoch - epochs_.leader_epoch > 1) return close({ErrorCode::kNotLeaderOrFollower});
   epochs_.leader_epoch = epoch;
-  if (!state_ || state_->start_offset() >= partition->log_start_offset().value()) return;
-  state_->advance_to_log_start(partition->log_start_offset().value());
-  settle();
+  if (state_ && state_->start_offset() < partition->log_start_offset().value()) settle();
 }
 
 std::optional<SharePartition::ReadSpan> SharePartition::readable_span() const {
@@ -196,6 +205,7 @@ std::optional<SharePartition::ReadSpan> SharePartition::readable_span() const {
   const std::optional<std::int64_t> offset = next_offset();
   if (is_reading_ || !offset || partition == nullptr || *offset < partition->log_start_offset().value())
     return std::nullopt;
+  if (reactor().now() < read_again_at_) return std::nullopt;
   const kafka::Offset end = partition->readable_end(isolation_of(settings_));
   const ReadSpan span{*offset, end.value()};
   if (span.offset >= span.end || span == empty_span_) return std::nullopt;
@@ -205,6 +215,8 @@ std::optional<SharePartition::ReadSpan> SharePartition::readable_span() const {
 void SharePartition::settle() {
   if (is_closed()) return;
   if (state_) {
+    if (const replication::Partition* partition = context_.set.find(id_.key))
+      state_->advance_to_log_start(partition->log_start_offset().value());
     if (state_->wants_write() && !std::exchange(is_writing_, true))
       aio::spawn(context_.gate, "share state write", write_changes(shared_from_this()));
     if (auto letters = is_writing_dead_letters_ ? std::vector<DeadLetterRange>{} : state_->dead_letters();
@@ -213,6 +225,8 @@ void SharePartition::settle() {
       aio::spawn(context_.gate, "dead letters", write_dead_letters(shared_from_this(), std::move(letters)));
     }
     if (const auto deadline = state_->next_deadline()) set_timer(*deadline);
+    if (reactor().now() < read_again_at_) set_timer(read_again_at_);
+    if (!is_checking_) set_timer(reset_check_at_);
     const std::int64_t in_flight = state_->in_flight_records();
     records_in_flight.add(in_flight - std::exchange(reported_in_flight_, in_flight));
     wake_next();
@@ -240,6 +254,8 @@ void SharePartition::on_timer() {
   if (now >= used_at_ + kIdleMax) return close({});
   set_timer(used_at_ + kIdleMax);
   if (state_) locks_expired.add(static_cast<std::uint64_t>(state_->expire(now)));
+  if (now >= reset_check_at_ && !std::exchange(is_checking_, true))
+    aio::spawn(context_.gate, "share reset check", check_for_reset(shared_from_this()));
   settle();
 }
 
@@ -247,7 +263,11 @@ void SharePartition::on_timer() {
 aio::Task<> SharePartition::load(Self /*self*/) {
   co_await aio::yield(reactor());
   while (!is_closed()) {
-    const LoadedState loaded = co_await read_state(context_.states, reactor(), id_, epochs_.leader_epoch);
+    stored_leader_epoch_ = epochs_.leader_epoch;
+    LoadedState loaded;
+    loaded.status = co_await rewind_after_log_loss(context_.states, context_.set, id_, stored_leader_epoch_);
+    if (loaded.status.is_ok() && !is_closed())
+      loaded = co_await read_state(context_.states, reactor(), id_, stored_leader_epoch_);
     Status status = loaded.status;
     replication::OffsetAnswer initial;
     if (status.is_ok() && loaded.state.start_offset < 0 && !is_closed()) {
@@ -257,6 +277,7 @@ aio::Task<> SharePartition::load(Self /*self*/) {
     if (is_closed()) co_return;
     if (status.is_ok()) {
       epochs_.state_epoch = loaded.state_epoch;
+      reset_check_at_ = reactor().now() + kResetCheckInterval;
       state_.emplace(loaded.state, initial.offset.value(), settings_, released_at_);
       follow_log();
       settle();
@@ -285,6 +306,30 @@ aio::Task<replication::OffsetAnswer> SharePartition::find_initial_offset() {
   co_return found.error == ErrorCode::kNone&& found.offset == kafka::kNoOffset ? latest : found;
 }
 
+aio::Task<> SharePartition::check_for_reset(Self /*self*/) {
+  co_await aio::yield(reactor());
+  if (!is_closed() && !is_writing_) {
+    const std::uint64_t writes = writes_begun_;
+    const StateSummary stored = co_await read_summary(context_.states, reactor(), id_, epochs_.leader_epoch);
+    // A reset keeps the state epoch if no member has joined or left since the previous one.
+    const bool has_moved = writes == writes_begun_ && !is_writing_ && !state_->has_locks() &&
+                           stored.start_offset >= 0 && stored.start_offset != state_->start_offset();
+    if (stored.status.is_ok() && (stored.epochs.state_epoch > epochs_.state_epoch || has_moved)) close({});
+  }
+  is_checking_ = false;
+  reset_check_at_ = reactor().now() + kResetCheckInterval;
+  settle();
+}
+
+// Only a read stores the leader epoch. With an older one, the next leader would take the offsets of this
+// epoch for lost ones.
+aio::Task<Status> SharePartition::store_leader_epoch() {
+  const std::int32_t epoch = epochs_.leader_epoch;
+  const LoadedState loaded = co_await read_state(context_.states, reactor(), id_, epoch);
+  if (loaded.status.is_ok()) stored_leader_epoch_ = epoch;
+  co_return loaded.status;
+}
+
 // Changes that arrive during a write share the next one.
 aio::Task<> SharePartition::write_changes(Self /*self*/) {
   co_await aio::yield(reactor());
@@ -292,7 +337,10 @@ aio::Task<> SharePartition::write_changes(Self /*self*/) {
     std::vector<PendingAcknowledgement> acknowledgements = std::exchange(unwritten_, {});
     Status status;
     if (const std::optional<StoredState> change = state_->begin_write()) {
-      status = co_await write_state(context_.states, reactor(), id_, epochs_, *change);
+      ++writes_begun_;
+      if (stored_leader_epoch_ != epochs_.leader_epoch) status = co_await store_leader_epoch();
+      if (status.is_ok()) status = co_await write_state(context_.states, reactor(), id_, epochs_, *change);
+      reset_check_at_ = reactor().now() + kResetCheckInterval;
       state_->finish_write(status.is_ok(), reactor().now());
     }
     complete(std::move(acknowledgements), status);

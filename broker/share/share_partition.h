@@ -2,8 +2,9 @@
 // coordinator, the dead-letter queue, a timer and the fetches that wait for records.
 //
 // It closes when the leadership ends, when the coordinator fences it, when its last member has left and its
-// work is done, or after kIdleMax without a request. It must not outlive its group's members, because the
-// offsets of an empty group can be reset or deleted without notice to this broker.
+// work is done, or after kIdleMax without a request. The offsets of an empty group can be reset without
+// notice to this broker, and a share session can outlive a membership, so it also closes when it finds a
+// reset.
 //
 // Lifetime: shared between its ShareLane, its own tasks and waiting fetches. It is unusable once closed.
 // Threads: the reactor that owns the log partition.
@@ -48,6 +49,8 @@ class SharePartition final : public std::enable_shared_from_this<SharePartition>
  public:
   // This is shorter than the lowest default session timeout of a share group.
   static constexpr base::Duration kIdleMax = base::seconds(30);
+  // After this time without a state write, which a reset would fence, it checks the stored state for a reset.
+  static constexpr base::Duration kResetCheckInterval = base::seconds(2);
 
   // What the share partitions of one reactor have in common. It outlives them.
   struct Context {
@@ -117,6 +120,8 @@ class SharePartition final : public std::enable_shared_from_this<SharePartition>
   // The parameter keeps this share partition alive while the task runs.
   aio::Task<> load(Self self);
   aio::Task<replication::OffsetAnswer> find_initial_offset();
+  aio::Task<> check_for_reset(Self self);
+  aio::Task<Status> store_leader_epoch();
   aio::Task<> write_changes(Self self);
   aio::Task<> write_dead_letters(Self self, std::vector<DeadLetterRange> letters);
   void complete(std::vector<PendingAcknowledgement> acknowledgements, const Status& status);
@@ -129,6 +134,7 @@ class SharePartition final : public std::enable_shared_from_this<SharePartition>
   const base::MonoTime released_at_;
   ShareSettings settings_;
   StateEpochs epochs_;
+  std::int32_t stored_leader_epoch_ = -1;
   std::optional<DeliveryState> state_;  // It is empty until the stored state is loaded.
   BatchReader reader_;
   std::map<std::string, std::uint64_t> sessions_;  // This maps each attached member to its latest session.
@@ -136,11 +142,16 @@ class SharePartition final : public std::enable_shared_from_this<SharePartition>
   std::vector<PendingAcknowledgement> unwritten_;  // These wait for the next write to begin.
   ReadSpan empty_span_;                            // The log has no batch in this span.
   base::MonoTime used_at_;
+  base::MonoTime reset_check_at_ = base::MonoTime::max();
+  // While a download is under way, the log is not read before this time.
+  base::MonoTime read_again_at_ = base::MonoTime::min();
+  std::uint64_t writes_begun_ = 0;
   aio::TimerId timer_ = aio::TimerId::kNone;
   base::MonoTime timer_at_ = base::MonoTime::max();
   std::int64_t reported_in_flight_ = 0;
   bool is_reading_ = false;
   bool is_writing_ = false;
+  bool is_checking_ = false;
   bool is_writing_dead_letters_ = false;
   bool is_change_posted_ = false;
   aio::CancelSource closed_;

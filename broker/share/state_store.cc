@@ -49,6 +49,30 @@ auto& add_state_partition(Request& request, const SharePartitionId& id, std::int
 
 }  // namespace
 
+aio::Task<StateSummary> read_summary(coordinator::ShareStateService& service, aio::Reactor& here,
+                                     const SharePartitionId& id, std::int32_t leader_epoch) {
+  kafka::ReadShareGroupStateSummaryRequest request;
+  add_state_partition(request, id, leader_epoch);
+  const kafka::ReadShareGroupStateSummaryResponse response = co_await service.send(here, std::move(request));
+  if (Status status = status_of_response(response); !status.is_ok())
+    co_return StateSummary{std::move(status)};
+  const auto& result = response.results.front().partitions.front();
+  co_return StateSummary{.epochs = {result.leader_epoch, result.state_epoch},
+                         .start_offset = result.start_offset};
+}
+
+aio::Task<Status> reset_state(coordinator::ShareStateService& service, aio::Reactor& here,
+                              const SharePartitionId& id, std::int32_t state_epoch,
+                              std::int64_t start_offset) {
+  kafka::InitializeShareGroupStateRequest request;
+  request.group_id = id.group_id;
+  auto& topic = request.topics.emplace_back();
+  topic.topic_id = id.key.topic_id;
+  topic.partitions.push_back({id.key.partition.value(), state_epoch, start_offset});
+  const kafka::InitializeShareGroupStateResponse response = co_await service.send(here, std::move(request));
+  co_return status_of_response(response);
+}
+
 aio::Task<LoadedState> read_state(coordinator::ShareStateService& service, aio::Reactor& here,
                                   const SharePartitionId& id, std::int32_t leader_epoch) {
   kafka::ReadShareGroupStateRequest request;

@@ -31,6 +31,20 @@ struct LoadedState {
   StoredState state{};
 };
 
+struct StateSummary {
+  Status status{};
+  StateEpochs
+      epochs{};  // The leader epoch is that of the last leader that read the state, or 0 after a reset.
+  std::int64_t start_offset = -1;
+};
+
+// Reading the summary changes nothing.
+aio::Task<StateSummary> read_summary(coordinator::ShareStateService& service, aio::Reactor& here,
+                                     const SharePartitionId& id, std::int32_t leader_epoch);
+// Replaces the state with a start offset. This is the only way to move the start offset back.
+aio::Task<Status> reset_state(coordinator::ShareStateService& service, aio::Reactor& here,
+                              const SharePartitionId& id, std::int32_t state_epoch,
+                              std::int64_t start_offset);
 // Reading also fences the leaders of earlier epochs.
 aio::Task<LoadedState> read_state(coordinator::ShareStateService& service, aio::Reactor& here,
                                   const SharePartitionId& id, std::int32_t leader_epoch);

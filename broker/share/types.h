@@ -112,6 +112,7 @@ struct AcquireLimits {
   std::int64_t records_max = 0;
   std::int64_t batch_size = 0;
   bool is_record_limit = false;  // Otherwise records_max is rounded up to the end of a record batch.
+  bool may_isolate = true;       // Records near their delivery limit need a response of their own.
 };
 
 }  // namespace penstock::share

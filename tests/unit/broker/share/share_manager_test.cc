@@ -33,6 +33,7 @@ struct ModelStateService final : coordinator::ShareStateService {
     ++reads;
     kafka::ReadShareGroupStateResponse response;
     auto& result = add_result(response, read_error);
+    leader_epochs[request.topics[0].partitions[0].partition] = request.topics[0].partitions[0].leader_epoch;
     const StoredState state = stored[request.topics[0].partitions[0].partition].read();
     result.state_epoch = state_epoch;
     result.start_offset = state.start_offset;
@@ -57,20 +58,32 @@ struct ModelStateService final : coordinator::ShareStateService {
     add_result(response, error);
     co_return response;
   }
-  aio::Task<kafka::InitializeShareGroupStateResponse> send(aio::Reactor&,
-                                                           kafka::InitializeShareGroupStateRequest) override {
-    co_return kafka::InitializeShareGroupStateResponse{};
+  aio::Task<kafka::InitializeShareGroupStateResponse> send(
+      aio::Reactor&, kafka::InitializeShareGroupStateRequest request) override {
+    const auto& partition = request.topics[0].partitions[0];
+    stored[partition.partition] = {.start_offset = partition.start_offset};
+    leader_epochs[partition.partition] = 0;
+    kafka::InitializeShareGroupStateResponse response;
+    add_result(response, ErrorCode::kNone);
+    co_return response;
   }
   aio::Task<kafka::DeleteShareGroupStateResponse> send(aio::Reactor&,
                                                        kafka::DeleteShareGroupStateRequest) override {
     co_return kafka::DeleteShareGroupStateResponse{};
   }
   aio::Task<kafka::ReadShareGroupStateSummaryResponse> send(
-      aio::Reactor&, kafka::ReadShareGroupStateSummaryRequest) override {
-    co_return kafka::ReadShareGroupStateSummaryResponse{};
+      aio::Reactor&, kafka::ReadShareGroupStateSummaryRequest request) override {
+    const std::int32_t partition = request.topics[0].partitions[0].partition;
+    kafka::ReadShareGroupStateSummaryResponse response;
+    auto& result = add_result(response, ErrorCode::kNone);
+    result.state_epoch = state_epoch;
+    result.leader_epoch = leader_epochs[partition];
+    result.start_offset = stored[partition].start_offset;
+    co_return response;
   }
 
   std::map<std::int32_t, testing::StoredStateModel> stored;
+  std::map<std::int32_t, std::int32_t> leader_epochs;
   std::int32_t state_epoch = 0;
   ErrorCode read_error = ErrorCode::kNone;
   ErrorCode write_error = ErrorCode::kNone;
@@ -275,6 +288,107 @@ TEST_P(ShareManagerTest, ResetOffsetsAreSeenAfterFencingAnEmptyGroupOrIdleness) 
   scheduler_.run_for(seconds(31));
   reset(3);
   EXPECT_EQ(acquire(b), (Acquired{{3, 3, 1}}));
+}
+
+TEST_P(ShareManagerTest, AWaitingFetchSeesAnOffsetReset) {
+  produce({0});
+  Client& a = connect("a");
+  acquire(a);
+  for (const int state_epoch : {1, 1}) {
+    acknowledge(a, {0, 1, {kAccept}});
+    Fetch& fetch = begin_fetch(a, seconds(20));
+    scheduler_.run_for(seconds(5));
+    states_.state_epoch = state_epoch;
+    states_.stored[0] = {.start_offset = 0};
+    scheduler_.run_for(seconds(21));
+    EXPECT_EQ(fetch.value()[0].acquired, (Acquired{{0, 1, 1}}));
+  }
+}
+
+TEST_P(ShareManagerTest, RecordsAtLostOffsetsAreDeliveredAfterTheLogHasRegrown) {
+  change_leader(1, 1);
+  produce({0});
+  change_leader(1, 3);
+  produce({0, 0, 0});
+  states_.stored[0] = {.start_offset = 6};
+  states_.leader_epochs[0] = 1;
+  EXPECT_EQ(acquire(connect("a")), (Acquired{{2, 7, 1}}));
+}
+
+TEST_P(ShareManagerTest, StateBatchesAtLostOffsetsAreDropped) {
+  produce({0});
+  change_leader(1, 2);
+  produce({0, 0});
+  states_.stored[0].apply({1, {{2, 4, RecordState::kAcknowledged, 1}}});
+  EXPECT_EQ(acquire(connect("a")), (Acquired{{1, 5, 1}}));
+}
+
+TEST_P(ShareManagerTest, AStartOffsetBeyondTheLogEndMovesBack) {
+  produce({0});
+  change_leader(1, 2);
+  produce({0});
+  states_.stored[0] = {.start_offset = 600};
+  EXPECT_EQ(acquire(connect("a")), (Acquired{{2, 3, 1}}));
+}
+
+TEST_P(ShareManagerTest, AnOffsetResetIsNotTakenForLogLoss) {
+  produce({0});
+  change_leader(1, 2);
+  produce({0, 0});
+  states_.stored[0] = {.start_offset = 4};
+  EXPECT_EQ(acquire(connect("a")), (Acquired{{4, 5, 1}}));
+}
+
+TEST_P(ShareManagerTest, ProgressInALaterEpochOfTheSameLeaderIsNotTakenForLogLoss) {
+  change_leader(1, 1);
+  Client& a = connect("a");
+  acquire(a);
+  change_leader(1, 2);
+  produce({0});
+  acquire(a);
+  EXPECT_EQ(acknowledge(a, {0, 1, {kAccept}}), ErrorCode::kNone);
+  change_leader(2, 3);
+  change_leader(1, 4);
+  EXPECT_EQ(acquire(a), Acquired{});
+}
+
+TEST_P(ShareManagerTest, ARecordNearItsDeliveryLimitFillsAResponseAlone) {
+  produce({0, 1});
+  states_.stored[0].apply({0, {{0, 0, RecordState::kAvailable, 4}}});
+  states_.stored[1].apply({0, {{0, 0, RecordState::kAvailable, 4}}});
+  Client& a = connect("a");
+  begin_fetch(a, seconds(0));
+  scheduler_.run_for(milliseconds(50));
+  for (const auto& [partition, range] :
+       {std::pair<std::size_t, AcquiredRange>{0, {0, 0, 5}}, {0, {1, 1, 1}}, {1, {0, 0, 5}}}) {
+    const std::vector<FetchResult> results = fetch_all(a);
+    EXPECT_EQ(results[partition].acquired, Acquired{range});
+    EXPECT_EQ(results[1 - partition].acquired, Acquired{});
+  }
+}
+
+TEST_P(ShareManagerTest, AFetchOfAClosedSessionUsesUpNoDelivery) {
+  produce({0});
+  Client& a = connect("a");
+  acquire(a);
+  begin_fetch(a, seconds(20));
+  scheduler_.run_for(milliseconds(50));
+  first_.post([&] { shares_->close_session({"g", "a"}, a.consumer.member.session); });
+  scheduler_.run_for(seconds(1));
+  EXPECT_EQ(acquire(connect("b")), (Acquired{{0, 1, 2}}));
+}
+
+TEST_P(ShareManagerTest, ARecordThatIsRejectedAfterItsDeletionGetsADeadLetter) {
+  settings_.has_dead_letter_queue = true;
+  produce({0, 0, 0});
+  Client& a = connect("a");
+  acquire(a, 2);
+  run(manager_->delete_records(home_, {{key_of(0), kafka::Offset(4)}}, seconds(1)));
+  EXPECT_EQ(acquire(a), (Acquired{{4, 5, 1}}));
+  EXPECT_EQ(acknowledge(a, {0, 1, {kReject, kRelease}}), ErrorCode::kNone);
+  scheduler_.run_for(seconds(1));
+  EXPECT_EQ(dead_letters_, 1);
+  EXPECT_EQ(states_.stored[0].start_offset, 4);
 }
 
 TEST_P(ShareManagerTest, LocksSurviveTheNextEpochButNotAnotherLeader) {

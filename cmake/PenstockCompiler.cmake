@@ -39,8 +39,9 @@ endif()
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
 
-# For what no record passes through: smaller, and compiled sooner.
-set(PENSTOCK_SMALL_CODE $<$<CONFIG:Release>:-Os> $<$<CONFIG:Release>:-g0>)
+# Code that is off the data path is optimized for size, which also compiles much faster. The broker's modules keep their line tables.
+set(PENSTOCK_SMALL_BROKER_CODE $<$<CONFIG:Release>:-Oz>)
+set(PENSTOCK_SMALL_CODE ${PENSTOCK_SMALL_BROKER_CODE} $<$<CONFIG:Release>:-g0>)
 
 if(PENSTOCK_SANITIZE)
   add_compile_options(-fsanitize=${PENSTOCK_SANITIZE} -fno-sanitize-recover=all -O1)

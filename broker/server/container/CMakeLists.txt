@@ -1,2 +1,3 @@
+add_compile_options(${PENSTOCK_SMALL_BROKER_CODE})
 penstock_module(broker/server/container DEPS base)
 penstock_unit_tests(broker/server/container)

@@ -106,8 +106,7 @@ base::Result<> check_duplicate_marker(const MetadataNodeOptions& options, const 
   if (!is_used) return base::fail(raft::duplicate_quorum_error(directory));
   log.warn(
       "Removing the duplicate-quorum marker from {}, because this cluster has topics. Requests from the "
-      "other "
-      "metadata quorum will be rejected",
+      "other metadata quorum will be rejected",
       directory);
   return raft::unmark_duplicate_quorum(*options.disk, directory);
 }

@@ -68,9 +68,8 @@ base::Error duplicate_quorum_error(const std::string& directory) {
       fmt::format(
           "Duplicate metadata quorum: this node is the only voter of a quorum without topics, and received a "
           "request from another quorum with the same cluster ID. There are two possible causes. (1) A node "
-          "of "
-          "another cluster is misconfigured with this node's address: correct or stop that node, delete {}, "
-          "which contains its node ID, and start this node again. (2) This node lost its volume and was "
+          "of another cluster is misconfigured with this node's address: correct or stop that node, delete "
+          "{}, which contains its node ID, and start this node again. (2) This node lost its volume and was "
           "formatted again: restore the original volume, or rejoin the other controllers. To rejoin, list "
           "them in controller.quorum.bootstrap.servers, set controller.quorum.auto.join.enable=true, set the "
           "current volume aside, and format a new one with --no-initial-controllers (in a container, unset "

@@ -47,6 +47,7 @@ Offset Partition::readable_end(Isolation isolation) const {
 }
 
 void Partition::become_leader(const LocalReplica& replica, base::MonoTime now) {
+  if (replica.is_leader_recovering) unclean_epoch_ = replica.leader_epoch;
   if (has_failed_ || replica.leader_epoch < leader_epoch_) return;
   // A new topic starts in epoch 0, so a loss that is noted then belongs to a deleted topic of the same name.
   if (log_->is_missing_records() && replica.replicas.size() > 1 &&
@@ -95,6 +96,7 @@ void Partition::refuse_leadership(const LocalReplica& replica) {
 }
 
 void Partition::follow(const LocalReplica& replica) {
+  if (replica.is_leader_recovering) unclean_epoch_ = replica.leader_epoch;
   const bool is_older = replica.leader_epoch < leader_epoch_ ||
                         (replica.leader_epoch == leader_epoch_ && replica.partition_epoch < partition_epoch_);
   if (is_older) return;

@@ -78,6 +78,8 @@ class Partition {
   Role role() const { return role_; }
   kafka::NodeId leader() const { return leader_; }
   kafka::LeaderEpoch leader_epoch() const { return leader_epoch_; }
+  // Returns the latest epoch that this replica saw begin with an unclean election, or kNoLeaderEpoch.
+  kafka::LeaderEpoch unclean_epoch() const { return unclean_epoch_; }
   kafka::PartitionEpoch partition_epoch() const { return partition_epoch_; }
   const PartitionConfig& config() const { return config_; }
   storage::Log& log() { return *log_; }
@@ -288,6 +290,7 @@ class Partition {
   Role role_ = Role::kOffline;
   kafka::NodeId leader_ = kafka::kNoNode;
   kafka::LeaderEpoch leader_epoch_ = kafka::kNoLeaderEpoch;
+  kafka::LeaderEpoch unclean_epoch_ = kafka::kNoLeaderEpoch;
   kafka::PartitionEpoch partition_epoch_{-1};
   kafka::Offset epoch_start_offset_{0};  // Below it the high watermark may be behind what was once answered.
   IsrState isr_;

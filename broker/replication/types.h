@@ -47,6 +47,7 @@ struct LocalReplica {
   kafka::NodeId leader = kafka::kNoNode;
   kafka::LeaderEpoch leader_epoch = kafka::kNoLeaderEpoch;
   kafka::PartitionEpoch partition_epoch{-1};
+  bool is_leader_recovering = false;  // The leader was elected although it may lack committed records.
 };
 
 // What a follower's fetch from `offset` says of it.

@@ -30,8 +30,8 @@ struct BatchRead {
   kafka::RecordsRef records{};
   std::vector<LogBatch> batches{};
   bool is_disk_busy = false;  // Nothing was read, but the log may have records at the offset.
-  bool is_downloading =
-      false;  // The busy disk is remote storage, and the log partition announces the result.
+  // The read waits for remote storage, and the log partition announces the result.
+  bool is_downloading = false;
 
   // Returns the batches that overlap the offsets, which must be within those of `batches`.
   kafka::RecordsRef slice(std::int64_t first_offset, std::int64_t last_offset) const;

@@ -17,6 +17,7 @@ ShareLane::ShareLane(replication::PartitionSet& set, coordinator::ShareStateServ
     : context_{.set = set,
                .states = states,
                .dead_letters = dead_letters,
+               .log_loss = {set, states},
                .gate = gate_,
                .on_closed = [this](const SharePartition& partition) { on_closed(partition); }} {}
 

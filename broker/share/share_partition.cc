@@ -8,7 +8,6 @@
 #include "base/metrics.h"
 #include "base/saturating.h"
 #include "broker/share/dead_letter_queue.h"
-#include "broker/share/log_loss.h"
 #include "broker/share/logger.h"
 
 namespace penstock::share {
@@ -265,7 +264,7 @@ aio::Task<> SharePartition::load(Self /*self*/) {
   while (!is_closed()) {
     stored_leader_epoch_ = epochs_.leader_epoch;
     LoadedState loaded;
-    loaded.status = co_await rewind_after_log_loss(context_.states, context_.set, id_, stored_leader_epoch_);
+    loaded.status = co_await context_.log_loss.run(id_, stored_leader_epoch_);
     if (loaded.status.is_ok() && !is_closed())
       loaded = co_await read_state(context_.states, reactor(), id_, stored_leader_epoch_);
     Status status = loaded.status;

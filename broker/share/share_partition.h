@@ -28,6 +28,7 @@
 #include "broker/replication/partition_set.h"
 #include "broker/share/batch_reader.h"
 #include "broker/share/delivery_state.h"
+#include "broker/share/log_loss.h"
 #include "broker/share/requests.h"
 #include "broker/share/state_store.h"
 
@@ -57,6 +58,7 @@ class SharePartition final : public std::enable_shared_from_this<SharePartition>
     replication::PartitionSet& set;
     coordinator::ShareStateService& states;
     const DeadLetterQueue& dead_letters;
+    LogLossCheck log_loss;
     aio::Gate& gate;
     std::function<void(const SharePartition&)> on_closed;
   };

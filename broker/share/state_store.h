@@ -33,8 +33,8 @@ struct LoadedState {
 
 struct StateSummary {
   Status status{};
-  StateEpochs
-      epochs{};  // The leader epoch is that of the last leader that read the state, or 0 after a reset.
+  // The leader epoch is that of the last leader that read the state, or 0 after a reset.
+  StateEpochs epochs{};
   std::int64_t start_offset = -1;
 };
 

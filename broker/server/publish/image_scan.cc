@@ -31,6 +31,7 @@ replication::LocalReplica local_replica(const metadata::Topic& topic, std::int32
   replica.leader = kafka::NodeId(partition.leader);
   replica.leader_epoch = kafka::LeaderEpoch(partition.leader_epoch);
   replica.partition_epoch = kafka::PartitionEpoch(partition.partition_epoch);
+  replica.is_leader_recovering = partition.leader_recovery_state != 0;
   return replica;
 }
 

@@ -7,6 +7,7 @@
 #include "broker/metadata/config_view.h"
 #include "broker/metadata/group_config.h"
 #include "broker/metadata/image_builder.h"
+#include "broker/replication/remote_tier.h"
 #include "stored_state_model.h"
 #include "tests/unit/broker/replication/replica_manager_fixture.h"
 
@@ -171,9 +172,10 @@ class ShareManagerTest : public fixtures::ReplicaManagerTest {
     EXPECT_TRUE(running.is_done());
     return running.value()[0].error;
   }
-  void change_leader(int leader, int epoch) {
+  void change_leader(int leader, int epoch, bool is_unclean = false) {
     replication::LocalChanges changes;
     changes.hosted.push_back({fixtures::replica_of({1, 2}, {leader}, epoch, 0, leader), {}});
+    changes.hosted.back().replica.is_leader_recovering = is_unclean;
     run(fixtures::finish(manager_->apply(home_, std::move(changes))));
   }
 
@@ -308,16 +310,41 @@ TEST_P(ShareManagerTest, AWaitingFetchSeesAnOffsetReset) {
 TEST_P(ShareManagerTest, RecordsAtLostOffsetsAreDeliveredAfterTheLogHasRegrown) {
   change_leader(1, 1);
   produce({0});
-  change_leader(1, 3);
+  change_leader(1, 3, true);
   produce({0, 0, 0});
+  change_leader(1, 4);
   states_.stored[0] = {.start_offset = 6};
   states_.leader_epochs[0] = 1;
   EXPECT_EQ(acquire(connect("a")), (Acquired{{2, 7, 1}}));
 }
 
+TEST_P(ShareManagerTest, AStateOfEpochZeroMovesBackOnlyOnceAfterAnUncleanElection) {
+  produce({0});
+  change_leader(1, 2, true);
+  produce({0, 0, 0});
+  states_.stored[0] = {.start_offset = 6};
+  Client& a = connect("a");
+  EXPECT_EQ(acquire(a), (Acquired{{2, 7, 1}}));
+  acknowledge(a, {2, 7, {kAccept}});
+  scheduler_.run_for(seconds(60));
+  states_.stored[0] = {.start_offset = 6};
+  states_.leader_epochs[0] = 0;
+  EXPECT_EQ(acquire(a), (Acquired{{6, 7, 1}}));
+}
+
+TEST_P(ShareManagerTest, AnOldEpochFromKafkaOrAnEarlierReleaseIsNotTakenForLogLoss) {
+  change_leader(1, 1);
+  produce({0});
+  change_leader(1, 3);
+  produce({0, 0, 0});
+  states_.stored[0] = {.start_offset = 6};
+  states_.leader_epochs[0] = 1;
+  EXPECT_EQ(acquire(connect("a")), (Acquired{{6, 7, 1}}));
+}
+
 TEST_P(ShareManagerTest, StateBatchesAtLostOffsetsAreDropped) {
   produce({0});
-  change_leader(1, 2);
+  change_leader(1, 2, true);
   produce({0, 0});
   states_.stored[0].apply({1, {{2, 4, RecordState::kAcknowledged, 1}}});
   EXPECT_EQ(acquire(connect("a")), (Acquired{{1, 5, 1}}));
@@ -348,7 +375,7 @@ TEST_P(ShareManagerTest, ProgressInALaterEpochOfTheSameLeaderIsNotTakenForLogLos
   acquire(a);
   EXPECT_EQ(acknowledge(a, {0, 1, {kAccept}}), ErrorCode::kNone);
   change_leader(2, 3);
-  change_leader(1, 4);
+  change_leader(1, 4, true);
   EXPECT_EQ(acquire(a), Acquired{});
 }
 
@@ -389,6 +416,61 @@ TEST_P(ShareManagerTest, ARecordThatIsRejectedAfterItsDeletionGetsADeadLetter) {
   scheduler_.run_for(seconds(1));
   EXPECT_EQ(dead_letters_, 1);
   EXPECT_EQ(states_.stored[0].start_offset, 4);
+}
+
+// Its downloads take kPollsMax polls, which ends the test even if the fetch polls without a pause.
+struct SlowTier final : replication::RemoteTier {
+  static constexpr int kPollsMax = 100;
+  static auto unavailable() { return base::fail(base::Errc::kUnavailable, "the store is down"); }
+
+  std::optional<base::Result<storage::ReadResult>> poll_read(replication::Partition&,
+                                                             const replication::RemoteRead&) override {
+    if (++polls < kPollsMax) return std::nullopt;
+    return base::Result<storage::ReadResult>(unavailable());
+  }
+  aio::Task<base::Result<TimeSearch>> find_by_time(replication::PartitionKey, std::int64_t,
+                                                   base::MonoTime) override {
+    co_return unavailable();
+  }
+  base::Result<Summary> summarize(replication::Partition&) override { return unavailable(); }
+  base::Result<std::vector<SegmentEnd>> segments_reaching(replication::Partition&, kafka::Offset) override {
+    return unavailable();
+  }
+  aio::Task<base::Result<storage::TieredStart>> read_start(replication::PartitionKey, base::Uuid,
+                                                           LeaderStarts) override {
+    co_return unavailable();
+  }
+
+  int polls = 0;
+};
+
+TEST_P(ShareManagerTest, AFetchSleepsDuringADownload) {
+  storage::LogConfig config;
+  config.is_tiered = true;
+  host(2, {}, {1}, config);
+  produce({0});
+  replication::PartitionSet& set = manager_->set_of(key_of(0));
+  replication::Partition& partition = *set.find(key_of(0));
+  set.reactor().post([&] {
+    EXPECT_TRUE(partition.log().roll(set.reactor().wall_ms()));
+    set.start_background_work(partition);
+  });
+  produce({0});
+  ASSERT_EQ(partition.log().recovery_point(), kafka::Offset(2));
+  ASSERT_TRUE(partition.log().drop_tiered_segments(kafka::Offset(2)));
+  ASSERT_EQ(partition.log().local_start_offset(), kafka::Offset(2));
+  SlowTier tier;
+  set.set_remote_tier(&tier);
+  begin_fetch(connect("a"), seconds(2));
+  scheduler_.run_for(milliseconds(100));
+  EXPECT_EQ(tier.polls, 1);
+  set.reactor().post([&partition] { partition.announce_remote_read(); });
+  scheduler_.run_for(milliseconds(100));
+  EXPECT_EQ(tier.polls, 2);
+  scheduler_.run_for(milliseconds(500));
+  EXPECT_EQ(tier.polls, 3);
+  scheduler_.run_for(seconds(2));
+  set.set_remote_tier(nullptr);
 }
 
 TEST_P(ShareManagerTest, LocksSurviveTheNextEpochButNotAnotherLeader) {

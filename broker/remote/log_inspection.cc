@@ -17,7 +17,9 @@ base::Result<LocalSegment> inspect_segment(const storage::Segment& segment, Offs
                      .size_bytes = segment.size_bytes(),
                      .needs_repair = segment.needs_repair()};
   const auto newest_ms = segment.newest_ms();
-  if (!newest_ms && newest_ms.error().code() != base::Errc::kCorrupt) return base::fail(newest_ms.error());
+  if (!newest_ms && newest_ms.error().code() != base::Errc::kCorrupt &&
+      newest_ms.error().code() != base::Errc::kUnsupported)
+    return base::fail(newest_ms.error());
   if (newest_ms) facts.newest_ms = *newest_ms;
   if (facts.newest_ms > now_ms) {
     // A segment that is being replaced has no file under its name. It then stays until the next check.

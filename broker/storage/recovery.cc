@@ -140,6 +140,7 @@ base::Result<> LogState::load_epochs() {
     auto batch = scanner.next();
     for (; batch && *batch; batch = scanner.next())
       epochs.assign((*batch)->leader_epoch(), (*batch)->base_offset());
+    if (!batch && batch.error().code() == Errc::kUnsupported && segment != sealed.all().back()) continue;
     if (!batch && batch.error().code() != Errc::kCorrupt) return base::fail(batch.error());
   }
   return {};

@@ -170,7 +170,10 @@ base::Result<std::int64_t> verify_aborted(const SegmentList& segments, std::size
     if (segment.size_bytes() == 0 || (has_index && !is_unproven)) return count;
   }
   auto rebuilt = rebuild.rebuild(i);
-  if (rebuilt || rebuilt.error().code() != base::Errc::kCorrupt) return rebuilt;
+  if (rebuilt) return rebuilt;
+  // Unsupported records in an older segment must not take the newer ones offline.
+  const bool is_skipped = rebuilt.error().code() == base::Errc::kUnsupported && i + 1 < segments.size();
+  if (!is_skipped && rebuilt.error().code() != base::Errc::kCorrupt) return rebuilt;
   logger.error(
       "Failed to rebuild the transaction index of {}: {}. read_committed fetches and compaction fail "
       "until the segment is repaired.",
@@ -197,6 +200,7 @@ base::Result<bool> is_sparse(const Segment& segment) {
 base::Result<> verify_gapless(LogFiles& files, const SegmentList& segments) {
   for (std::size_t i = 0; i + 1 < segments.size(); ++i) {
     const auto end = end_of_segment(files.disk, files.path(segments[i]->base(), ""), "", segments[i]->base());
+    if (!end && end.error().code() == base::Errc::kUnsupported) continue;
     if (!end && end.error().code() != base::Errc::kCorrupt) return base::fail(end.error());
     if (!end || *end >= segments[i + 1]->base()) continue;
     for (const std::size_t candidate : std::set<std::size_t>{0, i, i + 1}) {

@@ -128,6 +128,16 @@ TEST_F(UnsupportedFormat, OnlyReadsOfAFlushedLegacySegmentFail) {
   EXPECT_EQ(read.error().code(), base::Errc::kUnsupported) << read.error().what();
 }
 
+TEST_F(UnsupportedFormat, ALogOpensWithoutTheIndexAndEpochsOfAFlushedLegacySegment) {
+  start_with(legacy_message(1, 0));
+  put(kDirectory + "/00000000000000000001.log", batch({.base_offset = 1}));
+  put_snapshot(1);
+  const auto log = open(true);
+  ASSERT_TRUE(log) << log.error().what();
+  EXPECT_EQ(read_all(**log, Offset{1}), batch({.base_offset = 1}));
+  EXPECT_EQ(*base::read_file(disk_, kSegment), legacy_message(1, 0));
+}
+
 TEST_F(UnsupportedFormat, ALegacyLogDoesNotFailItsDirectory) {
   start_with(legacy_message(1, 0));
   ASSERT_TRUE(write_meta_properties(disk_, "/data", {"abc", kafka::NodeId{1}, {5, 6}}, 0));

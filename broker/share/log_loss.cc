@@ -31,7 +31,8 @@ std::optional<std::int64_t> LogLossCheck::first_lost_offset(const SharePartition
   const bool is_first_load = checked == checked_.end() || checked->second != current;
   const bool is_before_election = may_be_reset ? unclean == current && is_first_load : unclean > stored_epoch;
   if (!is_before_election && state_end <= log.log_end_offset().value()) return std::nullopt;
-  const kafka::LeaderEpoch epoch(may_be_reset ? current - 1 : stored_epoch);
+  const std::int32_t before_loss = (unclean > 0 ? unclean : current) - 1;
+  const kafka::LeaderEpoch epoch(may_be_reset ? before_loss : stored_epoch);
   const std::int64_t epoch_end = log.end_of_epoch(epoch).end_offset.value();
   return epoch_end >= 0 && state_end > epoch_end ? std::optional(epoch_end) : std::nullopt;
 }

@@ -80,13 +80,14 @@ ShareStateDecision decide_initialize(const ShareStateOperation& operation, const
   return {{}, ShareStateRecord{operation.key, std::move(snapshot)}};
 }
 
-// A read by a new leader stores its epoch, which fences the writes of the previous leader.
+// A read by a new leader stores its epoch, which fences the writes of the previous leader. An offset reset
+// clears the stored epoch, so the same leader stores it again.
 ShareStateDecision decide_read(const ShareStateOperation& operation, const StateEntry& entry,
                                const ShareStateFacts& facts) {
   const kafka::ShareSnapshotValue& state = entry.state;
   ShareStateDecision decision{
       {.state_epoch = state.state_epoch, .start_offset = state.start_offset, .batches = state.state_batches}};
-  if (operation.leader_epoch != entry.highest_leader_epoch) {
+  if (operation.leader_epoch != entry.highest_leader_epoch || operation.leader_epoch != state.leader_epoch) {
     decision.record = change_record(operation.key, entry,
                                     {.leader_epoch = operation.leader_epoch,
                                      .start_offset = state.start_offset,

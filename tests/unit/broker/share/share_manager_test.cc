@@ -358,6 +358,15 @@ TEST_P(ShareManagerTest, AStartOffsetBeyondTheLogEndMovesBack) {
   EXPECT_EQ(acquire(connect("a")), (Acquired{{2, 3, 1}}));
 }
 
+TEST_P(ShareManagerTest, AStartOffsetBeyondTheLogEndMovesBackToAnEarlierUncleanElection) {
+  produce({0});
+  change_leader(1, 2, true);
+  produce({0});
+  change_leader(1, 3);
+  states_.stored[0] = {.start_offset = 600};
+  EXPECT_EQ(acquire(connect("a")), (Acquired{{2, 3, 1}}));
+}
+
 TEST_P(ShareManagerTest, AnOffsetResetIsNotTakenForLogLoss) {
   produce({0});
   change_leader(1, 2);
@@ -445,9 +454,6 @@ struct SlowTier final : replication::RemoteTier {
 };
 
 TEST_P(ShareManagerTest, AFetchSleepsDuringADownload) {
-  storage::LogConfig config;
-  config.is_tiered = true;
-  host(2, {}, {1}, config);
   produce({0});
   replication::PartitionSet& set = manager_->set_of(key_of(0));
   replication::Partition& partition = *set.find(key_of(0));
@@ -455,8 +461,11 @@ TEST_P(ShareManagerTest, AFetchSleepsDuringADownload) {
     EXPECT_TRUE(partition.log().roll(set.reactor().wall_ms()));
     set.start_background_work(partition);
   });
+  scheduler_.run_for(seconds(1));
   produce({0});
-  ASSERT_EQ(partition.log().recovery_point(), kafka::Offset(2));
+  storage::LogConfig config = partition.log().config();
+  config.is_tiered = true;
+  partition.log().set_config(config);
   ASSERT_TRUE(partition.log().drop_tiered_segments(kafka::Offset(2)));
   ASSERT_EQ(partition.log().local_start_offset(), kafka::Offset(2));
   SlowTier tier;

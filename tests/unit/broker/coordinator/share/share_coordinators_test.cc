@@ -156,6 +156,15 @@ TEST_F(ShareCoordinatorsTest, AReadFencesEarlierLeadersAcrossAFailover) {
   EXPECT_EQ(summary().leader_epoch, 4);
 }
 
+TEST_F(ShareCoordinatorsTest, AReadAfterAResetStoresTheLeaderEpochAgain) {
+  initialize();
+  read(4);
+  ASSERT_EQ(initialize(key(), 2), ErrorCode::kNone);
+  EXPECT_EQ(summary().leader_epoch, 0);
+  read(4);
+  EXPECT_EQ(summary().leader_epoch, 4);
+}
+
 TEST_F(ShareCoordinatorsTest, InitializationResetsTheStateAndFencesTheOldStateEpoch) {
   initialize();
   write(3, {{5, 6, 2, 1}}, 2);

@@ -26,7 +26,7 @@ struct Entry {
 };
 
 // Returns nullopt unless the entry is plausible and lies within the file.
-base::Result<std::optional<Entry>> read_entry(const SegmentBytes& segment, std::int64_t position) {
+base::Result<std::optional<Entry>> read_log_entry(const SegmentBytes& segment, std::int64_t position) {
   constexpr std::int64_t kPrefixBytes = kafka::kBatchMagicAt + 1;
   if (segment.end - position < kPrefixBytes) return std::nullopt;
   TRY_ASSIGN(const base::ByteSpan bytes, segment.read(position, kPrefixBytes));
@@ -74,14 +74,14 @@ base::Result<bool> is_legacy_message(const SegmentBytes& segment, const Entry& e
 // entry therefore looks like a flipped bit or a torn write, but two consecutive ones do not.
 base::Result<bool> is_later_format(const SegmentBytes& segment, const Entry& entry) {
   if (entry.magic <= kafka::kBatchMagic) return false;
-  TRY_ASSIGN(const auto next, read_entry(segment, entry.end));
+  TRY_ASSIGN(const auto next, read_log_entry(segment, entry.end));
   return next && next->magic == entry.magic && next->offset > entry.offset;
 }
 
 }  // namespace
 
 base::Result<> reject_unsupported_format(const SegmentBytes& segment, std::int64_t position) {
-  TRY_ASSIGN(const auto entry, read_entry(segment, position));
+  TRY_ASSIGN(const auto entry, read_log_entry(segment, position));
   if (!entry) return {};
   TRY_ASSIGN(const bool is_legacy, is_legacy_message(segment, *entry));
   TRY_ASSIGN(const bool is_later, is_later_format(segment, *entry));

@@ -62,6 +62,8 @@ class OpenTransactionsTest(unittest.TestCase):
         self.assertEqual(self.client.end(KEPT, kept)[0], "NONE")
         self.values.append(f"kept-{turn}")
         wait_until(lambda: len(set(self.client.ends())) == 1, 60, "the transaction that was left is ended")
+        # The coordinator completes the transaction only after all its markers are written.
+        wait_until(lambda: self.client.state(LEFT) != "PrepareAbort", 30, "the abort is complete")
         self.assertEqual(self.client.state(LEFT), "CompleteAbort")
         self.assertEqual(committed(self.client.node, TOPIC, 0), self.values)
         self.assertEqual(wait_until(self.committed_offset, 30, "the group's offset is stable"), turn)

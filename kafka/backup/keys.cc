@@ -12,7 +12,7 @@ bool is_backup_key(std::string_view key) {
                                      R"(|restores/{name}/[0-9a-f]{{64}})",
                                      fmt::arg("id", R"(\d{13,}-[0-9a-f]{16})"),
                                      fmt::arg("name", "[a-z0-9.-]+")));
-  return RE2::FullMatch(key, kKeys);
+  return RE2::FullMatch(re2::StringPiece(key.data(), key.size()), kKeys);
 }
 
 bool is_key_of_nested_prefix(std::string_view key) {
@@ -22,7 +22,7 @@ bool is_key_of_nested_prefix(std::string_view key) {
   }
   static const RE2 kOtherKeys(R"(/([\w.-]+-[\w-]{22}/\d+/\d{20}-[\w-]{22}\.(log|indexes|rsm-manifest))"
                               R"(|tiered-storage-owner/[\w%-]+|\.penstock-check-[0-9a-f]{16})$)");
-  return RE2::PartialMatch(key, kOtherKeys);
+  return RE2::PartialMatch(re2::StringPiece(key.data(), key.size()), kOtherKeys);
 }
 
 }  // namespace penstock::backup

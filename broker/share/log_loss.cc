@@ -11,9 +11,9 @@ aio::Task<Status> LogLossCheck::run(const SharePartitionId& id, std::int32_t lea
   if (leader_epoch == 0) co_return Status{};
   Status status = co_await rewind(id, leader_epoch);
   const replication::Partition* log = set_.find(id.key);
-  if (status.is_ok() && log != nullptr && log->unclean_epoch().value() == leader_epoch) {
+  if (status.is_ok() && log != nullptr && log->unclean_epoch().value() > 0) {
     if (checked_.size() >= kCheckedMax) checked_.erase(checked_.begin());
-    checked_[id] = leader_epoch;
+    checked_[id] = log->unclean_epoch().value();
   }
   co_return status;
 }
@@ -28,8 +28,8 @@ std::optional<std::int64_t> LogLossCheck::first_lost_offset(const SharePartition
   const std::int32_t unclean = log.unclean_epoch().value();
   const bool may_be_reset = stored_epoch == 0 && state.batches.empty();
   const auto checked = checked_.find(id);
-  const bool is_first_load = checked == checked_.end() || checked->second != current;
-  const bool is_before_election = may_be_reset ? unclean == current && is_first_load : unclean > stored_epoch;
+  const bool is_first_load = checked == checked_.end() || checked->second != unclean;
+  const bool is_before_election = may_be_reset ? unclean > 0 && is_first_load : unclean > stored_epoch;
   if (!is_before_election && state_end <= log.log_end_offset().value()) return std::nullopt;
   const std::int32_t before_loss = (unclean > 0 ? unclean : current) - 1;
   const kafka::LeaderEpoch epoch(may_be_reset ? before_loss : stored_epoch);

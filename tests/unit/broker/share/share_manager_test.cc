@@ -332,6 +332,15 @@ TEST_P(ShareManagerTest, AStateOfEpochZeroMovesBackOnlyOnceAfterAnUncleanElectio
   EXPECT_EQ(acquire(a), (Acquired{{6, 7, 1}}));
 }
 
+TEST_P(ShareManagerTest, AStateOfEpochZeroMovesBackAfterALaterEpochOfTheSameLeader) {
+  produce({0});
+  change_leader(1, 2, true);
+  change_leader(1, 3);
+  produce({0, 0, 0});
+  states_.stored[0] = {.start_offset = 6};
+  EXPECT_EQ(acquire(connect("a")), (Acquired{{2, 7, 1}}));
+}
+
 TEST_P(ShareManagerTest, AnOldEpochFromKafkaOrAnEarlierReleaseIsNotTakenForLogLoss) {
   change_leader(1, 1);
   produce({0});

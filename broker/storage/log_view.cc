@@ -84,7 +84,7 @@ base::Result<std::optional<TimestampOffset>> LogView::offset_for_timestamp(std::
   for (std::size_t i = 0; i < size(); ++i) {
     const Segment& at = *segment(i);
     if (at.size_bytes() == 0) continue;
-    TRY_ASSIGN(const LargestTimestamp largest, at.largest_timestamp());
+    TRY_ASSIGN(const LargestTimestamp largest, at.largest_timestamp_for_lookup());
     if (largest.timestamp < timestamp) continue;
     // The first match may have been among the lost batches.
     if (i > 0 && at.base() > local_start && segment(i - 1)->is_incomplete())
@@ -108,7 +108,7 @@ base::Result<std::optional<TimestampOffset>> LogView::offset_of_max_timestamp() 
   for (std::size_t i = 0; i < size(); ++i) {
     const Segment& at = *segment(i);
     if (at.size_bytes() == 0) continue;
-    TRY_ASSIGN(const LargestTimestamp its, at.largest_timestamp());
+    TRY_ASSIGN(const LargestTimestamp its, at.largest_timestamp_for_lookup());
     if (its.timestamp <= largest.timestamp) continue;
     latest = &at;
     largest = its;

@@ -229,6 +229,17 @@ base::Result<LargestTimestamp> Segment::largest_timestamp() const {
   return largest;
 }
 
+base::Result<LargestTimestamp> Segment::largest_timestamp_for_lookup() const {
+  auto largest = largest_timestamp();
+  if (largest || largest.error().code() != Errc::kUnsupported) return largest;
+  const auto content = base::read_file(log_->disk, log_->path(base_, ".timeindex"), kSideFileBytesMax);
+  if (!content) return largest;
+  bool is_intact = false;
+  const TimeIndex times = TimeIndex::decode(base_, *content, &is_intact);
+  if (!is_intact) return largest;
+  return LargestTimestamp{times.last_timestamp(), times.last_offset()};
+}
+
 // The largest timestamp among the batches that can be read; nullopt when damage hides the rest.
 base::Result<std::optional<std::int64_t>> Segment::scan_newest() const {
   TRY_ASSIGN(const auto file, open_file());

@@ -85,6 +85,9 @@ class Segment {
   // Where in the segment times begin; complete.
   base::Result<TimeIndex> times() const;
   base::Result<LargestTimestamp> largest_timestamp() const;
+  // This is like largest_timestamp(), but trusts an intact time index if the records are in an unsupported
+  // format. Do not use it to decide a deletion.
+  base::Result<LargestTimestamp> largest_timestamp_for_lookup() const;
   // Of the newest record. Records without timestamps, and those that cannot be read, are as old as their
   // file.
   base::Result<std::int64_t> newest_ms() const;

@@ -128,6 +128,28 @@ TEST_F(UnsupportedFormat, OnlyReadsOfAFlushedLegacySegmentFail) {
   EXPECT_EQ(read.error().code(), base::Errc::kUnsupported) << read.error().what();
 }
 
+TEST_F(UnsupportedFormat, ALookupByTimePassesAnOlderLegacySegment) {
+  start_with(legacy_message(1, 0));
+  TimeIndex times(Offset{0});
+  times.append(1000, Offset{0});
+  put(kDirectory + "/00000000000000000000.index", {});
+  put(kDirectory + "/00000000000000000000.timeindex", times.encode());
+  put(kDirectory + "/00000000000000000001.log", batch({.timestamp = 2000, .base_offset = 1}));
+  put_snapshot(1);
+  const auto log = open(true);
+  ASSERT_TRUE(log) << log.error().what();
+  const LogView view = (*log)->view();
+  for (const auto& found : {view.offset_for_timestamp(1001), view.offset_of_max_timestamp()}) {
+    ASSERT_TRUE(found) << found.error().what();
+    ASSERT_TRUE(*found);
+    EXPECT_EQ((*found)->offset, Offset{1});
+  }
+  const auto inside = view.offset_for_timestamp(1000);
+  ASSERT_FALSE(inside);
+  EXPECT_EQ(inside.error().code(), base::Errc::kUnsupported);
+  EXPECT_FALSE(view.segment(0)->newest_ms()) << "retention must not trust the index alone";
+}
+
 TEST_F(UnsupportedFormat, ALogOpensWithoutTheIndexAndEpochsOfAFlushedLegacySegment) {
   start_with(legacy_message(1, 0));
   put(kDirectory + "/00000000000000000001.log", batch({.base_offset = 1}));

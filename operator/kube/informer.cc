@@ -41,9 +41,13 @@ Informer::Informer(aio::Reactor& reactor, base::Random& random, KubeClient& clie
 
 void Informer::start() { aio::spawn(gate_, "informer", run()); }
 
-aio::Task<> Informer::stop() {
+void Informer::cancel() {
   stopping_.cancel();
   watching_.cancel();
+}
+
+aio::Task<> Informer::stop() {
+  cancel();
   co_await gate_.close();
 }
 

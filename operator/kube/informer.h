@@ -24,6 +24,8 @@ class Informer {
            ObjectSink& cache);
 
   void start();
+  // Ends the watch and sends no further request. A list that is in flight continues until the client stops.
+  void cancel();
   aio::Task<> stop();
   // Replaces the cache's content with a new list. It does nothing before the first list has completed.
   void relist();

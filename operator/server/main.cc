@@ -104,7 +104,7 @@ struct Parts {
 };
 
 aio::Task<> stop_parts(Parts& parts, aio::AsioReactor& reactor) {
-  co_await parts.app.stop_watching();
+  parts.app.stop_watching();
   co_await parts.client.stop();
   co_await parts.admins.stop();
   co_await parts.app.stop();

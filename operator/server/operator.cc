@@ -171,16 +171,20 @@ void Operator::add_informers(Informers& informers, kube::Kind kind, const std::s
   }
 }
 
-aio::Task<> Operator::stop_watching() {
+void Operator::stop_watching() {
   stopping_.cancel();
+  for (auto& informer : informers_) informer->cancel();
+  for (auto& informer : user_informers_) informer->cancel();
+  for (auto& informer : backup_informers_) informer->cancel();
+  if (nodes_) nodes_->cancel();
+}
+
+aio::Task<> Operator::stop() {
   co_await gate_.close();
   for (auto& informer : informers_) co_await informer->stop();
   for (auto& informer : user_informers_) co_await informer->stop();
   for (auto& informer : backup_informers_) co_await informer->stop();
   if (nodes_) co_await nodes_->stop();
-}
-
-aio::Task<> Operator::stop() {
   co_await examinations_.stop();
   co_await backups_.stop();
   co_await users_.stop();

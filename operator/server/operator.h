@@ -43,9 +43,9 @@ class Operator {
   // Begins to work when every kind has been listed. A standby lists again first, so it never leads with a
   // cache that predates an etcd restore.
   void lead();
-  // Hears of no more changes. Then the clients are stopped, which ends the passes that wait for them, then
-  // stop().
-  aio::Task<> stop_watching();
+  // Cancels the watches without waiting. Stop the clients next, which cancels the requests in flight, and
+  // then call stop().
+  void stop_watching();
   aio::Task<> stop();
 
   // Every kind that is needed has been listed, and the server answers.

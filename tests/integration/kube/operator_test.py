@@ -10,7 +10,7 @@ import urllib.error
 import urllib.request
 
 from harness import PATIENCE, KubeTest, kubeconfig
-from faulty_proxy import Answer, FaultyProxy
+from faulty_proxy import Answer, FaultyProxy, Silence
 from penstock import BIN, MEMORY_SCALE, free_port, wait_until
 
 TOPICS = "/apis/penstock.dev/v1alpha1/namespaces/{}/kafkatopics"
@@ -140,6 +140,17 @@ class OperatorTest(KubeTest):
         self.assertIn("Leader election lost" if status else "Failed to release the leader lease", stopping)
         for line in re.findall(r"(?m)^.*timed out.*$", stopping):
             self.assertRegex(line, r"leader lease.* after 5 s")
+
+    def test_sigterm_cancels_requests_that_the_api_server_does_not_answer(self):
+        operator = Operator(self, "only")
+        wait_until(operator.is_ready, PATIENCE, operator.log())
+        operator.proxy.on("GET", "", Silence(), times=None)
+        before = operator.proxy.count("GET", "/kafkaclusters")
+        operator.proxy.cut_all()
+        wait_until(lambda: operator.proxy.count("GET", "/kafkaclusters") > before, PATIENCE, operator.log())
+        operator.process.send_signal(signal.SIGTERM)
+        self.assertEqual(operator.process.wait(timeout=300), 0, operator.log())
+        self.assertNotIn("timed out", operator.log().partition("Received SIGTERM")[2])
 
     def test_a_start_over_what_is_there_writes_nothing(self):
         self.put_topic()

@@ -27,7 +27,7 @@ class EtcdRestore : public ::testing::Test {
     scheduler_.run_for(base::seconds(60));
   }
   aio::Task<> stop() {
-    co_await app_.stop_watching();
+    app_.stop_watching();
     co_await app_.stop();
   }
 

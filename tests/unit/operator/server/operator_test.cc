@@ -33,7 +33,7 @@ struct Running {
     scheduler.run_for(base::seconds(60));
   }
   aio::Task<> stop() {
-    co_await app.stop_watching();
+    app.stop_watching();
     co_await app.stop();
   }
 

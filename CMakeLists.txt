@@ -15,6 +15,7 @@ include(PenstockModule)
 include(PenstockSubmodules)
 include(PenstockTests)
 include(PenstockDependencies)
+include(PenstockOptimization)
 
 configure_file(cmake/version.h.in generated/base/version.h @ONLY)
 

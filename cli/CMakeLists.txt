@@ -1,7 +1,7 @@
-add_compile_options(${PENSTOCK_SMALL_CODE})
+set(PENSTOCK_OPTIMIZATION size)
 if(PENSTOCK_SANITIZE)
   # Optimizing the instrumented CLI takes longer than all its tests.
-  add_compile_options(-O0)
+  set(PENSTOCK_OPTIMIZATION none)
 endif()
 
 add_subdirectory(backup)

@@ -16,11 +16,12 @@ if(JEMALLOC_FOR_COMPILER AND NOT CMAKE_CROSSCOMPILING)
   list(APPEND CMAKE_CXX_COMPILER_LAUNCHER LD_PRELOAD=${JEMALLOC_FOR_COMPILER}
        MALLOC_CONF=thp:always,metadata_thp:always)
 endif()
+set(PENSTOCK_LAUNCHER_WITHOUT_CACHE ${CMAKE_CXX_COMPILER_LAUNCHER})
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM)
-  # The sloppiness lets ccache serve objects that use a precompiled header.
+  # The sloppiness lets ccache serve objects that use a precompiled header. Depend mode saves a preprocessor run on a miss.
   list(APPEND CMAKE_CXX_COMPILER_LAUNCHER
-       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
+       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1
        CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE_PROGRAM})
 endif()
 
@@ -29,6 +30,8 @@ add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverl
                     -fno-omit-frame-pointer -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
 # So that the linker can leave out what a program does not call.
 add_compile_options(-ffunction-sections -fdata-sections)
+# Some libraries add this flag, and a precompiled header must match every target that uses it.
+add_compile_options(-pthread)
 add_compile_definitions(BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_DISABLE_BOOST_COROUTINE)
 
 # Plain char is unsigned on arm64 by default. Parsers must behave the same on every architecture.
@@ -37,11 +40,8 @@ if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
 endif()
 
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
-
-# Code that is off the data path is optimized for size, which also compiles much faster. The broker's modules keep their line tables.
-set(PENSTOCK_SMALL_BROKER_CODE $<$<CONFIG:Release>:-Oz>)
-set(PENSTOCK_SMALL_CODE ${PENSTOCK_SMALL_BROKER_CODE} $<$<CONFIG:Release>:-g0>)
+# Line tables cost build time, and packages strip them. To get them with the same machine code, add -DCMAKE_CXX_FLAGS=-g1.
+set(CMAKE_CXX_FLAGS_RELEASE "-O2")
 
 if(PENSTOCK_SANITIZE)
   add_compile_options(-fsanitize=${PENSTOCK_SANITIZE} -fno-sanitize-recover=all -O1)

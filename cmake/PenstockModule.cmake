@@ -6,14 +6,11 @@
 # edges in the global property PENSTOCK_MODULE_EDGES, which scripts/checks/include_direction.py reads.
 # FOLDERS names subfolders that belong to the module; their unit tests are in the same subfolders of tests/unit.
 # NO_EXCEPTIONS is for a module that calls no library whose errors are exceptions: it is a fifth smaller.
+# SMALL is a regular expression for the files that are off the data path. They are compiled together and optimized for size.
 function(penstock_target_name out path)
   string(REPLACE "/" "_" name "${path}")
   set(${out} "penstock_${name}" PARENT_SCOPE)
 endfunction()
-
-# Reading these takes two of every five seconds of a common file, so a module of several files reads them once.
-set(PENSTOCK_COMMON_HEADERS <algorithm> <atomic> <chrono> <coroutine> <deque> <expected> <functional> <map> <memory>
-    <mutex> <optional> <set> <span> <string> <unordered_map> <variant> <vector> <cmake/common_templates.h>)
 
 # With PENSTOCK_JOIN the files of a target are compiled as one: headers are read and templates are optimised once, which takes
 # two fifths of the time. Each folder in APART is compiled separately from the rest. See docs/adr/0019-build-time.md.
@@ -45,19 +42,37 @@ function(penstock_glob out path pattern)
   set(${out} ${files} PARENT_SCOPE)
 endfunction()
 
+# Moves the files whose path below the module's source or generated folder matches `pattern` from the list `from` to `out`.
+function(penstock_take_matching out from path pattern)
+  set(matching ${${from}})
+  list(FILTER matching INCLUDE REGEX "/${path}/(${pattern})[^/]*$")
+  if(NOT matching)
+    message(FATAL_ERROR "No file of the module ${path} matches '${pattern}'.")
+  endif()
+  list(REMOVE_ITEM ${from} ${matching})
+  set(${out} ${matching})
+  return(PROPAGATE ${out} ${from})
+endfunction()
+
 function(penstock_module path)
-  cmake_parse_arguments(arg "NO_EXCEPTIONS" "" "DEPS;FOLDERS;LIBS;SOURCES" ${ARGN})
+  cmake_parse_arguments(arg "NO_EXCEPTIONS" "SMALL" "DEPS;FOLDERS;LIBS;SOURCES" ${ARGN})
   penstock_target_name(target ${path})
   penstock_glob(sources ${path} "*.cc" ${arg_FOLDERS})
   list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
   list(APPEND sources ${arg_SOURCES})
+  set(exceptions "")
+  if(arg_NO_EXCEPTIONS)
+    set(exceptions NO_EXCEPTIONS)
+  endif()
+  set(small_sources "")
+  if(arg_SMALL AND PENSTOCK_JOIN)
+    penstock_take_matching(small_sources sources ${path} "${arg_SMALL}")
+  endif()
   if(sources)
     add_library(${target} STATIC ${sources})
     set(scope PUBLIC)
     penstock_join(${target})
-    if(arg_NO_EXCEPTIONS)
-      target_compile_options(${target} PRIVATE -fno-exceptions)
-    endif()
+    penstock_optimize(${target} ${PENSTOCK_OPTIMIZATION} ${exceptions})
     # No symbol of ours is for a shared library to find: cpprest brings a copy of Asio of its own, and ours, with
     # other options, must not be taken for it at load time. Archive by archive, for a sanitizer's must stay visible.
     target_link_options(${target} INTERFACE "LINKER:--exclude-libs,lib${target}.a")
@@ -76,6 +91,15 @@ function(penstock_module path)
     target_link_libraries(${target} ${scope} ${dep_target})
   endforeach()
   target_link_libraries(${target} ${scope} ${arg_LIBS})
+  if(small_sources)
+    add_library(${target}_small OBJECT ${small_sources})
+    penstock_join(${target}_small)
+    penstock_optimize(${target}_small size ${exceptions})
+    target_include_directories(${target}_small PRIVATE $<TARGET_PROPERTY:${target},INCLUDE_DIRECTORIES>)
+    target_link_libraries(${target}_small PRIVATE $<TARGET_PROPERTY:${target},LINK_LIBRARIES>)
+    # The objects come last in the archive, so that the linker prefers the faster copy of a template.
+    target_sources(${target} PRIVATE $<TARGET_OBJECTS:${target}_small>)
+  endif()
   string(REPLACE ";" "," deps "${arg_DEPS}")
   set_property(GLOBAL APPEND PROPERTY PENSTOCK_MODULE_EDGES "${path}:${deps}")
 endfunction()
@@ -114,8 +138,8 @@ function(penstock_unit_tests path)
     target_link_libraries(${target} PRIVATE ${dep_target})
   endforeach()
   target_link_libraries(${target} PRIVATE GTest::gtest GTest::gtest_main)
-  target_compile_options(${target} PRIVATE "SHELL:-Xclang -fno-pch-timestamp" -Wno-global-constructors
-                         -O0 $<$<CONFIG:Release>:-g0>)
+  target_compile_options(${target} PRIVATE "SHELL:-Xclang -fno-pch-timestamp" -Wno-global-constructors)
+  penstock_optimize(${target} test)
   get_target_property(type ${module_target} TYPE)
   if(NOT type STREQUAL "INTERFACE_LIBRARY")
     target_link_options(${target} PRIVATE
@@ -142,6 +166,7 @@ function(penstock_program name path)
   add_executable(${name} "${CMAKE_SOURCE_DIR}/${path}/main.cc")
   penstock_target_name(target ${path})
   target_link_libraries(${name} PRIVATE ${target})
+  penstock_optimize(${name} ${PENSTOCK_OPTIMIZATION})
   # What nobody calls, and what templates have made twice, is 2 MB of the image. Not with a sanitizer: mold 1.10
   # crashes on that.
   if(NOT PENSTOCK_SANITIZE)

@@ -29,9 +29,12 @@ add_custom_command(
   VERBATIM)
 add_custom_target(penstock_kafka_messages DEPENDS ${generated_headers} ${generated_sources})
 
-penstock_module(kafka NO_EXCEPTIONS DEPS base SOURCES ${generated_sources} ${generated_headers}
+penstock_module(kafka NO_EXCEPTIONS DEPS base SOURCES ${generated_sources} ${generated_headers} SMALL "messages/"
                 LIBS fmt::fmt PkgConfig::LZ4 PkgConfig::ZSTD ${SNAPPY_LIBRARY} ZLIB::ZLIB)
 add_dependencies(penstock_kafka penstock_kafka_messages)
+if(TARGET penstock_kafka_small)
+  add_dependencies(penstock_kafka_small penstock_kafka_messages)
+endif()
 penstock_unit_tests(kafka)
 if(PENSTOCK_TESTS)
   penstock_test(unit.kafka_generator LABEL unit TIMEOUT 60 COMMAND ${CMAKE_SOURCE_DIR}/tests/unit/kafka/generator_test.py)

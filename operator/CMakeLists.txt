@@ -1,3 +1,3 @@
-add_compile_options(${PENSTOCK_SMALL_CODE})
+set(PENSTOCK_OPTIMIZATION size)
 penstock_submodules(kube pki resources doctor/rules doctor/collect admin controller rebalance/planner rebalance topic
                     backup cluster user local server)

@@ -27,7 +27,11 @@ ${pointers}};
 }  // namespace penstock::handlers
 " @ONLY)
 
-penstock_module(broker/handlers NO_EXCEPTIONS
+# These are the handlers of administrative requests.
+string(JOIN "|" small "(alter|create|delete|describe|incremental|streams|unregister)_" "[a-z_]+_(describe|registration|voter)"
+       "list_(config|groups|partition|transactions)" "assign_replicas|elect_leaders|envelope|loggers|offset_delete|update_features")
+
+penstock_module(broker/handlers NO_EXCEPTIONS SMALL "${small}"
   DEPS broker/coordinator/group broker/coordinator/share broker/coordinator/transaction
        broker/coordinator/group/streams
        broker/coordinator/group/consumer broker/coordinator/group/share

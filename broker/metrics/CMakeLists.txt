@@ -1,4 +1,4 @@
-add_compile_options(${PENSTOCK_SMALL_CODE})
+set(PENSTOCK_OPTIMIZATION size)
 penstock_module(broker/metrics NO_EXCEPTIONS
   DEPS broker/handlers broker/net broker/coordinator/group broker/coordinator/group/offsets
        broker/coordinator/group/common broker/coordinator/runtime broker/coordinator/share

@@ -1,4 +1,5 @@
 penstock_module(broker/server FOLDERS admin auth config dispatch env format publish transactions
+  SMALL "(admin|config|env|format)/|admin_routes|broker|config_table|restored_copy"
   DEPS broker/metrics broker/handlers broker/net broker/coordinator/group broker/coordinator/share broker/coordinator/transaction
        broker/coordinator/group/common broker/coordinator/group/offsets
        broker/coordinator/runtime broker/node broker/controller broker/metadata broker/maintenance broker/replication broker/security

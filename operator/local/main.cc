@@ -25,7 +25,7 @@ namespace {
 
 using namespace penstock;
 
-constexpr base::Logger log("local");
+constexpr base::Logger main_log("local");
 
 constexpr const char* kHelp =
     "penstock-local: a minimal Kubernetes API for one machine. Pods run as processes on 127.0.0.2 and up.\n"
@@ -118,8 +118,8 @@ int main(int argc, char** argv) {
   boost::asio::signal_set signals(reactor.context(), SIGTERM, SIGINT);
   signals.async_wait([&](const boost::system::error_code& code, int signal) {
     if (code) return;
-    log.info("Received signal \"{}\"; shutting down{}", ::strsignal(signal),
-             options->leaves_pods ? " and leaving the pods running" : " and stopping the pods");
+    main_log.info("Received signal \"{}\"; shutting down{}", ::strsignal(signal),
+                  options->leaves_pods ? " and leaving the pods running" : " and stopping the pods");
     aio::start_detached(shut_down(runtime, reactor, options->leaves_pods));
   });
   reactor.post([&] {

@@ -1,3 +1,3 @@
-add_compile_options(${PENSTOCK_SMALL_BROKER_CODE})
+set(PENSTOCK_OPTIMIZATION size)
 penstock_module(broker/server/container DEPS base)
 penstock_unit_tests(broker/server/container)

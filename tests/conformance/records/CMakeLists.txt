@@ -1,5 +1,6 @@
 # Record batches that we write, read by Kafka's own classes.
 add_executable(conformance_records main.cc)
+penstock_optimize(conformance_records test)
 target_link_libraries(conformance_records PRIVATE penstock_kafka)
 set_target_properties(conformance_records PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
 penstock_test(conformance.records LABEL conformance TIMEOUT 120

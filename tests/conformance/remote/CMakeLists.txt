@@ -1,5 +1,6 @@
 # The records of __remote_log_metadata and their partitions, compared with Kafka's serializer and partitioner.
 add_executable(conformance_remote main.cc)
+penstock_optimize(conformance_remote test)
 target_link_libraries(conformance_remote PRIVATE penstock_broker_remote)
 set_target_properties(conformance_remote PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
 penstock_test(conformance.remote LABEL conformance TIMEOUT 120

@@ -4,6 +4,7 @@
 
 #include "cli/backup/pod_target.h"
 #include "operator/kube/object/conditions.h"
+#include "operator/resources/restore.h"
 
 namespace penstock::cli::backups {
 namespace {
@@ -131,6 +132,20 @@ base::Result<Json> restored_cluster(Json manifest, const JobRequest& request, co
   spec["restoreFrom"] = {{"backup", request.name}, {"prefix", source}};
   if (suspends) spec["restoreFrom"]["suspendRetention"] = true;
   return manifest;
+}
+
+aio::Task<base::Result<std::string>> find_pending_restore(kube::KubeClient& client, Json source,
+                                                          std::string name) {
+  auto clusters = co_await client.list(kube::kKafkaClusterKind, {});
+  if (!clusters && clusters.error().code() == base::Errc::kPermissionDenied)
+    clusters = co_await client.list(kube::kKafkaClusterKind, {.ns = kube::namespace_of(source)});
+  if (!clusters)
+    co_return base::fail(clusters.error().context("check whether a cluster restores the backup"));
+  const std::string prefix = own_prefix_of(source);
+  for (const Json& cluster : kube::value_at(*clusters, "/items")) {
+    if (resources::needs_backup(cluster, prefix, name)) co_return kube::read_meta(cluster).key();
+  }
+  co_return std::string();
 }
 
 aio::Task<base::Result<Outcome>> create_restored_cluster(aio::Reactor& reactor, kube::KubeClient& client,

@@ -266,6 +266,19 @@ Task<Result<Outcome>> delete_job(BackupSession& session, JobRequest request) {
   if (!exists && !session.options().has("ignore-not-found"))
     co_return backups::failed_outcome("BackupNotFound", "there is no backup of that name");
   if (!session.options().has("yes")) CO_TRY(confirm_deletion(request.name, backup));
+  if (exists && session.uses_kubernetes()) {
+    // A restore holds its backup in the bucket only once its brokers run.
+    CO_TRY_ASSIGN(const InKube kube, session.kubernetes());
+    CO_TRY_ASSIGN(Json cluster, co_await session.cluster());
+    CO_TRY_ASSIGN(const std::string restoring,
+                  co_await backups::find_pending_restore(kube.client, std::move(cluster), request.name));
+    if (!restoring.empty()) {
+      co_return backups::failed_outcome(
+          "Conflict",
+          fmt::format("KafkaCluster {} has yet to restore it. Wait for the restore, or delete that cluster",
+                      restoring));
+    }
+  }
   CO_TRY_ASSIGN(Outcome outcome, co_await target->run(request));
   if (outcome.state != Outcome::State::kCompleted) co_return outcome;
   outcome.backup = backup;

@@ -3,12 +3,24 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
+
 namespace penstock::resources {
 
 bool is_awaiting_restore(const Json& resource) {
   const Json& restore = kube::value_at(resource, "/status/restore");
   if (restore.is_object()) return kube::text_at(restore, "/state") != "Completed";
   return kube::value_at(resource, "/spec/restoreFrom").is_object();
+}
+
+bool needs_backup(const Json& resource, std::string_view prefix, std::string_view name) {
+  const auto names_backup = [&](const char* path) {
+    const Json& source = kube::object_at(resource, path);
+    return kube::text_at(source, "/backup") == name &&
+           base::trim_end(kube::text_at(source, "/prefix"), "/") == base::trim_end(prefix, "/");
+  };
+  return is_awaiting_restore(resource) && !kube::is_being_deleted(resource) &&
+         (names_backup("/spec/restoreFrom") || names_backup("/status/restore"));
 }
 
 void ignore_completed_restore(const Json& resource, std::vector<std::string>& outdated_configs) {

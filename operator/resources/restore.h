@@ -4,6 +4,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "operator/resources/kafka_cluster.h"
@@ -15,6 +16,10 @@ inline constexpr const char* kRestoreRequiredConfig = "penstock.restore.required
 
 // Returns whether the cluster needs a restore that has not completed.
 bool is_awaiting_restore(const Json& resource);
+
+// Returns whether the cluster has yet to finish restoring the backup `name` that is stored under `prefix`.
+// The buckets are not compared, because one bucket can have several endpoints.
+bool needs_backup(const Json& resource, std::string_view prefix, std::string_view name);
 
 // Removes kRestoreRequiredConfig from the configs for which a broker restarts if the restore has completed,
 // because it has no effect then.

@@ -15,6 +15,12 @@ kind: KafkaCluster
 metadata: {name: vault}
 spec: {replicas: 1, storage: {size: 1Gi}, certificates: {}, objectStorage: {directory: {}}}
 """
+# The operator starts no broker for this cluster, so nothing writes a hold to the store.
+SUSPENDED = """apiVersion: penstock.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: waiting}
+spec: {replicas: 1, storage: {size: 1Gi}, suspend: true, objectStorage: {directory: {}}}
+"""
 
 
 class CommandKubernetesTest(LocalClusterTest):
@@ -41,6 +47,12 @@ class CommandKubernetesTest(LocalClusterTest):
 
         self.assertIn("--kafka NAME", self.backup("list", status=1))
         self.backup("delete", "of-copy", "--kafka", "demo", "--yes", status=2)
+        self.write(self.home / "waiting.yaml", SUSPENDED)
+        self.backup("restore", "first", "-f", self.home / "waiting.yaml", "--prefix", "default/demo", "--no-wait")
+        refused = self.backup("delete", "first", "--kafka", "demo", "--yes", status=1)
+        self.assertEqual(refused["reason"], "Conflict")
+        self.assertIn("default/waiting", refused["message"])
+        self.api(f"{RESOURCES}/kafkaclusters/waiting", "DELETE")
         self.backup("delete", "first", "--kafka", "demo", "--yes")
         self.assertEqual(self.backup("list", "--kafka", "demo")["backups"], [])
         self.assertEqual([item["metadata"]["name"] for item in self.api(f"{RESOURCES}/kafkabackups")["items"]], ["of-copy"])

@@ -167,7 +167,10 @@ aio::Task<> ReplicaManager::apply(aio::Reactor& home, LocalChanges changes) {
   co_await add_those_without_room(home, changes);
   const bool may_change_disk = changes.scope != LocalChanges::Scope::kPast;
   if (may_change_disk) co_await let_go_unwanted(home, changes);
+  if (changes.scope == LocalChanges::Scope::kAll) unopened_.clear();
+  for (const PartitionKey& key : changes.removed) unopened_.erase(key);
   co_await host_all(home, std::move(changes.hosted), may_change_disk);
+  unopened_count_ = unopened_.size();
   if (!changes.configured.empty()) co_await configure(home, std::move(changes.configured), may_change_disk);
   if (may_change_disk && !std::exchange(is_present_known_, true)) co_await start_retention(home);
   if (may_change_disk && !without_room_.empty() && !std::exchange(is_trying_again_, true))
@@ -248,9 +251,11 @@ aio::Task<> ReplicaManager::host(aio::Reactor& home, LocalChanges::Hosted hosted
       if (!is_known)
         logger.error("Partition {} is offline on this broker because its log could not be opened: {}",
                      name.to_string(), opened.error().what());
+      unopened_.insert(key);
       fail(opened.error());
       co_return;
     }
+    unopened_.erase(key);
     report_recovery(name.to_string(), (*opened)->recovery());
     created = std::make_unique<Partition>(key, name.to_string(), self_, std::move(*opened),
                                           hosted.settings.partition);

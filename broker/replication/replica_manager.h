@@ -128,6 +128,9 @@ class ReplicaManager {
   // end, as Kafka's does with its last one: others can lead what it leads, and nothing that it still says of
   // its logs can be trusted. Any thread.
   bool has_failed() const { return has_failed_; }
+  // Returns how many of this broker's replicas are offline because their logs could not be opened. Any
+  // thread.
+  std::size_t unopened_count() const { return unopened_count_; }
   // While the disk is full no records come in: see PartitionSet::set_full().
   aio::Task<> set_full(aio::Reactor& home, bool is_full);
   // Deletes what retention lets go of, without waiting for the next check. Nothing while all that was applied
@@ -239,6 +242,8 @@ class ReplicaManager {
   std::map<storage::TopicPartition, OnDisk> on_disk_;  // On `home`, as is `hosted_`.
   std::map<PartitionKey, storage::TopicPartition> hosted_;
   std::map<PartitionKey, LocalChanges::Hosted> without_room_;  // On `home`; no more than are assigned here.
+  std::set<PartitionKey> unopened_;                            // On `home`; no more than are assigned here.
+  std::atomic<std::size_t> unopened_count_ = 0;
   bool is_trying_again_ = false;
   HasRoom has_room_ = [](std::size_t) { return true; };
   bool is_present_known_ = false;  // On `home`: an image was applied that is not of the past.

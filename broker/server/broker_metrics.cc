@@ -34,6 +34,9 @@ const Family controller_count(Family::kGauge, "kafka_controller_kafkacontroller_
                               "1 while this node is the active controller.");
 const Family failed_directories(Family::kGauge, "kafka_log_logmanager_offlinelogdirectorycount", "",
                                 "1 if the log directory has failed. The broker then exits.");
+const Family unopened_logs(
+    Family::kGauge, "penstock_unopened_logs", "",
+    "Replicas that are offline on this broker because their logs could not be opened.");
 const Family oldest_call(Family::kGauge, "penstock_disk_oldest_call_seconds", "",
                          "Age of the oldest disk operation in progress, or 0 if there is none.");
 const Family oldest_transaction(Family::kGauge, "penstock_oldest_transaction_seconds", "",
@@ -75,6 +78,7 @@ void write_node(base::Exposition& out, const Broker::Parts& parts) {
   out.add(active_controller, parts.metadata->is_active_controller());
   out.add(controller_count, parts.metadata->is_active_controller());
   out.add(failed_directories, parts.has_failed());
+  out.add(unopened_logs, parts.replicas ? static_cast<double>(parts.replicas->unopened_count()) : 0);
   out.add(oldest_call, in_seconds(base::oldest_disk_call()));
   out.add(oldest_transaction,
           parts.replicas ? in_seconds(parts.replicas->oldest_transaction_age(wall_ms)) : 0);

@@ -2,9 +2,11 @@
 import os
 import pathlib
 import shutil
+import struct
 import subprocess
 import time
 import unittest
+import zlib
 
 import kafka_wire
 import secure
@@ -102,6 +104,19 @@ class Disks(Ward):
             client.create_topics({"orders": {"leader.replication.throttled.replicas": "2147483648:1"}})
         wait_until(lambda: metrics(self.node)["penstock_unreadable_config_topics"] > 0, SECONDS, "it is noticed")
         self.assertIn("2147483648:1", self.mend(self.expect("TopicConfigUnreadable", "topic orders")))
+
+    def test_log_in_an_old_format(self):
+        self.start()
+        self.create("orders", "1")
+        self.write("orders", 0, records(1))
+        self.node.stop()
+        message = struct.pack(">bbqii", 1, 0, 1000, -1, 40) + bytes(40)
+        entry = struct.pack(">qiI", 0, len(message) + 4, zlib.crc32(message)) + message
+        (self.node.data / "orders-0" / f"{0:020}.log").write_bytes(entry)
+        self.node.start()
+        self.expect("LogsUnopened", "broker 1")
+        ask(self.node, "DeleteTopics", 1, TopicNames=["orders"], TimeoutMs=30_000)
+        wait_until(lambda: metrics(self.node)["penstock_unopened_logs"] == 0, SECONDS, "the deleted topic no longer counts")
 
     def test_stray_log(self):
         self.start()

@@ -19,7 +19,7 @@ import in_resources  # noqa: E402
 import none_at_all  # noqa: E402
 
 QUICK = ("under_load", "broker_is_killed", "wrong_advertised_address", "min_isr_above", "dead_member", "hanging_transaction",
-         "expired_certificate", "controller_is_away")
+         "expired_certificate", "controller_is_away", "old_format")
 
 
 def main():

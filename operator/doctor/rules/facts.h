@@ -57,6 +57,7 @@ struct Gauges {
   std::int64_t damaged_segments = 0;
   std::int64_t uncleanable_partitions = 0;
   std::int64_t unreadable_config_topics = 0;
+  std::int64_t unopened_logs = 0;
   std::int64_t stray_logs = 0;
   std::int64_t waiting_for_memory = 0;
   std::int64_t open_files = 0;

@@ -160,6 +160,17 @@ void check_logs(Case& found) {
   for (const auto& [id, broker] : found.now.brokers) {
     check_damage(found, id, broker);
     if (!broker.gauges) continue;
+    if (const std::int64_t count = broker.gauges->unopened_logs; count > 0) {
+      Finding& finding = found.add(
+          "LogsUnopened", Severity::kCritical, broker_name(id),
+          fmt::format(
+              "Replicas are offline on broker {}, so the partitions that it leads among them are unavailable",
+              id));
+      finding.evidence = {"The broker could not open " + counted(count, "log")};
+      finding.remedies = {{"Find the partitions, the cause and the remedy in the broker's log",
+                           found.log_of(id, "could not be opened")}};
+      found.blame(finding, broker_name(id), {"DiskFull", "DiskNearlyFull", "FilesRunOut"});
+    }
     if (const std::int64_t count = broker.gauges->uncleanable_partitions; count > 0) {
       Finding& finding = found.add(
           "CleanerFails", Severity::kWarning, broker_name(id),

@@ -69,8 +69,10 @@ def main():
     with tempfile.TemporaryDirectory(dir=libs) as name:
         folder = pathlib.Path(name)
         record_classes(libs, folder)
-        # Each list numbers its classes from zero, and the numbers must not repeat.
-        lines = (re.sub(r" id: \d+$", "", line) for file in sorted(folder.glob("*.classes")) for line in file.read_text().splitlines())
+        # Each list numbers its classes from zero, and the numbers must not repeat. Java 21 also lists the classes of other
+        # class loaders, with a source. Those entries refer to the numbers, so they are left out.
+        recorded = (line for file in sorted(folder.glob("*.classes")) for line in file.read_text().splitlines())
+        lines = (re.sub(r" id: \d+$", "", line) for line in recorded if " source: " not in line)
         (folder / "list").write_text("".join(f"{line}\n" for line in dict.fromkeys(lines)))
         run(["java", "-Xshare:dump", f"-XX:SharedClassListFile={folder}/list", f"-XX:SharedArchiveFile={folder}/archive",
              "-cp", f"{libs}/*"], timeout=600)

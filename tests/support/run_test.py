@@ -23,6 +23,7 @@ from xml.etree import ElementTree
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
 SKIPPED = 77
+NO_TESTS_RAN = 5
 RUNS_ALL = os.environ.get("PENSTOCK_TEST_ALL") == "1"
 # Parts of the reasons for which CI may skip a test. Installing something cannot remove any of these.
 EXPECTED_REASONS = (
@@ -71,7 +72,8 @@ def run_python(script, arguments, outcome):
     try:
         runpy.run_path(str(script), run_name="__main__")
     except SystemExit as stop:
-        return stop.code or 0
+        # Since Python 3.12, unittest exits with this status if it ran no test. verdict() decides whether that is a failure.
+        return 0 if stop.code == NO_TESTS_RAN and outcome.tests_run == 0 else stop.code or 0
     return 0
 
 

@@ -20,6 +20,8 @@ PASSWORD = "canary-of-alice"
 MECHANISMS = ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER")
 MODULES = {"PLAIN": "plain.PlainLoginModule", "SCRAM": "scram.ScramLoginModule", "OAUTH": "oauthbearer.OAuthBearerLoginModule"}
 EC = ("-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256")
+# Python 3.13 rejects a CA without this extension.
+CA_KEY_USAGE = ("-addext", "keyUsage=critical,digitalSignature,keyCertSign,cRLSign")
 
 
 def openssl(*arguments, content=None):
@@ -51,11 +53,11 @@ class Identity:
         openssl("genpkey", *EC, "-out", self.key)
         request = ("req", "-new", "-key", self.key, "-subj", f"/O=tests/CN={name}")
         if issuer is None:
-            openssl(*request, "-x509", "-out", self.certificate)
+            openssl(*request, "-x509", *CA_KEY_USAGE, "-out", self.certificate)
         else:
             extension = "basicConstraints=critical,CA:TRUE" if is_ca else f"subjectAltName={hosts}"
             openssl("x509", "-req", "-CA", issuer.certificate, "-CAkey", issuer.key, "-days", days, "-copy_extensions", "copy",
-                    "-out", self.certificate, content=openssl(*request, "-addext", extension))
+                    "-out", self.certificate, content=openssl(*request, "-addext", extension, *(CA_KEY_USAGE if is_ca else ())))
         self.both.write_text(self.key.read_text() + self.certificate.read_text())
 
 

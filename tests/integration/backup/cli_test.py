@@ -37,7 +37,8 @@ class ApiServer(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         found = OBJECTS.get(self.path.partition("?")[0])
         body = json.dumps({"metadata": {"resourceVersion": "1"}, **(found or {})}).encode()
-        self.send_response(200 if found else 404)
+        # This user has permissions in one namespace only.
+        self.send_response(200 if found else 404 if "/namespaces/" in self.path else 403)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)

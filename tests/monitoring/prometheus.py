@@ -33,10 +33,13 @@ def program(name):
     with open(folder / "unpacked", "a") as mark:
         fcntl.flock(mark, fcntl.LOCK_EX)
         if mark.seek(0, 2) == 0:
-            subprocess.run(["apt-get", "-o", "Acquire::Retries=3", "-qq", "download", "prometheus"], cwd=folder, check=True)
-            package = max(folder.glob("prometheus_*.deb"))
-            subprocess.run(["dpkg-deb", "--extract", package, folder], check=True)
-            package.unlink()
+            # Since Debian 13, promtool is a package of its own.
+            offered = subprocess.run(["apt-cache", "pkgnames", "prom"], check=True, capture_output=True, text=True).stdout.split()
+            names = ["prometheus", *(["promtool"] if "promtool" in offered else [])]
+            subprocess.run(["apt-get", "-o", "Acquire::Retries=3", "-qq", "download", *names], cwd=folder, check=True)
+            for package in sorted(folder.glob("*.deb")):
+                subprocess.run(["dpkg-deb", "--extract", package, folder], check=True)
+                package.unlink()
             mark.write("yes\n")
     return folder / "usr/bin" / name
 

@@ -46,7 +46,7 @@ def scram_users(**passwords):
 
 
 class Identity:
-    """Files `key`, `certificate` and `both`. Without an issuer, or with `is_ca`, it is an authority."""
+    """Files `key`, `certificate` and `both`. Without an issuer, or with `is_ca`, it is an authority. With `days=0`, it has expired."""
 
     def __init__(self, directory, name, issuer=None, days=30, hosts="IP:127.0.0.1", is_ca=False):
         self.key, self.certificate, self.both = (pathlib.Path(directory) / f"{name}.{end}" for end in ("key", "crt", "pem"))

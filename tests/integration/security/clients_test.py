@@ -35,7 +35,7 @@ class Clients(unittest.TestCase):
         mutual = {"address": f"127.0.0.1:{broker.ports['MUTUAL']}", "protocol": "SSL", "ca": ca, "is_right": False,
                   "own": str(Identity(cls.directory, "alice", broker.authority).both)}
         cls.visits += [mutual | change for change in (
-            {"is_right": True}, {"own": str(Identity(cls.directory, "old", broker.authority, days=-1).both)},
+            {"is_right": True}, {"own": str(Identity(cls.directory, "old", broker.authority, days=0).both)},
             {"own": str(Identity(cls.directory, "foreign", other).both)}, {"ca": str(other.certificate)},
             {"address": f"localhost:{broker.ports['MUTUAL']}"})]
 

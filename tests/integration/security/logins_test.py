@@ -96,7 +96,7 @@ class Logins(unittest.TestCase):
         self.start({"ssl.principal.mapping.rules": "RULE:^CN=([A-Z].*),O=tests$/$1/L", "super.users": "User:carol;User:ANONYMOUS",
                     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"})
         carol, dave, nameless = (Identity(self.directory, name, self.broker.authority) for name in ("Carol", "Dave", "eve"))
-        expired = Identity(self.directory, "Old", self.broker.authority, days=-1)
+        expired = Identity(self.directory, "Old", self.broker.authority, days=0)
         foreign = Identity(self.directory, "Foreign", Identity(self.directory, "other"))
         is_super = lambda client: client.call("DescribeLogDirs", 4, Topics=[])["ErrorCode"] == 0  # noqa: E731
         for listener in ("MUTUAL", "EITHER"):
@@ -112,7 +112,7 @@ class Logins(unittest.TestCase):
         self.start()
         before = self.connect()
         before.log_in()
-        expired = Identity(self.directory, "old", self.broker.authority, days=-1).both.read_text()
+        expired = Identity(self.directory, "old", self.broker.authority, days=0).both.read_text()
         for text, why in ((expired, "has expired"), (self.broker.identity.both.read_text() + "-----BEGIN CERTIFICATE-----\nMII", "truncated PEM block")):
             secure.replace(self.broker.identity.both, text)
             wait_until(lambda: why in self.broker.log_path.read_text(), 30, why)

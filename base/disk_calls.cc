@@ -30,6 +30,8 @@ constinit thread_local Seat* seat = nullptr;
 // Writes within one tick are counted together, so that threads seldom touch what they share.
 constinit thread_local std::uint64_t quick_writes = 0;
 constinit thread_local Duration last_tick{};
+constinit std::atomic<std::int64_t> total_writes = 0;
+constinit std::atomic<std::int64_t> total_write_ns = 0;
 
 Duration now(DiskCall::Kind kind) {
   timespec time{};
@@ -52,6 +54,8 @@ DiskCall::~DiskCall() {
   } else if (std::exchange(last_tick, end) == end) {
     ++quick_writes;
   } else {
+    total_writes.fetch_add(static_cast<std::int64_t>(quick_writes) + 1, std::memory_order_relaxed);
+    total_write_ns.fetch_add((end - begin_).count(), std::memory_order_relaxed);
     writes.observe(end - begin_);
     writes.observe({}, std::exchange(quick_writes, 0));
   }
@@ -65,6 +69,10 @@ Duration oldest_disk_call() {
     if (begin != Duration::zero()) oldest = std::max(oldest, end - begin);
   }
   return oldest;
+}
+
+DiskActivity disk_activity() {
+  return {.oldest_call = oldest_disk_call(), .writes = total_writes, .write_time = Duration(total_write_ns)};
 }
 
 }  // namespace penstock::base

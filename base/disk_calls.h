@@ -28,4 +28,12 @@ class DiskCall {
 // A disk that hangs ends no call, and shows only here. Zero when none is under way.
 Duration oldest_disk_call();
 
+struct DiskActivity {
+  Duration oldest_call{};
+  // These are totals since the process started.
+  std::int64_t writes = 0;
+  Duration write_time{};
+};
+DiskActivity disk_activity();
+
 }  // namespace penstock::base

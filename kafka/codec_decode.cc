@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 #include <type_traits>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -72,7 +73,9 @@ class Decoder {
       previous = tag;
       if (size > reader_.remaining()) return reader_.fail("tagged field size exceeds the remaining bytes");
       const std::size_t left = reader_.remaining() - size;
-      const FieldDescriptor* field = tag < type.tagged.size() ? type.tagged[tag] : nullptr;
+      const auto known = std::ranges::find_if(
+          type.tagged, [&](const FieldDescriptor* each) { return std::cmp_equal(each->tag, tag); });
+      const FieldDescriptor* field = known == type.tagged.end() ? nullptr : *known;
       if (field == nullptr || !field->tagged.contains(version_) || !field->versions.contains(version_)) {
         reader_.read_span(size);
         continue;

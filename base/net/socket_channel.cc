@@ -45,10 +45,19 @@ int take_descriptor(tcp::socket& socket) {
 
 }  // namespace
 
-SocketChannel::SocketChannel(tcp::socket socket)
+SocketChannel::SocketChannel(tcp::socket socket, std::shared_ptr<SocketRegistry> registry)
     : peer_host_(host_of_peer(socket)),
       socket_(boost::asio::query(socket.get_executor(), boost::asio::execution::context),
-              take_descriptor(socket)) {}
+              take_descriptor(socket)),
+      registry_(std::move(registry)) {
+  if (registry_) registry_->add(socket_.descriptor());
+}
+
+SocketChannel::~SocketChannel() { unregister(); }
+
+void SocketChannel::unregister() {
+  if (const auto registry = std::exchange(registry_, nullptr)) registry->remove(socket_.descriptor());
+}
 
 base::Result<IoStatus> SocketChannel::try_read(std::span<std::uint8_t> into) {
   const ssize_t got = socket_.receive(into);
@@ -83,7 +92,10 @@ void SocketChannel::wait_readable(std::function<void()> ready) { socket_.wait_re
 
 void SocketChannel::wait_writable(std::function<void()> ready) { socket_.wait_writable(std::move(ready)); }
 
-void SocketChannel::close() { socket_.close(); }
+void SocketChannel::close() {
+  unregister();
+  socket_.close();
+}
 
 bool SocketChannel::detach() {
   socket_.detach();

@@ -8,13 +8,16 @@
 
 #include "base/aio/socket.h"
 #include "base/net/channel.h"
+#include "base/net/socket_registry.h"
 
 namespace penstock::net {
 
 class SocketChannel final : public Channel {
  public:
-  // Sets the socket non-blocking and TCP_NODELAY.
-  explicit SocketChannel(boost::asio::ip::tcp::socket socket);
+  // Sets the socket non-blocking and TCP_NODELAY. The socket is in `registry` until it is closed.
+  explicit SocketChannel(boost::asio::ip::tcp::socket socket,
+                         std::shared_ptr<SocketRegistry> registry = nullptr);
+  ~SocketChannel() override;
 
   base::Result<IoStatus> try_read(std::span<std::uint8_t> into) override;
   base::Result<IoStatus> try_write(std::span<const iovec> parts, bool more) override;
@@ -28,8 +31,11 @@ class SocketChannel final : public Channel {
   const std::string& peer_host() const override { return peer_host_; }
 
  private:
+  void unregister();
+
   const std::string peer_host_;
   aio::Socket socket_;
+  std::shared_ptr<SocketRegistry> registry_;
 };
 
 }  // namespace penstock::net

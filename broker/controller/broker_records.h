@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "broker/metadata/image.h"
+#include "broker/metadata/records.h"
 #include "kafka/messages/broker_registration_change_record.h"
 
 namespace penstock::metadata {
@@ -22,6 +23,11 @@ inline kafka::BrokerRegistrationChangeRecord change_of(const BrokerRegistration&
   record.broker_id = broker.id.value();
   record.broker_epoch = broker.epoch.value();
   return record;
+}
+
+inline bool moves_leader(const Record& record) {
+  const auto* change = std::get_if<kafka::PartitionChangeRecord>(&record);
+  return change != nullptr && change->leader >= 0;
 }
 
 inline bool is_in_isr_or_elr(const Partition& partition, kafka::NodeId broker) {

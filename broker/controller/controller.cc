@@ -9,12 +9,20 @@
 
 namespace penstock::metadata {
 
+namespace {
+
+// A restored broker has usually rejoined its ISRs after this time, and can lead again.
+constexpr base::Duration kRejoinTime = base::seconds(5);
+
+}  // namespace
+
 Controller::Controller(ControllerOptions options, base::Random& random)
     : options_(std::move(options)),
       default_configs_(options_.self, {}, {&topic_defaults_}),
       random_(random),
       heartbeats_(options_.session_timeout),
-      fast_fence_(options_.session_timeout) {}
+      fast_fence_(options_.session_timeout),
+      demotions_(options_.self) {}
 
 void Controller::activate(const ImageBuilder& committed, base::MonoTime now) {
   builder_.emplace(committed);
@@ -23,6 +31,7 @@ void Controller::activate(const ImageBuilder& committed, base::MonoTime now) {
   resting_.clear();
   is_relieving_ = false;
   fast_fence_.forget_decisions();
+  demotions_.activate(committed.image(), now);
   leaving_.clear();
   half_moved_.reset();
   is_electing_ = true;  // The last leader may not have got round to all.
@@ -73,6 +82,8 @@ DueWork Controller::due_work(const At& at) {
   const base::MonoTime now = at.now;
   if (DueWork work = fence_proved(now); !work.records.empty()) return work;
   if (DueWork work = fence_silent_broker(now); !work.records.empty()) return work;
+  if (DueWork work = demotions_.plan(view(), heartbeats_, at); !work.records.empty()) return work;
+  if (demotions_.take_restored()) balance_soon(now + kRejoinTime);
   if (DueWork work = go_on_leaving(at); !work.records.empty()) return work;
   if (DueWork work = elect_leaderless(); !work.records.empty()) return work;
   if (DueWork work = relieve_resting(now); !work.records.empty()) return work;

@@ -21,6 +21,8 @@
 #include "base/random.h"
 #include "broker/controller/broker_heartbeats.h"
 #include "broker/controller/decide/decide.h"
+#include "broker/controller/demotion_planner.h"
+#include "broker/controller/due_work.h"
 #include "broker/controller/fast_fence.h"
 #include "broker/controller/resting_brokers.h"
 #include "broker/controller/stop_reservation.h"
@@ -30,26 +32,6 @@
 #include "kafka/error_codes.h"
 
 namespace penstock::metadata {
-
-// When a decision is made, and the offset that its first record would get.
-struct At {
-  base::MonoTime now{};
-  kafka::Offset next_offset{};
-};
-
-// Leaderships leave a broker that is gone; it was last known alive, or known dead, at that time.
-struct Failover {
-  kafka::NodeId broker{};
-  base::MonoTime since{};
-};
-
-// What the controller does by itself, and why.
-struct DueWork {
-  Records records{};
-  std::string reason{};
-  std::optional<Failover> failover{};  // Done when the records are committed.
-  bool is_routine = false;  // Routine work is logged at INFO, and the response to a failure at WARN.
-};
 
 // What comes of the word that a broker's process has ended.
 struct DeadBroker {
@@ -101,6 +83,7 @@ class Controller {
 
   // --- What is seen of brokers' processes, also while another node is active ------------------------------
   FastFence& fast_fence() { return fast_fence_; }
+  DemotionPlanner& demotions() { return demotions_; }
 
   // One piece of what time asks for (a silent broker is fenced, leaderships are balanced, leaderless
   // partitions are elected uncleanly where that is allowed); empty when nothing is due. Call again after its
@@ -112,7 +95,9 @@ class Controller {
   using Concerns = std::function<bool(const Partition&)>;
 
   const BrokerConfigView& configs() const { return options_.configs ? *options_.configs : default_configs_; }
-  ControllerView view() const { return {image(), options_, configs(), resting_, random_}; }
+  ControllerView view() const {
+    return {image(), options_, configs(), resting_, demotions_.demoted(), random_};
+  }
 
   // --- Brokers that go and come back (controller_moves.cc). A large cluster's partitions are changed in
   // pieces of moves_per_turn, each decided on what is there by then: raft and heartbeats come in between.
@@ -163,6 +148,7 @@ class Controller {
   RestingBrokers resting_;
   bool is_relieving_ = false;  // Some of those that rest may lead yet.
   FastFence fast_fence_;
+  DemotionPlanner demotions_;
   base::Uuid look_from_{};  // Where move() begins: what lies before it had nothing left a moment ago.
   std::map<kafka::NodeId, Leaving> leaving_;
   std::optional<kafka::NodeId> half_moved_{};  // Has lost leaderships already, and is not fenced yet.

@@ -144,7 +144,8 @@ Decision<kafka::BrokerHeartbeatResponse> Controller::decide(const kafka::BrokerH
   } else if (is_fenced) {
     response.should_shut_down = request.want_shut_down;
     is_one_of_all = request.want_shut_down && is_whole_cluster_stopping();
-    if (!request.want_shut_down && !request.want_fence && response.is_caught_up) {
+    if (!request.want_shut_down && !request.want_fence && response.is_caught_up &&
+        !demotions_.is_hung(id, at.now)) {
       unfence(broker, decision.records);
       is_fenced = false;
     }

@@ -14,11 +14,6 @@ namespace penstock::metadata {
 
 namespace {
 
-bool moves_leader(const Record& record) {
-  const auto* change = std::get_if<kafka::PartitionChangeRecord>(&record);
-  return change != nullptr && change->leader >= 0;
-}
-
 bool has_no_leader(const Partition& partition) { return partition.leader == kNoLeader; }
 
 }  // namespace

@@ -21,8 +21,10 @@ std::optional<std::string> Controller::why_not_spared(kafka::NodeId broker) cons
 
 StopReservation::Answer Controller::reserve_stop(kafka::NodeId broker, std::string holder,
                                                  base::MonoTime now) {
-  return stop_reservation_.take({broker, std::move(holder)}, image(), now,
-                                [&] { return why_not_spared(broker); });
+  StopReservation::Answer answer = stop_reservation_.take({broker, std::move(holder)}, image(), now,
+                                                          [&] { return why_not_spared(broker); });
+  if (!answer.is_granted) demotions_.notice_refused_stop(broker, now);
+  return answer;
 }
 
 bool Controller::is_whole_cluster_stopping() const {

@@ -35,7 +35,7 @@ penstock_module(broker/handlers NO_EXCEPTIONS SMALL "${small}"
   DEPS broker/coordinator/group broker/coordinator/share broker/coordinator/transaction
        broker/coordinator/group/streams
        broker/coordinator/group/consumer broker/coordinator/group/share
-       broker/coordinator/runtime broker/controller broker/metadata broker/replication broker/security
+       broker/coordinator/runtime broker/controller broker/health broker/metadata broker/replication broker/security
        broker/raft broker/share broker/storage kafka base base/aio)
 penstock_precompile(broker/handlers <base/config.h> <broker/handlers/access.h> <broker/metadata/controller_api.h>
                     <broker/metadata/image.h> <broker/coordinator/group/group_coordinators.h>

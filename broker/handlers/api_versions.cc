@@ -1,5 +1,7 @@
+#include "broker/handlers/access.h"
 #include "broker/handlers/handler_table.h"
 #include "broker/handlers/services.h"
+#include "broker/health/report_sink.h"
 #include "broker/metadata/features.h"
 #include "broker/metadata/image_source.h"
 #include "broker/raft/quorum_service.h"
@@ -40,6 +42,12 @@ kafka::ErrorCode check_addressee(const RequestContext& context, const ApiVersion
 // Old librdkafka turns compression off when it does not see Produce 0 (KAFKA-18659).
 constexpr std::int16_t kProduceAdvertisedFrom = 0;
 
+// ApiVersions is also served before authentication, while the principal is still empty.
+bool is_health_report(const RequestContext& context, const ApiVersionsRequest& request) {
+  return request.health.node_id >= 0 && context.services.health != nullptr && !context.principal.empty() &&
+         may_on_cluster(context, security::Operation::kClusterAction);
+}
+
 aio::Task<ApiVersionsResponse> handle_api_versions(RequestContext& context, ApiVersionsRequest request) {
   ApiVersionsResponse response;
   if (context.api_version >= 3 && (!is_software_text(request.client_software_name) ||
@@ -50,6 +58,11 @@ aio::Task<ApiVersionsResponse> handle_api_versions(RequestContext& context, ApiV
   context.is_java_client = request.client_software_name == "apache-kafka-java";
   response.error_code = kafka::to_wire(check_addressee(context, request));
   if (response.error_code != 0) co_return response;
+  if (is_health_report(context, request)) {
+    response.accepts_health_reports = true;
+    response.should_disconnect_clients = context.services.health->receive(request.health);
+    co_return response;
+  }
   for (const Handler* handler : all_handlers()) {
     if (!handler->is_on(context.services.listener_kind)) continue;
     const bool is_produce = handler->key == kafka::ApiKey::kProduce;

@@ -10,6 +10,9 @@
 
 #include "broker/handlers/handler.h"
 
+namespace penstock::health {
+class ReportSink;
+}
 namespace penstock::metadata {
 class BrokerConfigView;
 class ControllerApi;
@@ -56,6 +59,7 @@ struct Services {
   metadata::ImageSource* images = nullptr;
   metadata::ControllerApi* controller = nullptr;
   raft::QuorumService* quorum = nullptr;
+  health::ReportSink* health = nullptr;  // Only controller listeners have it.
   replication::ReplicaManager* replicas = nullptr;
   ReplicaWaits* replica_waits = nullptr;  // Null: no request is held.
   coordinator::GroupCoordinators* groups = nullptr;

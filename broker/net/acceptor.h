@@ -22,6 +22,8 @@ class Acceptor {
   // call-back, dropped unrun by close().
   virtual void accept(std::size_t lane, Accepted accepted) = 0;
   virtual void close() = 0;
+  // Ends every connection, accepted or waiting. Any thread may call it, also while the reactors are blocked.
+  virtual void disconnect_all() = 0;
   // The port that was bound, also when 0 was asked for.
   virtual std::uint16_t port() const = 0;
 };

@@ -268,6 +268,8 @@ aio::Task<> Listener::stop() {
   } while (impl_->moving > 0);
 }
 
+void Listener::disconnect_all() { impl_->acceptor->disconnect_all(); }
+
 std::uint16_t Listener::port() const { return impl_->acceptor->port(); }
 
 std::size_t Listener::connection_count() const { return impl_->count; }

@@ -58,6 +58,8 @@ class Listener {
   // Calls listen() and accept().
   base::Result<> start();
   aio::Task<> stop();
+  // Ends the current connections. Any thread may call it, also while the reactors are blocked.
+  void disconnect_all();
 
   // The port that was bound, also when 0 was asked for.
   std::uint16_t port() const;

@@ -25,6 +25,7 @@ class SocketAcceptor final : public Acceptor {
         port_(port),
         reactors_(std::move(reactors)),
         acceptor_(reactors_.front()->context()) {}
+  ~SocketAcceptor() override { registry_->set_listener(-1); }
 
   base::Result<> listen() override {
     const std::string where = fmt::format("listen on {}:{}", host_.empty() ? "*" : host_, port_);
@@ -48,6 +49,7 @@ class SocketAcceptor final : public Acceptor {
     if (endpoint.address().is_v6()) acceptor_.set_option(asio::ip::v6_only(false), code);
     acceptor_.set_option(tcp::acceptor::reuse_address(true), code);
     acceptor_.bind(endpoint, code);
+    if (!code) acceptor_.non_blocking(true, code);
     if (!code) acceptor_.listen(kBacklog, code);
     if (code == asio::error::address_in_use) {
       return base::fail(
@@ -57,27 +59,32 @@ class SocketAcceptor final : public Acceptor {
               where));
     }
     if (code) return base::fail(base::Error::from_errno(code.value(), where));
+    registry_->set_listener(acceptor_.native_handle());
     return {};
   }
 
   void accept(std::size_t lane, Accepted accepted) override {
     acceptor_.async_accept(
         reactors_.at(lane)->context(),
-        [accepted = std::move(accepted)](const boost::system::error_code& code, tcp::socket socket) mutable {
+        [accepted = std::move(accepted), registry = registry_](const boost::system::error_code& code,
+                                                               tcp::socket socket) mutable {
           if (code == asio::error::operation_aborted) return;
           const aio::Turn turn;
           if (code) {
             accepted(base::fail(base::Error::from_errno(code.value(), "accept")));
           } else {
-            accepted(std::make_unique<SocketChannel>(std::move(socket)));
+            accepted(std::make_unique<SocketChannel>(std::move(socket), std::move(registry)));
           }
         });
   }
 
   void close() override {
+    registry_->set_listener(-1);
     boost::system::error_code ignored;
     acceptor_.close(ignored);
   }
+
+  void disconnect_all() override { registry_->disconnect_all(); }
 
   std::uint16_t port() const override {
     boost::system::error_code code;
@@ -89,6 +96,7 @@ class SocketAcceptor final : public Acceptor {
   const std::string host_;
   const std::uint16_t port_;
   const std::vector<aio::AsioReactor*> reactors_;
+  const std::shared_ptr<SocketRegistry> registry_ = std::make_shared<SocketRegistry>();
   tcp::acceptor acceptor_;
 };
 

@@ -192,6 +192,7 @@ base::Result<> MetadataNode::open_raft() {
     registrar_ = std::make_unique<ControllerRegistrar>(*options_.reactor, *router_, own_registration());
     watch_ = make_watch();
   }
+  health_ = make_health_service();
   return {};
 }
 

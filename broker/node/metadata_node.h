@@ -27,6 +27,7 @@
 #include "broker/node/broker_watch.h"
 #include "broker/node/controller_registrar.h"
 #include "broker/node/controller_router.h"
+#include "broker/node/health_service.h"
 #include "broker/node/snapshot_schedule.h"
 #include "broker/raft/quorum_channel.h"
 #include "broker/raft/quorum_service.h"
@@ -45,7 +46,8 @@ struct MetadataNodeOptions {
   base::Uuid broker_incarnation_id{};  // Of the broker in this process; none without that role.
   std::string log_directory;  // The data directory that holds __cluster_metadata-0 and bootstrap.checkpoint.
   std::string cluster_id;
-  base::Uuid directory_id{};                     // Of log_directory.
+  base::Uuid directory_id{};  // Of log_directory.
+  bool is_broker = true;
   bool is_controller = true;                     // Has the controller role; else it only follows.
   std::vector<Endpoint> controller_listeners{};  // As advertised; none without the controller role.
   aio::Transport* transport = nullptr;           // To the other nodes; null: there are none.
@@ -80,6 +82,8 @@ class MetadataNode final : public ControllerApi, private raft::RaftListener {
   // This node as a controller: NOT_CONTROLLER unless it is the active one.
   ControllerApi& local_controller() { return *this; }
   raft::QuorumService& quorum() { return *quorum_; }
+  // Returns null unless fast failover is enabled.
+  health::ReportSink* health() { return health_.get(); }
   bool has_failed() const { return is_failed_; }  // Any thread.
   // Whether the images have all that was committed before this process began. Any thread.
   bool has_caught_up() const { return has_caught_up_; }
@@ -158,6 +162,7 @@ class MetadataNode final : public ControllerApi, private raft::RaftListener {
   aio::Task<bool> carry_out(DueWork work);
   bool can_decide() const;
   std::unique_ptr<BrokerWatch> make_watch();
+  std::unique_ptr<HealthService> make_health_service();
   void on_sign(kafka::NodeId broker, kafka::BrokerEpoch epoch, BrokerWatch::Sign sign);
   void publish(ImageUpdate update);
   QuorumStanding quorum_standing() const;
@@ -177,6 +182,7 @@ class MetadataNode final : public ControllerApi, private raft::RaftListener {
   std::unique_ptr<ControllerRouter> router_;
   std::unique_ptr<ControllerRegistrar> registrar_;  // Null without the controller role.
   std::unique_ptr<BrokerWatch> watch_;              // The same; null too when it is switched off.
+  std::unique_ptr<HealthService> health_;
   Records bootstrap_;
   ImageBuilder committed_;  // Follows the log while another node leads.
   kafka::Offset next_to_replay_{0};

@@ -22,6 +22,20 @@ std::unique_ptr<BrokerWatch> MetadataNode::make_watch() {
   return std::make_unique<BrokerWatch>(std::move(watch));
 }
 
+std::unique_ptr<HealthService> MetadataNode::make_health_service() {
+  if (options_.transport == nullptr || options_.configs == nullptr || !options_.config->fast_failover())
+    return nullptr;
+  return std::make_unique<HealthService>(HealthService::Parts{
+      .reactor = *options_.reactor,
+      .images = images_,
+      .configs = *options_.configs,
+      .raft = *raft_,
+      .channel = *channel_,
+      .controller = controller_,
+      .incarnation_id = options_.is_broker ? options_.broker_incarnation_id : incarnation_id_,
+      .do_due_work = [this] { aio::spawn(gate_, "controller upkeep", do_due_work()); }});
+}
+
 void MetadataNode::on_sign(kafka::NodeId broker, kafka::BrokerEpoch epoch, BrokerWatch::Sign sign) {
   FastFence& fence = controller_.fast_fence();
   const base::MonoTime now = options_.reactor->now();

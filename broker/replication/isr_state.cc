@@ -89,9 +89,11 @@ bool IsrState::may_have_enough(std::int32_t min_insync_replicas) const {
   return static_cast<std::int32_t>(size) >= effective_min_isr(min_insync_replicas);
 }
 
-bool IsrState::is_eligible(const Follower& follower, const Peers* peers) {
+bool IsrState::is_eligible(const Follower& follower, std::int32_t min_insync_replicas,
+                           const Peers* peers) const {
   const Peer* peer = peers == nullptr ? nullptr : peers->find(follower.id);
-  return peer != nullptr && peer->is_active && peer->epoch == follower.epoch;
+  if (peer == nullptr || !peer->is_active || peer->epoch != follower.epoch) return false;
+  return !peer->demotion_isr_min || isr_size() < std::max(*peer->demotion_isr_min, min_insync_replicas);
 }
 
 bool IsrState::is_caught_up(const Follower& follower, Offset leader_end_offset, base::MonoTime now,
@@ -109,9 +111,9 @@ std::optional<Offset> IsrState::committed(Offset leader_end_offset, std::int32_t
     if (follower.end_offset >= committed) continue;
     // One that is about to join: without it the high watermark could pass what it lacks while it joins, and
     // it would never be in sync.
-    const bool counts =
-        follower.is_in_sync || follower.is_joining ||
-        (is_caught_up(follower, leader_end_offset, now, lag_max) && is_eligible(follower, peers));
+    const bool counts = follower.is_in_sync || follower.is_joining ||
+                        (is_caught_up(follower, leader_end_offset, now, lag_max) &&
+                         is_eligible(follower, min_insync_replicas, peers));
     if (counts) committed = follower.end_offset;
   }
   return committed;
@@ -120,7 +122,8 @@ std::optional<Offset> IsrState::committed(Offset leader_end_offset, std::int32_t
 std::optional<std::vector<IsrMember>> IsrState::grow(NodeId id, JoinAt at, const Peers* peers) {
   if (proposed_) return std::nullopt;
   const auto known = std::ranges::find(followers_, id, &Follower::id);
-  if (known == followers_.end() || known->is_in_sync || !is_eligible(*known, peers)) return std::nullopt;
+  if (known == followers_.end() || known->is_in_sync || !is_eligible(*known, at.min_insync_replicas, peers))
+    return std::nullopt;
   if (known->end_offset < at.high_watermark || known->end_offset < at.epoch_start) return std::nullopt;
   std::vector<NodeId> isr = isr_;
   isr.push_back(id);

@@ -52,6 +52,7 @@ class IsrState {
   struct JoinAt {
     kafka::Offset high_watermark;
     kafka::Offset epoch_start;
+    std::int32_t min_insync_replicas = 1;
   };
   // The ISR with `follower`, proposed; nullopt when it may not join or another change is under way.
   std::optional<std::vector<IsrMember>> grow(kafka::NodeId follower, JoinAt at, const Peers* peers);
@@ -93,7 +94,7 @@ class IsrState {
     kafka::Offset leader_end_at_fetch = kafka::kNoOffset;
   };
 
-  static bool is_eligible(const Follower& follower, const Peers* peers);
+  bool is_eligible(const Follower& follower, std::int32_t min_insync_replicas, const Peers* peers) const;
   static bool is_caught_up(const Follower& follower, kafka::Offset leader_end_offset, base::MonoTime now,
                            base::Duration lag_max);
   std::vector<IsrMember> propose(const std::vector<kafka::NodeId>& isr, const Peers* peers);

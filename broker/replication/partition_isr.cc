@@ -37,7 +37,9 @@ void Partition::on_follower_fetch(const FollowerFetch& fetch, base::MonoTime now
   if (role_ != Role::kLeader) return;
   if (!isr_.on_follower_fetch(fetch, log_->log_end_offset(), now)) return;
   if (now >= isr_growth_at_) {
-    const IsrState::JoinAt at{.high_watermark = log_->high_watermark(), .epoch_start = epoch_start_offset_};
+    const IsrState::JoinAt at{.high_watermark = log_->high_watermark(),
+                              .epoch_start = epoch_start_offset_,
+                              .min_insync_replicas = config_.min_insync_replicas};
     if (auto isr = isr_.grow(fetch.node, at, peers_.get())) {
       logger.debug("Expanding ISR of partition {}: replica {} has caught up (current ISR {})", name_,
                    fetch.node, to_text(isr_.isr()));

@@ -1,5 +1,6 @@
 #include "broker/replication/replica_fetcher.h"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -31,6 +32,12 @@ void ReplicaFetcher::stop() {
 
 void ReplicaFetcher::wake() {
   if (waiter_) reactor().post([done = *waiter_] { done.set(true); });
+}
+
+base::Duration ReplicaFetcher::overdue() const {
+  if (!unanswered_since_) return {};
+  const base::Duration waited = reactor().now() - *unanswered_since_;
+  return std::max(waited - base::milliseconds(parts_.options.wait_max_ms), base::Duration());
 }
 
 void ReplicaFetcher::add(const PartitionKey& key, std::string topic, kafka::LeaderEpoch epoch) {
@@ -107,6 +114,7 @@ aio::Task<> ReplicaFetcher::run(std::shared_ptr<ReplicaFetcher> self) {
     const bool may_fetch =
         self->self_epoch() != kafka::kNoBrokerEpoch && self->endpoint() && !self->parts_.set.is_full();
     const base::MonoTime due = may_fetch ? self->state_.due(now) : base::MonoTime::max();
+    if (due == base::MonoTime::max()) self->unanswered_since_.reset();
     if (due > now) {
       co_await self->wait_until(due);
     } else if (self->state_.has_lookups()) {
@@ -162,6 +170,7 @@ aio::Task<std::shared_ptr<kafka::Connection>> ReplicaFetcher::connect() {
 }
 
 aio::Task<> ReplicaFetcher::fetch(kafka::FetchRequest request) {
+  if (!unanswered_since_) unanswered_since_ = reactor().now();
   const auto connection = co_await connect();
   if (!connection) {
     state_.on_no_response(reactor().now(), true);
@@ -176,6 +185,7 @@ aio::Task<> ReplicaFetcher::fetch(kafka::FetchRequest request) {
   is_in_flight_ = false;
   if (is_stopped_) co_return;
   if (response) {
+    unanswered_since_.reset();
     state_.on_response(*response, reactor().now(), reactor().wall_ms());
     co_return;
   }

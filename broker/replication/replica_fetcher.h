@@ -45,6 +45,8 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   bool is_empty() const { return state_.is_empty(); }
   // Something may be due earlier than it was: peers have changed, a flush has ended.
   void wake();
+  // Returns for how long the leader has failed to respond, beyond the time that a fetch may wait.
+  base::Duration overdue() const;
 
  private:
   static aio::Task<> run(std::shared_ptr<ReplicaFetcher> self);
@@ -71,6 +73,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   std::shared_ptr<kafka::Connection> connection_;
   std::optional<aio::Completion<bool>> waiter_;
   std::uint64_t requests_ = 0;
+  std::optional<base::MonoTime> unanswered_since_;
   bool is_in_flight_ = false;
   bool is_interrupted_ = false;
   bool is_stopped_ = false;

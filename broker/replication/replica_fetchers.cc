@@ -71,6 +71,12 @@ void ReplicaFetchers::wake() {
   for (const auto& [leader, fetcher] : fetchers_) fetcher->wake();
 }
 
+std::map<kafka::NodeId, base::Duration> ReplicaFetchers::overdue() const {
+  std::map<kafka::NodeId, base::Duration> waits;
+  for (const auto& [leader, fetcher] : fetchers_) waits[leader] = fetcher->overdue();
+  return waits;
+}
+
 void ReplicaFetchers::stop() {
   is_stopped_ = true;
   for (const auto& [leader, fetcher] : fetchers_) fetcher->stop();

@@ -26,6 +26,8 @@ class ReplicaFetchers {
   // Epochs or addresses have changed, or a flush has ended.
   void wake();
   void stop();
+  // Returns ReplicaFetcher::overdue() for each leader.
+  std::map<kafka::NodeId, base::Duration> overdue() const;
   std::size_t size() const { return fetchers_.size(); }
 
  private:

@@ -174,6 +174,9 @@ class ReplicaManager {
   // For how long readers of committed records have been held back by a transaction here, at most a few
   // seconds ago. From any thread.
   base::Duration oldest_transaction_age(std::int64_t wall_ms) const;
+  // Returns for how long each leader has failed to respond to the fetches of a reactor. Call it on that
+  // reactor.
+  std::map<kafka::NodeId, base::Duration> overdue_fetches(std::size_t owner) const;
   // How many of them may wait for the disk at once.
   DiskReads& disk_reads() { return disk_reads_; }
 

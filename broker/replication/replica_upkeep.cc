@@ -232,6 +232,11 @@ base::Duration ReplicaManager::oldest_transaction_age(std::int64_t wall_ms) cons
   return base::saturating_ms(age_ms);
 }
 
+std::map<kafka::NodeId, base::Duration> ReplicaManager::overdue_fetches(std::size_t owner) const {
+  const Shard& shard = *shards_[owner];
+  return shard.fetchers ? shard.fetchers->overdue() : std::map<kafka::NodeId, base::Duration>();
+}
+
 aio::Task<> ReplicaManager::apply_retention(aio::Reactor& home) {
   if (!is_present_known_) co_return;
   for (const std::unique_ptr<Shard>& shard : shards_) {

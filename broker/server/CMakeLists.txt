@@ -5,7 +5,7 @@ penstock_module(broker/server FOLDERS admin auth config dispatch env format publ
        broker/coordinator/runtime broker/node broker/controller broker/metadata broker/maintenance broker/replication broker/security
        broker/raft broker/storage broker/security/login kafka/client kafka/sasl kafka/tls kafka base base/aio base/net
        kafka/tls/serving kafka/config broker/server/container broker/share broker/remote broker/remote/manager base/objects
-       kafka/objects broker/remote/backup
+       kafka/objects broker/remote/backup broker/health
   LIBS nlohmann_json::nlohmann_json)
 penstock_precompile(broker/server <base/config.h> <base/disk.h> <base/log.h> <base/aio/sleep.h>
                     <broker/handlers/handler.h> <broker/node/metadata_node.h>

@@ -4,6 +4,7 @@
 
 #include "base/aio/cross_reactor.h"
 #include "base/disk_calls.h"
+#include "broker/health/demotion.h"
 #include "broker/metrics/quorum.h"
 #include "broker/server/broker_parts.h"
 #include "broker/server/config/process_limits.h"
@@ -32,6 +33,8 @@ const Family active_controller(Family::kGauge, "penstock_active_controller", "",
                                "1 while this node is the active controller.");
 const Family controller_count(Family::kGauge, "kafka_controller_kafkacontroller_activecontrollercount", "",
                               "1 while this node is the active controller.");
+const Family demoted_broker(Family::kGauge, "penstock_demoted_broker", "broker,cause",
+                            "1 for each demoted broker. Only the active controller reports it.");
 const Family failed_directories(Family::kGauge, "kafka_log_logmanager_offlinelogdirectorycount", "",
                                 "1 if the log directory has failed. The broker then exits.");
 const Family unopened_logs(
@@ -77,6 +80,10 @@ void write_node(base::Exposition& out, const Broker::Parts& parts) {
   out.add_count(metadata_offset, image->last_offset().value());
   out.add(active_controller, parts.metadata->is_active_controller());
   out.add(controller_count, parts.metadata->is_active_controller());
+  if (parts.metadata->is_active_controller()) {
+    for (const auto& [broker, cause] : health::demoted_brokers(*image))
+      out.add(demoted_broker, 1, {std::to_string(broker.value()), cause_name(cause)});
+  }
   out.add(failed_directories, parts.has_failed());
   out.add(unopened_logs, parts.replicas ? static_cast<double>(parts.replicas->unopened_count()) : 0);
   out.add(oldest_call, in_seconds(base::oldest_disk_call()));

@@ -28,6 +28,8 @@
 #include "broker/handlers/replica_waits.h"
 #include "broker/handlers/request_log.h"
 #include "broker/handlers/services.h"
+#include "broker/health/config.h"
+#include "broker/health/reporter.h"
 #include "broker/maintenance/log_cleaner.h"
 #include "broker/maintenance/log_scrubber.h"
 #include "broker/metadata/config.h"
@@ -76,6 +78,7 @@ struct Broker::Parts {
   security::LoginConfig login_config;
   security::QuotaConfig quota_config;
   metadata::MetadataConfig metadata_config;
+  health::HealthConfig health_config;
   metadata::TopicDefaults topic_defaults;
   replication::ReplicationConfig replication_config;
   replication::CleanerConfig cleaner_config;
@@ -93,6 +96,7 @@ struct Broker::Parts {
   // unknown.
   const std::vector<base::ConfigSection*> loaded{&server,
                                                  &metadata_config,
+                                                 &health_config,
                                                  &replication_config,
                                                  &cleaner_config,
                                                  &tiered_storage_config,
@@ -183,8 +187,10 @@ struct Broker::Parts {
   std::unique_ptr<metrics::Collector> collector;  // With `admin` or `monitor`.
   std::vector<std::unique_ptr<net::Listener>> sockets;
   std::vector<std::unique_ptr<net::Listener>> controller_sockets;
-  std::unique_ptr<AdminApi> admin_api;  // With `admin` or `monitor`,
-  std::unique_ptr<ReactorPulse> pulse;  // as is this.
+  std::unique_ptr<aio::Transport> health_transport;
+  std::unique_ptr<health::Reporter> health_reporter;  // It is null unless fast failover is enabled.
+  std::unique_ptr<AdminApi> admin_api;                // With `admin` or `monitor`,
+  std::unique_ptr<ReactorPulse> pulse;                // as is this.
   std::unique_ptr<net::HttpServer> admin;
   std::unique_ptr<net::HttpServer> monitor;
 
@@ -235,6 +241,11 @@ struct Broker::Parts {
   aio::Task<base::Result<>> wait_for_own_endpoints();
   // On `reactors`, the first of which it is called on. Broker listeners are bound, but do not accept yet.
   base::Result<> start_listeners(bool of_controllers, const std::vector<aio::Reactor*>& reactors);
+
+  // broker_health.cc
+  void open_health();
+  void start_health();
+  aio::Task<> stop_health();
 
   // broker_metrics.cc
   void open_metrics();  // Before the listeners start.

@@ -99,12 +99,14 @@ base::Result<> Broker::Parts::open() {
       std::make_unique<metadata::BrokerConfigView>(node, properties, sections(), &group_protocol_config);
   TRY(open_metadata());
   if (is_broker) TRY(open_broker());
+  open_health();
   controller_services = handlers::Services{.node_id = node.value(),
                                            .cluster_id = meta.cluster_id,
                                            .listener_kind = handlers::ListenerKind::kController,
                                            .images = &metadata->images(),
                                            .controller = &metadata->local_controller(),
                                            .quorum = &metadata->quorum(),
+                                           .health = metadata->health(),
                                            .authorizer = authorizer.get(),
                                            .has_acls = authorizer_config.has_acls(),
                                            .mutations = mutations.get(),
@@ -137,6 +139,7 @@ base::Result<> Broker::Parts::open_metadata() {
   if (!metadata_config.quorum_voters().empty()) {
     TRY_ASSIGN(options.has_partition_logs, has_partition_logs(environment->disk(), directory));
   }
+  options.is_broker = is_broker;
   options.is_controller = is_controller;
   options.controller_listeners = endpoints(true);
   options.watch_transport = watch_transport.get();
@@ -323,6 +326,7 @@ aio::Task<base::Result<>> Broker::Parts::start_parts() {
     publisher->start();
   }
   metadata->start();
+  start_health();
   // Controllers are served by the control reactor: no busy data path delays a vote or a heartbeat.
   if (is_controller) CO_TRY(start_listeners(true, {&environment->control()}));
   if (is_broker) CO_TRY(co_await start_broker());
@@ -414,6 +418,7 @@ aio::Task<base::Result<>> Broker::Parts::stop_parts() {
   base::Result<> stopped;
   if (is_broker) stopped = co_await stop_broker();
   co_await stop_metrics();
+  co_await stop_health();
   co_await metadata->stop();
   // Until then others may still be answered.
   for (auto& socket : controller_sockets) co_await socket->stop();

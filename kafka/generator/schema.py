@@ -4,6 +4,7 @@ import pathlib
 import re
 
 VERSION_MAX = 32767
+OWN_TAG_MIN = 10000  # Penstock's own tagged fields start here, far above Kafka's.
 SCALARS = {"bool", "int8", "int16", "uint16", "int32", "uint32", "int64", "float64", "uuid", "string", "bytes", "records"}
 KINDS = {"request", "response", "header", "data", "metadata", "coordinator-key", "coordinator-value"}
 
@@ -193,7 +194,8 @@ def resolve(message, structs):
                 field.struct = definitions[field.type]
                 visit(field.struct, path + [struct])
         tags = sorted(field.tag for field in struct.fields if field.tag >= 0)
-        if tags != list(range(len(tags))):
+        of_kafka = [tag for tag in tags if tag < OWN_TAG_MIN]
+        if of_kafka != list(range(len(of_kafka))) or len(set(tags)) != len(tags):
             raise SchemaError(struct.place, f"tags of {struct.name} are {tags}, not 0, 1, ...")
         if not any(struct is other for other in done):
             done.append(struct)

@@ -2,7 +2,7 @@
 set(run ${CMAKE_CURRENT_SOURCE_DIR}/run.py)
 set(faults F1 F18)
 if(NOT PENSTOCK_SANITIZE)
-  list(APPEND faults F16 F34)  # A sanitizer's runtime wants to be loaded before everything else, as the shim does.
+  list(APPEND faults F16 F34 F35)  # A sanitizer's runtime wants to be loaded before everything else, as the shim does.
 endif()
 set(episodes 1)
 if(PENSTOCK_TEST_ALL)

@@ -105,6 +105,12 @@ class Network:
         ip("netns", "exec", self.namespaces[node], "iptables", "-w", "-A" if is_on else "-D", "INPUT", "-i", "net0",
            "-p", "tcp", "-j", "REJECT", "--reject-with", "tcp-reset")
 
+    def block_port(self, node, port, is_on):
+        """Drops the packets that other nodes send to that port of the node. Clients on this machine still reach it."""
+        for source in self.hosts.keys() - {node}:
+            ip("netns", "exec", self.namespaces[node], "iptables", "-w", "-A" if is_on else "-D", "INPUT", "-s", self.hosts[source],
+               "-p", "tcp", "--dport", str(port), "-j", "DROP")
+
     def close(self):
         if self._process is not None:
             self._process.terminate()

@@ -15,7 +15,9 @@ import verifiable  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from copies import OVERRIDES, Transactions  # noqa: E402
 from leader_mover import LeaderMover  # noqa: E402
+from librdkafka_writer import LibrdkafkaWriter  # noqa: E402
 from network import Network  # noqa: E402
+from slow_disk import SlowDisk  # noqa: E402
 
 PARTITIONS = 2
 RECORDS_PER_SECOND = 150
@@ -44,7 +46,7 @@ class GoWriter(verifiable.Writer):
                 options["--throughput"], "-repeating-keys", options["--repeating-keys"]]
 
 
-WRITERS = {"java": verifiable.Writer, "go": GoWriter}
+WRITERS = {"java": verifiable.Writer, "go": GoWriter, "python": LibrdkafkaWriter}
 
 
 @dataclasses.dataclass
@@ -53,6 +55,7 @@ class Needs:
     network: bool = False
     tmpfs: bool = False
     shim: bool = False
+    slow_disks: bool = False  # Each node has a SlowDisk in World.disks.
     compacted: bool = False  # Topics whose logs the cleaner never leaves alone.
     transactions: bool = False  # Clients that copy the first topic in transactions.
     spares_brokers: bool = False  # Nobody but clients is harmed.
@@ -72,6 +75,7 @@ class World:
         self.transactions = None
         self.mover = None
         self.mounts = []
+        self.disks = {}
         self.notes = {}  # What a fault wants counted, by text.
 
     def __enter__(self):
@@ -102,6 +106,8 @@ class World:
         for node in self.cluster.nodes.values():
             if self.network:
                 node.launcher = self.network.launcher(node.node_id)
+            if self.needs.slow_disks:
+                self.disks[node.node_id] = SlowDisk(node)
             if self.needs.shim:
                 node.shim_control = self.directory / f"shim-{node.node_id}"
                 node.shim_journal = self.directory / f"journal-{node.node_id}"

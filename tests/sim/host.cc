@@ -28,6 +28,7 @@ Run::Run(SimNetwork& network, testing::SimDisk& disk, std::string host, std::siz
       host_(std::move(host)),
       random_(network.scheduler().random().next()),
       control_(network.scheduler()),
+      health_(network.scheduler()),
       parts_(std::make_unique<server::Broker::Parts>()) {
   for (std::size_t i = 0; i < lanes; ++i) {
     lanes_.push_back(std::make_unique<aio::SimReactor>(network.scheduler()));
@@ -66,6 +67,27 @@ void Run::stop() {
 
 void Run::set_halted(bool is_halted) {
   for_each_reactor([is_halted](aio::SimReactor& reactor) { reactor.set_halted(is_halted); });
+}
+
+void Run::hang_disk(bool is_total) {
+  hung_since_ = health_.now();
+  control_.set_halted(is_total);
+  for (auto& lane : lanes_) lane->set_halted(true);
+}
+
+void Run::heal_disk() {
+  hung_since_.reset();
+  write_latency_ = {};
+  set_halted(false);
+}
+
+base::DiskActivity Run::disk_activity() {
+  if (!hung_since_) {
+    ++disk_activity_.writes;
+    disk_activity_.write_time += write_latency_;
+  }
+  disk_activity_.oldest_call = hung_since_ ? health_.now() - *hung_since_ : base::Duration();
+  return disk_activity_;
 }
 
 void Run::set_wall_ahead_ms(std::int64_t ahead_ms) {

@@ -41,6 +41,11 @@ class Run final : public server::Environment {
   // Tells the controller here, if it is the active one, that the process of that incarnation has ended.
   void report_dead(kafka::NodeId broker, kafka::BrokerEpoch epoch);
   void set_halted(bool is_halted);
+  // Blocks the partitions' reactors, and with `is_total` the control reactor too, as a hung write does.
+  void hang_disk(bool is_total);
+  // Makes the disk report this latency for each write.
+  void set_write_latency(base::Duration latency) { write_latency_ = latency; }
+  void heal_disk();
   void set_wall_ahead_ms(std::int64_t ahead_ms);
   // Of work that may block; nullopt: what the scheduler's options say.
   void set_blocking_max(std::optional<base::Duration> blocking_max);
@@ -60,6 +65,8 @@ class Run final : public server::Environment {
   }
   std::string file_identity(const std::string& path) override { return disk_.identity_of(path); }
   aio::Reactor& control() override { return control_; }
+  aio::Reactor& health() override { return health_; }
+  base::DiskActivity disk_activity() override;
   const std::vector<aio::Reactor*>& lanes() override { return lane_bases_; }
   std::unique_ptr<aio::Transport> transport(aio::Reactor& reactor) override;
   std::unique_ptr<objects::ObjectStore> object_store(aio::Reactor& reactor) override;
@@ -75,6 +82,7 @@ class Run final : public server::Environment {
   template <typename Do>
   void for_each_reactor(Do run) {
     run(control_);
+    run(health_);
     for (auto& lane : lanes_) run(*lane);
   }
 
@@ -84,6 +92,10 @@ class Run final : public server::Environment {
   const std::string host_;
   base::SeededRandom random_;
   aio::SimReactor control_;
+  aio::SimReactor health_;
+  base::DiskActivity disk_activity_;
+  base::Duration write_latency_{};
+  std::optional<base::MonoTime> hung_since_;
   std::vector<std::unique_ptr<aio::SimReactor>> lanes_;
   std::vector<aio::Reactor*> lane_bases_;
   std::unique_ptr<server::Broker::Parts> parts_;

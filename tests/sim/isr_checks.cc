@@ -5,6 +5,8 @@
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
+#include "broker/health/demotion.h"
+
 namespace penstock::sim {
 
 using replication::IsrMember;
@@ -159,6 +161,9 @@ void IsrChecks::check_left(const Partition& partition, const Change& change, int
   const bool is_same_replica = change.before.has_replica(id) && change.after.has_replica(id) &&
                                change.before.directory_of(id) == change.after.directory_of(id);
   if (!is_in_service || !is_same_replica) return;
+  const bool is_demoted = health::inherited_demotions(change.old_image).contains(id) ||
+                          health::inherited_demotions(change.new_image).contains(id);
+  if (is_demoted && std::ssize(change.after.isr) >= health::kDemotionIsrMin) return;
   // One step of the image may hold several decisions: fenced, and in service again.
   if (has_fenced_ &&
       has_fenced_(node, change.old_image.last_offset().value(), change.new_image.last_offset().value()))

@@ -193,6 +193,15 @@ class SimAcceptor final : public net::Acceptor {
     for (auto& client : waiting_) client->reset();
     waiting_.clear();
   }
+  void disconnect_all() override {
+    for (const auto& client : std::exchange(waiting_, {})) client->reset();
+    for (const auto& accepted : std::exchange(accepted_ends_, {})) {
+      const auto end = accepted.lock();
+      if (!end || !end->peer) continue;
+      end->peer->reset();
+      end->reset();
+    }
+  }
   std::uint16_t port() const override { return port_; }
 
   // By the network.
@@ -205,9 +214,12 @@ class SimAcceptor final : public net::Acceptor {
   void hand_over() {
     if (!accepted_ || waiting_.empty()) return;
     auto end = network_.make_end(host_, *reactors_.at(lane_));
+    end->port = port_;
     end->peer = std::move(waiting_.front());
     waiting_.pop_front();
     end->peer->peer = end;
+    std::erase_if(accepted_ends_, [](const auto& accepted) { return accepted.expired(); });
+    accepted_ends_.push_back(end);
     network_.pump(end->peer);
     reactors_.front()->post([accepted = std::exchange(accepted_, nullptr), end]() mutable {
       accepted(std::make_unique<SimChannel>(std::move(end)));
@@ -221,6 +233,7 @@ class SimAcceptor final : public net::Acceptor {
   Accepted accepted_;
   std::size_t lane_ = 0;
   std::deque<std::shared_ptr<End>> waiting_;
+  std::vector<std::weak_ptr<End>> accepted_ends_;
 };
 
 class SimTransport final : public aio::Transport {
@@ -270,6 +283,7 @@ void SimNetwork::pump(const std::shared_ptr<End>& end) {
     // Not accepted yet: what was sent waits.
     if (!end->peer || is_cut(end->host, end->peer->host)) return;
     End& peer = *end->peer;
+    if (peer.port == 9092 && end->host != "client" && unreachable_.contains(peer.host)) return;
     if (peer.is_gone) {
       if (has_power(peer.host)) end->reset();
       return;
@@ -325,6 +339,7 @@ void SimNetwork::pump_all() {
 void SimNetwork::heal() {
   cuts_.clear();
   rejects_.clear();
+  unreachable_.clear();
   pump_all();
 }
 

@@ -67,6 +67,7 @@ struct End : std::enable_shared_from_this<End> {
   bool is_gone = false;    // With its process.
   bool is_straggling = false;
   bool is_opener = false;  // The one that connected.
+  std::uint16_t port = 0;  // Only the end of a listener has one.
   std::function<void()> on_readable;
   std::function<void()> on_writable;
 };
@@ -100,7 +101,9 @@ class SimNetwork {
   bool is_rejected(const std::string& from, const std::string& to) const {
     return rejects_.contains({from, to});
   }
-  bool is_calm() const { return cuts_.empty() && rejects_.empty(); }
+  // Holds back all that other brokers send to the broker listener of the host, until heal().
+  void drop_fetches(const std::string& to) { unreachable_.insert(to); }
+  bool is_calm() const { return cuts_.empty() && rejects_.empty() && unreachable_.empty(); }
 
   // The process on the host is over. `is_silent`: with its machine.
   void end_process(const std::string& host, bool is_silent);
@@ -130,6 +133,7 @@ class SimNetwork {
   std::uint64_t late_count_ = 0;
   std::set<std::pair<std::string, std::string>> cuts_;
   std::set<std::pair<std::string, std::string>> rejects_;
+  std::set<std::string> unreachable_;
   std::set<std::string> dark_;  // Hosts without power.
   std::map<std::pair<std::string, std::uint16_t>, SimAcceptor*> acceptors_;
   std::vector<std::weak_ptr<End>> ends_;

@@ -26,6 +26,7 @@ aio::Task<> change_retention(Client& client, std::int64_t ms);
 Outcome run_age(std::uint64_t seed);
 Outcome run_isr(std::uint64_t seed);
 Outcome run_deaths(std::uint64_t seed);
+Outcome run_demotions(std::uint64_t seed);
 Outcome run_disks(std::uint64_t seed);
 Outcome run_files(std::uint64_t seed);
 Outcome run_groups(std::uint64_t seed);

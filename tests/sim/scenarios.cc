@@ -161,6 +161,8 @@ const std::vector<Scenario>& scenarios() {
        run_replication},
       {"deaths", "five brokers: who dies, who only seems to, and what is said of them, right, late and wrong",
        run_deaths},
+      {"demotions", "three or five brokers: hung and slow disks, frozen processes, unreachable leaders",
+       run_demotions},
       {"disks", "three voters and a broker: copied, rolled back, damaged and full disks", run_disks},
       {"files", "three voters and a broker: files that are removed, emptied or truncated", run_files},
       {"load", "three brokers, hundreds of topics: config changes, restarts, controllers that die", run_load},

@@ -1,5 +1,6 @@
 """Clusters of several nodes, each with its own process, directory and ports on 127.0.0.1."""
 import base64
+import os
 import pathlib
 import shutil
 import subprocess
@@ -196,7 +197,7 @@ class KafkaNode(Node):
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
                 [*self.launcher, "java", *self.jvm, "-cp", f"{self.libs}/*", "kafka.Kafka", self.config],
-                stdout=log, stderr=log)
+                stdout=log, stderr=log, env={**os.environ, **self.environment})
         if wait:
             self.wait_ready()
         return self

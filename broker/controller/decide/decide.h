@@ -62,6 +62,14 @@ Decision<kafka::ElectLeadersResponse> decide(const ControllerView& view,
 Records balance_leaders(const ControllerView& view, const BrokerHeartbeats& heartbeats, base::MonoTime now);
 Records elect_uncleanly(const ControllerView& view);
 
+// --- demotions.cc
+// Returns the record that stores view.demoted, unless it is stored already.
+std::optional<Record> record_demotions(const ControllerView& view);
+// Moves leaderships and ISR membership off demoted brokers where that is safe. Returns false if there is more
+// to do than fits into one turn.
+bool relieve_demoted(const ControllerView& view, Records& records);
+bool is_in_any_isr(const MetadataImage& image, kafka::NodeId broker);
+
 // --- features.cc
 Decision<kafka::UpdateFeaturesResponse> decide(const ControllerView& view,
                                                const kafka::UpdateFeaturesRequest& request);

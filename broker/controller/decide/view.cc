@@ -68,8 +68,8 @@ PartitionChange ControllerView::start_change(const Topic& topic, const TopicRule
     if (id == movement.leaving || id == movement.lossy) return false;
     return (id == movement.arriving || is_active(id)) && may_host_leader(id, partition);
   };
-  if (!resting.is_empty()) {
-    change.rests = [&brokers = resting](std::int32_t id) { return brokers.contains(kafka::NodeId(id)); };
+  if (!resting.is_empty() || !demoted.empty()) {
+    change.rests = [*this](std::int32_t id) { return resting.contains(kafka::NodeId(id)) || is_demoted(id); };
   }
   return change;
 }

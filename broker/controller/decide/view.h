@@ -4,6 +4,7 @@
 // Threads: the control reactor.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <string>
@@ -14,6 +15,7 @@
 #include "broker/controller/refusals.h"
 #include "broker/controller/resting_brokers.h"
 #include "broker/controller/stop_reservation.h"
+#include "broker/health/demotion.h"
 #include "broker/metadata/config_view.h"
 #include "broker/metadata/image.h"
 #include "broker/metadata/records.h"
@@ -78,6 +80,9 @@ struct Movement {
 struct TopicRules {
   std::int32_t min_isr = 1;
   bool is_unclean_allowed = false;
+
+  // A demoted broker stays in an ISR of this size, and may join a smaller one.
+  std::int32_t isr_size_to_keep() const { return std::max(min_isr, health::kDemotionIsrMin); }
 };
 
 struct ControllerView {
@@ -85,6 +90,7 @@ struct ControllerView {
   const ControllerOptions& options;
   const BrokerConfigView& configs;
   const RestingBrokers& resting;
+  const health::Causes& demoted;
   base::Random& random;  // For new ids, and where placement begins.
 
   bool is_elr_enabled() const;
@@ -92,6 +98,7 @@ struct ControllerView {
   // The same for many topics; `defaults` is rules_of(""), the rules of those without configs.
   TopicRules rules_of(const Topic& topic, const TopicRules& defaults) const;
   bool is_active(std::int32_t broker) const;
+  bool is_demoted(std::int32_t broker) const { return demoted.contains(kafka::NodeId(broker)); }
   // Whether the directory of the replica is online, as far as its broker has said.
   bool may_host_leader(std::int32_t broker, const Partition& partition) const;
   base::Uuid default_directory(std::int32_t broker) const;

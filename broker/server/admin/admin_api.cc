@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/net/host_check.h"
+#include "broker/health/demotion.h"
 #include "broker/server/env/json_text.h"
 
 namespace penstock::server {
@@ -64,13 +65,16 @@ std::optional<kafka::NodeId> id_in(std::string_view target, std::string_view col
   return kafka::NodeId(id);
 }
 
-std::string broker_text(const metadata::BrokerRegistration& broker, bool is_resting) {
+std::string broker_text(const metadata::BrokerRegistration& broker, bool is_resting,
+                        const health::Causes& demoted) {
   std::string text =
       fmt::format(R"({{"id":{},"epoch":{},"incarnation":{},"fenced":{},"inControlledShutdown":{})", broker.id,
                   broker.epoch, json_string(broker.incarnation_id.to_string()), broker.is_fenced,
                   broker.in_controlled_shutdown);
   if (broker.rack) text += fmt::format(R"(,"rack":{})", json_string(*broker.rack));
   if (is_resting) text += R"(,"resting":true)";
+  if (const auto found = demoted.find(broker.id); found != demoted.end())
+    text += fmt::format(R"(,"demoted":"{}")", cause_name(found->second));
   return text + "}";
 }
 
@@ -181,10 +185,11 @@ net::HttpReply AdminApi::describe_broker() const {
 net::HttpReply AdminApi::describe_cluster() {
   const metadata::PartitionHealth& counted = health();
   const auto& raft = parts_.metadata.raft();
+  const health::Causes demoted = health::demoted_brokers(*counted_);
   std::string brokers;
   for (const auto& [id, broker] : counted_->brokers()) {
     if (!brokers.empty()) brokers += ',';
-    brokers += broker_text(*broker, parts_.metadata.is_resting(id));
+    brokers += broker_text(*broker, parts_.metadata.is_resting(id), demoted);
   }
   std::string voters;
   bool has_lost_vote = false;

@@ -12,6 +12,7 @@
 #include "base/aio/reactor.h"
 #include "base/aio/transport.h"
 #include "base/disk.h"
+#include "base/disk_calls.h"
 #include "base/net/http_server.h"
 #include "base/objects/object_store.h"
 #include "base/random.h"
@@ -34,6 +35,10 @@ class Environment {
   // The same reactor for raft: what blocks there waits for nothing that clients and logs want of the disk. A
   // voter whose flushes and votes wait is taken for dead.
   virtual aio::Reactor& quorum() { return control(); }
+  // This reactor sends health reports. Its blocking work never waits for a disk.
+  virtual aio::Reactor& health() = 0;
+  // Any thread may call this.
+  virtual base::DiskActivity disk_activity() = 0;
   // Of the partitions; at least one, always the same.
   virtual const std::vector<aio::Reactor*>& lanes() = 0;
   // New threads for long arithmetic, and the way to hand them work from any reactor. Called by one at a time.

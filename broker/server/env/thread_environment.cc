@@ -20,13 +20,17 @@ namespace {
 constexpr std::uint64_t kFileBytes = 16'384;  // For which ext4 makes one inode.
 // One each for a flush, a vote, a read for a follower, and a snapshot.
 constexpr std::size_t kQuorumThreads = 4;
+// They resolve the names of voters. With two, one slow lookup does not delay the others.
+constexpr std::size_t kHealthThreads = 2;
 }  // namespace
 
 ThreadEnvironment::ThreadEnvironment(std::size_t lanes, std::size_t blocking_threads)
     : pool_(std::make_unique<aio::BlockingPool>(blocking_threads)),
       quorum_pool_(std::make_unique<aio::BlockingPool>(kQuorumThreads)),
+      health_pool_(std::make_unique<aio::BlockingPool>(kHealthThreads)),
       control_(clock_, *pool_, "control", &turn_watch_),
-      quorum_(control_.reactor(), *quorum_pool_) {
+      quorum_(control_.reactor(), *quorum_pool_),
+      health_(clock_, *health_pool_, "health") {
   for (std::size_t i = 0; i < lanes; ++i) {
     lanes_.push_back(
         std::make_unique<aio::ReactorThread>(clock_, *pool_, "reactor-" + std::to_string(i), &turn_watch_));
@@ -39,6 +43,8 @@ ThreadEnvironment::~ThreadEnvironment() { stop(); }
 void ThreadEnvironment::stop() {
   for (auto& lane : lanes_) lane->stop_and_join();
   control_.stop_and_join();
+  health_.stop_and_join();
+  health_pool_.reset();
   pool_.reset();
   quorum_pool_.reset();
   workers_.clear();
@@ -55,6 +61,7 @@ aio::AsioReactor& ThreadEnvironment::ours(const aio::Reactor& reactor) {
   for (auto& lane : lanes_) {
     if (&lane->reactor() == &reactor) return lane->reactor();
   }
+  if (&health_.reactor() == &reactor) return health_.reactor();
   BASE_ASSERT(&control_.reactor() == &reactor, "a reactor of another environment");
   return control_.reactor();
 }

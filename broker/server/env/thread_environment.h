@@ -28,6 +28,8 @@ class ThreadEnvironment final : public Environment {
   std::string file_identity(const std::string& path) override;
   aio::Reactor& control() override { return control_.reactor(); }
   aio::Reactor& quorum() override { return quorum_; }
+  aio::Reactor& health() override { return health_.reactor(); }
+  base::DiskActivity disk_activity() override { return base::disk_activity(); }
   const std::vector<aio::Reactor*>& lanes() override { return lane_reactors_; }
   std::function<void(aio::Reactor::Work)> workers() override;
   std::unique_ptr<aio::Transport> transport(aio::Reactor& reactor) override;
@@ -45,10 +47,12 @@ class ThreadEnvironment final : public Environment {
   base::PosixDisk disk_;
   std::unique_ptr<aio::BlockingPool> pool_;
   std::unique_ptr<aio::BlockingPool> quorum_pool_;
+  std::unique_ptr<aio::BlockingPool> health_pool_;
   std::vector<std::unique_ptr<aio::BlockingPool>> workers_;
   aio::TurnWatch turn_watch_;
   aio::ReactorThread control_;
   aio::ReactorWithThreads quorum_;
+  aio::ReactorThread health_;
   std::vector<std::unique_ptr<aio::ReactorThread>> lanes_;
   std::vector<aio::Reactor*> lane_reactors_;
 };

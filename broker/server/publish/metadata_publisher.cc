@@ -6,6 +6,7 @@
 
 #include "base/aio/sleep.h"
 #include "broker/coordinator/runtime/internal_topics.h"
+#include "broker/health/demotion.h"
 #include "broker/metadata/features.h"
 #include "broker/server/env/logger.h"
 #include "broker/server/publish/partition_coordinator_log.h"
@@ -24,11 +25,13 @@ constexpr base::Duration kTurnMax = base::milliseconds(5);
 replication::PeersPtr peers_of(const metadata::MetadataImage& image, const Viewer& viewer,
                                const std::string& listener) {
   auto peers = std::make_shared<replication::Peers>();
+  const health::Causes demoted = health::demoted_brokers(image);
   for (const auto& [id, broker] : image.brokers()) {
     replication::Peer& peer = peers->brokers[id];
     peer.epoch = broker->epoch;
     peer.is_active = broker->is_active();
     peer.rack = broker->rack;
+    if (demoted.contains(id)) peer.demotion_isr_min = health::kDemotionIsrMin;
     const metadata::Endpoint* endpoint = broker->endpoint(listener);
     if (endpoint == nullptr && !broker->listeners.empty()) endpoint = &broker->listeners.front();
     if (endpoint == nullptr) continue;
@@ -171,7 +174,8 @@ aio::Task<> MetadataPublisher::apply(ImageUpdate update) {
   apply_broker_configs(update);
   const metadata::ImagePtr before = update.before;
   const metadata::ImagePtr after = update.after;
-  const bool is_brokers_changed = update.is_brokers_changed;
+  const bool is_brokers_changed =
+      update.is_brokers_changed || health::demoted_brokers(*before) != health::demoted_brokers(*after);
   ImageScan scan(std::move(update), viewer_, settings_);
   while (!look_on(scan, parts_.reactor)) co_await aio::yield(parts_.reactor);
   if (scan.unreadable())

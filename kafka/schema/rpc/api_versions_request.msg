@@ -3,3 +3,15 @@ request ApiVersionsRequest key=18 valid=0-5 flexible=3+
   ClientSoftwareVersion string 3+ ignorable
   ClusterId string 5+ null=5+ default=null ignorable
   NodeId int32 5+ default=-1 ignorable
+  # Only Penstock has this tag. See docs/adr/0032-health-reports.md.
+  Health HealthReport 3+ tag=10000@3+ ignorable
+    NodeId int32 3+ default=-1
+    IncarnationId uuid 3+
+    ReactorStallMs int32 3+
+    DiskWaitMs int32 3+
+    WriteLatencyMs int32 3+ default=-1
+    SilentBrokers []BrokerWait 3+
+    UnreachableLeaders []BrokerWait 3+
+  struct BrokerWait 3+
+    BrokerId int32 3+
+    Ms int32 3+

@@ -15,3 +15,6 @@ response ApiVersionsResponse key=18 valid=0-5 flexible=3+
     MaxVersionLevel int16 3+
     MinVersionLevel int16 3+
   ZkMigrationReady bool 3+ default=false tag=3@3+ ignorable
+  # Only Penstock has these tags. See docs/adr/0032-health-reports.md.
+  AcceptsHealthReports bool 3+ default=false tag=10000@3+ ignorable
+  ShouldDisconnectClients bool 3+ default=false tag=10001@3+ ignorable

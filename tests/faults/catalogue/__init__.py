@@ -24,4 +24,4 @@ def fault(name, what, **needs):
     return enter
 
 
-from . import disks, files, networks, processes, transactions  # noqa: E402, F401  They enter themselves.
+from . import disks, files, gray_failures, networks, processes, transactions  # noqa: E402, F401  They enter themselves.

@@ -99,6 +99,21 @@ TEST_F(IsrTest, WhoIsProposedCountsBeforeTheControllerAnswers) {
   EXPECT_EQ(committed(), 2);
 }
 
+TEST_F(IsrTest, ADemotedFollowerJoinsOnlyAnIsrThatNeedsIt) {
+  auto peers = std::make_shared<Peers>(*peers_of({1, 2, 3}));
+  peers->brokers.at(NodeId(3)).demotion_isr_min = 2;
+  partition_->set_peers(peers, now_);
+  lead({1, 2});
+  follower(3, 0);
+  EXPECT_TRUE(proposed().empty());
+  append(2);
+  follower(2, 2);
+  EXPECT_EQ(committed(), 2) << "It does not hold the high watermark back.";
+  lead({1}, 1, 2);
+  follower(3, 2);
+  EXPECT_EQ(proposed(), (std::vector<int>{1, 3}));
+}
+
 TEST_F(IsrTest, FencedOrEarlierIncarnationsDoNotJoin) {
   partition_->set_peers(peers_of({1, 2}, {3}), now_);
   lead({1, 2});

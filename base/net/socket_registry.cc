@@ -1,0 +1,40 @@
+#include "base/net/socket_registry.h"
+
+#include <sys/socket.h>
+#include <unistd.h>
+
+namespace penstock::net {
+
+namespace {
+
+// Clients that reconnect at once must not keep the caller in the loop.
+constexpr int kBacklogClosedMax = 1024;
+
+}  // namespace
+
+void SocketRegistry::add(int descriptor) {
+  const std::lock_guard lock(mutex_);
+  connections_.insert(descriptor);
+}
+
+void SocketRegistry::remove(int descriptor) {
+  const std::lock_guard lock(mutex_);
+  connections_.erase(descriptor);
+}
+
+void SocketRegistry::set_listener(int descriptor) {
+  const std::lock_guard lock(mutex_);
+  listener_ = descriptor;
+}
+
+void SocketRegistry::disconnect_all() {
+  const std::lock_guard lock(mutex_);
+  for (const int descriptor : connections_) ::shutdown(descriptor, SHUT_RDWR);
+  for (int i = 0; i < kBacklogClosedMax && listener_ >= 0; ++i) {
+    const int waiting = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
+    if (waiting < 0) break;
+    ::close(waiting);
+  }
+}
+
+}  // namespace penstock::net

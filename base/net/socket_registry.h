@@ -1,0 +1,28 @@
+// The open sockets of one listener, so that any thread can disconnect its clients.
+//
+// Threads: Any thread may use it. Lifetime: A socket is removed before its descriptor is closed.
+// Bounds: It has one entry for each open connection.
+#pragma once
+
+#include <mutex>
+#include <unordered_set>
+
+namespace penstock::net {
+
+class SocketRegistry {
+ public:
+  void add(int descriptor);
+  void remove(int descriptor);
+  // The listening socket must be non-blocking. -1 means that there is none.
+  void set_listener(int descriptor);
+
+  // Ends every connection, including those in the listener's backlog. Their owners still close them.
+  void disconnect_all();
+
+ private:
+  std::mutex mutex_;
+  std::unordered_set<int> connections_;
+  int listener_ = -1;
+};
+
+}  // namespace penstock::net

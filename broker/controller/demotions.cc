@@ -1,0 +1,107 @@
+#include "broker/controller/demotions.h"
+
+#include <algorithm>
+#include <cstddef>
+
+namespace penstock::metadata {
+
+using health::Cause;
+
+namespace {
+
+constexpr base::Duration kRelapseWindow = base::seconds(600);
+constexpr int kProbationDoublingsMax = 4;
+constexpr base::Duration kToleranceTime = base::seconds(60);
+
+}  // namespace
+
+void Demotions::reset(const MetadataImage& image, base::MonoTime now) {
+  *this = Demotions();
+  causes_ = health::inherited_demotions(image);
+  for (const auto& [id, cause] : causes_) demoted_[id] = {.epoch = image.broker(id)->epoch, .faulty_at = now};
+}
+
+void Demotions::tolerate_slow_brokers(base::MonoTime now) { tolerant_until_ = now + kToleranceTime; }
+
+health::Causes Demotions::find_faults(const Evidence& evidence, base::MonoTime now) const {
+  const health::HealthTable& reports = evidence.reports;
+  // A leader that sends no reports does not know demotions either, and would keep waiting for the follower.
+  if (!reports.has_all_brokers(evidence.image)) return {};
+  std::vector<kafka::NodeId> brokers;
+  for (const auto& [id, broker] : evidence.image.brokers()) {
+    const auto demoted = demoted_.find(id);
+    const bool is_hung =
+        demoted != demoted_.end() && demoted->second.epoch == broker->epoch && reports.is_reporting(id, now);
+    if (broker->is_active() || is_hung) brokers.push_back(id);
+  }
+  const std::vector<kafka::NodeId> unreachable = reports.unreachable_leaders(evidence.limits, now);
+  health::Causes faults;
+  for (const kafka::NodeId id : brokers) {
+    const bool has_heartbeat =
+        evidence.heartbeats.was_heard(id) && now - evidence.heartbeats.heard_at(id) < evidence.limits.silence;
+    if (const auto cause = reports.own_fault(id, brokers, evidence.limits, now)) {
+      if (*cause != Cause::kDiskSlow || now >= tolerant_until_) faults[id] = *cause;
+    } else if (!has_heartbeat && reports.is_silent(id, evidence.voters, evidence.limits, now)) {
+      faults[id] = Cause::kSilent;
+    } else if (reports.is_reporting(id, now) && std::ranges::find(unreachable, id) != unreachable.end()) {
+      faults[id] = Cause::kUnreachable;
+    }
+  }
+  // If most brokers seem faulty, the cause is a common one, and moving partitions would not help.
+  return 2 * faults.size() > brokers.size() ? health::Causes() : faults;
+}
+
+bool Demotions::is_over(kafka::NodeId broker, const Evidence& evidence, base::MonoTime now) const {
+  // As in Kafka, a silent broker returns as soon as it is heard again.
+  if (causes_.at(broker) == Cause::kSilent || now < tolerant_until_) return true;
+  const auto history = history_.find(broker);
+  const int doublings = history == history_.end() ? 0 : history->second.relapses;
+  return now - demoted_.at(broker).faulty_at >= evidence.limits.probation * (1 << doublings);
+}
+
+void Demotions::demote(const BrokerRegistration& broker, Cause cause, base::MonoTime now, Changes& changes) {
+  const auto known = causes_.find(broker.id);
+  const bool is_new = known == causes_.end();
+  if (is_new) changes.demoted.push_back(broker.id);
+  if (cause != Cause::kSilent) {
+    const auto [history, is_first] = history_.try_emplace(broker.id);
+    if (is_new && !is_first)
+      history->second.relapses = std::min(history->second.relapses + 1, kProbationDoublingsMax);
+    history->second.demoted_at = now;
+  }
+  causes_[broker.id] = cause;
+  demoted_[broker.id] = {.epoch = broker.epoch, .faulty_at = now};
+}
+
+Demotions::Changes Demotions::update(const Evidence& evidence, base::MonoTime now) {
+  const MetadataImage& image = evidence.image;
+  const health::Causes faults = find_faults(evidence, now);
+  std::erase_if(history_,
+                [now](const auto& entry) { return now - entry.second.demoted_at > kRelapseWindow; });
+  Changes changes;
+  unresponsive_.clear();
+  for (const auto& [id, cause] : faults) {
+    demote(*image.broker(id), cause, now, changes);
+    if (cause == Cause::kSilent || evidence.reports.stall_of(id, now) >= evidence.session_timeout)
+      unresponsive_.insert(id);
+  }
+  const auto brokers =
+      static_cast<std::size_t>(std::ranges::count_if(image.brokers(), [&](const auto& entry) {
+        return entry.second->is_active() || faults.contains(entry.first);
+      }));
+  std::erase_if(demoted_, [&](const auto& entry) {
+    const auto& [id, demoted] = entry;
+    if (const auto history = history_.find(id); history != history_.end()) history->second.demoted_at = now;
+    const BrokerRegistration* broker = image.broker(id);
+    const bool has_left = broker == nullptr || broker->epoch != demoted.epoch;
+    // A broker on probation makes way for one that is faulty now.
+    const bool is_needed = 2 * causes_.size() > brokers;
+    if (faults.contains(id) || !(has_left || is_needed || is_over(id, evidence, now))) return false;
+    changes.restored.push_back(id);
+    causes_.erase(id);
+    return true;
+  });
+  return changes;
+}
+
+}  // namespace penstock::metadata

@@ -1,0 +1,161 @@
+#include "broker/health/health_table.h"
+
+#include <algorithm>
+#include <cstddef>
+
+namespace penstock::health {
+
+namespace {
+
+constexpr base::Duration kReportLifetime = 3 * kReportInterval;
+// A voter receives its own report at every interval, so a longer gap means that it was paused itself.
+constexpr base::Duration kOwnPauseMin = 2 * kReportInterval;
+// A node is faulty only if its measurement is this many times the recent peak of its peers.
+constexpr int kPeerFactor = 4;
+
+bool is_registered(kafka::NodeId node, const base::Uuid& incarnation, const metadata::MetadataImage& image) {
+  const metadata::BrokerRegistration* broker = image.broker(node);
+  if (broker != nullptr && broker->incarnation_id == incarnation) return true;
+  const auto controller = image.controllers().find(node);
+  return controller != image.controllers().end() && controller->second->incarnation_id == incarnation;
+}
+
+base::Duration wait_for(const std::vector<BrokerWait>& waits, kafka::NodeId broker) {
+  const auto found = std::ranges::find(waits, broker.value(), &BrokerWait::broker_id);
+  return base::milliseconds(found == waits.end() ? 0 : found->ms);
+}
+
+}  // namespace
+
+bool HealthTable::record(const Report& report, const metadata::MetadataImage& image, base::MonoTime now) {
+  const kafka::NodeId id(report.node_id);
+  if (!is_registered(id, report.incarnation_id, image)) return false;
+  if (!recorded_at_ || now - *recorded_at_ > kOwnPauseMin) listening_since_ = now;
+  recorded_at_ = now;
+  if (nodes_[id].report.incarnation_id != report.incarnation_id) {
+    std::erase_if(nodes_, [&](const auto& entry) {
+      return !is_registered(entry.first, entry.second.report.incarnation_id, image);
+    });
+  }
+  Node& node = nodes_[id];
+  node.report = report;
+  node.heard_at = now;
+  node.stalls.add(base::milliseconds(report.reactor_stall_ms), now);
+  node.disk_waits.add(base::milliseconds(report.disk_wait_ms), now);
+  if (report.write_latency_ms >= 0)
+    node.write_latencies.add(base::milliseconds(report.write_latency_ms), now);
+  return true;
+}
+
+const HealthTable::Node* HealthTable::recent(kafka::NodeId node, base::MonoTime now) const {
+  const auto found = nodes_.find(node);
+  return found == nodes_.end() || now - found->second.heard_at > kReportLifetime ? nullptr : &found->second;
+}
+
+bool HealthTable::is_reporting(kafka::NodeId node, base::MonoTime now) const {
+  return recent(node, now) != nullptr;
+}
+
+base::Duration HealthTable::stall_of(kafka::NodeId node, base::MonoTime now) const {
+  const Node* found = recent(node, now);
+  return base::milliseconds(found == nullptr ? 0 : found->report.reactor_stall_ms);
+}
+
+bool HealthTable::has_reported(const metadata::BrokerRegistration& broker) const {
+  const auto found = nodes_.find(broker.id);
+  return found != nodes_.end() && found->second.report.incarnation_id == broker.incarnation_id;
+}
+
+bool HealthTable::has_all_brokers(const metadata::MetadataImage& image) const {
+  return std::ranges::all_of(image.brokers(), [this](const auto& entry) {
+    return !entry.second->is_active() || has_reported(*entry.second);
+  });
+}
+
+base::Duration HealthTable::listening_time(base::MonoTime now) const {
+  return !recorded_at_ || now - *recorded_at_ > kOwnPauseMin ? base::Duration() : now - listening_since_;
+}
+
+base::Duration HealthTable::silence_of(kafka::NodeId node, base::MonoTime now) const {
+  const auto found = nodes_.find(node);
+  if (node == self_ || found == nodes_.end()) return {};
+  return std::min(now - found->second.heard_at, listening_time(now));
+}
+
+std::vector<BrokerWait> HealthTable::silent_brokers(const metadata::MetadataImage& image,
+                                                    base::MonoTime now) const {
+  std::vector<BrokerWait> silent;
+  for (const auto& [id, broker] : image.brokers()) {
+    const base::Duration silence = silence_of(id, now);
+    if (broker->is_active() && has_reported(*broker) && silence >= kReportedWaitMin)
+      silent.push_back({.broker_id = id.value(), .ms = to_ms(silence)});
+  }
+  return silent;
+}
+
+bool HealthTable::is_silent(kafka::NodeId broker, const std::vector<kafka::NodeId>& voters,
+                            const Limits& limits, base::MonoTime now) const {
+  if (silence_of(broker, now) < limits.silence) return false;
+  const auto agreeing = std::ranges::count_if(voters, [&](kafka::NodeId voter) {
+    const Node* node = recent(voter, now);
+    return voter == self_ ||
+           (node != nullptr && wait_for(node->report.silent_brokers, broker) >= limits.silence);
+  });
+  return 2 * agreeing > std::ssize(voters);
+}
+
+bool HealthTable::exceeds_peers(base::Duration value, RecentValues Node::* values, kafka::NodeId node,
+                                const std::vector<kafka::NodeId>& peers, base::MonoTime now) const {
+  std::size_t others = 0;
+  std::size_t healthier = 0;
+  for (const kafka::NodeId id : peers) {
+    if (id == node) continue;
+    ++others;
+    const Node* peer = recent(id, now);
+    if (peer != nullptr && kPeerFactor * (peer->*values).peak(now) <= value) ++healthier;
+  }
+  return healthier > 0 && 2 * healthier >= others;
+}
+
+std::optional<Cause> HealthTable::own_fault(kafka::NodeId node, const std::vector<kafka::NodeId>& peers,
+                                            const Limits& limits, base::MonoTime now) const {
+  const Node* own = recent(node, now);
+  if (own == nullptr) return std::nullopt;
+  const auto is_faulty = [&](base::Duration value, base::Duration limit, RecentValues Node::* values) {
+    return value >= limit && exceeds_peers(value, values, node, peers, now);
+  };
+  const base::Duration stall = base::milliseconds(own->report.reactor_stall_ms);
+  const base::Duration disk_wait = base::milliseconds(own->report.disk_wait_ms);
+  const bool is_stalled = is_faulty(stall, limits.stall, &Node::stalls);
+  if (is_stalled && 2 * disk_wait >= stall) return Cause::kDiskHung;
+  if (is_faulty(disk_wait, limits.disk_wait, &Node::disk_waits)) return Cause::kDiskHung;
+  // Many slow writes in a row also block a reactor, so this more specific cause comes first.
+  if (is_faulty(own->write_latencies.sustained(now), limits.write_latency, &Node::write_latencies))
+    return Cause::kDiskSlow;
+  return is_stalled ? std::optional(Cause::kReactorStalled) : std::nullopt;
+}
+
+std::vector<kafka::NodeId> HealthTable::unreachable_leaders(const Limits& limits, base::MonoTime now) const {
+  const base::Duration timeout = 2 * limits.stall;
+  // If this voter was paused, so may the whole machine have been, with the followers on it.
+  if (listening_time(now) < timeout) return {};
+  std::map<kafka::NodeId, std::vector<kafka::NodeId>> followers_of;
+  for (const auto& [id, node] : nodes_) {
+    // A follower that was blocked itself may not have read the leader's response.
+    if (!is_reporting(id, now) || node.stalls.peak(now) >= kReportedWaitMin) continue;
+    for (const BrokerWait& wait : node.report.unreachable_leaders) {
+      if (base::milliseconds(wait.ms) >= timeout) followers_of[kafka::NodeId(wait.broker_id)].push_back(id);
+    }
+  }
+  std::vector<kafka::NodeId> unreachable;
+  for (const auto& [leader, followers] : followers_of) {
+    const auto credible = std::ranges::count_if(followers, [&](kafka::NodeId follower) {
+      const auto own = followers_of.find(follower);
+      return own == followers_of.end() || own->second.size() < followers.size();
+    });
+    if (credible >= 2) unreachable.push_back(leader);
+  }
+  return unreachable;
+}
+
+}  // namespace penstock::health

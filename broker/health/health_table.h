@@ -1,0 +1,72 @@
+// The health reports that one voter has received, and the faults that they show.
+//
+// Every voter keeps a table, so that a new active controller can act at once.
+//
+// Threads: It belongs to the control reactor. Bounds: It has one entry for each registered node.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "base/clock.h"
+#include "broker/health/demotion.h"
+#include "broker/health/limits.h"
+#include "broker/health/recent_values.h"
+#include "broker/health/report.h"
+#include "broker/metadata/image.h"
+#include "kafka/ids.h"
+
+namespace penstock::health {
+
+class HealthTable {
+ public:
+  explicit HealthTable(kafka::NodeId self) : self_(self) {}
+
+  // Returns false, and ignores the report, unless it comes from the registered incarnation of a node.
+  bool record(const Report& report, const metadata::MetadataImage& image, base::MonoTime now);
+
+  // Returns the active brokers whose reports have stopped, for this voter's own report.
+  std::vector<BrokerWait> silent_brokers(const metadata::MetadataImage& image, base::MonoTime now) const;
+
+  // Returns whether every active broker has reported. Kafka and earlier releases do not.
+  bool has_all_brokers(const metadata::MetadataImage& image) const;
+  // Returns whether the node's latest report is recent.
+  bool is_reporting(kafka::NodeId node, base::MonoTime now) const;
+  // Returns for how long this voter has listened without receiving a report from the node.
+  base::Duration silence_of(kafka::NodeId node, base::MonoTime now) const;
+  // Returns how long the node says that a reactor has been blocked, or zero without a recent report.
+  base::Duration stall_of(kafka::NodeId node, base::MonoTime now) const;
+
+  // Returns the fault that the node itself reports, if most of `peers` are much healthier.
+  std::optional<Cause> own_fault(kafka::NodeId node, const std::vector<kafka::NodeId>& peers,
+                                 const Limits& limits, base::MonoTime now) const;
+  // Returns whether a majority of the voters, including this one, has not heard from the broker.
+  bool is_silent(kafka::NodeId broker, const std::vector<kafka::NodeId>& voters, const Limits& limits,
+                 base::MonoTime now) const;
+  // Returns the brokers from which at least two followers cannot fetch, unless those are as hard to reach.
+  std::vector<kafka::NodeId> unreachable_leaders(const Limits& limits, base::MonoTime now) const;
+
+ private:
+  struct Node {
+    Report report{};
+    base::MonoTime heard_at{};
+    RecentValues stalls{};
+    RecentValues disk_waits{};
+    RecentValues write_latencies{};
+  };
+
+  const Node* recent(kafka::NodeId node, base::MonoTime now) const;
+  bool has_reported(const metadata::BrokerRegistration& broker) const;
+  // Returns how long this voter has been running without a pause.
+  base::Duration listening_time(base::MonoTime now) const;
+  bool exceeds_peers(base::Duration value, RecentValues Node::* values, kafka::NodeId node,
+                     const std::vector<kafka::NodeId>& peers, base::MonoTime now) const;
+
+  const kafka::NodeId self_;
+  std::map<kafka::NodeId, Node> nodes_;
+  std::optional<base::MonoTime> recorded_at_;
+  base::MonoTime listening_since_{};
+};
+
+}  // namespace penstock::health

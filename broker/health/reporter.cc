@@ -1,0 +1,128 @@
+#include "broker/health/reporter.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/aio/sleep.h"
+#include "kafka/messages/api_versions_response.h"
+
+namespace penstock::health {
+
+namespace {
+
+// A healthy reactor runs its probe within this time, so that the report has its latest values.
+constexpr base::Duration kProbeWait = base::milliseconds(25);
+constexpr base::Duration kIntervalWhenAlone = base::seconds(5);
+constexpr base::Duration kRequestTimeout = base::seconds(2);
+// A voter that ignores reports runs Kafka or an earlier release, until it is upgraded.
+constexpr base::Duration kIntervalWhenIgnored = base::seconds(30);
+
+}  // namespace
+
+Reporter::Reporter(Parts parts) : parts_(std::move(parts)), stalls_(parts_.reactor) {
+  stalls_.watch(parts_.control, [this] {
+    return [this, outlook = parts_.sink.outlook()]() mutable { outlook_ = std::move(outlook); };
+  });
+  for (std::size_t lane = 0; lane < parts_.lanes.size(); ++lane) {
+    stalls_.watch(*parts_.lanes[lane], [this, lane] {
+      return [this, waits = parts_.overdue_fetches(lane)] {
+        for (const auto& [leader, wait] : waits)
+          overdue_fetches_[leader] = std::max(overdue_fetches_[leader], wait);
+      };
+    });
+  }
+}
+
+void Reporter::start() { aio::spawn(gate_, "health reports", run()); }
+
+aio::Task<> Reporter::stop() {
+  stopping_.cancel();
+  outlook_ = {};
+  follow_voters();
+  co_await gate_.close();
+}
+
+aio::Task<> Reporter::run() {
+  disk_ = parts_.disk_activity();
+  while (true) {
+    stalls_.probe();
+    if (!co_await aio::sleep_for(parts_.reactor, kProbeWait, stopping_.token())) co_return;
+    if (stopping_.is_cancelled()) co_return;
+    const Report report = measure();
+    follow_voters();
+    deliver_locally(report);
+    for (const auto& [endpoint, voter] : voters_) {
+      if (parts_.reactor.now() >= voter->next_report_at)
+        aio::spawn(gate_, "health report", send(voter, report));
+    }
+    const base::Duration interval = outlook_.is_alone ? kIntervalWhenAlone : kReportInterval;
+    if (!co_await aio::sleep_for(parts_.reactor, interval - kProbeWait, stopping_.token())) co_return;
+  }
+}
+
+Report Reporter::measure() {
+  Report report;
+  report.node_id = parts_.self.value();
+  report.incarnation_id = outlook_.incarnation_id;
+  report.reactor_stall_ms = to_ms(stalls_.longest_stall());
+  const base::DiskActivity before = std::exchange(disk_, parts_.disk_activity());
+  report.disk_wait_ms = to_ms(disk_.oldest_call);
+  if (disk_.writes > before.writes)
+    report.write_latency_ms = to_ms((disk_.write_time - before.write_time) / (disk_.writes - before.writes));
+  report.silent_brokers = std::exchange(outlook_.silent_brokers, {});
+  for (const auto& [leader, wait] : std::exchange(overdue_fetches_, {})) {
+    if (wait >= kReportedWaitMin)
+      report.unreachable_leaders.push_back({.broker_id = leader.value(), .ms = to_ms(wait)});
+  }
+  return report;
+}
+
+void Reporter::follow_voters() {
+  auto former = std::exchange(voters_, {});
+  for (const kafka::Endpoint& endpoint : outlook_.other_voters) {
+    if (auto known = former.extract(endpoint)) {
+      voters_.insert(std::move(known));
+      continue;
+    }
+    const kafka::ConnectionOptions options{.client_id = fmt::format("node-{}-health", parts_.self)};
+    auto link = std::make_shared<kafka::Link>(parts_.reactor, parts_.transport, gate_, endpoint, options);
+    voters_.emplace(endpoint, std::make_shared<Voter>(std::move(link)));
+  }
+  for (const auto& [endpoint, voter] : former)
+    voter->link->close(base::Error(base::Errc::kCancelled, "the node no longer reports to this voter"));
+}
+
+void Reporter::deliver_locally(const Report& report) {
+  if (std::exchange(is_delivering_, true)) return;
+  parts_.control.post([this, report] {
+    parts_.reactor.post([this, should_disconnect = parts_.sink.receive(report)] {
+      is_delivering_ = false;
+      if (should_disconnect && !stopping_.is_cancelled()) parts_.disconnect_clients();
+    });
+  });
+}
+
+aio::Task<> Reporter::send(std::shared_ptr<Voter> voter, Report report) {
+  voter->next_report_at = base::MonoTime::max();
+  const base::MonoTime deadline = parts_.reactor.now() + kRequestTimeout;
+  base::Duration pause{};
+  if (const auto connection = co_await voter->link->connection(deadline)) {
+    kafka::ApiVersionsRequest request;
+    request.client_software_name = "penstock-health";
+    request.client_software_version = "1";
+    request.health = std::move(report);
+    const auto response = co_await (*connection)->call(std::move(request), deadline);
+    if (!response) {
+      voter->link->drop(response.error());
+    } else if (!response->accepts_health_reports) {
+      pause = kIntervalWhenIgnored;
+    } else if (response->should_disconnect_clients && !stopping_.is_cancelled()) {
+      parts_.disconnect_clients();
+    }
+  }
+  voter->next_report_at = parts_.reactor.now() + pause;
+}
+
+}  // namespace penstock::health

@@ -1,0 +1,73 @@
+// Measures this node's health and reports it to every voter.
+//
+// Threads: It has a reactor of its own, which neither touches a disk nor logs, so it keeps running while
+// every other reactor is blocked. Lifetime: Call stop() before it is destroyed. It outlives the work of the
+// watched reactors. Bounds: It has one connection and one request in flight to each voter.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "base/aio/cancel.h"
+#include "base/aio/gate.h"
+#include "base/aio/reactor.h"
+#include "base/aio/task.h"
+#include "base/aio/transport.h"
+#include "base/disk_calls.h"
+#include "broker/health/report.h"
+#include "broker/health/report_sink.h"
+#include "broker/health/stall_monitor.h"
+#include "kafka/client/link.h"
+
+namespace penstock::health {
+
+class Reporter {
+ public:
+  using Waits = std::map<kafka::NodeId, base::Duration>;
+  struct Parts {
+    aio::Reactor& reactor;
+    aio::Transport& transport;
+    aio::Reactor& control;
+    ReportSink& sink;
+    std::vector<aio::Reactor*> lanes;
+    kafka::NodeId self;
+    // This runs on the given lane, and returns how overdue the response of each leader is.
+    std::function<Waits(std::size_t lane)> overdue_fetches;
+    std::function<base::DiskActivity()> disk_activity;
+    // This must work while the lanes are blocked.
+    std::function<void()> disconnect_clients;
+  };
+
+  explicit Reporter(Parts parts);
+
+  void start();
+  aio::Task<> stop();
+
+ private:
+  struct Voter {
+    std::shared_ptr<kafka::Link> link;
+    // This is the maximum while a request is in flight.
+    base::MonoTime next_report_at{};
+  };
+
+  aio::Task<> run();
+  Report measure();
+  void follow_voters();
+  void deliver_locally(const Report& report);
+  aio::Task<> send(std::shared_ptr<Voter> voter, Report report);
+
+  const Parts parts_;
+  StallMonitor stalls_;
+  ReportSink::Outlook outlook_;
+  Waits overdue_fetches_;
+  base::DiskActivity disk_;
+  std::map<kafka::Endpoint, std::shared_ptr<Voter>> voters_;
+  bool is_delivering_ = false;
+  aio::CancelSource stopping_;
+  aio::Gate gate_;
+};
+
+}  // namespace penstock::health

@@ -245,6 +245,10 @@ spec:
     spec:
       serviceAccountName: penstock-operator
       terminationGracePeriodSeconds: 30
+      # By default, Kubernetes waits five minutes before it replaces the pods of a failed node.
+      tolerations:
+      - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 10}
+      - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 10}
       securityContext:
         # The image's user is 65532. OpenShift assigns another one, and rejects a pod that names its own.
         runAsNonRoot: true

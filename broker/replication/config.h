@@ -156,6 +156,13 @@ struct ReplicationConfig : base::ConfigSection {
                                                base::Update::kReadOnly,
                                                "The total memory for caching the newest batches of all "
                                                "partitions, which serves consumers at the end of the log."};
+  base::Key<std::int64_t> index_cache_bytes_max{
+      this,
+      "penstock.index.cache.bytes.max",
+      64 << 20,
+      {.min = 0},
+      base::Update::kReadOnly,
+      "The total memory for the indexes of old segments that are open for reading."};
   base::Key<std::int64_t> scrub_interval_ms{this,
                                             "penstock.scrub.interval.ms",
                                             604'800'000,

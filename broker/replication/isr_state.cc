@@ -20,11 +20,17 @@ base::Counter shrinks("kafka_server_replicamanager_isrshrinks_total",
 base::Counter expands("kafka_server_replicamanager_isrexpands_total",
                       "ISR expansions of partitions led by this broker.");
 
+base::Counter first_fetches(
+    "penstock_followers_served_total",
+    "Followers that began to fetch a partition led by this broker, counted once per leader epoch.");
+
 void count_change(const std::vector<NodeId>& before, const std::vector<NodeId>& after) {
   if (after.size() < before.size()) shrinks.add();
   if (after.size() > before.size()) expands.add();
 }
 }  // namespace
+
+std::uint64_t followers_served() { return first_fetches.value(); }
 
 IsrState::IsrState(NodeId self, const LocalReplica& replica, base::MonoTime now) : isr_(replica.isr) {
   for (const NodeId id : replica.replicas) {
@@ -71,6 +77,7 @@ bool IsrState::on_follower_fetch(const FollowerFetch& fetch, Offset leader_end_o
     follower.caught_up_at =
         std::max(follower.caught_up_at.value_or(*follower.fetched_at), *follower.fetched_at);
   }
+  if (!follower.fetched_at) first_fetches.add();
   follower.epoch = fetch.epoch;
   follower.end_offset = fetch.offset;
   follower.log_start_offset = fetch.log_start_offset;

@@ -105,4 +105,7 @@ class IsrState {
   std::vector<Follower> followers_;
 };
 
+// Returns how often a follower has begun to fetch from this process. Any thread may call it.
+std::uint64_t followers_served();
+
 }  // namespace penstock::replication

@@ -103,6 +103,7 @@ void Partition::follow(const LocalReplica& replica) {
   const bool has_leader = replica.leader != kafka::kNoNode && !has_failed_;
   const Role role = has_leader ? Role::kFollower : Role::kOffline;
   partition_epoch_ = replica.partition_epoch;
+  is_dispensable_ = replica.is_dispensable;
   if (role == role_ && replica.leader == leader_ && replica.leader_epoch == leader_epoch_) return;
   resign(role, replica.leader, replica.leader_epoch);
   // An epoch that was led here without a record is not where this log agrees with another; drops nothing

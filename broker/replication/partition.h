@@ -210,6 +210,9 @@ class Partition {
   base::Result<> truncate_to_agreement(const storage::EpochEndOffset& leader);
   // The leader has nothing at our end: it begins later, or it was elected uncleanly and ends before.
   base::Result<> restart_within(kafka::Offset leader_start, kafka::Offset leader_end);
+  // A follower with a full disk does not fetch, so its high watermark stays behind and retention keeps the
+  // segments above it. If those have expired and the replica is dispensable, this truncates them.
+  base::Result<> truncate_expired_tail(std::int64_t wall_ms);
   // Replaces the whole log with a finished copy of the leader's. It ends like a truncation.
   base::Result<> replace_log(const storage::LogCopy& copy);
   // Drops the log and continues behind a remote segment. It ends like a truncation.
@@ -305,6 +308,7 @@ class Partition {
   kafka::Offset end_looked_at_ = kafka::kNoOffset;        // By the last look_after_idle().
   bool has_coordinator_ = false;                          // Or had one.
   bool is_truncation_unsaved_ = false;
+  bool is_dispensable_ = false;  // This is LocalReplica::is_dispensable, while it is a follower.
   bool is_retention_paused_ = false;
   bool was_retention_skipped_ = false;
   std::optional<kafka::Offset> flush_gate_;       // The high watermark must not pass it.

@@ -207,6 +207,22 @@ base::Result<> Partition::truncate_to_agreement(const storage::EpochEndOffset& l
   return {};
 }
 
+base::Result<> Partition::truncate_expired_tail(std::int64_t wall_ms) {
+  if (role_ != Role::kFollower || !is_dispensable_ || is_retention_paused_ ||
+      !log_->has_expired_tail(wall_ms))
+    return {};
+  const Offset end = log_->high_watermark();
+  logger.info(
+      "Truncating partition {} from offset {} to its high watermark {}, because the disk is full and these "
+      "records have expired",
+      name_, log_->log_end_offset(), end);
+  is_truncation_unsaved_ |= is_in_checkpoints(end);
+  TRY(keep(log_->begin_truncation(end, DeletionReason::kExpiredTail)));
+  forget_announced();
+  notify_all();
+  return {};
+}
+
 // What is appended at the same offsets again is news.
 void Partition::forget_announced() {
   bytes_not_announced_ = 0;

@@ -38,9 +38,8 @@ constexpr std::size_t kRefetchHeadroomLogs = 4096;
 // Connections need files too.
 std::size_t active_files_max() { return base::open_files_max() / 2; }
 
-// How many old segments of all logs stay open for their readers, and the memory that their indexes may take.
+// How many old segments of all logs stay open for their readers.
 std::size_t old_segments_max() { return base::open_files_max() / 8; }
-constexpr std::size_t kOldIndexBytesMax = 64 << 20;
 
 // The hosted partition gets the role that the image gives it.
 void assume_role(Partition& partition, const LocalReplica& replica, kafka::NodeId self, base::MonoTime now) {
@@ -95,7 +94,8 @@ ReplicaManager::ReplicaManager(kafka::NodeId self, const ReplicationConfig& conf
       config_(config),
       logs_(logs),
       tail_cache_budget_(std::make_shared<storage::TailCacheBudget>(config.tail_cache_bytes_max())),
-      segment_cache_(std::make_shared<storage::SegmentCache>(old_segments_max(), kOldIndexBytesMax)) {
+      segment_cache_(std::make_shared<storage::SegmentCache>(
+          old_segments_max(), static_cast<std::size_t>(config.index_cache_bytes_max()))) {
   BASE_ASSERT(!reactors.empty(), "replicas need a reactor");
   set_throttled_rates(config.leader_throttled_rate(), config.follower_throttled_rate());
   set_partitions_verified(config.is_partition_verified());

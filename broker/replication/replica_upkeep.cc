@@ -43,7 +43,10 @@ base::Duration upkeep_interval(std::int64_t ms) {
 }
 
 void drop_old_segments(Partition& partition, PartitionSet& set) {
-  const auto dropped = partition.apply_retention(set.reactor().wall_ms());
+  const std::int64_t wall_ms = set.reactor().wall_ms();
+  const base::Result<> truncated =
+      set.is_full() ? partition.truncate_expired_tail(wall_ms) : base::Result<>();
+  const auto dropped = truncated ? partition.apply_retention(wall_ms) : base::fail(truncated.error());
   if (dropped) {
     if (*dropped > 0) {
       logger.info("Partition {}: retention deleted {} segment(s); the log start offset is now {}",

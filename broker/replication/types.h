@@ -48,6 +48,8 @@ struct LocalReplica {
   kafka::LeaderEpoch leader_epoch = kafka::kNoLeaderEpoch;
   kafka::PartitionEpoch partition_epoch{-1};
   bool is_leader_recovering = false;  // The leader was elected although it may lack committed records.
+  // The controller does not count on this replica's records: it is neither in the ISR nor an eligible leader.
+  bool is_dispensable = false;
 };
 
 // What a follower's fetch from `offset` says of it.

@@ -101,6 +101,14 @@ replication::LogScrubber::Report Broker::Parts::damage() const {
 }
 
 aio::Task<net::HttpReply> Broker::Parts::answer_admin(net::HttpRequest request) {
+  if (admin_api->should_reload_token(request)) {
+    auto read = [&disk = environment->disk(), path = server.admin_token_file()] {
+      return read_token(disk, path);
+    };
+    // If the file is missing or empty, the previous token stays in effect.
+    if (auto token = co_await aio::run_blocking(environment->control(), std::move(read)))
+      admin_api->set_token(std::move(*token));
+  }
   if (Backups::serves(request.target)) co_return co_await answer_backups(std::move(request));
   if (request.target.starts_with("/v1/")) co_return co_await admin_api->answer(std::move(request));
   co_return co_await answer_monitor(std::move(request));

@@ -12,6 +12,7 @@
 #include "broker/metadata/kafka_configs.h"
 #include "broker/metadata/unserved_configs.h"
 #include "broker/server/broker_parts.h"
+#include "broker/server/config/cache_sizes.h"
 #include "broker/server/config/group_configs.h"
 #include "broker/server/config/process_limits.h"
 #include "broker/server/env/blocking_call.h"
@@ -146,6 +147,7 @@ Broker::~Broker() {
 base::Result<std::unique_ptr<Broker>> Broker::create(base::Properties properties, PeerRedirects redirects) {
   auto parts = std::make_unique<Parts>();
   parts->properties = std::move(properties);
+  fit_caches_to_memory(available_memory(), parts->properties);
   parts->redirects = std::move(redirects);
   TRY(parts->load());
   return std::unique_ptr<Broker>(new Broker(std::move(parts)));

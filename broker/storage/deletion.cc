@@ -14,11 +14,11 @@ namespace penstock::storage {
 namespace {
 
 // The order is that of DeletionReason.
-constexpr std::array<std::string_view, 12> kReasonNames = {
-    "retention_time", "retention_size",  "delete_records",  "leader_log_start",
-    "snapshot",       "compaction",      "repair",          "divergence",
-    "recovery",       "replica_removed", "local_retention", "not_stored"};
-static_assert(kReasonNames.size() == std::to_underlying(DeletionReason::kNotStored) + 1U);
+constexpr std::array<std::string_view, 13> kReasonNames = {
+    "retention_time",  "retention_size", "delete_records", "leader_log_start", "snapshot",
+    "compaction",      "repair",         "divergence",     "recovery",         "replica_removed",
+    "local_retention", "not_stored",     "expired_tail"};
+static_assert(kReasonNames.size() == std::to_underlying(DeletionReason::kExpiredTail) + 1U);
 
 std::string_view reason_name(std::size_t reason) { return kReasonNames.at(reason); }
 
@@ -57,6 +57,9 @@ bool does_reason_hold(const Deletion& deletion, const DeletionFacts& facts) {
     case DeletionReason::kLocalRetention:
     case DeletionReason::kNotStored:
       return kind == DeletionKind::kHead && config != nullptr && config->is_tiered;
+    case DeletionReason::kExpiredTail:
+      return kind == DeletionKind::kTail && deletion.from >= facts.high_watermark && config != nullptr &&
+             config->is_deleted && config->retention_ms >= 0;
   }
   return false;
 }

@@ -35,6 +35,8 @@ enum class DeletionReason : std::uint8_t {
   kLocalRetention,
   // The first offsets of a tiered log are neither on the disk nor in remote storage.
   kNotStored,
+  // A follower with a full disk drops expired records above its high watermark, and fetches them again.
+  kExpiredTail,
 };
 
 enum class DeletionKind : std::uint8_t {

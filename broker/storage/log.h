@@ -217,6 +217,9 @@ class Log {
   // high watermark. Returns how many. The files go in a job. A tiered log is left alone while its oldest
   // records are only in remote storage, because those must expire first.
   base::Result<std::size_t> apply_retention(std::int64_t now_ms);
+  // Returns whether there are records above the high watermark, and retention.ms has expired all their
+  // segments. If a segment's age is unknown, it returns false and queues a job that reads it.
+  bool has_expired_tail(std::int64_t now_ms);
   // Drops the flushed segments that end at or below `until` and raises the local log start. The log start,
   // the leader epochs and the producers stay. Returns how many segments were dropped.
   // REQUIRES: remote storage holds every offset from the local log start up to `until`.

@@ -127,6 +127,24 @@ base::Result<std::size_t> Log::apply_retention(std::int64_t now_ms) {
   return count;
 }
 
+bool Log::has_expired_tail(std::int64_t now_ms) {
+  LogState& s = *state_;
+  if (!s.check_usable() || s.truncation || s.high_watermark >= s.log_end || s.config.is_tiered ||
+      !s.config.is_deleted || s.config.retention_ms < 0)
+    return false;
+  std::vector<SegmentPtr> tail;
+  if (s.active.size_bytes() > 0) tail.push_back(s.active.asked_for_age());
+  for (std::size_t i = s.sealed.size(); i > 0 && s.end_of(i - 1) > s.high_watermark; --i)
+    tail.push_back(s.sealed[i - 1]);
+  const std::int64_t kept_from = now_ms - s.config.retention_ms;
+  for (const SegmentPtr& segment : tail) {
+    const auto newest_ms = segment->known_newest_ms();
+    if (!newest_ms) s.jobs.push_back(look_up_job(s.options.directory, tail, kept_from));
+    if (!newest_ms || *newest_ms >= kept_from || segment->is_incomplete()) return false;
+  }
+  return true;
+}
+
 base::Result<std::size_t> Log::drop_tiered_segments(Offset until) {
   LogState& s = *state_;
   TRY(s.check_usable());

@@ -132,7 +132,7 @@ podAnnotations: {}
 # Node selector of the operator's pods.
 nodeSelector: {}
 
-# Tolerations of the operator's pods.
+# Tolerations of the operator's pods. Unless you list the not-ready and unreachable taints, they are tolerated for 10 seconds.
 tolerations: []
 
 # Affinity rules of the operator's pods.

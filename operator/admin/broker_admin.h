@@ -38,6 +38,7 @@ struct ClusterView {
     bool is_shutting_down = false;
     std::string rack{};
     bool is_resting = false;  // As the active controller tells.
+    std::string demoted{};    // This is the cause of its demotion, such as "DiskHung", or empty.
   };
   struct Failover {
     std::int64_t ms = 0;
@@ -93,6 +94,8 @@ struct BrokerProcess {
   std::int64_t epoch = -1;  // -1: not registered yet.
   DiskState disk{};
   std::set<Throttled> throttled{};  // The first few.
+  // This counts the followers that have fetched from it since it started. Earlier releases report -1.
+  std::int64_t followers_served = -1;
 };
 
 struct StopAnswer {

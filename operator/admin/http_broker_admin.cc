@@ -56,7 +56,8 @@ ClusterView read_view(const Json& object) {
     for (const Json& row : *brokers) {
       view.brokers.push_back({field(row, "id", -1), field(row, "epoch", std::int64_t{-1}),
                               field(row, "fenced", false), field(row, "inControlledShutdown", false),
-                              field(row, "rack", std::string()), field(row, "resting", false)});
+                              field(row, "rack", std::string()), field(row, "resting", false),
+                              field(row, "demoted", std::string())});
     }
   }
   if (const auto voters = object.find("voters"); voters != object.end() && voters->is_array()) {
@@ -156,7 +157,8 @@ aio::Task<Result<BrokerProcess>> HttpBrokerAdmin::describe_broker(AdminPort port
   CO_TRY_ASSIGN(const Reply reply, co_await call(std::move(port), "GET", "/v1/broker", ""));
   CO_TRY_ASSIGN(const Json object, object_of(reply.status, reply.body, "/v1/broker"));
   co_return BrokerProcess{field(object, "id", -1), field(object, "epoch", std::int64_t{-1}),
-                          read_disk(object), read_throttled(object)};
+                          read_disk(object), read_throttled(object),
+                          field(object, "followersServed", std::int64_t{-1})};
 }
 
 aio::Task<Result<TlsInUse>> HttpBrokerAdmin::describe_tls(std::string host) {

@@ -19,6 +19,7 @@
 #include "operator/resources/kafka_cluster.h"
 #include "operator/resources/lineage.h"
 #include "operator/resources/plan.h"
+#include "operator/resources/rollout_state.h"
 
 namespace penstock::reconcile {
 
@@ -81,9 +82,12 @@ struct ClusterContext {
   struct Rollout {
     std::size_t total = 0;
     std::size_t updated = 0;
-    std::int32_t broker = -1;  // Whose stop is reserved.
-    std::string message{};     // What it waits for.
+    std::int32_t broker = -1;      // Whose stop is reserved.
+    std::string message{};         // What it waits for.
+    std::int64_t progress_ms = 0;  // A pod was last restarted, or the spec changed, at this time.
   };
+  std::map<std::string, resources::RolloutState> rollout_states{};  // The keys are pools.
+  std::string canary_wait{};  // This says what a canary has yet to show.
   std::optional<Rollout> rollout{};
   std::shared_ptr<const BalancingOutcome> balancing{};  // It is null until a step reports it (balancing.h).
   std::optional<FeatureLevels> features{};  // The finalized levels, if a broker reported them in this pass.
@@ -158,6 +162,7 @@ StepResult report_deaths(ClusterContext& context);
 StepResult find_lost_quorum(ClusterContext& context);
 StepResult observe_disks(ClusterContext& context);
 StepResult tell_racks(ClusterContext& context);
+StepResult check_quorum_placement(ClusterContext& context);
 StepResult relieve_cordoned(ClusterContext& context);
 StepResult reconcile_scale_down(ClusterContext& context);
 StepResult reconcile_quorum_voters(ClusterContext& context);

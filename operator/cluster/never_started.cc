@@ -16,6 +16,12 @@ bool is_start_error(const Json& terminated) {
   return reason == "StartError" || reason == "ContainerCannotRun";
 }
 
+bool is_formatted_claim(const Json* claim) {
+  return !kube::annotation_of(*claim, resources::kFormattedAnnotation).empty();
+}
+
+}  // namespace
+
 bool may_have_run(const Json* pod) {
   if (is_pod_ready(*pod) || running_state(*pod) != nullptr) return true;
   const Json& status = broker_status(*pod);
@@ -29,12 +35,6 @@ bool may_have_run(const Json* pod) {
   // The kubelet forgets the last state when it removes the container.
   return !has_failed_to_start && kube::number_at(status, "/restartCount", 0) > 0;
 }
-
-bool is_formatted_claim(const Json* claim) {
-  return !kube::annotation_of(*claim, resources::kFormattedAnnotation).empty();
-}
-
-}  // namespace
 
 bool has_never_started(const Deps& deps, const resources::KafkaCluster& cluster, const Json& object) {
   const kube::ObjectMeta& meta = cluster.meta;

@@ -8,6 +8,9 @@
 
 namespace penstock::reconcile {
 
+// Returns false only if the pod's status proves that its broker container has never run.
+bool may_have_run(const Json* pod);
+
 // Returns true only if every record agrees: the first-start ConfigMap exists and lists no formatted node, no
 // PVC is marked as formatted, the status has never listed the voters, and no pod has run its broker
 // container. A missing or unreadable ConfigMap proves nothing. `object` is the KafkaCluster as stored.

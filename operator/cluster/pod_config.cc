@@ -14,6 +14,9 @@ constexpr std::size_t kNamedMax = 8;
 }  // namespace
 
 std::string mounted_by_sets(const ClusterContext& context) {
+  // The ConfigMap of a reverted change still lists the dynamic configs that the operator has set.
+  if (const auto state = resources::RolloutState::of(context.any_set()); state.reverted)
+    return state.reverted->config_map;
   return mounted_config(kube::value_at(context.any_set(), "/spec/template/spec"));
 }
 

@@ -15,4 +15,10 @@ std::string why_not_running(const Json& pod);
 // Returns why the API server recently rejected a pod of the StatefulSet named `set`.
 aio::Task<std::string> why_not_made(ClusterContext& context, std::string set);
 
+// Returns a clause such as "its node a is not ready", or an empty string.
+std::string why_node_is_down(const Store& store, const Json& pod);
+
+// Returns the cause and the remedy if a deleted pod has outlived its grace period, or an empty string.
+std::string why_not_terminating(const Store& store, const Json& pod, std::int64_t wall_ms);
+
 }  // namespace penstock::reconcile

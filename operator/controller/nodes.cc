@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/controller/store.h"
+#include "operator/kube/object/conditions.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -29,7 +30,13 @@ Json trim_node(const Json& node, const std::set<std::string>& labels) {
   for (const std::string& key : labels) kept["metadata"]["labels"][key] = kube::label_of(node, key);
   if (is_cordoned(node)) kept["spec"]["unschedulable"] = true;
   if (is_out_of_service(node)) kept["spec"]["taints"] = Json::array({Json{{"key", kOutOfServiceTaint}}});
+  if (is_not_ready(node))
+    kept["status"]["conditions"] = Json::array({Json{{"type", "Ready"}, {"status", "False"}}});
   return kept;
+}
+
+bool is_not_ready(const Json& node) {
+  return kube::text_at(kube::find_condition(node, "Ready"), "/status", "True") != "True";
 }
 
 bool is_cordoned(const Json& node) {

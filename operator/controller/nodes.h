@@ -12,7 +12,7 @@ namespace penstock::reconcile {
 
 struct Store;
 
-// What is kept of a Node: these labels, and what is_cordoned() and is_out_of_service() look at. The rest is
+// What is kept of a Node: these labels, and what the next three functions look at. The rest is
 // large and changes all the time, and there may be thousands of them. A label that the node does not have is
 // kept too, as an empty one.
 kube::Json trim_node(const kube::Json& node, const std::set<std::string>& labels);
@@ -21,6 +21,9 @@ kube::Json trim_node(const kube::Json& node, const std::set<std::string>& labels
 bool is_cordoned(const kube::Json& node);
 // Somebody has said that it is shut down and that nothing runs there any more.
 bool is_out_of_service(const kube::Json& node);
+// Returns whether the node's kubelet is unhealthy or has stopped reporting. That does not prove that its pods
+// have stopped.
+bool is_not_ready(const kube::Json& node);
 
 // The node's label, as the pod has it where Kubernetes copies it (1.35), else from the node; empty when
 // neither tells.

@@ -141,6 +141,7 @@ Json build_identity(const KafkaCluster& cluster, const ClusterIdentity& identity
   if (identity.balances_on_scale) object["data"]["defaultBalancing"] = "OnScale";
   if (annotations.contains(kFirstVoterAnnotation))
     object["data"]["firstVoter"] = annotations[kFirstVoterAnnotation];
+  if (identity.reverts_rollouts) object["data"]["defaultOnFailure"] = "Revert";
   if (identity.is_guarded) object["data"]["guarded"] = "true";
   if (annotations.contains(kControllerPortAnnotation))
     object["data"]["controllerPort"] = annotations[kControllerPortAnnotation];
@@ -168,6 +169,7 @@ base::Result<ClusterIdentity> read_identity_fields(const Json& from, const char*
   if (parsed.ec != std::errc()) return fail(Errc::kCorrupt, std::string(node_id_base) + " is not a number");
   identity.balances_on_scale = kube::member_text(from, "defaultBalancing") == "OnScale" ||
                                kube::member_text(from, kDefaultBalancingAnnotation) == "OnScale";
+  identity.reverts_rollouts = kube::member_text(from, "defaultOnFailure") == "Revert";
   const std::string ids = kube::member_text(from, directory_ids);
   for (const std::string_view id : base::split_terminated(ids, ',')) identity.directory_ids.emplace_back(id);
   if (identity.directory_ids.empty()) return fail(Errc::kCorrupt, std::string(directory_ids) + " is missing");

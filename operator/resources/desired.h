@@ -58,6 +58,8 @@ struct ClusterIdentity {
   bool is_guarded = false;
   int controller_port = kControllerPort;  // See controller_port.h.
   PodDefaults pod_defaults{};
+  // If it is set, spec.rollout.onFailure defaults to Revert instead of Halt. Only the ConfigMap stores it.
+  bool reverts_rollouts = false;
 
   friend bool operator==(const ClusterIdentity&, const ClusterIdentity&) = default;
 };

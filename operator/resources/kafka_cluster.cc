@@ -98,6 +98,8 @@ base::Result<KafkaCluster> KafkaCluster::parse(const Json& object) {
   cluster.rack_topology_key = kube::text_at(spec, "/rack/topologyKey");
   cluster.lost_brokers.is_replaced = kube::text_at(spec, "/lostBrokers/policy") == "Replace";
   cluster.lost_brokers.after_ms = parse_duration_ms(kube::text_at(spec, "/lostBrokers/after")).value_or(0);
+  if (const std::string policy = kube::text_at(spec, "/rollout/onFailure"); !policy.empty())
+    cluster.reverts_rollouts = policy == "Revert";
   cluster.security = read_security(cluster.meta.name, spec);
   cluster.object_storage = read_object_storage(cluster.meta, spec);
   cluster.backups = read_backup_schedule(spec);

@@ -44,6 +44,7 @@ struct KafkaCluster {
   std::int64_t undelete_window_ms = 0;           // How long a deleted topic can be taken back.
   std::string rack_topology_key;  // The label of nodes that has the rack; empty: there are none.
   LostBrokers lost_brokers;
+  std::optional<bool> reverts_rollouts;  // This is spec.rollout.onFailure, if it is set.
   Balancing balancing;
   Security security;
   std::optional<ObjectStorage> object_storage;

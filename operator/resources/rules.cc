@@ -27,13 +27,28 @@ bool starts_with_one_of(std::string_view key, std::initializer_list<std::string_
 
 // Returns whether `key` is one of Penstock's own configs that neither the operator nor a backup sets.
 bool is_tuning_config(std::string_view key) {
-  return is_one_of(
-      key, {"penstock.disk.reserve.bytes", "penstock.fast.failover.enable", "penstock.log.format",
-            "penstock.log.level", "penstock.metrics.partitions.max", "penstock.metrics.topics.max",
-            "penstock.object.store.attempts", "penstock.object.store.retry.backoff.ms",
-            "penstock.object.store.timeout.ms", "penstock.reactors", "penstock.remote.cache.bytes",
-            "penstock.scrub.interval.ms", "penstock.share.retry.backoff.max.ms",
-            "penstock.share.retry.backoff.ms", "penstock.stop.wait.max.ms", "penstock.tail.cache.bytes.max"});
+  return is_one_of(key, {"penstock.disk.reserve.bytes",
+                         "penstock.failover.disk.timeout.ms",
+                         "penstock.failover.probation.ms",
+                         "penstock.failover.silence.timeout.ms",
+                         "penstock.failover.slow.write.ms",
+                         "penstock.failover.stall.timeout.ms",
+                         "penstock.fast.failover.enable",
+                         "penstock.index.cache.bytes.max",
+                         "penstock.log.format",
+                         "penstock.log.level",
+                         "penstock.metrics.partitions.max",
+                         "penstock.metrics.topics.max",
+                         "penstock.object.store.attempts",
+                         "penstock.object.store.retry.backoff.ms",
+                         "penstock.object.store.timeout.ms",
+                         "penstock.reactors",
+                         "penstock.remote.cache.bytes",
+                         "penstock.scrub.interval.ms",
+                         "penstock.share.retry.backoff.max.ms",
+                         "penstock.share.retry.backoff.ms",
+                         "penstock.stop.wait.max.ms",
+                         "penstock.tail.cache.bytes.max"});
 }
 
 bool min_isr_fits(const Json& self, int default_factor) {

@@ -200,6 +200,34 @@ Json spread(const Input& in) {
   return constraints;
 }
 
+Json avoid_nodes_of(int weight, Json selector) {
+  return {{"weight", weight},
+          {"podAffinityTerm",
+           {{"topologyKey", "kubernetes.io/hostname"}, {"labelSelector", std::move(selector)}}}};
+}
+
+// The scheduler ignores all spread constraints on nodes that lack one of their labels, but it still applies
+// anti-affinity there. Rules from spec.podTemplate replace these.
+void spread_further(const Input& in, Json& spec) {
+  if (spec["topologySpreadConstraints"] != spread(in)) return;
+  const std::string& rack = in.cluster.rack_topology_key;
+  if (!rack.empty() && rack != "kubernetes.io/hostname")
+    spec["topologySpreadConstraints"][0]["topologyKey"] = rack;
+  if (!kube::value_at(spec, "/affinity/podAntiAffinity").is_null() ||
+      !(kube::value_at(spec, "/affinity").is_null() || spec["affinity"].is_object()))
+    return;
+  const Json peers = {
+      {"matchLabels", {{kClusterLabel, in.cluster.meta.name}, {kComponentLabel, in.component()}}}};
+  Json terms = Json::array({avoid_nodes_of(100, peers)});
+  if (in.pool.has_brokers && in.own().controllers > 1) {
+    Json voters = {{"key", "statefulset.kubernetes.io/pod-name"}, {"operator", "In"}};
+    for (const Node& node : nodes_between(in.cluster.meta, 0, in.own(), 0, in.own().controllers))
+      voters["values"].push_back(node.pod);
+    terms.push_back(avoid_nodes_of(10, {{"matchExpressions", Json::array({std::move(voters)})}}));
+  }
+  spec["affinity"]["podAntiAffinity"]["preferredDuringSchedulingIgnoredDuringExecution"] = std::move(terms);
+}
+
 Json pod_template(const Input& in) {
   const KafkaCluster& cluster = in.cluster;
   Json json = {
@@ -233,6 +261,7 @@ Json pod_template(const Input& in) {
   // Prometheus sees each port of a pod by itself, and could not tell that "admin" now asks for a certificate.
   // After the revision: a new operator restarts no broker.
   if (in.has_keys()) json["metadata"]["annotations"]["penstock.dev/metrics-port"] = "monitor";
+  spread_further(in, json["spec"]);
   json["metadata"]["annotations"].emplace(kDefaultContainerAnnotation, kBrokerContainer);
   if (const std::string& last = in.own().restarts.last; !last.empty())
     json["metadata"]["annotations"][kRestartedAtAnnotation] = last;

@@ -46,6 +46,7 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     {"lost quorum", find_lost_quorum},
     {"disks", observe_disks},
     {"racks", tell_racks},
+    {"quorum placement", check_quorum_placement},
     {"cordons", relieve_cordoned},
     // Before all that may end the pass: nobody keeps a right for that.
     {"orphaned users", remove_orphaned_users},

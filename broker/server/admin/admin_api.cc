@@ -8,6 +8,7 @@
 
 #include "base/net/host_check.h"
 #include "broker/health/demotion.h"
+#include "broker/replication/isr_state.h"
 #include "broker/server/env/json_text.h"
 
 namespace penstock::server {
@@ -135,6 +136,15 @@ std::optional<net::HttpReply> AdminAccess::refuse(const net::HttpRequest& reques
                  "token from penstock.admin.token.file");
 }
 
+bool AdminApi::should_reload_token(const net::HttpRequest& request) {
+  const base::MonoTime now = parts_.reactor.now();
+  if (access_.token.empty() || request.authorization.empty() || now < may_reload_at_ ||
+      is_same(request.authorization, "Bearer " + access_.token))
+    return false;
+  may_reload_at_ = now + base::seconds(1);
+  return true;
+}
+
 const metadata::PartitionHealth& AdminApi::health() {
   auto image = parts_.metadata.images().current();
   if (image != counted_) {
@@ -175,11 +185,12 @@ net::HttpReply AdminApi::describe_broker() const {
   const std::int64_t refused = is_full ? count_led(*parts_.metadata.images().current(), parts_.node) : 0;
   return json(200, fmt::format(R"({{"id":{},"epoch":{},"incarnation":{},"state":{},"diskFull":{},)"
                                R"("refusedPartitions":{},"mendedSegments":{},"damagedSegments":{},)"
-                               R"("damage":[{}],"throttled":[{}]}})",
+                               R"("damage":[{}],"throttled":[{}],"followersServed":{}}})",
                                parts_.node, epoch, json_string(parts_.incarnation.to_string()),
                                json_string(parts_.state()), is_full, refused, damage.mended, damage.segments,
                                losses_text(damage.losses),
-                               throttled_text(parts_.quotas.throttled(parts_.reactor.now()))));
+                               throttled_text(parts_.quotas.throttled(parts_.reactor.now())),
+                               replication::followers_served()));
 }
 
 net::HttpReply AdminApi::describe_cluster() {

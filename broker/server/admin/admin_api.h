@@ -64,6 +64,10 @@ class AdminApi {
 
   aio::Task<net::HttpReply> answer(net::HttpRequest request);
   const AdminAccess& access() const { return access_; }
+  // Returns whether the token file should be read again, because the request has another token. That happens
+  // at most once per second.
+  bool should_reload_token(const net::HttpRequest& request);
+  void set_token(std::string token) { access_.token = std::move(token); }
 
  private:
   // Counted once for each image.
@@ -82,7 +86,8 @@ class AdminApi {
   net::HttpReply not_controller() const;
 
   const Parts parts_;
-  const AdminAccess access_;
+  AdminAccess access_;
+  base::MonoTime may_reload_at_ = base::MonoTime::min();
   metadata::ImagePtr counted_;
   metadata::PartitionHealth health_;
 };

@@ -32,6 +32,7 @@ replication::LocalReplica local_replica(const metadata::Topic& topic, std::int32
   replica.leader_epoch = kafka::LeaderEpoch(partition.leader_epoch);
   replica.partition_epoch = kafka::PartitionEpoch(partition.partition_epoch);
   replica.is_leader_recovering = partition.leader_recovery_state != 0;
+  replica.is_dispensable = !partition.is_in_isr(self) && std::ranges::count(partition.elr, self.value()) == 0;
   return replica;
 }
 

@@ -97,10 +97,15 @@ spec:
       nodeSelector:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
+      {{- /* By default, Kubernetes waits five minutes before it replaces the pods of a failed node. */}}
+      {{- $tolerations := .Values.tolerations | default list }}
+      {{- range $key := list "node.kubernetes.io/not-ready" "node.kubernetes.io/unreachable" }}
+      {{- if not (contains $key (toJson $.Values.tolerations)) }}
+      {{- $tolerations = append $tolerations (dict "key" $key "operator" "Exists" "effect" "NoExecute" "tolerationSeconds" 10) }}
       {{- end }}
+      {{- end }}
+      tolerations:
+        {{- toYaml $tolerations | nindent 8 }}
       {{- with .Values.affinity }}
       affinity:
         {{- toYaml . | nindent 8 }}

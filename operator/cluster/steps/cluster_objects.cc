@@ -4,6 +4,7 @@
 
 #include "operator/cluster/cluster_context.h"
 #include "operator/cluster/former_listeners.h"
+#include "operator/cluster/staged_rollout.h"
 #include "operator/controller/logger.h"
 #include "operator/resources/pod_template.h"
 
@@ -71,6 +72,7 @@ StepResult reconcile_stateful_sets(ClusterContext& context) {
                                              context.config_map_name, context.deps.options);
     context.pod_revisions[{pool.name, context.config_map_name}] =
         set["spec"]["template"]["metadata"]["annotations"][resources::kPodRevisionAnnotation];
+    co_await stage_rollout(context, pool.name, set, outcome);
     const std::int32_t before = context.live_plan(pool.name).replicas;
     const std::int32_t after = context.plan.at(pool.name).replicas;
     if (before > 0 && before != after) {

@@ -91,6 +91,7 @@ Json broker_rows(const ClusterContext& context, int& ready) {
       const auto* broker = context.view->find(context.node_id_of(*pod));
       row["fenced"] = broker == nullptr || broker->is_fenced;
       if (broker != nullptr && !broker->rack.empty()) row["rack"] = broker->rack;
+      if (broker != nullptr && !broker->demoted.empty()) row["demoted"] = broker->demoted;
     }
     if (const std::string ip = kube::text_at(*pod, "/status/podIP"); !ip.empty()) {
       const auto served = resources::listeners_of(*pod);
@@ -318,6 +319,7 @@ void add_rollout(const ClusterContext& context, Json& status) {
     return;
   }
   status["rollout"] = {{"podsTotal", context.rollout->total}, {"podsUpdated", context.rollout->updated}};
+  status["rollout"]["lastProgressTime"] = kube::rfc3339(context.rollout->progress_ms);
   if (!context.rollout->message.empty()) status["rollout"]["message"] = context.rollout->message;
   if (context.rollout->broker >= 0) status["rollout"]["brokerId"] = context.rollout->broker;
 }

@@ -122,6 +122,7 @@ StepResult take_up_or_make(ClusterContext& context) {
   } else {
     context.identity = plan_voters(context.plan);
     context.identity.balances_on_scale = remains.sets.empty() && remains.claims.empty();
+    context.identity.reverts_rollouts = context.identity.balances_on_scale;
     // Pods that run already are not restarted for a default.
     context.identity.is_guarded = context.deps.options.guards_new_clusters && remains.sets.empty();
     if (remains.sets.empty()) {

@@ -7,6 +7,7 @@
 #include "operator/cluster/cluster_context.h"
 #include "operator/controller/logger.h"
 #include "operator/kube/object/conditions.h"
+#include "operator/resources/admin_secret.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -18,8 +19,27 @@ constexpr base::Duration kTroubleInterval = base::seconds(3);
 
 bool is_well(const ClusterView& view) {
   return view.under_replicated == 0 && view.under_min_isr == 0 && view.offline == 0 && view.controller >= 0 &&
-         std::all_of(view.brokers.begin(), view.brokers.end(),
-                     [&](const ClusterView::Broker& broker) { return view.is_serving(broker.id); });
+         std::all_of(view.brokers.begin(), view.brokers.end(), [&](const ClusterView::Broker& broker) {
+           return view.is_serving(broker.id) && broker.demoted.empty();
+         });
+}
+
+void add_demotions(const ClusterView& view, StepOutcome& outcome) {
+  for (const ClusterView::Broker& broker : view.brokers) {
+    if (broker.demoted.empty()) continue;
+    const std::string id = std::to_string(broker.id);
+    outcome.findings.push_back({Severity::kDegraded, "BrokerDemoted",
+                                "Broker " + id + " is demoted with cause " + broker.demoted +
+                                    ", so other brokers lead its partitions until it has recovered",
+                                id});
+  }
+}
+
+Finding token_rejected(const ClusterContext& context) {
+  return {Severity::kDegraded, "AdminTokenRejected",
+          "Brokers reject the token in Secret " + resources::admin_secret_name(context.cluster) +
+              ", which was changed or recreated. They accept it when the kubelet has updated their volumes, "
+              "usually within two minutes. If this persists, delete their pods one at a time"};
 }
 
 }  // namespace
@@ -107,6 +127,7 @@ StepResult observe_brokers(ClusterContext& context) {
     ports.emplace(!is_pod_ready(*pod) ? 2 : context.node_id_of(*pod) != last, std::move(port));
   }
   std::size_t asked = 0;
+  bool is_token_rejected = false;
   // One that is cut off hears no controller, though the others have one.
   for (auto port = ports.begin();
        port != ports.end() && asked < kBrokersAskedMax && (!context.view || context.view->controller < 0);
@@ -115,6 +136,7 @@ StepResult observe_brokers(ClusterContext& context) {
     if (!view)
       log.debug("Failed to get the state of KafkaCluster {} from a broker: {}", context.cluster.meta.key(),
                 view.error().what());
+    is_token_rejected = is_token_rejected || (!view && view.error().code() == base::Errc::kPermissionDenied);
     if (view && (!context.view || view->controller >= 0)) context.view = std::move(*view);
   }
   const auto controller = context.controller_port();
@@ -122,8 +144,13 @@ StepResult observe_brokers(ClusterContext& context) {
     auto view = co_await context.deps.brokers.describe_cluster(*controller);
     if (view && view->is_active_controller) context.view = std::move(*view);
   }
-  const bool has_trouble = context.lacks_controller() || (context.view && !is_well(*context.view));
-  co_return StepOutcome::go_on().again_in(has_trouble ? kTroubleInterval : base::Duration::zero());
+  const bool has_trouble =
+      is_token_rejected || context.lacks_controller() || (context.view && !is_well(*context.view));
+  StepOutcome outcome =
+      StepOutcome::go_on().again_in(has_trouble ? kTroubleInterval : base::Duration::zero());
+  if (context.view) add_demotions(*context.view, outcome);
+  if (is_token_rejected) outcome.findings.push_back(token_rejected(context));
+  co_return outcome;
 }
 
 }  // namespace penstock::reconcile

@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/cluster/cluster_context.h"
+#include "operator/controller/nodes.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
 
@@ -19,6 +20,9 @@ namespace {
 constexpr std::int64_t kRefusalMs = 20 * 60'000;
 // Of brokers that are asked for it in a pass.
 constexpr std::size_t kPodsAskedMax = 3;
+constexpr std::int64_t kTerminationSlackMs = 30'000;
+// No watch event marks the moment at which a terminating pod is overdue.
+constexpr auto kTerminationCheckInterval = base::seconds(10);
 
 // Empty for a container that runs or is on its way. In words that stay the same while the kubelet tries
 // again.
@@ -27,6 +31,11 @@ std::string why_waiting(const Json& status) {
   const std::string reason = kube::text_at(status, "/state/waiting/reason");
   if (reason == "ErrImagePull" || reason == "ImagePullBackOff" || reason == "InvalidImageName")
     return name + ": failed to pull image " + kube::text_at(status, "/image");
+  const bool was_oom_killed =
+      kube::text_at(status, "/state/terminated/reason") == "OOMKilled" ||
+      (reason == "CrashLoopBackOff" && kube::text_at(status, "/lastState/terminated/reason") == "OOMKilled");
+  if (was_oom_killed)
+    return name + " was OOMKilled because it exceeded its memory limit. Raise that limit in spec.resources";
   if (reason == "CrashLoopBackOff") {
     const std::int64_t code = kube::number_at(status, "/lastState/terminated/exitCode", 0);
     return name + " is in CrashLoopBackOff with exit code " + std::to_string(code) +
@@ -37,6 +46,26 @@ std::string why_waiting(const Json& status) {
 }
 
 }  // namespace
+
+std::string why_node_is_down(const Store& store, const Json& pod) {
+  const std::string node = kube::text_at(pod, "/spec/nodeName");
+  if (!is_not_ready(store.nodes.find("", node))) return {};
+  return "its node " + node + " is not ready";
+}
+
+std::string why_not_terminating(const Store& store, const Json& pod, std::int64_t wall_ms) {
+  // The timestamp is the end of the grace period.
+  const auto deadline = kube::parse_rfc3339(kube::text_at(pod, "/metadata/deletionTimestamp"));
+  if (!deadline || wall_ms < *deadline + kTerminationSlackMs) return {};
+  const std::string what = "Pod " + kube::name_of(pod) + " is stuck in Terminating";
+  const std::string node = kube::text_at(pod, "/spec/nodeName");
+  if (const Json& finalizers = kube::list_at(pod, "/metadata/finalizers"); !finalizers.empty())
+    return what + " with the finalizers " + finalizers.dump() + ". Repair their controllers, or remove them";
+  const std::string why = why_node_is_down(store, pod);
+  return what + (why.empty() ? " on node " + node : " because " + why) +
+         ". Repair the node. If it is shut down, run: kubectl taint node " + node +
+         " node.kubernetes.io/out-of-service=nodeshutdown:NoExecute";
+}
 
 std::string why_not_running(const Json& pod) {
   const Json& scheduled = kube::find_condition(pod, "PodScheduled");
@@ -128,9 +157,17 @@ StepResult explain_pods(ClusterContext& context) {
   const auto note = [&](const std::string& pod, const std::string& why) {
     if (!why.empty() && ++count == 1) first = "Pod " + pod + ": " + why;
   };
-  for (const Json* pod : context.all_pods())
-    if (!is_pod_ready(*pod) && !kube::is_being_deleted(*pod))
-      note(kube::name_of(*pod), why_not_running(*pod));
+  StepOutcome outcome = StepOutcome::go_on();
+  for (const Json* pod : context.all_pods()) {
+    if (std::string why = why_not_terminating(context.deps.store, *pod, context.wall_ms); !why.empty()) {
+      outcome.findings.push_back(
+          {Severity::kDegraded, "PodStuckTerminating", std::move(why), kube::uid_of(*pod)});
+    } else if (kube::is_being_deleted(*pod)) {
+      outcome.look_again = kTerminationCheckInterval;
+    } else if (why = why_node_is_down(context.deps.store, *pod); !why.empty() || !is_pod_ready(*pod)) {
+      note(kube::name_of(*pod), why.empty() ? why_not_running(*pod) : why);
+    }
+  }
   // Names: what the store has may change while a call is under way.
   std::vector<std::pair<std::string, std::string>> missing;
   for (const Json* set :
@@ -146,9 +183,9 @@ StepResult explain_pods(ClusterContext& context) {
   // It is the same for all of them.
   if (!missing.empty()) note(missing.front().second, co_await why_not_made(context, missing.front().first));
   for (const auto& [pod, why] : co_await ask_outsiders(context)) note(pod, why);
-  if (count == 0) co_return StepOutcome::go_on();
+  if (count == 0) co_return outcome;
   if (count > 1) first += " (" + std::to_string(count - 1) + " more not running)";
-  co_return StepOutcome::go_on().with({Severity::kDegraded, "PodsDoNotRun", std::move(first)});
+  co_return std::move(outcome).with({Severity::kDegraded, "PodsDoNotRun", std::move(first)});
 }
 
 }  // namespace penstock::reconcile

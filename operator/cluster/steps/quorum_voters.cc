@@ -6,6 +6,8 @@
 
 #include "operator/admin/quorum.h"
 #include "operator/cluster/cluster_context.h"
+#include "operator/cluster/never_started.h"
+#include "operator/cluster/pod_trouble.h"
 #include "operator/controller/logger.h"
 #include "operator/resources/first_start.h"
 
@@ -21,6 +23,27 @@ struct Change {
   std::set<std::int32_t> leaving;
 };
 
+// Returns the live plan without the last nodes that never joined the cluster, for example because a quota
+// rejected their pods. A removal that waited for those would never end.
+resources::PoolPlan joined_plan(const ClusterContext& context, const resources::PoolPlan& asked) {
+  resources::PoolPlan live = context.live_plan(asked.pool);
+  if (!context.view || !context.view->is_active_controller || context.view->voters.empty()) return live;
+  while (live.replicas > asked.replicas) {
+    const std::int32_t id = nodes_between(context.cluster.meta, context.identity.node_id_base, live,
+                                          live.replicas - 1, live.replicas)
+                                .front()
+                                .id;
+    const Json* pod = context.pod_of(id);
+    // The status of a pod that is about to start may be out of date.
+    const bool may_join = pod != nullptr && (may_have_run(pod) || why_not_running(*pod).empty());
+    if (may_join || context.view->find(id) != nullptr || std::ranges::count(context.view->voters, id) > 0)
+      break;
+    --live.replicas;
+  }
+  live.controllers = std::min(live.controllers, live.replicas);
+  return live;
+}
+
 Change look_at_plan(const ClusterContext& context) {
   const auto& meta = context.cluster.meta;
   Change change{.asked = context.plan};
@@ -30,7 +53,7 @@ Change look_at_plan(const ClusterContext& context) {
   };
   for (const resources::PoolPlan& pool : context.plan.pools) {
     add(change.staying, pool, 0, pool.controllers);
-    add(change.leaving, pool, pool.controllers, context.live_plan(pool.pool).controllers);
+    add(change.leaving, pool, pool.controllers, joined_plan(context, pool).controllers);
   }
   return change;
 }
@@ -90,7 +113,7 @@ base::Result<std::string> wait_or_fail(const base::Error& error) {
 void plan_leaving(ClusterContext& context, const Change& change, bool may_join) {
   std::string before;
   for (resources::PoolPlan& pool : context.plan.pools) {
-    const resources::PoolPlan live = context.live_plan(pool.pool);
+    const resources::PoolPlan live = joined_plan(context, change.asked.at(pool.pool));
     if (live.controllers <= change.asked.at(pool.pool).controllers) continue;
     pool.controllers = live.controllers;
     pool.may_join = may_join;

@@ -5,64 +5,44 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/admin/quorum.h"
+#include "operator/cluster/canary.h"
 #include "operator/cluster/cluster_context.h"
 #include "operator/cluster/expansion_state.h"
 #include "operator/cluster/pod_config.h"
+#include "operator/cluster/pod_revisions.h"
+#include "operator/cluster/pod_trouble.h"
 #include "operator/controller/live_objects.h"
 #include "operator/controller/logger.h"
+#include "operator/kube/object/rfc3339.h"
 
 namespace penstock::reconcile {
 namespace {
 
 constexpr const char* kHolder = "penstock-operator";
 constexpr auto kRollInterval = base::seconds(2);
+// A rollout that has restarted no pod for this long is stalled.
+constexpr std::int64_t kRolloutStallMs = 10 * 60'000;
+// The pod that was restarted last has this long to repair the cluster before the next one is forced.
+constexpr std::int64_t kForcedRestartIntervalMs = 45'000;
+constexpr std::int64_t kUnexplainedOutageMaxMs = 5 * 60'000;
+// A replica that catches up is making progress, which may take much longer.
+constexpr std::int64_t kCatchUpStallMs = 60 * 60'000;
 
-PodStart start_of(const ClusterContext& context, const Json& pod) {
-  const resources::Node node = context.node_of(pod);
-  const resources::PoolPlan* plan = context.plan.find(node.pool);
-  const resources::PoolPlan started = resources::plan_in_arguments(pod);
-  const bool has_left = plan != nullptr && plan->may_join && !started.may_join &&
-                        node.ordinal >= plan->first + plan->controllers;
-  return {node.pool, mounted_config(kube::value_at(pod, "/spec")), has_left ? started.controllers : 0};
+bool is_abandoned(const ClusterContext& context, const Json& pod) {
+  const auto state = context.rollout_states.find(context.node_of(pod).pool);
+  return state != context.rollout_states.end() &&
+         state->second.abandoned.contains(resources::revision_of(pod));
 }
 
-// As the pool's pods were planned when voters had left the quorum and had the role still.
-resources::Plan plan_of(const ClusterContext& context, const PodStart& start) {
-  resources::Plan plan = context.plan;
-  if (start.former_controllers == 0) return plan;
-  if (plan.bootstrap.empty())
-    plan.bootstrap =
-        controller_addresses(context.cluster.meta, context.plan, context.identity.controller_port);
-  const auto own = std::ranges::find(plan.pools, start.pool, &resources::PoolPlan::pool);
-  own->controllers = start.former_controllers;
-  own->may_join = false;
-  return plan;
-}
-
-// A pod may have been started with another configuration, if the brokers were told since what is new in it,
-// or to leave the quorum. What its revision would be with that is found once for all pods that were started
-// so.
-void learn_former_revisions(ClusterContext& context) {
-  for (const Json* pod : context.all_pods()) {
-    const PodStart start = start_of(context, *pod);
-    const auto& pools = context.cluster.pools;
-    const auto pool = std::ranges::find(pools, start.pool, &resources::Pool::name);
-    if (pool == pools.end() || context.pod_revisions.contains(start) ||
-        !outdated_properties(context, *pod).empty())
-      continue;
-    const Json set = resources::build_stateful_set(context.cluster, *pool, plan_of(context, start),
-                                                   context.identity, start.config_map, context.deps.options);
-    context.pod_revisions[start] =
-        kube::annotation_of(kube::value_at(set, "/spec/template"), resources::kPodRevisionAnnotation);
-  }
+bool is_reverted(const ClusterContext& context) {
+  return std::ranges::any_of(context.rollout_states,
+                             [](const auto& entry) { return entry.second.reverted.has_value(); });
 }
 
 bool is_current(const ClusterContext& context, const Json& pod) {
-  const PodStart start = start_of(context, pod);
-  const auto wanted = context.pod_revisions.find(start);
-  return wanted != context.pod_revisions.end() &&
-         kube::annotation_of(pod, resources::kPodRevisionAnnotation) == wanted->second &&
-         !resources::is_restart_due(context.plan.at(start.pool).restarts.last, pod);
+  if (is_reverted(context)) return !is_abandoned(context, pod);
+  return has_wanted_revision(context, pod) &&
+         !resources::is_restart_due(context.plan.at(context.node_of(pod).pool).restarts.last, pod);
 }
 
 // A pod as it was seen: what the store has may change while a call is under way.
@@ -74,11 +54,13 @@ struct Pod {
   bool has_broker = true;    // Else it is a controller alone.
   // Somebody has deleted it, and it goes when the pod stops.
   bool is_volume_going = false;
+  bool is_abandoned = false;
 };
 
 struct Pods {
   std::vector<Pod> outdated;       // In the order in which they are replaced.
   std::string stopping;            // The name of one.
+  std::string stuck;               // This says why one of them does not terminate.
   std::string unwanted;            // Of one that the StatefulSet stops, and does not start again.
   std::string not_ready;           // Of one that is current and does not serve.
   std::string behind;              // Of one that is current, serves and has replicas to catch up yet.
@@ -86,6 +68,8 @@ struct Pods {
   bool is_any_broker_ready = false;
   bool is_any_controller_ready = false;  // Of those that are nothing else.
   std::size_t total = 0;
+  std::size_t ready = 0;
+  std::size_t running = 0;
 };
 
 // While voters leave the quorum, those that stay are not restarted.
@@ -106,10 +90,17 @@ Pods look_at_pods(const ClusterContext& context) {
     const resources::Node node = context.node_of(*json);
     const Json& claim = context.deps.store.claims.find(context.cluster.meta.ns, node.claim);
     const Pod pod{kube::read_meta(*json),          node.id,           is_pod_ready(*json),
-                  running_state(*json) != nullptr, has_broker(*json), kube::is_being_deleted(claim)};
+                  running_state(*json) != nullptr, has_broker(*json), kube::is_being_deleted(claim),
+                  is_abandoned(context, *json)};
     ++pods.total;
+    pods.ready += pod.is_ready;
+    pods.running += (pod.is_ready || pod.has_process) && why_node_is_down(context.deps.store, *json).empty();
     bool& is_any_ready = pod.has_broker ? pods.is_any_broker_ready : pods.is_any_controller_ready;
     is_any_ready = is_any_ready || pod.is_ready;
+    if (std::string why = why_not_terminating(context.deps.store, *json, context.wall_ms); !why.empty()) {
+      pods.stuck = std::move(why);
+      continue;
+    }
     if (pod.meta.is_deleting) pods.stopping = pod.meta.name;
     // The StatefulSet stops it, and does not start it again.
     if (!context.plan.has_place(node)) {
@@ -130,7 +121,8 @@ Pods look_at_pods(const ClusterContext& context) {
   // that need them; the active one last, so that it changes once.
   const auto rank = [&](const Pod& pod) {
     const bool is_controller = context.view && pod.node_id == context.view->controller;
-    return std::tuple(pod.is_volume_going, pod.is_ready ? 1 + is_controller : 0, pod.has_broker, pod.node_id);
+    return std::tuple(pod.is_volume_going, pod.is_ready || pod.has_process, !pod.is_abandoned,
+                      pod.is_ready ? 1 + is_controller : 0, pod.has_broker, pod.node_id);
   };
   std::sort(pods.outdated.begin(), pods.outdated.end(),
             [&](const Pod& x, const Pod& y) { return rank(x) < rank(y); });
@@ -138,6 +130,7 @@ Pods look_at_pods(const ClusterContext& context) {
 }
 
 std::string describe_restart(const ClusterContext& context, const Json& pod) {
+  if (is_reverted(context)) return "the pod template, which was reverted";
   // A pod of the current revision restarts only to finish a volume expansion.
   return is_current(context, pod) ? "the size of PVC " + context.node_of(pod).claim
                                   : what_restart_changes(context, pod);
@@ -148,6 +141,7 @@ StepResult replace(ClusterContext& context, Pod pod) {
   const std::string changes = live == nullptr ? "the pod template" : describe_restart(context, *live);
   log.info("Restarting pod {} to apply changes to {}", pod.meta.key(), changes);
   context.rollout->message = "Restarting pod " + pod.meta.name + " to apply the new configuration";
+  context.rollout->progress_ms = context.wall_ms;
   kube::DeleteOptions only_this;
   only_this.uid = pod.meta.uid;
   const auto removed =
@@ -175,6 +169,9 @@ aio::Task<base::Result<std::string>> why_not_by_quorum(ClusterContext& context, 
 aio::Task<base::Result<std::string>> why_not_stop(ClusterContext& context, const Pod& pod) {
   const std::int32_t id = pod.node_id;
   if (!pod.has_broker) co_return co_await why_not_by_quorum(context, id);
+  if (!context.view)
+    co_return "Waiting to restart broker " + std::to_string(id) +
+        ": no broker has reported the cluster state";
   const auto controller = context.controller_port();
   if (!controller)
     co_return std::string("No active controller is available to approve the restart of broker ") +
@@ -206,6 +203,55 @@ bool is_any_serving(const ClusterContext& context) {
          });
 }
 
+bool has_been_unavailable(const ClusterContext& context) {
+  const Json& available = kube::find_condition(*context.object, "Available");
+  const auto since_ms = kube::parse_rfc3339(kube::text_at(available, "/lastTransitionTime"));
+  return kube::text_at(available, "/status") == "False" && since_ms &&
+         context.wall_ms - *since_ms >= kForcedRestartIntervalMs;
+}
+
+// Returns whether the cluster is impaired in a way that only the restart of the suspect pod can repair. The
+// controller would refuse that restart indefinitely.
+aio::Task<bool> must_force_restart(ClusterContext& context, const Pods& pods) {
+  const Pod& next = pods.outdated.front();
+  const std::int64_t waited_ms = context.wall_ms - context.rollout->progress_ms;
+  if (!next.is_abandoned || !context.view || pods.running < static_cast<std::size_t>(context.plan.nodes()) ||
+      waited_ms < kForcedRestartIntervalMs)
+    co_return false;
+  if (!next.is_ready && pods.ready + 1 == pods.total) co_return true;
+  // No restarted pod becomes ready without a controller.
+  if (!has_been_unavailable(context) || (!pods.not_ready.empty() && !context.lacks_controller()))
+    co_return false;
+  // A restarted pod that is catching up would explain the impairment too.
+  if (waited_ms >= kUnexplainedOutageMaxMs && pods.behind.empty()) co_return true;
+  co_return next.has_broker && !co_await answers_probe(context, next.node_id);
+}
+
+StepResult force_restart(ClusterContext& context, Pod pod) {
+  CO_TRY_ASSIGN(const std::string refusal, co_await why_not_stop(context, pod));
+  CO_TRY_ASSIGN(StepOutcome outcome, co_await replace(context, pod));
+  if (refusal.empty()) co_return outcome;
+  co_return std::move(outcome).with(
+      {Severity::kWarning, "RestartForced",
+       "Restarting pod " + pod.meta.name +
+           " without the controller's approval, because the cluster is impaired and "
+           "the pod runs a configuration that was rolled back",
+       pod.meta.uid});
+}
+
+// Returns what a pod with an unverified revision has yet to show, unless that pod is `next`.
+std::string why_wait_for_canary(const ClusterContext& context, const Pod& next) {
+  for (const auto& [pool, state] : context.rollout_states) {
+    if (!state.needs_canary || state.reverted) continue;
+    for (const Json* pod : pods_of_pool(context, pool)) {
+      if (!has_wanted_revision(context, *pod) || kube::name_of(*pod) == next.meta.name) continue;
+      return context.canary_wait.empty() ? "Waiting for canary pod " + kube::name_of(*pod)
+                                         : context.canary_wait;
+    }
+  }
+  return {};
+}
+
 // The next pod that may be stopped is; otherwise rollout->message says what it waits for.
 StepResult roll_next(ClusterContext& context, Pods pods) {
   const Pod& next = pods.outdated.front();
@@ -226,8 +272,13 @@ StepResult roll_next(ClusterContext& context, Pods pods) {
       next.has_broker ? pods.is_any_broker_ready || is_any_serving(context) : pods.is_any_controller_ready;
   const bool is_alone = context.plan.nodes() == 1 || (!is_any_ready && pods.not_ready.empty());
   if (is_alone || (!next.is_ready && !next.has_process)) co_return co_await replace(context, next);
+  if (co_await must_force_restart(context, pods)) co_return co_await force_restart(context, next);
   if (!pods.not_ready.empty()) {
     message = "Waiting for restarted pod " + pods.not_ready + " to become ready";
+    co_return StepOutcome::go_on();
+  }
+  if (!pods.stuck.empty()) {
+    message = "Waiting for a pod to terminate";
     co_return StepOutcome::go_on();
   }
   if (pods.total < static_cast<std::size_t>(context.plan.nodes())) {
@@ -243,6 +294,8 @@ StepResult roll_next(ClusterContext& context, Pods pods) {
               " s, because clients may still have its old IP address cached.";
     co_return StepOutcome::go_on();
   }
+  message = why_wait_for_canary(context, next);
+  if (!message.empty()) co_return StepOutcome::go_on();
   CO_TRY_ASSIGN(std::string reason, co_await why_not_stop(context, next));
   if (reason.empty()) co_return co_await replace(context, next);
   // The controller waits for that, but not for ever: a replica may have nobody to catch up with.
@@ -262,7 +315,35 @@ std::set<std::string> configs_in_use(const ClusterContext& context) {
     if (pool.replicas > 0)
       names.insert(mounted_config(kube::value_at(context.live_set(pool.pool), "/spec/template/spec")));
   }
+  for (const auto& [pool, state] : context.rollout_states) {
+    if (!state.last_good.empty())
+      names.insert(mounted_config(kube::value_at(Json::parse(state.last_good), "/spec")));
+  }
   return names;
+}
+
+std::int64_t last_progress_ms(const ClusterContext& context) {
+  const Json& status = kube::object_at(*context.object, "/status");
+  const bool is_unchanged =
+      kube::number_at(status, "/observedGeneration", 0) == context.cluster.meta.generation &&
+      kube::number_at(status, "/rollout/podsUpdated", -1) ==
+          static_cast<std::int64_t>(context.rollout->updated);
+  const auto stored = kube::parse_rfc3339(kube::text_at(status, "/rollout/lastProgressTime"));
+  return is_unchanged && stored ? std::min(*stored, context.wall_ms) : context.wall_ms;
+}
+
+Finding describe_progress(const ClusterContext& context, const Pods& pods) {
+  const std::string& message = context.rollout->message;
+  if (!pods.stuck.empty()) return blocked("RolloutStalled", "The rolling restart is blocked. " + pods.stuck);
+  const std::int64_t limit_ms = pods.behind.empty() ? kRolloutStallMs : kCatchUpStallMs;
+  if (context.wall_ms - context.rollout->progress_ms < limit_ms) return progressing(message);
+  return blocked(
+      "RolloutStalled",
+      "The rolling restart has restarted no pod for " + std::to_string(limit_ms / 60'000) + " minutes. " +
+          message + (message.ends_with('.') ? "" : ".") +
+          " Run 'penstock doctor' to find the cause. If the last change is the cause, revert it. To "
+          "continue without the safety checks, delete pod " +
+          pods.outdated.front().meta.name + ".");
 }
 
 }  // namespace
@@ -274,12 +355,23 @@ StepResult roll_pods(ClusterContext& context) {
   Pods pods = look_at_pods(context);
   if (pods.outdated.empty()) {
     co_await release_last(context);
+    // Steps that wait for the new configuration must not take a revert for its completion.
+    if (is_reverted(context)) {
+      context.rollout = {pods.total, 0};
+      context.rollout->message = "The change was reverted because its canary failed";
+      context.rollout->progress_ms = last_progress_ms(context);
+    }
     if (pods.unwanted.empty()) co_return StepOutcome::go_on();
     co_return StepOutcome::go_on().with(progressing("Waiting for pod " + pods.unwanted + " to terminate"));
   }
   context.rollout = {pods.total, pods.total - pods.outdated.size()};
-  CO_TRY_ASSIGN(StepOutcome outcome, co_await roll_next(context, std::move(pods)));
-  co_return std::move(outcome).again_in(kRollInterval).with(progressing(context.rollout->message));
+  context.rollout->progress_ms = last_progress_ms(context);
+  CO_TRY_ASSIGN(StepOutcome outcome, co_await roll_next(context, pods));
+  Finding progress = describe_progress(context, pods);
+  // A failed canary is the more specific cause.
+  if (std::ranges::count(context.findings, Severity::kBlocked, &Finding::severity) > 0)
+    progress = progressing(progress.message);
+  co_return std::move(outcome).again_in(kRollInterval).with(std::move(progress));
 }
 
 StepResult remove_old_configs(ClusterContext& context) {

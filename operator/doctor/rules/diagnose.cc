@@ -120,9 +120,10 @@ const Gauges* Case::earlier_gauges(std::int32_t broker) const {
 }
 
 void blame_broker(const Case& found, Finding& effect, std::int32_t broker) {
-  found.blame(effect, broker_name(broker),
-              {"DiskFull", "DiskNearlyFull", "DiskFailed", "DiskSlow", "BrokerDown", "BrokerHangs",
-               "BrokerCutOff", "WrongAdvertisedAddress", "CertificateExpired", "FilesRunOut"});
+  found.blame(
+      effect, broker_name(broker),
+      {"DiskFull", "DiskNearlyFull", "DiskFailed", "DiskSlow", "BrokerDown", "BrokerHangs", "BrokerCutOff",
+       "BrokerDemoted", "WrongAdvertisedAddress", "CertificateExpired", "FilesRunOut"});
 }
 
 Report diagnose(const Facts& before, const Facts& now) {

@@ -69,6 +69,7 @@ struct Gauges {
   std::map<std::string, Calls> disk_calls;               // By kind: "read", "flush".
   std::map<std::string, std::int64_t> certificate_ends;  // By listener.
   std::vector<Throttled> throttled;
+  std::map<std::int32_t, std::string> demotions{};  // The active controller lists the cause for each broker.
   ObjectStorageMetrics object_storage{};
 };
 
@@ -197,6 +198,7 @@ struct ResourceFacts {
     std::string lost{};                  // What to do about a volume that is gone.
     std::vector<std::string> damage{};
     bool has_sidecar = false;
+    std::string demotion{};  // This is the cause, if the broker is demoted.
 
     // Returns what kubectl needs to select the broker's container in a pod that has no default container.
     const char* container_option() const { return has_sidecar ? " -c broker" : ""; }

@@ -159,6 +159,29 @@ void check_broker(Case& found, std::int32_t id, const BrokerFacts& broker) {
   }
 }
 
+std::string demotion_of(const Facts& facts, std::int32_t id) {
+  for (const auto& [reporter, broker] : facts.brokers) {
+    if (broker.gauges && broker.gauges->demotions.contains(id)) return broker.gauges->demotions.at(id);
+  }
+  return facts.pod(id) == nullptr ? "" : facts.pod(id)->demotion;
+}
+
+void check_demotion(Case& found, std::int32_t id) {
+  const std::string cause = demotion_of(found.now, id);
+  // Other rules report a silent broker.
+  if (cause.empty() || cause == "Silent") return;
+  Finding& finding = found.add("BrokerDemoted", Severity::kWarning, broker_name(id),
+                               fmt::format("Broker {} is demoted with cause {}", id, cause));
+  finding.evidence = {
+      "The controller has moved its leaderships to other brokers. It is restored after it has been healthy "
+      "for its probation"};
+  const char* part = cause.starts_with("Disk") ? "the latency of its volume"
+                     : cause == "Unreachable"
+                         ? "that the other brokers can connect to its inter-broker listener"
+                         : "its CPU and memory limits";
+  finding.remedies = {{fmt::format("Check {}, and read its log", part), found.log_of(id)}};
+}
+
 void tell_no_quorum(Case& found) {
   const Facts& now = found.now;
   Finding& finding = found.add(
@@ -201,7 +224,10 @@ void check_bootstrap(Case& found) {
 }
 
 void check_brokers(Case& found) {
-  for (const auto& [id, broker] : found.now.brokers) check_broker(found, id, broker);
+  for (const auto& [id, broker] : found.now.brokers) {
+    check_broker(found, id, broker);
+    check_demotion(found, id);
+  }
 }
 
 void check_quorum(Case& found) {

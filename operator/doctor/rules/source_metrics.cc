@@ -57,6 +57,8 @@ void take_labelled(const Sample& sample, Gauges& gauges) {
   } else if (sample.name == "penstock_certificate_expiry_timestamp_seconds" &&
              gauges.certificate_ends.size() < kListedMax) {
     gauges.certificate_ends[sample.label("listener")] = sample.ms();
+  } else if (sample.name == "penstock_demoted_broker" && gauges.demotions.size() < kListedMax) {
+    gauges.demotions[sample.number("broker")] = sample.label("cause");
   } else if (sample.name == "penstock_throttled_seconds" && gauges.throttled.size() < kListedMax) {
     gauges.throttled.push_back(
         {sample.label("quota"), sample.label("user"), sample.label("client"), sample.value});

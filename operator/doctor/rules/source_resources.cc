@@ -92,6 +92,7 @@ ResourceFacts read_resources(const Json& cluster, const std::vector<const Json*>
   for (const Json& row : kube::list_at(cluster, "/status/brokers")) {
     if (facts.is_asleep) break;
     ResourceFacts::Pod& pod = facts.pods[kube::int_at(row, "/id").value_or(-1)] = read_row(row);
+    pod.demotion = text_at(row, "/demoted");
     for (const Json* object : pods)
       if (kube::name_of(*object) == pod.name && kube::namespace_of(*object) == meta.ns)
         read_pod(*object, pod);

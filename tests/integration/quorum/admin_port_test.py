@@ -180,6 +180,17 @@ class AccessTest(BrokerTest):
         self.overrides = {"penstock.admin.token.file": str(token)}
         super().setUp()
 
+    def test_a_replaced_token_is_accepted_without_a_restart(self):
+        path = pathlib.Path(self.overrides["penstock.admin.token.file"])
+
+        def status(token):
+            return ask(self.broker, "/v1/broker", headers={"Authorization": f"Bearer {token}"})[0]
+        path.unlink()
+        self.assertEqual((status("other"), status("secret-token")), (401, 200))
+        path.write_text("other\n")
+        wait_until(lambda: status("other") == 200, 10, "the new token is accepted")
+        self.assertEqual(status("secret-token"), 401)
+
     def test_only_with_the_token_and_only_what_is_well_formed(self):
         good = {"Authorization": "Bearer secret-token"}
         for headers in ({}, {"Authorization": "Bearer secret-tokem"}, {"Authorization": "secret-token"}):

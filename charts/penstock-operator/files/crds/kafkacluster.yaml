@@ -299,7 +299,7 @@ spec:
                     description: Default for min.insync.replicas, the number of in-sync replicas that a produce request with acks=all requires. Defaults to 2 if replicationFactor is at least 3, otherwise 1.
               config:
                 type: object
-                description: Broker configs by their Kafka names, such as log.retention.hours, plus penstock.disk.reserve.bytes, penstock.fast.failover.enable, penstock.log.format, penstock.log.level, penstock.metrics.partitions.max, penstock.metrics.topics.max, penstock.object.store.attempts, penstock.object.store.retry.backoff.ms, penstock.object.store.timeout.ms, penstock.reactors, penstock.remote.cache.bytes, penstock.scrub.interval.ms, penstock.share.retry.backoff.max.ms, penstock.share.retry.backoff.ms, penstock.stop.wait.max.ms and penstock.tail.cache.bytes.max. Configs that the operator manages are rejected. Dynamic configs are applied without a restart. Changing any other config triggers a rolling restart.
+                description: Broker configs by their Kafka names, such as log.retention.hours, plus penstock.disk.reserve.bytes, penstock.failover.disk.timeout.ms, penstock.failover.probation.ms, penstock.failover.silence.timeout.ms, penstock.failover.slow.write.ms, penstock.failover.stall.timeout.ms, penstock.fast.failover.enable, penstock.index.cache.bytes.max, penstock.log.format, penstock.log.level, penstock.metrics.partitions.max, penstock.metrics.topics.max, penstock.object.store.attempts, penstock.object.store.retry.backoff.ms, penstock.object.store.timeout.ms, penstock.reactors, penstock.remote.cache.bytes, penstock.scrub.interval.ms, penstock.share.retry.backoff.max.ms, penstock.share.retry.backoff.ms, penstock.stop.wait.max.ms and penstock.tail.cache.bytes.max. Configs that the operator manages are rejected. Dynamic configs are applied without a restart. Changing any other config triggers a rolling restart.
                 maxProperties: 200
                 additionalProperties:
                   x-kubernetes-preserve-unknown-fields: true
@@ -703,6 +703,14 @@ spec:
                     maxLength: 317
                     pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
                     description: Node label whose value becomes each broker's rack, such as topology.kubernetes.io/zone.
+              rollout:
+                type: object
+                description: How changes that restart pods are rolled out. The first restarted pod is a canary, which must serve, lead and be fetched from before the next one restarts.
+                properties:
+                  onFailure:
+                    type: string
+                    enum: [Revert, Halt]
+                    description: Halt leaves a failed canary as it is. Revert returns it to the last good pod template, if the stored data allows that. Both set the Stalled condition and restart no other pod. If omitted, the cluster keeps the default from when it was created, which is Revert for new clusters.
               lostBrokers:
                 type: object
                 description: What to do with a broker that cannot restart because its volume no longer exists, or is local to a node that was deleted or tainted as out of service. A broker that is only unreachable is never treated as lost.
@@ -1106,6 +1114,9 @@ spec:
                     fenced:
                       type: boolean
                       description: Whether the broker is fenced or not registered. A fenced broker leads no partitions.
+                    demoted:
+                      type: string
+                      description: Set while the controller has moved the broker's leaderships to other brokers because it is unhealthy. The value is the cause, one of Silent, ReactorStalled, DiskHung, DiskSlow and Unreachable.
                     rack:
                       type: string
                       description: Rack that the broker is registered with.
@@ -1416,6 +1427,10 @@ spec:
                     type: integer
                     format: int32
                     description: Node ID of the broker whose restart the active controller has approved.
+                  lastProgressTime:
+                    type: string
+                    format: date-time
+                    description: When the rolling restart began or last restarted a pod.
                   message:
                     type: string
                     maxLength: 32768

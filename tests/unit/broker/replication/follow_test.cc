@@ -51,6 +51,23 @@ class FollowTest : public ::testing::Test {
   std::unique_ptr<Partition> partition_;
 };
 
+TEST_F(FollowTest, OnlyADispensableFollowerTruncatesItsTailAndOnlyWhenItHasExpired) {
+  const std::int64_t expired_at_ms = kWallMs + partition_->log().config().retention_ms + 1;
+  follow(3);
+  ASSERT_TRUE(take(batch_at(0, 3, 3), 3));
+  ASSERT_TRUE(take(batch_at(3, 2, 3), 3));
+  ASSERT_TRUE(partition_->truncate_expired_tail(expired_at_ms));
+  EXPECT_EQ(end(), 5);
+
+  LocalReplica replica = replica_of({1, 2}, {2}, 3, 0, 2);
+  replica.is_dispensable = true;
+  partition_->follow(replica);
+  ASSERT_TRUE(partition_->truncate_expired_tail(expired_at_ms - 1));
+  EXPECT_EQ(end(), 5);
+  ASSERT_TRUE(partition_->truncate_expired_tail(expired_at_ms));
+  EXPECT_EQ(end(), 3);
+}
+
 TEST_F(FollowTest, TakesRecordsHighWatermarkAndLogStart) {
   follow(3);
   ASSERT_TRUE(take(batch_at(0, 3, 1), 1));

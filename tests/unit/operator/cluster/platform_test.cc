@@ -111,13 +111,14 @@ TEST(Platform, ConsoleReadyNamesWhyItsPodIsRejected) {
   EXPECT_TRUE(world.is_ready());
 }
 
-TEST(Platform, TheDefaultContainerIsNotPartOfThePodRevision) {
+TEST(Platform, TheDefaultContainerAndTheAntiAffinityAreNotPartOfThePodRevision) {
   SecureWorld world("{}");
   world.come_to_rest();
   Json pod_template = set_of(world, "demo")["spec"]["template"];
   EXPECT_EQ(kube::annotation_of(pod_template, resources::kDefaultContainerAnnotation), "broker");
   const std::string revision = kube::annotation_of(pod_template, resources::kPodRevisionAnnotation);
   pod_template["metadata"].erase("annotations");
+  EXPECT_EQ(pod_template["spec"].erase("affinity"), 1U);
   EXPECT_EQ(resources::content_hash(pod_template.dump()), revision);
 }
 

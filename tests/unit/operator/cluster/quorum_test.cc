@@ -123,6 +123,24 @@ TEST(QuorumVoters, LeaveOneByOneBeforeTheirBrokersStop) {
   }
 }
 
+TEST(QuorumVoters, AScaleUpThatAQuotaStoppedCanBeReverted) {
+  World world;
+  begin(world, 1);
+  world.pods_not_made = {"demo-2"};
+  scale(world, 3);
+  world.settle();
+  world.admin.voters = {0, 1};
+  world.admin.unjoined = {2};
+  world.brokers.changed.voters = {0, 1};
+  scale(world, 1);
+  pass_until_settled(world);
+  EXPECT_EQ(world.admin.removed_voters, (Ids{1}));
+  world.brokers.changed.voters = {0};
+  pass_until_settled(world);
+  EXPECT_EQ(set_replicas(world), 1);
+  EXPECT_TRUE(kube::is_condition_true(world.cluster(), "Ready")) << message(world);
+}
+
 TEST(QuorumVoters, ABrokerThatStaysBecomesABrokerOnly) {
   World world;
   begin(world, 3);

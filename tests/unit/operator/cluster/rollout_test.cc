@@ -46,6 +46,7 @@ TEST(Rollout, StopsOneBrokerAfterTheOtherAndTheControllerLast) {
             (Json{{"podsTotal", 3},
                   {"podsUpdated", 0},
                   {"brokerId", 0},
+                  {"lastProgressTime", "2026-01-02T00:00:00Z"},
                   {"message", "Restarting pod demo-0 to apply the new configuration"}}));
   EXPECT_EQ(condition(world, "Ready")["reason"], "Progressing");
   world.settle();
@@ -172,16 +173,18 @@ TEST(Rollout, WaitsAlsoForOneThatIsNotReadyYetOrToBeRestartedAgain) {
   world.settle();
   EXPECT_EQ(world.brokers.reserved, (std::vector<std::int32_t>{1}));
   world.pods_not_ready.clear();
-  world.brokers.controller = 1;  // Then it is the last.
+  world.now_ms += 35'000;
+  world.settle();
+  world.brokers.controller = 2;  // Then it is the last.
   world.edit(kube::kKafkaClusterKind, "demo", R"({"config":{"log.retention.hours":49}})");
   world.settle();
-  EXPECT_EQ(world.brokers.reserved, (std::vector<std::int32_t>{1}));
+  EXPECT_EQ(world.brokers.reserved, (std::vector<std::int32_t>{1, 2}));
   EXPECT_EQ(status(world)["rollout"]["message"],
-            "Pod demo-1 has just restarted. The next restart waits 35 s, because clients may still have its "
+            "Pod demo-2 has just restarted. The next restart waits 35 s, because clients may still have its "
             "old IP address cached.");
   world.now_ms += 35'000;
   world.settle();
-  EXPECT_EQ(world.brokers.reserved, (std::vector<std::int32_t>{1, 0}));
+  EXPECT_EQ(world.brokers.reserved, (std::vector<std::int32_t>{1, 2, 0}));
 }
 
 TEST(Rollout, DoesNotWaitForAddressesOfOneMachine) {

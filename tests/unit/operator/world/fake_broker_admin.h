@@ -24,7 +24,8 @@ class FakeBrokerAdmin final : public BrokerAdmin {
   aio::Task<base::Result<ClusterView>> describe_cluster(AdminPort port) override;
   aio::Task<base::Result<BrokerProcess>> describe_broker(AdminPort port) override {
     CO_TRY(check_answers(port));
-    co_return BrokerProcess{id_of(port), epochs[id_of(port)], disks[id_of(port)], throttled};
+    co_return BrokerProcess{id_of(port), epochs[id_of(port)], disks[id_of(port)], throttled,
+                            never_fetched.contains(id_of(port)) ? 0 : 1};
   }
   aio::Task<base::Result<TlsInUse>> describe_tls(std::string host) override {
     const AdminPort port{std::move(host), "none is asked for"};
@@ -90,6 +91,9 @@ class FakeBrokerAdmin final : public BrokerAdmin {
   ClusterView changed;  // Counts and failover as they are to be told.
   std::int32_t controller = 0;
   std::set<std::int32_t> fenced;
+  std::set<std::int32_t> never_fetched;  // No follower has fetched from these brokers.
+  std::map<std::int32_t, std::string> demoted;
+  bool rejects_token = false;
   std::set<std::int32_t> serving;  // Though their pods are not ready yet.
   std::set<std::int32_t> gone;     // Pods that were, as long as they are registered.
   std::set<std::int32_t> blank;    // Began on an empty volume, and have found no quorum.
@@ -125,6 +129,7 @@ class FakeBrokerAdmin final : public BrokerAdmin {
     const std::int32_t id = id_of(port);
     if (kube_.is_dead() || is_silent || !(is_ready(id) || serving.contains(id)))
       return base::fail(base::Errc::kUnavailable, "no answer");
+    if (rejects_token) return base::fail(base::Errc::kPermissionDenied, "HTTP 401");
     EXPECT_FALSE(port.token.empty());
     return {};
   }

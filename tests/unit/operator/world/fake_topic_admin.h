@@ -183,7 +183,11 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
       std::vector<std::int32_t> ids, std::vector<std::string>) override {
     CO_TRY(check_answers());
     std::map<std::int32_t, Configs> found;
-    for (const std::int32_t id : ids) found[id] = broker_configs[id];
+    for (const std::int32_t id : ids) {
+      if (mute_brokers.contains(id))
+        co_return base::fail(base::Errc::kUnavailable, "the connection was closed");
+      found[id] = broker_configs[id];
+    }
     co_return found;
   }
   aio::Task<base::Result<std::vector<VolumeState>>> describe_volumes(
@@ -303,6 +307,7 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
   std::map<std::string, TopicState> topics;
   std::vector<VolumeState> volumes;  // With what each topic takes there as long as it is there.
   std::map<std::int32_t, Configs> broker_configs;
+  std::set<std::int32_t> mute_brokers;  // Requests for their configs fail.
   std::vector<std::int32_t> unregistered;
   FeatureLevels features = {{"metadata.version", 33}};
   std::set<std::int32_t> outdated_controllers;  // They are registered with a release that lacks the features.

@@ -49,7 +49,8 @@ aio::Task<base::Result<ClusterView>> FakeBrokerAdmin::describe_cluster(AdminPort
   view.is_active_controller = id_of(port) == controller;
   if (!view.is_active_controller) view.last_failover.reset();
   for (const std::int32_t id : registered()) {
-    view.brokers.push_back({id, epochs[id], !is_serving(id), false, racks[id], resting.contains(id)});
+    view.brokers.push_back(
+        {id, epochs[id], !is_serving(id), false, racks[id], resting.contains(id), demoted[id]});
   }
   co_return view;
 }
@@ -251,7 +252,9 @@ void World::run_stateful_sets() {
     const int first = kube::int_at(set, "/spec/ordinals/start").value_or(0);
     for (int i = first; i < first + set["spec"]["replicas"].get<int>(); ++i) {
       const std::string name = set["metadata"]["name"].get<std::string>() + "-" + std::to_string(i);
-      if (!are_pods_made || kube.find(kube::kPodKind, "kafka", name).is_object()) continue;
+      if (!are_pods_made || pods_not_made.contains(name) ||
+          kube.find(kube::kPodKind, "kafka", name).is_object())
+        continue;
       Json claim = set["spec"]["volumeClaimTemplates"][0];
       claim["metadata"]["name"] = "data-" + name;
       claim["metadata"]["namespace"] = "kafka";

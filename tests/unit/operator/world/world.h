@@ -130,6 +130,7 @@ class World {
   bool are_pods_ready = true;
   bool are_pods_made = true;
   std::set<std::string> pods_not_ready;  // By name.
+  std::set<std::string> pods_not_made;   // A quota rejects these pods.
   std::map<std::string, std::string> pod_nodes;
   bool sees_nodes = true;
   bool sees_backups = true;

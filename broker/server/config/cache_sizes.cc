@@ -1,0 +1,24 @@
+#include "broker/server/config/cache_sizes.h"
+
+#include <cstdint>
+#include <string>
+
+#include "broker/maintenance/cleaner_config.h"
+#include "broker/remote/manager/config.h"
+#include "broker/replication/config.h"
+
+namespace penstock::server {
+
+void fit_caches_to_memory(std::size_t memory_bytes, base::Properties& properties) {
+  const auto limit = [&](const base::Key<std::int64_t>& key, std::size_t divisor) {
+    const std::size_t share = memory_bytes / divisor;
+    if (share < static_cast<std::size_t>(key())) properties.emplace(key.name(), std::to_string(share));
+  };
+  const replication::ReplicationConfig replication;
+  limit(replication.tail_cache_bytes_max, 16);
+  limit(replication.index_cache_bytes_max, 16);
+  limit(remote::TieredStorageConfig().cache_bytes, 16);
+  limit(replication::CleanerConfig().map_bytes_max, 8);
+}
+
+}  // namespace penstock::server

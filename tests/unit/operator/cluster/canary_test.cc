@@ -1,0 +1,282 @@
+// Tests the canary of a rollout, the revert after its failure, and the rollback of a change that broke the
+// cluster.
+#include <gtest/gtest.h>
+#include <nlohmann/json.hpp>
+
+#include "tests/unit/operator/world/world.h"
+
+namespace penstock::reconcile::canary_test {
+namespace {
+
+using Ids = std::vector<std::int32_t>;
+using Names = std::vector<std::string>;
+
+constexpr const char* kBadChange = R"({"config":{"log.retention.hours":48}})";
+constexpr const char* kRollback = R"({"config":null})";
+
+class CanaryTest : public ::testing::Test {
+ protected:
+  // Broker 0 is the active controller, so broker 1 is the canary.
+  void begin(const char* policy = nullptr) {
+    world_.kube.creation_time = "2026-01-02T00:00:00Z";
+    Json spec = {{"replicas", 3}, {"storage", {{"size", "1Gi"}}}};
+    if (policy != nullptr) spec["rollout"]["onFailure"] = policy;
+    world_.add_cluster(spec.dump().c_str());
+    world_.add_topic("test", R"({"clusterRef":{"name":"demo"},"partitions":3,"replicationFactor":3})");
+    world_.settle();
+    good_revision_ = resources::revision_of(pod("demo-0"));
+  }
+  void change(const char* patch) {
+    world_.edit(kube::kKafkaClusterKind, "demo", patch);
+    world_.settle();
+  }
+  void wait(std::int64_t seconds) {
+    world_.now_ms += seconds * 1000;
+    world_.settle();
+  }
+  Json pod(const std::string& name) const { return world_.kube.find(kube::kPodKind, "kafka", name); }
+  Names changed_pods() const {
+    Names names;
+    for (const Json& one : world_.kube.all(kube::kPodKind)) {
+      if (resources::revision_of(one) != good_revision_) names.push_back(kube::name_of(one));
+    }
+    return names;
+  }
+  void set_container_status(const std::string& name, const char* status) {
+    Json object = pod(name);
+    object["status"]["containerStatuses"] = Json::array({Json::parse(status)});
+    world_.kube.put(kube::kPodKind, object);
+  }
+  std::string condition(const char* type, const char* field) const {
+    return kube::find_condition(world_.cluster(), type).value(field, "");
+  }
+  bool is_ready() const { return kube::is_condition_true(world_.cluster(), "Ready"); }
+
+  World world_;
+  std::string good_revision_;
+};
+
+TEST_F(CanaryTest, ABrokerThatDoesNotServeIsRevertedAndNoOtherRestarts) {
+  begin();
+  world_.admin.mute_brokers = {1};
+  change(kBadChange);
+  EXPECT_EQ(changed_pods(), Names{"demo-1"});
+  EXPECT_EQ(condition("Ready", "message"),
+            "Waiting for canary pod demo-1: it does not answer a Kafka request of 16 KiB");
+  const Json spec = world_.cluster()["spec"];
+  wait(30);
+  EXPECT_EQ(changed_pods(), Names{});
+  EXPECT_EQ(world_.brokers.reserved, (Ids{1, 1}));
+  EXPECT_EQ(condition("Stalled", "reason"), "RolloutReverted");
+  EXPECT_TRUE(condition("Stalled", "message").contains("returned to the previous pod template"))
+      << condition("Stalled", "message");
+  EXPECT_EQ(world_.cluster()["spec"], spec);
+
+  world_.admin.mute_brokers.clear();
+  world_.restart();
+  wait(3600);
+  EXPECT_EQ(condition("Stalled", "reason"), "RolloutReverted");
+  change(kRollback);
+  EXPECT_TRUE(is_ready()) << condition("Ready", "message");
+  EXPECT_EQ(world_.brokers.reserved, (Ids{1, 1}));
+}
+
+TEST_F(CanaryTest, ARevertedChangeIsTriedAgainOnRequest) {
+  begin();
+  world_.admin.mute_brokers = {1};
+  change(kBadChange);
+  wait(30);
+  world_.admin.mute_brokers.clear();
+  Json cluster = world_.cluster();
+  cluster["metadata"]["annotations"][resources::kRestartedAtAnnotation] = kube::rfc3339(world_.now_ms);
+  world_.kube.put(kube::kKafkaClusterKind, cluster);
+  world_.settle();
+  EXPECT_EQ(changed_pods().size(), 3U);
+  EXPECT_TRUE(is_ready()) << condition("Ready", "message");
+}
+
+TEST_F(CanaryTest, ARevertKeepsTrackOfDynamicConfigs) {
+  begin();
+  world_.admin.mute_brokers = {1};
+  change(R"({"config":{"log.retention.hours":48,"log.retention.ms":5000}})");
+  wait(30);
+  ASSERT_EQ(condition("Stalled", "reason"), "RolloutReverted");
+  ASSERT_TRUE(world_.admin.defaults.contains("log.retention.ms"));
+  world_.admin.mute_brokers.clear();
+  change(kRollback);
+  EXPECT_FALSE(world_.admin.defaults.contains("log.retention.ms"));
+  EXPECT_TRUE(is_ready()) << condition("Ready", "message");
+}
+
+TEST_F(CanaryTest, HaltLeavesTheCanaryAndContinuesIfItRecovers) {
+  begin("Halt");
+  world_.admin.mute_brokers = {1};
+  change(kBadChange);
+  wait(30);
+  EXPECT_EQ(condition("Stalled", "reason"), "CanaryFailed");
+  // A dynamic config changes the revision, but must not let the next broker restart.
+  change(R"({"config":{"log.retention.ms":5000}})");
+  wait(3600);
+  EXPECT_EQ(changed_pods(), Names{"demo-1"});
+  EXPECT_EQ(condition("Stalled", "reason"), "CanaryFailed");
+  world_.admin.mute_brokers.clear();
+  wait(2);
+  EXPECT_TRUE(is_ready()) << condition("Ready", "message");
+}
+
+TEST_F(CanaryTest, AClusterOfAnEarlierReleaseHalts) {
+  begin();
+  Json identity = world_.kube.find(kube::kConfigMapKind, "kafka", "demo-identity");
+  identity["data"].erase("defaultOnFailure");
+  world_.kube.put(kube::kConfigMapKind, identity);
+  world_.admin.mute_brokers = {1};
+  change(kBadChange);
+  wait(30);
+  EXPECT_EQ(condition("Stalled", "reason"), "CanaryFailed");
+}
+
+TEST_F(CanaryTest, TheCanaryMustLeadAndBeFetchedFrom) {
+  begin();
+  std::vector<PartitionState>& layout = world_.admin.topics.at("test").layout;
+  for (PartitionState& one : layout)
+    one = {.leader = 0, .replicas = {1, 0, 2}, .isr = {0, 1, 2}, .adding = {}, .removing = {}};
+  world_.brokers.never_fetched = {1};
+  change(kBadChange);
+  EXPECT_EQ(std::ranges::count(layout, 1, &PartitionState::leader), 1);
+  EXPECT_EQ(condition("Ready", "message"), "Waiting for canary pod demo-1: no follower has fetched from it");
+  world_.brokers.never_fetched.clear();
+  wait(2);
+  EXPECT_TRUE(is_ready()) << condition("Ready", "message");
+}
+
+TEST_F(CanaryTest, IsNotBlamedIfNoBrokerAnswers) {
+  begin();
+  world_.admin.mute_brokers = {0, 1, 2};
+  change(kBadChange);
+  EXPECT_EQ(changed_pods().size(), 3U);
+}
+
+TEST_F(CanaryTest, AnImageIsRevertedOnlyIfItHasNeverRun) {
+  constexpr const char* kNotPulled =
+      R"({"name":"broker","image":"other:2","state":{"waiting":{"reason":"ErrImagePull"}}})";
+  begin();
+  for (const bool has_run : {false, true}) {
+    world_.edit(kube::kKafkaClusterKind, "demo", R"({"image":"other:2"})");
+    world_.pass();
+    world_.pods_not_ready = {"demo-1"};
+    world_.settle();
+    if (has_run) set_container_status("demo-1", R"({"name":"broker","state":{"running":{}}})");
+    world_.settle();
+    set_container_status("demo-1", kNotPulled);
+    wait(300);
+    EXPECT_EQ(condition("Stalled", "reason"), has_run ? "CanaryFailed" : "RolloutReverted");
+    EXPECT_EQ(changed_pods().size(), has_run ? 1U : 0U);
+    world_.pods_not_ready.clear();
+    change(R"({"image":"localhost/penstock:0.1.0"})");
+    EXPECT_TRUE(is_ready()) << condition("Ready", "message");
+  }
+}
+
+TEST_F(CanaryTest, AnOldCanarySurvivesAFailedCallButNotReplicasThatNeverCatchUp) {
+  begin();
+  for (PartitionState& one : world_.admin.topics.at("test").layout)
+    one = {.leader = 0, .replicas = {1, 0, 2}, .isr = {0, 2}, .adding = {}, .removing = {}};
+  world_.brokers.never_fetched = {1};
+  world_.brokers.demoted[1] = "ReactorStalled";
+  change(kBadChange);
+  wait(600);
+  world_.brokers.fenced = {1};
+  wait(60);
+  world_.brokers.fenced.clear();
+  world_.brokers.demoted.clear();
+  wait(1);
+  EXPECT_EQ(changed_pods(), Names{"demo-1"});
+  wait(30);
+  EXPECT_EQ(condition("Stalled", "reason"), "RolloutReverted");
+}
+
+TEST_F(CanaryTest, ARollbackOfAHealthyRevisionWaitsForARestartedBrokerToCatchUp) {
+  begin();
+  change(kBadChange);
+  world_.edit(kube::kKafkaClusterKind, "demo", kRollback);
+  world_.pass();
+  world_.pods_not_ready = {"demo-1"};
+  world_.brokers.serving = {1};
+  world_.brokers.refusal = "test-0 has 1 in-sync replicas on other brokers and needs 2";
+  world_.brokers.changed.under_min_isr = 1;
+  wait(1);
+  wait(7200);
+  EXPECT_EQ(changed_pods(), (Names{"demo-0", "demo-2"}));
+}
+
+// The change passes its canary, and breaks the cluster only when two brokers have it.
+TEST_F(CanaryTest, ARollbackDoesNotWaitForAClusterThatOnlyItCanRepair) {
+  for (int restarted = 1; restarted <= 3; ++restarted) {
+    if (restarted == 1) begin("Halt");
+    world_.edit(kube::kKafkaClusterKind, "demo", kBadChange);
+    for (int i = 0; i < restarted; ++i) world_.pass();
+    world_.brokers.refusal = "test-0 has 0 in-sync replicas on other brokers and needs 2";
+    world_.brokers.changed.under_min_isr = 3;
+    world_.admin.mute_brokers = {0, 1, 2};
+    wait(600);
+    ASSERT_EQ(std::ssize(changed_pods()), restarted);
+    change(kRollback);
+    for (int left = restarted; left > 0; --left) {
+      EXPECT_EQ(std::ssize(changed_pods()), left) << "They restart one at a time.";
+      wait(45);
+    }
+    EXPECT_EQ(changed_pods(), Names{});
+    world_.admin.mute_brokers.clear();
+    world_.brokers.refusal.clear();
+    world_.brokers.changed.under_min_isr = 0;
+    wait(2);
+    EXPECT_TRUE(is_ready()) << condition("Ready", "message");
+  }
+}
+
+TEST_F(CanaryTest, NoRestartIsForcedForANewChangeOrInAnAvailableCluster) {
+  begin();
+  world_.brokers.refusal = "test-0 has 0 in-sync replicas on other brokers and needs 2";
+  world_.brokers.changed.under_min_isr = 3;
+  change(kBadChange);
+  wait(599);
+  EXPECT_EQ(condition("Stalled", "status"), "False");
+  wait(1);
+  EXPECT_EQ(condition("Stalled", "reason"), "RolloutStalled");
+  EXPECT_EQ(changed_pods(), Names{});
+
+  world_.brokers.refusal.clear();
+  world_.brokers.changed.under_min_isr = 0;
+  wait(2);
+  ASSERT_TRUE(is_ready());
+  world_.brokers.refusal = "test-0 has 1 in-sync replicas on other brokers and needs 2";
+  change(kRollback);
+  wait(600);
+  EXPECT_EQ(changed_pods().size(), 3U);
+}
+
+TEST_F(CanaryTest, ARevertSurvivesTheOperatorsDeathAtAnyWrite) {
+  begin();
+  for (int writes = 1; writes <= 6; ++writes) {
+    world_.admin.mute_brokers = {1};
+    world_.edit(kube::kKafkaClusterKind, "demo", kBadChange);
+    for (int round = 0; round < 3; ++round) {
+      world_.kube.fail_after_writes(writes, writes % 2 == 0);
+      world_.pass();
+      world_.kube.heal();
+      world_.restart();
+      world_.pass();
+      EXPECT_LE(changed_pods().size(), 1U);
+      world_.now_ms += 30'000;
+    }
+    wait(30);
+    EXPECT_EQ(condition("Stalled", "reason"), "RolloutReverted") << writes;
+    EXPECT_EQ(changed_pods(), Names{});
+    world_.admin.mute_brokers.clear();
+    change(kRollback);
+    EXPECT_TRUE(is_ready()) << condition("Ready", "message");
+  }
+}
+
+}  // namespace
+}  // namespace penstock::reconcile::canary_test

@@ -47,6 +47,7 @@ def client_pod(*directories, secret=None):
     return json.dumps({
         "apiVersion": "v1", "kind": "Pod", "metadata": {"name": "client"},
         "spec": {
+            "nodeName": "node1",
             "terminationGracePeriodSeconds": 0,
             "containers": [{
                 "name": "client", "image": "localhost/node-helper:1", "imagePullPolicy": "IfNotPresent",

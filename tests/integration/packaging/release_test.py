@@ -83,7 +83,8 @@ class ReleaseTest(unittest.TestCase):
     def test_sbom_lists_the_packages_of_the_image(self):
         versions = {one["name"]: one["version"] for one in json.loads(self.artifact("*.cdx.json").read_text())["components"]}
         self.assertEqual(versions["penstock"], VERSION)
-        for package in ("libc6", "libssl3", "librdkafka1", "bash", "netcat-openbsd", "ca-certificates", "nlohmann-json3-dev"):
+        openssl = "libssl3t64" if "libssl3t64" in versions else "libssl3"
+        for package in ("libc6", openssl, "librdkafka1", "bash", "netcat-openbsd", "ca-certificates", "nlohmann-json3-dev"):
             self.assertEqual(versions[package], run(["dpkg-query", "-W", "-f=${Version}", package]).stdout)
 
     def test_deb_has_its_dependencies_and_keeps_an_edited_config(self):

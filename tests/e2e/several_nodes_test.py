@@ -121,6 +121,7 @@ class WithZonesTest(WorkersTest):
         self.assertEqual(racks.keys(), {"a", "b", "c"})
         nodes = ["node2", "node3"]
         self.phase("loss of a zone, and its return", lambda: self.while_disconnected(nodes, lambda: self.shut_down(nodes, racks["a"])))
+        self.wait_ready("pod", racks["a"], seconds=120)
         self.check_written()
 
 

@@ -100,10 +100,11 @@ class LoadTest(NamespaceTest):
 
     def stored(self, pod):
         """Where each value is, by the console consumer in that pod: {(value, partition, offset)}."""
-        out = self.in_pod("/opt/kafka/bin/kafka-console-consumer.sh --topic test --from-beginning --timeout-ms 10000 "
-                          "--property print.partition=true --property print.offset=true", pod=pod, check=False).stdout
+        done = self.in_pod("/opt/kafka/bin/kafka-console-consumer.sh --topic test --from-beginning --timeout-ms 10000 "
+                           "--property print.partition=true --property print.offset=true", pod=pod, check=False)
+        self.assertTrue(done.stdout, done.stderr)
         found = set()
-        for line in out.splitlines():
+        for line in done.stdout.splitlines():
             partition, offset, value = line.split("\t")[-3:]
             found.add((value, int(partition.partition(":")[2]), int(offset.partition(":")[2])))
         return found

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
+#include "tests/unit/operator/world/sweep.h"
 #include "tests/unit/operator/world/world.h"
 
 namespace penstock::reconcile::canary_test {
@@ -253,6 +254,37 @@ TEST_F(CanaryTest, NoRestartIsForcedForANewChangeOrInAnAvailableCluster) {
   change(kRollback);
   wait(600);
   EXPECT_EQ(changed_pods().size(), 3U);
+}
+
+// Every pod that starts with the change stays unready, so the change can never complete.
+TEST_F(CanaryTest, EachChangeThatBreaksItsPodsCanBeRevertedAtEachStep) {
+  begin();
+  const Json good_spec = world_.cluster()["spec"];
+  const auto pass = [this] {
+    world_.run_controllers();
+    const Names broken = changed_pods();
+    world_.pods_not_ready = {broken.begin(), broken.end()};
+    world_.now_ms += 45'000;
+    world_.pass();
+  };
+  for (const char* patch :
+       {kBadChange, R"({"image":"other:2"})", R"({"resources":{"limits":{"memory":"20Mi"}}})",
+        R"({"podTemplate":{"spec":{"nodeSelector":{"no":"node"}}}})", R"({"topicDefaults":{"partitions":9}})",
+        R"({"replicas":5,"voters":5})", R"({"replicas":4,"image":"other:2"})", R"({"state":"Hibernated"})"}) {
+    for (int steps = 1; steps <= 4; steps += sweep_step()) {
+      world_.edit(kube::kKafkaClusterKind, "demo", patch);
+      for (int i = 0; i < steps; ++i) pass();
+      Json cluster = world_.cluster();
+      cluster["spec"] = good_spec;
+      world_.kube.put(kube::kKafkaClusterKind, cluster);
+      for (int i = 0; i < 30 && !(is_ready() && changed_pods().empty()); ++i) pass();
+      world_.pods_not_ready.clear();
+      world_.settle();
+      ASSERT_EQ(changed_pods(), Names{})
+          << patch << " after " << steps << ": " << condition("Ready", "message");
+      ASSERT_EQ(condition("Ready", "reason"), "AllBrokersReady") << patch << " after " << steps;
+    }
+  }
 }
 
 TEST_F(CanaryTest, ARevertSurvivesTheOperatorsDeathAtAnyWrite) {

@@ -51,8 +51,8 @@ endfunction()
 function(penstock_test_takes_all_cores name)
   execute_process(COMMAND nproc OUTPUT_VARIABLE cores OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
   math(EXPR slots "8 * ${cores} + 4")
-  # A negative cost starts it last, also after an earlier run has recorded how long it takes.
-  set_tests_properties(${name} PROPERTIES PROCESSORS ${slots} COST -1)
+  # It starts first, while there are background tests to use the CPU time that it leaves idle.
+  set_tests_properties(${name} PROPERTIES PROCESSORS ${slots} COST 5000)
 endfunction()
 
 #   penstock_test(NAME LABEL label [TIMEOUT seconds] COMMAND program-or-script.py args...)

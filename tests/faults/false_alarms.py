@@ -51,6 +51,8 @@ def degrade(cluster, network, disks, arguments):
                 for disk in disks:
                     delays.enter_context(disk.delayed(round(latency_ms * chance.uniform(0.7, 1))))
                 time.sleep(10)
+            for node in cluster.nodes.values():
+                node.check_running()
     finally:
         ending.set()
         for thread in throttles:

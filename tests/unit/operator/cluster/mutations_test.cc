@@ -7,12 +7,13 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/resources/validation.h"
+#include "tests/unit/operator/world/sweep.h"
 #include "tests/unit/operator/world/world.h"
 
 namespace penstock::reconcile::mutations_test {
 namespace {
 
-constexpr int kOfEachKind = 110;
+const int kOfEachKind = 110 / sweep_step();
 
 constexpr const char* kCluster = R"({
     "replicas":3,"voters":3,"version":"0.1.0","state":"Running","suspend":false,"deletionProtection":false,

@@ -70,8 +70,10 @@ DueWork DemotionPlanner::store_and_relieve(const ControllerView& view, const Dem
     if (outage >= health::kReportedWaitMin && std::ranges::any_of(work.records, moves_leader))
       work.failover = Failover{id, at.now - outage};
   }
-  for (const kafka::NodeId id : changes.restored)
-    sentences.push_back(fmt::format("Ending the demotion of broker {}", id));
+  for (const kafka::NodeId id : changes.restored) {
+    if (const BrokerRegistration* broker = view.image.broker(id); broker != nullptr && broker->is_active())
+      sentences.push_back(fmt::format("Ending the demotion of broker {}", id));
+  }
   work.reason = sentences.empty() ? "Updating the list of demoted brokers and their partitions"
                                   : fmt::to_string(fmt::join(sentences, ". "));
   return work;

@@ -12,6 +12,7 @@ constexpr base::Duration kReportLifetime = 3 * kReportInterval;
 constexpr base::Duration kOwnPauseMin = 2 * kReportInterval;
 // A node is faulty only if its measurement is this many times the recent peak of its peers.
 constexpr int kPeerFactor = 4;
+constexpr base::Duration kNoticeableWriteLatency = base::milliseconds(10);
 
 bool is_registered(kafka::NodeId node, const base::Uuid& incarnation, const metadata::MetadataImage& image) {
   const metadata::BrokerRegistration* broker = image.broker(node);
@@ -132,7 +133,11 @@ std::optional<Cause> HealthTable::own_fault(kafka::NodeId node, const std::vecto
   // Many slow writes in a row also block a reactor, so this more specific cause comes first.
   if (is_faulty(own->write_latencies.sustained(now), limits.write_latency, &Node::write_latencies))
     return Cause::kDiskSlow;
-  return is_stalled ? std::optional(Cause::kReactorStalled) : std::nullopt;
+  // If all disks are slow, the broker with the most writes stalls first.
+  const base::Duration write_latency = own->write_latencies.peak(now);
+  const bool are_all_disks_slow = write_latency >= kNoticeableWriteLatency &&
+                                  !exceeds_peers(write_latency, &Node::write_latencies, node, peers, now);
+  return is_stalled && !are_all_disks_slow ? std::optional(Cause::kReactorStalled) : std::nullopt;
 }
 
 std::vector<kafka::NodeId> HealthTable::unreachable_leaders(const Limits& limits, base::MonoTime now) const {

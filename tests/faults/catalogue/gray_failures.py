@@ -31,8 +31,8 @@ def choose_victim(world):
 def wait_demoted(world, victim, *causes):
     """Waits until the active controller names one of the causes, and then until the producers continue."""
     names = {f'penstock_demoted_broker{{broker="{victim.node_id}",cause="{cause}"}}' for cause in causes}
-    others = [node for node in world.nodes if node is not victim]
-    wait_until(lambda: any(names & metrics(node).keys() for node in others), DEMOTION_SECONDS_MAX,
+    responsive = [node for node in world.nodes if node is not victim or "Unreachable" in causes]
+    wait_until(lambda: any(names & metrics(node).keys() for node in responsive), DEMOTION_SECONDS_MAX,
                f"broker {victim.node_id} is demoted with a cause in {causes}")
     world.wait_acked(300)
 
@@ -57,7 +57,10 @@ def slow_disk(world):
 def silence(world):
     victim = choose_victim(world)
     with stopped(victim):
-        wait_demoted(world, victim, "Silent")
+        others = [node for node in world.nodes if node is not victim]
+        wait_until(lambda: any(metrics(node)["kafka_controller_kafkacontroller_fencedbrokercount"] for node in others),
+                   DEMOTION_SECONDS_MAX, f"broker {victim.node_id} is fenced")
+        world.wait_acked(300)
 
 
 @fault("F38", "A leader reaches the controller and its clients, but its followers cannot reach it", network=True,
@@ -66,6 +69,6 @@ def unreachable_leader(world):
     victim = world.leader()
     world.network.block_port(victim.node_id, victim.port, True)
     try:
-        world.wait_acked(1000)
+        wait_demoted(world, victim, "Unreachable")
     finally:
         world.network.block_port(victim.node_id, victim.port, False)

@@ -139,6 +139,15 @@ TEST_F(Demotion, EquallySlowBrokersStay) {
   EXPECT_TRUE(demoted().empty());
 }
 
+TEST_F(Demotion, TheBusiestBrokerStaysWhenAllDisksBecomeSlow) {
+  for (auto& [id, report] : reports_) report.write_latency_ms = 250;
+  stall(3, 3000);
+  EXPECT_TRUE(demoted().empty());
+  reports_[3].disk_wait_ms = 3000;
+  stall(3, 3500);
+  EXPECT_EQ(demoted(), only(3, Cause::kDiskHung));
+}
+
 TEST_F(Demotion, OnlySustainedSlowWritesCount) {
   reports_[3].write_latency_ms = 300;
   pass(base::seconds(4));

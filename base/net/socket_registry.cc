@@ -10,6 +10,14 @@ namespace {
 // Clients that reconnect at once must not keep the caller in the loop.
 constexpr int kBacklogClosedMax = 1024;
 
+// Sends a reset and keeps the descriptor open. After an orderly close of a new connection, franz-go suspects
+// a wrong TLS config and fails its records instead of retrying.
+void reset_connection(int descriptor) {
+  sockaddr nowhere{};
+  nowhere.sa_family = AF_UNSPEC;
+  if (::connect(descriptor, &nowhere, sizeof nowhere) != 0) ::shutdown(descriptor, SHUT_RDWR);
+}
+
 }  // namespace
 
 void SocketRegistry::add(int descriptor) {
@@ -29,10 +37,11 @@ void SocketRegistry::set_listener(int descriptor) {
 
 void SocketRegistry::disconnect_all() {
   const std::lock_guard lock(mutex_);
-  for (const int descriptor : connections_) ::shutdown(descriptor, SHUT_RDWR);
+  for (const int descriptor : connections_) reset_connection(descriptor);
   for (int i = 0; i < kBacklogClosedMax && listener_ >= 0; ++i) {
     const int waiting = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
     if (waiting < 0) break;
+    reset_connection(waiting);
     ::close(waiting);
   }
 }

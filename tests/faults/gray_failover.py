@@ -16,10 +16,12 @@ import tempfile
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import kafka_schema  # noqa: E402
 import safety  # noqa: E402
 from catalogue.gray_failures import stopped  # noqa: E402
 from cluster import Cluster, quorum, status  # noqa: E402
 from failover import Writer as JavaWriter  # noqa: E402
+from kafka_wire import Connection  # noqa: E402
 from librdkafka_writer import LibrdkafkaWriter  # noqa: E402
 from penstock import topics, wait_until  # noqa: E402
 from slow_disk import SlowDisk  # noqa: E402
@@ -37,11 +39,13 @@ FAULTS = {"disk": lambda node, disk: disk.hung(),
 
 
 def start_load(cluster, directory):
-    """Returns the writers by topic, when all of them are warm."""
+    """Returns the writers by topic."""
     for topic in WRITERS:
         topics(cluster, "--create", "--topic", topic, "--partitions", str(PARTITIONS), "--replication-factor", "3", "--config",
                "min.insync.replicas=2")
-    return {topic: kind(cluster, topic, directory, RECORDS_PER_SECOND, "--repeating-keys", "100") for topic, kind in WRITERS.items()}
+    # Each writer stores its config in its directory.
+    return {topic: kind(cluster, topic, tempfile.mkdtemp(dir=directory), RECORDS_PER_SECOND, "--repeating-keys", "100")
+            for topic, kind in WRITERS.items()}
 
 
 def wait_for_records(writers, count):
@@ -53,6 +57,9 @@ def verify(cluster, writers):
     for topic, writer in writers.items():
         writer.stop()
         lost, duplicated = safety.lost_and_doubled(cluster, topic, writer.acked)
+        # librdkafka reports no offset for a record whose retry the broker recognized as a duplicate.
+        stored = {(value, partition, None) for value, partition, _ in safety.stored_records(cluster, topic)}
+        lost = [record for record in lost if record not in stored]
         if lost or duplicated or writer.failed:
             raise AssertionError(f"{topic}: lost {lost[:3]}, duplicated {duplicated[:3]}, failed {writer.failed[:3]}")
         safety.wait_replicas_equal(cluster.nodes.values(), topic, PARTITIONS, 120)
@@ -65,14 +72,30 @@ def stop_everything(cluster, writers):
     cluster.kill()
 
 
-def waits(writer, begin, end):
-    """Returns the longest wait between the two times, and how long after `begin` the last abnormal wait ended."""
-    by_partition = {partition: [begin] for partition in range(PARTITIONS)}
+def waits(writer, partitions, begin, end):
+    """Returns the longest wait of the partitions, and how long after `begin` their last abnormal wait ended."""
+    by_partition = {partition: [begin] for partition in partitions}
     for (_, partition, _), at in zip(list(writer.acked), list(writer.acked_at), strict=False):
-        if begin < at < end:
+        if partition in partitions and begin < at < end:
             by_partition[partition].append(at)
     gaps = [(after - before, after) for times in by_partition.values() for before, after in itertools.pairwise([*times, end])]
     return max(gaps)[0], max((after - begin for gap, after in gaps if gap > NORMAL_WAIT_SECONDS), default=0)
+
+
+def led_by(victim, observer, topic):
+    return {partition for partition, (leader, _) in safety.describe(observer, topic).items() if leader == victim.node_id}
+
+
+def time_to_new_leader(victim, observer, begin, seconds):
+    """Asks only `observer`, because a client could send its request to the faulty node."""
+    request = kafka_schema.encode_request("Metadata", 12, {"Topics": None})
+    with Connection(observer.port) as connection:
+        while time.monotonic() < begin + seconds:
+            response = kafka_schema.decode_response("Metadata", 12, connection.ask(request))[1]
+            if all(one["LeaderId"] not in (victim.node_id, -1) for topic in response["Topics"] for one in topic["Partitions"]):
+                return f"{time.monotonic() - begin:.1f}"
+            time.sleep(0.1)
+    return "None"
 
 
 def episode(fault, victim_role, arguments):
@@ -87,14 +110,19 @@ def episode(fault, victim_role, arguments):
             controller = int(status(quorum("--bootstrap-server", cluster.bootstrap, "describe", "--status"))["LeaderId"])
             victim = cluster.nodes[controller if victim_role == "controller" else controller % 3 + 1]
             wait_for_records(writers, WARM_UP_RECORDS)
+            observer = cluster.nodes[victim.node_id % 3 + 1]
+            led = {topic: led_by(victim, observer, topic) for topic in writers}
             with FAULTS[fault](victim, disks[victim.node_id]):
                 begin = time.monotonic()
-                time.sleep(arguments.seconds)
+                cells = [time_to_new_leader(victim, observer, begin, arguments.seconds)]
+                time.sleep(max(begin + arguments.seconds - time.monotonic(), 0))
                 end = time.monotonic()
             wait_for_records(writers, RECORDS_PER_SECOND)
-            results = [waits(writer, begin, end) for writer in writers.values()]
+            for topic, writer in writers.items():
+                leading, following = (waits(writer, part, begin, end) for part in (led[topic], set(range(PARTITIONS)) - led[topic]))
+                cells.append(f"{leading[0]:.1f}, {following[0]:.1f}, {max(leading[1], following[1]):.1f}")
             verify(cluster, writers)
-            return results
+            return cells
         finally:
             stop_everything(cluster, writers)
 
@@ -106,10 +134,10 @@ def main():
     parser.add_argument("--victims", default="other,controller", help="whether the faulty node is the active controller")
     parser.add_argument("--seconds", type=float, default=45)
     arguments = parser.parse_args()
-    print("Each cell has the longest wait, and the time until latency was normal, in seconds.\n")
-    print(f"| Fault | Node | {' | '.join(WRITERS)} |\n|---|---|---|---|---|", flush=True)
+    print("Each client has its longest wait where the node led, the same where it followed, and the time until normal latency.\n")
+    print(f"| Fault | Node | New leader | {' | '.join(WRITERS)} |\n|---|---|---|---|---|---|", flush=True)
     for fault, victim in itertools.product(arguments.faults.split(","), arguments.victims.split(",")):
-        cells = (f"{longest:.1f}, {settled:.1f}" for longest, settled in episode(fault, victim, arguments))
+        cells = episode(fault, victim, arguments)
         print(f"| {fault} | {victim} | {' | '.join(cells)} |", flush=True)
 
 

@@ -58,8 +58,8 @@ def verify(cluster, writers):
         writer.stop()
         lost, duplicated = safety.lost_and_doubled(cluster, topic, writer.acked)
         # librdkafka reports no offset for a record whose retry the broker recognized as a duplicate.
-        stored = {(value, partition, None) for value, partition, _ in safety.stored_records(cluster, topic)}
-        lost = [record for record in lost if record not in stored]
+        stored = safety.stored_records(cluster, topic)
+        lost = [(value, partition, offset) for value, partition, offset in lost if offset is not None or not stored[value]]
         if lost or duplicated or writer.failed:
             raise AssertionError(f"{topic}: lost {lost[:3]}, duplicated {duplicated[:3]}, failed {writer.failed[:3]}")
         safety.wait_replicas_equal(cluster.nodes.values(), topic, PARTITIONS, 120)

@@ -74,7 +74,8 @@ class RollbackTest(LocalClusterTest):
             for name, uid in self.uids(collection).items():
                 with self.subTest(name=name):
                     self.api(f"{collection}/{name}", "DELETE")
-                    wait_until(lambda where=collection, name=name, old=uid: self.uids(where).get(name, old) != old, 150, f"{name} is recreated")
+                    wait_until(lambda where=collection, name=name, old=uid: self.uids(where).get(name, old) != old, 150,
+                               f"{name} is recreated")
                     self.check_converges()
 
 

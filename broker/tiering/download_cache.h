@@ -6,11 +6,14 @@
 // Bounds:   `bytes_max` of values, or one value if that is larger, and kDownloadsMax running downloads.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <functional>
+#include <iterator>
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -68,6 +71,14 @@ class DownloadCache {
     if (!contains(key)) start(key, std::move(download), {});
   }
   bool contains(const Key& key) const { return values_.contains(key) || waiters_.contains(key); }
+  // Returns the greatest key up to `key` that is cached or being downloaded.
+  std::optional<Key> last_up_to(const Key& key) const {
+    const auto last_of = [&key](const auto& map) {
+      const auto after = map.upper_bound(key);
+      return after == map.begin() ? std::nullopt : std::optional(std::prev(after)->first);
+    };
+    return std::max(last_of(values_), last_of(waiters_));
+  }
 
   // Evicts the keys in [first, last].
   void forget(const Key& first, const Key& last) {

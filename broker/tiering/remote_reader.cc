@@ -16,6 +16,7 @@ namespace {
 
 // With the default index.interval.bytes, an index entry is at most this far before its offset's batch.
 constexpr std::int64_t kIndexSlackBytes = 8 << 10;
+constexpr std::int64_t kNearEndBytes = 5 << 20;
 constexpr std::size_t kResumePositionsMax = 4096;
 constexpr std::int64_t kSearchWindowBytes = 256 << 10;
 
@@ -63,6 +64,12 @@ base::Result<std::optional<RemoteReader::Range>> RemoteReader::locate(const Targ
   return Range{std::make_shared<const SegmentMetadata>(*range.segment), range.from, range.end};
 }
 
+// The read that needs the segment reports any error.
+void RemoteReader::prefetch_segment_at(const Target& target, Offset offset) const {
+  const auto range = locate(target, offset);
+  if (range && *range && (*range)->segment->start == offset) downloads_.prefetch_start((*range)->segment);
+}
+
 aio::Task<base::Result<storage::ReadResult>> RemoteReader::read(PartitionKey key,
                                                                 replication::RemoteRead read) {
   const Target target{key, read.stamp};
@@ -75,7 +82,7 @@ aio::Task<base::Result<storage::ReadResult>> RemoteReader::read(PartitionKey key
       const auto read_local = [&request](const storage::LogView& view) { return view.read(request); };
       co_return co_await read_beside(context_.set, key, &replication::DiskReads::consumers, read_local);
     }
-    CO_TRY_ASSIGN(storage::ReadResult result, co_await read_range(*range, request));
+    CO_TRY_ASSIGN(storage::ReadResult result, co_await read_range(target, *range, request));
     if (result.records.size() == 0) {
       request.from = range->end;
       continue;
@@ -88,7 +95,7 @@ aio::Task<base::Result<storage::ReadResult>> RemoteReader::read(PartitionKey key
   co_return storage::ReadResult{};
 }
 
-aio::Task<base::Result<storage::ReadResult>> RemoteReader::read_range(Range range,
+aio::Task<base::Result<storage::ReadResult>> RemoteReader::read_range(Target target, Range range,
                                                                       storage::ReadRequest request) {
   constexpr base::MonoTime kNoDeadline = base::MonoTime::max();
   const SegmentMetadata& segment = *range.segment;
@@ -107,6 +114,7 @@ aio::Task<base::Result<storage::ReadResult>> RemoteReader::read_range(Range rang
   while (true) {
     CO_TRY_ASSIGN(base::Bytes bytes,
                   co_await downloads_.read(range.segment, window.position, window.end(), kNoDeadline, true));
+    if (segment.size_bytes - window.end() <= kNearEndBytes) prefetch_segment_at(target, range.end);
     kafka::RecordsRef records = kafka::RecordsRef::shared(std::move(bytes));
     const auto selected = select_batches(records.bytes, request, window.bounds());
     if (!selected) co_return base::fail(in_segment(segment, selected.error()));

@@ -40,8 +40,10 @@ class RemoteReader {
 
   // Returns nothing if the offset is local.
   base::Result<std::optional<Range>> locate(const Target& target, Offset offset) const;
+  void prefetch_segment_at(const Target& target, Offset offset) const;
   // The result has no records if the range has no batch before `request.end`.
-  aio::Task<base::Result<storage::ReadResult>> read_range(Range range, storage::ReadRequest request);
+  aio::Task<base::Result<storage::ReadResult>> read_range(Target target, Range range,
+                                                          storage::ReadRequest request);
   aio::Task<base::Result<std::optional<storage::TimestampOffset>>> search_range(Range range,
                                                                                 std::int64_t timestamp_ms,
                                                                                 base::MonoTime deadline);

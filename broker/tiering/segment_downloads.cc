@@ -12,7 +12,11 @@ namespace {
 
 constexpr std::int64_t kPrefetchChunksMax = 6;
 constexpr std::int64_t kRunChunksMax = 4;
+// The indexes of a larger segment could evict those of the segment that is still being read.
+constexpr std::int64_t kPrefetchedSegmentBytesMax = 128 << 20;
 constexpr std::size_t kCacheBytesMin = 6 << 20;
+// This stands for a cache entry itself, so that the number of tiny values is bounded too.
+constexpr std::size_t kEntryBytes = 1024;
 // The indexes of a segment of 1 GiB take about 5 MiB, and each producer adds 46 bytes.
 constexpr std::size_t kIndexesBytesMax = 512 << 20;
 
@@ -26,8 +30,7 @@ SegmentDownloads::SegmentDownloads(aio::Reactor& reactor, objects::ObjectStore& 
       store_(store),
       stopping_(std::move(stopping)),
       chunks_max_(static_cast<std::int64_t>(2 * third_of_cache(cache_bytes)) / kChunkBytes),
-      chunks_(reactor, gate, 2 * third_of_cache(cache_bytes)),
-      runs_(reactor, gate, 0),
+      runs_(reactor, gate, 2 * third_of_cache(cache_bytes)),
       indexes_(reactor, gate, third_of_cache(cache_bytes)) {}
 
 aio::Task<base::Result<IndexesObject>> SegmentDownloads::indexes_object(Segment segment) {
@@ -46,8 +49,7 @@ aio::Task<base::Result<SegmentDownloads::Indexes::Downloaded>> SegmentDownloads:
   CO_TRY_ASSIGN(const IndexesObject object, co_await indexes_object(segment));
   const auto decode = [&] { return decode_indexes(*segment, object.layout, object.bytes); };
   CO_TRY_ASSIGN(SegmentIndexes decoded, co_await aio::run_blocking(reactor_, decode));
-  // The constant stands for the entry itself, so that the number of tiny indexes is bounded too.
-  co_return Indexes::Downloaded{std::move(decoded), object.bytes.size() + 1024};
+  co_return Indexes::Downloaded{std::move(decoded), object.bytes.size() + kEntryBytes};
 }
 
 aio::Task<base::Result<std::shared_ptr<const SegmentIndexes>>> SegmentDownloads::indexes(
@@ -55,9 +57,15 @@ aio::Task<base::Result<std::shared_ptr<const SegmentIndexes>>> SegmentDownloads:
   return indexes_.get(segment->id, [this, segment] { return download_indexes(segment); }, deadline);
 }
 
-SegmentDownloads::Chunks::Download SegmentDownloads::chunk_download(const Segment& segment,
-                                                                    std::int64_t chunk, Run run) {
-  return [this, segment, chunk, run] { return download_chunk(segment, chunk, run); };
+std::optional<SegmentDownloads::Run> SegmentDownloads::run_with(const Segment& segment,
+                                                                std::int64_t chunk) const {
+  const auto last = runs_.last_up_to({segment->id, {chunk, INT64_MAX}});
+  if (!last || last->first != segment->id || last->second.end <= chunk) return std::nullopt;
+  return last->second;
+}
+
+SegmentDownloads::Runs::Download SegmentDownloads::run_download(const Segment& segment, Run run) {
+  return [this, segment, run] { return download_run(segment, run); };
 }
 
 aio::Task<base::Result<SegmentDownloads::Runs::Downloaded>> SegmentDownloads::download_run(Segment segment,
@@ -65,21 +73,14 @@ aio::Task<base::Result<SegmentDownloads::Runs::Downloaded>> SegmentDownloads::do
   const std::int64_t position = run.first * kChunkBytes;
   const auto size =
       static_cast<std::size_t>(std::min<std::int64_t>(run.end * kChunkBytes, segment->size_bytes) - position);
-  CO_TRY_ASSIGN(base::Bytes bytes, counted(co_await store_.get_range(object_name(*segment, ObjectKind::kLog),
-                                                                     position, size, stopping_)));
+  auto bytes = std::make_unique_for_overwrite<std::uint8_t[]>(size);
+  downloading_chunks_ += run.end - run.first;
+  auto downloaded =
+      co_await store_.read(object_name(*segment, ObjectKind::kLog), position, {bytes.get(), size}, stopping_);
+  downloading_chunks_ -= run.end - run.first;
+  CO_TRY(counted(std::move(downloaded)));
   downloaded_bytes.add(size);
-  co_return Runs::Downloaded{std::move(bytes), size};
-}
-
-aio::Task<base::Result<SegmentDownloads::Chunks::Downloaded>> SegmentDownloads::download_chunk(
-    Segment segment, std::int64_t chunk, Run run) {
-  CO_TRY_ASSIGN(const auto bytes,
-                co_await runs_.get(
-                    {segment->id, run}, [this, segment, run] { return download_run(segment, run); },
-                    base::MonoTime::max()));
-  const auto first = bytes->begin() + (chunk - run.first) * kChunkBytes;
-  const std::int64_t size = std::min<std::int64_t>(kChunkBytes, bytes->end() - first);
-  co_return Chunks::Downloaded{{first, first + size}, static_cast<std::size_t>(size) + 256};
+  co_return Runs::Downloaded{std::move(bytes), std::max(size, kEntryBytes)};
 }
 
 aio::Task<base::Result<base::Bytes>> SegmentDownloads::read(Segment segment, std::int64_t position,
@@ -87,13 +88,13 @@ aio::Task<base::Result<base::Bytes>> SegmentDownloads::read(Segment segment, std
   base::Bytes bytes;
   while (position < end) {
     const std::int64_t chunk = position / kChunkBytes;
+    const Run run = run_with(segment, chunk).value_or(Run{chunk, chunk + 1});
     CO_TRY_ASSIGN(const auto cached,
-                  co_await chunks_.get({segment->id, chunk},
-                                       chunk_download(segment, chunk, {chunk, chunk + 1}), deadline));
-    const std::int64_t size = std::min(end, (chunk + 1) * kChunkBytes) - position;
+                  co_await runs_.get({segment->id, run}, run_download(segment, run), deadline));
+    const std::int64_t size = std::min(end, run.end * kChunkBytes) - position;
     // A corrupt batch length must not reserve much more than has been downloaded.
     if (bytes.empty()) bytes.reserve(static_cast<std::size_t>(std::min(end - position, 4 * kChunkBytes)));
-    const auto first = cached->begin() + position % kChunkBytes;
+    const std::uint8_t* first = cached->get() + (position - run.first * kChunkBytes);
     bytes.insert(bytes.end(), first, first + size);
     position += size;
   }
@@ -114,23 +115,37 @@ void SegmentDownloads::prefetch(const Segment& segment, std::int64_t position, s
                                       (segment->size_bytes - std::int64_t{1}) / kChunkBytes});
   const std::int64_t wanted = (end - 1) / kChunkBytes;
   const std::int64_t run_chunks = std::clamp<std::int64_t>(share / 2, 1, kRunChunksMax);
-  for (std::int64_t chunk = first;
-       chunk <= last && std::cmp_less(chunks_.download_count(), chunks_max_ / 2);) {
-    Run run{chunk, chunk};
-    while (run.end <= last && run.end - chunk < run_chunks && !chunks_.contains({segment->id, run.end}))
-      ++run.end;
+  for (std::int64_t chunk = first; chunk <= last && downloading_chunks_ < chunks_max_ / 2;) {
+    if (const std::optional<Run> known = run_with(segment, chunk)) {
+      chunk = known->end;
+      continue;
+    }
+    Run run{chunk, chunk + 1};
+    while (run.end <= last && run.end - chunk < run_chunks && !run_with(segment, run.end)) ++run.end;
     // A request costs the server far more than its bytes, so a short run waits until a later read extends it.
     const bool may_grow =
         run.end > last && run.end - chunk < run_chunks && run.end * kChunkBytes < segment->size_bytes;
     if (may_grow && chunk > wanted) break;
-    for (; chunk < run.end; ++chunk)
-      chunks_.prefetch({segment->id, chunk}, chunk_download(segment, chunk, run));
-    if (run.first == run.end) ++chunk;
+    runs_.prefetch({segment->id, run}, run_download(segment, run));
+    chunk = run.end;
   }
 }
 
+// Without this, a consumer waits for three requests in a row at the start of each segment.
+void SegmentDownloads::prefetch_start(const Segment& segment) {
+  const std::int64_t share = chunks_max_ / 2 / std::max<std::int64_t>(std::ssize(read_at_), 1);
+  if (segment->size_bytes > kPrefetchedSegmentBytesMax || share < 2 * kRunChunksMax ||
+      downloading_chunks_ >= chunks_max_ / 2)
+    return;
+  indexes_.prefetch(segment->id, [this, segment] { return download_indexes(segment); });
+  Run run;
+  while (run.end < kRunChunksMax && run.end * kChunkBytes < segment->size_bytes &&
+         !run_with(segment, run.end))
+    ++run.end;
+  if (run.end > 0) runs_.prefetch({segment->id, run}, run_download(segment, run));
+}
+
 void SegmentDownloads::forget(const base::Uuid& segment) {
-  chunks_.forget({segment, 0}, {segment, INT64_MAX});
   runs_.forget({segment, {}}, {segment, {INT64_MAX, INT64_MAX}});
   indexes_.forget(segment, segment);
 }

@@ -1,5 +1,5 @@
-// Downloads the indexes and the records of remote segments through bounded caches. Records come in aligned
-// chunks, and the chunks behind a consumer's read are prefetched as far as the cache has room for them.
+// Downloads the indexes and the records of remote segments through bounded caches. Records come in runs of
+// aligned chunks. The runs behind a consumer's read are prefetched as far as the cache has room for them.
 //
 // Threads:  One reactor.
 // Lifetime: The gate is closed before destruction.
@@ -8,6 +8,8 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
+#include <optional>
 #include <utility>
 
 #include "base/objects/object_store.h"
@@ -36,23 +38,25 @@ class SegmentDownloads {
                                             base::MonoTime deadline);
   // Starts to download [position, end), and the chunks that a consumer would read next.
   void prefetch(const Segment& segment, std::int64_t position, std::int64_t end);
+  // Starts to download the indexes and the first run of a small segment, if the cache has room for them.
+  void prefetch_start(const Segment& segment);
   // Evicts the segment, so that a download that was corrupted in transit is repeated.
   void forget(const base::Uuid& segment);
 
  private:
-  using Chunks = DownloadCache<std::pair<base::Uuid, std::int64_t>, base::Bytes>;
   using Indexes = DownloadCache<base::Uuid, SegmentIndexes>;
 
-  // One request downloads the chunks [first, end).
+  // One request downloads the chunks [first, end). The runs of a segment never overlap.
   struct Run {
     std::int64_t first = 0;
     std::int64_t end = 0;
     friend auto operator<=>(const Run&, const Run&) = default;
   };
-  using Runs = DownloadCache<std::pair<base::Uuid, Run>, base::Bytes>;
+  using Runs = DownloadCache<std::pair<base::Uuid, Run>, std::unique_ptr<std::uint8_t[]>>;
 
-  Chunks::Download chunk_download(const Segment& segment, std::int64_t chunk, Run run);
-  aio::Task<base::Result<Chunks::Downloaded>> download_chunk(Segment segment, std::int64_t chunk, Run run);
+  // Returns the cached or running download that has the chunk.
+  std::optional<Run> run_with(const Segment& segment, std::int64_t chunk) const;
+  Runs::Download run_download(const Segment& segment, Run run);
   aio::Task<base::Result<Runs::Downloaded>> download_run(Segment segment, Run run);
   aio::Task<base::Result<Indexes::Downloaded>> download_indexes(Segment segment);
 
@@ -60,8 +64,8 @@ class SegmentDownloads {
   objects::ObjectStore& store_;
   const aio::CancelToken stopping_;
   const std::int64_t chunks_max_;
-  Chunks chunks_;
-  Runs runs_;  // It lets the chunks of a run share its request, and keeps only the last result.
+  std::int64_t downloading_chunks_ = 0;
+  Runs runs_;
   Indexes indexes_;
   // These segments were read in the last second, so they share the cache. It has at most `chunks_max_`
   // entries.

@@ -33,6 +33,10 @@ class SharedDownloads {
       return downloads_.read(segment, position, end, deadline);
     });
   }
+  void prefetch_start(Segment segment) const {
+    if (&here_ == &downloads_.reactor()) return downloads_.prefetch_start(segment);
+    downloads_.reactor().post([&downloads = downloads_, segment] { downloads.prefetch_start(segment); });
+  }
   void forget(const base::Uuid& segment) const {
     if (&here_ == &downloads_.reactor()) return downloads_.forget(segment);
     downloads_.reactor().post([&downloads = downloads_, segment] { downloads.forget(segment); });

@@ -78,7 +78,8 @@ class Collector {
     for (const kube::Kind& kind : kLabelledKinds)
       keep(kind, co_await list(kube, kind, {kube.ns, fmt::format("{}={}", resources::kClusterLabel, name)}),
            [](const Json&) { return true; });
-    for (const kube::Kind& kind : {kube::kKafkaTopicKind, kube::kKafkaUserKind}) {
+    for (const kube::Kind& kind : {kube::kKafkaTopicKind, kube::kKafkaUserKind, kube::kKafkaBackupKind,
+                                   kube::kKafkaRestoreKind, kube::kKafkaMirrorKind}) {
       keep(kind, co_await list(kube, kind, {.ns = kube.ns}), [&](const Json& one) {
         return kube::text_at(one, "/spec/clusterRef/name") == name &&
                kube::text_at(one, "/spec/clusterRef/namespace", kube.ns) == kube.ns;

@@ -2,6 +2,7 @@
 """A KafkaMirror on the local runtime: its Secret, a KafkaTopic for a mirrored topic, a failover by one edit, and its deletion."""
 import json
 import sys
+import tarfile
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
@@ -45,6 +46,12 @@ class KafkaMirrorTest(BackupResources):
         self.wait_for(RESOURCES + "/kafkatopics/orders", "Ready", "Mirrored")
         paused = run([BIN / "penstock", "mirror", "pause", "old", "--bootstrap-server", self.bootstrap], check=False)
         self.assertIn("edit that resource", paused.stderr)
+        run([BIN / "penstock", "bundle", "-f", self.home / "bundle.tar.gz", "--kubeconfig", self.home / "kubeconfig"])
+        with tarfile.open(self.home / "bundle.tar.gz") as archive:
+            files = {one.name.split("/", 1)[1]: archive.extractfile(one).read().decode() for one in archive}
+        self.assertEqual([one["metadata"]["name"] for one in json.loads(files["kubernetes/kafkamirrors.json"])], ["old"])
+        self.assertLessEqual({"kubernetes/kafkabackups.json", "kubernetes/kafkarestores.json"}, files.keys())
+        self.assertNotIn(secure.PASSWORD, "".join(files.values()))
 
         source.kill()
         (self.manifests / "Secret-old-client.yaml").unlink()

@@ -12,6 +12,7 @@
 #include "broker/backup/offset_replay.h"
 #include "broker/backup/settings.h"
 #include "broker/backup/topic_entries.h"
+#include "kafka/mirror_configs.h"
 #include "kafka/restore_configs.h"
 
 namespace penstock::backup {
@@ -59,7 +60,8 @@ class BackupPass {
                     return capture_settings(*cut_.image);
                   }));
     for (const TopicEntry& topic : contents.topics) {
-      if (!topic_config(*cut_.image, topic.name, kafka::kReadOnlyConfig).empty())
+      const auto owner = topic_config(*cut_.image, topic.name, kafka::kReadOnlyConfig);
+      if (!owner.empty() && !kafka::is_mirror_owner(owner))
         job_.progress.warn(
             fmt::format("The topic {} was still being restored, so the backup may lack some of its records.",
                         topic.name));

@@ -22,7 +22,9 @@ class SecureSourceTest(MirrorTest):
         (self.directory / "source").mkdir()
         self.broker = secure.SecureBroker(self.directory / "source", AUTHORIZER)
         self.source = self.start(self.broker)
-        self.start_standby(overrides=AUTHORIZER)
+        self.objects = self.directory / "objects"
+        self.objects.mkdir()
+        self.start_standby(overrides={**AUTHORIZER, "penstock.object.store.directory": self.objects})
         self.source.create("orders")
         self.source.write("orders", 10)
 
@@ -52,6 +54,13 @@ class SecureSourceTest(MirrorTest):
         configs = run([BIN / "kafka-configs", "--bootstrap-server", self.standby.bootstrap, "--describe", "--broker-defaults"]).stdout
         self.assertIn("penstock.mirror.source.old", configs)
         self.assertNotIn(secure.PASSWORD, shown + configs + self.standby_cluster.nodes[1].log_path.read_text())
+        backup = run([BIN / "penstock", "backup", "create", "standby", "--admin-url",
+                      f"http://127.0.0.1:{self.standby_cluster.nodes[1].admin_port}"], timeout=WAIT_SECONDS)
+        self.assertNotIn("being restored", backup.stdout + backup.stderr)
+        stored = b"".join(path.read_bytes() for path in self.objects.rglob("*") if path.is_file())
+        self.assertIn(b"orders", stored)
+        self.assertNotIn(secure.PASSWORD.encode(), stored)
+        self.assertNotIn(b"penstock.mirror", stored)
 
     def test_acls_follow_over_mutual_tls(self):
         identity = secure.Identity(self.directory, "mirror", self.broker.authority)

@@ -125,6 +125,7 @@ class Cluster:
         kind = KafkaNode if of_kafka else Node
         bootstrap = [node.controller for node in self.controllers()]
         node = kind(pathlib.Path(self.directory) / str(node_id), node_id, role, bootstrap, overrides)
+        node.cluster_id = self.controllers()[0].cluster_id
         node.format("--no-initial-controllers", "--directory-id", node.directory_id)
         self.nodes[node_id] = node
         return node

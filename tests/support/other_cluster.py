@@ -10,9 +10,10 @@ from penstock import kcat
 
 class OtherCluster(Cluster):
     """It has another cluster ID than the other clusters of the tests."""
+    cluster_id = "6L6g3nShT-eMCtK--X86sw"
 
     def format(self, node: Any) -> None:
-        node.cluster_id = "6L6g3nShT-eMCtK--X86sw"
+        node.cluster_id = self.cluster_id
         super().format(node)
 
 

@@ -2,6 +2,7 @@
 """Mirrors from Apache Kafka while brokers are killed on both sides. After a planned cutover, every committed record is at its own
 offset, and a consumer group and an exactly-once Streams application resume where they stopped."""
 import collections
+import contextlib
 import pathlib
 import sys
 import unittest
@@ -17,6 +18,10 @@ from zookeeper_kafka import ZooKeeperCluster
 COMPACTING = {"log.cleaner.backoff.ms": "100", "log.cleaner.dedupe.buffer.size": "2097152", "broker.session.timeout.ms": "4000",
               "broker.heartbeat.interval.ms": "500"}
 COMPACTED = {"cleanup.policy": "compact", "segment.ms": "100", "min.cleanable.dirty.ratio": "0.01"}
+
+
+def source_properties(brokers):
+    return {**SMALL, **COMPACTING, **replicated(brokers), "min.insync.replicas": "1", "transaction.state.log.min.isr": "1"}
 
 
 def latest_values(records):
@@ -38,7 +43,7 @@ class ReleaseCluster(Cluster):
 class KafkaSourceTest(MirrorTest):
     def kraft_cluster(self, brokers, version=None):
         roles = {node: "broker,controller" if node == 1 else "broker" for node in range(1, brokers + 1)}
-        properties = {**SMALL, **COMPACTING, **replicated(brokers), "min.insync.replicas": "1", "transaction.state.log.min.isr": "1"}
+        properties = source_properties(brokers)
         if version:
             return ReleaseCluster(self.directory / "source", roles, properties, version)
         return Cluster(self.directory / "source", roles, properties, of_kafka=roles)
@@ -83,13 +88,7 @@ class KafkaSourceTest(MirrorTest):
         wait_until(lambda: (app.counts() or (0, {}))[1] == written, WAIT_SECONDS, "every word is counted once")
         app.stop()
 
-    def check_with_kills(self, cluster):
-        source = self.start(cluster)
-        self.start_standby(3)
-        self.create_and_fill(source)
-        source.create("text")
-        written = collections.Counter()
-        self.count_words(source, "before", written)
+    def write_during_kills(self, source, cluster):
         for number, node in enumerate(self.standby_cluster.nodes.values()):
             victims = [node, cluster.nodes[2]] if number == 0 else [node]
             self.write_round(source, f"first-{number}")
@@ -98,6 +97,15 @@ class KafkaSourceTest(MirrorTest):
             self.write_round(source, f"second-{number}")
             for victim in victims:
                 victim.start()
+
+    def check_with_kills(self, cluster):
+        source = self.start(cluster)
+        self.start_standby(3)
+        self.create_and_fill(source)
+        source.create("text")
+        written = collections.Counter()
+        self.count_words(source, "before", written)
+        self.write_during_kills(source, cluster)
         self.cut_over_and_compare(source)
         self.count_words(self.standby, "after", written)
 
@@ -115,8 +123,33 @@ class KafkaSourceTest(MirrorTest):
         self.check_with_kills(self.kraft_cluster(2, "3.9.1"))
 
     def test_kafka_2_8_with_zookeeper(self):
-        properties = {**SMALL, **COMPACTING, **replicated(2), "min.insync.replicas": "1", "transaction.state.log.min.isr": "1"}
-        self.check_with_kills(ZooKeeperCluster(self.directory / "source", "2.8.2", 2, properties))
+        self.check_with_kills(ZooKeeperCluster(self.directory / "source", "2.8.2", 2, source_properties(2)))
+
+    def test_kafka_2_4_without_topic_ids(self):
+        """This release is too old for Streams' exactly_once_v2."""
+        cluster = ZooKeeperCluster(self.directory / "source", "2.4.1", 2, source_properties(2))
+        source = self.start(cluster)
+        self.start_standby(3)
+        source.create("recreated")
+        source.write("recreated", 10)
+        self.create_and_fill(source)
+        self.wait_copied(source, "recreated")
+        self.mirror("pause", "old")
+        results(source.admin.delete_topics(["recreated"]))
+
+        def is_recreated():
+            with contextlib.suppress(ck.KafkaException):
+                source.create("recreated")
+                return True
+        wait_until(is_recreated, WAIT_SECONDS, "the topic is recreated")
+        source.write("recreated", 20, text="other")
+        self.mirror("resume", "old", status=None)
+        self.wait_reason("recreated", "Diverged")
+        self.assertEqual(self.standby.bounds("recreated"), (0, 10))
+        self.mirror("update", "old", "--exclude-topics", "recreated", status=None)
+        results(self.standby.admin.delete_topics(["recreated"]))
+        self.write_during_kills(source, cluster)
+        self.cut_over_and_compare(source)
 
 
 if __name__ == "__main__":

@@ -112,11 +112,11 @@ class MirrorTest(unittest.TestCase):
         self.standby_cluster = OtherCluster(self.directory / "standby", roles, properties)
         self.standby = self.start(self.standby_cluster)
 
-    def mirror(self, *arguments: Any, status: int = 0) -> str:
-        """Runs `penstock mirror`, and returns both of its outputs."""
+    def mirror(self, *arguments: Any, status: int | None = 0) -> str:
+        """Runs `penstock mirror`, and returns both of its outputs. Without a status, the mirror may have problems or not."""
         command = [BIN / "penstock", "mirror", *arguments, "--bootstrap-server", self.standby.bootstrap]
         done = run(command, timeout=2 * WAIT_SECONDS, check=False)
-        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        self.assertIn(done.returncode, (0, 1) if status is None else (status,), done.stdout + done.stderr)
         return str(done.stdout + done.stderr)
 
     def status(self) -> Any:

@@ -1,12 +1,26 @@
 #!/usr/bin/env python3
 """`penstock mirror` between two Penstock clusters: what follows the source, what stops a topic, and both promotions."""
+import struct
 import sys
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from cluster import Cluster
-from mirror_sites import SMALL, WAIT_SECONDS, MirrorTest, admin, ck, replicated, results
+from mirror_sites import QUICK_MIRROR, SMALL, WAIT_SECONDS, MirrorTest, admin, ck, replicated, results
+from other_cluster import OtherCluster
 from penstock import free_port, metrics, wait_until
+
+
+class ThirdCluster(OtherCluster):
+    cluster_id = "q1Sh-9_ISia_zwGINzRvyQ"
+
+
+def producer_ids(segment):
+    found, position = set(), 0
+    while position < len(segment):
+        found.add(struct.unpack_from(">q", segment, position + 43)[0])
+        position += 12 + struct.unpack_from(">i", segment, position + 8)[0]
+    return found
 
 
 class PenstockSourceTest(MirrorTest):
@@ -168,6 +182,50 @@ class PenstockSourceTest(MirrorTest):
         contact = self.status()["lastContactMs"]
         status = self.wait_status(lambda status: status["lastContactMs"] > contact + 300, "later passes have run")
         self.assertEqual(status["topics"]["taken"]["problem"]["reason"], "TopicExists")
+
+    def test_producer_ids_stay_apart_along_a_chain_of_mirrors(self):
+        """Each cluster gives its first producers the same IDs. A collision would acknowledge records without storing them."""
+        self.source.transaction("orders", "first", "abort")
+        self.create()
+        self.mirror("promote", "old", "--all")
+        self.standby.write("orders", 100, text="second")
+        self.standby.transaction("orders", "second", "commit")
+        self.source = self.standby
+        self.standby_cluster = ThirdCluster(self.directory / "third", {1: "broker,controller"}, {**SMALL, **QUICK_MIRROR, **replicated(1)})
+        self.standby = self.start(self.standby_cluster)
+        self.create()
+        self.mirror("promote", "old", "--all")
+        self.assertEqual(self.standby.read("orders"), self.source.read("orders"))
+        self.standby.write("orders", 100, text="third")
+        self.standby.transaction("orders", "third", "commit")
+        self.assertEqual(len(self.standby.read("orders")), 306)
+        segment = self.standby_cluster.nodes[1].data / "orders-0" / f"{0:020}.log"
+        self.assertEqual(len(producer_ids(segment.read_bytes())), 6)
+
+    def test_one_request_promotes_many_topics(self):
+        names = [f"topic-{number}" for number in range(300)]
+        results(self.source.admin.create_topics([admin.NewTopic(name, 1, 1) for name in names]))
+        self.create()
+        self.mirror("promote", "old", "--all")
+        phases = {name: topic["phase"] for name, topic in self.status()["topics"].items()}
+        self.assertEqual(phases, dict.fromkeys([*names, "orders"], "Promoted"))
+        self.standby.write(names[-1], 1)
+
+    def test_a_failing_task_is_a_problem_although_records_are_copied(self):
+        self.assertIn("AclSyncFailed", self.create("--acls", status=1))  # Neither cluster has an authorizer.
+        self.wait_copied(self.source, "orders")
+        self.assertEqual([problem["reason"] for problem in self.status()["problems"]], ["AclSyncFailed"])
+        self.assertEqual(metrics(self.standby_cluster.nodes[1])['penstock_mirror_problems{mirror="old"}'], 1)
+
+    def test_no_topic_is_created_beside_a_broker_that_would_accept_records_for_it(self):
+        self.create()
+        self.wait_copied(self.source, "orders")
+        kafka = self.standby_cluster.add(2, "broker", SMALL, of_kafka=True).start()
+        self.source.create("later")
+        self.wait_status(lambda status: "BrokerTooOld" in [problem["reason"] for problem in status["problems"]], "the broker is noticed")
+        self.assertNotIn("later", self.standby.admin.list_topics(timeout=WAIT_SECONDS).topics)
+        kafka.stop()
+        self.wait_copied(self.source, "later")
 
     def test_a_mistake_is_reported_when_it_is_applied(self):
         self.assertIn("SourceUnreachable", self.mirror("create", "old", "--source", f"127.0.0.1:{free_port()}", status=1))

@@ -158,13 +158,14 @@ struct MetadataConfig : base::ConfigSection {
                                       {.min = 8'388'608},
                                       Update::kReadOnly,
                                       "The maximum size of a metadata log segment."};
-  Key<bool> fast_failover{this,
-                          "penstock.fast.failover.enable",
-                          true,
-                          {},
-                          Update::kReadOnly,
-                          "Whether to fail over as soon as a node's process is known to be dead, without "
-                          "waiting for its session timeout or a quorum timeout."};
+  Key<bool> fast_failover{
+      this,
+      "penstock.fast.failover.enable",
+      true,
+      {},
+      Update::kReadOnly,
+      "Whether to fail over as soon as a node is known to be dead, silent or unable to use its disk, without "
+      "waiting for its session timeout or a quorum timeout."};
   Key<std::int32_t> stop_wait_max_ms{
       this,
       "penstock.stop.wait.max.ms",

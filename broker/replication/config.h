@@ -157,13 +157,15 @@ struct ReplicationConfig : base::ConfigSection {
   base::Key<std::int32_t> fetch_bytes_max{
       this,          "fetch.max.bytes",       57671680,
       {.min = 1024}, base::Update::kReadOnly, "The maximum number of record bytes in a Fetch response."};
-  base::Key<std::int64_t> tail_cache_bytes_max{this,
-                                               "penstock.tail.cache.bytes.max",
-                                               64 << 20,
-                                               {.min = 0},
-                                               base::Update::kReadOnly,
-                                               "The total memory for caching the newest batches of all "
-                                               "partitions, which serves consumers at the end of the log."};
+  base::Key<std::int64_t> tail_cache_bytes_max{
+      this,
+      "penstock.tail.cache.bytes.max",
+      64 << 20,
+      {.min = 0},
+      base::Update::kReadOnly,
+      "The total memory for caching the newest batches of all "
+      "partitions, which serves consumers at the end of the log. Partitions that have had no such consumer "
+      "or follower can fill a quarter of it."};
   base::Key<std::int64_t> index_cache_bytes_max{
       this,
       "penstock.index.cache.bytes.max",

@@ -10,8 +10,9 @@ constexpr std::size_t kChunkBytesMin = 4 << 10;    // An idle partition should c
 constexpr std::size_t kChunkBytesMax = 128 << 10;  // and a hot one should be read in few pieces.
 }  // namespace
 
-bool TailCacheBudget::take(std::int64_t bytes) {
-  if (used_.fetch_add(bytes, std::memory_order_relaxed) + bytes <= bytes_max_) return true;
+bool TailCacheBudget::take(std::int64_t bytes, bool has_reader) {
+  const std::int64_t limit = has_reader ? bytes_max_ : bytes_max_ / 4;
+  if (used_.fetch_add(bytes, std::memory_order_relaxed) + bytes <= limit) return true;
   give(bytes);
   return false;
 }
@@ -44,7 +45,7 @@ bool TailCache::add_chunk(std::size_t bytes_min, const LogOffsetMetadata& start)
   // One batch that pushes out everything else would not be read twice: sendfile is cheaper for it.
   if (bytes > bytes_max_ / 2) return false;
   while (size_bytes_ + bytes > bytes_max_) drop_front();
-  while (budget_ && !budget_->take(bytes)) {
+  while (budget_ && !budget_->take(bytes, has_reader_)) {
     if (chunks_.empty()) return false;
     drop_front();
   }

@@ -20,7 +20,8 @@ namespace penstock::storage {
 class TailCacheBudget {
  public:
   explicit TailCacheBudget(std::int64_t bytes_max) : bytes_max_(bytes_max) {}
-  bool take(std::int64_t bytes);
+  // Logs whose tail has never been read may fill only a quarter, so that they cannot keep the others out.
+  bool take(std::int64_t bytes, bool has_reader);
   void give(std::int64_t bytes) { used_.fetch_sub(bytes, std::memory_order_relaxed); }
   std::int64_t used() const { return used_.load(std::memory_order_relaxed); }
 
@@ -40,7 +41,10 @@ class TailCache {
   // read the tail for a while: a copy that nobody will read costs as much as the batch's checksum.
   void append(base::ByteSpan batch, const LogOffsetMetadata& where, Offset last_offset);
   // Somebody reads what was appended lately.
-  void note_reader() { bytes_since_reader_ = 0; }
+  void note_reader() {
+    bytes_since_reader_ = 0;
+    has_reader_ = true;
+  }
   void truncate_to(Offset offset);
   // The segments below `end` have other bytes now, or say other things of them.
   void forget_below(Offset end);
@@ -89,6 +93,7 @@ class TailCache {
   std::vector<Chunk> chunks_;            // A few; an empty deque would take half a kilobyte of each log.
   std::int64_t size_bytes_ = 0;          // Capacities.
   std::int64_t bytes_since_reader_ = 0;  // Appended since note_reader().
+  bool has_reader_ = false;
 };
 
 }  // namespace penstock::storage

@@ -1,5 +1,7 @@
 #include "broker/storage/log.h"
 
+#include <list>
+
 #include <gtest/gtest.h>
 
 #include "broker/storage/tail_cache.h"
@@ -90,6 +92,19 @@ TEST(TailCacheTest, SegmentsThatWereNeverFullTakeLittleMemory) {
     cache.append(one, {.offset = Offset(i), .segment_base = Offset(i), .position = 0}, Offset(i));
   EXPECT_TRUE(cache.locate(Offset(0)));
   EXPECT_LE(cache.size_bytes(), 100 * 4096);
+}
+
+TEST(TailCacheTest, LogsWithoutReadersLeaveMemoryForTheOthers) {
+  const auto budget = std::make_shared<TailCacheBudget>(1 << 20);
+  const base::Bytes one = batch({});
+  const LogOffsetMetadata first{.offset = Offset(0), .segment_base = Offset(0), .position = 0};
+  std::list<TailCache> unread;
+  for (int i = 0; i < 1000; ++i) unread.emplace_back(1 << 20, budget).append(one, first, Offset(0));
+  EXPECT_EQ(budget->used(), 1 << 18);
+  TailCache read(1 << 20, budget);
+  read.note_reader();
+  read.append(one, first, Offset(0));
+  EXPECT_TRUE(read.locate(Offset(0)));
 }
 
 TEST_F(LogTest, TheTailIsKeptInMemoryOnlyForReaders) {

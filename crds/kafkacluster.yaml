@@ -149,9 +149,9 @@ spec:
                 minLength: 1
                 maxLength: 63
                 pattern: ^[A-Za-z0-9]([-_.A-Za-z0-9]*[A-Za-z0-9])?$
-                description: Penstock version for the brokers, such as 0.2.0. The image is pulled from the same repository as the operator's image. If omitted, a new cluster uses the operator's version and keeps it, so upgrading the operator restarts no broker. Ignored if image is set.
+                description: Penstock version for the brokers, such as 0.3.0. The image is pulled from the same repository as the operator's image. If omitted, a new cluster uses the operator's version and keeps it, so upgrading the operator restarts no broker. Ignored if image is set.
               image:
-                description: Broker container image with a tag or digest, such as registry.example.com/penstock:0.2.0. Overrides version. The object form with reference and pullPolicy is deprecated but still accepted.
+                description: Broker container image with a tag or digest, such as registry.example.com/penstock:0.3.0. Overrides version. The object form with reference and pullPolicy is deprecated but still accepted.
                 minLength: 1
                 maxLength: 512
                 pattern: ^[^\s]+$
@@ -833,7 +833,7 @@ spec:
                     type: string
                     maxLength: 300
                     pattern: '^(https?://)?([a-zA-Z0-9._-]+|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?(/[a-zA-Z0-9_~:@=-][a-zA-Z0-9._~:@=-]*)*/?$'
-                    description: URL of STS for web identity. Defaults to the AWS endpoint of the region.
+                    description: URL of STS for web identity. Defaults to AWS_ENDPOINT_URL_STS, then AWS_ENDPOINT_URL, then the AWS endpoint of the region.
                   addressing:
                     type: string
                     enum: [Auto, Path, VirtualHost]

@@ -58,7 +58,7 @@ deletionProtection:
 rbac:
   # Create the operator's RBAC roles and bindings.
   create: true
-  # Add KafkaClusters, KafkaTopics and KafkaUsers to the built-in ClusterRoles view, edit and admin. This is cluster-scoped, so it
+  # Add Penstock's custom resources to the built-in ClusterRoles view, edit and admin. This is cluster-scoped, so it
   # is skipped if watchNamespaces is set.
   aggregate: true
   # Allow the operator to read nodes and PersistentVolumes, which it uses to assign racks, prepare for drains and detect lost

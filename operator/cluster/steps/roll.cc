@@ -210,6 +210,13 @@ bool has_been_unavailable(const ClusterContext& context) {
          context.wall_ms - *since_ms >= kForcedRestartIntervalMs;
 }
 
+// Returns whether the cluster has failed or recovered later than the last restart would explain.
+bool is_unstable(const ClusterContext& context) {
+  const Json& available = kube::find_condition(*context.object, "Available");
+  const auto since_ms = kube::parse_rfc3339(kube::text_at(available, "/lastTransitionTime"));
+  return since_ms && *since_ms - context.rollout->progress_ms >= kForcedRestartIntervalMs;
+}
+
 // Returns whether the cluster is impaired in a way that only the restart of the suspect pod can repair. The
 // controller would refuse that restart indefinitely.
 aio::Task<bool> must_force_restart(ClusterContext& context, const Pods& pods) {
@@ -219,6 +226,11 @@ aio::Task<bool> must_force_restart(ClusterContext& context, const Pods& pods) {
       waited_ms < kForcedRestartIntervalMs)
     co_return false;
   if (!next.is_ready && pods.ready + 1 == pods.total) co_return true;
+  // Suspect voters can elect each other again and again. Then no outage lasts, but the restarted pod cannot
+  // join.
+  if (!pods.not_ready.empty() && is_unstable(context) && next.has_broker &&
+      !co_await answers_probe(context, next.node_id))
+    co_return true;
   // No restarted pod becomes ready without a controller.
   if (!has_been_unavailable(context) || (!pods.not_ready.empty() && !context.lacks_controller()))
     co_return false;

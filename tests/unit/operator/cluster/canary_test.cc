@@ -235,6 +235,29 @@ TEST_F(CanaryTest, ARollbackDoesNotWaitForAClusterThatOnlyItCanRepair) {
   }
 }
 
+// The suspect voters keep electing each other, so no outage lasts, and the restarted pod cannot join them.
+TEST_F(CanaryTest, ARollbackContinuesInAClusterThatKeepsFailingAndRecovering) {
+  begin();
+  change(kBadChange);
+  world_.edit(kube::kKafkaClusterKind, "demo", kRollback);
+  world_.pass();
+  world_.pods_not_ready = {"demo-1"};
+  world_.settle();
+  const auto fail_and_recover = [this] {
+    for (int round = 0; round < 6 && changed_pods().size() == 2; ++round) {
+      set_container_status("demo-1", R"({"name":"broker","state":{"running":{}}})");
+      world_.brokers.changed.under_min_isr = round % 2 * 3;
+      wait(20);
+    }
+  };
+  fail_and_recover();
+  EXPECT_EQ(changed_pods().size(), 2U) << "The suspect brokers serve clients.";
+  world_.brokers.changed.under_min_isr = 0;
+  world_.admin.mute_brokers = {0, 2};
+  fail_and_recover();
+  EXPECT_EQ(changed_pods().size(), 1U);
+}
+
 TEST_F(CanaryTest, NoRestartIsForcedForANewChangeOrInAnAvailableCluster) {
   begin();
   world_.brokers.refusal = "test-0 has 0 in-sync replicas on other brokers and needs 2";

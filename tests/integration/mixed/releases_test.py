@@ -59,7 +59,7 @@ class ReleasesTest(unittest.TestCase):
         self.clients.wait_delivered(10)
 
     def create_topic(self, node, name):
-        wait_until(lambda: " 3 brokers:" in kcat(node, "-L").stdout, 60, "all brokers are unfenced")
+        wait_until(lambda: " 3 brokers:" in kcat(node, "-L", check=False).stdout, 60, "all brokers are unfenced")
         tool("kafka-topics", node, "--create", "--topic", name, *self.segments)
         self.topics.add(name)
 

@@ -52,7 +52,7 @@ class BetweenNodes(unittest.TestCase):
         self.addCleanup(self.cluster.kill)
         self.cluster.start()
         self.first = self.cluster.nodes[1]
-        wait_until(lambda: "3 brokers" in penstock.kcat(self.first, "-L").stdout, 60, "all brokers are there")
+        wait_until(lambda: "3 brokers" in penstock.kcat(self.first, "-L", check=False).stdout, 60, "all brokers are there")
         penstock.run([penstock.BIN / "kafka-topics", "--bootstrap-server", self.first.bootstrap, "--create", "--topic", "test",
                       "--partitions", "3", "--replication-factor", "3"])
         self.writer = Writer(self.cluster, "test", self.directory, 200, *Writer.to_all)

@@ -134,7 +134,10 @@ void AgeChecks::look_at_leftovers(const Sight& sight) {
     }
     at->second = &record;
     if (record.value || !is_cleaned(batch)) continue;
-    if (!batch.horizon_ms || *batch.horizon_ms < cleaned_ms) {
+    // A leader sets no horizon while a follower has yet to fetch the tombstone, and a fault lasts up to a
+    // day.
+    const std::int64_t due_ms = batch.horizon_ms.value_or(batch.at_ms + AgePlan::kDayMs + config.segment_ms);
+    if (due_ms < cleaned_ms) {
       complain(fmt::format("the deletion at offset {} is there after {} h", record.offset,
                            (night.ends_ms - batch.at_ms) / AgePlan::kHourMs));
     }

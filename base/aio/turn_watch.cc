@@ -30,7 +30,6 @@ base::Counter long_turns("penstock_reactor_long_turns_total",
                          "Reactor stalls: tasks that occupied a reactor thread for more than 20 ms.");
 base::Histogram turn_times("penstock_reactor_long_turn_seconds", "Duration of reactor stalls.");
 
-constexpr auto kLookEvery = 10ms;
 constexpr auto kLookAtLeastEvery = 1s;  // Should a wake-up be missed.
 // Ignored by default and used by nobody here, so a late one does no harm.
 constexpr int kSignal = SIGURG;
@@ -129,7 +128,7 @@ void TurnWatch::run() {
     const auto now = steady_clock::now();
     for (Seat* seat : seats_) is_busy = look(*seat, now) || is_busy;
     if (is_busy) {
-      wake_.wait_for(lock, kLookEvery);
+      wake_.wait_for(lock, StallTimer::kSampleInterval);
       continue;
     }
     is_asleep_.store(true, std::memory_order_relaxed);
@@ -143,27 +142,22 @@ bool TurnWatch::look(Seat& seat, steady_clock::time_point now) {
   const std::uint64_t turn = seat.turn_.load(std::memory_order_relaxed);
   if (turn == seat.sight_.turn) {
     if (turn % 2 == 0) return false;
-    see_again(seat, now);
+    see_again(seat);
     return true;
   }
-  if (seat.sight_.is_long) end_long(seat, now);
-  seat.sight_ = {.turn = turn, .first_seen = now};
+  if (seat.sight_.is_long) end_long(seat);
+  seat.sight_ = {.turn = turn, .timer = StallTimer(now)};
   return true;
 }
 
-// The kernel tells how long a thread has waited once it no longer does, so this may be too much, but not for
-// ever.
-void TurnWatch::measure(Seat& seat, steady_clock::time_point now) {
-  Seat::Sight& sight = seat.sight_;
+void TurnWatch::measure(Seat& seat) {
   const std::chrono::nanoseconds waited = waited_for_processor(seat.thread_id_);
-  if (sight.held == 0ns) sight.waited_before = waited;
-  sight.held =
-      std::max<std::chrono::nanoseconds>(now - sight.first_seen - (waited - sight.waited_before), 1ns);
+  seat.sight_.held = seat.sight_.timer.sample(steady_clock::now(), waited);
 }
 
-void TurnWatch::end_long(Seat& seat, steady_clock::time_point now) {
+void TurnWatch::end_long(Seat& seat) {
   const std::chrono::nanoseconds held = seat.sight_.held;
-  measure(seat, now);
+  measure(seat);
   seat.sight_.held = std::min(held, seat.sight_.held);
   if (seat.sight_.held < kLongTurn) return;
   long_turns.add();
@@ -171,9 +165,9 @@ void TurnWatch::end_long(Seat& seat, steady_clock::time_point now) {
   tell(seat, true);
 }
 
-void TurnWatch::see_again(Seat& seat, steady_clock::time_point now) {
+void TurnWatch::see_again(Seat& seat) {
   Seat::Sight& sight = seat.sight_;
-  measure(seat, now);
+  measure(seat);
   if (sight.held < kLongTurn) return;
   if (!sight.is_long) {
     sight.is_long = true;

@@ -19,6 +19,8 @@
 #include <thread>
 #include <vector>
 
+#include "base/aio/stall_timer.h"
+
 namespace penstock::aio {
 
 class TurnWatch {
@@ -44,8 +46,7 @@ class TurnWatch {
     static constexpr int kFramesMax = 24;
     struct Sight {  // What the watch knows of the turn that it sees; the watch's thread only.
       std::uint64_t turn = 0;
-      std::chrono::steady_clock::time_point first_seen;
-      std::chrono::nanoseconds waited_before{};  // For a processor, up to the second sight of this turn.
+      StallTimer timer;
       std::chrono::nanoseconds held{};
       std::chrono::nanoseconds log_from{};
       bool is_long = false;  // As it seems: its stack was asked for.
@@ -65,9 +66,9 @@ class TurnWatch {
   friend class Turn;
   void run();
   bool look(Seat& seat, std::chrono::steady_clock::time_point now);
-  static void measure(Seat& seat, std::chrono::steady_clock::time_point now);
-  void end_long(Seat& seat, std::chrono::steady_clock::time_point now);
-  void see_again(Seat& seat, std::chrono::steady_clock::time_point now);
+  static void measure(Seat& seat);
+  void end_long(Seat& seat);
+  void see_again(Seat& seat);
   void tell(Seat& seat, bool has_ended);
   void wake();
 

@@ -1,0 +1,55 @@
+#!/usr/bin/env python3
+"""The mirrors and retention holds that this build or an earlier release stored still protect their topics after a crash."""
+import json
+import pathlib
+import sys
+import tempfile
+import unittest
+
+TESTS = pathlib.Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(TESTS / "support"), str(TESTS / "fixtures")]
+from content import records
+from penstock import kcat, run, wait_until
+from programs import FIXTURES, FixtureBroker, format_version, releases
+from standby import mirror, standby_content
+from workload import create_topic
+from write import write_standby
+
+
+class StandbyTest(unittest.TestCase):
+    maxDiff = None
+
+    def check(self, broker, expected):
+        address = broker.bootstrap
+        self.assertEqual(standby_content(broker), expected)
+
+        create_topic(address, "witness", 1, {"retention.ms": 1})
+        kcat(broker, "-P", "-t", "witness", input_text="expires\n")
+        wait_until(lambda: not records(address, "witness"), 60, "retention has run")
+        self.assertEqual(len(records(address, "held")), 3)
+
+        refused = run(["kcat", "-b", address, "-P", "-t", "mirrored"], "intruder\n", check=False)
+        self.assertIn("Policy violation", refused.stderr)
+        mirror(broker, "promote", "--all", "--failover", "--yes")
+        kcat(broker, "-P", "-t", "mirrored", "-X", "enable.idempotence=true", input_text="appended\n")
+        *old, new = records(address, "mirrored")
+        self.assertEqual(old, expected["topics"]["mirrored"]["records"])
+        self.assertRegex(new, r"^0@2 .*'appended'")
+
+    def test_topics_stay_protected_until_they_are_promoted(self):
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="penstock-test-")))
+        fixtures = {release: FIXTURES / release for release in releases() if format_version(release) >= 4}
+        fixtures["this build"] = directory
+        write_standby(pathlib.Path(tempfile.mkdtemp(dir=directory)), directory, "this build")
+        for release, folder in fixtures.items():
+            with self.subTest(release):
+                broker = FixtureBroker(tempfile.mkdtemp(dir=directory), release)
+                broker.extract(folder / "standby.tar.gz")
+                try:
+                    self.check(broker.start(), json.loads((folder / "standby.json").read_text()))
+                finally:
+                    broker.stop()
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

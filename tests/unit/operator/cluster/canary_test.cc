@@ -246,7 +246,7 @@ TEST_F(CanaryTest, ARollbackContinuesInAClusterThatKeepsFailingAndRecovering) {
   const auto fail_and_recover = [this] {
     for (int round = 0; round < 6 && changed_pods().size() == 2; ++round) {
       set_container_status("demo-1", R"({"name":"broker","state":{"running":{}}})");
-      world_.brokers.changed.under_min_isr = round % 2 * 3;
+      world_.brokers.changed.under_min_isr = round % 2 == 0 ? 0 : 3;
       wait(20);
     }
   };

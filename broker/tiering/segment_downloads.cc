@@ -64,6 +64,16 @@ std::optional<SegmentDownloads::Run> SegmentDownloads::run_with(const Segment& s
   return last->second;
 }
 
+SegmentDownloads::Run SegmentDownloads::missing_run(const Segment& segment, Run wanted) const {
+  Run run{wanted.first, wanted.first};
+  while (run.end < wanted.end && !run_with(segment, run.end)) ++run.end;
+  return run;
+}
+
+std::int64_t SegmentDownloads::chunks_per_segment() const {
+  return chunks_max_ / 2 / std::max<std::int64_t>(std::ssize(read_at_), 1);
+}
+
 SegmentDownloads::Runs::Download SegmentDownloads::run_download(const Segment& segment, Run run) {
   return [this, segment, run] { return download_run(segment, run); };
 }
@@ -107,7 +117,7 @@ void SegmentDownloads::prefetch(const Segment& segment, std::int64_t position, s
   const base::MonoTime now = reactor_.now();
   std::erase_if(read_at_, [now](const auto& entry) { return now - entry.second > base::seconds(1); });
   if (std::ssize(read_at_) < chunks_max_) read_at_[segment->id] = now;
-  const std::int64_t share = chunks_max_ / 2 / std::ssize(read_at_);
+  const std::int64_t share = chunks_per_segment();
   // Its reader moves on to the next segment, and must not count twice.
   if (end == segment->size_bytes) read_at_.erase(segment->id);
   const std::int64_t first = position / kChunkBytes;
@@ -120,8 +130,7 @@ void SegmentDownloads::prefetch(const Segment& segment, std::int64_t position, s
       chunk = known->end;
       continue;
     }
-    Run run{chunk, chunk + 1};
-    while (run.end <= last && run.end - chunk < run_chunks && !run_with(segment, run.end)) ++run.end;
+    const Run run = missing_run(segment, {chunk, std::min(last + 1, chunk + run_chunks)});
     // A request costs the server far more than its bytes, so a short run waits until a later read extends it.
     const bool may_grow =
         run.end > last && run.end - chunk < run_chunks && run.end * kChunkBytes < segment->size_bytes;
@@ -133,15 +142,12 @@ void SegmentDownloads::prefetch(const Segment& segment, std::int64_t position, s
 
 // Without this, a consumer waits for three requests in a row at the start of each segment.
 void SegmentDownloads::prefetch_start(const Segment& segment) {
-  const std::int64_t share = chunks_max_ / 2 / std::max<std::int64_t>(std::ssize(read_at_), 1);
-  if (segment->size_bytes > kPrefetchedSegmentBytesMax || share < 2 * kRunChunksMax ||
+  if (segment->size_bytes > kPrefetchedSegmentBytesMax || chunks_per_segment() < 2 * kRunChunksMax ||
       downloading_chunks_ >= chunks_max_ / 2)
     return;
   indexes_.prefetch(segment->id, [this, segment] { return download_indexes(segment); });
-  Run run;
-  while (run.end < kRunChunksMax && run.end * kChunkBytes < segment->size_bytes &&
-         !run_with(segment, run.end))
-    ++run.end;
+  const std::int64_t chunks = (segment->size_bytes + kChunkBytes - 1) / kChunkBytes;
+  const Run run = missing_run(segment, {0, std::min(chunks, kRunChunksMax)});
   if (run.end > 0) runs_.prefetch({segment->id, run}, run_download(segment, run));
 }
 

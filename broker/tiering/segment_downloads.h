@@ -56,6 +56,10 @@ class SegmentDownloads {
 
   // Returns the cached or running download that has the chunk.
   std::optional<Run> run_with(const Segment& segment, std::int64_t chunk) const;
+  // Returns the start of `wanted` up to the first chunk that is cached or being downloaded.
+  Run missing_run(const Segment& segment, Run wanted) const;
+  // Returns how many chunks of each segment that is being read may be prefetched.
+  std::int64_t chunks_per_segment() const;
   Runs::Download run_download(const Segment& segment, Run run);
   aio::Task<base::Result<Runs::Downloaded>> download_run(Segment segment, Run run);
   aio::Task<base::Result<Indexes::Downloaded>> download_indexes(Segment segment);

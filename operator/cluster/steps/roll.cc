@@ -226,16 +226,14 @@ aio::Task<bool> must_force_restart(ClusterContext& context, const Pods& pods) {
       waited_ms < kForcedRestartIntervalMs)
     co_return false;
   if (!next.is_ready && pods.ready + 1 == pods.total) co_return true;
+  // No restarted pod becomes ready without a controller.
+  const bool is_down =
+      has_been_unavailable(context) && (pods.not_ready.empty() || context.lacks_controller());
+  // A restarted pod that is catching up would explain the impairment too.
+  if (is_down && waited_ms >= kUnexplainedOutageMaxMs && pods.behind.empty()) co_return true;
   // Suspect voters can elect each other again and again. Then no outage lasts, but the restarted pod cannot
   // join.
-  if (!pods.not_ready.empty() && is_unstable(context) && next.has_broker &&
-      !co_await answers_probe(context, next.node_id))
-    co_return true;
-  // No restarted pod becomes ready without a controller.
-  if (!has_been_unavailable(context) || (!pods.not_ready.empty() && !context.lacks_controller()))
-    co_return false;
-  // A restarted pod that is catching up would explain the impairment too.
-  if (waited_ms >= kUnexplainedOutageMaxMs && pods.behind.empty()) co_return true;
+  if (!is_down && (pods.not_ready.empty() || !is_unstable(context))) co_return false;
   co_return next.has_broker && !co_await answers_probe(context, next.node_id);
 }
 

@@ -60,14 +60,15 @@ bool says_not_controller(const kafka::DescribeQuorumResponse& response) {
 
 aio::Task<> ControllerRouter::stop() {
   stopping_.cancel();
-  for (auto& link : links_) {
+  for (auto& [link, epoch] : links_) {
     if (link) link->close(base::Error(base::Errc::kShuttingDown, "the node is shutting down"));
   }
   co_await gate_.close();
 }
 
 void ControllerRouter::on_leader_changed() {
-  for (auto& link : links_) {
+  for (auto& [link, epoch] : links_) {
+    if (options_.leader() != kafka::kNoNode && epoch == options_.epoch()) continue;
     if (const auto old = std::exchange(link, nullptr)) {
       old->close(base::Error(base::Errc::kUnavailable, "the active controller has changed"));
     }
@@ -83,15 +84,17 @@ aio::Task<std::optional<typename Request::Response>> ControllerRouter::ask_leade
   const auto endpoint = options_.where_is(leader);
   if (!endpoint) co_return std::nullopt;
   auto& kept = links_[static_cast<std::size_t>(lane)];
-  if (kept == nullptr || kept->endpoint() != *endpoint) {
-    if (kept)
-      kept->close(base::Error(base::Errc::kUnavailable, "the address of the active controller has changed"));
+  if (kept.link == nullptr || kept.epoch != options_.epoch() || kept.link->endpoint() != *endpoint) {
+    if (kept.link)
+      kept.link->close(
+          base::Error(base::Errc::kUnavailable, "the active controller or its address has changed"));
     kafka::ConnectionOptions connection;
     connection.client_id = "broker-" + std::to_string(options_.self.value()) + "-to-controller";
-    kept = std::make_shared<kafka::Link>(*options_.reactor, *options_.transport, gate_, *endpoint,
-                                         std::move(connection));
+    kept = {std::make_shared<kafka::Link>(*options_.reactor, *options_.transport, gate_, *endpoint,
+                                          std::move(connection)),
+            options_.epoch()};
   }
-  const auto link = kept;
+  const auto link = kept.link;
   const auto connection = co_await link->connection(deadline);
   if (!connection) {
     router_log.debug("Failed to connect to controller {}: {}", leader, connection.error().what());

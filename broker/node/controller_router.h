@@ -29,7 +29,8 @@ struct ControllerRouterOptions {
   aio::Transport* transport = nullptr;  // Null: there is no other node.
   kafka::NodeId self{};
   ControllerApi* local = nullptr;
-  std::function<kafka::NodeId()> leader;                                  // kNoNode while there is none.
+  std::function<kafka::NodeId()> leader;      // kNoNode while there is none.
+  std::function<kafka::LeaderEpoch()> epoch;  // The current epoch of the metadata quorum.
   std::function<std::optional<kafka::Endpoint>(kafka::NodeId)> where_is;  // The listener of a controller.
   base::Duration heartbeat_timeout = base::milliseconds(4500);
 };
@@ -39,13 +40,18 @@ class ControllerRouter final : public ControllerApi {
   explicit ControllerRouter(ControllerRouterOptions options) : options_(std::move(options)) {}
 
   aio::Task<> stop();
-  // What was asked of the leader before is asked of the new one.
+  // Sends the requests that wait for an earlier leader to the new one. The quorum calls this only after it
+  // has stored the election, so some requests may already wait for the new leader. Those are not sent again.
   void on_leader_changed();
 
  private:
   // Requests of one connection are answered one after the other: a heartbeat waits for no topic.
   enum class Lane : std::uint8_t { kLifecycle, kPartitions, kAdmin };
   static constexpr std::size_t kLanes = 3;
+  struct LeaderLink {
+    std::shared_ptr<kafka::Link> link;
+    kafka::LeaderEpoch epoch{};
+  };
 
   aio::Task<> answer(aio::Reactor& home, AnyCall call) override;
   template <typename Request>
@@ -64,7 +70,7 @@ class ControllerRouter final : public ControllerApi {
                                                                   base::MonoTime deadline);
 
   const ControllerRouterOptions options_;
-  std::array<std::shared_ptr<kafka::Link>, kLanes> links_;  // To the leader that was asked last.
+  std::array<LeaderLink, kLanes> links_;  // To the leader that was asked last.
   aio::CancelSource stopping_;
   aio::Gate gate_;
 };

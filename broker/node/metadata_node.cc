@@ -175,6 +175,7 @@ base::Result<> MetadataNode::open_raft() {
   router.self = options_.node;
   router.local = this;
   router.leader = [this] { return raft_->leader(); };
+  router.epoch = [this] { return raft_->epoch(); };
   router.where_is = [this](kafka::NodeId node) -> std::optional<kafka::Endpoint> {
     const auto at = channel_->find(node);
     if (!at) return std::nullopt;

@@ -65,7 +65,8 @@ class RolesTest(unittest.TestCase):
             controller = self.active_controller()
             controller.kill()
             # What needs a controller works again, with the other kind of node as its client.
-            wait_until(lambda: topics(self.one, "--create", "--topic", "later", "--partitions", "1",
+            # An attempt that fails during an election may still create the topic.
+            wait_until(lambda: topics(self.one, "--create", "--if-not-exists", "--topic", "later", "--partitions", "1",
                                       "--replication-factor", "2", check=False).returncode == 0, 60, "a new controller")
             self.wait_acked(writer, 200)
             self.other.kill()

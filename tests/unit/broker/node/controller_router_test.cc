@@ -1,4 +1,4 @@
-// How long the broker looks for a controller on behalf of a request.
+// How long the broker looks for a controller on behalf of a request, and when it sends the request again.
 #include "broker/node/controller_router.h"
 
 #include <optional>
@@ -7,6 +7,7 @@
 
 #include "base/aio/sim_scheduler.h"
 #include "kafka/error_codes.h"
+#include "tests/unit/kafka/client/fake_cluster.h"
 
 namespace penstock::metadata::controller_router_test {
 namespace {
@@ -39,6 +40,77 @@ TEST(ControllerRouter, GivesUpWhenTheRequestDoes) {
   EXPECT_FALSE(late.has_value());
   scheduler.run_for(base::seconds(29));
   EXPECT_EQ(late, kafka::to_wire(kafka::ErrorCode::kRequestTimedOut));
+}
+
+// Controllers 1 and 2 accept requests and never respond.
+class ControllerRouterElectionTest : public ::testing::Test {
+ protected:
+  ControllerRouterElectionTest() : reactor(scheduler), cluster(reactor), router(options()) {
+    for (const int node : {1, 2}) controller(node).versions[kafka::ApiKey::kCreateTopics] = {2, 7};
+  }
+  void TearDown() override {
+    reactor.post([this] { aio::start_detached(router.stop()); });
+    scheduler.run_for(base::seconds(1));
+  }
+
+  static kafka::Endpoint endpoint_of(int node) { return {"controller-" + std::to_string(node), 9093}; }
+  kafka::fake::Broker& controller(int node) { return cluster.brokers[endpoint_of(node)]; }
+  ControllerRouterOptions options() {
+    ControllerRouterOptions options;
+    options.reactor = &reactor;
+    options.transport = &cluster;
+    options.self = kafka::NodeId(4);
+    options.leader = [this] { return leader; };
+    options.epoch = [this] { return epoch; };
+    options.where_is = [](kafka::NodeId node) { return endpoint_of(node.value()); };
+    return options;
+  }
+  void elect(int node) {
+    leader = kafka::NodeId(node);
+    epoch = kafka::LeaderEpoch(epoch.value() + 1);
+  }
+  void report_election() {
+    reactor.post([this] { router.on_leader_changed(); });
+    scheduler.run_for(base::seconds(1));
+  }
+  void send_request() {
+    reactor.post([this] { aio::start_detached(create_topic(router, reactor, 60'000, error)); });
+    scheduler.run_for(base::seconds(1));
+  }
+
+  aio::SimScheduler scheduler{1};
+  aio::SimReactor reactor;
+  kafka::fake::Cluster cluster;
+  kafka::NodeId leader = kafka::kNoNode;
+  kafka::LeaderEpoch epoch{0};
+  std::optional<std::int16_t> error;
+  ControllerRouter router;
+};
+
+TEST_F(ControllerRouterElectionTest, DoesNotRepeatARequestThatReachedTheNewLeaderBeforeTheReport) {
+  elect(2);
+  send_request();
+  report_election();
+  EXPECT_EQ(controller(2).calls.size(), 1U);
+}
+
+TEST_F(ControllerRouterElectionTest, RepeatsARequestThatWaitsForTheOldLeader) {
+  elect(1);
+  send_request();
+  elect(2);
+  report_election();
+  EXPECT_EQ(controller(1).calls.size(), 1U);
+  EXPECT_EQ(controller(2).calls.size(), 1U);
+}
+
+TEST_F(ControllerRouterElectionTest, RepeatsOnlyTheRequestsOfTheOldEpochIfTheLeaderIsElectedAgain) {
+  elect(1);
+  send_request();
+  elect(1);
+  send_request();
+  report_election();
+  EXPECT_EQ(controller(1).calls.size(), 3U);
+  EXPECT_EQ(controller(1).connections, 2);
 }
 
 }  // namespace

@@ -27,6 +27,7 @@ constexpr base::Logger log("operator");
 constexpr auto kResyncInterval = base::seconds(30);
 constexpr auto kSyncPoll = base::milliseconds(20);
 constexpr auto kStalePoll = base::milliseconds(100);
+constexpr auto kStaleErrorInterval = base::seconds(10);
 // How long a change of a topic behind our back may stand.
 constexpr auto kDriftInterval = base::seconds(20);
 // Keys of clusters whose topics are to be looked at; those of resources are "NAMESPACE/NAME" alone.
@@ -228,10 +229,14 @@ void Operator::lead() {
   work_if_ready();
 }
 
-aio::Task<bool> Operator::wait_for_current_caches() {
+aio::Task<bool> Operator::wait_for_current_caches(PassCounts& counts) {
+  base::MonoTime next_error = reactor_.now() + kStaleErrorInterval;
   while (nodes_->is_stale() || std::ranges::any_of(informers_, &kube::Informer::is_stale) ||
          std::ranges::any_of(user_informers_, &kube::Informer::is_stale)) {
     if (!co_await aio::sleep_for(reactor_, kStalePoll, stopping_.token())) co_return false;
+    if (reactor_.now() < next_error) continue;
+    ++counts.errors;
+    next_error = reactor_.now() + kStaleErrorInterval;
   }
   co_return true;
 }
@@ -353,7 +358,8 @@ void Operator::add_topics_of(const std::string& cluster_key, News news) {
 }
 
 aio::Task<Result<reconcile::PassOutcome>> Operator::reconcile(std::string key, bool is_cluster) {
-  if (!co_await wait_for_current_caches()) co_return reconcile::PassOutcome{};
+  PassCounts& counts = is_cluster ? cluster_passes_ : topic_passes_;
+  if (!co_await wait_for_current_caches(counts)) co_return reconcile::PassOutcome{};
   const std::size_t slash = key.find('/');
   std::string ns = key.substr(0, slash);
   std::string name = key.substr(slash + 1);
@@ -368,12 +374,12 @@ aio::Task<Result<reconcile::PassOutcome>> Operator::reconcile(std::string key, b
   auto outcome = is_cluster ? co_await reconcile::reconcile_cluster(deps_, std::move(ns), std::move(name),
                                                                     now, std::move(attention))
                             : co_await reconcile::reconcile_topic(deps_, std::move(ns), std::move(name), now);
-  count(is_cluster ? cluster_passes_ : topic_passes_, outcome);
+  count(counts, outcome);
   co_return outcome;
 }
 
 aio::Task<Result<reconcile::PassOutcome>> Operator::reconcile_user(std::string key) {
-  if (!co_await wait_for_current_caches()) co_return reconcile::PassOutcome{};
+  if (!co_await wait_for_current_caches(user_passes_)) co_return reconcile::PassOutcome{};
   // Whose a principal is cannot be told from a part of the users.
   if (!std::ranges::all_of(user_informers_, &kube::Informer::has_synced))
     co_return reconcile::PassOutcome{kUserListPoll};
@@ -396,7 +402,7 @@ reconcile::Store::Sight Operator::sight_of(const Informers& informers) {
 }
 
 aio::Task<Result<reconcile::PassOutcome>> Operator::reconcile_backups(std::string key) {
-  if (!co_await wait_for_current_caches()) co_return reconcile::PassOutcome{};
+  if (!co_await wait_for_current_caches(backup_passes_)) co_return reconcile::PassOutcome{};
   // A backup that a KafkaRestore needs must not be deleted because that is not listed yet.
   if (sight_of(backup_informers_) != reconcile::Store::Sight::kWhole ||
       sight_of(restore_informers_) == reconcile::Store::Sight::kNotYet)
@@ -410,7 +416,7 @@ aio::Task<Result<reconcile::PassOutcome>> Operator::reconcile_backups(std::strin
 }
 
 aio::Task<Result<reconcile::PassOutcome>> Operator::reconcile_mirror(std::string key) {
-  if (!co_await wait_for_current_caches()) co_return reconcile::PassOutcome{};
+  if (!co_await wait_for_current_caches(mirror_passes_)) co_return reconcile::PassOutcome{};
   const std::size_t slash = key.find('/');
   auto outcome = co_await reconcile::reconcile_mirror(deps_, key.substr(0, slash), key.substr(slash + 1),
                                                       reactor_.wall_ms());

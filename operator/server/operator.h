@@ -84,8 +84,9 @@ class Operator {
   // Waits for the first lists.
   aio::Task<> run();
   void work_if_ready();
-  // Waits until no informer is stale. Returns false if the operator stops first.
-  aio::Task<bool> wait_for_current_caches();
+  // Waits until no informer is stale. Returns false if the operator stops first. A long wait counts as a
+  // series of failed reconciles, so that an outage of the API server raises an alert.
+  aio::Task<bool> wait_for_current_caches(PassCounts& counts);
   // Resyncs for ever: what no watch tells of is looked at again.
   aio::Task<> resync();
   aio::Task<base::Result<reconcile::PassOutcome>> reconcile(std::string key, bool is_cluster);

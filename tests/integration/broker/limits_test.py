@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """What all clients together may take: memory, descriptors, a reactor's time. Past it some wait, and nobody else notices."""
+import os
 import select
 import shutil
 import sys
@@ -91,6 +92,8 @@ class Descriptors(penstock.BrokerTest):
         records = "".join(f"{n}:{n}\n" for n in range(3000))
         penstock.kcat(self.broker, "-P", "-t", "many", "-K", ":", input_text=records)
         self.assertEqual(penstock.kcat(self.broker, "-C", "-t", "many", "-e", "-q").stdout.count("\n"), 3000)
+        if "undefined" in os.environ.get("PENSTOCK_SANITIZE", ""):
+            self.skipTest("UBSan's vptr check needs a free file descriptor, so the second half of this test cannot run")
         clients = [Connection(self.broker.port) for _ in range(300)]
         time.sleep(1)  # Whatever goes wrong has its time; nothing is to be waited for.
         self.broker.check_running()

@@ -49,6 +49,11 @@ class LimitsTest(NamespaceTest):
         self.wait_reported("exceeded quota: two-pods")
         wait_until(lambda: self.get("kafkacluster", "demo")["status"].get("readyReplicas") == 2, SECONDS, "the second broker is ready")
         self.patch("kafkacluster", "demo", {"replicas": 1})
+        # The StatefulSet creates both pods at once, so either can get the last place. Voter 2 restarts only when demo-1 exists.
+        if "demo-1" not in self.uids():
+            self.wait_reported('Pod demo-1: pods "demo-1" is forbidden')
+            self.kubectl("delete", "quota", "two-pods")
+            self.kubectl("annotate", "statefulset", "demo", "retry=now")  # Any change ends the StatefulSet controller's backoff.
         self.wait_ready("kafkacluster", "demo", SECONDS)
         wait_until(lambda: set(self.uids()) == {"demo-0"}, SECONDS, self.uids)
         self.assertEqual(self.consume(10), records(10))

@@ -141,6 +141,30 @@ TEST(QuorumVoters, AScaleUpThatAQuotaStoppedCanBeReverted) {
   EXPECT_TRUE(kube::is_condition_true(world.cluster(), "Ready")) << message(world);
 }
 
+// The missing pod could take the restarted voter's place in the quota, and leave the quorum without a
+// majority.
+TEST(QuorumVoters, ALeavingVoterIsNotRestartedWhileAQuotaRejectsAnEarlierPod) {
+  World world;
+  begin(world, 1);
+  world.pods_not_made = {"demo-1"};
+  scale(world, 3);
+  world.settle();
+  world.admin.voters = {0, 2};
+  world.admin.unjoined = {1};
+  world.brokers.changed.voters = {0, 2};
+  const std::string uid = kube::uid_of(world.kube.find(kube::kPodKind, "kafka", "demo-2"));
+  scale(world, 1);
+  pass_until_settled(world);
+  EXPECT_EQ(kube::uid_of(world.kube.find(kube::kPodKind, "kafka", "demo-2")), uid);
+  EXPECT_TRUE(world.admin.removed_voters.empty());
+  world.pods_not_made.clear();
+  pass_until_settled(world);
+  EXPECT_EQ(world.admin.removed_voters, (Ids{2}));
+  world.brokers.changed.voters = {0};
+  pass_until_settled(world);
+  EXPECT_EQ(set_replicas(world), 1);
+}
+
 TEST(QuorumVoters, ABrokerThatStaysBecomesABrokerOnly) {
   World world;
   begin(world, 3);

@@ -81,6 +81,9 @@ function(penstock_test name)
     set(launcher nice -n 15)
     # On a busy machine, such a test may not get much CPU time until the other tests have finished.
     math(EXPR arg_TIMEOUT "${arg_TIMEOUT} + 1800")
+  elseif(in_background)
+    # With ASan, the cluster reconciler's tests take about half an hour of CPU time.
+    math(EXPR arg_TIMEOUT "${arg_TIMEOUT} * 3")
   endif()
   if(PENSTOCK_TEST_ALL OR PENSTOCK_SANITIZE)
     math(EXPR arg_TIMEOUT "${arg_TIMEOUT} * 6")

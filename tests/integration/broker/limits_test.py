@@ -93,7 +93,7 @@ class Descriptors(penstock.BrokerTest):
         penstock.kcat(self.broker, "-P", "-t", "many", "-K", ":", input_text=records)
         self.assertEqual(penstock.kcat(self.broker, "-C", "-t", "many", "-e", "-q").stdout.count("\n"), 3000)
         if "undefined" in os.environ.get("PENSTOCK_SANITIZE", ""):
-            self.skipTest("UBSan's vptr check needs a free file descriptor, so the second half of this test cannot run")
+            self.skipTest("the vptr check of UBSan needs a free file descriptor, so the second half of this test cannot run")
         clients = [Connection(self.broker.port) for _ in range(300)]
         time.sleep(1)  # Whatever goes wrong has its time; nothing is to be waited for.
         self.broker.check_running()

@@ -98,7 +98,13 @@ class NamespaceTest(unittest.TestCase):
 
     def wait_ready(self, kind, name, seconds=READY_SECONDS):
         """True of the current generation only, as kubectl wait has it."""
-        self.kubectl("wait", "--for=condition=Ready", f"{kind}/{name}", f"--timeout={seconds}s", timeout=seconds + 10)
+        try:
+            self.kubectl("wait", "--for=condition=Ready", f"{kind}/{name}", f"--timeout={seconds}s", timeout=seconds + 10)
+        except AssertionError as error:
+            # The cleanup deletes the namespace, and the cause with it.
+            conditions = self.kubectl("get", kind, name, "-o", "jsonpath={.status.conditions}", check=False).stdout
+            events = self.kubectl("get", "events", "--sort-by=.lastTimestamp", check=False).stdout
+            raise AssertionError(f"{error}\nConditions: {conditions}\nLast events:\n{events[-8000:]}") from None
 
     def wait_refused(self, kind, name, seconds=READY_SECONDS):
         """The Ready condition once it is False for the current generation."""

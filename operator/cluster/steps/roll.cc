@@ -210,11 +210,14 @@ bool has_been_unavailable(const ClusterContext& context) {
          context.wall_ms - *since_ms >= kForcedRestartIntervalMs;
 }
 
-// Returns whether the cluster has failed or recovered later than the last restart would explain.
+// Returns whether the cluster has failed or recovered later than the last restart would explain, and has not
+// stayed available since.
 bool is_unstable(const ClusterContext& context) {
   const Json& available = kube::find_condition(*context.object, "Available");
   const auto since_ms = kube::parse_rfc3339(kube::text_at(available, "/lastTransitionTime"));
-  return since_ms && *since_ms - context.rollout->progress_ms >= kForcedRestartIntervalMs;
+  if (!since_ms || *since_ms - context.rollout->progress_ms < kForcedRestartIntervalMs) return false;
+  return kube::text_at(available, "/status") == "False" ||
+         context.wall_ms - *since_ms < kForcedRestartIntervalMs;
 }
 
 // Returns whether the cluster is impaired in a way that only the restart of the suspect pod can repair. The

@@ -258,6 +258,25 @@ TEST_F(CanaryTest, ARollbackContinuesInAClusterThatKeepsFailingAndRecovering) {
   EXPECT_EQ(changed_pods().size(), 1U);
 }
 
+// The restarted pod cannot join, so the restart of another voter would cost the quorum.
+TEST_F(CanaryTest, AFailedProbeForcesNoRestartLongAfterTheClusterRecovered) {
+  begin();
+  change(kBadChange);
+  world_.edit(kube::kKafkaClusterKind, "demo", kRollback);
+  world_.pass();
+  world_.pods_not_ready = {"demo-1"};
+  world_.settle();
+  for (const int under_min_isr : {0, 0, 0, 3, 0, 0, 0, 0}) {
+    set_container_status("demo-1", R"({"name":"broker","state":{"running":{}}})");
+    world_.brokers.changed.under_min_isr = under_min_isr;
+    wait(20);
+  }
+  ASSERT_EQ(changed_pods().size(), 2U);
+  world_.admin.mute_brokers = {0, 2};
+  wait(20);
+  EXPECT_EQ(changed_pods().size(), 2U);
+}
+
 TEST_F(CanaryTest, NoRestartIsForcedForANewChangeOrInAnAvailableCluster) {
   begin();
   world_.brokers.refusal = "test-0 has 0 in-sync replicas on other brokers and needs 2";

@@ -293,6 +293,7 @@ void RaftCore::become_follower(base::MonoTime now, NodeId leader, LeaderEpoch ep
   role_ = Role::kFollower;
   has_fetched_ = false;
   is_leader_dead_ = false;
+  former_leader_ = leader;
   lost_elections_ = 0;
   deadline_ = now + options_.fetch_timeout;
   has_reported_ = false;
@@ -305,6 +306,7 @@ void RaftCore::become_follower(base::MonoTime now, NodeId leader, LeaderEpoch ep
 }
 
 void RaftCore::become_leader(base::MonoTime now) {
+  former_leader_ = kafka::kNoNode;
   lost_elections_ = 0;
   lost_disk_.caught_up();
   election_.leader = options_.self.id;

@@ -357,6 +357,8 @@ class RaftCore {
   std::set<NodeId> granted_;                           // In the election that runs.
   std::set<NodeId> refused_;
   std::uint32_t lost_elections_ = 0;
+  // The last leader that this node followed, until it responds to a Vote request.
+  NodeId former_leader_ = kafka::kNoNode;
   bool is_leader_dead_ = false;               // The one that is followed, as far as this node knows.
   std::uint32_t successions_ = 0;             // Times that this node stood for a dead leader, of this epoch.
   std::map<NodeId, base::MonoTime> retries_;  // Who is asked again when; at most the voters, and anyone.

@@ -43,7 +43,11 @@ void RaftCore::count_votes(base::MonoTime now) {
     }
     return;
   }
-  if (refused_.size() <= voters().size() - majority()) return;
+  // A silent leader is the usual cause of an election, so a candidate does not wait for it to break a tie.
+  const bool lacks_former_leader = role_ == Role::kCandidate && !refused_.empty() &&
+                                   find_voter(former_leader_) != nullptr &&
+                                   !refused_.contains(former_leader_);
+  if (refused_.size() + (lacks_former_leader ? 1 : 0) <= voters().size() - majority()) return;
   // So many refused that it cannot be won: wait for the leader or for the next try, do not ask again.
   if (role_ == Role::kProspective && leader() != kafka::kNoNode) {
     become_follower(now, leader(), election_.epoch);
@@ -107,6 +111,7 @@ void RaftCore::on(base::MonoTime now, const VoteAsk& ask) {
 }
 
 void RaftCore::on(base::MonoTime now, const VoteAnswer& answer) {
+  if (answer.from == former_leader_) former_leader_ = kafka::kNoNode;
   if (answer.epoch > election_.epoch) {
     observe(now, answer.epoch, answer.leader);
     return;

@@ -62,6 +62,28 @@ TEST(Succession, MostlyWithinOneTurnEach) {
   EXPECT_GE(quick, 95);
 }
 
+// The followers of a silent leader time out together, and it never refuses its vote.
+TEST(Succession, ASplitVoteIsRepeatedWithoutWaitingForASilentLeader) {
+  int splits = 0;
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    SCOPED_TRACE(seed);
+    Quorum quorum(seed % 2 == 0 ? 3 : 5, seed);
+    quorum.run(6000);
+    ASSERT_TRUE(quorum.propose(1));
+    quorum.run(100);
+    const LeaderEpoch epoch = quorum.leader()->core->epoch();
+    quorum.crash(quorum.leader()->key.id);
+    const auto is_in_election = [epoch](const auto& entry) {
+      return entry.second.core && entry.second.core->epoch() > epoch;
+    };
+    for (int ms = 0; ms < 10'000 && std::ranges::none_of(quorum.nodes(), is_in_election); ++ms) quorum.step();
+    quorum.run(900);  // This is less than the election timeout.
+    ASSERT_NE(quorum.leader(), nullptr);
+    if (quorum.leader()->core->epoch() > epoch + 1) ++splits;
+  }
+  EXPECT_GT(splits, 0);
+}
+
 TEST(Succession, OneFollowersWrongProofReplacesNobody) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     SCOPED_TRACE(seed);

@@ -70,7 +70,8 @@ create_worker_namespaces() {
 
 connect_worker() {
   if ! ip link show "$worker_bridge" >/dev/null 2>&1; then
-    ip link add "$worker_bridge" type bridge
+    # By default, a bridge takes the lowest MAC address of its ports. A new worker would then cut off the others until their ARP entries expired.
+    ip link add "$worker_bridge" address 02:00:0a:f5:00:01 type bridge
     ip addr add 10.245.0.1/24 dev "$worker_bridge"
     ip link set "$worker_bridge" up
   fi

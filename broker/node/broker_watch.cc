@@ -97,6 +97,7 @@ aio::Task<> BrokerWatch::run(std::shared_ptr<Watched> watched) {
   aio::Reactor& reactor = *options_.reactor;
   // The image that starts this is still being published.
   co_await aio::yield(reactor);
+  bool was_connected = false;
   while (!watched->ended.is_cancelled()) {
     auto stream =
         co_await options_.transport->connect(watched->at.host, watched->at.port, reactor.now() + kDialTime);
@@ -114,7 +115,10 @@ aio::Task<> BrokerWatch::run(std::shared_ptr<Watched> watched) {
       pause = note_loss(*watched, since);
     } else {
       pause = note_failure(*watched, stream.error());
+      // A process that exits may close its listener last, which resets this attempt instead of refusing it.
+      if (was_connected) pause = std::min(pause, kSuspectPause);
     }
+    was_connected = stream.has_value();
     if (pause > base::Duration::zero()) {
       (void)co_await aio::sleep_for(reactor, pause, watched->ended.token());
     }

@@ -119,6 +119,19 @@ TEST_F(BrokerWatchTest, AnEndAndRefusalsAreAProofAndToldOnce) {
   EXPECT_FALSE(watch_.is_dead(kafka::NodeId(2)));
 }
 
+TEST_F(BrokerWatchTest, AResetByTheClosingListenerDoesNotDelayTheProof) {
+  show(5);
+  run(base::seconds(5));
+  transport_.failure =
+      base::Error(base::Errc::kUnavailable, "connect to broker:9092: Connection reset by peer");
+  end_connection();
+  run(base::milliseconds(5));
+  ASSERT_EQ(transport_.dials, 2);
+  transport_.failure = aio::refusal_by("broker:9092");
+  run(base::milliseconds(150));
+  EXPECT_EQ(signs_, (std::vector{Sign::kBack, Sign::kLost, Sign::kDead}));
+}
+
 TEST_F(BrokerWatchTest, SilenceIsNoProof) {
   show(5);
   transport_.failure = base::Error(base::Errc::kTimedOut, "connect to broker:9092");

@@ -70,8 +70,11 @@ class ObjectsAndGroupsTest(unittest.TestCase):
         for name in ("compacted", "tiered"):
             broker.backup("restore", BACKUP, "--prefix", PREFIX, "--topic", name)
         restored = cluster_content(broker.bootstrap, basic=False)["topics"]
+        # From format version 4, a backup has every config that a topic inherited. The new cluster lacks the source's message.max.bytes.
+        inherited = {"max.message.bytes": "3000000"} if broker.version >= 4 else {}
+        wanted = {name: expected["topics"][name] for name in ("compacted", "tiered")}
         self.assertEqual({name: {**topic, "id": None} for name, topic in restored.items()},
-                         {name: {**expected["topics"][name], "id": None} for name in ("compacted", "tiered")})
+                         {name: {**topic, "id": None, "configs": topic["configs"] | inherited} for name, topic in wanted.items()})
 
     def test_topics_of_the_backup_are_restored(self):
         self.for_each_release(self.check_topic_restore, "objects", prefix="restored")

@@ -2723,6 +2723,9 @@ spec:
               topicId:
                 type: string
                 description: Topic ID that Kafka assigned.
+              contentsRevision:
+                type: string
+                description: Opaque value that changes when the topic is restored, mirrored or promoted, and is absent until then. With deletionPolicy Delete, the topic is deleted only if it still has this revision.
               partitions:
                 type: integer
                 format: int32

@@ -1,6 +1,7 @@
 // The calls of KafkaTopicAdmin that see and make topics. Thousands come at once: each call has many of them.
 #include <algorithm>
 #include <charconv>
+#include <set>
 #include <utility>
 
 #include "kafka/config_error.h"
@@ -11,6 +12,7 @@
 #include "kafka/messages/describe_configs_response.h"
 #include "kafka/messages/metadata_request.h"
 #include "kafka/messages/metadata_response.h"
+#include "kafka/restore_configs.h"
 #include "operator/admin/kafka_answers.h"
 #include "operator/admin/kafka_layout.h"
 #include "operator/admin/kafka_topic_admin.h"
@@ -40,7 +42,12 @@ template <typename Rows>
 void add_configs(const Rows& rows, TopicState& state) {
   for (const auto& config : rows) {
     if (!config.value) continue;
-    if (config.config_source == kafka::kSourceDynamicTopic) state.configs[config.name] = *config.value;
+    // Brokers report these two as defaults, so that other tools do not copy them. Pending deletions depend on
+    // them.
+    const bool is_origin =
+        config.name == kafka::kRestoreSourceConfig || config.name == kafka::kMirrorOriginConfig;
+    if (config.config_source == kafka::kSourceDynamicTopic || is_origin)
+      state.configs[config.name] = *config.value;
     if (config.name == kafka::kTopicConfigError) state.config_error = *config.value;
     if (config.name == "min.insync.replicas")
       std::from_chars(config.value->data(), config.value->data() + config.value->size(), state.min_isr);
@@ -123,7 +130,9 @@ aio::Task<Result<TopicStates>> KafkaTopicAdmin::describe_topics(std::vector<std:
     configs.resources.push_back(std::move(resource));
   }
   CO_TRY_ASSIGN(const auto described, co_await client_.describe_configs(std::move(configs)));
+  std::set<std::string> undescribed(names.begin(), names.end());
   for (const auto& result : described.results) {
+    undescribed.erase(result.resource_name);
     const auto state = states.find(result.resource_name);
     if (state == states.end() || !state->second) continue;
     if (result.error_code == kafka::to_wire(ErrorCode::kUnknownTopicOrPartition)) {
@@ -134,6 +143,9 @@ aio::Task<Result<TopicStates>> KafkaTopicAdmin::describe_topics(std::vector<std:
       add_configs(result.configs, *state->second);
     }
   }
+  // Deletions depend on the configs, so a missing result must not look like a topic that has none.
+  for (const std::string& name : undescribed)
+    states.insert_or_assign(name, fail(no_answer("DescribeConfigs")));
   co_return states;
 }
 

@@ -19,6 +19,7 @@ Json build_deleted_topic(const KafkaCluster& cluster, const DeletedTopic& topic)
                     {"resourceNamespace", topic.resource_ns}, {"resource", topic.resource},
                     {"resourceUid", topic.resource_uid},      {"deletedAt", kube::rfc3339(topic.deleted_ms)},
                     {"config", Json(topic.config).dump()},    {"state", topic.state}};
+  object["data"]["contentsRevision"] = topic.contents_revision;
   return object;
 }
 
@@ -36,6 +37,7 @@ base::Result<DeletedTopic> read_deleted_topic(const Json& config_map) {
   topic.resource_uid = kube::text_at(config_map, "/data/resourceUid");
   topic.state = kube::text_at(config_map, "/data/state");
   topic.gives_way = kube::text_at(config_map, "/data/givesWay") == "true";
+  topic.contents_revision = kube::text_at(config_map, "/data/contentsRevision");
   if (topic.topic_name.empty()) return missing("topicName");
   if (topic.topic_id.empty()) return missing("topicId");
   const auto deleted = kube::parse_rfc3339(kube::text_at(config_map, "/data/deletedAt"));

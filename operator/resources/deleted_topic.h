@@ -34,6 +34,9 @@ struct DeletedTopic {
   std::map<std::string, std::string> config;  // What the operator had set on it.
   std::string state = kMarked;
   bool gives_way = false;  // Its room is needed: it does not wait for the end of the window.
+  // This is the KafkaTopic's last status.contentsRevision. The marks of 0.3.0 and earlier lack it, so they
+  // apply only to topics that were never restored or mirrored.
+  std::string contents_revision{};
 
   // Neither of its ends has begun.
   bool is_waiting() const { return state == kMarked || state == kRefused; }

@@ -73,13 +73,15 @@ aio::Task<Result<>> mark(TopicContext& context, const Json& live) {
   resources::KafkaCluster cluster;
   cluster.meta = kube::read_meta(live);
   const Json& object = *context.object;
+  // The status predates the request for the deletion. The live topic may have been restored since.
   const DeletedTopic topic{.topic_name = context.topic_name,
                            .topic_id = kube::text_at(object, "/status/topicId"),
                            .resource_ns = kube::namespace_of(object),
                            .resource = kube::name_of(object),
                            .resource_uid = kube::uid_of(object),
                            .deleted_ms = context.wall_ms,
-                           .config = kube::text_map(kube::object_at(object, "/status/config"))};
+                           .config = kube::text_map(kube::object_at(object, "/status/config")),
+                           .contents_revision = kube::text_at(object, "/status/contentsRevision")};
   Json wanted = resources::build_deleted_topic(cluster, topic);
   const std::string ns = kube::namespace_of(wanted);
   const std::string name = kube::name_of(wanted);
@@ -188,9 +190,10 @@ StepResult take_back_topic(TopicContext& context) {
   StepOutcome later =
       StepOutcome::stop()
           .again_in(kTopicRetry)
-          .with(waiting("TopicBeingDeleted", "Topic " + topic->topic_name +
-                                                 " is being deleted because its previous KafkaTopic was "
-                                                 "deleted. It will then be recreated empty."));
+          .with(waiting("TopicBeingDeleted",
+                        "Topic " + topic->topic_name +
+                            " is being deleted because its previous KafkaTopic was "
+                            "deleted. If it is too late to cancel that, it will be recreated empty."));
   bool is_late = topic->state == DeletedTopic::kDeleting || topic->state == DeletedTopic::kGone;
   if (topic->is_waiting()) {
     const Json patch = {{"data", {{"state", DeletedTopic::kTakenBack}}},

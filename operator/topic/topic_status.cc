@@ -6,6 +6,7 @@
 #include "operator/controller/report.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
+#include "operator/topic/pending_deletion.h"
 #include "operator/topic/topic_context.h"
 
 namespace penstock::reconcile {
@@ -50,6 +51,9 @@ Json topic_status(const TopicContext& context) {
     if (context.topic.cluster.ns != context.topic.meta.ns)
       status["clusterNamespace"] = context.topic.cluster.ns;
     if (!context.state->id.empty()) status["topicId"] = context.state->id;
+    status.erase("contentsRevision");
+    if (const std::string revision = contents_revision(context.state->configs); !revision.empty())
+      status["contentsRevision"] = revision;
     status["partitions"] = context.state->partitions;
     status["replicationFactor"] = context.state->replication_factor;
     status.erase("reassignment");

@@ -12,6 +12,7 @@
 #include "operator/cluster/cluster_context.h"
 #include "operator/controller/logger.h"
 #include "operator/resources/deleted_topic.h"
+#include "operator/topic/pending_deletion.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -98,8 +99,8 @@ aio::Task<base::Result<std::vector<VolumeState>>> find_full(const ClusterContext
   std::map<std::string, std::int32_t> topics;
   for (const Mark& mark : marks) {
     const auto state = states.find(mark.topic.topic_name);
-    // Another one may have the name by now.
-    if (state != states.end() && state->second && state->second->id == mark.topic.topic_id)
+    if (state != states.end() && state->second &&
+        decide_deletion(mark.topic, &*state->second, false).action == DeletionDecision::Action::kDelete)
       topics[state->first] = state->second->partitions;
   }
   CO_TRY_ASSIGN(auto found, co_await admin.describe_volumes({full.begin(), full.end()}, std::move(topics)));

@@ -215,6 +215,106 @@ TEST(Undelete, AMarkIsVoidAsSoonAsThereIsAResourceAgain) {
   EXPECT_TRUE(mark(world).is_null());
 }
 
+const Configs kRestored = {{"penstock.restore.source", "restore/nightly/1/test/all/completed"}};
+const Configs kRestoring = {{"penstock.read.only", "restore/nightly/1/test/all"}};
+const Configs kPromoted = {{"penstock.mirror.origin", "old/a/b"}};
+const Configs kMirrored = {{"penstock.mirror.origin", "old/a/b"}, {"penstock.read.only", "mirror/old"}};
+
+void begin_with_configs(World& world, const Configs& configs) {
+  begin(world);
+  world.admin.topics.at("test").configs = configs;
+  world.restart();
+  world.settle();
+}
+
+void pass_window(World& world) {
+  world.now_ms += 3 * kHour;
+  world.restart();
+  world.settle();
+}
+
+// Leaves the mark as 0.3.0 wrote it.
+void prune_with_old_mark(World& world, const char* state) {
+  world.delete_topic("test");
+  world.settle();
+  Json old = mark(world);
+  old["data"].erase("contentsRevision");
+  old["data"]["state"] = state;
+  world.kube.put(kube::kConfigMapKind, old);
+}
+
+TEST(PendingDeletion, AppliesOnlyToTheContentsThatTheResourceHadRecorded) {
+  const std::vector<Configs> all = {{}, kRestored, kRestoring, kPromoted, kMirrored};
+  for (const Configs& before : all) {
+    for (const Configs& after : all) {
+      for (const bool is_marked_first : {false, true}) {
+        SCOPED_TRACE(Json::array({before, after, is_marked_first}).dump());
+        World world;
+        begin_with_configs(world, before);
+        world.delete_topic("test");
+        if (is_marked_first) world.settle();
+        world.admin.topics.at("test").configs = after;
+        pass_window(world);
+        pass_window(world);
+        const bool stays = before != after || after.contains("penstock.read.only");
+        EXPECT_EQ(world.admin.topics.contains("test"), stays);
+        EXPECT_EQ(count_events(world, "TopicDeletionCancelled"), stays ? 1 : 0);
+        EXPECT_TRUE(mark(world).is_null());
+      }
+    }
+  }
+}
+
+TEST(PendingDeletion, IsCancelledBeforeItIsDue) {
+  World world;
+  begin(world);
+  world.delete_topic("test");
+  world.settle();
+  world.admin.topics.at("test").configs = kRestored;
+  world.settle();
+  EXPECT_TRUE(mark(world).is_null());
+}
+
+TEST(PendingDeletion, OfAnEarlierReleaseDeletesOnlyTopicsThatWereNeverRescued) {
+  for (const char* state : {"Marked", "Refused", "Deleting"}) {
+    for (const Configs& configs : {Configs(), kRestored, kRestoring, kPromoted, kMirrored}) {
+      World world;
+      begin(world);
+      prune_with_old_mark(world, state);
+      world.admin.topics.at("test").configs = configs;
+      pass_window(world);
+      EXPECT_EQ(world.admin.topics.contains("test"), !configs.empty()) << state;
+      EXPECT_TRUE(mark(world).is_null()) << state;
+    }
+  }
+}
+
+TEST(PendingDeletion, ThatWasInterruptedIsCancelledByANewResource) {
+  World world;
+  begin(world);
+  const std::string before = id(world);
+  prune_with_old_mark(world, "Deleting");
+  world.add_topic("test", kTopic);
+  pass_window(world);
+  EXPECT_EQ(id(world), before);
+  EXPECT_TRUE(mark(world).is_null());
+  EXPECT_TRUE(kube::is_condition_true(world.topic("test"), "Ready"));
+}
+
+TEST(PendingDeletion, SeesARestoreThatRanWhileTheMarkWasBeingWritten) {
+  World world;
+  begin(world);
+  world.delete_topic("test");
+  world.settle();
+  world.admin.before_describe = [&world](std::string /*topic*/) -> aio::Task<base::Result<>> {
+    if (kube::text_at(mark(world), "/data/state") == "Deleting")
+      world.admin.topics.at("test").configs = kRestored;
+    co_return base::Result<>();
+  };
+  pass_window(world);
+  EXPECT_TRUE(world.admin.topics.contains("test"));
+}
+
 // Somebody else's ConfigMap has the name of the mark.
 TEST(Undelete, AMarkThatCannotBeWrittenHoldsNobodyForEver) {
   World world;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "cli/client/answer.h"
 #include "cli/client/kafka_tool.h"
 #include "cli/command_list.h"
 #include "cli/completion.h"
@@ -90,6 +91,7 @@ int run_checked(const Verb& verb, bool checks_arguments, std::string_view called
     const std::vector<OptionSpec> specs = options_as(called_as, verb.options);
     TRY_ASSIGN(const Options options, Options::parse(specs, args));
     if (checks_arguments) TRY(check_arguments(verb.arguments, options.positional()));
+    remember_cluster_options(options);
     if (specs.size() == verb.options.size()) return verb.run(options);
     const auto tunnel = tunnel_for(options);
     if (tunnel) return verb.run(options);

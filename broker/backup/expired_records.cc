@@ -51,7 +51,8 @@ aio::Task<base::Result<>> check_expired_records(JobContext& job, RestoredTopic& 
   topic.configs[std::string(kafka::kRetentionHoldConfig)] = "true";
   job.progress.warn(fmt::format(
       "Every record of {} is older than its retention.ms of {}, so its retention stays suspended. "
-      "Resume it with `penstock backup release-retention --topic {}`.",
+      "Resume it with `penstock backup release-retention --topic {}` and the options that select this "
+      "cluster, which deletes those records.",
       topic.name, *retention_ms, topic.name));
   co_return base::Result<>{};
 }

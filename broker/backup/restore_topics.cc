@@ -98,7 +98,7 @@ class TopicsRestore {
     if (restored != completed_source(topic) && restored.starts_with(topic.owner + "/")) {
       co_return job_.fail("TopicExists", base::Errc::kAlreadyExists,
                           fmt::format("the topic {} was already restored with other groups or another "
-                                      "retention option; restore it under another name, or delete it first",
+                                      "retention option; restore it under another name",
                                       topic.name));
     }
     if (restored == completed_source(topic)) {

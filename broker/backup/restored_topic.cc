@@ -72,8 +72,8 @@ void choose_configs(JobContext& job, RestoredTopic& topic, bool suspends_retenti
   topic.configs = std::move(restored.configs);
   if (!suspends_retention && topic.configs.contains(kafka::kRetentionHoldConfig)) {
     job.progress.warn(
-        fmt::format("The topic {} had a retention hold and keeps it. Release it with `penstock backup "
-                    "release-retention`.",
+        fmt::format("The topic {0} had a retention hold and keeps it. Release it with `penstock backup "
+                    "release-retention --topic {0}` and the options that select this cluster.",
                     topic.name));
   }
   if (suspends_retention) topic.configs[std::string(kafka::kRetentionHoldConfig)] = "true";

@@ -15,9 +15,8 @@ namespace penstock::backup {
 namespace {
 
 std::unexpected<base::Error> topic_exists(JobContext& job, const RestoredTopic& topic, std::string_view why) {
-  return job.fail(
-      "TopicExists", base::Errc::kAlreadyExists,
-      fmt::format("the topic {} {}; restore it under another name, or delete it first", topic.name, why));
+  return job.fail("TopicExists", base::Errc::kAlreadyExists,
+                  fmt::format("the topic {} {}; restore it under another name", topic.name, why));
 }
 
 bool is_claimed(JobContext& job, const RestoredTopic& topic) {

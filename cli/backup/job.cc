@@ -55,13 +55,21 @@ std::string job_text(const JobRequest& request, const Outcome& outcome) {
                      outcome.cluster.empty() ? "" : " into KafkaCluster " + outcome.cluster);
 }
 
-std::string advice_after_restore(const JobRequest& request) {
+// Without --topic, the command would also release the holds of other restores, including later ones.
+std::string release_advice(const JobRequest& request) {
+  std::string topics;
+  for (const resources::RestoredTopic& topic : request.selection.topics)
+    topics += (topic.target.starts_with('-') ? " --topic=" : " --topic ") + topic.target;
   return fmt::format(
-      "{}{}.\n",
-      request.suspends_retention
-          ? "Retention and compaction stay suspended until you run `penstock backup release-retention`.\n"
-          : "",
-      resources::kLocalStateAdvice);
+      "Retention and compaction stay suspended until you run `{} backup release-retention{}{}`{}. "
+      "That deletes the records that have expired.\n",
+      request.program, topics.empty() ? " --topic TOPIC" : topics, request.target_options,
+      topics.empty() ? " for each restored topic" : "");
+}
+
+std::string advice_after_restore(const JobRequest& request) {
+  return fmt::format("{}{}.\n", request.suspends_retention ? release_advice(request) : "",
+                     resources::kLocalStateAdvice);
 }
 
 std::string completed_text(const JobRequest& request, const Outcome& outcome) {

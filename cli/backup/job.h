@@ -34,6 +34,9 @@ struct JobRequest {
   bool is_full = false;
   bool suspends_retention = false;
   resources::TopicSelection selection{};  // Only the last two actions have one.
+  // Advice repeats these, so that its commands reach the same cluster. The options start with a space.
+  std::string program = "penstock";
+  std::string target_options{};
 };
 
 struct Outcome {

@@ -54,10 +54,9 @@ aio::Task<base::Result<>> check_no_old_volumes(kube::KubeClient& client, kube::O
   if (existing || !volumes || kube::list_at(*volumes, "/items").empty()) co_return base::Result<>{};
   co_return base::fail(
       base::Errc::kAlreadyExists,
-      fmt::format(
-          "the PVCs of an earlier KafkaCluster {} still exist. Choose another name with --to, or delete "
-          "them and their data with: kubectl delete pvc -n {} -l {}",
-          meta.key(), meta.ns, selector));
+      fmt::format("the PVCs of an earlier KafkaCluster {} still exist, and may hold records that the backup "
+                  "lacks. Choose another name with --to. The PVCs are in namespace {} and have the label {}",
+                  meta.key(), meta.ns, selector));
 }
 
 // Lists all namespaces, or only `ns` if that is forbidden.

@@ -8,6 +8,7 @@
 #include "base/aio/sleep.h"
 #include "cli/client/client_config.h"
 #include "cli/client/detour.h"
+#include "cli/client/kubeconfig.h"
 #include "cli/client/session.h"
 #include "cli/framework/output.h"
 #include "cli/framework/progress.h"
@@ -28,6 +29,9 @@ namespace {
 
 constexpr base::Duration kTimeout = base::seconds(15);
 constexpr std::size_t kGapsShownMax = 10;
+
+std::string connection_option_words;
+std::string kubernetes_option_words;
 
 struct Run {
   const Options& options;
@@ -153,8 +157,17 @@ std::string formatted(const nlohmann::json& json, Format format, bool is_one_of_
   return view::text_of(json, is_one_of_many ? -1 : 2) + "\n";
 }
 
+void remember_cluster_options(const Options& options) {
+  connection_option_words = option_words(options, {"bootstrap-server", "command-config"});
+  kubernetes_option_words = option_words(options, {"kubeconfig", "context"});
+}
+
 std::string command_line(std::string_view words) {
-  return fmt::format("'{} {}{}'", program_name(), words, detour_words());
+  return fmt::format("'{} {}{}{}'", program_name(), words, detour_words(), connection_option_words);
+}
+
+std::string status_command_line() {
+  return fmt::format("'{} status{}'", program_name(), kubernetes_option_words);
 }
 
 Result<int> run_answer(const Options& options, std::string_view doing, const Answering& answering) {

@@ -56,7 +56,13 @@ using Answering = std::function<aio::Task<base::Result<Answer>>(Asked asked)>;
 // ERRORS: of the options; what the cluster says is written to standard error.
 base::Result<int> run_answer(const Options& options, std::string_view doing, const Answering& answering);
 
-// "'penstock topics list'", as the user calls this program.
+// Records the options by which the running command has selected its cluster. Call it before any thread
+// starts.
+void remember_cluster_options(const Options& options);
+// Returns a command for advice, such as "'penstock topics list --bootstrap-server a:9092'". It has the
+// recorded options, because it would otherwise act on the default cluster.
 std::string command_line(std::string_view words);
+// Returns the same for `penstock status`, which takes only the options that select a Kubernetes cluster.
+std::string status_command_line();
 
 }  // namespace penstock::cli

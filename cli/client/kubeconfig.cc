@@ -43,8 +43,12 @@ bool is_kubernetes_meant(const Options& options) {
 }
 
 std::string where_words(const Options& options) {
+  return option_words(options, {std::begin(kWhereNames), std::end(kWhereNames)});
+}
+
+std::string option_words(const Options& options, const std::vector<std::string_view>& names) {
   std::string words;
-  for (const char* name : kWhereNames) {
+  for (const std::string_view name : names) {
     if (const auto value = options.value(name))
       words += fmt::format(" --{} {}", name, diagnosis::shell_word(*value));
   }

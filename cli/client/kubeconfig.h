@@ -5,6 +5,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cli/framework/options.h"
@@ -19,6 +20,8 @@ bool is_kubectl_plugin();
 bool is_kubernetes_meant(const Options& options);
 // Those options as they were given, for a command line that is to go to the same place: " --context prod".
 std::string where_words(const Options& options);
+// Returns those of the named options that were given, as shell words with a leading space.
+std::string option_words(const Options& options, const std::vector<std::string_view>& names);
 
 // That of --kubeconfig, or the one that penstock-local has written, unless --context names another's. Empty
 // where kubectl's own order counts, which for a plugin of kubectl is always without the option.

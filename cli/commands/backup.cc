@@ -9,6 +9,7 @@
 #include "cli/backup/restore_resource.h"
 #include "cli/backup/restored_cluster.h"
 #include "cli/client/answer.h"
+#include "cli/client/kubeconfig.h"
 #include "cli/client/socket_session.h"
 #include "cli/framework/output.h"
 #include "cli/framework/refuse.h"
@@ -175,9 +176,28 @@ Result<int> run_work(const Options& options, const Work& work) {
 
 using Job = Task<Result<Outcome>> (*)(BackupSession& session, JobRequest request);
 
+// Returns the options that select the cluster that a completed restore has filled. They name a KafkaCluster
+// even if it was the default, because the default can change before the user follows the advice.
+Task<Result<std::string>> restored_cluster_options(BackupSession& session, std::string created_cluster) {
+  const std::string given =
+      option_words(session.options(), {"admin-url", "token-file", "tls-dir", "kubeconfig", "context"});
+  if (!session.uses_kubernetes()) co_return given;
+  std::string key = std::move(created_cluster);
+  if (key.empty()) {
+    CO_TRY_ASSIGN(const Json cluster, co_await session.cluster());
+    key = kube::read_meta(cluster).key();
+  }
+  const std::size_t slash = key.find('/');
+  co_return fmt::format(" --kafka {} -n {}{}", key.substr(slash + 1), key.substr(0, slash), given);
+}
+
 Task<Result<int>> run_and_print(BackupSession& session, Format format, JobRequest request, Job job) {
   CO_TRY_ASSIGN(const Outcome outcome, co_await job(session, request));
   session.clear_progress();
+  if (request.suspends_retention && outcome.state == Outcome::State::kCompleted) {
+    request.program = program_name();
+    CO_TRY_ASSIGN(request.target_options, co_await restored_cluster_options(session, outcome.cluster));
+  }
   const int status = backups::exit_status(outcome);
   if (format != Format::kTable) write_output(formatted(backups::outcome_json(request, outcome), format));
   if (session.options().has(backups::kResultOnlyOption)) co_return 0;
@@ -478,7 +498,9 @@ constexpr Verb kVerbs[] = {
      "but does not cancel the restore. Repeat the command to follow it again.",
      kRestoreOptions, run_restore},
     {"release-retention", "", "Resume the retention and compaction that a restore has suspended.",
-     "Warning: records that are older than retention.ms are deleted at once.", kReleaseOptions, run_release},
+     "Warning: records that are older than retention.ms are deleted at once. Without --topic, this\n"
+     "applies to every topic that has a hold, whichever restore has set it.",
+     kReleaseOptions, run_release},
     {"delete", "NAME", "Permanently delete a backup from the object store.",
      "Objects that other backups need are kept. On Kubernetes, the command also deletes the KafkaBackup.",
      kDeleteOptions, run_delete},

@@ -85,7 +85,7 @@ Task<Result<>> wait_until_done(InKube kube, std::string name, std::string time,
     if (timeout_s && kube.reactor.now() - start >= base::seconds(*timeout_s))
       co_return fail(Errc::kTimedOut, fmt::format("timed out waiting for the restart: {}\n"
                                                   "The restart continues. Run {} to see its progress.",
-                                                  state, command_line("status")));
+                                                  state, status_command_line()));
     CO_TRY(co_await aio::sleep_for(kube.reactor, base::milliseconds(500)));
   }
 }

@@ -152,8 +152,10 @@ Task<Result<Answer>> erase(Asked asked) {
                             counted(std::ssize(allowing), "ACL"), counted(std::ssize(quotas), "quota")),
                 {{"deleted", Names{user.name}}}};
   if (denying > 0)
-    answer.hint =
-        fmt::format("The user's deny ACLs were kept. To remove them, run {}.", command_line("acls --remove"));
+    answer.hint = fmt::format(
+        "The user's deny ACLs were kept. Remove each with a command such as {}.",
+        command_line(fmt::format("acls --remove --deny-principal {} --operation OPERATION --topic TOPIC",
+                                 shell_word("User:" + user.name))));
   co_return answer;
 }
 

@@ -12,6 +12,7 @@
 
 #include "base/disk.h"
 #include "cli/home/own_files.h"
+#include "operator/doctor/rules/words.h"
 
 namespace penstock::cli {
 
@@ -104,10 +105,11 @@ Result<> LocalHome::check_no_foreign_files() const {
 Result<> LocalHome::create() const {
   TRY(check_no_foreign_files());
   if (is_plain_file(file(kDeletionMarker))) {
-    return fail(Errc::kConflict,
-                fmt::format("The cluster in {} is partly deleted. Run `penstock down --clean` "
-                            "to finish deleting it.",
-                            path_));
+    return fail(
+        Errc::kConflict,
+        fmt::format("The cluster in {} is partly deleted. Run `PENSTOCK_HOME={} penstock down --clean` "
+                    "to finish deleting it.",
+                    path_, diagnosis::shell_word(path_)));
   }
   return create_private_directory(path_);
 }

@@ -72,7 +72,7 @@ Task<Result<kube::Json>> find_cluster(InKube kube, std::string name) {
       fmt::format("{}. KafkaClusters in namespace {}: {}.\n"
                   "Select another namespace with -n NAMESPACE, or run {} to list all clusters.",
                   lacks, kube.ns, names.empty() ? "none" : fmt::format("{}", fmt::join(names, ", ")),
-                  command_line("status")));
+                  status_command_line()));
 }
 
 Result<> run_in_kafka(const Options& options, const kube::Json& cluster,

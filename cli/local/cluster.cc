@@ -116,8 +116,11 @@ class UpRun {
   }
 
  private:
-  const char* stop_command() const {
-    return options_.is_quickstart ? "scripts/quickstart --stop" : "penstock down";
+  std::string stop_command() const {
+    // The variable may have been set for this command only.
+    const std::string variable =
+        configured_home().empty() ? "" : "PENSTOCK_HOME=" + diagnosis::shell_word(home_.path()) + " ";
+    return variable + (options_.is_quickstart ? "scripts/quickstart --stop" : "penstock down");
   }
 
   Result<> check_same_manifests(const local::ProcessId& runtime) const {

@@ -14,6 +14,7 @@
 #include "base/disk.h"
 #include "cli/kube/manifests.h"
 #include "cli/local/default_storage.h"
+#include "operator/doctor/rules/words.h"
 #include "operator/kube/object/object.h"
 #include "operator/resources/desired.h"
 
@@ -146,7 +147,8 @@ Result<StartPlan> choose_start_plan(const LocalHome& home, const std::optional<s
   if (const auto found = resolve_manifests(last->manifests); !found) {
     return fail(Errc::kNotFound, found.error().what() +
                                      " The cluster was last started with them. Name others with --manifests, "
-                                     "or delete the cluster with `penstock down --clean`.");
+                                     "or delete the cluster and its data with `PENSTOCK_HOME=" +
+                                     diagnosis::shell_word(home.path()) + " penstock down --clean`.");
   }
   return *last;
 }

@@ -160,7 +160,8 @@ Task<std::string> describe_brokers_left_throttled(kafka::AdminClient& client, ba
   if (down.empty()) co_return std::string();
   const bool is_one = down.size() == 1;
   co_return fmt::format(
-      "\nThe throttle was not checked on {} {}, which {} down. To remove it there, run {} when {} back.",
+      "\nThe throttle was not checked on {} {}, which {} down. To remove it there, run {} when {} back and "
+      "no other rebalance is running.",
       is_one ? "broker" : "brokers", fmt::join(down, ", "), is_one ? "is" : "are",
       command_line("rebalance --cancel"), is_one ? "it is" : "they are");
 }

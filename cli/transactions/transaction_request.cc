@@ -150,9 +150,7 @@ Result<TransactionRequest> read_transaction_request(const Options& options) {
   if (request.action == TransactionAction::kForceTerminate && request.transactional_id.empty())
     return fail(Errc::kInvalidArgument, fmt::format("{} requires --transactional-id", action->name));
   request.topic = options.value_or("topic", "");
-  request.connection = where_words(options);
-  if (const std::string servers = options.value_or("bootstrap-server", ""); !servers.empty())
-    request.connection = " --bootstrap-server " + servers;
+  request.connection = where_words(options) + option_words(options, {"bootstrap-server", "command-config"});
   TRY_ASSIGN(request.partition, options.number("partition", 0, INT32_MAX));
   TRY_ASSIGN(request.broker, options.number("broker-id", 0, INT32_MAX));
   TRY_ASSIGN(const auto longer_than_ms, options.number("duration-filter", INT64_MIN, INT64_MAX));

@@ -154,9 +154,10 @@ aio::Task<base::Result<>> finalize_backup(BackupContext& context, Seen backup) {
     }
     const std::string why = is_decided ? outcome->value_or("") : "it was not deleted within five minutes";
     if (!why.empty()) {
-      const std::string message =
-          fmt::format("Backup {} may remain in {}, because {}. Delete it with `penstock backup delete`",
-                      kube::name_of(*backup), kube::text_at(*backup, "/status/location"), why);
+      const std::string message = fmt::format(
+          "Backup {0} may remain in {1}, because {2}. If you no longer need it, run `penstock backup delete "
+          "{0} --store LOCATION` with that location",
+          kube::name_of(*backup), kube::text_at(*backup, "/status/location"), why);
       log.warn("{}", message);
       co_await tell(context.deps, *backup, {Severity::kWarning, "BackupLeftBehind", message},
                     context.wall_ms);

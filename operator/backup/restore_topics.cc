@@ -175,9 +175,13 @@ aio::Task<base::Result<RestoreVerdict>> release_restored_topics(BackupContext& c
     status.erase("job");
     co_return RestoreVerdict();
   }
-  if (!has_restore_attempts_left(status))
+  if (!has_restore_attempts_left(status)) {
     co_return RestoreVerdict(
-        blocked("ReleaseFailed", job.message + ". Run `penstock backup release-retention --topic TOPIC`"));
+        blocked("ReleaseFailed", job.message +
+                                     ". For each topic of this KafkaRestore, run `penstock backup "
+                                     "release-retention --topic TOPIC --kafka " +
+                                     context.cluster_name + " -n " + context.ns + "`"));
+  }
   context.requeue_in(std::max(kJobPollInterval, time_until_retry(status, context.wall_ms)));
   co_return RestoreVerdict(waiting("ReleasingRetention", job.message));
 }

@@ -57,12 +57,12 @@ std::optional<Finding> run_verify_schedule(const Store& store, const resources::
     record["nextScheduleTime"] = kube::rfc3339(next->schedule.next_after(wall_ms));
   }
   if (has_failed) {
-    return Finding{
-        Severity::kWarning, "VerificationFailed",
-        fmt::format("Failed to verify KafkaBackup {} ({}): {}. Correct the cause, and create a backup with "
-                    "`penstock backup create --full`, which is verified at once",
-                    kube::text_at(last, "/backup"), kube::text_at(last, "/reason"),
-                    kube::text_at(last, "/message"))};
+    return Finding{Severity::kWarning, "VerificationFailed",
+                   fmt::format("Failed to verify KafkaBackup {} ({}): {}. Correct the cause, and create a "
+                               "backup of this cluster with "
+                               "`penstock backup create --full`, which is verified at once",
+                               kube::text_at(last, "/backup"), kube::text_at(last, "/reason"),
+                               kube::text_at(last, "/message"))};
   }
   if (pending.empty() || !next->due_ms || newest.is_null()) return std::nullopt;
   return Finding{

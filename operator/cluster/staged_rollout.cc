@@ -181,7 +181,9 @@ aio::Task<> stage_rollout(ClusterContext& context, std::string pool, Json& state
     outcome.findings.push_back(
         blocked("RolloutReverted", state.reverted->reason +
                                        " The operator has returned to the previous pod template. Correct "
-                                       "or revert the change, or run 'penstock restart' to try it again."));
+                                       "or revert the change, or run 'penstock restart " +
+                                       context.cluster.meta.name + " -n " + context.cluster.meta.ns +
+                                       "' to try it again."));
   }
   if (is_annotated || state != RolloutState()) {
     Json& annotations = stateful_set["metadata"]["annotations"];

@@ -244,8 +244,8 @@ StepResult delete_marked_topics(ClusterContext& context) {
     outcome.findings.push_back({Severity::kDegraded, "NamespaceNotWatched",
                                 "Topics whose KafkaTopics were deleted in namespace " + ns +
                                     " are not being deleted, because the operator no longer watches that "
-                                    "namespace. Add it to the operator's --namespace option, or delete the "
-                                    "topics and their deleted-topic ConfigMaps yourself"});
+                                    "namespace. Add it to the operator's --namespace option, or keep the "
+                                    "topics by deleting their deleted-topic ConfigMaps"});
   }
   if (!marks.refused.empty()) {
     const std::size_t others = marks.refused.size() - 1;

@@ -65,11 +65,10 @@ std::string advise_on_restore(const std::string& reason) {
   if (reason == "BackupNotFound")
     return "Correct spec.restoreFrom; its prefix is the source cluster's, by default NAMESPACE/NAME/";
   if (reason == "ClusterNotEmpty")
-    return "Remove spec.restoreFrom to keep this cluster's data, or delete the KafkaCluster and its PVCs and "
-           "create it again";
-  return "Correct the cause, and the restore resumes within five minutes. To restore another backup, delete "
-         "the "
-         "KafkaCluster and its PVCs and create it again";
+    return "Remove spec.restoreFrom to keep this cluster's data, and restore into a KafkaCluster with "
+           "another name";
+  return "Correct the cause, and the restore resumes within five minutes. To restore another backup, create "
+         "a KafkaCluster with another name";
 }
 
 Finding finding_of_restore(const Json& restore) {
@@ -91,9 +90,9 @@ void mark_restored(const ClusterContext& context, Json& restore) {
   if (!source) return;
   if (kube::text_at(restore, "/backup") != source->backup ||
       kube::text_at(restore, "/prefix") != source->prefix) {
-    restore["warnings"].push_back(
-        "spec.restoreFrom changed too late: the cluster holds " + describe_restore_source(restore) +
-        ". To restore another backup, delete the KafkaCluster and its PVCs and create it again");
+    restore["warnings"].push_back("spec.restoreFrom changed too late: the cluster holds " +
+                                  describe_restore_source(restore) +
+                                  ". To restore another backup, create a KafkaCluster with another name");
   } else if (source->suspends_retention && !restore.value("suspendRetention", true)) {
     restore["warnings"].push_back(
         "spec.restoreFrom.suspendRetention was enabled too late, so retention may have deleted restored "
@@ -119,9 +118,9 @@ void adopt_completed_restore(const ClusterContext& context, const Json& jobs, Js
   }
   mark_restored(context, restore);
   if (has_started) return;
-  restore["warnings"].push_back("The volumes already held a completed restore of backup " + backup +
-                                ", so nothing was restored now. To restore it again, delete the "
-                                "KafkaCluster and its PVCs and create it again");
+  restore["warnings"].push_back(
+      "The volumes already held a completed restore of backup " + backup +
+      ", so nothing was restored now. To restore it again, create a KafkaCluster with another name");
 }
 
 aio::Task<> run_restore_job(ClusterContext& context, const BackupApi& api, Json& restore) {
@@ -200,7 +199,8 @@ StepResult release_retention(ClusterContext& context, Json restore) {
     co_return StepOutcome::go_on().with(
         {Severity::kWarning, "ReleaseFailed",
          "Failed to resume retention: " + kube::text_at(restore, "/job/message") +
-             ". Run `penstock backup release-retention`"});
+             ". For each restored topic, run `penstock backup release-retention --topic TOPIC --kafka " +
+             context.cluster.meta.name + " -n " + context.cluster.meta.ns + "`"});
   }
   const auto restores = context.deps.store.restores_of(context.cluster.meta.ns, context.cluster.meta.name);
   if (const auto other = std::ranges::find_if(restores, holds_retention); other != restores.end()) {

@@ -77,9 +77,9 @@ void tell_lack(Case& found, Lack lack, const Lacking& lacking) {
                        found.ask(fmt::format("kafka-topics.sh --describe --{}-partitions", words.option))}};
   if (lack != kOffline) return;
   finding.remedies.push_back(
-      {"Only if the disks of those brokers are permanently lost, run an unclean leader election. This LOSES "
-       "the records that only those brokers have",
-       found.ask("kafka-leader-election.sh --election-type unclean --all-topic-partitions")});
+      {"Run an unclean leader election only for a partition whose in-sync replicas are permanently lost. "
+       "This LOSES the records that only those replicas have",
+       found.ask("kafka-leader-election.sh --election-type unclean --topic TOPIC --partition PARTITION")});
 }
 
 // The slowest throttle on the way to a broker.
@@ -256,7 +256,8 @@ void check_balance(Case& found) {
         fmt::format("Other brokers lead {} of the {} that prefer this broker, although it is in the ISR",
                     share.passed_over, counted(share.preferred, "partition"))};
     finding.remedies = {
-        {"Run a preferred leader election. With auto.leader.rebalance.enable=true, the controller does this "
+        {"Run a preferred leader election for the whole cluster, which loses no records. With "
+         "auto.leader.rebalance.enable=true, the controller does this "
          "within minutes",
          found.ask("kafka-leader-election.sh --election-type preferred --all-topic-partitions")}};
   }

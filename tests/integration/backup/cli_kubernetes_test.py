@@ -67,7 +67,7 @@ class CommandKubernetesTest(LocalClusterTest):
 
         self.api(f"{RESOURCES}/kafkaclusters/copy", "DELETE")
         wait_until(lambda: len(self.api(f"{RESOURCES}/kafkaclusters")["items"]) == 2, READY_SECONDS, "the copy is gone")
-        self.assertIn("kubectl delete pvc", self.backup("restore", "first", "--like", "demo", "--to", "copy", status=1))
+        self.assertIn("the PVCs of an earlier KafkaCluster", self.backup("restore", "first", "--like", "demo", "--to", "copy", status=1))
 
 
 if __name__ == "__main__":

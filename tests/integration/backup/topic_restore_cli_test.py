@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
 """`penstock backup restore --topic` and `release-retention`, with a KafkaRestore and against an admin port."""
+import re
+import shlex
 import sys
 import unittest
 
@@ -17,6 +19,10 @@ def backup(test, *arguments, status=0):
     done = run([BIN / "penstock", "backup", *arguments], check=False, timeout=120)
     test.assertEqual(done.returncode, status, done.stdout + done.stderr)
     return done
+
+
+def printed_command(done):
+    return shlex.split(re.search(r"`penstock backup (.*?)`", done.stdout)[1])
 
 
 class AdminPortTest(BackupTest):
@@ -38,8 +44,13 @@ class AdminPortTest(BackupTest):
         self.assertEqual(site.read("copy", text="%s"), list("01234"))
         self.assertEqual(site.committed("bill,ing")["copy", 0], 3)
         self.assertIn(HOLD, site.configs("copy"))
-        backup(self, "release-retention", *target)
+        backup(self, "restore", "first", "--topic", "orders:unrelated", "--suspend-retention", *target)
+        self.assertEqual(printed_command(done), ["release-retention", "--topic", "copy", *target])
+        backup(self, *printed_command(done))
         wait_until(lambda: HOLD not in site.configs("copy"), WAIT_SECONDS, "the hold is released")
+        self.assertIn(HOLD, site.configs("unrelated"))
+        backup(self, "release-retention", *target)
+        wait_until(lambda: HOLD not in site.configs("unrelated"), WAIT_SECONDS, "every hold is released")
 
 
 class ResourceTest(LocalClusterTest):
@@ -65,7 +76,8 @@ class ResourceTest(LocalClusterTest):
         results(client.delete_topics(["test"]))
         self.api(f"{RESOURCES}/kafkatopics/test", "PATCH", {"metadata": {"labels": {"reconcile": "now"}}})
         wait_until(lambda: topic_id() != deleted, READY_SECONDS, "the KafkaTopic has recreated the topic")
-        backup(self, *restore)
+        self.assertEqual(printed_command(backup(self, *restore)),
+                         ["release-retention", "--topic", "test", "--kafka", "demo", "-n", "default", *map(str, kubeconfig)])
         self.assertCountEqual(kcat(self, "-C", "-t", "test", "-e", "-q").stdout.split(), "abc")
         self.wait_ready()
         self.assertEqual(configs()[HOLD].value, "true")

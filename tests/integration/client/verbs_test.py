@@ -206,8 +206,8 @@ class OneBroker(Verbs):
         self.assertEqual(bash(f"penstock topics describe --bootstrap-server 127.0.0.1:{free_port()} compl"), [""])
         self.assertEqual(self.do("consume", "--bootstrap-server", self.bootstrap, "compl", program="kubectl_complete-penstock").stdout,
                          "completed\n:4\n")
-        self.assertIn("'kubectl penstock topics list'", self.do("topics", "describe", "zzz", "--bootstrap-server", self.bootstrap,
-                                                                program="kubectl-penstock", status=1).stderr)
+        self.assertIn(f"'kubectl penstock topics list --bootstrap-server {self.bootstrap}'",
+                      self.do("topics", "describe", "zzz", "--bootstrap-server", self.bootstrap, program="kubectl-penstock", status=1).stderr)
         with self.subTest("fish"):
             if not shutil.which("fish"):
                 self.skipTest("fish is not installed")

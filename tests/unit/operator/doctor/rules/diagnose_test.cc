@@ -66,6 +66,13 @@ TEST_F(Diagnose, PutsTheCauseOfTheWorstFirstAndItsEffectsBehindIt) {
   EXPECT_TRUE(report_text(report).contains("Caused by finding 1\n"));
 }
 
+TEST_F(Diagnose, AdvisesAnUncleanElectionForOnePartitionAtATime) {
+  partition().leader = -1;
+  look_twice();
+  EXPECT_TRUE(report_text(report).contains("--election-type unclean --topic TOPIC --partition PARTITION"));
+  EXPECT_FALSE(report_text(report).contains("--all-topic-partitions"));
+}
+
 TEST_F(Diagnose, LeavesOutWhatOnlyOneLookHasSeen) {
   look();
   partition().isr = {1, 3};

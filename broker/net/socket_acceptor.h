@@ -12,7 +12,8 @@
 
 namespace penstock::net {
 
-// An empty host is every address. `reactors` is not empty.
+// An empty host means every address. A host name means those of its addresses that this machine has, up
+// to 16. `reactors` is not empty.
 std::unique_ptr<Acceptor> make_socket_acceptor(std::string host, std::uint16_t port,
                                                std::vector<aio::AsioReactor*> reactors,
                                                aio::AsioReactor* accepting = nullptr);

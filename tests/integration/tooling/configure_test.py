@@ -7,13 +7,20 @@ import tempfile
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+from packages import PROGRAMS
 from penstock import run
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 
 
+def build_inputs(build):
+    """Returns the commands that build the programs, and the modification times of the sources that CMake generates."""
+    commands = run(["ninja", "-C", build, "-t", "commands", *PROGRAMS]).stdout.splitlines()
+    return {*commands, *((file, file.stat().st_mtime_ns) for file in build.rglob("*") if file.suffix in (".cc", ".cxx", ".h", ".hxx"))}
+
+
 class ConfigureTest(unittest.TestCase):
-    def test_the_programs_configure_without_the_tests_folder(self):
+    def test_the_programs_configure_without_the_tests_and_are_unchanged_by_them(self):
         work = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="penstock-configure-")))
         build = work / "build"
         run(["cmake", "-S", ROOT, "-B", build, "--preset", "release", "-DPENSTOCK_TESTS=OFF",
@@ -22,6 +29,10 @@ class ConfigureTest(unittest.TestCase):
         self.assertIn(ROOT / "broker/server/main.cc", sources)
         self.assertEqual([file for file in sources if {ROOT / "tests", build / "tests"} & set(file.parents)], [])
         self.assertFalse((build / "tests/CMakeFiles").exists())
+
+        before = build_inputs(build)
+        run(["cmake", "-S", ROOT, "-B", build, "-DPENSTOCK_TESTS=ON", "-DCMAKE_DISABLE_FIND_PACKAGE_GTest=OFF"], timeout=240)
+        self.assertEqual(before - build_inputs(build), set(), "turning the tests on would build the programs again")
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Installs the pinned linters from PyPI and npm into build/linters, once for each version of their lists."""
+"""Installs the pinned linters from PyPI, npm and Maven Central into build/linters, once for each version of their lists."""
 import fcntl
 import hashlib
 import shutil
@@ -38,3 +38,8 @@ def python_linters() -> Path:
 def eslint() -> Path:
     """Returns the folder that holds ESLint's node_modules and a copy of its config, which imports from them."""
     return _install("node", ["package.json", "package-lock.json", "eslint.config.js"], ["npm", "ci", "--no-audit", "--no-fund"])
+
+
+def checkstyle() -> Path:
+    """Returns the folder that holds Checkstyle's jars."""
+    return _install("java", ["pom.xml"], ["mvn", "-B", "-q", "dependency:copy-dependencies", "-DoutputDirectory=jars"]) / "jars"

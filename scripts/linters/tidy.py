@@ -57,14 +57,18 @@ def _units_by_source(build: Path) -> dict[Path, Unit]:
 def group(files: list[Path], build: Path) -> dict[Unit, list[Path]]:
     """Assigns each file to its unit. A header, or a file that the build does not list, joins the nearest source file."""
     units = _units_by_source(build)
+    sources_below: dict[Path, list[Path]] = {}
+    for source in units:
+        for folder in source.parents:
+            sources_below.setdefault(folder, []).append(source)
 
-    def closeness(file: Path, source: Path) -> tuple[int, bool, bool, bool]:
-        shared = len(Path(os.path.commonpath([file.parent, source.parent])).parts)
-        return shared, source.parent == file.parent, source.stem == file.stem, "/Unity/" in units[source].output
+    def nearest(file: Path) -> Path:
+        sources = next(sources_below[folder] for folder in file.parents if folder in sources_below)
+        return max(sources, key=lambda one: (one.parent == file.parent, one.stem == file.stem, "/Unity/" in units[one].output))
 
     groups: dict[Unit, list[Path]] = {}
     for file in sorted(files):
-        unit = units.get(file) or units[max(units, key=functools.partial(closeness, file))]
+        unit = units.get(file) or units[nearest(file)]
         if file not in units and file.suffix == ".cc" and "/Unity/" not in unit.output:
             unit = Unit(str(file.relative_to(ROOT)), unit.flags)  # Both may define main().
         groups.setdefault(unit, []).append(file)

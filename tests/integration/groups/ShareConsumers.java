@@ -2,15 +2,31 @@
 // It prints "KILL <broker>" when the test has to kill that broker, and continues after a line on its input.
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.*;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import org.apache.kafka.clients.admin.*;
-import org.apache.kafka.clients.consumer.*;
-import org.apache.kafka.clients.producer.*;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.consumer.ShareConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.Producer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.serialization.*;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 
 public class ShareConsumers {
   static final Duration POLL = Duration.ofMillis(100);
@@ -80,7 +96,8 @@ public class ShareConsumers {
       for (String value : List.of("first", "aborted", "last")) {
         transactional.beginTransaction();
         transactional.send(new ProducerRecord<>("committed", value)).get();
-        if (value.equals("aborted")) transactional.abortTransaction(); else transactional.commitTransaction();
+        if (value.equals("aborted")) transactional.abortTransaction();
+        else transactional.commitTransaction();
       }
     }
     List<String> seen = new ArrayList<>();

@@ -30,6 +30,13 @@ class LintTest(unittest.TestCase):
         for finding in ("F401", "no-untyped-def", "SC2086", "no-undef"):
             self.assertIn(finding, done.stdout)
 
+    def test_go_and_java_faults_are_reported(self):
+        done = self.lint({"a.go": "package a\nfunc F(x int) {\nx = x\n}\n",
+                          "A.java": 'class A { boolean f(String s) { return s == ""; } }\n'})
+        self.assertEqual(done.returncode, 1)
+        for finding in ("+\tx = x", "self-assignment", "StringLiteralEquality"):
+            self.assertIn(finding, done.stdout)
+
     def test_a_change_to_an_included_header_is_checked_again(self):
         source = {"a.cc": '#include "a.h"\ndouble half(Number n) { return n / 2; }\n'}
         header = self.folder / "a.h"

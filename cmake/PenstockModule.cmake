@@ -140,6 +140,8 @@ function(penstock_unit_tests path)
   target_link_libraries(${target} PRIVATE GTest::gtest GTest::gtest_main)
   if(path MATCHES "^operator/" AND NOT PENSTOCK_SANITIZE)
     target_link_libraries(${target} PRIVATE PkgConfig::JEMALLOC)  # These tests spend much of their time copying JSON.
+    target_link_options(${target} PRIVATE "SHELL:-Wl,--whole-archive $<TARGET_FILE:fast_json> -Wl,--no-whole-archive")
+    target_link_libraries(${target} PRIVATE fast_json)
   endif()
   target_compile_options(${target} PRIVATE "SHELL:-Xclang -fno-pch-timestamp" -Wno-global-constructors)
   penstock_optimize(${target} test)

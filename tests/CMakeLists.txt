@@ -1,1 +1,6 @@
 penstock_submodules(support unit/operator/world conformance integration sim faults troubles fuzz e2e bench)
+
+# penstock_unit_tests() links this into the operator's tests.
+add_library(fast_json STATIC EXCLUDE_FROM_ALL unit/operator/fast_json.cc)
+target_compile_options(fast_json PRIVATE -O2)
+target_link_libraries(fast_json PRIVATE nlohmann_json::nlohmann_json)

@@ -4,6 +4,7 @@
 // Threads: one; every call completes at once.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -62,12 +63,17 @@ class FakeKube final : public kube::KubeClient {
     auto found = objects_.find(key(kind, ns, name));
     return found == objects_.end() ? Json() : found->second;
   }
+  // Returns the objects of a kind without copying them. Each reference is valid until its object is deleted.
+  std::vector<std::reference_wrapper<const Json>> view(kube::Kind kind) const {
+    std::vector<std::reference_wrapper<const Json>> found;
+    const std::string prefix = std::string(kind.plural) + "/";
+    for (auto it = objects_.lower_bound(prefix); it != objects_.end() && it->first.starts_with(prefix); ++it)
+      found.emplace_back(it->second);
+    return found;
+  }
   std::vector<Json> all(kube::Kind kind) const {
     std::vector<Json> found;
-    const std::string prefix = std::string(kind.plural) + "/";
-    for (const auto& [name, object] : objects_) {
-      if (name.starts_with(prefix)) found.push_back(object);
-    }
+    for (const Json& object : view(kind)) found.push_back(object);
     return found;
   }
   std::size_t size() const { return objects_.size(); }
@@ -202,9 +208,8 @@ class FakeKube final : public kube::KubeClient {
       meta["creationTimestamp"] = "2026-01-01T00:00:" + std::to_string(10 + version_ % 50) + "Z";
       if (!creation_time.empty()) meta["creationTimestamp"] = creation_time;
     } else {
-      Json same = object;
-      same["metadata"]["resourceVersion"] = found->second["metadata"]["resourceVersion"];
-      if (same == found->second) return found->second;
+      meta["resourceVersion"] = found->second["metadata"]["resourceVersion"];
+      if (object == found->second) return object;
       meta["uid"] = found->second["metadata"]["uid"];
       const bool is_new_spec = object.value("spec", Json()) != found->second.value("spec", Json());
       meta["generation"] = found->second["metadata"]["generation"].get<int>() + (is_new_spec ? 1 : 0);

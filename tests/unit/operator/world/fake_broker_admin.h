@@ -77,7 +77,7 @@ class FakeBrokerAdmin final : public BrokerAdmin {
   }
 
   bool is_ready(std::int32_t id) const {
-    for (const Json& pod : kube_.all(kube::kPodKind)) {
+    for (const Json& pod : kube_.view(kube::kPodKind)) {
       if (node_id_of(pod) == id) return pod["status"]["conditions"][0]["status"] == "True";
     }
     return false;
@@ -120,7 +120,7 @@ class FakeBrokerAdmin final : public BrokerAdmin {
   }
   std::set<std::int32_t> registered() const {
     std::set<std::int32_t> ids = gone;
-    for (const Json& pod : kube_.all(kube::kPodKind)) {
+    for (const Json& pod : kube_.view(kube::kPodKind)) {
       if (is_broker(pod)) ids.insert(*node_id_of(pod));
     }
     return ids;

@@ -129,7 +129,7 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
     CO_TRY(check_answers());
     ++layouts_described;
     ClusterLayout layout;
-    for (const Json& pod : kube_.all(kube::kPodKind)) {
+    for (const Json& pod : kube_.view(kube::kPodKind)) {
       const bool is_serving = pod["status"]["conditions"][0]["status"] == "True";
       if (is_broker(pod) && is_serving) layout.brokers.push_back({*node_id_of(pod), racks[*node_id_of(pod)]});
     }
@@ -241,7 +241,7 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
   aio::Task<base::Result<QuorumState>> describe_quorum() override {
     CO_TRY(check_answers());
     QuorumState state{quorum_leader, committed};
-    for (const Json& pod : kube_.all(kube::kPodKind)) {
+    for (const Json& pod : kube_.view(kube::kPodKind)) {
       const auto id = node_id_of(pod);
       if (!id) continue;
       const auto roles = resources::plan_in_arguments(pod);
@@ -290,7 +290,7 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
   // The node ids of the broker pods that there are.
   std::vector<std::int32_t> brokers() const {
     std::vector<std::int32_t> ids;
-    for (const Json& pod : kube_.all(kube::kPodKind)) {
+    for (const Json& pod : kube_.view(kube::kPodKind)) {
       if (is_broker(pod)) ids.push_back(*node_id_of(pod));
     }
     std::sort(ids.begin(), ids.end());

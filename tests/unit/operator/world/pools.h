@@ -55,7 +55,7 @@ inline void change(World& world, const char* spec_patch) {
 // too few.
 inline void check_nothing_is_lost(const World& world) {
   std::set<std::int32_t> there;
-  for (const Json& set : world.kube.all(kube::kStatefulSetKind)) {
+  for (const Json& set : world.kube.view(kube::kStatefulSetKind)) {
     const resources::PoolPlan plan = resources::read_plan(set);
     for (std::int32_t i = 0; i < plan.replicas; ++i) there.insert(plan.first + i);
   }

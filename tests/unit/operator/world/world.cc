@@ -124,10 +124,13 @@ void World::settle() {
 void World::refresh() {
   if (!store_) store_ = std::make_unique<Store>();
   for (const kube::Kind kind : kViewedKinds) {
-    Json items = Json::array();
-    for (Json& object : kube.all(kind))
-      if (is_watched(kind, object)) items.push_back(std::move(object));
-    store_->sink_of(kind).replace(items);
+    // This has the effect of ObjectSink::replace(), but copies only the objects that have changed.
+    auto objects = kube.view(kind);
+    std::erase_if(objects, [kind](const Json& object) { return !is_watched(kind, object); });
+    std::set<std::string> names;
+    for (const Json& object : objects) names.insert(kube::object_key(object));
+    store_->sink_of(kind).keep_only(names, "");
+    for (const Json& object : objects) store_->sink_of(kind).put(object);
   }
   Json nodes = Json::array();
   for (Json& node : kube.all(kube::kNodeKind)) nodes.push_back(std::move(node));
@@ -215,16 +218,16 @@ aio::Task<> World::run_one(Deps& deps, kube::ObjectMeta meta, bool is_cluster, s
 void World::collect_garbage() {
   std::set<std::string> uids;
   for (const kube::Kind kind : kViewedKinds) {
-    for (const Json& object : kube.all(kind)) uids.insert(object["metadata"]["uid"]);
+    for (const Json& object : kube.view(kind)) uids.insert(object["metadata"]["uid"]);
   }
   for (int round = 0; round < 2; ++round) {
     for (const kube::Kind kind : kOwnedKinds) {
-      for (const Json& object : kube.all(kind)) {
-        const Json owners = object["metadata"].value("ownerReferences", Json::array());
+      for (const Json& object : kube.view(kind)) {
+        const Json& owners = kube::list_at(object, "/metadata/ownerReferences");
         const auto is_there = [&uids](const Json& owner) { return uids.contains(owner["uid"]); };
         if (owners.empty() || std::any_of(owners.begin(), owners.end(), is_there)) continue;
-        kube.erase(kind, kube::namespace_of(object), object["metadata"]["name"]);
         uids.erase(object["metadata"]["uid"]);
+        kube.erase(kind, kube::namespace_of(object), object["metadata"]["name"]);
       }
     }
   }
@@ -249,7 +252,7 @@ void World::run_stateful_sets() {
     if (node != pod_nodes.end()) pod["spec"]["nodeName"] = node->second;
     kube.put(kube::kPodKind, std::move(pod));
   }
-  for (const Json& set : kube.all(kube::kStatefulSetKind)) {
+  for (const Json& set : kube.view(kube::kStatefulSetKind)) {
     if (kube::label_of(set, resources::kComponentLabel) == "console") continue;  // Its pod is no node.
     remove_surplus(set);
     const int first = kube::int_at(set, "/spec/ordinals/start").value_or(0);

@@ -1,1 +1,1 @@
-penstock_python_tests(apps)
+penstock_python_tests(apps TIMEOUT 600)

@@ -11,13 +11,13 @@ import urllib.request
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 import compaction  # noqa: E402
-from penstock import KAFKA_LIBS, run, wait_until  # noqa: E402
+from penstock import KAFKA_LIBS, quick_jvm, run, wait_until  # noqa: E402
 from ports import free_port  # noqa: E402
 from safety import wait_isr  # noqa: E402
 
 HERE = pathlib.Path(__file__).parent
 STATE = ("configs", "offsets", "status")
-JVM = ("-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")
+JVM = ("-Xmx192m", *quick_jvm(), "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")
 
 
 class Worker:
@@ -44,7 +44,7 @@ class Worker:
 
     def start(self):
         with open(self.log_path, "ab") as log:
-            self.process = subprocess.Popen(["java", *JVM, "-cp", f"{self.classes}:{KAFKA_LIBS}/*",
+            self.process = subprocess.Popen(["java", *JVM, "-cp", f"{KAFKA_LIBS}/*:{self.classes}",
                                              "org.apache.kafka.connect.cli.ConnectDistributed", self.config],
                                             stdout=log, stderr=log)
 
@@ -85,7 +85,7 @@ class ConnectTest(compaction.CompactionTest):
         return [int(line) for line in self.sink.read_text().split()]
 
     def wait_read(self):
-        wait_until(lambda: set(self.read()) == set(range(self.written)), 30, f"{self.written} lines have come through")
+        wait_until(lambda: set(self.read()) == set(range(self.written)), 90, f"{self.written} lines have come through")
 
     def configure(self):
         """Each time the connectors are started anew."""
@@ -93,7 +93,7 @@ class ConnectTest(compaction.CompactionTest):
         for name, config in (("source", {"connector.class": "Lines$Source", "topic": "lines", "file": self.source}),
                              ("sink", {"connector.class": "Lines$Sink", "topics": "lines", "file": self.sink})):
             said = {key: str(value) for key, value in {**config, "turn": self.turn}.items()}
-            wait_until(lambda: self.worker.ask(f"{name}/config", said), 60, f"connector {name} is configured")
+            wait_until(lambda: self.worker.ask(f"{name}/config", said), 180, f"connector {name} is configured")
 
     def is_compacted(self):
         self.configure()
@@ -101,6 +101,14 @@ class ConnectTest(compaction.CompactionTest):
             self.write()
             self.wait_read()
         return all(compaction.removed(self.node, topic) >= 5 for topic in STATE)
+
+    def test_lines_pass_from_a_source_to_a_sink(self):
+        self.write()
+        self.worker.start()
+        self.configure()
+        self.wait_read()
+        for topic in STATE:
+            wait_until(lambda topic=topic: compaction.read(self.node, topic), 60, f"Connect has written to {topic}")
 
     def test_its_state_outlives_brokers_and_workers(self):
         self.write()

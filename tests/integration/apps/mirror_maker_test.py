@@ -47,11 +47,11 @@ def without_offsets(partitions):
 class MirrorMakerTest(unittest.TestCase):
     maxDiff = None
 
-    def setUp(self):
+    def start_clusters(self, of_kafka):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="penstock-test-")))
         single = {"offsets.topic.replication.factor": "1", "transaction.state.log.replication.factor": "1",
                   "transaction.state.log.min.isr": "1", "transaction.state.log.num.partitions": "1"}
-        self.old = Cluster(directory / "old", {1: "broker,controller"}, single, of_kafka=(1,))
+        self.old = Cluster(directory / "old", {1: "broker,controller"}, single, of_kafka=of_kafka)
         self.new = Cluster(directory / "new", dict.fromkeys((1, 2, 3), "broker,controller"), {"min.insync.replicas": "2"})
         for cluster in (self.old, self.new):
             self.addCleanup(cluster.kill)
@@ -129,7 +129,15 @@ class MirrorMakerTest(unittest.TestCase):
         """Returns the keys that the group receives from the new cluster. Without an offset, it would receive none."""
         return set(kcat(self.new, "-G", group, "-e", "-q", "-Xauto.offset.reset=latest", "-f", "%k\n", *PARTITIONS).stdout.split())
 
+    def test_records_are_copied_between_two_penstock_clusters(self):
+        self.start_clusters(of_kafka=())
+        self.produce_orders(20)
+        self.type(documented_steps()[0])
+        self.wait(lambda: sum(map(len, read(self.new, "orders").values())) >= self.written, "the records are copied")
+        self.assertEqual(read(self.new, "orders"), read(self.old, "orders"))
+
     def test_records_arrive_and_groups_resume_without_skipping(self):
+        self.start_clusters(of_kafka=(1,))
         start, show_progress, show_groups = documented_steps()
         self.produce_orders(500)
         self.produce_payments()

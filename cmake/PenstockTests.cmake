@@ -10,9 +10,13 @@ if(DEFINED ENV{PENSTOCK_KAFKA_LIBS})
 endif()
 set(PENSTOCK_KAFKA_LIBS "${kafka_libs}" CACHE PATH "Folder with the jars of Apache Kafka")
 
-# These, and every file that uses LocalClusterTest, listen on localhost:9092 and so run one after another. That chain is the
-# longest, so it starts first. They also mostly wait.
-set(PENSTOCK_TESTS_ON_9092 "^integration\\.quickstart\\." "^integration\\.docs\\.commands_test$")
+# A test that uses the default ports runs in its own network namespace. Where that is forbidden, such tests run one after another.
+if(PENSTOCK_TESTS)
+  execute_process(COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/tests/support/isolation.py
+                  RESULT_VARIABLE PENSTOCK_LACKS_NETWORK_NAMESPACES)
+endif()
+# penstock_python_tests() adds each file that uses LocalClusterTest or use_default_ports(). They all mostly wait.
+set(PENSTOCK_TESTS_ON_9092 "^integration\\.quickstart\\." "^troubles\\.")
 # These mostly wait for timers, and assert nothing about throughput or latency.
 set(PENSTOCK_TESTS_THAT_WAIT
     "^integration\\.(console|kube|metrics|releases)\\."
@@ -24,8 +28,8 @@ set(PENSTOCK_TESTS_THAT_WAIT
 set(PENSTOCK_TESTS_IN_BACKGROUND
     "^checks\\.(format|lint)$" "^sim\\." "^unit\\.operator/(cluster|topic|user)$" "^unit\\.broker/raft$")
 set(PENSTOCK_TESTS_THAT_ARE_LONG
-    "^integration\\.(apps|format|mixed|quorum|transactions)\\." "^integration\\.client\\..*tools_test$"
-    "^faults\\." "^troubles\\.")
+    "^integration\\.(apps|format|mixed|quickstart|quorum|transactions)\\." "^integration\\.client\\..*tools_test$"
+    "^integration\\.docs\\.commands_test$" "^faults\\." "^troubles\\.")
 
 # For source_dir() of tests/support/source_dir.h. A path that is compiled in would keep ccache from hitting in other checkouts.
 file(WRITE "${CMAKE_BINARY_DIR}/tests/source-dir.txt" "${CMAKE_SOURCE_DIR}")
@@ -101,7 +105,7 @@ function(penstock_test name)
   endif()
   if(launcher)
     penstock_test_in_background(${name})
-  elseif(uses_9092)
+  elseif(uses_9092 AND PENSTOCK_LACKS_NETWORK_NAMESPACES)
     set_tests_properties(${name} PROPERTIES COST 3000 RESOURCE_LOCK localhost-9092)
   elseif(is_long)
     set_tests_properties(${name} PROPERTIES COST 1000)
@@ -114,7 +118,7 @@ function(penstock_python_tests name)
   file(GLOB files CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/tests/integration/${name}/*_test.py")
   foreach(file ${files})
     get_filename_component(stem "${file}" NAME_WE)
-    file(STRINGS "${file}" uses_local_cluster REGEX "LocalClusterTest")
+    file(STRINGS "${file}" uses_local_cluster REGEX "LocalClusterTest|use_default_ports")
     if(uses_local_cluster)
       list(APPEND PENSTOCK_TESTS_ON_9092 "^integration\\.${name}\\.${stem}$")
     endif()

@@ -13,7 +13,7 @@ import unittest
 import urllib.request
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
-from kubernetes import BIN, CLUSTER, TOPIC, NamespaceTest, free_port, kubectl, wait_until  # noqa: E402
+from kubernetes import BIN, CLUSTER, TOPIC, NamespaceTest, default_ports, free_port, kubectl, wait_until  # noqa: E402
 
 ENVIRONMENT = {name: value for name, value in os.environ.items() if name != "PENSTOCK_BOOTSTRAP_SERVERS"}
 ENVIRONMENT["PATH"] = f"{BIN}:{os.environ['PATH']}"
@@ -44,6 +44,7 @@ class PluginTest(NamespaceTest):
 
     def stranger(self):
         """Somebody else at the address that broker 0 tells, as the quickstart would be."""
+        self.enterContext(default_ports())
         server = socket.create_server(("127.0.0.1", 9092))
         self.addCleanup(server.close)
         server.setblocking(False)

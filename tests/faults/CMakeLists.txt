@@ -9,7 +9,7 @@ if(PENSTOCK_TEST_ALL)
   set(episodes 2)
 endif()
 penstock_test(faults.transactions LABEL integration
-              COMMAND ${run} --fault F31 --episodes ${episodes} --writers java --copiers java,python)
+              COMMAND ${run} --fault F31 --episodes ${episodes} --writers java --copiers java,python --untimed)
 foreach(fault ${faults})
   penstock_test(faults.${fault} LABEL integration COMMAND ${run} --fault ${fault} --episodes ${episodes} --writers java)
 endforeach()

@@ -167,7 +167,8 @@ class Transactions:
         self.wait_copied(LATE_SECONDS + 60)
         for copies in self.copies:
             copies.stop_clients()
-        safety.wait_and_tell(lambda: not self.watch.holders(0), LATE_SECONDS, lambda: f"nothing is open: {self.watch.holders(0)}")
+        safety.wait_and_tell(lambda: not self.watch.holders(0), LATE_SECONDS + 60,
+                             lambda: f"nothing is open: {self.watch.holders(0)}")
         written = {value for value, _, _ in self.writer.acked}
         lost, doubled, parts = [], [], []
         for copies in self.copies:

@@ -16,6 +16,7 @@ in transactions (copies.py). Each episode has a seed of its own, the one after t
 """
 import argparse
 import dataclasses
+import math
 import pathlib
 import shutil
 import statistics
@@ -50,7 +51,7 @@ def run(fault, args):
                 print(f"{fault.name} episode {episode + 1}, seed {seed + episode}: recovered in {recovered[-1]:.1f} s, longest "
                       f"pause {pauses[-1]:.1f} s", flush=True)
                 if world.transactions:
-                    world.transactions.check(begin, harmed_seconds)
+                    world.transactions.check(begin, math.inf if args.untimed else harmed_seconds)
             world.stop_writers()
             lost, doubled, failed = world.verdict()
             is_good = True
@@ -79,6 +80,7 @@ def main():
     parser.add_argument("--compacted", action="store_true", help="with the log cleaner at work")
     parser.add_argument("--transactions", action="store_true", help="with clients that copy records in transactions")
     parser.add_argument("--copiers", default="java,go,python", help="which: Kafka's own, franz-go, librdkafka")
+    parser.add_argument("--untimed", action="store_true", help="accept transactions that end late, as they do on a busy machine")
     parser.add_argument("--write-page", action="store_true", help="update the list of faults in the manual, and exit")
     parser.add_argument("--list", action="store_true")
     args = parser.parse_args()

@@ -107,8 +107,11 @@ static void wait_for_disk(int fd) {
   prctl(PR_GET_NAME, thread);
   snprintf(line, sizeof line, "%s %s\n", thread, path);
   add_line("FAULT_SHIM_READERS", line);
-  const struct timespec pause = {ms / 1000, ms % 1000 * 1000000L};
-  nanosleep(&pause, NULL);
+  // Removing the file releases the reads that are waiting.
+  for (int left_ms = ms; left_ms > 0 && slow_ms(fd, path) > 0; left_ms -= 50) {
+    const struct timespec pause = {0, (left_ms < 50 ? left_ms : 50) * 1000000L};
+    nanosleep(&pause, NULL);
+  }
 }
 
 ssize_t pread(int fd, void* bytes, size_t size, off_t at) {

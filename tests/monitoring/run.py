@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -B
 """A real Prometheus scrapes real clusters: every query of the dashboards has data, and every alert fires by its real cause and ends.
 
-    tests/monitoring/run.py                        all of it, in some minutes; as root, with helm and kcat, and port 9092 free
+    tests/monitoring/run.py                        all of it, in some minutes; as root, with helm and kcat
     tests/monitoring/run.py --dashboards FOLDER    also the dashboards in there, such as Strimzi's
     tests/monitoring/run.py -k DiskFull            only the tests with that in their name
 
@@ -16,7 +16,7 @@ import unittest
 
 import dashboards
 from causes import CAUSES, LABELS, World, disk
-from prometheus import CHART, Prometheus, discovered, rendered, scrape_configs
+from prometheus import CHART, Prometheus, discovered, program, rendered, scrape_configs
 
 from local_cluster import LocalClusterTest
 from penstock import BIN, free_port, kcat, run, wait_until
@@ -154,4 +154,5 @@ if __name__ == "__main__":
         OTHER_DASHBOARDS += sorted(args.dashboards.glob("*.json")) or sys.exit(f"{args.dashboards} has no dashboard")
     if os.geteuid() != 0:
         sys.exit("only root can mount the small disks that this needs")
+    program("prometheus")  # It cannot be downloaded in the network namespace of WithOperator.
     unittest.main(argv=[sys.argv[0], *rest])

@@ -9,11 +9,16 @@ import pathlib
 import signal
 import socket
 import subprocess
+import tempfile
 import time
 import unittest
+import urllib.parse
 import uuid
 
+import isolation
 from ports import free_port  # noqa: F401
+
+isolation.hide_local_cluster()
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BIN = pathlib.Path(os.environ.get("PENSTOCK_BIN", ROOT / "build/release/bin"))
@@ -57,6 +62,32 @@ def condition(thing, kind):
 def kcat(address, *arguments, stdin=None, check=True):
     return subprocess.run(["kcat", "-b", address, *arguments], input=stdin, capture_output=True, text=True, check=check,
                           timeout=CALL_SECONDS).stdout
+
+
+@contextlib.contextmanager
+def default_ports():
+    """Runs the block in a network namespace in which the default ports are free and only the API server is reachable.
+
+    That needs root and an API server on loopback, as tests/e2e/cluster has. Otherwise, the machine's own ports must be free.
+    """
+    server = urllib.parse.urlsplit(kubectl("config", "view", "--minify", "-o", "jsonpath={.clusters[0].cluster.server}").stdout)
+    if os.geteuid() != 0 or server.hostname != "127.0.0.1":
+        isolation.skip_if_default_ports_are_used()
+        yield
+        return
+    with contextlib.ExitStack() as stack:
+        def relay(source, target):
+            process = stack.enter_context(subprocess.Popen(["socat", f"{source},fork,backlog=128", target], start_new_session=True))
+            stack.callback(os.killpg, process.pid, signal.SIGKILL)
+
+        path = f"{stack.enter_context(tempfile.TemporaryDirectory(prefix='penstock-relay-'))}/api"
+        relay(f"UNIX-LISTEN:{path}", f"TCP:{server.netloc},nodelay")
+        outside = stack.enter_context(open("/proc/thread-self/ns/net"))
+        stack.callback(isolation.call_libc, "setns", outside.fileno(), isolation.CLONE_NEWNET)
+        isolation.enter_network_namespace()
+        relay(f"TCP-LISTEN:{server.port},nodelay", f"UNIX-CONNECT:{path}")
+        wait_until(lambda: kubectl("get", "--raw", "/version", check=False).returncode == 0, READY_SECONDS, "the API server is relayed")
+        yield
 
 
 class NamespaceTest(unittest.TestCase):
@@ -140,23 +171,23 @@ class NamespaceTest(unittest.TestCase):
     def port_forward(self, brokers):
         """As a person types it; gives the address on this side."""
         command = [BIN / "penstock", "port-forward", "demo", "-n", self.namespace]
-        with open(os.devnull, "w") as nothing:
-            process = subprocess.Popen(command, stdout=nothing, stderr=subprocess.PIPE, text=True, start_new_session=True)
-        try:
-            def answer():
-                if process.poll() is not None:
-                    raise AssertionError(f"port-forward ended: {process.stderr.read()}")
-                with contextlib.suppress(OSError):
-                    for port in range(9092, 9092 + brokers):
-                        socket.create_connection(("127.0.0.1", port), 1).close()
-                    return True
-                return False
-            wait_until(answer, 20, "port-forward listens")
-            yield "localhost:9092"
-        finally:
-            os.killpg(process.pid, signal.SIGTERM)
-            process.wait(10)
-            process.stderr.close()
+        with default_ports():
+            process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, start_new_session=True)
+            try:
+                def answer():
+                    if process.poll() is not None:
+                        raise AssertionError(f"port-forward ended: {process.stderr.read()}")
+                    with contextlib.suppress(OSError):
+                        for port in range(9092, 9092 + brokers):
+                            socket.create_connection(("127.0.0.1", port), 1).close()
+                        return True
+                    return False
+                wait_until(answer, READY_SECONDS, "port-forward listens")
+                yield "localhost:9092"
+            finally:
+                os.killpg(process.pid, signal.SIGTERM)
+                process.wait(10)
+                process.stderr.close()
 
     def produce(self, count, topic="test", first=0):
         """By the console producer in the pod, which waits until every record is acknowledged."""

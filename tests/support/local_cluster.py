@@ -1,4 +1,4 @@
-"""A cluster on the local runtime, as the quickstart runs it: at localhost:9092, so nothing else may listen there."""
+"""A cluster on the local runtime, as the quickstart runs it: at localhost:9092, in the test's own network namespace."""
 import json
 import os
 import pathlib
@@ -10,6 +10,7 @@ import tempfile
 import unittest
 import urllib.request
 
+from isolation import use_default_ports
 from penstock import BIN, run, wait_until
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -25,6 +26,7 @@ class LocalClusterTest(unittest.TestCase):
     operator_options = ("--guard-new-clusters=false",)  # As the quickstart has it.
 
     def setUp(self):
+        use_default_ports()
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="penstock-quickstart-"))
         self.addCleanup(shutil.rmtree, self.home, ignore_errors=True)
         self.manifests = self.home / "manifests"

@@ -13,6 +13,9 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "scripts"))
 from docsite import blocks  # noqa: E402
+from isolation import hide_local_cluster  # noqa: E402
+
+hide_local_cluster()
 
 BIN = pathlib.Path(os.environ.get("PENSTOCK_BIN", ROOT / "build/release/bin")).resolve()
 NODE_BIN = pathlib.Path(os.environ.get("PENSTOCK_NODE_HOME", "/var/lib/penstock-node")) / "bin"

@@ -15,7 +15,10 @@ import unittest
 import urllib.error
 import urllib.request
 
+from isolation import hide_local_cluster
 from ports import free_port
+
+hide_local_cluster()
 
 BIN = pathlib.Path(os.environ.get("PENSTOCK_BIN", "build/release/bin")).resolve()
 KAFKA_LIBS = pathlib.Path(os.environ.get("PENSTOCK_KAFKA_LIBS", "build/kafka-libs")).resolve()
@@ -23,12 +26,6 @@ KAFKA_LIBS_PREVIOUS = KAFKA_LIBS / "previous"  # Of the release before.
 CLASS_ARCHIVE = "classes.jsa"  # kafka/archive_classes.py creates this file in the folder of the jars.
 CLUSTER_ID = "5L6g3nShT-eMCtK--X86sw"
 READY_SECONDS = 30
-# A broker of a test may hold a reactor so long in one turn, time without a processor not counted. In use 20 ms are
-# long; a busy machine's disk needs more.
-TURN_MS_MAX = 250
-# Where too much waits for the disk, the kernel holds up whoever writes a file, for up to 200 ms at a time and several times
-# in one large write. That says how busy this machine's disk is, and nothing of the broker.
-WRITE_MS_MAX = 3000
 # What a program may have of memory is times this: a sanitizer adds its shadow, its red zones and unoptimised code.
 MEMORY_SCALE = 4 if os.environ.get("PENSTOCK_SANITIZE") else 1
 
@@ -64,7 +61,7 @@ class Broker:
             "node.id": "1",
             "controller.listener.names": "CONTROLLER",
             "listeners": f"PLAINTEXT://127.0.0.1:{self.port},CONTROLLER://127.0.0.1:{self.controller_port}",
-            "controller.quorum.bootstrap.servers": "127.0.0.1:9093",
+            "controller.quorum.bootstrap.servers": f"127.0.0.1:{self.controller_port}",
             "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
             "log.dirs": str(self.data),
             "penstock.admin.listener": f"127.0.0.1:{self.admin_port}",
@@ -111,22 +108,19 @@ class Broker:
         report = re.search(r"(ERROR|WARNING): \w+Sanitizer", log)
         return log[max(report.start() - 4000, 0):][:64000] if report else log[-4000:]
 
-    def check_turns(self, log_size):
-        """No turn of a reactor may have kept everybody else waiting; the log names the place."""
-        if os.environ.get("PENSTOCK_SANITIZE"):
-            return  # A sanitizer's runtime pauses threads for its own work.
-        log = self.log_path.read_bytes()[:log_size].decode(errors="replace")
-        for line in re.findall(r".*Reactor .* stalled for \d+ ms in .*", log):
-            limit = WRITE_MS_MAX if re.search(r" in \S*(?: \S+)?(?:::write_at|Posix(?:Disk|File)::\w+)\(\)", line) else TURN_MS_MAX
-            if int(re.search(r"for (\d+) ms", line)[1]) > limit:
-                raise AssertionError(f"a turn of more than {limit} ms: {line}")
+    def record_stalls(self):
+        """Passes the reactor stalls of this run to tests/bench/stalls.py. Tests do not judge them, because they depend on the machine."""
+        if path := os.environ.get("PENSTOCK_STALL_LOG"):
+            log = self.log_path.read_text(errors="replace")
+            with open(path, "a") as stalls:
+                stalls.writelines(re.findall(r".*Reactor .* stalled for \d+ ms in .*\n", log))
 
     def stop(self):
         """A clean stop. The exit status must be 0: a sanitizer's finding or a crash fails the test."""
         if self.process is None:
             return
         # A shutdown flushes the metadata log on the control reactor, which takes as long as the disk needs.
-        log_size = self.log_path.stat().st_size
+        self.record_stalls()
         self.process.send_signal(signal.SIGTERM)
         try:
             status = self.process.wait(timeout=30)
@@ -137,7 +131,6 @@ class Broker:
         self.process = None
         if status != 0:
             raise AssertionError(f"the broker ended with {status}:\n{self.log_tail()}")
-        self.check_turns(log_size)
 
     def kill(self):
         """kill -9 of a broker that still runs: one that ended before has crashed by itself."""

@@ -16,7 +16,7 @@ claims = []
 
 
 def free_port():
-    directory = pathlib.Path(tempfile.gettempdir()) / "penstock-test-ports"
+    directory = pathlib.Path(tempfile.gettempdir()) / f"penstock-test-ports-{os.geteuid()}"
     directory.mkdir(exist_ok=True)
     for port in random.sample(range(FIRST_PORT, END_PORT), TRIES):
         claim = os.open(directory / str(port), os.O_CREAT | os.O_RDWR | os.O_CLOEXEC)

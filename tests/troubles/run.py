@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Plants troubles in running clusters, one at a time, and sees that `penstock doctor` names the cause first.
 
-    run.py                  all of them; root for those of disks, and localhost:9092 free for those of the operator
+    run.py                  all of them; root for those of disks
     run.py --quick          a few
     run.py disk member      those with one of these words in their names
 """
@@ -17,6 +17,7 @@ import in_machines  # noqa: E402
 import in_mirrors  # noqa: E402
 import in_object_storage  # noqa: E402
 import in_resources  # noqa: E402
+import isolation  # noqa: E402
 import none_at_all  # noqa: E402
 
 QUICK = ("under_load", "broker_is_killed", "wrong_advertised_address", "min_isr_above", "dead_member", "hanging_transaction",
@@ -31,6 +32,7 @@ def main():
     suite = unittest.TestSuite(loader.loadTestsFromModule(module) for module in modules)
     if suite.countTestCases() == 0:
         sys.exit(__doc__)
+    isolation.isolate()  # The doctor also tries the default admin ports.
     sys.exit(not unittest.TextTestRunner(verbosity=2).run(suite).wasSuccessful())
 
 

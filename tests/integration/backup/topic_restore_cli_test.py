@@ -7,12 +7,17 @@ import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from backup_cluster import WAIT_SECONDS, BackupTest, admin, ck, results
+from isolation import use_default_ports
 from local_cluster import READY_SECONDS, LocalClusterTest
 from penstock import BIN, kcat, run, wait_until
 
 RESOURCES = "/apis/penstock.dev/v1alpha1/namespaces/default"
 HOLD = "penstock.retention.hold"
 START_MS = 1_700_000_000_000  # This is 2023-11-14T22:13:20Z.
+
+
+def setUpModule():
+    use_default_ports()
 
 
 def backup(test, *arguments, status=0):

@@ -16,7 +16,7 @@ from kafka_wire import *  # noqa: E402,F403
 from world import shim  # noqa: E402
 
 LIST_OFFSETS = 2
-SLOW_MS = 5000
+SLOW_MS = 3_600_000  # The reads wait until the test releases them.
 READERS = 60  # Far more than threads that may wait for the disk.
 
 
@@ -65,13 +65,14 @@ class SlowDisk(penstock.BrokerTest):
         for i, client in enumerate(slow):
             self.addCleanup(client.socket.close)
             client.send(fetch_from("old", 0) if i % 2 == 0 else ask_offset("old", 1))
+        penstock.wait_until(self.readers.exists, 60, "a read waits for the disk")
         small = batch()
         for _ in range(5):
             for topic in ("flushed", "new", "old"):
                 self.produced(topic, small)
             self.assertGreater(len(self.ask(fetch_from("new", 0))), len(small))
         answered, _, _ = select.select([client.socket for client in slow], [], [], 0)
-        self.assertLess(len(answered), READERS / 2, "the others were answered while most of these wait")
+        self.assertEqual(answered, [], "these must still be waiting for the disk")
         self.slow.unlink()
         for client in slow:
             client.socket.settimeout(60)

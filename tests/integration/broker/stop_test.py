@@ -12,7 +12,7 @@ sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 import penstock  # noqa: E402
 
 # The second one is not there, so no leader is ever elected.
-VOTERS = "1@127.0.0.1:9093:3Db5QLSqSZieL3rJBUUegA,2@127.0.0.1:1:JEXY6aqzQY-32P5TStzaFg"
+VOTERS = "1@127.0.0.1:2:3Db5QLSqSZieL3rJBUUegA,2@127.0.0.1:1:JEXY6aqzQY-32P5TStzaFg"
 
 
 class Stop(unittest.TestCase):

@@ -98,7 +98,8 @@ class DegradedTools(tool_comparison.ToolComparison):
         self.assertEqual(self.committed("partly"), {0: 10})
 
     def test_an_offline_partition_hides_no_other_offsets(self):
-        self.assertEqual(self.compare(OFFSETS, "--topic", "split", "--command-config", self.impatient), "split:0:10\n")
+        config = self.file("short.properties", "default.api.timeout.ms=5000\nrequest.timeout.ms=4000\n")
+        self.assertEqual(self.compare(OFFSETS, "--topic", "split", "--command-config", config), "split:0:10\n")
 
     def test_the_consumer_reads_and_commits_the_partitions_that_have_a_leader(self):
         self.tool("kafka-console-consumer", "--topic", "split", "--group", "reader", "--from-beginning", "--max-messages", "3")

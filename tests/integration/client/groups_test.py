@@ -60,7 +60,9 @@ class Groups(penstock.BrokerTest):
         penstock.wait_until(lambda: "Stable" in self.groups("--list", "--state").stdout, 30, "a member has joined")
 
     def test_a_group_that_is_read_and_one_that_was_left(self):
-        self.start_member("live")
+        self.start_member("live", "--consumer-property", "auto.commit.interval.ms=100")
+        # A commit between the runs of the two tools would make their outputs differ.
+        penstock.wait_until(lambda: sum(map(str.isdigit, self.committed("live").values())) == 3, 60, "the member has committed")
         self.same_as_javas("--list", is_ordered=False)
         self.same_as_javas("--list", "--state", "--type", is_ordered=False)
         self.same_as_javas("--list", "--type", "classic", is_ordered=False)

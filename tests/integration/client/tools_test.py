@@ -96,7 +96,9 @@ class Tools(penstock.BrokerTest):
         self.ours("kafka-topics.sh", "--create", "--topic", "one", "--partitions", "2")
         self.ours("kafka-console-producer.sh", "--topic", "one", "--property", "parse.key=true",
                   input_text="".join(f"k\t{i}\n" for i in range(10)))
-        everything = self.ours("kafka-console-consumer.sh", "--topic", "one", "--from-beginning", "--timeout-ms", "1500")
+        everything = self.ours("kafka-console-consumer.sh", "--topic", "one", "--from-beginning", "--max-messages", "10")
+        silence = self.ours("kafka-console-consumer.sh", "--topic", "one", "--timeout-ms", "1500")
+        self.assertIn("Processed a total of 0 messages", silence.stderr)
         self.assertEqual(everything.stdout.split(), [str(i) for i in range(10)])
         self.assertIn("Processed a total of 10 messages", everything.stderr)
         partition = penstock.kcat(self.broker, "-C", "-t", "one", "-e", "-c", "1", "-f", "%p").stdout

@@ -15,9 +15,14 @@ import threading
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+from isolation import use_default_ports  # noqa: E402
 from penstock import BIN, Broker  # noqa: E402
 
 TOPIC = "apiVersion: penstock.dev/v1alpha1\nkind: KafkaTopic\nmetadata: {name: %s}\nspec: {clusterRef: {name: demo}, partitions: 1}\n"
+
+
+def setUpModule():
+    use_default_ports()
 
 
 class Kubernetes(http.server.BaseHTTPRequestHandler):

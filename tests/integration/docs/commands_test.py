@@ -4,6 +4,7 @@ import sys
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+from isolation import use_default_ports  # noqa: E402
 from pages import Reader, blocks, pages_of  # noqa: E402
 
 HEALTHY = blocks.Block("the quickstart", 0, "penstock status --check", is_repeated=True)
@@ -12,6 +13,10 @@ LOG_IN = blocks.Block("the secure quickstart", 0, """\
 cp .penstock/client/client.properties admin.properties
 for last in 2 3 4; do kafka-topics.sh --bootstrap-server 127.0.0.$last:9094 --command-config admin.properties --list; done""",
                       is_repeated=True)
+
+
+def setUpModule():
+    use_default_ports()
 
 
 class CommandsTest(unittest.TestCase):

@@ -3,7 +3,6 @@
 
 Only addresses and the data directory are adapted. tests/packages runs the same files unchanged in containers.
 """
-import contextlib
 import pathlib
 import re
 import socket
@@ -14,11 +13,16 @@ import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 from compose_files import RECORDS, Client, read_services, sasl
+from isolation import use_default_ports
 from penstock import BIN, run, wait_until
 from ports import free_port
 from zookeeper_mode import INHERITED
 
 COMMAND = [BIN / "penstock-broker", "--from-environment"]
+
+
+def setUpModule():
+    use_default_ports()
 
 
 class Project:
@@ -145,10 +149,8 @@ class EnvironmentTest(unittest.TestCase):
         project = self.project("apache-single")
         taken = self.enterContext(socket.socket())
         taken.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        # If something else listens there already, the port is taken just as well.
-        with contextlib.suppress(OSError):
-            taken.bind(("127.0.0.1", 9644))
-            taken.listen()
+        taken.bind(("127.0.0.1", 9644))
+        taken.listen()
         environment = project.environment("broker")
         del environment["KAFKA_PENSTOCK_ADMIN_LISTENER"]
         project.environment = lambda _: environment

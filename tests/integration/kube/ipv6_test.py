@@ -2,9 +2,7 @@
 
 Each test enters a new network namespace, which stands for the pod.
 """
-import ctypes
 import http.client
-import os
 import pathlib
 import socket
 import subprocess
@@ -12,20 +10,10 @@ import tempfile
 import unittest
 
 from harness import PATIENCE, kubeconfig
+from isolation import enter_network_namespace
 from penstock import BIN, wait_until
 
-CLONE_NEWUSER, CLONE_NEWNET = 0x10000000, 0x40000000
 POD_IP = "fd00:10:244::5"
-
-
-def enter_network_namespace():
-    uid, gid = os.getuid(), os.getgid()
-    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET | (CLONE_NEWUSER if uid else 0)) != 0:
-        raise unittest.SkipTest(f"cannot create a network namespace: {os.strerror(ctypes.get_errno())}")
-    if uid:
-        for name, text in (("setgroups", "deny"), ("uid_map", f"0 {uid} 1"), ("gid_map", f"0 {gid} 1")):
-            pathlib.Path("/proc/self", name).write_text(text)
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
 
 
 def status_of(host, port, path):
@@ -41,7 +29,10 @@ def status_of(host, port, path):
 
 class AddressFamilyTest(unittest.TestCase):
     def setUp(self):
-        enter_network_namespace()
+        try:
+            enter_network_namespace(as_root=True)
+        except OSError as error:
+            self.skipTest(f"cannot create a network namespace: {error}")
         directory = tempfile.TemporaryDirectory(prefix="penstock-ipv6-")
         self.addCleanup(directory.cleanup)
         self.home = pathlib.Path(directory.name)

@@ -124,7 +124,7 @@ class ReleaseTest(unittest.TestCase):
         run(["openssl", "pkcs12", "-export", "-legacy", "-in", folder / "cert", "-inkey", folder / "key", "-passout", "pass:secret",
              "-out", folder / "store"])
         (folder / "config").write_text("security.protocol=SSL\nssl.keystore.type=PKCS12\nssl.keystore.location=store\n"
-                                       "ssl.keystore.password=secret\nrequest.timeout.ms=100\ndefault.api.timeout.ms=100\n")
+                                       "ssl.keystore.password=secret\nrequest.timeout.ms=2000\ndefault.api.timeout.ms=2000\n")
         # The tool connects only after it has read the key store.
         arguments = f"--bootstrap-server 127.0.0.1:{free_port()} --command-config config --list"
         self.assertIn("Connection refused", self.in_image(f"cd /tmp; ! kafka-topics.sh {arguments} 2>&1"))

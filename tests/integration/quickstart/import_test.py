@@ -13,10 +13,15 @@ import urllib.request
 import yaml
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+from isolation import use_default_ports  # noqa: E402
 from penstock import BIN, run, wait_until  # noqa: E402
 
 INPUTS = pathlib.Path(__file__).resolve().parents[2] / "e2e/strimzi"
 SINGLE_NODE = (INPUTS / "single-node.yaml").read_text()
+
+
+def setUpModule():
+    use_default_ports()
 
 
 class ImportTest(unittest.TestCase):

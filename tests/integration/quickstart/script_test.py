@@ -15,6 +15,7 @@ import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from console import ask  # noqa: E402
+from isolation import use_default_ports  # noqa: E402
 from local_cluster import ROOT  # noqa: E402
 from penstock import BIN, run, wait_until  # noqa: E402
 
@@ -29,6 +30,10 @@ kind: KafkaTopic
 metadata: {name: mistaken}
 spec: {clusterRef: {name: dmeo}}
 """
+
+
+def setUpModule():
+    use_default_ports()
 
 
 def processes_of(home):

@@ -13,6 +13,7 @@ import tempfile
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+from isolation import use_default_ports  # noqa: E402
 from penstock import BIN, wait_until  # noqa: E402
 
 PROGRAMS = ("penstock", "penstock-local", "penstock-operator", "penstock-broker")
@@ -24,6 +25,10 @@ spec:
   replicas: 1
   storage: {size: 1Gi}
 """
+
+
+def setUpModule():
+    use_default_ports()
 
 
 class UpTest(unittest.TestCase):

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Today's operator and brokers adopt the resources and volumes that earlier releases saved. tests/fixtures/write.py wrote them.
 
-FixtureRuntime is a LocalClusterTest, so this test needs localhost:9092.
 """
 import json
 import pathlib
@@ -13,7 +12,12 @@ import unittest
 TESTS = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(TESTS / "support"), str(TESTS / "fixtures")]
 import programs
+from isolation import use_default_ports
 from penstock import run
+
+
+def setUpModule():
+    use_default_ports()
 
 
 def project(actual, saved):

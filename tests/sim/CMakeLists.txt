@@ -1,5 +1,5 @@
 penstock_module(tests/sim
-  DEPS tests/support broker/server broker/net broker/coordinator/group broker/coordinator/runtime
+  DEPS tests/support broker/server broker/net broker/coordinator/group broker/coordinator/runtime broker/coordinator/transaction
        broker/replication broker/storage broker/raft broker/node broker/controller broker/metadata
        broker/health broker/maintenance kafka/client kafka/mirror kafka base base/aio base/net base/objects
   LIBS nlohmann_json::nlohmann_json)

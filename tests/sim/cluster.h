@@ -27,6 +27,7 @@
 #include "tests/sim/producer.h"
 #include "tests/sim/raft_checks.h"
 #include "tests/sim/reader.h"
+#include "tests/sim/replica_checks.h"
 #include "tests/sim/snapshot_sightings.h"
 
 namespace penstock::sim {
@@ -108,6 +109,7 @@ class Cluster {
   std::unique_ptr<Reader> reader;
   std::unique_ptr<Admin> admin;
   PartitionChecks partition_checks;
+  std::vector<std::unique_ptr<ReplicaChecks>> replica_checks = default_replica_checks(*this);
   ImageChecks image_checks{history};
   IsrChecks isr_checks{
       history, [this](std::int64_t from, std::int64_t to) { return raft_checks.records_between(from, to); }};

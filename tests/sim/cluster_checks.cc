@@ -5,8 +5,15 @@
 
 #include "broker/storage/log_directory.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/flush_checks.h"
 
 namespace penstock::sim {
+
+std::vector<std::unique_ptr<ReplicaChecks>> default_replica_checks(Cluster& cluster) {
+  std::vector<std::unique_ptr<ReplicaChecks>> checks;
+  if (cluster.options.is_flushed) checks.push_back(std::make_unique<FlushChecks>(cluster));
+  return checks;
+}
 
 void Cluster::check(Host& host) {
   Run* run = host.run();
@@ -108,6 +115,8 @@ void Cluster::check_partitions(Host& host) {
   partition_checks.begin(host.id(), host.run());
   for_each_partition(host, [this](replication::Partition& partition) { partition_checks.look(partition); });
   partition_checks.end(host.is_stopping());
+  for (const auto& checks : replica_checks)
+    for_each_partition(host, [&](replication::Partition& partition) { checks->check(host, partition); });
 }
 
 void Cluster::check_isr(Host& host) {

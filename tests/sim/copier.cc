@@ -118,9 +118,23 @@ aio::Task<> Copier::end(TransactionHistory::Id transaction, bool is_commit, std:
     if (is_commit) {
       position_ = to;
       ++committed_;
+    } else if (options_.is_old && client_.random().below(2) == 0) {
+      co_await write_late(transaction);
     }
   }
   if (!producer_.may_go_on()) position_.reset();
+}
+
+aio::Task<> Copier::write_late(TransactionHistory::Id transaction) {
+  // The pause lets the batch arrive before or after the marker.
+  co_await client_.pause(kCopyPauseMax);
+  const int partition =
+      static_cast<int>(client_.random().below(static_cast<std::uint64_t>(options_.to_partitions)));
+  std::vector<TransactionHistory::Value> values(1, next_value_++);
+  history_.writes(transaction, partition, values.front());
+  (void)co_await producer_.write(partition, std::move(values));
+  // A rejected batch leaves a gap in the sequence numbers, so the producer needs a new epoch.
+  position_.reset();
 }
 
 aio::Task<> Copier::haunt(Copier* self, TransactionHistory::Id transaction, kafka::EndTxnRequest late) {

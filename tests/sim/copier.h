@@ -50,6 +50,9 @@ class Copier {
   aio::Task<> copy();
   aio::Task<bool> write(TransactionHistory::Id transaction, std::int64_t count);
   aio::Task<> end(TransactionHistory::Id transaction, bool is_commit, std::int64_t to);
+  // Sends a batch of an aborted transaction, as if the network had delayed it. In version 1 its epoch is
+  // still valid, so only the leader's verification can reject it.
+  aio::Task<> write_late(TransactionHistory::Id transaction);
   static aio::Task<> haunt(Copier* self, TransactionHistory::Id transaction, kafka::EndTxnRequest late);
 
   const CopierOptions options_;

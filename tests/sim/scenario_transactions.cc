@@ -15,6 +15,7 @@
 #include "tests/sim/copier.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/scenario_parts.h"
+#include "tests/sim/transaction_checks.h"
 #include "tests/sim/transaction_history.h"
 
 namespace penstock::sim {
@@ -66,6 +67,7 @@ class Transactions {
         reader_(client_, history_, kTo, kResults),
         last_client_(cluster_.network, "client", kBrokers),
         last_reader_(last_client_, history_, kTo, kResults) {
+    cluster_.replica_checks.push_back(std::make_unique<TransactionChecks>(cluster_.history));
     choose_network(cluster_);
     if (seed % 2 == 1) cluster_.network.set_late_max(kLateMax);
     if (is_compacted(seed)) configs_["cleanup.policy"] = "compact";

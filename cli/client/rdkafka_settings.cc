@@ -206,6 +206,12 @@ class PropertyTranslator {
           std::to_string(std::max<std::int64_t>(120'000, linger_ms + request_ms));
     }
     translate_number({"delivery.timeout.ms", "message.timeout.ms", 0, max_ms});
+    // librdkafka only sends request.timeout.ms to the broker. Its own wait is socket.timeout.ms, which it
+    // rejects if it exceeds the transaction timeout.
+    if (given_.contains("request.timeout.ms")) {
+      settings_.defaults["socket.timeout.ms"] =
+          std::to_string(std::clamp<std::int64_t>(std::min(request_ms, max_ms), 10, 300'000));
+    }
   }
 
   void translate_partitioner() {

@@ -100,6 +100,19 @@ TEST(ClientProperties, JavasMeaningIsTranslated) {
   }
 }
 
+TEST(ClientProperties, RequestTimeoutBoundsTheWaitForASilentBroker) {
+  const auto socket_timeout = [](std::string_view file) {
+    return settings_of(kProducer, file).value().defaults["socket.timeout.ms"];
+  };
+  EXPECT_EQ(socket_timeout(""), "");
+  EXPECT_EQ(socket_timeout("request.timeout.ms=10000"), "10000");
+  EXPECT_EQ(socket_timeout("request.timeout.ms=900000"), "300000");
+  EXPECT_EQ(socket_timeout("request.timeout.ms=10000\ntransactional.id=a\ntransaction.timeout.ms=3000"),
+            "3000");
+  EXPECT_EQ(settings_of(kConsumer, "request.timeout.ms=10000").value().translated["socket.timeout.ms"],
+            "10000");
+}
+
 TEST(ClientProperties, WhatIsNotHonoredIsNamed) {
   const std::vector<std::pair<ClientType, std::string>> cases = {
       {kProducer, "interceptor.classes=com.example.Audit"},

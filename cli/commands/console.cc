@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "cli/client/admin_command.h"
 #include "cli/client/client_config.h"
+#include "cli/client/client_properties.h"
 #include "cli/client/detour.h"
 #include "cli/console/server.h"
 #include "cli/framework/command.h"
@@ -83,12 +84,15 @@ Result<> read_console_client(const Options& options, console::Settings& settings
   properties.erase("bootstrap.servers");
   const auto id = properties.extract("client.id");
   client.client_id = id ? base::trim_config_value(id.mapped()) : "penstock-console";
+  const auto request_ms = integer_property(properties, "request.timeout.ms");
+  if (request_ms) properties.erase("request.timeout.ms");
   for (const auto& [name, value] : properties)
     fmt::print(stderr, "penstock console: ignoring the property '{}', which the console does not use\n",
                name);
   // Somebody waits at a page, which asks again by itself.
   client.call_timeout = base::seconds(8);
-  client.request_timeout = base::seconds(5);
+  client.request_timeout =
+      base::milliseconds(std::clamp<std::int64_t>(request_ms.value_or(INT64_MAX), 1, 5000));
   client.connect_timeout = base::seconds(3);
   return {};
 }

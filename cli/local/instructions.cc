@@ -14,6 +14,7 @@
 #include "cli/home/own_files.h"
 #include "operator/doctor/rules/words.h"
 #include "operator/kube/object/object.h"
+#include "operator/resources/client_defaults.h"
 #include "operator/resources/desired.h"
 
 namespace penstock::cli {
@@ -38,12 +39,31 @@ std::string admin_properties(const LocalSnapshot& snapshot, int port, bool has_p
   return text;
 }
 
+bool is_on_port(const kube::Json& listener, int port) {
+  return kube::text_at(listener, "/bootstrapServers").ends_with(fmt::format(":{}", port));
+}
+
+// Returns the client defaults of the cluster that listens on `port`.
+resources::ClientDefaults client_defaults_at(const LocalSnapshot& snapshot, int port) {
+  for (const kube::Json& cluster : kube::list_at(snapshot.clusters, "/items")) {
+    if (std::ranges::none_of(kube::list_at(cluster, "/status/listeners"),
+                             [port](const kube::Json& row) { return is_on_port(row, port); }))
+      continue;
+    for (const kube::Json& identity : kube::list_at(snapshot.identities, "/items")) {
+      if (kube::namespace_of(identity) == kube::namespace_of(cluster) &&
+          kube::label_of(identity, resources::kClusterLabel) == kube::name_of(cluster))
+        return resources::ClientDefaults::read(identity);
+    }
+  }
+  return {};
+}
+
 // Returns the entry of status.listeners for the Internal listener on `port`, or null.
 const kube::Json& listener_status(const LocalSnapshot& snapshot, int port) {
   static const kube::Json kMissing;
   for (const kube::Json& cluster : kube::list_at(snapshot.clusters, "/items")) {
     for (const kube::Json& row : kube::list_at(cluster, "/status/listeners"))
-      if (kube::text_at(row, "/bootstrapServers").ends_with(fmt::format(":{}", port))) return row;
+      if (is_on_port(row, port)) return row;
   }
   return kMissing;
 }
@@ -115,7 +135,8 @@ base::Result<> write_tls_client_files(const LocalHome& home, const LocalSnapshot
   const kube::Json& listener = listener_status(snapshot, port);
   TRY(home.write(kClientFilesMarker, ""));
   TRY(home.write("client/ca.crt", kube::text_at(listener, "/caCertificate")));
-  return home.write("client/client.properties", listener_properties(snapshot, port));
+  return home.write("client/client.properties", listener_properties(snapshot, port) +
+                                                    client_defaults_at(snapshot, port).java_properties());
 }
 
 base::Result<> write_client_files(const LocalHome& home, const LocalSnapshot& snapshot, int port) {
@@ -124,15 +145,15 @@ base::Result<> write_client_files(const LocalHome& home, const LocalSnapshot& sn
   TRY(home.write("client/ca.crt", admin_entry(snapshot, "ca.crt")));
   TRY(home.write("client/password", password + "\n"));
   TRY(home.write("client/client.properties", admin_properties(snapshot, port, true)));
-  return home.write(
-      "client/kcat.conf",
-      fmt::format("bootstrap.servers=localhost:{}\nsecurity.protocol={}\n{}"
-                  "sasl.mechanism={}\nsasl.username={}\nsasl.password={}\n",
-                  port, admin_entry(snapshot, "security.protocol"),
-                  admin_entry(snapshot, "ca.crt").empty()
-                      ? ""
-                      : "ssl.ca.location=" + home.file("client/ca.crt") + "\n",
-                  admin_entry(snapshot, "sasl.mechanism"), admin_entry(snapshot, "username"), password));
+  return home.write("client/kcat.conf",
+                    fmt::format("bootstrap.servers=localhost:{}\nsecurity.protocol={}\n{}"
+                                "sasl.mechanism={}\nsasl.username={}\nsasl.password={}\n{}",
+                                port, admin_entry(snapshot, "security.protocol"),
+                                admin_entry(snapshot, "ca.crt").empty()
+                                    ? ""
+                                    : "ssl.ca.location=" + home.file("client/ca.crt") + "\n",
+                                admin_entry(snapshot, "sasl.mechanism"), admin_entry(snapshot, "username"),
+                                password, client_defaults_at(snapshot, port).rdkafka_properties()));
 }
 
 std::string console_properties(const StartPlan& plan, const LocalSnapshot& snapshot, int port) {

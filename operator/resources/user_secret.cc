@@ -66,10 +66,12 @@ std::string properties_of(Entries settings, const std::string& trusted, const Cr
   return text;
 }
 
-Entries entries_of(const KafkaUser& user, const Json& listener, const Credentials& credentials) {
+Entries entries_of(const KafkaUser& user, const Json& listener, const Credentials& credentials,
+                   const ClientDefaults& defaults) {
   Entries entries = settings_of(user, listener, credentials);
   const std::string trusted = kube::text_at(listener, "/caCertificate");
-  entries.emplace("client.properties", properties_of(entries, trusted, credentials));
+  entries.emplace("client.properties",
+                  properties_of(entries, trusted, credentials) + defaults.java_properties());
   entries["type"] = "kafka";
   entries["provider"] = "penstock";
   entries["ca.crt"] = trusted;
@@ -102,7 +104,8 @@ Credentials read_credentials(const Json* secret) {
   return credentials;
 }
 
-Json build_user_secret(const KafkaUser& user, const Json& listener, const Credentials& credentials) {
+Json build_user_secret(const KafkaUser& user, const Json& listener, const Credentials& credentials,
+                       const ClientDefaults& defaults) {
   Json secret = {{"apiVersion", "v1"}, {"kind", "Secret"}, {"type", "servicebinding.io/kafka"}};
   Json& meta = secret["metadata"] = {{"name", user.secret_name}, {"namespace", user.meta.ns}};
   meta["labels"] = user.secret_labels;
@@ -115,7 +118,7 @@ Json build_user_secret(const KafkaUser& user, const Json& listener, const Creden
                                 {"name", user.meta.name},
                                 {"uid", user.meta.uid},
                                 {"controller", true}};
-  for (const auto& [name, value] : entries_of(user, listener, credentials))
+  for (const auto& [name, value] : entries_of(user, listener, credentials, defaults))
     if (!value.empty()) secret["data"][name] = base::encode_base64(value);
   return secret;
 }

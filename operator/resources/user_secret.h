@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "operator/resources/client_defaults.h"
 #include "operator/resources/kafka_user.h"
 
 namespace penstock::resources {
@@ -33,7 +34,8 @@ struct Credentials {
 // `secret` may be null.
 Credentials read_credentials(const Json* secret);
 // `listener`: a row of the cluster's status.listeners.
-Json build_user_secret(const KafkaUser& user, const Json& listener, const Credentials& credentials);
+Json build_user_secret(const KafkaUser& user, const Json& listener, const Credentials& credentials,
+                       const ClientDefaults& defaults);
 // What makes `live`, as long as it is that, the `wanted` one; empty when it is. Others' labels stay.
 Json user_secret_patch(const Json& live, const Json& wanted);
 

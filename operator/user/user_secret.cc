@@ -6,6 +6,7 @@
 #include "operator/controller/logger.h"
 #include "operator/controller/ownership.h"
 #include "operator/pki/secrets.h"
+#include "operator/resources/desired.h"
 #include "operator/user/user_context.h"
 
 namespace penstock::reconcile {
@@ -15,6 +16,14 @@ using base::Errc;
 using base::Result;
 
 constexpr auto kSecretRetry = base::seconds(2);
+
+resources::ClientDefaults client_defaults_of(const UserContext& context) {
+  // The spec is not parsed, because an invalid one must not change the Secret.
+  resources::KafkaCluster cluster;
+  cluster.meta.name = context.cluster_ref.name;
+  return resources::ClientDefaults::read(
+      context.deps.store.config_maps.find(context.cluster_ref.ns, resources::identity_name(cluster)));
+}
 
 }  // namespace
 
@@ -68,7 +77,7 @@ StepResult find_user_secret(UserContext& context) {
 
 aio::Task<Result<>> write_user_secret(UserContext& context, resources::Credentials credentials) {
   const auto& user = context.user;
-  Json body = resources::build_user_secret(user, *context.listener, credentials);
+  Json body = resources::build_user_secret(user, *context.listener, credentials, client_defaults_of(context));
   if (context.secret) body = resources::user_secret_patch(*context.secret, body);
   if (body.empty()) co_return Result<>();
   log.info("{} Secret {}/{}", context.secret ? "Updating" : "Creating", user.meta.ns, user.secret_name);

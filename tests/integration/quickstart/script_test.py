@@ -100,6 +100,8 @@ class ScriptTest(unittest.TestCase):
         home.chmod(0o755)  # As a start without --secure leaves it.
         told = run([*command, "--secure", "--detach"], timeout=180).stdout
         self.assertEqual(home.stat().st_mode & 0o777, 0o700, "the pods' keys lie in it")
+        self.assertIn("\nrequest.timeout.ms=10000\n", (home / "client/client.properties").read_text())
+        self.assertIn("\nsocket.timeout.ms=10000\n", (home / "client/kcat.conf").read_text())
         # Faster than any person: a broker may be a moment behind with its certificate or the password.
         status = json.loads(run([BIN / "penstock", "status", "--kubeconfig", home / "kubeconfig", "-o", "json"]).stdout)
         for broker in status["clusters"][0]["brokers"]:

@@ -111,6 +111,7 @@ class UpTest(unittest.TestCase):
         manifest = self.manifest(ONE_BROKER + "  listeners: [{name: tls, port: 9093, tls: {}}]\n")
         output = self.penstock("up", "--detach", "--manifests", manifest)
         self.assertIn("Kafka is at localhost:9093, with TLS.", output)
+        self.assertIn("\nrequest.timeout.ms=10000\n", (self.home / "client/client.properties").read_text())
         producer, consumer = (line for line in output.splitlines() if "kafka-console-" in line)
         done = subprocess.run(f"{producer} && {consumer} --max-messages 1", shell=True, env=self.environment, cwd=self.directory, text=True,
                               capture_output=True, timeout=60)

@@ -24,6 +24,13 @@ struct MirrorConfig final : base::ConfigSection {
       {.min = 0},
       base::Update::kReadOnly,
       "How long the source's end offsets and group offsets must stay the same before a planned cutover."};
+  base::Key<std::int32_t> stall_timeout_ms{
+      this,
+      "penstock.mirror.stall.timeout.ms",
+      60000,
+      {.min = 1},
+      base::Update::kReadOnly,
+      "How long a mirrored partition may be behind without progress before its topic reports CopyStalled."};
 };
 
 }  // namespace penstock::mirror

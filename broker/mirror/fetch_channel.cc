@@ -18,8 +18,8 @@ namespace {
 using Need = PartitionCopy::Need;
 
 constexpr std::int32_t kSourceFetchWaitMs = 500;
-// A source with a slow disk may respond without records when its time is up.
-constexpr std::int32_t kOwnFetchWaitMs = 5000;
+// Kafka 3.7 cancels a read from remote storage when the request's wait ends, so a slow source gets more time.
+constexpr std::int32_t kSlowSourceWaitMs = 5000;
 constexpr std::size_t kLocalReadsAtOnce = 4;
 // A topic without an ID could be recreated and filled during a longer pause.
 constexpr base::Duration kComparePause = base::seconds(10);
@@ -38,9 +38,9 @@ LedPartitions with_need(LedPartitions partitions, Need need) {
 }
 
 kafka::FetchRequest source_fetch_request(const LedPartitions& partitions, std::int32_t bytes_max,
-                                         bool is_alone) {
+                                         bool is_source_slow) {
   kafka::FetchRequest request;
-  request.max_wait_ms = is_alone ? kOwnFetchWaitMs : kSourceFetchWaitMs;
+  request.max_wait_ms = is_source_slow ? kSlowSourceWaitMs : kSourceFetchWaitMs;
   request.min_bytes = 1;
   request.max_bytes = bytes_max;
   for (const auto& led : partitions) {
@@ -92,13 +92,7 @@ aio::Task<std::int64_t> FetchChannel::run_round(LedPartitions partitions, std::i
       for (const auto& led : partitions) led->copy.restart();
     }
     co_await read_local_logs(with_need(partitions, Need::kLocalLog));
-    bytes = co_await fetch(with_need(partitions, Need::kFetch), bytes_max, false);
-    const auto own =
-        std::ranges::find_if(partitions, [](const auto& led) { return led->copy.needs_own_fetch(); });
-    if (bytes && own != partitions.end()) {
-      const auto more = co_await fetch({*own}, bytes_max, true);
-      bytes = more ? *bytes + *more : more;
-    }
+    bytes = co_await fetch(with_need(partitions, Need::kFetch), bytes_max);
   } else {
     bytes = base::fail(opened.error());
   }
@@ -128,8 +122,7 @@ aio::Task<> FetchChannel::read_local_logs(const LedPartitions& partitions) {
       });
 }
 
-aio::Task<base::Result<std::int64_t>> FetchChannel::fetch(LedPartitions partitions, std::int32_t bytes_max,
-                                                          bool is_alone) {
+aio::Task<base::Result<std::int64_t>> FetchChannel::fetch(LedPartitions partitions, std::int32_t bytes_max) {
   if (partitions.empty()) co_return 0;
   std::ranges::sort(partitions, {}, [](const auto& led) { return std::pair(led->served_at, led->key()); });
   const bool has_ids =
@@ -139,15 +132,16 @@ aio::Task<base::Result<std::int64_t>> FetchChannel::fetch(LedPartitions partitio
   const std::int64_t requested_ms = context_.reactor.wall_ms();
   std::vector<LocalWrite> writes;
   {
-    CO_TRY_ASSIGN(
-        const auto response,
-        co_await source_.call(connection_, source_fetch_request(partitions, bytes_max, is_alone), highest));
+    CO_TRY_ASSIGN(const auto response,
+                  co_await source_.call(
+                      connection_, source_fetch_request(partitions, bytes_max, is_source_slow_), highest));
     CO_TRY(check_response(response.error_code));
     responded_at_ = context_.reactor.now();
-    writes = take_response(partitions, response, requested_ms, is_alone);
+    writes = take_response(partitions, response, requested_ms);
   }
   std::int64_t bytes = 0;
   for (const LocalWrite& write : writes) {
+    bytes += write.step.discarded_bytes;
     for (const base::Bytes& records : write.step.appends) bytes += std::ssize(records);
   }
   co_await write_local_logs(context_, owner_, writes);
@@ -171,7 +165,7 @@ aio::Task<base::Result<std::int64_t>> FetchChannel::fetch(LedPartitions partitio
 // Returns a write for each partition, in their order.
 std::vector<LocalWrite> FetchChannel::take_response(const LedPartitions& partitions,
                                                     const kafka::FetchResponse& response,
-                                                    std::int64_t requested_ms, bool is_alone) {
+                                                    std::int64_t requested_ms) {
   // A response has either the names of its topics or their IDs.
   std::map<std::tuple<std::string_view, base::Uuid, std::int32_t>, const kafka::FetchResponse::PartitionData*>
       rows;
@@ -180,6 +174,7 @@ std::vector<LocalWrite> FetchChannel::take_response(const LedPartitions& partiti
   }
   std::vector<LocalWrite> writes;
   bool has_priority = response.throttle_time_ms == 0;
+  bool is_behind = false;
   for (const auto& led : partitions) {
     LocalWrite& write = writes.emplace_back(led->key(), PartitionCopy::Step{});
     auto found = rows.find({led->partition.topic->name, base::Uuid{}, led->partition.index});
@@ -190,18 +185,19 @@ std::vector<LocalWrite> FetchChannel::take_response(const LedPartitions& partiti
                                    .high_watermark = row.high_watermark,
                                    .log_start = row.log_start_offset,
                                    .records = row.records ? row.records->bytes : base::ByteSpan(),
-                                   .had_priority = has_priority,
                                    .requested_ms = requested_ms,
-                                   .received_ms = context_.reactor.wall_ms(),
-                                   .was_alone = is_alone};
+                                   .received_ms = context_.reactor.wall_ms()};
     fetched_bytes.add(fetched.records.size());
+    is_behind |= fetched.high_watermark > led->copy.fetch_offset();
     write.step = led->copy.on_fetched(fetched);
     if (row.error_code != 0 && fetched.error != kafka::ErrorCode::kOffsetOutOfRange) {
       led->source = {};
       log_error(*led, "fetch the source's", fetched.error);
     }
     // A partition that got only a part of a batch keeps its place, so that it soon gets the whole one.
-    if (!fetched.records.empty() && (has_priority || !write.step.appends.empty()))
+    // So does one that has to confirm a gap.
+    if (std::ssize(fetched.records) > write.step.discarded_bytes &&
+        (has_priority || !write.step.appends.empty()))
       led->served_at = responded_at_;
     has_priority &= fetched.records.empty();
     if (!write.step.is_unverified) continue;
@@ -209,6 +205,7 @@ std::vector<LocalWrite> FetchChannel::take_response(const LedPartitions& partiti
     logger.info("Mirror {} continues partition {} unverified: the source has removed the last copied records",
                 mirror_, led->partition.name());
   }
+  is_source_slow_ = is_behind && has_priority;
   return writes;
 }
 

@@ -46,10 +46,9 @@ class FetchChannel {
 
  private:
   aio::Task<> read_local_logs(const LedPartitions& partitions);
-  aio::Task<base::Result<std::int64_t>> fetch(LedPartitions partitions, std::int32_t bytes_max,
-                                              bool is_alone);
+  aio::Task<base::Result<std::int64_t>> fetch(LedPartitions partitions, std::int32_t bytes_max);
   std::vector<LocalWrite> take_response(const LedPartitions& partitions, const kafka::FetchResponse& response,
-                                        std::int64_t requested_ms, bool is_alone);
+                                        std::int64_t requested_ms);
   aio::Task<> read_source_starts(const LedPartitions& partitions);
   void back_off(LedPartition& led) const;
   void log_error(LedPartition& led, std::string_view action, kafka::ErrorCode error) const;
@@ -63,7 +62,8 @@ class FetchChannel {
   const int channel_;
   std::shared_ptr<kafka::Connection> connection_;
   base::MonoTime responded_at_{};
-  std::string last_error_;  // Each error is logged once in a row.
+  bool is_source_slow_ = false;  // The last response had no records, although a partition was behind.
+  std::string last_error_;       // Each error is logged once in a row.
 };
 
 }  // namespace penstock::mirror

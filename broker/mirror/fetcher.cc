@@ -67,7 +67,6 @@ void Fetcher::follow_image() {
     if (!topic.is_fetched() || !spec_.selects(topic.name())) return true;
     const CopyRules rules{.delete_retention_ms = topic.number("delete.retention.ms", 0),
                           .synced_ms = topic.number(kafka::kMirrorSyncedConfig, 0),
-                          .is_compacted = topic.text("cleanup.policy").contains("compact"),
                           .accepts_data_loss = matches_any(spec_.accept_data_loss, topic.name())};
     const std::size_t count = led_.size();
     for (const TopicPartition& partition : peers::partitions_of({topic.topic})) {

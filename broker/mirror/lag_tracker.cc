@@ -42,6 +42,7 @@ std::optional<Problem> find_source_writes(const PromotionReport& report, const T
 void LagTracker::observe(const LocalTopics& local, const MirrorOffsets& offsets, std::int64_t time_ms) {
   const metadata::ImagePtr image = context_.cluster.image();
   std::erase_if(sync_points_, [&](const auto& entry) { return !image->topic(entry.first); });
+  measured_.clear();
   for (const auto& [name, partitions] : offsets.topics) {
     // The topic may have been promoted or deleted while its offsets were read.
     const auto current = read_local_topic(image, context_.name, name);
@@ -54,12 +55,27 @@ void LagTracker::observe(const LocalTopics& local, const MirrorOffsets& offsets,
       state.problem = find_source_writes(*state.promotion, partitions);
   }
   estimate_time_left(time_ms);
+  std::map<std::string, TopicOffsets> fetched;
+  for (const auto& [name, topic] : local) {
+    if (!topic.is_fetched()) continue;
+    const auto found = offsets.topics.find(name);
+    fetched[name] =
+        found != offsets.topics.end() ? found->second : TopicOffsets(topic.topic->partitions.size());
+  }
+  stalls_.observe(fetched, context_.broker.reactor.now());
+}
+
+void LagTracker::observe_no_source() {
+  measured_.clear();
+  stalls_.observe({}, context_.broker.reactor.now());
+  context_.state.seconds_left.reset();
 }
 
 void LagTracker::observe_topic(const LocalTopic& local, const TopicOffsets& offsets, std::int64_t time_ms) {
   TopicState& state = context_.state.topics[local.name()];
   std::vector<SyncPoint>& points = sync_points_[local.topic->id];
   points.resize(offsets.size());
+  measured_.insert(local.name());
   state.source_ends.clear();
   state.records = state.lag_records = 0;
   std::int64_t synced_ms = time_ms;

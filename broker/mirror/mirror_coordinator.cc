@@ -97,6 +97,7 @@ aio::Task<> MirrorCoordinator::apply_rules() {
 }
 
 void MirrorCoordinator::update_topic(const LocalTopic& local, TopicState& state) const {
+  state.is_lag_unknown = local.stage == Stage::kFollow && !(sync_ && sync_->lag().is_measured(local.name()));
   if (local.stage != Stage::kFollow) {
     state.phase = local.is_promoting() ? kPromoting : kPromoted;
     if (state.problem && state.problem->reason != "SourceWritten") state.problem.reset();
@@ -110,6 +111,9 @@ void MirrorCoordinator::update_topic(const LocalTopic& local, TopicState& state)
                 : is_first_copy                          ? kCopying
                                                          : kMirroring;
   state.problem = local.stop;
+  // Any other problem of the topic says more than the stall that it causes.
+  if (!local.stop && sync_ && !sync_->topic_problems().contains(local.name()))
+    state.problem = sync_->lag().stall_of(local.name());
   if (state.phase != kCuttingOver) state.waiting_for.reset();
 }
 

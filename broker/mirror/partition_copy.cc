@@ -15,6 +15,8 @@ namespace penstock::mirror {
 
 namespace {
 
+static_assert(kCopiedProducerIdShift == replication::kProducerIdShift);
+
 constexpr std::ptrdiff_t kComparedRecordsMax = 16;
 // An observation that could be transient must repeat this often before it has consequences.
 constexpr int kConfirmations = 3;
@@ -70,7 +72,6 @@ void PartitionCopy::on_local_log(LocalLog log) {
   need_ = Need::kFetch;
   mode_ = local_.last_records.empty() ? Mode::kCopy : Mode::kCompare;
   skip_to_ = 0;
-  empty_responses_ = 0;
 }
 
 void PartitionCopy::restart() {
@@ -86,17 +87,18 @@ PartitionCopy::Step PartitionCopy::on_fetched(const FetchedPartition& fetched) {
   Step step;
   if (fetched.error == kafka::ErrorCode::kOffsetOutOfRange) {
     need_ = Need::kSourceStart;
-  } else if (fetched.error != kafka::ErrorCode::kNone) {
+  } else if (fetched.error != kafka::ErrorCode::kNone || fetched.high_watermark < 0) {
     restart();
     step.backs_off = true;
   } else if (mode_ == Mode::kProbe) {
     mode_ = Mode::kCompare;
     rejections_ = 0;
     step.backs_off = true;
+  } else if (!gaps_.accepts(fetch_offset(), fetched.records)) {
+    step.discarded_bytes = std::ssize(fetched.records);
   } else if (mode_ == Mode::kCopy || compare(fetched, step)) {
     copy(fetched, step);
   }
-  if (fetched.was_alone || !step.appends.empty()) empty_responses_ = 0;
   return step;
 }
 
@@ -124,22 +126,6 @@ PartitionCopy::Step PartitionCopy::on_source_start(std::int64_t start) {
   return {};
 }
 
-bool PartitionCopy::needs_own_fetch() const {
-  return need_ == Need::kFetch && empty_responses_ >= kConfirmations;
-}
-
-bool PartitionCopy::is_confirmed_empty(const FetchedPartition& fetched) {
-  // A high watermark that has grown proves that there are records.
-  if (std::exchange(empty_below_, fetched.high_watermark) != fetched.high_watermark ||
-      !fetched.records.empty())
-    empty_responses_ = 0;
-  // A read from remote storage may be pending, but Kafka does not tier a compacted topic.
-  if (!fetched.records.empty() || !fetched.had_priority || !rules_.is_compacted) return false;
-  if (fetched.was_alone) return empty_responses_ >= kConfirmations;
-  empty_responses_ = std::min(empty_responses_ + 1, kConfirmations);
-  return false;
-}
-
 bool PartitionCopy::compare(const FetchedPartition& fetched, Step& step) {
   if (fetched.high_watermark < local_.end) mode_ = Mode::kProbe;
   bool has_batch = false;
@@ -161,10 +147,9 @@ bool PartitionCopy::compare(const FetchedPartition& fetched, Step& step) {
     }
   }
   if (mode_ == Mode::kProbe) return false;
-  if (!has_batch && !is_confirmed_empty(fetched) && !starts_with_old_format(fetched.records)) return false;
+  if (!has_batch && !starts_with_old_format(fetched.records)) return false;
   step.is_unverified = !has_match;
   mode_ = Mode::kCopy;
-  empty_responses_ = 0;
   return true;
 }
 
@@ -223,14 +208,11 @@ void PartitionCopy::copy(const FetchedPartition& fetched, Step& step) {
   const std::int64_t position = fetch_offset();
   if (local_.start == local_.end) sync_point_.raise(fetched.requested_ms);
   auto batches = new_batches(fetched.records);
-  // The source's last offsets may have no records, and its next record must still get the same offset here.
-  const bool has_empty_tail =
-      fetched.high_watermark > position ? is_confirmed_empty(fetched) : position > local_.end;
+  // A source that has deleted all its records starts where it ends, and the copy must end there too.
+  const bool is_source_empty = skip_to_ > local_.end && fetched.high_watermark == skip_to_;
   base::Bytes filler;
-  if (batches && batches->empty() && has_empty_tail) {
-    const std::int64_t last = std::max(position, fetched.high_watermark) - 1;
-    batches = filler = filler_batch(last, last);
-  }
+  if (batches && batches->empty() && is_source_empty)
+    batches = filler = filler_batch(skip_to_ - 1, skip_to_ - 1);
   if (batches && replication::has_offset_gap(*batches, kafka::Offset(position)) && !allows_gap(fetched))
     return;
   const base::Result<> appended = batches ? append(*batches, step) : base::fail(batches.error());

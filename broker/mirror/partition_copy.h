@@ -1,6 +1,9 @@
 // Decides how one partition continues its copy of the source: where to fetch, what to append, and when to
 // stop. The local log end is its only cursor. It never asks for a truncation.
 //
+// It passes an offset only if the source returns a batch that ends after it, or reports a log start after it.
+// A response without records proves nothing: a slow disk, a remote read and a quota all cause one.
+//
 // After anything that could hide a change of the source, it fetches the last copied records again and
 // compares them before it appends more.
 //
@@ -15,6 +18,7 @@
 #include "base/bytes.h"
 #include "broker/mirror/sync_point.h"
 #include "kafka/error_codes.h"
+#include "kafka/mirror/gap_check.h"
 #include "kafka/mirror/record_digest.h"
 #include "kafka/mirror/state.h"
 
@@ -32,7 +36,6 @@ struct LocalLog {
 struct CopyRules {
   std::int64_t delete_retention_ms = 0;
   std::int64_t synced_ms = 0;  // This is the stored penstock.mirror.synced.ms.
-  bool is_compacted = false;
   bool accepts_data_loss = false;
 };
 
@@ -41,12 +44,8 @@ struct FetchedPartition {
   std::int64_t high_watermark = -1;
   std::int64_t log_start = -1;
   base::ByteSpan records{};
-  // The source had to return a batch if it had one: it did not throttle, and no earlier partition had
-  // records.
-  bool had_priority = false;
   std::int64_t requested_ms = 0;
   std::int64_t received_ms = 0;
-  bool was_alone = false;  // The request had no other partition, and gave the source seconds to read.
 };
 
 class PartitionCopy {
@@ -58,14 +57,12 @@ class PartitionCopy {
     // Delete the records below this offset once those are appended.
     std::optional<std::int64_t> log_start{};
     bool backs_off = false;
-    bool is_unverified = false;  // The source no longer has the records to compare.
+    bool is_unverified = false;        // The source no longer has the records to compare.
+    std::int64_t discarded_bytes = 0;  // These are fetched again to confirm the gap before them.
   };
 
   Need need() const { return need_; }
   std::int64_t fetch_offset() const;
-  // Returns whether the source seems to have no records below its high watermark, which only a request for
-  // this partition alone can confirm.
-  bool needs_own_fetch() const;
   // REQUIRES: need() is kStop.
   const Problem& stop_reason() const { return stop_reason_; }
   void set_rules(const CopyRules& rules);
@@ -89,7 +86,6 @@ class PartitionCopy {
   void copy(const FetchedPartition& fetched, Step& step);
   base::Result<> append(base::ByteSpan batches, Step& step);
   base::Result<base::ByteSpan> new_batches(base::ByteSpan records);
-  bool is_confirmed_empty(const FetchedPartition& fetched);
   bool allows_gap(const FetchedPartition& fetched);
   void stop(std::string reason, std::string message);
 
@@ -99,8 +95,7 @@ class PartitionCopy {
   LocalLog local_;
   std::int64_t skip_to_ = 0;  // The source has removed the offsets from the local end up to this one.
   SyncPoint sync_point_;
-  std::int64_t empty_below_ = -1;  // This is the high watermark of the empty responses.
-  int empty_responses_ = 0;
+  GapCheck gaps_;
   int rejections_ = 0;
   int corrupt_responses_ = 0;
   Problem stop_reason_;

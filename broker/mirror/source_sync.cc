@@ -56,6 +56,7 @@ aio::Task<std::vector<Problem>> SourceSync::run() {
   const auto source = co_await source_.describe(std::nullopt, true);
   if (const auto problem = source ? check_identity(*source) : connection_problem(source.error())) {
     cutovers_.clear();
+    lag_.observe_no_source();
     co_return std::vector{*problem};
   }
   context_.state.source_cluster_id = source->id;
@@ -141,6 +142,8 @@ aio::Task<> SourceSync::check_cutover(std::size_t rule, const LocalTopics& local
       obstacle = fmt::format("the stopped topic {} to be resumed, excluded or failed over", name);
     } else if (found->second.size() != topic.topic->partitions.size()) {
       obstacle = fmt::format("the new partitions of topic {}", name);
+    } else if (const auto stall = lag_.stall_of(name)) {
+      obstacle = fmt::format("the stalled topic {}: {}", name, stall->message);
     } else if (groups.obstacles.contains(name)) {
       obstacle = groups.obstacles.at(name);
     } else {

@@ -23,6 +23,7 @@ class SourceSync {
   // Returns the problems of the whole mirror.
   aio::Task<std::vector<Problem>> run();
   const TopicProblems& topic_problems() const { return topics_.problems(); }
+  const LagTracker& lag() const { return lag_; }
 
  private:
   aio::Task<> sync(const SourceCluster& source);

@@ -41,6 +41,10 @@ std::string mirror_phase(const MirrorStatus& status) {
 
 std::string progress_text(const MirrorStatus& status) {
   const mirror::MirrorState& state = status.state;
+  if (state.is_lag_unknown())
+    return fmt::format("unknown; up to {} behind, and {} when last measured",
+                       mirror_span_text(state.lag_ms(status.time_ms) / 1000),
+                       counted(state.lag_records(), "record"));
   std::int64_t records = 0;
   for (const auto& [name, topic] : state.topics) records += topic.is_following() ? topic.records : 0;
   std::string text = fmt::format("{} of {}; {} and {} behind", copied_text(records, state.lag_records()),
@@ -56,6 +60,7 @@ nlohmann::json mirror_json(const MirrorStatus& status) {
                {"phase", mirror_phase(status)},
                {"timeMs", status.time_ms},
                {"lagRecords", status.state.lag_records()},
+               {"lagUnknown", status.state.is_lag_unknown()},
                {"lagMs", status.state.lag_ms(status.time_ms)}});
   if (status.spec) json["spec"] = nlohmann::json::parse(mirror::spec_text(*status.spec));
   return json;
@@ -130,7 +135,8 @@ Answer mirror_list_answer(const std::vector<MirrorStatus>& mirrors) {
   Columns table({"NAME", "SOURCE", "PHASE", "TOPICS", "LAG", "BEHIND", "PROBLEMS"});
   for (const MirrorStatus& status : mirrors) {
     table.add({status.name, status.spec ? status.spec->source : "", mirror_phase(status),
-               std::to_string(status.state.topics.size()), std::to_string(status.state.lag_records()),
+               std::to_string(status.state.topics.size()),
+               status.state.is_lag_unknown() ? "unknown" : std::to_string(status.state.lag_records()),
                mirror_span_text(status.state.lag_ms(status.time_ms) / 1000),
                std::to_string(status.state.all_problems().size())});
     answer.json["mirrors"].push_back(mirror_json(status));
@@ -156,9 +162,10 @@ Answer mirror_answer(const MirrorStatus& status) {
                     printable(fmt::format("{}", fmt::join(state.released_groups, ", "))));
   Columns table({"TOPIC", "PHASE", "COPIED", "LAG", "COMPLETE UNTIL", "REASON"});
   for (const auto& [name, topic] : state.topics) {
-    const bool is_measured = topic.is_following() && !topic.source_ends.empty();
-    table.add({name, topic.phase, is_measured ? copied_text(topic.records, topic.lag_records) : "",
-               is_measured ? std::to_string(topic.lag_records) : "",
+    const bool is_measured = topic.is_following() && !topic.source_ends.empty() && !topic.is_lag_unknown;
+    const char* unmeasured = topic.is_following() ? "unknown" : "";
+    table.add({name, topic.phase, is_measured ? copied_text(topic.records, topic.lag_records) : unmeasured,
+               is_measured ? std::to_string(topic.lag_records) : unmeasured,
                topic.synced_ms > 0 ? mirror_time_text(topic.synced_ms) : "",
                topic.problem ? topic.problem->reason : ""});
   }

@@ -11,11 +11,12 @@
 #include "cli/framework/words.h"
 #include "cli/mirror/mirror_options.h"
 #include "cli/mirror/mirror_status.h"
-#include "cli/mirror/partition_comparison.h"
 #include "kafka/messages/describe_configs_request.h"
 #include "kafka/messages/describe_configs_response.h"
 #include "kafka/messages/metadata_request.h"
 #include "kafka/messages/metadata_response.h"
+#include "kafka/mirror/partition_comparison.h"
+#include "kafka/mirror/partition_reader.h"
 #include "kafka/mirror/source_settings.h"
 
 namespace penstock::cli {
@@ -44,27 +45,52 @@ aio::Task<base::Result<kafka::MetadataResponse>> describe_one_topic(kafka::Admin
   return admin.metadata(std::move(request));
 }
 
-aio::Task<base::Result<Comparison>> compare_topic(kafka::AdminClient& source, kafka::AdminClient& local,
-                                                  const std::string& name, const mirror::TopicState& state,
-                                                  std::int64_t last) {
+aio::Task<base::Result<std::size_t>> count_topic_partitions(kafka::AdminClient& admin, std::string topic) {
+  CO_TRY_ASSIGN(const auto described, co_await describe_one_topic(admin, std::move(topic)));
+  if (!described.topics.empty()) CO_TRY(mirror::check_error_code(described.topics.front().error_code));
+  if (described.topics.empty() || described.topics.front().partitions.empty())
+    co_return base::fail(base::Errc::kUnavailable, "the Metadata response has no partitions");
+  co_return described.topics.front().partitions.size();
+}
+
+const char* comparison_result(const mirror::Comparison& found) {
+  if (found.difference) return "Different";
+  if (found.not_copied > 0) return "Behind";
+  return found.not_compared > 0 ? "Partial" : "Equal";
+}
+
+aio::Task<base::Result<mirror::Comparison>> compare_topic(kafka::AdminClient& source,
+                                                          kafka::AdminClient& local, const std::string& name,
+                                                          const mirror::TopicState& state,
+                                                          std::int64_t last) {
   CO_TRY_ASSIGN(const bool is_compacted, co_await is_compacted_topic(local, name));
-  CO_TRY_ASSIGN(const auto described, co_await describe_one_topic(local, name));
-  if (described.topics.empty()) co_return base::fail(base::Errc::kCorrupt, "the Metadata response is empty");
-  const std::size_t partitions =
-      state.promotion ? state.promotion->fork_offsets.size() : described.topics.front().partitions.size();
-  Comparison total;
+  CO_TRY_ASSIGN(const std::size_t local_partitions, co_await count_topic_partitions(local, name));
+  CO_TRY_ASSIGN(const std::size_t source_partitions, co_await count_topic_partitions(source, name));
+  const std::size_t partitions = state.promotion ? state.promotion->fork_offsets.size() : local_partitions;
+  base::SystemRandom random;
+  mirror::ComparisonOptions options{
+      .is_compacted = is_compacted, .count = last, .key_seed = {random.next(), random.next()}};
+  mirror::Comparison total;
   for (std::size_t i = 0; i < partitions && !total.difference; ++i) {
     const auto index = static_cast<std::int32_t>(i);
     const mirror::PartitionReader theirs(source, name, index);
     const mirror::PartitionReader ours(local, name, index);
-    CO_TRY_ASSIGN(const Comparison one,
-                  co_await compare_partition(
-                      theirs, ours,
-                      {is_compacted, state.promotion ? state.promotion->fork_offsets[i] : INT64_MAX, last}));
+    if (state.promotion) options.fork_offset = state.promotion->fork_offsets[i];
+    const auto compared = co_await mirror::compare_partition(theirs, ours, options);
+    if (!compared)
+      co_return base::fail(compared.error().context(fmt::format("failed to compare partition {}", i)));
+    const mirror::Comparison& one = *compared;
     total.equal += one.equal;
     total.on_one_side += one.on_one_side;
     total.not_copied += one.not_copied;
+    total.not_compared += one.not_compared;
     if (one.difference) total.difference = fmt::format("in partition {}, {}", i, *one.difference);
+  }
+  for (std::size_t i = partitions; i < source_partitions; ++i) {
+    const mirror::PartitionReader added(source, name, static_cast<std::int32_t>(i));
+    CO_TRY_ASSIGN(const std::int64_t start, co_await added.list_offset(mirror::LogBound::kStart));
+    CO_TRY_ASSIGN(const std::int64_t end, co_await added.list_offset(mirror::LogBound::kEnd));
+    total.not_copied += end - start;
   }
   co_return total;
 }
@@ -83,25 +109,22 @@ aio::Task<base::Result<Answer>> compare_topics(Asked asked, kafka::AdminClient& 
   const mirror::Patterns patterns =
       asked.options.has("topic") ? patterns_of(asked.options, "topic") : mirror::Patterns{"*"};
   Answer answer{.json = {{"topics", nlohmann::json::object()}}};
-  Columns table({"TOPIC", "RESULT", "EQUAL", "COMPACTED ON ONE SIDE", "NOT COPIED"});
+  Columns table({"TOPIC", "RESULT", "EQUAL", "COMPACTED ON ONE SIDE", "NOT COPIED", "NOT COMPARED"});
   for (const auto& [name, state] : status.state.topics) {
     if (!mirror::matches_any(patterns, name)) continue;
     const bool has_copy = state.phase != mirror::kNotMirrored;
-    base::Result<Comparison> compared = base::fail(base::Errc::kNotFound, "it has no copy");
+    base::Result<mirror::Comparison> compared = base::fail(base::Errc::kNotFound, "it has no copy");
     if (has_copy)
       compared = co_await compare_topic(source, asked.admin, name, state, last.value_or(INT64_MAX));
-    const Comparison found = compared.value_or(Comparison{});
-    const char* result = !has_copy              ? "NotMirrored"
-                         : !compared            ? "Unreadable"
-                         : found.difference     ? "Different"
-                         : found.not_copied > 0 ? "Behind"
-                                                : "Equal";
+    const mirror::Comparison found = compared.value_or(mirror::Comparison{});
+    const char* result = !has_copy ? "NotMirrored" : !compared ? "Unreadable" : comparison_result(found);
     table.add({name, result, std::to_string(found.equal), std::to_string(found.on_one_side),
-               std::to_string(found.not_copied)});
+               std::to_string(found.not_copied), std::to_string(found.not_compared)});
     answer.json["topics"][name] = {{"result", result},
                                    {"equal", found.equal},
                                    {"compactedOnOneSide", found.on_one_side},
-                                   {"notCopied", found.not_copied}};
+                                   {"notCopied", found.not_copied},
+                                   {"notCompared", found.not_compared}};
     if (!compared)
       answer.failures.emplace_back(base::Errc::kUnavailable,
                                    fmt::format("topic {}: {}", name, compared.error().what()));

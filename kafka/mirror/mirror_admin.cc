@@ -80,13 +80,13 @@ aio::Task<base::Result<>> restart_topic(kafka::AdminClient& admin, std::string t
 
 aio::Task<base::Result<MirrorStates>> read_states(kafka::AdminClient& admin) {
   PartitionReader reader(admin, std::string(kafka::kMirrorStateTopic), 0);
-  const auto end = co_await reader.list_offset(kafka::kLatestTimestamp);
+  const auto end = co_await reader.list_offset(LogBound::kEnd);
   if (end ? *end == 0 : end.error().code() == base::Errc::kNotFound) co_return MirrorStates{};
   if (!end) co_return base::fail(end.error());
-  CO_TRY_ASSIGN(const kafka::RecordsRef records, co_await reader.fetch(*end - 1));
-  if (records.bytes.empty())
+  CO_TRY_ASSIGN(const FetchedBatches fetched, co_await reader.fetch(*end - 1, false));
+  if (fetched.records.bytes.empty())
     co_return base::fail(base::Errc::kUnavailable, "the leader of __penstock_mirror has returned no record");
-  co_return decode_states(records.bytes);
+  co_return decode_states(fetched.records.bytes);
 }
 
 }  // namespace penstock::mirror

@@ -10,21 +10,21 @@
 #include <utility>
 
 #include "kafka/client/admin_client.h"
-#include "kafka/records_ref.h"
+#include "kafka/mirror/batch_source.h"
 
 namespace penstock::mirror {
 
 // Converts an error code of a response to an error with the broker's message.
 base::Result<> check_error_code(std::int16_t code, const std::optional<std::string>& message = {});
 
-class PartitionReader {
+class PartitionReader final : public BatchSource {
  public:
   PartitionReader(kafka::AdminClient& admin, std::string topic, std::int32_t partition)
       : admin_(admin), topic_(std::move(topic)), partition_(partition) {}
 
-  aio::Task<base::Result<std::int64_t>> list_offset(std::int64_t timestamp) const;
-  // Returns about 4 MiB, including aborted records and markers. The last batch may be partial.
-  aio::Task<base::Result<kafka::RecordsRef>> fetch(std::int64_t offset) const;
+  aio::Task<base::Result<std::int64_t>> list_offset(LogBound bound) const override;
+  // Returns about 4 MiB.
+  aio::Task<base::Result<FetchedBatches>> fetch(std::int64_t offset, bool is_committed) const override;
 
  private:
   base::Result<> check(std::int16_t code) const;

@@ -28,7 +28,8 @@ bool is_foreign_control_batch(const kafka::RecordBatchView& batch) {
   return type != kafka::ControlType::kAbort && type != kafka::ControlType::kCommit;
 }
 
-base::Result<std::vector<RecordDigest>> digest_records(const kafka::RecordBatchView& batch) {
+base::Result<std::vector<RecordDigest>> digest_records(const kafka::RecordBatchView& batch,
+                                                       const std::optional<base::Hash128>& key_seed) {
   std::vector<RecordDigest> digests;
   if (batch.count() == 0 || is_foreign_control_batch(batch)) return digests;
   kafka::Decompressor decompressor;
@@ -37,8 +38,12 @@ base::Result<std::vector<RecordDigest>> digest_records(const kafka::RecordBatchV
   kafka::RecordCursor cursor(batch, records);
   for (kafka::Record record; cursor.next(record);) {
     const std::size_t head = static_cast<std::size_t>(record.timestamp) * 4 + kind;
-    digests.push_back({record.offset.value(),
-                       mix_hash(mix_hash(mix_hash(head, record.key), record.value), record.header_bytes)});
+    RecordDigest& digest = digests.emplace_back();
+    digest.offset = record.offset.value();
+    digest.hash = mix_hash(mix_hash(mix_hash(head, record.key), record.value), record.header_bytes);
+    if (key_seed && record.key && !batch.is_control()) digest.key = base::keyed_hash(*key_seed, *record.key);
+    digest.is_tombstone = !record.value;
+    digest.is_abort_marker = batch.is_control() && kafka::control_type(record) == kafka::ControlType::kAbort;
   }
   if (cursor.failed()) return base::fail(base::Errc::kCorrupt, cursor.failure());
   return digests;

@@ -30,6 +30,7 @@ void list_fields(TopicState& topic, auto field) {
   field("sourceEndOffsets", topic.source_ends);
   field("records", topic.records);
   field("lagRecords", topic.lag_records);
+  field("lagUnknown", topic.is_lag_unknown);
   field("syncedMs", topic.synced_ms);
   field("promotion", topic.promotion);
 }
@@ -83,6 +84,11 @@ std::int64_t MirrorState::lag_records() const {
   std::int64_t lag = 0;
   for (const auto& [name, topic] : topics) lag += topic.is_following() ? topic.lag_records : 0;
   return lag;
+}
+
+bool MirrorState::is_lag_unknown() const {
+  return std::ranges::any_of(
+      topics, [](const auto& topic) { return topic.second.is_following() && topic.second.is_lag_unknown; });
 }
 
 std::int64_t MirrorState::lag_ms(std::int64_t now_ms) const {

@@ -53,6 +53,7 @@ struct TopicState {
   std::int64_t lag_records = 0;
   std::int64_t synced_ms = 0;  // The copy has every record that the source had then. Zero means never.
   std::optional<PromotionReport> promotion{};
+  bool is_lag_unknown = false;  // The offsets and the lag above are from an earlier check, if there was one.
 
   // Returns whether the topic is meant to follow its source.
   bool is_following() const {
@@ -89,6 +90,8 @@ struct MirrorState {
   // Returns "Failing" if there is a problem, and otherwise the phase that needs the most attention.
   std::string_view phase() const;
   std::int64_t lag_records() const;
+  // Returns whether lag_records() may be outdated, because the offsets of a topic could not be read.
+  bool is_lag_unknown() const;
   // Returns the age of the oldest state of the source that a topic may not have reached.
   std::int64_t lag_ms(std::int64_t now_ms) const;
   // Returns the mirror's problems, and then those of its topics, with their names.

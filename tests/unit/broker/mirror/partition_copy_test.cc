@@ -36,14 +36,17 @@ kafka::RecordBatchView appended(const PartitionCopy::Step& step) {
 class PartitionCopyTest : public ::testing::Test {
  protected:
   PartitionCopyTest() {
-    copy_.set_rules({.delete_retention_ms = kDeleteRetentionMs, .is_compacted = true});
+    copy_.set_rules({.delete_retention_ms = kDeleteRetentionMs});
     read_local_log();
   }
   void read_local_log() { copy_.on_local_log(LocalLog::of(0, 10, batch_of(8, 2)).value()); }
   PartitionCopy::Step fetch(const base::Bytes& records, std::int64_t high_watermark,
                             std::int64_t log_start = 0) {
-    return copy_.on_fetched(
-        {{}, high_watermark, log_start, records, has_priority_, now_ms_, now_ms_, is_alone_});
+    return copy_.on_fetched({{}, high_watermark, log_start, records, now_ms_, now_ms_});
+  }
+  PartitionCopy::Step fetch_after_gap(const base::Bytes& records, std::int64_t high_watermark) {
+    EXPECT_EQ(fetch(records, high_watermark).discarded_bytes, std::ssize(records));
+    return fetch(records, high_watermark);
   }
   void reject(std::int64_t source_start) {
     copy_.on_fetched({.error = kafka::ErrorCode::kOffsetOutOfRange});
@@ -53,8 +56,6 @@ class PartitionCopyTest : public ::testing::Test {
   std::string stop_reason() const { return copy_.need() == Need::kStop ? copy_.stop_reason().reason : ""; }
 
   PartitionCopy copy_;
-  bool has_priority_ = true;
-  bool is_alone_ = false;
   std::int64_t now_ms_ = 1;
 };
 
@@ -123,39 +124,67 @@ TEST_F(PartitionCopyTest, SkipsLostRecordsOnRequest) {
 TEST_F(PartitionCopyTest, AcceptsAGapOnlyWhileNoTombstoneCanHaveExpired) {
   fetch(batch_of(8, 2), 10);
   now_ms_ += kDeleteRetentionMs / 2 - 1;
-  EXPECT_EQ(fetch(batch_of(20, 1), 100).appends.size(), 1);
+  EXPECT_EQ(fetch_after_gap(batch_of(20, 1), 100).appends.size(), 1);
   ++now_ms_;
   EXPECT_EQ(fetch(batch_of(21, 1), 100).appends.size(), 1);
-  EXPECT_TRUE(fetch(batch_of(30, 1), 100).appends.empty());
+  EXPECT_TRUE(fetch_after_gap(batch_of(30, 1), 100).appends.empty());
   EXPECT_EQ(stop_reason(), "SourceDataLost");
 }
 
-TEST_F(PartitionCopyTest, PadsAnEmptyTailButNotAThrottledResponse) {
+TEST_F(PartitionCopyTest, PassesAnOffsetOnlyForALaterBatch) {
   fetch(batch_of(8, 2), 15);
-  has_priority_ = false;
-  for (int i = 0; i < 10; ++i) EXPECT_TRUE(fetch({}, 15).appends.empty());
-  has_priority_ = true;
-  for (int i = 0; i < 10; ++i) EXPECT_TRUE(fetch({}, 15).appends.empty());
-  is_alone_ = copy_.needs_own_fetch();
-  fetch({}, 15);
+  base::Bytes partial = batch_of(14, 1);
+  partial.pop_back();
+  for (int i = 0; i < 100; ++i) ASSERT_TRUE(fetch({}, 15).appends.empty());
+  for (int i = 0; i < 100; ++i) ASSERT_TRUE(fetch(partial, 15).appends.empty());
+  EXPECT_EQ(copy_.fetch_offset(), 10);
+  fetch_after_gap(batch_of(14, 1), 15);
   EXPECT_EQ(copy_.fetch_offset(), 15);
-  EXPECT_FALSE(copy_.needs_own_fetch());
 }
 
-TEST_F(PartitionCopyTest, DoesNotSkipTheRecordsOfASlowSource) {
+TEST_F(PartitionCopyTest, CopiesTheEmptyBatchThatEndsACompactedLog) {
   fetch(batch_of(8, 2), 15);
-  for (int i = 0; i < 10; ++i) fetch({}, 16 + i);
-  EXPECT_FALSE(copy_.needs_own_fetch());
-  for (int i = 0; i < 10; ++i) fetch({}, 30);
-  is_alone_ = true;
-  EXPECT_EQ(appended(fetch(batch_of(10, 1), 30)).count(), 1);
-  EXPECT_TRUE(fetch({}, 30).appends.empty());
+  kafka::RecordBatchOptions options;
+  options.base_offset = kafka::Offset(13);
+  fetch_after_gap(kafka::empty_batch(options, kafka::Offset(14), 1), 15);
+  EXPECT_EQ(copy_.fetch_offset(), 15);
 }
 
-TEST_F(PartitionCopyTest, NeverPadsATopicThatMayBeTiered) {
-  copy_.set_rules({.delete_retention_ms = kDeleteRetentionMs});
-  fetch(batch_of(8, 2), 15);
-  for (int i = 0; i < 10; ++i) EXPECT_TRUE(fetch({}, 15).appends.empty());
+TEST_F(PartitionCopyTest, DoesNotBelieveAGapThatOnlyOneResponseShows) {
+  fetch(batch_of(8, 2), 30);
+  EXPECT_TRUE(fetch(batch_of(15, 1), 30).appends.empty());
+  EXPECT_TRUE(fetch(batch_of(20, 1), 30).appends.empty());
+  EXPECT_EQ(appended(fetch(batch_of(10, 1), 30)).base_offset().value(), 10);
+  EXPECT_TRUE(fetch(batch_of(20, 1), 30).appends.empty());
+}
+
+TEST_F(PartitionCopyTest, APartialBatchConfirmsTheGapBeforeIt) {
+  base::Bytes records = joined(batch_of(8, 2), batch_of(20, 1));
+  records.pop_back();
+  fetch(records, 30);
+  EXPECT_EQ(fetch(batch_of(20, 1), 30).appends.size(), 1);
+}
+
+TEST_F(PartitionCopyTest, StillComparesAfterEmptyResponses) {
+  for (int i = 0; i < 100; ++i) ASSERT_FALSE(fetch({}, 15).is_unverified);
+  fetch(batch_of(8, 2, "rewritten"), 15);
+  EXPECT_EQ(stop_reason(), "Diverged");
+}
+
+TEST_F(PartitionCopyTest, AcceptedDataLossEndsAtTheSourcesLogStart) {
+  copy_.set_rules({.accepts_data_loss = true});
+  reject(50);
+  for (int i = 0; i < 100; ++i) ASSERT_TRUE(fetch({}, 60, 50).appends.empty());
+  EXPECT_EQ(copy_.fetch_offset(), 50);
+}
+
+TEST_F(PartitionCopyTest, AnUnknownHighWatermarkDoesNotShowThatTheCopyIsComplete) {
+  fetch(batch_of(8, 2), 10);
+  now_ms_ += kDeleteRetentionMs;
+  fetch({}, -1);
+  read_local_log();
+  fetch(joined(batch_of(8, 2), batch_of(20, 1)), 21);
+  EXPECT_EQ(stop_reason(), "SourceDataLost");
 }
 
 TEST_F(PartitionCopyTest, CopiesUpToAnOldMessageFormat) {

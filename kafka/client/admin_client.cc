@@ -48,8 +48,8 @@ AdminClient::~AdminClient() = default;
 Task<> AdminClient::stop() {
   stopping_.cancel();
   const Error reason(Errc::kShuttingDown, "the Kafka client is shutting down");
-  for (const auto& [endpoint, connection] : connections_) connection->close(reason);
-  connections_.clear();
+  // Closing a connection resumes its callers, which may call this client again.
+  for (const auto& [endpoint, connection] : std::exchange(connections_, {})) connection->close(reason);
   co_await gate_.close();
 }
 
@@ -88,6 +88,7 @@ Task<Result<>> AdminClient::back_off(std::uint32_t tries, base::MonoTime deadlin
 }
 
 Task<ConnectionResult> AdminClient::connection_at(Endpoint endpoint, base::MonoTime deadline) {
+  if (stopping_.is_cancelled()) co_return fail(Errc::kShuttingDown, "the Kafka client is shutting down");
   std::erase_if(connections_, [](const auto& entry) { return !entry.second->is_open(); });
   if (const auto found = connections_.find(endpoint); found != connections_.end()) co_return found->second;
   ConnectionOptions options;

@@ -373,5 +373,19 @@ TEST_F(AdminClientTest, StopEndsCallsUnderWay) {
   EXPECT_EQ(finish(admin.metadata({})).error().code(), Errc::kShuttingDown);
 }
 
+aio::Task<Result<MetadataResponse>> call_twice(AdminClient& admin) {
+  (void)co_await admin.metadata({});
+  co_return co_await admin.metadata({});
+}
+
+TEST_F(AdminClientTest, ACallerThatStopResumesOpensNoConnection) {
+  const fake::Broker& silent = broker(1001);
+  auto waiting = start(call_twice(client({{"host", 1001}})));
+  scheduler_.run_for(base::milliseconds(10));
+  stop();
+  EXPECT_EQ((*waiting)->error().code(), Errc::kShuttingDown);
+  EXPECT_EQ(silent.connections, 1);
+}
+
 }  // namespace
 }  // namespace penstock::kafka::admin_client_test

@@ -18,6 +18,17 @@ namespace {
 constexpr std::int64_t kRecoveredBytesMax = 64 << 10;
 }  // namespace
 
+namespace {
+
+// A restart or an earlier role can leave unsynced records behind. flush.messages applies to them too.
+std::optional<Offset> inherited_flush_gate(const storage::Log& log) {
+  if (log.log_end_offset() - log.recovery_point() < std::max<std::int64_t>(log.config().flush_messages, 1))
+    return std::nullopt;
+  return log.recovery_point();
+}
+
+}  // namespace
+
 Partition::Partition(PartitionKey key, std::string name, kafka::NodeId self,
                      std::unique_ptr<storage::Log> log, PartitionConfig config)
     : key_(key),
@@ -64,6 +75,7 @@ void Partition::become_leader(const LocalReplica& replica, base::MonoTime now) {
     leader_epoch_ = replica.leader_epoch;
     epoch_start_offset_ = log_->log_end_offset();
     log_->assign_epoch_start(leader_epoch_);
+    if (!flush_gate_) flush_gate_ = inherited_flush_gate(*log_);
     isr_ = IsrState(self_, replica, now);
     isr_proposal_.reset();
     isr_growth_at_ = now;
@@ -117,7 +129,7 @@ void Partition::resign(Role role, kafka::NodeId leader, kafka::LeaderEpoch epoch
   role_ = role;
   leader_ = leader;
   leader_epoch_ = std::max(leader_epoch_, epoch);
-  flush_gate_.reset();
+  flush_gate_ = role == Role::kFollower ? inherited_flush_gate(*log_) : std::nullopt;
   isr_proposal_.reset();
   fail_commit_waiters(has_failed_ ? ErrorCode::kKafkaStorageError : ErrorCode::kNotLeaderOrFollower);
   notify_all();

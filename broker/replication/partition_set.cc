@@ -373,6 +373,7 @@ aio::Task<bool> PartitionSet::finish_truncation(PartitionKey key) {
   partition = find(key);
   if (partition == nullptr) co_return false;
   partition->truncation_saved();
+  if (partition->is_flush_wanted()) aio::spawn(gate_, "flush", run_flushes(key));
   if (follower_flushed_) follower_flushed_();
   co_return true;
 }

@@ -22,14 +22,11 @@ void FlushChecks::SyncedPrefix::extend(const testing::SimDisk& disk) {
 
 FlushChecks::Replica& FlushChecks::replica_of(Host& host, const replication::Partition& partition) {
   Replica& replica = replicas_[{host.id(), partition.key()}];
-  const std::int64_t end = partition.log_end_offset().value();
   if (replica.run != host.run() || replica.epoch != partition.leader_epoch()) {
     replica = {.run = host.run(),
                .epoch = partition.leader_epoch(),
-               .inherited_end = end,
                .high_watermark = partition.high_watermark().value()};
   }
-  replica.inherited_end = std::min(replica.inherited_end, end);
   return replica;
 }
 
@@ -54,9 +51,7 @@ void FlushChecks::expect_synced(Host& host, const replication::Partition& leader
       partition->log_start_offset() >= leader.high_watermark())
     return;
   const std::int64_t committed = leader.high_watermark().value();
-  Replica& replica = replica_of(host, *partition);
-  if (committed <= replica.inherited_end) return;
-  SyncedPrefix& synced = replica.synced;
+  SyncedPrefix& synced = replica_of(host, *partition).synced;
   synced.extend(host.disk());
   if (synced.end >= committed) return;
   // The log may have rolled, so start again with the segment that holds the last committed record.

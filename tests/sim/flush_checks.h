@@ -2,8 +2,6 @@
 // has synced. The check reads what the simulated disks would keep in a power loss, not the brokers' recovery
 // points.
 //
-// It covers only the records that a replica has appended since it last restarted or changed its leader epoch.
-//
 // Threads: one. Lifetime: the cluster outlives it.
 #pragma once
 
@@ -37,7 +35,6 @@ class FlushChecks final : public ReplicaChecks {
   struct Replica {
     const Run* run = nullptr;
     kafka::LeaderEpoch epoch = kafka::kNoLeaderEpoch;
-    std::int64_t inherited_end = 0;
     std::int64_t high_watermark = 0;
     SyncedPrefix synced{};
   };

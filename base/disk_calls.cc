@@ -26,6 +26,7 @@ struct alignas(64) Seat {
 constinit std::array<Seat, 128> seats;
 constinit std::atomic<std::size_t> seats_taken = 0;
 constinit thread_local Seat* seat = nullptr;
+constinit thread_local bool is_thread_ignored = false;
 
 // Writes within one tick are counted together, so that threads seldom touch what they share.
 constinit thread_local std::uint64_t quick_writes = 0;
@@ -41,12 +42,16 @@ Duration now(DiskCall::Kind kind) {
 
 }  // namespace
 
+void ignore_disk_calls_of_this_thread() { is_thread_ignored = true; }
+
 DiskCall::DiskCall(Kind kind) : kind_(kind), begin_(now(kind)) {
+  if (is_thread_ignored) return;
   if (seat == nullptr) seat = &seats[seats_taken++ % seats.size()];
   seat->begin_ns.store(begin_.count(), std::memory_order_relaxed);
 }
 
 DiskCall::~DiskCall() {
+  if (is_thread_ignored) return;
   seat->begin_ns.store(0, std::memory_order_relaxed);
   const Duration end = now(kind_);
   if (kind_ != kWrite) {

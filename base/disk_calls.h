@@ -25,6 +25,9 @@ class DiskCall {
   const Duration begin_;
 };
 
+// Excludes the later calls of this thread from all measurements, because they go to another device.
+void ignore_disk_calls_of_this_thread();
+
 // A disk that hangs ends no call, and shows only here. Zero when none is under way.
 Duration oldest_disk_call();
 

@@ -23,7 +23,7 @@ set(PENSTOCK_TESTS_THAT_WAIT
     "^integration\\.quorum\\.(admin_port|snapshots|static)_test$" "^integration\\.broker\\.(lost_metadata|stop)_test$"
     "^integration\\.client\\.(groups|lag|tools_in_trouble|verbs|where)_test$" "^integration\\.replication\\.min_isr_test$"
     "^integration\\.(backup|mirror)\\." "^integration\\.broker\\.(compaction|config_safety|file_sweep)_test$"
-    "^integration\\.(environment|local|tiered)\\." "^troubles\\.")
+    "^integration\\.(environment|local|tiered)\\." "^troubles\\." "^faults\\.outages\\.")
 # These only compute, so they pass at any speed. They run at a low priority, in three queues: the linters, and two for the rest.
 set(PENSTOCK_TESTS_IN_BACKGROUND
     "^checks\\.(format|lint)$" "^sim\\." "^unit\\.operator/(cluster|topic|user)$" "^unit\\.broker/raft$")

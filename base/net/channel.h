@@ -36,6 +36,10 @@ class Channel {
   virtual void wait_readable(std::function<void()> ready) = 0;
   virtual void wait_writable(std::function<void()> ready) = 0;
   virtual void close() = 0;
+  // Ends the stream to the peer after what has been written. Reading continues.
+  virtual void shut_down_writes() {}
+  // Sends a TCP reset, and discards unsent bytes. Call close() next.
+  virtual void abort() {}
   // Prepares the channel to move to another reactor, and drops its pending waits. Returns false, and changes
   // nothing, if it cannot move now. After true, only attach() or the destructor may be called, on any thread.
   virtual bool detach() { return false; }

@@ -97,6 +97,10 @@ void SocketChannel::close() {
   socket_.close();
 }
 
+void SocketChannel::shut_down_writes() { ::shutdown(socket_.descriptor(), SHUT_WR); }
+
+void SocketChannel::abort() { reset_connection(socket_.descriptor()); }
+
 bool SocketChannel::detach() {
   socket_.detach();
   return true;

@@ -25,6 +25,8 @@ class SocketChannel final : public Channel {
   void wait_readable(std::function<void()> ready) override;
   void wait_writable(std::function<void()> ready) override;
   void close() override;
+  void shut_down_writes() override;
+  void abort() override;
   bool detach() override;
   // REQUIRES: `reactor` is an AsioReactor.
   void attach(aio::Reactor& reactor) override;

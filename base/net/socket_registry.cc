@@ -10,15 +10,13 @@ namespace {
 // Clients that reconnect at once must not keep the caller in the loop.
 constexpr int kBacklogClosedMax = 1024;
 
-// Sends a reset and keeps the descriptor open. After an orderly close of a new connection, franz-go suspects
-// a wrong TLS config and fails its records instead of retrying.
+}  // namespace
+
 void reset_connection(int descriptor) {
   sockaddr nowhere{};
   nowhere.sa_family = AF_UNSPEC;
   if (::connect(descriptor, &nowhere, sizeof nowhere) != 0) ::shutdown(descriptor, SHUT_RDWR);
 }
-
-}  // namespace
 
 void SocketRegistry::add(int descriptor) {
   const std::lock_guard lock(mutex_);

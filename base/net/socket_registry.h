@@ -9,6 +9,10 @@
 
 namespace penstock::net {
 
+// Sends a reset and keeps the descriptor open. After an orderly close of a new connection, franz-go suspects
+// a wrong TLS config and fails its records instead of retrying.
+void reset_connection(int descriptor);
+
 class SocketRegistry {
  public:
   void add(int descriptor);

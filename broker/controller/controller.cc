@@ -32,6 +32,7 @@ void Controller::activate(const ImageBuilder& committed, base::MonoTime now) {
   is_relieving_ = false;
   fast_fence_.forget_decisions();
   demotions_.activate(committed.image(), now);
+  recovery_.activate(view());
   leaving_.clear();
   half_moved_.reset();
   is_electing_ = true;  // The last leader may not have got round to all.
@@ -40,7 +41,22 @@ void Controller::activate(const ImageBuilder& committed, base::MonoTime now) {
   next_unclean_election_ = now + options_.unclean_election_interval;
 }
 
-void Controller::deactivate() { builder_.reset(); }
+void Controller::deactivate() {
+  builder_.reset();
+  recovery_ = {};
+}
+
+base::Result<> Controller::replay(const Record& record) {
+  TRY(builder_->replay(record));
+  recovery_.notice(view(), record);
+  return {};
+}
+
+Decision<kafka::AlterPartitionResponse> Controller::decide(const kafka::AlterPartitionRequest& request,
+                                                           const At& /*at*/) {
+  recovery_.record(view(), request);
+  return metadata::decide(view(), request);
+}
 
 ImageUpdate Controller::publish(kafka::Offset offset, kafka::LeaderEpoch epoch) {
   builder_->set_position(offset, epoch);
@@ -75,7 +91,7 @@ Records Controller::activation_records(const Records& bootstrap) const {
 base::MonoTime Controller::next_deadline() const {
   if (is_electing_ || is_relieving_ || !leaving_.empty()) return {};
   return std::min({heartbeats_.next_deadline(), fast_fence_.next_deadline(), resting_.next_deadline(),
-                   next_balance_, next_unclean_election_});
+                   recovery_.next_deadline(), next_balance_, next_unclean_election_});
 }
 
 DueWork Controller::due_work(const At& at) {
@@ -86,6 +102,7 @@ DueWork Controller::due_work(const At& at) {
   if (demotions_.take_restored()) balance_soon(now + kRejoinTime);
   if (DueWork work = go_on_leaving(at); !work.records.empty()) return work;
   if (DueWork work = elect_leaderless(); !work.records.empty()) return work;
+  if (DueWork work = recovery_.plan(view(), heartbeats_, now); !work.records.empty()) return work;
   if (DueWork work = relieve_resting(now); !work.records.empty()) return work;
   // A full round may have left some: then the next one follows at once.
   if (now >= next_balance_) {

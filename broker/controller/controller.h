@@ -26,6 +26,7 @@
 #include "broker/controller/fast_fence.h"
 #include "broker/controller/resting_brokers.h"
 #include "broker/controller/stop_reservation.h"
+#include "broker/controller/unclean_recovery.h"
 #include "broker/metadata/image_builder.h"
 #include "broker/metadata/records.h"
 #include "broker/metadata/topic_defaults.h"
@@ -51,7 +52,7 @@ class Controller {
 
   // --- While active ---------------------------------------------------------------------------------------
   const MetadataImage& image() const { return builder_->image(); }
-  base::Result<> replay(const Record& record) { return builder_->replay(record); }
+  base::Result<> replay(const Record& record);
   ImageUpdate publish(kafka::Offset offset, kafka::LeaderEpoch epoch);
 
   // What a new leader writes first: the bootstrap records when the log is empty, an end to a transaction that
@@ -68,6 +69,8 @@ class Controller {
   Decision<kafka::BrokerHeartbeatResponse> decide(const kafka::BrokerHeartbeatRequest& request, const At& at);
   Decision<kafka::UnregisterBrokerResponse> decide(const kafka::UnregisterBrokerRequest& request,
                                                    const At& at);
+  // This also keeps the log ends that the request reports.
+  Decision<kafka::AlterPartitionResponse> decide(const kafka::AlterPartitionRequest& request, const At& at);
 
   // Lets `holder` stop the broker, or says why not now.
   StopReservation::Answer reserve_stop(kafka::NodeId broker, std::string holder, base::MonoTime now);
@@ -96,7 +99,8 @@ class Controller {
 
   const BrokerConfigView& configs() const { return options_.configs ? *options_.configs : default_configs_; }
   ControllerView view() const {
-    return {image(), options_, configs(), resting_, demotions_.demoted(), random_};
+    return {image(),   options_, configs(), resting_, demotions_.demoted(), demotions_.on_probation(),
+            recovery_, random_};
   }
 
   // --- Brokers that go and come back (controller_moves.cc). A large cluster's partitions are changed in
@@ -149,6 +153,7 @@ class Controller {
   bool is_relieving_ = false;  // Some of those that rest may lead yet.
   FastFence fast_fence_;
   DemotionPlanner demotions_;
+  UncleanRecovery recovery_;
   base::Uuid look_from_{};  // Where move() begins: what lies before it had nothing left a moment ago.
   std::map<kafka::NodeId, Leaving> leaving_;
   std::optional<kafka::NodeId> half_moved_{};  // Has lost leaderships already, and is not fenced yet.

@@ -19,6 +19,7 @@ class DemotionPlanner {
 
   health::HealthTable& reports() { return reports_; }
   const health::Causes& demoted() const { return demotions_.causes(); }
+  const health::BrokerIds& on_probation() const { return demotions_.on_probation(); }
 
   void activate(const MetadataImage& image, base::MonoTime now);
   // Returns whether plan() should be called because of a report that was just recorded.

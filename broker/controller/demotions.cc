@@ -18,7 +18,9 @@ constexpr base::Duration kToleranceTime = base::seconds(60);
 void Demotions::reset(const MetadataImage& image, base::MonoTime now) {
   *this = Demotions();
   causes_ = health::inherited_demotions(image);
-  for (const auto& [id, cause] : causes_) demoted_[id] = {.epoch = image.broker(id)->epoch, .faulty_at = now};
+  for (const auto& [id, cause] : causes_)
+    demoted_[id] = {
+        .epoch = image.broker(id)->epoch, .faulty_at = now, .was_unreachable = cause == Cause::kUnreachable};
 }
 
 void Demotions::tolerate_slow_brokers(base::MonoTime now) { tolerant_until_ = now + kToleranceTime; }
@@ -43,7 +45,7 @@ health::Causes Demotions::find_faults(const Evidence& evidence, base::MonoTime n
       if (*cause != Cause::kDiskSlow || now >= tolerant_until_) faults[id] = *cause;
     } else if (!has_heartbeat && reports.is_silent(id, evidence.voters, evidence.limits, now)) {
       faults[id] = Cause::kSilent;
-    } else if (reports.is_reporting(id, now) && std::ranges::find(unreachable, id) != unreachable.end()) {
+    } else if (std::ranges::find(unreachable, id) != unreachable.end()) {
       faults[id] = Cause::kUnreachable;
     }
   }
@@ -70,7 +72,20 @@ void Demotions::demote(const BrokerRegistration& broker, Cause cause, base::Mono
     history->second.demoted_at = now;
   }
   causes_[broker.id] = cause;
-  demoted_[broker.id] = {.epoch = broker.epoch, .faulty_at = now};
+  Demoted& demoted = demoted_[broker.id];
+  const bool was_unreachable = demoted.epoch == broker.epoch && demoted.was_unreachable;
+  demoted = {.epoch = broker.epoch,
+             .faulty_at = now,
+             .was_unreachable = was_unreachable || cause == Cause::kUnreachable};
+}
+
+bool Demotions::awaits_probes(kafka::NodeId broker, const Evidence& evidence, base::MonoTime now) {
+  Demoted& demoted = demoted_.at(broker);
+  if (!demoted.was_unreachable) return false;
+  causes_[broker] = Cause::kUnreachable;  // This cause makes the other brokers probe it.
+  if (evidence.reports.is_reachable(broker, evidence.image, now)) return false;
+  demoted.faulty_at = now;
+  return true;
 }
 
 Demotions::Changes Demotions::update(const Evidence& evidence, base::MonoTime now) {
@@ -80,6 +95,7 @@ Demotions::Changes Demotions::update(const Evidence& evidence, base::MonoTime no
                 [now](const auto& entry) { return now - entry.second.demoted_at > kRelapseWindow; });
   Changes changes;
   unresponsive_.clear();
+  on_probation_.clear();
   for (const auto& [id, cause] : faults) {
     demote(*image.broker(id), cause, now, changes);
     if (cause == Cause::kSilent || evidence.reports.stall_of(id, now) >= evidence.session_timeout)
@@ -96,7 +112,11 @@ Demotions::Changes Demotions::update(const Evidence& evidence, base::MonoTime no
     const bool has_left = broker == nullptr || broker->epoch != demoted.epoch;
     // A broker on probation makes way for one that is faulty now.
     const bool is_needed = 2 * causes_.size() > brokers;
-    if (faults.contains(id) || !(has_left || is_needed || is_over(id, evidence, now))) return false;
+    if (faults.contains(id)) return false;
+    if (!has_left && (awaits_probes(id, evidence, now) || !(is_needed || is_over(id, evidence, now)))) {
+      on_probation_.insert(id);
+      return false;
+    }
     changes.restored.push_back(id);
     causes_.erase(id);
     return true;

@@ -2,7 +2,7 @@
 // rules.
 //
 // Threads: It belongs to the control reactor of the active controller.
-// Bounds: At most half of the active brokers are demoted. A relapse count is kept for 10 minutes.
+// Bounds: At most half of the active brokers count as faulty. A relapse count is kept for 10 minutes.
 #pragma once
 
 #include <map>
@@ -41,6 +41,7 @@ class Demotions {
   void tolerate_slow_brokers(base::MonoTime now);
 
   const health::Causes& causes() const { return causes_; }
+  const health::BrokerIds& on_probation() const { return on_probation_; }
   // Returns whether a demoted broker is silent, or has been blocked for a whole session timeout.
   bool is_unresponsive(kafka::NodeId broker) const { return unresponsive_.contains(broker); }
 
@@ -48,6 +49,7 @@ class Demotions {
   struct Demoted {
     kafka::BrokerEpoch epoch{};
     base::MonoTime faulty_at{};
+    bool was_unreachable = false;  // It is restored only once the other brokers have reached it again.
   };
   struct History {
     int relapses = 0;
@@ -56,10 +58,13 @@ class Demotions {
 
   health::Causes find_faults(const Evidence& evidence, base::MonoTime now) const;
   bool is_over(kafka::NodeId broker, const Evidence& evidence, base::MonoTime now) const;
+  // Returns whether a broker that was unreachable still has to be reached, and then restarts its probation.
+  bool awaits_probes(kafka::NodeId broker, const Evidence& evidence, base::MonoTime now);
   void demote(const BrokerRegistration& broker, health::Cause cause, base::MonoTime now, Changes& changes);
 
   health::Causes causes_;
   std::map<kafka::NodeId, Demoted> demoted_;  // It has the same keys as causes_.
+  health::BrokerIds on_probation_;
   std::set<kafka::NodeId> unresponsive_;
   std::map<kafka::NodeId, History> history_;
   base::MonoTime tolerant_until_ = base::MonoTime::min();

@@ -26,9 +26,11 @@ Refused check_mirror_change(const Configs& from, const Configs& to, bool is_from
   }
   if (!mirror.empty() &&
       value_or_empty(from, kafka::kReadOnlyConfig) != value_or_empty(to, kafka::kReadOnlyConfig)) {
-    return {kafka::ErrorCode::kPolicyViolation,
-            fmt::format("The topic is read-only until it is promoted with `penstock mirror promote {}`.",
-                        mirror)};
+    return {
+        kafka::ErrorCode::kPolicyViolation,
+        fmt::format(
+            "The topic is read-only until it is promoted with `penstock mirror promote {} --topic TOPIC`.",
+            mirror)};
   }
   for (const std::string_view name : kafka::kMirroredConfigs) {
     if (mirror.empty() || value_or_empty(from, name) == value_or_empty(to, name)) continue;

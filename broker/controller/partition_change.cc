@@ -114,24 +114,23 @@ class Builder {
   }
 
   std::int32_t choose_leader() {
-    const Ids& replicas = change_.replicas;
     if (change_.rests) {
       if (const auto awake = choose([&](auto id) { return is_clean_candidate(id) && !change_.rests(id); }))
         return *awake;
     }
     if (const auto clean = choose([&](auto id) { return is_clean_candidate(id); })) return *clean;
-    if (const auto known = last_known_leader()) {
-      is_unclean_ = true;
-      return *known;
-    }
-    if (change_.election == Election::kUnclean) {
-      const auto any = std::ranges::find_if(replicas, change_.may_lead);
-      if (any != replicas.end()) {
-        is_unclean_ = true;
-        return *any;
-      }
-    }
-    return kNoLeader;
+    if (change_.defers_unclean_election && change_.replicas.size() > 1) return kNoLeader;
+    std::int32_t leader = unclean_candidate();
+    if (leader != kNoLeader && change_.revise_unclean_leader) leader = change_.revise_unclean_leader(leader);
+    is_unclean_ = leader != kNoLeader;
+    return leader;
+  }
+
+  std::int32_t unclean_candidate() const {
+    if (const auto known = last_known_leader()) return *known;
+    if (change_.election != Election::kUnclean) return kNoLeader;
+    const auto any = std::ranges::find_if(change_.replicas, change_.may_lead);
+    return any == change_.replicas.end() ? kNoLeader : *any;
   }
 
   void elect() {

@@ -55,6 +55,11 @@ struct PartitionChange {
   std::int32_t min_isr = 1;  // min.insync.replicas of the topic; at most the replicas that there are count.
   std::function<bool(std::int32_t)> may_lead{};
   std::function<bool(std::int32_t)> rests{};  // Leads only what nobody else can. Null: nobody rests.
+  // If this is set, a partition with several replicas stays offline until UncleanRecovery has compared their
+  // logs.
+  bool defers_unclean_election = false;
+  // This receives the replica that Kafka would elect uncleanly, and returns the one to elect, or kNoLeader.
+  std::function<std::int32_t(std::int32_t)> revise_unclean_leader{};
 };
 
 // The record that makes it so; empty when it would change nothing.

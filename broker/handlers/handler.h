@@ -27,6 +27,7 @@
 #include "base/error.h"
 #include "base/memory_budget.h"
 #include "kafka/api_keys.h"
+#include "kafka/client_software.h"
 #include "kafka/codec.h"
 #include "kafka/records_ref.h"
 
@@ -58,9 +59,11 @@ struct RequestContext {
   std::int32_t fetch_bytes_max = INT32_MAX;  // What its quota leaves a consumer; 0: it is to wait.
   bool is_of_follower = false;               // Set by Fetch: no client's quota counts it.
   bool is_from_envelope = false;
-  bool is_java_client = false;    // Set by ApiVersions, and kept for the connection's later requests.
-  TopicTally* tally = nullptr;    // Of this reactor; null: nothing is counted.
-  RequestTrace* trace = nullptr;  // Null unless the request log may want it.
+  // ApiVersions sets this, and it is kept for the connection's later requests.
+  kafka::ClientSoftware software = kafka::ClientSoftware::kOther;
+  base::MonoTime* refresh_prompted_at = nullptr;  // It belongs to the connection. See RefreshPrompts.
+  TopicTally* tally = nullptr;                    // Of this reactor; null: nothing is counted.
+  RequestTrace* trace = nullptr;                  // Null unless the request log may want it.
   // Set by Produce and Fetch if one reactor owns all their partitions. The connection may move there.
   std::optional<std::size_t> partition_lane{};
   bool is_timed = false;  // A request_percentage quota counts the work that is done before the first wait.
@@ -73,6 +76,7 @@ struct Reply {
       pieces;               // Record data to be sent in between; positions are within `bytes`.
   bool is_silent = false;   // Produce with acks=0: nothing is sent.
   bool must_close = false;  // The connection is closed in place of an answer.
+  bool is_last = false;     // See net::Response::is_last.
 };
 
 inline Reply silent_reply() {

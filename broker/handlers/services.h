@@ -48,6 +48,7 @@ class BackupGuards;
 class FetchSessions;
 class MutationQuotas;
 class ProducerIds;
+class RefreshPrompts;
 class ReplicaWaits;
 class RequestLog;
 struct HandlerConfig;
@@ -81,8 +82,9 @@ struct Services {
   const HandlerConfig* handler_config = nullptr;
   const coordinator::InternalTopicsConfig* internal_topics = nullptr;
   RequestLog* request_log = nullptr;
-  BackupGuards* backup_guards = nullptr;  // If it is null, no backup or restore affects requests.
-  std::vector<TopicTally*> tallies{};     // Of each reactor of the listener, or none.
+  BackupGuards* backup_guards = nullptr;      // If it is null, no backup or restore affects requests.
+  RefreshPrompts* refresh_prompts = nullptr;  // If it is null, no client is prompted.
+  std::vector<TopicTally*> tallies{};         // Of each reactor of the listener, or none.
 };
 
 }  // namespace penstock::handlers

@@ -52,8 +52,16 @@ struct HealthConfig final : base::ConfigSection {
       30'000,
       {.min = 0},
       base::Update::kClusterWide,
-      "How long a demoted broker must be healthy before it is restored. This doubles with each relapse, up "
-      "to 16 times the value."};
+      "How long a demoted broker must be healthy before it gets its leaderships back. It may rejoin the ISRs "
+      "meanwhile. This doubles with each relapse, up to 16 times the value."};
+  base::Key<bool> prompts_clients{
+      this,
+      "penstock.failover.client.refresh.enable",
+      true,
+      {},
+      base::Update::kClusterWide,
+      "Whether this broker returns one retriable error to each librdkafka client after another broker has "
+      "fallen silent, so that the client refreshes its metadata."};
   base::Key<std::string> demoted_brokers{
       this,
       kDemotedBrokers,

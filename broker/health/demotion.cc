@@ -1,8 +1,10 @@
 #include "broker/health/demotion.h"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -25,6 +27,14 @@ constexpr std::array<CauseText, 5> kCauseTexts{{
     {"Unreachable", "its followers cannot fetch from it"},
 }};
 
+constexpr std::string_view kProbationEntry = "Probation";
+
+std::vector<std::string_view> stored_entries(const metadata::MetadataImage& image) {
+  const std::string_view text = stored_demotions(image);
+  if (!text.contains('/')) return {};
+  return base::split(text.substr(text.find('/') + 1), ',');
+}
+
 std::string entry_prefix(const metadata::BrokerRegistration& broker) {
   return fmt::format("{}:{}:", broker.id, broker.epoch);
 }
@@ -45,21 +55,22 @@ std::string_view stored_demotions(const metadata::MetadataImage& image) {
   return found == configs.end() ? std::string_view() : found->second;
 }
 
-std::string encode_demotions(const Causes& demoted, const metadata::MetadataImage& image) {
+std::string encode_demotions(const Causes& demoted, const BrokerIds& on_probation,
+                             const metadata::MetadataImage& image) {
   std::string text;
   for (const auto& [id, cause] : demoted) {
     text += text.empty() ? epoch_prefix(image) : ",";
     text += entry_prefix(*image.broker(id));
     text += cause_name(cause);
+    if (on_probation.contains(id))
+      text += fmt::format(",{}{}", entry_prefix(*image.broker(id)), kProbationEntry);
   }
   return text;
 }
 
 Causes inherited_demotions(const metadata::MetadataImage& image) {
   Causes demoted;
-  const std::string_view text = stored_demotions(image);
-  if (!text.contains('/')) return demoted;
-  const auto entries = base::split(text.substr(text.find('/') + 1), ',');
+  const std::vector<std::string_view> entries = stored_entries(image);
   for (const auto& [id, broker] : image.brokers()) {
     const std::string prefix = entry_prefix(*broker);
     for (const std::string_view entry : entries) {
@@ -74,6 +85,16 @@ Causes inherited_demotions(const metadata::MetadataImage& image) {
 Causes demoted_brokers(const metadata::MetadataImage& image) {
   const std::string_view text = stored_demotions(image);
   return !text.empty() && text.starts_with(epoch_prefix(image)) ? inherited_demotions(image) : Causes();
+}
+
+BrokerIds brokers_on_probation(const metadata::MetadataImage& image) {
+  BrokerIds ids;
+  const std::vector<std::string_view> entries = stored_entries(image);
+  for (const auto& [id, cause] : demoted_brokers(image)) {
+    const std::string entry = entry_prefix(*image.broker(id)).append(kProbationEntry);
+    if (std::ranges::find(entries, entry) != entries.end()) ids.insert(id);
+  }
+  return ids;
 }
 
 }  // namespace penstock::health

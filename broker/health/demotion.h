@@ -2,13 +2,15 @@
 //
 // The value is the controller's epoch, a slash, and the brokers with their epochs and causes, as in
 // "7/2:41:DiskHung,5:60:Silent". It is void under any other controller epoch, because Kafka's controller
-// would never remove it.
+// would never remove it. A broker on probation has a second entry, such as "2:41:Probation", which release
+// 0.3.0 ignores.
 //
 // Threads: These are pure functions.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -19,6 +21,7 @@ namespace penstock::health {
 
 enum class Cause : std::uint8_t { kSilent, kReactorStalled, kDiskHung, kDiskSlow, kUnreachable };
 using Causes = std::map<kafka::NodeId, Cause>;
+using BrokerIds = std::set<kafka::NodeId>;
 
 // A demotion leaves at least this many replicas in an ISR, even if min.insync.replicas is 1.
 inline constexpr std::int32_t kDemotionIsrMin = 2;
@@ -31,10 +34,14 @@ std::string_view describe(Cause cause);
 // Returns the stored value, or an empty string if there is none.
 std::string_view stored_demotions(const metadata::MetadataImage& image);
 // Returns the value to store. REQUIRES: the brokers are registered.
-std::string encode_demotions(const Causes& demoted, const metadata::MetadataImage& image);
+std::string encode_demotions(const Causes& demoted, const BrokerIds& on_probation,
+                             const metadata::MetadataImage& image);
 // Returns the demotions in effect. Those of brokers that have restarted since are omitted.
 Causes demoted_brokers(const metadata::MetadataImage& image);
-// Does the same whichever controller stored them, so that its successor can continue them.
+// Returns those of them that show no fault now. They may join any ISR, but lead only where no other replica
+// can.
+BrokerIds brokers_on_probation(const metadata::MetadataImage& image);
+// Returns the demotions whichever controller stored them, so that its successor can continue them.
 Causes inherited_demotions(const metadata::MetadataImage& image);
 
 }  // namespace penstock::health

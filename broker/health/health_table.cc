@@ -13,6 +13,20 @@ constexpr base::Duration kOwnPauseMin = 2 * kReportInterval;
 // A node is faulty only if its measurement is this many times the recent peak of its peers.
 constexpr int kPeerFactor = 4;
 constexpr base::Duration kNoticeableWriteLatency = base::milliseconds(10);
+// After a network outage, the last connection recovers up to this much later than the first.
+constexpr base::Duration kReconnectTime = base::seconds(2);
+
+// Returns whether a wait of `duration` that lasts until now began after the recovery from an outage.
+bool is_after_outage(const std::optional<base::MonoTime>& outage_at, base::Duration duration,
+                     base::MonoTime now) {
+  return !outage_at || now - *outage_at >= kReconnectTime + duration;
+}
+
+bool cannot_fetch_from_most(const Report& report, const metadata::MetadataImage& image) {
+  const auto is_active = [](const auto& entry) { return entry.second->is_active(); };
+  const auto leaders = std::ssize(report.unreachable_leaders);
+  return leaders >= 2 && 2 * leaders >= std::ranges::count_if(image.brokers(), is_active);
+}
 
 bool is_registered(kafka::NodeId node, const base::Uuid& incarnation, const metadata::MetadataImage& image) {
   const metadata::BrokerRegistration* broker = image.broker(node);
@@ -39,6 +53,12 @@ bool HealthTable::record(const Report& report, const metadata::MetadataImage& im
     });
   }
   Node& node = nodes_[id];
+  if (node.report.node_id >= 0 && now - node.heard_at > kOwnPauseMin) node.unheard_at = now;
+  if (cannot_fetch_from_most(report, image)) node.unable_to_fetch_at = now;
+  if (id != self_) {
+    if (other_heard_at_ && now - *other_heard_at_ > kOwnPauseMin) cut_off_at_ = now;
+    other_heard_at_ = now;
+  }
   node.report = report;
   node.heard_at = now;
   node.stalls.add(base::milliseconds(report.reactor_stall_ms), now);
@@ -97,10 +117,12 @@ std::vector<BrokerWait> HealthTable::silent_brokers(const metadata::MetadataImag
 bool HealthTable::is_silent(kafka::NodeId broker, const std::vector<kafka::NodeId>& voters,
                             const Limits& limits, base::MonoTime now) const {
   if (silence_of(broker, now) < limits.silence) return false;
+  const bool hears_others = other_heard_at_ && now - *other_heard_at_ <= kOwnPauseMin;
+  if (!hears_others || !is_after_outage(cut_off_at_, limits.silence, now)) return false;
   const auto agreeing = std::ranges::count_if(voters, [&](kafka::NodeId voter) {
     const Node* node = recent(voter, now);
-    return voter == self_ ||
-           (node != nullptr && wait_for(node->report.silent_brokers, broker) >= limits.silence);
+    return voter == self_ || (node != nullptr && is_after_outage(node->unheard_at, limits.silence, now) &&
+                              wait_for(node->report.silent_brokers, broker) >= limits.silence);
   });
   return 2 * agreeing > std::ssize(voters);
 }
@@ -148,6 +170,9 @@ std::vector<kafka::NodeId> HealthTable::unreachable_leaders(const Limits& limits
   for (const auto& [id, node] : nodes_) {
     // A follower that was blocked itself may not have read the leader's response.
     if (!is_reporting(id, now) || node.stalls.peak(now) >= kReportedWaitMin) continue;
+    if (!is_after_outage(node.unheard_at, timeout, now) ||
+        !is_after_outage(node.unable_to_fetch_at, timeout, now))
+      continue;
     for (const BrokerWait& wait : node.report.unreachable_leaders) {
       if (base::milliseconds(wait.ms) >= timeout) followers_of[kafka::NodeId(wait.broker_id)].push_back(id);
     }
@@ -158,9 +183,20 @@ std::vector<kafka::NodeId> HealthTable::unreachable_leaders(const Limits& limits
       const auto own = followers_of.find(follower);
       return own == followers_of.end() || own->second.size() < followers.size();
     });
-    if (credible >= 2) unreachable.push_back(leader);
+    const Node* accused = recent(leader, now);
+    if (credible >= 2 && accused != nullptr && is_after_outage(accused->unheard_at, timeout, now))
+      unreachable.push_back(leader);
   }
   return unreachable;
+}
+
+bool HealthTable::is_reachable(kafka::NodeId broker, const metadata::MetadataImage& image,
+                               base::MonoTime now) const {
+  return std::ranges::none_of(image.brokers(), [&](const auto& entry) {
+    const Node* node = recent(entry.first, now);
+    return node != nullptr && entry.second->is_active() &&
+           std::ranges::count(node->report.unreached_brokers, broker.value()) > 0;
+  });
 }
 
 }  // namespace penstock::health

@@ -41,16 +41,22 @@ class HealthTable {
   // Returns the fault that the node itself reports, if most of `peers` are much healthier.
   std::optional<Cause> own_fault(kafka::NodeId node, const std::vector<kafka::NodeId>& peers,
                                  const Limits& limits, base::MonoTime now) const;
-  // Returns whether a majority of the voters, including this one, has not heard from the broker.
+  // Returns whether a majority of the voters, including this one, has not heard from the broker. Time in
+  // which a voter was cut off itself does not count.
   bool is_silent(kafka::NodeId broker, const std::vector<kafka::NodeId>& voters, const Limits& limits,
                  base::MonoTime now) const;
   // Returns the brokers from which at least two followers cannot fetch, unless those are as hard to reach.
   std::vector<kafka::NodeId> unreachable_leaders(const Limits& limits, base::MonoTime now) const;
+  // Returns false while an active broker has not reached it with a probe. Brokers of 0.3.0 do not probe.
+  bool is_reachable(kafka::NodeId broker, const metadata::MetadataImage& image, base::MonoTime now) const;
 
  private:
   struct Node {
     Report report{};
     base::MonoTime heard_at{};
+    // These are the last times at which the node was cut off from this voter, and from most leaders.
+    std::optional<base::MonoTime> unheard_at{};
+    std::optional<base::MonoTime> unable_to_fetch_at{};
     RecentValues stalls{};
     RecentValues disk_waits{};
     RecentValues write_latencies{};
@@ -67,6 +73,8 @@ class HealthTable {
   std::map<kafka::NodeId, Node> nodes_;
   std::optional<base::MonoTime> recorded_at_;
   base::MonoTime listening_since_{};
+  std::optional<base::MonoTime> other_heard_at_;  // A report from another node last arrived then.
+  std::optional<base::MonoTime> cut_off_at_;      // A period without any such report last ended then.
 };
 
 }  // namespace penstock::health

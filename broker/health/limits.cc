@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "broker/health/config.h"
+#include "broker/health/report.h"
 #include "broker/metadata/config.h"
 
 namespace penstock::health {
@@ -18,11 +19,15 @@ Limits limits_of(const base::Properties& broker_configs) {
   const auto timeout = [tolerated_ms](const base::Key<std::int32_t>& key) {
     return base::milliseconds(key.is_set() ? key() : std::max(key(), tolerated_ms));
   };
+  constexpr base::Duration kLeaseMin = 3 * kReportInterval;
+  const base::Duration demotion =
+      std::min(timeout(config.silence_timeout_ms), timeout(config.stall_timeout_ms));
   return {.silence = timeout(config.silence_timeout_ms),
           .stall = timeout(config.stall_timeout_ms),
           .disk_wait = timeout(config.disk_timeout_ms),
           .write_latency = base::milliseconds(config.slow_write_ms()),
-          .probation = base::milliseconds(config.probation_ms())};
+          .probation = base::milliseconds(config.probation_ms()),
+          .lease = std::max(demotion - kReportInterval, kLeaseMin)};
 }
 
 }  // namespace penstock::health

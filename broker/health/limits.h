@@ -14,6 +14,9 @@ struct Limits {
   base::Duration disk_wait{};
   base::Duration write_latency{};
   base::Duration probation{};
+  // A leader stops acknowledging records after this time without its peers, before any of them can replace
+  // it.
+  base::Duration lease{};
 };
 
 // REQUIRES: the values in `broker_configs` have been validated, as those of BrokerConfigView are.

@@ -3,6 +3,7 @@
 // Threads: Every function runs on the control reactor.
 #pragma once
 
+#include <cstddef>
 #include <vector>
 
 #include "base/uuid.h"
@@ -17,6 +18,7 @@ class ReportSink {
   struct Outlook {
     base::Uuid incarnation_id{};
     std::vector<kafka::Endpoint> other_voters{};
+    std::size_t other_voters_needed = 0;  // These and this node, if it is a voter, are a majority.
     std::vector<BrokerWait> silent_brokers{};
     bool is_alone = false;  // The cluster has no other node.
   };

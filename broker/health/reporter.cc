@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/aio/refusal.h"
 #include "base/aio/sleep.h"
 #include "kafka/messages/api_versions_response.h"
 
@@ -52,6 +53,7 @@ aio::Task<> Reporter::run() {
     if (stopping_.is_cancelled()) co_return;
     const Report report = measure();
     follow_voters();
+    publish_contact();
     deliver_locally(report);
     for (const auto& [endpoint, voter] : voters_) {
       if (parts_.reactor.now() >= voter->next_report_at)
@@ -72,14 +74,24 @@ Report Reporter::measure() {
   if (disk_.writes > before.writes)
     report.write_latency_ms = to_ms((disk_.write_time - before.write_time) / (disk_.writes - before.writes));
   report.silent_brokers = std::exchange(outlook_.silent_brokers, {});
+  BrokerIds suspects;
   for (const auto& [leader, wait] : std::exchange(overdue_fetches_, {})) {
+    if (wait >= kReportInterval) suspects.insert(leader);
     if (wait >= kReportedWaitMin)
       report.unreachable_leaders.push_back({.broker_id = leader.value(), .ms = to_ms(wait)});
   }
+  if (parts_.prober != nullptr) parts_.prober->probe(std::move(suspects), report);
   return report;
 }
 
+void Reporter::publish_contact() {
+  if (!parts_.on_contact || stopping_.is_cancelled()) return;
+  contact_.set_applied(parts_.applied_offset());
+  parts_.on_contact(contact_);
+}
+
 void Reporter::follow_voters() {
+  contact_.set_voters(outlook_.other_voters, outlook_.other_voters_needed, parts_.reactor.now());
   auto former = std::exchange(voters_, {});
   for (const kafka::Endpoint& endpoint : outlook_.other_voters) {
     if (auto known = former.extract(endpoint)) {
@@ -106,6 +118,7 @@ void Reporter::deliver_locally(const Report& report) {
 
 aio::Task<> Reporter::send(std::shared_ptr<Voter> voter, Report report) {
   voter->next_report_at = base::MonoTime::max();
+  const kafka::Endpoint& endpoint = voter->link->endpoint();
   const base::MonoTime deadline = parts_.reactor.now() + kRequestTimeout;
   base::Duration pause{};
   if (const auto connection = co_await voter->link->connection(deadline)) {
@@ -113,15 +126,21 @@ aio::Task<> Reporter::send(std::shared_ptr<Voter> voter, Report report) {
     request.client_software_name = "penstock-health";
     request.client_software_version = "1";
     request.health = std::move(report);
+    const base::MonoTime sent_at = parts_.reactor.now();
     const auto response = co_await (*connection)->call(std::move(request), deadline);
     if (!response) {
       voter->link->drop(response.error());
     } else if (!response->accepts_health_reports) {
       pause = kIntervalWhenIgnored;
-    } else if (response->should_disconnect_clients && !stopping_.is_cancelled()) {
-      parts_.disconnect_clients();
+      contact_.on_ignored(endpoint);
+    } else {
+      contact_.on_response(endpoint, sent_at, kafka::Offset(response->metadata_offset));
+      if (response->should_disconnect_clients && !stopping_.is_cancelled()) parts_.disconnect_clients();
     }
+  } else {
+    contact_.on_failure(endpoint, aio::is_refusal(connection.error()));
   }
+  publish_contact();
   voter->next_report_at = parts_.reactor.now() + pause;
 }
 

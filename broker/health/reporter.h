@@ -17,6 +17,8 @@
 #include "base/aio/task.h"
 #include "base/aio/transport.h"
 #include "base/disk_calls.h"
+#include "broker/health/peer_prober.h"
+#include "broker/health/quorum_contact.h"
 #include "broker/health/report.h"
 #include "broker/health/report_sink.h"
 #include "broker/health/stall_monitor.h"
@@ -39,6 +41,10 @@ class Reporter {
     std::function<base::DiskActivity()> disk_activity;
     // This must work while the lanes are blocked.
     std::function<void()> disconnect_clients;
+    // The remaining parts are null unless the node is a broker. The functions run on `reactor`.
+    PeerProber* prober = nullptr;
+    std::function<kafka::Offset()> applied_offset{};
+    std::function<void(const QuorumContact&)> on_contact{};
   };
 
   explicit Reporter(Parts parts);
@@ -56,12 +62,14 @@ class Reporter {
   aio::Task<> run();
   Report measure();
   void follow_voters();
+  void publish_contact();
   void deliver_locally(const Report& report);
   aio::Task<> send(std::shared_ptr<Voter> voter, Report report);
 
   const Parts parts_;
   StallMonitor stalls_;
   ReportSink::Outlook outlook_;
+  QuorumContact contact_;
   Waits overdue_fetches_;
   base::DiskActivity disk_;
   std::map<kafka::Endpoint, std::shared_ptr<Voter>> voters_;

@@ -89,6 +89,15 @@ struct MetadataConfig : base::ConfigSection {
       {.min = 1},
       Update::kReadOnly,
       "How often the controller checks for leaderless partitions that allow an unclean leader election."};
+  Key<std::int32_t> unclean_recovery_timeout_ms{
+      this,
+      "penstock.unclean.recovery.timeout.ms",
+      30'000,
+      {.min = 0},
+      Update::kReadOnly,
+      "How long the controller waits for all replicas to report their logs when no replica is known to have "
+      "every committed record. It waits ten times as long for a broker that is still starting. With 0, it "
+      "elects the last known leader at once, as Kafka does."};
   Key<std::vector<std::string>> controller_listener_names{
       this, "controller.listener.names", {},
       {},   Update::kReadOnly,           "The names of the listeners that controllers use."};

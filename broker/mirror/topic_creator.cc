@@ -21,8 +21,7 @@ namespace {
 std::unexpected<base::Error> topic_in_use(std::string_view why) {
   return base::fail(
       base::Errc::kAlreadyExists,
-      fmt::format("this cluster has a topic of that name that {}. Delete it, or exclude it from the mirror",
-                  why));
+      fmt::format("this cluster has a topic of that name that {}. Exclude it from the mirror", why));
 }
 
 }  // namespace

@@ -164,7 +164,7 @@ aio::Task<base::Result<>> TopicSync::follow(Round& round, const LocalTopic& loca
                                             const SourceTopic& source) {
   if (local.stage == Stage::kPromoted)
     co_return base::fail(base::Errc::kAlreadyExists,
-                         "it was promoted from another source. Delete it, or exclude it from the mirror");
+                         "it was promoted from another source. Exclude it from the mirror");
   if (local.stop) co_return base::Result<>{};
   if (source.error == kafka::ErrorCode::kUnknownTopicOrPartition)
     co_return co_await stop_if_confirmed(local, {"SourceTopicDeleted", "the source's topic was deleted"});

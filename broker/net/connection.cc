@@ -1,6 +1,7 @@
 #include "broker/net/connection.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "broker/net/logger.h"
@@ -108,9 +109,11 @@ void Connection::timed(Work work) {
 void Connection::close() {
   if (std::exchange(is_closed_, true)) return;
   const auto self = shared_from_this();
+  if (is_reset_wanted_) channel_->abort();
   channel_->close();
   reactor_.cancel(manners_.login);
   reactor_.cancel(manners_.mute);
+  reactor_.cancel(linger_timer_);
   held_.reset();
   session_.node_place.reset();
   pass_ = {};
@@ -130,6 +133,7 @@ void Connection::arm_read() {
   is_read_armed_ = true;
   channel_->wait_readable([self = shared_from_this()] {
     self->is_read_armed_ = false;
+    if (self->linger_timer_ != aio::TimerId::kNone) return self->discard_input();
     self->await_login();
     self->timed([&] { self->read_ready(); });
   });
@@ -316,8 +320,10 @@ aio::Task<> Connection::run_request(std::shared_ptr<Connection> self, std::uint6
 
 void Connection::complete(std::uint64_t sequence, Response response) {
   if (is_closed_) return;
+  is_reset_wanted_ = is_reset_wanted_ || response.must_reset;
   lift_limits();
   if (response.throttle > base::Duration::zero()) mute(response.throttle);
+  is_ending_ = is_ending_ || response.is_last;
   Slot& done = slots_[static_cast<std::size_t>(sequence - first_sequence_)];
   done.response = std::move(response);
   if (done.times.weight > 0) done.times.ready = reactor_.now();
@@ -366,7 +372,29 @@ void Connection::flush() {
   }
   if (is_closed_ || !out_.is_empty()) return;
   if (pass_.request && *pass_.request < first_sequence_) pass_ = {};
-  if (close_after_out_) close();
+  if (close_after_out_) return close();
+  if (is_ending_ && slots_.empty() && linger_timer_ == aio::TimerId::kNone) linger();
+}
+
+// Closing a socket with unread requests would reset it, and the client could lose responses that it has not
+// read.
+void Connection::linger() {
+  pass_ = {};
+  channel_->shut_down_writes();
+  linger_timer_ = reactor_.call_after(kLingerMax, [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->close();
+  });
+  if (!is_read_armed_) discard_input();
+}
+
+void Connection::discard_input() {
+  if (is_closed_) return;
+  std::array<std::uint8_t, 16 << 10> discarded;
+  const auto status = channel_->try_read(discarded);
+  if (!status || status->is_closed) return close();
+  auto again = [self = shared_from_this()] { self->discard_input(); };
+  if (status->would_block) return channel_->wait_readable(std::move(again));
+  reactor_.post(std::move(again));
 }
 
 // Writes once. False when it must wait, or when the connection has ended.

@@ -94,6 +94,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   static constexpr base::Duration kPassAloneMax = base::seconds(1);
   // From a stranger's first byte until it has shown who it is.
   static constexpr base::Duration kLoginMax = base::seconds(10);
+  // After the last response, the client has this long to close its end.
+  static constexpr base::Duration kLingerMax = base::seconds(30);
   // Requests started in one turn of the reactor.
   static constexpr std::size_t kRequestsPerTurnMax = 256;
 
@@ -105,7 +107,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   };
 
   bool is_stranger() const { return limits_.strangers_memory && session_.principal.empty(); }
-  bool is_deaf() const { return close_after_out_ || manners_.mute != aio::TimerId::kNone; }
+  bool is_deaf() const { return close_after_out_ || is_ending_ || manners_.mute != aio::TimerId::kNone; }
   void await_login();
   bool greet();
   void lift_limits();
@@ -132,6 +134,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void set_active();
   void send(Slot& slot);
   void flush();
+  void linger();
+  void discard_input();
   bool write_some();
   void fail(const base::Error& error);
 
@@ -168,6 +172,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::optional<base::MonoTime> read_at_;
   UnsentAnswers unsent_;
   bool close_after_out_ = false;
+  bool is_reset_wanted_ = false;
+  bool is_ending_ = false;  // A response with is_last is complete.
+  aio::TimerId linger_timer_ = aio::TimerId::kNone;
 
   bool is_memory_awaited_ = false;
   // The leave to read on until a request is whole, kept until its answer has been written.

@@ -35,6 +35,12 @@ struct Response {
   std::optional<std::uint8_t> kind{};  // Under which its times are counted (request_tally.h), unless its API.
   // For a request about partitions, the lane that owns all of them, if one does. See lane_affinity.h.
   std::optional<std::size_t> partition_lane{};
+  // No later request is started, and the connection ends once the client has read this and all earlier
+  // responses. The client can therefore retry the others without duplicates. REQUIRES: the handler returned
+  // it without suspending.
+  bool is_last = false;
+  // With must_close, the connection ends with a reset, which every client treats as a retriable failure.
+  bool must_reset = false;
 };
 
 class RequestSink {

@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "broker/security/login/mechanisms.h"
+#include "kafka/client_software.h"
 
 namespace penstock::net {
 
@@ -30,7 +31,8 @@ struct Session {
   // While a quota of time applies: how long the reactor has worked for it since the sink last took that away.
   std::optional<base::Duration> busy;
 
-  bool is_java_client = false;  // By what it said in ApiVersions.
+  kafka::ClientSoftware software = kafka::ClientSoftware::kOther;
+  base::MonoTime refresh_prompted_at = base::MonoTime::min();  // See handlers::RefreshPrompts.
 
   bool is_classified = false;  // A request has shown whether the client is a node of the cluster.
   // While this is set, the connection counts against the limit for nodes instead of that for clients.

@@ -30,6 +30,7 @@ health::ReportSink::Outlook HealthService::outlook() const {
     if (const auto at = parts_.channel.find(voter.key.id))
       outlook.other_voters.push_back({at->host, at->port});
   }
+  outlook.other_voters_needed = parts_.raft.voters().size() / 2 + (parts_.raft.is_self_voter() ? 0 : 1);
   outlook.is_alone = parts_.raft.voters().size() == 1 && parts_.raft.is_self_voter() &&
                      image->brokers().size() == 1 && image->broker(self) != nullptr;
   return outlook;

@@ -70,6 +70,7 @@ ControllerOptions controller_options(const MetadataNodeOptions& options,
         base::saturating_seconds(options.config->leader_imbalance_check_seconds());
   }
   controller.unclean_election_interval = timer_interval(options.config->unclean_election_interval_ms());
+  controller.unclean_recovery_timeout = base::milliseconds(options.config->unclean_recovery_timeout_ms());
   controller.stop_wait_max = base::milliseconds(options.config->stop_wait_max_ms());
   controller.quorum = std::move(quorum);
   controller.configs = options.configs;

@@ -25,6 +25,7 @@ class DirectChannel final : public FetchChannel {
   aio::Task<base::Result<kafka::ListOffsetsResponse>> list_offsets(
       kafka::Endpoint leader, kafka::ListOffsetsRequest request) override;
   void interrupt() override;
+  void reconnect() override { interrupt(); }
   void close() override;
 
  private:

@@ -119,6 +119,9 @@ FetchOutcome FetchShare::read_item(std::size_t i, Budget& budget) {
   }
   if (outcome.read.preferred_reader != kafka::kNoNode) {
     outcome.read = redirect(*partition, outcome.read.preferred_reader);
+  } else if (!item.rack.empty() && partition->is_out_of_sync_follower()) {
+    // This error makes a rack-aware consumer return to the leader.
+    outcome.read.error = kafka::ErrorCode::kNotLeaderOrFollower;
   } else {
     outcome.read = partition->read(request);
     if (outcome.read.remote) read_remote(*partition, outcome);

@@ -32,6 +32,8 @@ class FetchChannel {
       kafka::Endpoint leader, kafka::ListOffsetsRequest request) = 0;
   // Abandons the fetch that is waiting, so that the next one can name more partitions.
   virtual void interrupt() = 0;
+  // Abandons the connection, so that the fetch is repeated on a new one.
+  virtual void reconnect() = 0;
   // Announces that no fetch follows before `due`, which is MonoTime::max() if that time is not known.
   virtual void pause(base::MonoTime /*due*/) {}
   virtual void close() = 0;

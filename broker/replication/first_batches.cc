@@ -26,6 +26,12 @@ void RefusedFirstBatches::add(FirstBatch batch, base::MonoTime now) {
   if (expiries_.size() < kEntriesMax) expiries_.insert_or_assign(std::move(batch), now + kLifetime);
 }
 
+bool knows_producer(Partition& partition, base::ByteSpan records) {
+  const auto batch = kafka::RecordBatchView::parse_header(records);
+  return batch && std::ranges::count(partition.log().producers(), batch->producer_id(),
+                                     &storage::ActiveProducer::id) > 0;
+}
+
 bool RefusedFirstBatches::would_overtake(base::ByteSpan records, Partition& partition, base::MonoTime now) {
   expire(now);
   const auto batch = kafka::RecordBatchView::parse_header(records);
@@ -37,10 +43,7 @@ bool RefusedFirstBatches::would_overtake(base::ByteSpan records, Partition& part
   if (!expiries_.contains(by_id) && !expiries_.contains(by_name)) return false;
   if (batch->base_sequence() == 0) return false;
   // The first batch may have arrived since, here or at another leader.
-  const auto is_producer = [&](const storage::ActiveProducer& known) {
-    return known.id == by_id.producer_id;
-  };
-  if (std::ranges::none_of(partition.log().producers(), is_producer)) return true;
+  if (!knows_producer(partition, records)) return true;
   expiries_.erase(by_id);
   expiries_.erase(by_name);
   return false;

@@ -36,6 +36,9 @@ struct FirstBatch {
   friend auto operator<=>(const FirstBatch&, const FirstBatch&) = default;
 };
 
+// Returns whether the partition has state for the producer of the first batch, and so checks its sequences.
+bool knows_producer(Partition& partition, base::ByteSpan records);
+
 class RefusedFirstBatches {
  public:
   static constexpr std::size_t kEntriesMax = 1'024;

@@ -24,6 +24,13 @@ base::Counter first_fetches(
     "penstock_followers_served_total",
     "Followers that began to fetch a partition led by this broker, counted once per leader epoch.");
 
+// A broker on probation may have stopped fetching, and must then not hold the high watermark back for long.
+base::Duration joining_lag_max(NodeId id, base::Duration lag_max, const Peers* peers) {
+  constexpr base::Duration kProbationLagMax = base::seconds(1);
+  const Peer* peer = peers == nullptr ? nullptr : peers->find(id);
+  return peer != nullptr && peer->is_on_probation ? std::min(lag_max, kProbationLagMax) : lag_max;
+}
+
 void count_change(const std::vector<NodeId>& before, const std::vector<NodeId>& after) {
   if (after.size() < before.size()) shrinks.add();
   if (after.size() > before.size()) expands.add();
@@ -118,9 +125,10 @@ std::optional<Offset> IsrState::committed(Offset leader_end_offset, std::int32_t
     if (follower.end_offset >= committed) continue;
     // One that is about to join: without it the high watermark could pass what it lacks while it joins, and
     // it would never be in sync.
-    const bool counts = follower.is_in_sync || follower.is_joining ||
-                        (is_caught_up(follower, leader_end_offset, now, lag_max) &&
-                         is_eligible(follower, min_insync_replicas, peers));
+    const bool counts =
+        follower.is_in_sync || follower.is_joining ||
+        (is_caught_up(follower, leader_end_offset, now, joining_lag_max(follower.id, lag_max, peers)) &&
+         is_eligible(follower, min_insync_replicas, peers));
     if (counts) committed = follower.end_offset;
   }
   return committed;
@@ -198,6 +206,18 @@ Offset IsrState::lowest_fetch_offset(base::MonoTime now, base::Duration window) 
       lowest = std::min(lowest, follower.end_offset);
   }
   return lowest;
+}
+
+IsrState::FollowerCounts IsrState::count_followers(base::MonoTime since,
+                                                   std::int32_t min_insync_replicas) const {
+  FollowerCounts counts;
+  for (const Follower& follower : followers_) {
+    if (!follower.is_in_sync && has_enough(min_insync_replicas)) continue;
+    ++counts.total;
+    // Before its first fetch, a follower counts as caught up at the start of the leader epoch.
+    if (std::max(follower.fetched_at, follower.caught_up_at) < since) ++counts.silent;
+  }
+  return counts;
 }
 
 std::vector<IsrState::Reader> IsrState::readers_at(Offset offset) const {

@@ -79,6 +79,13 @@ class IsrState {
   kafka::Offset low_watermark(kafka::Offset own_start, const Peers* peers) const;
   // Returns the lowest fetch offset of the followers that have fetched within `window`, or INT64_MAX.
   kafka::Offset lowest_fetch_offset(base::MonoTime now, base::Duration window) const;
+  struct FollowerCounts {
+    std::int32_t total = 0;
+    std::int32_t silent = 0;  // These have not fetched since the given time.
+  };
+  // Counts the followers that could become the leader: those in the ISR, or all while the ISR is below its
+  // minimum, because they may then be eligible leader replicas.
+  FollowerCounts count_followers(base::MonoTime since, std::int32_t min_insync_replicas = 1) const;
 
  private:
   struct Follower {

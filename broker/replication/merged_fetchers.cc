@@ -25,6 +25,9 @@ class MergedFetchers::Channel final : public FetchChannel {
   void interrupt() override {
     send([id = id_](MergedFetcher& fetcher) { fetcher.cancel(id); });
   }
+  void reconnect() override {
+    send([](MergedFetcher& fetcher) { fetcher.channel().reconnect(); });
+  }
   void pause(base::MonoTime due) override {
     if (!std::exchange(is_paused_, true))
       send([id = id_, due](MergedFetcher& fetcher) { fetcher.pause(id, due); });

@@ -116,6 +116,8 @@ void Partition::follow(const LocalReplica& replica) {
   const Role role = has_leader ? Role::kFollower : Role::kOffline;
   partition_epoch_ = replica.partition_epoch;
   is_dispensable_ = replica.is_dispensable;
+  const bool was_in_isr = std::exchange(is_listed_in_isr_, std::ranges::count(replica.isr, self_) > 0);
+  if (was_in_isr && is_out_of_sync_follower()) notify_all();
   if (role == role_ && replica.leader == leader_ && replica.leader_epoch == leader_epoch_) return;
   resign(role, replica.leader, replica.leader_epoch);
   // An epoch that was led here without a record is not where this log agrees with another; drops nothing

@@ -199,6 +199,9 @@ class Partition {
   // KIP-392: the replica in `rack` that a consumer should read `offset` from; none when that is this one.
   kafka::NodeId preferred_reader(std::string_view rack, kafka::Offset offset) const;
 
+  // Returns whether this replica follows a leader without being in the ISR.
+  bool is_out_of_sync_follower() const { return role_ == Role::kFollower && !is_listed_in_isr_; }
+
   // --- Following (partition_follow.cc) -------------------------------------------------------------------
   // REQUIRES, all: role() is kFollower. ERRORS: kIo, after which the partition is offline.
   FollowerPosition position() const;
@@ -310,7 +313,8 @@ class Partition {
   kafka::Offset end_looked_at_ = kafka::kNoOffset;        // By the last look_after_idle().
   bool has_coordinator_ = false;                          // Or had one.
   bool is_truncation_unsaved_ = false;
-  bool is_dispensable_ = false;  // This is LocalReplica::is_dispensable, while it is a follower.
+  bool is_dispensable_ = false;    // This is LocalReplica::is_dispensable, while it is a follower.
+  bool is_listed_in_isr_ = false;  // This is valid while it is a follower.
   bool is_retention_paused_ = false;
   bool was_retention_skipped_ = false;
   std::optional<kafka::Offset> flush_gate_;       // The high watermark must not pass it.

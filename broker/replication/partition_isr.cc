@@ -103,7 +103,9 @@ NodeId Partition::preferred_reader(std::string_view rack, Offset offset) const {
   if (is_near(self_)) return kafka::kNoNode;
   IsrState::Reader best{.id = kafka::kNoNode, .end_offset = kafka::kNoOffset};
   for (const IsrState::Reader& reader : isr_.readers_at(offset)) {
-    if (is_near(reader.id) && reader.end_offset > best.end_offset) best = reader;
+    // A faulty broker can still be in an ISR that needs it.
+    if (!is_near(reader.id) || peers_->find(reader.id)->demotion_isr_min) continue;
+    if (reader.end_offset > best.end_offset) best = reader;
   }
   return best.id;
 }

@@ -7,6 +7,7 @@
 #include "base/aio/sleep.h"
 #include "broker/replication/commit_wait.h"
 #include "broker/replication/disk_reads.h"
+#include "broker/replication/leader_lease.h"
 #include "broker/replication/offset_search.h"
 #include "broker/storage/truncation.h"
 
@@ -182,6 +183,8 @@ void PartitionSet::append_item(Produce& produce, std::size_t i) {
   AppendOutcome& outcome = produce.outcomes[i];
   Partition* partition = find_to_append(item.key, outcome);
   if (partition == nullptr) return note_if_retriable(item, outcome);
+  const base::MonoTime now = reactor_.now();
+  if (refuse_for_retry(*partition, item, produce.batch, now, outcome)) return;
   AppendRequest request = request_of(produce.batch, item);
   request.quick_bytes_max = late_appends_.quick_bytes();
   outcome.takes_long = late_appends_.is_before(client, item.key);
@@ -191,7 +194,7 @@ void PartitionSet::append_item(Produce& produce, std::size_t i) {
       partition->begin_shared_write();
       unwritten_.push_back({.partition = partition, .produce = &produce, .item = i});
     }
-    outcome = partition->append(request, decompressor_, reactor_.now(), reactor_.wall_ms());
+    outcome = partition->append(request, decompressor_, now, reactor_.wall_ms());
     note_if_retriable(item, outcome);
     late_appends_.unpacked(outcome.unpacked_bytes);
   }
@@ -219,6 +222,21 @@ bool PartitionSet::refuse_overtaking(Partition& partition, const ProduceItem& it
   }
   outcome.error = ErrorCode::kNotLeaderOrFollower;
   outcome.message = "The producer's first batch for this partition was refused and must be retried first.";
+  return true;
+}
+
+bool PartitionSet::refuse_for_retry(Partition& partition, const ProduceItem& item, const ProduceBatch& batch,
+                                    base::MonoTime now, AppendOutcome& outcome) {
+  if (partition.role() != Role::kLeader) return false;
+  if (lease_ != nullptr &&
+      !lease_->may_append(partition.isr_state(), partition.config().min_insync_replicas, batch.acks, now)) {
+    outcome.message =
+        "In-sync replicas have stopped fetching from this broker, so it may no longer be the leader.";
+  } else if (!batch.is_retry_wanted || !knows_producer(partition, item.records)) {
+    return false;
+  }
+  outcome.error = ErrorCode::kNotLeaderOrFollower;
+  note_if_retriable(item, outcome);
   return true;
 }
 

@@ -50,9 +50,12 @@ struct ProduceBatch {
   std::uint64_t client = 0;           // What one sends to a partition is appended in order.
   std::shared_ptr<const ProducingTransaction> transaction{};  // Null: no batch is transactional.
   bool may_gather = true;  // It may wait for other requests, to share their writes.
+  // If this is set, a batch gets a retriable error where its producer's later batches cannot overtake it.
+  bool is_retry_wanted = false;
 };
 
 class CommitWaits;
+class LeaderLease;
 class RemoteTier;
 struct DiskReads;
 
@@ -153,6 +156,8 @@ class PartitionSet {
   // Null: nothing is throttled. Outlives this.
   void set_quotas(ReplicationQuotas* quotas) { quotas_ = quotas; }
   ReplicationQuotas* quotas() { return quotas_; }
+  // The lease outlives this. Without one, a leader always appends.
+  void set_lease(const LeaderLease* lease) { lease_ = lease; }
   // Null: no transaction begins here. Outlives this.
   void set_verification_terms(const VerificationTerms* terms) { verifications_.set_terms(terms); }
   // Null: any number of reads may wait for the disk at once. Outlives this.
@@ -193,6 +198,9 @@ class PartitionSet {
   void note_if_retriable(const ProduceItem& item, const AppendOutcome& outcome);
   // Refuses the item, with a retriable error, if it would overtake its producer's first batch.
   bool refuse_overtaking(Partition& partition, const ProduceItem& item, AppendOutcome& outcome);
+  // Refuses the item, with a retriable error, if that is wanted or another broker may have become the leader.
+  bool refuse_for_retry(Partition& partition, const ProduceItem& item, const ProduceBatch& batch,
+                        base::MonoTime now, AppendOutcome& outcome);
   // What an append of a client leaves to be waited for and to be done.
   void follow_up(Partition& partition, std::int16_t acks, AppendOutcome& outcome, CommitWaits& waits);
   // Checks beside the reactor, then appends.
@@ -207,6 +215,7 @@ class PartitionSet {
   PeersPtr peers_;
   SendProposal send_proposal_;
   ReplicationQuotas* quotas_ = nullptr;
+  const LeaderLease* lease_ = nullptr;
   DiskReads* disk_reads_ = nullptr;
   RemoteTier* remote_tier_ = nullptr;
   bool is_full_ = false;

@@ -21,9 +21,10 @@ struct Peer {
   std::string host;        // On the listener that brokers use among themselves.
   std::uint16_t port = 0;
   std::optional<std::string> rack;
-  // This is set while the broker is demoted. It then joins only an ISR that is smaller than this or than
-  // min.insync.replicas.
+  // This is set while the broker is demoted and faulty. It then joins only an ISR that is smaller than this
+  // or than min.insync.replicas.
   std::optional<std::int32_t> demotion_isr_min{};
+  bool is_on_probation = false;
 
   friend bool operator==(const Peer&, const Peer&) = default;
 };

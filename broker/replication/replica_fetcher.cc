@@ -32,6 +32,12 @@ base::Duration ReplicaFetcher::overdue() const {
   return std::max(waited - base::milliseconds(parts_.options.wait_max_ms), base::Duration());
 }
 
+void ReplicaFetcher::reconnect_if_overdue() {
+  if (overdue() == base::Duration::zero()) return;
+  unanswered_since_ = reactor().now();
+  if (is_in_flight_) channel_->reconnect();
+}
+
 void ReplicaFetcher::add(const PartitionKey& key, std::string topic, kafka::LeaderEpoch epoch) {
   if (!state_.add(key, std::move(topic), epoch)) return;
   if (is_in_flight_) interrupt_soon();

@@ -46,6 +46,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   void wake();
   // Returns for how long the leader has failed to respond, beyond the time that a fetch may wait.
   base::Duration overdue() const;
+  void reconnect_if_overdue();
 
  private:
   static aio::Task<> run(std::shared_ptr<ReplicaFetcher> self);

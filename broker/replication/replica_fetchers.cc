@@ -79,6 +79,11 @@ std::map<kafka::NodeId, base::Duration> ReplicaFetchers::overdue() const {
   return waits;
 }
 
+void ReplicaFetchers::reconnect_if_overdue(kafka::NodeId leader) {
+  if (const auto found = fetchers_.find(leader); found != fetchers_.end())
+    found->second->reconnect_if_overdue();
+}
+
 void ReplicaFetchers::stop() {
   is_stopped_ = true;
   for (const auto& [leader, fetcher] : fetchers_) fetcher->stop();

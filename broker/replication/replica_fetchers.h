@@ -31,6 +31,7 @@ class ReplicaFetchers {
   void stop();
   // Returns ReplicaFetcher::overdue() for each leader.
   std::map<kafka::NodeId, base::Duration> overdue() const;
+  void reconnect_if_overdue(kafka::NodeId leader);
   std::size_t size() const { return fetchers_.size(); }
 
  private:

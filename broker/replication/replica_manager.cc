@@ -105,6 +105,7 @@ ReplicaManager::ReplicaManager(kafka::NodeId self, const ReplicationConfig& conf
   for (aio::Reactor* reactor : reactors) {
     shards_.push_back(std::make_unique<Shard>(*reactor));
     shards_.back()->set.set_quotas(&quotas_);
+    shards_.back()->set.set_lease(&lease_);
     shards_.back()->set.set_disk_reads(&disk_reads_);
     shards_.back()->set.set_verification_terms(&verification_terms_);
     shards_.back()->set.on_disk_failure([this](const base::Error& error) { fail(error); });

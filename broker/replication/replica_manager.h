@@ -27,6 +27,7 @@
 #include "broker/replication/config.h"
 #include "broker/replication/disk_reads.h"
 #include "broker/replication/isr_mailbox.h"
+#include "broker/replication/leader_lease.h"
 #include "broker/replication/partition_set.h"
 #include "broker/replication/types.h"
 #include "broker/storage/log_config.h"
@@ -177,6 +178,10 @@ class ReplicaManager {
   // Returns for how long each leader has failed to respond to the fetches of a reactor. Call it on that
   // reactor.
   std::map<kafka::NodeId, base::Duration> overdue_fetches(std::size_t owner) const;
+  // Replaces the connections on which that leader's responses are overdue. After a network outage, TCP can
+  // take as long again to retransmit. Any thread may call it.
+  void reconnect_overdue_fetchers(kafka::NodeId leader);
+  LeaderLease& lease() { return lease_; }
   // How many of them may wait for the disk at once.
   DiskReads& disk_reads() { return disk_reads_; }
 
@@ -239,6 +244,7 @@ class ReplicaManager {
   std::shared_ptr<storage::TailCacheBudget> tail_cache_budget_;
   std::shared_ptr<storage::SegmentCache> segment_cache_;  // Of old segments that are read.
   ReplicationQuotas quotas_;
+  LeaderLease lease_;
   DiskReads disk_reads_;
   VerificationTerms verification_terms_;
   std::vector<std::unique_ptr<Shard>> shards_;

@@ -217,6 +217,14 @@ std::map<kafka::NodeId, base::Duration> ReplicaManager::overdue_fetches(std::siz
   return shard.fetchers ? shard.fetchers->overdue() : std::map<kafka::NodeId, base::Duration>();
 }
 
+void ReplicaManager::reconnect_overdue_fetchers(kafka::NodeId leader) {
+  for (const std::unique_ptr<Shard>& shard : shards_) {
+    shard->reactor->post([&fetchers = shard->fetchers, leader] {
+      if (fetchers) fetchers->reconnect_if_overdue(leader);
+    });
+  }
+}
+
 aio::Task<> ReplicaManager::apply_retention(aio::Reactor& home) {
   if (!is_present_known_) co_return;
   for (const std::unique_ptr<Shard>& shard : shards_) {

@@ -15,10 +15,12 @@
 #include "cli/framework/refuse.h"
 #include "cli/framework/time_text.h"
 #include "cli/framework/words.h"
+#include "cli/home/location.h"
 #include "cli/kube/backup_session.h"
 #include "cli/kube/backup_tables.h"
 #include "cli/kube/manifests.h"
 #include "kafka/backup/manifest.h"
+#include "operator/doctor/rules/words.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/resources/object_storage.h"
 
@@ -196,6 +198,10 @@ Task<Result<int>> run_and_print(BackupSession& session, Format format, JobReques
   session.clear_progress();
   if (request.suspends_retention && outcome.state == Outcome::State::kCompleted) {
     request.program = program_name();
+    // In a shell without this variable, the command would select another cluster.
+    if (session.uses_kubernetes() && !session.options().has("kubeconfig") && !configured_home().empty())
+      request.program =
+          fmt::format("PENSTOCK_HOME={} {}", diagnosis::shell_word(configured_home()), request.program);
     CO_TRY_ASSIGN(request.target_options, co_await restored_cluster_options(session, outcome.cluster));
   }
   const int status = backups::exit_status(outcome);

@@ -120,8 +120,9 @@ Task<Result<Answer>> follow_promotion(Asked asked, mirror::PromotionRule rule) {
                                          base::seconds(wait_s.value_or(kPromotionWaitSeconds)), is_done));
   Answer answer = mirror_answer(status);
   if (has_read_only_topics(status, rule)) {
-    answer.hint = fmt::format("The request stays in effect. To withdraw it, run {}.",
-                              command_line("mirror promote " + status.name + " --cancel"));
+    answer.hint =
+        fmt::format("The request stays in effect. To withdraw all promotions of this mirror, run {}.",
+                    command_line("mirror promote " + status.name + " --cancel"));
     if (wait_s != 0)
       answer.failures.emplace_back(base::Errc::kConflict, "the promotion has not completed yet");
     co_return answer;

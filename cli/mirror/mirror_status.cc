@@ -172,10 +172,9 @@ Answer mirror_answer(const MirrorStatus& status) {
   if (!state.topics.empty()) answer.text += "\n" + table.text();
   answer.text += mirror_notes(status);
   if (status.revision.empty()) {
-    answer.hint = fmt::format(
-        "The mirror was deleted, and its topics are still read-only. Create it again, delete the topics, or "
-        "run {}.",
-        command_line("mirror promote " + status.name + " --all --failover"));
+    answer.hint =
+        fmt::format("The mirror was deleted, and its topics are still read-only. Create it again, or run {}.",
+                    command_line("mirror promote " + status.name + " --all --failover"));
   }
   return answer;
 }

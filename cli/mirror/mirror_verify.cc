@@ -95,6 +95,22 @@ aio::Task<base::Result<mirror::Comparison>> compare_topic(kafka::AdminClient& so
   co_return total;
 }
 
+// The mirror's state lacks the topics that the source has created while it was paused, or since its last
+// check.
+aio::Task<base::Result<mirror::MirrorState>> with_selected_topics(kafka::AdminClient& source,
+                                                                  const MirrorStatus& status) {
+  mirror::MirrorState state = status.state;
+  kafka::MetadataRequest request;
+  request.topics.reset();
+  CO_TRY_ASSIGN(const auto all, co_await source.metadata(std::move(request)));
+  for (const auto& topic : all.topics) {
+    const std::string name = topic.name.value_or("");
+    if (status.spec && status.spec->selects(name) && !state.topics.contains(name))
+      state.topics[name].phase = mirror::kNotMirrored;
+  }
+  co_return state;
+}
+
 aio::Task<base::Result<Answer>> compare_topics(Asked asked, kafka::AdminClient& source,
                                                const MirrorStatus& status) {
   CO_TRY_ASSIGN(const auto last, asked.options.number("last", 1, INT64_MAX));
@@ -110,7 +126,8 @@ aio::Task<base::Result<Answer>> compare_topics(Asked asked, kafka::AdminClient& 
       asked.options.has("topic") ? patterns_of(asked.options, "topic") : mirror::Patterns{"*"};
   Answer answer{.json = {{"topics", nlohmann::json::object()}}};
   Columns table({"TOPIC", "RESULT", "EQUAL", "COMPACTED ON ONE SIDE", "NOT COPIED", "NOT COMPARED"});
-  for (const auto& [name, state] : status.state.topics) {
+  CO_TRY_ASSIGN(const mirror::MirrorState selected, co_await with_selected_topics(source, status));
+  for (const auto& [name, state] : selected.topics) {
     if (!mirror::matches_any(patterns, name)) continue;
     const bool has_copy = state.phase != mirror::kNotMirrored;
     base::Result<mirror::Comparison> compared = base::fail(base::Errc::kNotFound, "it has no copy");
@@ -132,7 +149,8 @@ aio::Task<base::Result<Answer>> compare_topics(Asked asked, kafka::AdminClient& 
       answer.failures.emplace_back(base::Errc::kCorrupt,
                                    fmt::format("topic {}: {}", name, *found.difference));
   }
-  if (answer.json["topics"].empty()) co_return refuse("no topic of the mirror matches");
+  if (answer.json["topics"].empty())
+    co_return refuse(fmt::format("no topic of the mirror matches {}", fmt::join(patterns, ",")));
   answer.text = table.text();
   co_return answer;
 }

@@ -48,8 +48,8 @@ StoreFactory StoreFactory::without_prefix() const {
 
 std::unique_ptr<objects::ObjectStore> StoreFactory::open(aio::Reactor& reactor, aio::Transport& transport,
                                                          base::Disk& disk, base::Random& random) const {
-  if (const auto* directory = std::get_if<objects::DirectorySettings>(&settings_.backend))
-    return objects::make_directory_store(reactor, disk, random, directory->path, settings_.prefix);
+  if (directory() != nullptr)
+    return objects::make_directory_store(reactor, disk, random, directory()->path, settings_.prefix);
   const auto choose = [tls = tls_](const std::string&) { return ClientSecurity{.tls = tls}; };
   const auto& s3 = std::get<objects::S3Settings>(settings_.backend);
   const auto https = std::make_shared<HttpsTransports>(reactor, transport, random, choose, s3.proxies);

@@ -24,6 +24,10 @@ class StoreFactory {
   static base::Result<StoreFactory> create(objects::StoreSettings settings, base::Disk& disk);
 
   const std::string& prefix() const { return settings_.prefix; }
+  // Returns null unless the store is a directory.
+  const objects::DirectorySettings* directory() const {
+    return std::get_if<objects::DirectorySettings>(&settings_.backend);
+  }
   // Returns a factory for the whole bucket or directory.
   StoreFactory without_prefix() const;
 

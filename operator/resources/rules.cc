@@ -28,6 +28,7 @@ bool starts_with_one_of(std::string_view key, std::initializer_list<std::string_
 // Returns whether `key` is one of Penstock's own configs that neither the operator nor a backup sets.
 bool is_tuning_config(std::string_view key) {
   return is_one_of(key, {"penstock.disk.reserve.bytes",
+                         "penstock.failover.client.refresh.enable",
                          "penstock.failover.disk.timeout.ms",
                          "penstock.failover.probation.ms",
                          "penstock.failover.silence.timeout.ms",
@@ -49,7 +50,8 @@ bool is_tuning_config(std::string_view key) {
                          "penstock.share.retry.backoff.max.ms",
                          "penstock.share.retry.backoff.ms",
                          "penstock.stop.wait.max.ms",
-                         "penstock.tail.cache.bytes.max"});
+                         "penstock.tail.cache.bytes.max",
+                         "penstock.unclean.recovery.timeout.ms"});
 }
 
 bool min_isr_fits(const Json& self, int default_factor) {

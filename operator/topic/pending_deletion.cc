@@ -40,8 +40,7 @@ DeletionDecision decide_deletion(const resources::DeletedTopic& mark, const Topi
   if (!owner.empty() && owner != config_or_empty(mark.config, kafka::kReadOnlyConfig))
     return {kCancel, "it is read-only for a restore"};
   if (contents_revision(live->configs) != mark.contents_revision)
-    return {kCancel,
-            "it was restored or promoted, and its KafkaTopic had not recorded that before it was deleted"};
+    return {kCancel, "it was restored or promoted after its KafkaTopic was last reconciled"};
   return {kDelete};
 }
 

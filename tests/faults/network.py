@@ -6,10 +6,12 @@ or drops it, or delays it. (The kernel's netem is not everywhere; this is slower
 
 Needs root. close() ends the program and takes the namespaces away.
 """
+import contextlib
 import ctypes
 import dataclasses
 import fcntl
 import heapq
+import itertools
 import multiprocessing
 import os
 import random
@@ -96,6 +98,15 @@ class Network:
         """Replaces all rules: {(from, to): Rule}."""
         self._orders.send(rules)
         self._orders.recv()
+
+    @contextlib.contextmanager
+    def cut(self, pairs):
+        """Drops all packets between the two nodes of each pair."""
+        self.rules({ends: Rule(drop=1.0) for pair in pairs for ends in itertools.permutations(pair)})
+        try:
+            yield
+        finally:
+            self.heal()
 
     def heal(self):
         self.rules({})

@@ -7,12 +7,12 @@ HUNG_MS = 3_600_000
 
 
 class SlowDisk:
-    """Create it before the node starts."""
+    """Create it before the node starts. `directory` is the data directory by default."""
 
-    def __init__(self, node):
+    def __init__(self, node, directory=None):
         source = ROOT / "tests" / "faults" / "write_shim.c"
         library = built("write_shim.so", [source], ["clang-19", "-O1", "-shared", "-fPIC", source])
-        self.data = node.data
+        self.data = directory or node.data
         self.control = node.directory / "write-delay"
         node.environment = {"LD_PRELOAD": str(library), "FAULT_WRITE_CONTROL": str(self.control)}
 

@@ -343,6 +343,17 @@ void SimNetwork::heal() {
   pump_all();
 }
 
+void SimNetwork::heal_with_backoff() {
+  for (const auto& weak : ends_) {
+    const auto end = weak.lock();
+    if (!end || end->out.empty()) continue;
+    base::MonoTime& due = end->out.front().due;
+    for (base::Duration interval = base::milliseconds(200); due < scheduler_.now(); interval *= 2)
+      due += interval;
+  }
+  heal();
+}
+
 void SimNetwork::end_process(const std::string& host, bool is_silent) {
   if (is_silent) dark_.insert(host);
   std::erase_if(acceptors_, [&host](const auto& entry) { return entry.first.first == host; });

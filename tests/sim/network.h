@@ -93,6 +93,9 @@ class SimNetwork {
   // Nothing arrives any more from the one at the other, until heal().
   void cut(const std::string& from, const std::string& to) { cuts_.insert({from, to}); }
   void heal();
+  // As heal(), but bytes that were held back arrive only at their next retransmission, whose interval doubles
+  // as in TCP.
+  void heal_with_backoff();
   bool is_cut(const std::string& from, const std::string& to) const { return cuts_.contains({from, to}); }
 
   // Somebody on the way resets the connections that the one has opened to the other, and refuses new ones in

@@ -1,7 +1,6 @@
 // Brokers fail without crashing: their disks hang or slow down, they freeze, or their followers cannot reach
 // them. Each must be demoted in time, and faults that all brokers share must demote none.
 #include <algorithm>
-#include <functional>
 #include <optional>
 #include <string>
 
@@ -26,8 +25,9 @@ class DemotionScenario {
     cluster_.start_clients();
     int faults = 0;
     for (; faults < kFaults && !cluster_.has_failed(); ++faults) {
-      expect([this] { return cluster_.is_in_sync() && demoted().empty(); }, kPatience,
-             "the cluster recovers");
+      expect_within(
+          cluster_, [this] { return cluster_.is_in_sync() && demoted().empty(); }, kPatience,
+          "the cluster recovers");
       // A broker is compared with the peaks of its peers in the last 30 seconds.
       cluster_.run_for(base::seconds(31) + cluster_.some_time(base::seconds(1)));
       inject((first_fault_ + faults) % kFaults);
@@ -57,12 +57,6 @@ class DemotionScenario {
 
   health::Causes demoted() { return health::demoted_brokers(*cluster_.newest_image()); }
 
-  void expect(const std::function<bool()>& condition, base::Duration limit, const std::string& what) {
-    if (cluster_.run_until(condition, limit) || cluster_.has_failed()) return;
-    const auto ms = std::chrono::duration_cast<base::milliseconds>(limit).count();
-    cluster_.history.violation(fmt::format("this did not happen within {} ms: {}", ms, what));
-  }
-
   // Returns whether every partition has a leader and min.insync.replicas without the broker.
   bool is_relieved(int id) {
     const auto topic = cluster_.newest_image()->topic(cluster_.client->topic_id());
@@ -74,8 +68,9 @@ class DemotionScenario {
 
   void expect_demotion(int id, Cause cause, base::Duration limit) {
     const health::Causes expected{{kafka::NodeId(id), cause}};
-    expect([&] { return demoted() == expected && is_relieved(id); }, limit,
-           fmt::format("broker {} alone is demoted as {}", id, cause_name(cause)));
+    expect_within(
+        cluster_, [&] { return demoted() == expected && is_relieved(id); }, limit,
+        fmt::format("broker {} alone is demoted as {}", id, cause_name(cause)));
     // The fault outlasts the session timeout in about half of the cases.
     const base::Duration rest = cluster_.some_time(base::seconds(15));
     if (cluster_.run_until([&] { return !is_relieved(id); }, rest) && cause != Cause::kUnreachable)
@@ -99,6 +94,8 @@ class DemotionScenario {
     cluster_.host(leader).tell("cannot be reached by its followers");
     cluster_.network.drop_fetches(cluster_.host(leader).name());
     expect_demotion(leader, Cause::kUnreachable, base::seconds(7));
+    if (cluster_.run_until([this] { return demoted().empty(); }, base::seconds(10)))
+      cluster_.history.violation("a broker is restored while its followers still cannot reach it");
   }
 
   void inject(int fault) {

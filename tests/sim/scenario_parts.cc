@@ -5,6 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "base/metrics.h"
 #include "kafka/messages/incremental_alter_configs_request.h"
 #include "kafka/messages/incremental_alter_configs_response.h"
@@ -15,6 +17,13 @@ aio::SimScheduler::Options speed_of(std::uint64_t seed) {
   aio::SimScheduler::Options speed;
   if (seed % 4 == 0) speed.blocking_max = base::milliseconds(200);
   return speed;
+}
+
+void expect_within(Cluster& cluster, const std::function<bool()>& condition, base::Duration limit,
+                   const std::string& what) {
+  if (cluster.run_until(condition, limit) || cluster.has_failed()) return;
+  const auto ms = std::chrono::duration_cast<base::milliseconds>(limit).count();
+  cluster.history.violation(fmt::format("this did not happen within {} ms: {}", ms, what));
 }
 
 aio::Task<> change_config(Client& client, metadata::ResourceType type, std::string resource_name,

@@ -3,6 +3,7 @@
 // Threads: one.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "tests/sim/cluster.h"
@@ -15,6 +16,9 @@ inline constexpr int kRounds = 6;
 // A disk that is quick in most seeds, slow in some.
 aio::SimScheduler::Options speed_of(std::uint64_t seed);
 Outcome outcome_of(Cluster& cluster, int faults);
+// Reports a violation unless the condition becomes true within `limit` of simulated time.
+void expect_within(Cluster& cluster, const std::function<bool()>& condition, base::Duration limit,
+                   const std::string& what);
 // Repeats the request until it succeeds.
 aio::Task<> change_config(Client& client, metadata::ResourceType type, std::string resource_name,
                           std::string name, std::string value);
@@ -35,6 +39,7 @@ Outcome run_growth(std::uint64_t seed);
 Outcome run_load(std::uint64_t seed);
 Outcome run_membership(std::uint64_t seed);
 Outcome run_mirror(std::uint64_t seed);
+Outcome run_outages(std::uint64_t seed);
 Outcome run_refetch(std::uint64_t seed);
 Outcome run_rot(std::uint64_t seed);
 Outcome run_tiered(std::uint64_t seed);

@@ -28,6 +28,7 @@ RUNS_ALL = os.environ.get("PENSTOCK_TEST_ALL") == "1"
 # Parts of the reasons for which CI may skip a test. Installing something cannot remove any of these.
 EXPECTED_REASONS = (
     "a sanitizer's runtime wants to be loaded before everything else",
+    "cutting the network needs root",
     "this kernel takes no such wishes",  # Linux before 6.12 has no per-thread time slices.
     "this kubelet measures no disks",
     "the vptr check of UBSan needs a free file descriptor",

@@ -9,17 +9,25 @@ namespace penstock::metadata {
 
 namespace {
 
+bool is_demoted_as(const ControllerView& view, std::int32_t broker, health::Cause cause) {
+  const auto found = view.demoted.find(kafka::NodeId(broker));
+  return found != view.demoted.end() && found->second == cause;
+}
+
 std::optional<kafka::PartitionChangeRecord> relieve(const ControllerView& view, const Topic& topic,
                                                     const TopicRules& rules, std::int32_t index,
                                                     const Partition& partition) {
   PartitionChange change = view.start_change(topic, rules, index, partition, {.is_clean = true});
-  const auto is_healthy = [&view, may_lead = change.may_lead](std::int32_t id) {
-    return !view.is_demoted(id) && may_lead(id);
+  const bool is_leader_slow = is_demoted_as(view, partition.leader, health::Cause::kDiskSlow);
+  const auto is_healthy = [&view, is_leader_slow, may_lead = change.may_lead](std::int32_t id) {
+    // A slow leader is better than one that its followers may not reach.
+    if (is_leader_slow && is_demoted_as(view, id, health::Cause::kUnreachable)) return false;
+    return !view.is_faulty(id) && may_lead(id);
   };
   if (std::ranges::none_of(partition.isr, is_healthy)) return std::nullopt;
   change.may_lead = is_healthy;
   for (const std::int32_t id : partition.isr) {
-    if (view.is_demoted(id) && std::ssize(change.isr) > rules.isr_size_to_keep()) std::erase(change.isr, id);
+    if (view.is_faulty(id) && std::ssize(change.isr) > rules.isr_size_to_keep()) std::erase(change.isr, id);
   }
   return build_change(std::move(change));
 }
@@ -27,7 +35,7 @@ std::optional<kafka::PartitionChangeRecord> relieve(const ControllerView& view, 
 }  // namespace
 
 std::optional<Record> record_demotions(const ControllerView& view) {
-  std::string text = health::encode_demotions(view.demoted, view.image);
+  std::string text = health::encode_demotions(view.demoted, view.on_probation, view.image);
   if (text == health::stored_demotions(view.image)) return std::nullopt;
   kafka::ConfigRecord record;
   record.resource_type = std::to_underlying(ResourceType::kBroker);

@@ -6,6 +6,7 @@
 #include "broker/controller/decide/decide.h"
 #include "broker/controller/refusals.h"
 #include "broker/controller/request_bounds.h"
+#include "broker/controller/unclean_recovery.h"
 
 namespace penstock::metadata {
 
@@ -35,6 +36,12 @@ Refused elect_leader(const ControllerView& view, const std::string& topic_name, 
   if (is_needless) return refuse(ErrorCode::kElectionNotNeeded);
   auto change = view.start_change(*topic, view.rules_of(topic_name), index, *partition);
   change.election = is_unclean ? Election::kUnclean : Election::kPreferred;
+  if (is_unclean) {
+    change.defers_unclean_election = false;
+    change.revise_unclean_leader = [&](std::int32_t candidate) {
+      return view.recovery.best_replica(view, {topic->id, index}, candidate);
+    };
+  }
   auto record = build_change(std::move(change));
   if (!record) {
     return refuse(is_unclean ? ErrorCode::kEligibleLeadersNotAvailable
@@ -116,6 +123,7 @@ Records elect_uncleanly(const ControllerView& view) {
       const Partition* partition = topic.partition(kafka::PartitionId(i));
       if (partition == nullptr || partition->leader != kNoLeader) continue;
       if (!view.rules_of(topic, defaults).is_unclean_allowed) break;
+      if (UncleanRecovery::applies_to(view, *partition)) continue;
       (void)elect_leader(view, topic.name, i, true, records);  // Nobody is alive: the next round looks again.
     }
   });

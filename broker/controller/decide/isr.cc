@@ -53,10 +53,10 @@ ErrorCode check_isr(const MetadataImage& image, const Partition& partition, cons
   return ErrorCode::kNone;
 }
 
-bool adds_demoted_needlessly(const ControllerView& view, const Topic& topic, const Partition& partition,
-                             const Ask& ask) {
+bool adds_faulty_needlessly(const ControllerView& view, const Topic& topic, const Partition& partition,
+                            const Ask& ask) {
   const auto is_added = [&](std::int32_t id) {
-    return view.is_demoted(id) && !partition.is_in_isr(kafka::NodeId(id));
+    return view.is_faulty(id) && !partition.is_in_isr(kafka::NodeId(id));
   };
   const std::vector<std::int32_t> isr = isr_of(ask);
   return std::ranges::any_of(isr, is_added) && std::ssize(isr) > view.rules_of(topic.name).isr_size_to_keep();
@@ -135,7 +135,7 @@ Decision<kafka::AlterPartitionResponse> decide(const ControllerView& view,
       } else {
         error = check_isr(view.image, *partition, ask, request.broker_id);
       }
-      if (error == ErrorCode::kNone && adds_demoted_needlessly(view, *topic, *partition, ask))
+      if (error == ErrorCode::kNone && adds_faulty_needlessly(view, *topic, *partition, ask))
         error = ErrorCode::kIneligibleReplica;
       if (error == ErrorCode::kNone) {
         auto change = view.start_change(*topic, view.rules_of(topic->name), ask.partition_index, *partition);

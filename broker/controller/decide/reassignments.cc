@@ -49,6 +49,8 @@ Refused cancel_reassignment(const ControllerView& view, const Topic& topic, std:
                         "leader election.",
                         topic.name, index)};
   }
+  // A partition that has a leader must not be left with an ISR of replicas that were removed.
+  if (is_unclean) change.defers_unclean_election = false;
   const auto may_lead = [&](std::int32_t id) { return change.may_lead(id); };
   if (change.isr.empty() && !view.is_elr_enabled() && std::ranges::none_of(change.replicas, may_lead)) {
     change.isr = {change.replicas.front()};  // Without the ELR an ISR is never empty.

@@ -62,6 +62,7 @@ PartitionChange ControllerView::start_change(const Topic& topic, const TopicRule
   change.is_elr_enabled = is_elr_enabled();
   change.min_isr = rules.min_isr;
   if (rules.is_unclean_allowed && !movement.is_clean) change.election = Election::kUnclean;
+  change.defers_unclean_election = options.unclean_recovery_timeout > base::Duration::zero();
   change.lossy_broker = movement.lossy;
   std::erase_if(change.isr, [&](std::int32_t id) { return id == movement.leaving || id == movement.lossy; });
   change.may_lead = [*this, movement, &partition](std::int32_t id) {

@@ -45,6 +45,8 @@ struct ControllerOptions {
   // How often leaderships go back to the preferred replicas; empty when they do not by themselves.
   std::optional<base::Duration> leader_balance_interval{};
   base::Duration unclean_election_interval = base::seconds(300);
+  // If this is zero, unclean elections do not wait for the replicas to report their logs.
+  base::Duration unclean_recovery_timeout{};
   // How long a broker that is told to stop waits for others to be back.
   base::Duration stop_wait_max{};
   // Called to grant a stop or change kraft.version; without it no voters are known.
@@ -81,9 +83,11 @@ struct TopicRules {
   std::int32_t min_isr = 1;
   bool is_unclean_allowed = false;
 
-  // A demoted broker stays in an ISR of this size, and may join a smaller one.
+  // A faulty broker stays in an ISR of this size, and may join a smaller one.
   std::int32_t isr_size_to_keep() const { return std::max(min_isr, health::kDemotionIsrMin); }
 };
+
+class UncleanRecovery;
 
 struct ControllerView {
   const MetadataImage& image;  // With what is decided and not committed yet.
@@ -91,6 +95,8 @@ struct ControllerView {
   const BrokerConfigView& configs;
   const RestingBrokers& resting;
   const health::Causes& demoted;
+  const health::BrokerIds& on_probation;
+  const UncleanRecovery& recovery;
   base::Random& random;  // For new ids, and where placement begins.
 
   bool is_elr_enabled() const;
@@ -99,6 +105,9 @@ struct ControllerView {
   TopicRules rules_of(const Topic& topic, const TopicRules& defaults) const;
   bool is_active(std::int32_t broker) const;
   bool is_demoted(std::int32_t broker) const { return demoted.contains(kafka::NodeId(broker)); }
+  bool is_faulty(std::int32_t broker) const {
+    return is_demoted(broker) && !on_probation.contains(kafka::NodeId(broker));
+  }
   // Whether the directory of the replica is online, as far as its broker has said.
   bool may_host_leader(std::int32_t broker, const Partition& partition) const;
   base::Uuid default_directory(std::int32_t broker) const;

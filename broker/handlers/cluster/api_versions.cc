@@ -55,12 +55,13 @@ aio::Task<ApiVersionsResponse> handle_api_versions(RequestContext& context, ApiV
     response.error_code = kafka::to_wire(kafka::ErrorCode::kInvalidRequest);
     co_return response;
   }
-  context.is_java_client = request.client_software_name == "apache-kafka-java";
+  context.software = kafka::client_software_of(request.client_software_name, request.client_software_version);
   response.error_code = kafka::to_wire(check_addressee(context, request));
   if (response.error_code != 0) co_return response;
   if (is_health_report(context, request)) {
     response.accepts_health_reports = true;
     response.should_disconnect_clients = context.services.health->receive(request.health);
+    response.metadata_offset = context.services.images->current()->last_offset().value();
     co_return response;
   }
   for (const Handler* handler : all_handlers()) {

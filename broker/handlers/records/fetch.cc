@@ -13,6 +13,7 @@
 #include "broker/handlers/access.h"
 #include "broker/handlers/records/fetch_session.h"
 #include "broker/handlers/records/partition_lookup.h"
+#include "broker/handlers/records/refresh_prompts.h"
 #include "broker/handlers/records/replica_waits.h"
 #include "broker/handlers/records/topic_tally.h"
 #include "broker/metadata/image_source.h"
@@ -151,6 +152,7 @@ class Fetch {
 
   aio::Task<FetchResponse> run() {
     context_.is_of_follower = terms_.is_follower() && may_on_cluster(context_, Operation::kClusterAction);
+    prompts_refresh_ = RefreshPrompts::is_due(context_) && RefreshPrompts::take(context_, false);
     aio::CancelToken disconnected = context_.disconnected;
     aio::CancelToken::Registration relay;
     if (&here_ != &context_.reactor) {
@@ -230,6 +232,7 @@ class Fetch {
   // While memory is short, who takes much of it is answered soon; not at once, or it would ask without end.
   // Followers are few, and producers wait for them.
   std::int32_t wait_ms(std::size_t cost) const {
+    if (prompts_refresh_) return 0;
     const base::MemoryBudget* memory = context_.services.fetch_sessions->memory();
     const bool is_short = memory != nullptr && memory->is_half_spent();
     if (!is_short || terms_.is_follower() || cost <= base::MemoryBudget::kSmallBytes)
@@ -295,6 +298,9 @@ class Fetch {
     const PartitionLookup found =
         look_up_partition(*topic.topic, target.partition.partition, context_.services.node_id);
     if (found.error == ErrorCode::kUnknownTopicOrPartition) return found.error;
+    // One error for each topic is enough, and the consumer pauses only that partition.
+    if (prompts_refresh_ && std::exchange(prompted_topic_, found.key.topic_id) != found.key.topic_id)
+      return ErrorCode::kNotLeaderOrFollower;
     items.push_back(item_of(target, found.key));
     return ErrorCode::kNone;
   }
@@ -389,7 +395,8 @@ class Fetch {
       topic->partitions.push_back(std::move(results_[i]));
       // Our racks change without a restart. Java's consumer takes a broker with another rack than it knows
       // for a second one, and floods it with fetches. Without the endpoint it uses the one that it has.
-      if (leaders_[i] >= 0 && context_.api_version >= 16 && !context_.is_java_client) {
+      if (leaders_[i] >= 0 && context_.api_version >= 16 &&
+          context_.software != kafka::ClientSoftware::kJava) {
         add_endpoint(context_, *image_, leaders_[i], response.node_endpoints);
       }
     }
@@ -400,6 +407,8 @@ class Fetch {
   FetchRequest request_;
   const FetchTerms terms_;
   const std::string rack_;
+  bool prompts_refresh_ = false;
+  base::Uuid prompted_topic_;
   FetchContext session_;
   metadata::ImagePtr image_;
   std::optional<std::string_view> readable_;  // Of the image, or of the session's targets.

@@ -15,6 +15,7 @@
 #include "broker/handlers/configs/job_state.h"
 #include "broker/handlers/logger.h"
 #include "broker/handlers/records/partition_lookup.h"
+#include "broker/handlers/records/refresh_prompts.h"
 #include "broker/handlers/records/replica_waits.h"
 #include "broker/handlers/records/topic_tally.h"
 #include "broker/handlers/topic_view.h"
@@ -56,6 +57,16 @@ bool has_transactional_records(const ProduceRequest& request) {
   });
 }
 
+bool has_only_idempotent_batches(const ProduceRequest& request) {
+  return std::ranges::all_of(request.topic_data, [](const auto& topic) {
+    return std::ranges::all_of(topic.partition_data, [](const auto& partition) {
+      if (!partition.records) return false;
+      const auto batch = kafka::RecordBatchView::parse_header(partition.records->bytes);
+      return batch && batch->has_producer_id();
+    });
+  });
+}
+
 // Returns the job that sent a restored append, or nothing for a producer's request.
 std::string_view owner_of(const ProduceRequest& request) {
   if (!request.transactional_id || request.topic_data.empty() || request.topic_data[0].partition_data.empty())
@@ -71,6 +82,12 @@ class Produce {
       : context_(context), request_(std::move(request)), image_(context.services.images->current()) {}
 
   aio::Task<Reply> run() {
+    if (request_.acks != 0 && RefreshPrompts::is_due(context_)) {
+      // Without sequence numbers, only a disconnect keeps the next batch from overtaking the rejected one.
+      const bool closes = !has_only_idempotent_batches(request_);
+      prompts_refresh_ = RefreshPrompts::take(context_, closes);
+      if (prompts_refresh_ && closes) co_return refuse_and_disconnect();
+    }
     if (!is_transaction_allowed()) {
       refuse_all(ErrorCode::kTransactionalIdAuthorizationFailed);
     } else if (!owner_.empty() && !has_cluster_right(context_, Operation::kClusterAction)) {
@@ -114,8 +131,17 @@ class Produce {
                *request_.transactional_id);
   }
 
+  Reply refuse_and_disconnect() {
+    refuse_all(ErrorCode::kNotLeaderOrFollower);
+    count_errors();
+    Reply prompt = reply();
+    prompt.is_last = true;
+    return prompt;
+  }
+
   void prepare() {
     batch_.acks = request_.acks;
+    batch_.is_retry_wanted = prompts_refresh_;
     batch_.may_gather = !context_.is_timed;
     batch_.produce_version = context_.api_version;
     batch_.timeout = base::milliseconds(std::max(request_.timeout_ms, 0));
@@ -220,7 +246,8 @@ class Produce {
 
   void refuse(PartitionResponse& row, ErrorCode error, std::int32_t leader_id, std::int32_t leader_epoch) {
     row.error_code = kafka::to_wire(error);
-    if (context_.api_version < 10 || !tells_leader(error)) return;
+    // A leader hint could take the place of the client's metadata request.
+    if (context_.api_version < 10 || !tells_leader(error) || prompts_refresh_) return;
     row.current_leader = {.leader_id = leader_id, .leader_epoch = leader_epoch};
     add_endpoint(context_, *image_, leader_id, response_.node_endpoints);
   }
@@ -300,6 +327,7 @@ class Produce {
   replication::ProduceBatch batch_;
   std::vector<Row> rows_;  // One per item of the batch.
   std::vector<replication::FirstBatch> refused_;
+  bool prompts_refresh_ = false;
   bool has_several_producers_ = false;
 };
 

@@ -64,7 +64,29 @@ net::Response answer_unknown_api_versions(std::int32_t correlation_id, const han
   return framed(kafka::ApiKey::kApiVersions, 0, correlation_id, std::move(reply));
 }
 
-net::Response closing() { return net::Response{.parts = {}, .must_close = true}; }
+net::Response closing(bool must_reset = false) {
+  return net::Response{.parts = {}, .must_close = true, .must_reset = must_reset};
+}
+
+bool is_node_client_id(const std::optional<std::string>& client_id, handlers::ListenerKind listener) {
+  if (!client_id) return false;
+  std::string_view name = *client_id;
+  for (const std::string_view kind : {"broker-", "raft-client-"}) {
+    if (name.starts_with(kind)) name.remove_prefix(kind.size());
+  }
+  // A broker uses its bare ID only towards controllers. On other listeners, that is a client's choice.
+  if (name == *client_id && listener == handlers::ListenerKind::kBroker) return false;
+  return !name.empty() && name.front() >= '0' && name.front() <= '9';
+}
+
+// Other nodes must be able to reconnect, and the doctor must be able to inspect the broker.
+bool is_served_while_isolated(const net::Session& session, kafka::ApiKey key,
+                              const std::optional<std::string>& client_id) {
+  if (is_node_client_id(client_id, handlers::ListenerKind::kBroker)) return true;
+  return session.software == kafka::ClientSoftware::kPenstock && key != kafka::ApiKey::kProduce &&
+         key != kafka::ApiKey::kFetch && key != kafka::ApiKey::kShareFetch &&
+         key != kafka::ApiKey::kListOffsets;
+}
 
 // Tells the handler where to count. What it returns is to be held until the request has ended.
 std::unique_ptr<handlers::RequestTrace> observe(handlers::RequestContext& context,
@@ -103,7 +125,7 @@ net::Response framed(kafka::ApiKey key, std::int16_t version, std::int32_t corre
   (void)kafka::encode(header, kafka::response_header_version(key, version), head);
   head.patch_int32(0, static_cast<std::int32_t>(head.size() - 4 + size));
 
-  net::Response response;
+  net::Response response{.is_last = reply.is_last};
   if (reply.pieces.empty() && reply.bytes.size() > kCopiedResponseBytesMax) {
     response.parts.push_back(part_of(head.take()));
     response.parts.push_back(part_of(std::move(reply.bytes)));
@@ -136,14 +158,22 @@ bool RequestRouter::is_of_node(base::ByteSpan frame) const {
   base::ByteReader reader(frame);
   const auto header =
       kafka::decode<kafka::RequestHeader>(reader, kafka::request_header_version(handler->key, version));
-  if (!header || !header->client_id) return false;
-  std::string_view name = *header->client_id;
-  for (const std::string_view kind : {"broker-", "raft-client-"}) {
-    if (name.starts_with(kind)) name.remove_prefix(kind.size());
-  }
-  // A broker uses its bare ID only towards controllers. On other listeners, that is a client's choice.
-  if (name == *header->client_id && services_.listener_kind == handlers::ListenerKind::kBroker) return false;
-  return !name.empty() && name.front() >= '0' && name.front() <= '9';
+  return header && is_node_client_id(header->client_id, services_.listener_kind);
+}
+
+std::string_view RequestRouter::why_refused(const net::Session& session, kafka::ApiKey key,
+                                            const std::optional<std::string>& client_id) {
+  if (key == kafka::ApiKey::kWriteTxnMarkers && client_id &&
+      !marker_senders_.admit(
+          {.principal = session.principal, .host = session.peer_host, .client_id = *client_id}, session.id))
+    return "the transaction coordinator now uses a newer connection";
+  if (handlers::is_restoring(services_) && handlers::waits_for_restore(key, client_id))
+    return "the restore has not completed";
+  // ApiVersions is checked after its handler has identified the client.
+  if (is_isolated() && key != kafka::ApiKey::kApiVersions &&
+      !is_served_while_isolated(session, key, client_id))
+    return "this broker is isolated";
+  return {};
 }
 
 aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::Reactor& reactor,
@@ -173,22 +203,11 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
     requests_refused.add();
     co_return closing();
   }
-  if (handler->key == kafka::ApiKey::kWriteTxnMarkers && header->client_id &&
-      !marker_senders_.admit(
-          {.principal = session.principal, .host = session.peer_host, .client_id = *header->client_id},
-          session.id)) {
+  if (const std::string_view why = why_refused(session, handler->key, header->client_id); !why.empty()) {
     requests_refused.add();
-    log.debug(
-        "Closing connection {} from {}: the transaction coordinator now sends WriteTxnMarkers requests on a "
-        "newer connection",
-        session.id, session.peer_host);
-    co_return closing();
-  }
-  if (handlers::is_restoring(services_) && handlers::waits_for_restore(handler->key, header->client_id)) {
-    requests_refused.add();
-    log.debug("Closing connection {} from {}: {} requests are rejected until the restore has completed",
-              session.id, session.peer_host, kafka::api_name(handler->key));
-    co_return closing();
+    log.debug("Closing connection {} from {} on a {} request: {}", session.id, session.peer_host,
+              kafka::api_name(handler->key), why);
+    co_return closing(is_isolated());
   }
   handlers::RequestContext context{.api_key = handler->key,
                                    .api_version = version,
@@ -200,7 +219,8 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
                                    .services = services_,
                                    .disconnected = std::move(disconnected),
                                    .frame = std::move(frame.owner),
-                                   .is_java_client = session.is_java_client,
+                                   .software = session.software,
+                                   .refresh_prompted_at = &session.refresh_prompted_at,
                                    .is_timed = session.busy.has_value()};
   if (handler->is_on(handlers::ListenerKind::kController) &&
       frame.bytes.size() > kControllerRequestBytesMax) {
@@ -223,12 +243,16 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
   const auto trace = observe(context, session);
   handlers::Reply reply = co_await handler->handle(context, reader.rest());
   if (trace) services_.request_log->end(context, header->correlation_id, frame.bytes.size(), reply);
-  if (handler->key == kafka::ApiKey::kApiVersions) session.is_java_client = context.is_java_client;
+  if (handler->key == kafka::ApiKey::kApiVersions) {
+    session.software = context.software;
+    session.refresh_prompted_at = reactor.now();
+    reply.must_close |= is_isolated() && !is_served_while_isolated(session, handler->key, context.client_id);
+  }
   if (!has_quotas) session.busy.reset();
   const auto wait =
       has_quotas ? throttle(*quotas_, session, context, frame.bytes.size(), reply) : base::Duration{};
   if (reply.must_close) requests_refused.add();
-  if (reply.must_close) co_return closing();
+  if (reply.must_close) co_return closing(is_isolated());
   if (reply.is_silent) co_return net::Response{.throttle = wait, .partition_lane = context.partition_lane};
   net::Response response = framed(handler->key, version, header->correlation_id, std::move(reply));
   response.throttle = wait;

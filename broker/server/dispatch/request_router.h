@@ -4,6 +4,7 @@
 // Source: Kafka protocol guide (headers), KIP-482, KIP-511 (ApiVersions with an unknown version).
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -35,9 +36,11 @@ net::Response framed(kafka::ApiKey key, std::int16_t version, std::int32_t corre
 
 class RequestRouter final : public net::RequestSink {
  public:
-  // Both outlive the router. Without `quotas` nobody is throttled.
-  explicit RequestRouter(handlers::Services& services, security::ClientQuotas* quotas = nullptr)
-      : services_(services), quotas_(quotas) {}
+  // All outlive the router. Without `quotas` no client is throttled. While `is_isolated` is set, clients are
+  // disconnected.
+  explicit RequestRouter(handlers::Services& services, security::ClientQuotas* quotas = nullptr,
+                         const std::atomic<bool>* is_isolated = nullptr)
+      : services_(services), quotas_(quotas), is_isolated_(is_isolated) {}
 
   bool is_pipelined(base::ByteSpan frame) const override;
   bool is_of_node(base::ByteSpan frame) const override;
@@ -45,8 +48,14 @@ class RequestRouter final : public net::RequestSink {
                                   net::Frame frame) override;
 
  private:
+  bool is_isolated() const { return is_isolated_ != nullptr && *is_isolated_; }
+  // Returns why the connection is closed instead of serving the request, or an empty string.
+  std::string_view why_refused(const net::Session& session, kafka::ApiKey key,
+                               const std::optional<std::string>& client_id);
+
   handlers::Services& services_;
   security::ClientQuotas* const quotas_;
+  const std::atomic<bool>* const is_isolated_;
   TurnQueue long_requests_;
   MarkerSenders marker_senders_;
 };

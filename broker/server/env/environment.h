@@ -49,6 +49,11 @@ class Environment {
   }
   // For use on `reactor`, one of the above.
   virtual std::unique_ptr<aio::Transport> transport(aio::Reactor& reactor) = 0;
+  // Returns `lane` with blocking threads that serve only the object store in `directory`, and whose calls are
+  // not part of disk_activity(). Call it from one thread at a time.
+  virtual aio::Reactor& for_store_directory(aio::Reactor& lane, const std::string& /*directory*/) {
+    return lane;
+  }
   // Returns a store to use on `reactor` in place of the configured one, or null.
   virtual std::unique_ptr<objects::ObjectStore> object_store(aio::Reactor& /*reactor*/) { return nullptr; }
   // An empty host is every address. `reactors` are the lanes, for which accepting() accepts, or control().

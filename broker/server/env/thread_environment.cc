@@ -6,6 +6,7 @@
 #include <array>
 #include <cerrno>
 #include <cstddef>
+#include <latch>
 #include <utility>
 
 #include <fmt/format.h>
@@ -23,6 +24,20 @@ constexpr std::uint64_t kFileBytes = 16'384;  // For which ext4 makes one inode.
 constexpr std::size_t kQuorumThreads = 4;
 // They resolve the names of voters. With two, one slow lookup does not delay the others.
 constexpr std::size_t kHealthThreads = 2;
+constexpr std::ptrdiff_t kStoreThreads = 8;
+
+std::unique_ptr<aio::BlockingPool> make_store_pool() {
+  auto pool = std::make_unique<aio::BlockingPool>(kStoreThreads);
+  // The latch makes each thread take one of these jobs.
+  const auto marked = std::make_shared<std::latch>(kStoreThreads);
+  for (std::ptrdiff_t i = 0; i < kStoreThreads; ++i) {
+    pool->submit([marked] {
+      base::ignore_disk_calls_of_this_thread();
+      marked->arrive_and_wait();
+    });
+  }
+  return pool;
+}
 }  // namespace
 
 ThreadEnvironment::ThreadEnvironment(std::size_t lanes, std::size_t blocking_threads)
@@ -52,6 +67,13 @@ void ThreadEnvironment::stop() {
   pool_.reset();
   quorum_pool_.reset();
   workers_.clear();
+  store_pools_.clear();
+}
+
+aio::Reactor& ThreadEnvironment::for_store_directory(aio::Reactor& lane, const std::string& directory) {
+  std::unique_ptr<aio::BlockingPool>& pool = store_pools_[directory];
+  if (!pool) pool = make_store_pool();
+  return *store_reactors_.emplace_back(std::make_unique<aio::ReactorWithThreads>(lane, *pool));
 }
 
 // Whatever strangers make them do, most cores are left for those who are in.

@@ -34,6 +34,7 @@ class ThreadEnvironment final : public Environment {
   const std::vector<aio::Reactor*>& lanes() override { return lane_reactors_; }
   std::function<void(aio::Reactor::Work)> workers() override;
   std::unique_ptr<aio::Transport> transport(aio::Reactor& reactor) override;
+  aio::Reactor& for_store_directory(aio::Reactor& lane, const std::string& directory) override;
   std::unique_ptr<net::Acceptor> acceptor(std::string host, std::uint16_t port,
                                           const std::vector<aio::Reactor*>& reactors) override;
   base::Result<std::unique_ptr<net::HttpServer>> serve_http(const std::string& host, std::uint16_t port,
@@ -50,6 +51,8 @@ class ThreadEnvironment final : public Environment {
   std::unique_ptr<aio::BlockingPool> quorum_pool_;
   std::unique_ptr<aio::BlockingPool> health_pool_;
   std::vector<std::unique_ptr<aio::BlockingPool>> workers_;
+  std::map<std::string, std::unique_ptr<aio::BlockingPool>> store_pools_;  // The key is the directory.
+  std::vector<std::unique_ptr<aio::ReactorWithThreads>> store_reactors_;
   aio::TurnWatch turn_watch_;
   aio::ReactorThread control_;
   aio::ReactorWithThreads quorum_;

@@ -26,14 +26,15 @@ replication::PeersPtr peers_of(const metadata::MetadataImage& image, const Viewe
                                const std::string& listener) {
   auto peers = std::make_shared<replication::Peers>();
   const health::Causes demoted = health::demoted_brokers(image);
+  const health::BrokerIds on_probation = health::brokers_on_probation(image);
   for (const auto& [id, broker] : image.brokers()) {
     replication::Peer& peer = peers->brokers[id];
     peer.epoch = broker->epoch;
     peer.is_active = broker->is_active();
     peer.rack = broker->rack;
-    if (demoted.contains(id)) peer.demotion_isr_min = health::kDemotionIsrMin;
-    const metadata::Endpoint* endpoint = broker->endpoint(listener);
-    if (endpoint == nullptr && !broker->listeners.empty()) endpoint = &broker->listeners.front();
+    peer.is_on_probation = on_probation.contains(id);
+    if (demoted.contains(id) && !peer.is_on_probation) peer.demotion_isr_min = health::kDemotionIsrMin;
+    const metadata::Endpoint* endpoint = peer_endpoint(*broker, listener);
     if (endpoint == nullptr) continue;
     peer.host = endpoint->host;
     peer.port = endpoint->port;
@@ -90,6 +91,12 @@ bool look_on(ImageScan& scan, aio::Reactor& reactor) {
 }
 
 }  // namespace
+
+const metadata::Endpoint* peer_endpoint(const metadata::BrokerRegistration& broker,
+                                        const std::string& listener) {
+  const metadata::Endpoint* endpoint = broker.endpoint(listener);
+  return endpoint != nullptr || broker.listeners.empty() ? endpoint : &broker.listeners.front();
+}
 
 void MetadataPublisher::start() {
   subscription_ =
@@ -175,7 +182,8 @@ aio::Task<> MetadataPublisher::apply(ImageUpdate update) {
   const metadata::ImagePtr before = update.before;
   const metadata::ImagePtr after = update.after;
   const bool is_brokers_changed =
-      update.is_brokers_changed || health::demoted_brokers(*before) != health::demoted_brokers(*after);
+      update.is_brokers_changed || health::demoted_brokers(*before) != health::demoted_brokers(*after) ||
+      health::brokers_on_probation(*before) != health::brokers_on_probation(*after);
   ImageScan scan(std::move(update), viewer_, settings_);
   while (!look_on(scan, parts_.reactor)) co_await aio::yield(parts_.reactor);
   if (scan.unreadable())
@@ -185,11 +193,13 @@ aio::Task<> MetadataPublisher::apply(ImageUpdate update) {
   if (is_brokers_changed) {
     changes.peers = peers_of(*after, viewer_, parts_.inter_broker_listener);
   }
+  if (parts_.log_ends != nullptr) parts_.log_ends->before_apply(changes);
   const bool is_any = changes.peers || !changes.hosted.empty() || !changes.removed.empty() ||
                       !changes.configured.empty() || !changes.given_up.is_empty();
   if (is_any || changes.scope == replication::LocalChanges::Scope::kAll) {
     co_await parts_.replicas.apply(parts_.reactor, std::move(changes));
   }
+  if (parts_.log_ends != nullptr) parts_.log_ends->after_apply(*after);
   if (parts_.replica_waits != nullptr) parts_.replica_waits->set_applied(after);
   if (parts_.transaction_version != nullptr)
     *parts_.transaction_version = after->feature_level(metadata::kTransactionVersion);

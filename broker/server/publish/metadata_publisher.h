@@ -29,9 +29,15 @@
 #include "broker/replication/replica_manager.h"
 #include "broker/security/client_quotas.h"
 #include "broker/server/publish/image_scan.h"
+#include "broker/server/publish/log_end_reporter.h"
 #include "broker/server/publish/topic_settings.h"
 
 namespace penstock::server {
+
+// Returns where other brokers connect to `broker`: on `listener`, or else on its first one. It is null if
+// there is none.
+const metadata::Endpoint* peer_endpoint(const metadata::BrokerRegistration& broker,
+                                        const std::string& listener);
 
 class MetadataPublisher {
  public:
@@ -52,6 +58,7 @@ class MetadataPublisher {
     std::string inter_broker_listener;                // Empty: each broker's first.
     security::ClientQuotas* quotas = nullptr;         // Gets those of each image.
     handlers::ReplicaWaits* replica_waits = nullptr;  // Learns of each image that the replicas follow.
+    LogEndReporter* log_ends = nullptr;
     // Receives the broker configs in effect whenever a dynamic one has changed.
     std::function<void(const base::Properties&)> on_broker_configs{};
     // These receive each image before and after the replicas and the coordinators follow it.

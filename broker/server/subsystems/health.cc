@@ -1,16 +1,29 @@
 #include "broker/server/subsystems/health.h"
 
 #include <string>
+#include <utility>
 
 #include <fmt/format.h>
 
+#include "broker/health/limits.h"
+#include "broker/server/env/logger.h"
+#include "broker/server/publish/metadata_publisher.h"
+
 namespace penstock::server {
+
+namespace {
+
+const base::Family broker_isolated(base::Family::kGauge, "penstock_broker_isolated", "",
+                                   "1 while this broker reaches neither the metadata quorum nor the other "
+                                   "replicas, and closes client connections.");
+
+}  // namespace
 
 base::Result<> HealthSubsystem::open() {
   if (node().metadata->health() == nullptr) return {};
   Environment& environment = *node().environment;
   transport_ = security_.transport(environment.health(), Doors::To::kControllers);
-  reporter_ = std::make_unique<health::Reporter>(health::Reporter::Parts{
+  health::Reporter::Parts parts{
       .reactor = environment.health(),
       .transport = *transport_,
       .control = node().control(),
@@ -19,8 +32,73 @@ base::Result<> HealthSubsystem::open() {
       .self = node().id(),
       .overdue_fetches = [this](std::size_t lane) { return node().services.replicas->overdue_fetches(lane); },
       .disk_activity = [&environment] { return environment.disk_activity(); },
-      .disconnect_clients = [this] { listeners_.disconnect_clients(); }});
+      .disconnect_clients = [this] { listeners_.disconnect_clients(); }};
+  if (node().is_broker) add_broker_parts(parts);
+  reporter_ = std::make_unique<health::Reporter>(std::move(parts));
   return {};
+}
+
+void HealthSubsystem::add_broker_parts(health::Reporter::Parts& parts) {
+  replication::ReplicaManager& replicas = *node().services.replicas;
+  broker_transport_ = security_.transport(parts.reactor, Doors::To::kBrokers);
+  prober_ = std::make_unique<health::PeerProber>(health::PeerProber::Parts{
+      .reactor = parts.reactor,
+      .transport = *broker_transport_,
+      .self = node().id(),
+      .on_reached_again = [&replicas](kafka::NodeId broker) { replicas.reconnect_overdue_fetchers(broker); },
+      .on_silent_departure =
+          [this](kafka::NodeId broker) {
+            node().control().post([this, broker] { prompt_clients(broker); });
+          }});
+  parts.prober = prober_.get();
+  parts.applied_offset = [this] { return applied_offset_.load(); };
+  parts.on_contact = [this, &lease = replicas.lease()](const health::QuorumContact& contact) {
+    const base::MonoTime now = node().environment->health().now();
+    lease.renew(contact.confirmed_at(now));
+    if (node().is_ready) isolation_.check_soon(lease.has_expired(now) && !contact.is_quorum_down());
+  };
+  node().services.refresh_prompts = &prompts_;
+  reconfigure(node().properties);
+}
+
+void HealthSubsystem::reconfigure(const base::Properties& in_effect) {
+  replication::ReplicaManager& replicas = *node().services.replicas;
+  replicas.lease().configure(health::limits_of(in_effect).lease,
+                             base::milliseconds(replicas.config().replica_fetch_wait_max_ms()));
+  if (health::HealthConfig config; config.load(in_effect)) prompts_clients_ = config.prompts_clients();
+}
+
+void HealthSubsystem::after_image(const metadata::MetadataImage& image) {
+  applied_offset_ = image.last_offset();
+  // Images from before this process registered describe the past.
+  const metadata::BrokerRegistration* own = image.broker(node().id());
+  if (!prober_ || own == nullptr || own->incarnation_id != node().incarnation_id) return;
+  const health::Causes demoted = health::demoted_brokers(image);
+  const std::string listener = inter_broker_listener(node().server);
+  health::PeerProber::Peers peers;
+  for (const auto& [id, broker] : image.brokers()) {
+    const metadata::Endpoint* endpoint = peer_endpoint(*broker, listener);
+    if (id == node().id() || endpoint == nullptr || broker->in_controlled_shutdown) continue;
+    peers[id] = {.endpoint = {endpoint->host, endpoint->port}, .is_fenced = broker->is_fenced};
+    if (const auto found = demoted.find(id); found != demoted.end()) peers[id].demotion = found->second;
+  }
+  if (peers == peers_) return;
+  peers_ = peers;
+  node().environment->health().post(
+      [this, peers = std::move(peers)]() mutable { prober_->set_peers(std::move(peers)); });
+}
+
+void HealthSubsystem::prompt_clients(kafka::NodeId silent) {
+  if (!prompts_clients_ || !node().is_ready) return;
+  prompts_.announce(node().control().now());
+  log.info(
+      "Broker {} does not respond; returning NOT_LEADER_OR_FOLLOWER once to each librdkafka client, so that "
+      "it refreshes its metadata",
+      silent.value());
+}
+
+void HealthSubsystem::write_metrics(base::Exposition& out) const {
+  out.add(broker_isolated, node().is_isolated ? 1 : 0);
 }
 
 void HealthSubsystem::start() {
@@ -31,6 +109,9 @@ aio::Task<> HealthSubsystem::stop() {
   if (reporter_)
     co_await aio::call_on(node().control(), node().environment->health(),
                           [this] { return reporter_->stop(); });
+  if (prober_)
+    co_await aio::call_on(node().control(), node().environment->health(), [this] { return prober_->stop(); });
+  co_await isolation_.stop();
 }
 
 void HealthSubsystem::add_routes(AdminRoutes& routes) {

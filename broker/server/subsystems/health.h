@@ -1,11 +1,14 @@
-// Reports this node's health to the voters, and serves /healthz.
+// Reports this node's health to the voters, reacts to network faults, and serves /healthz.
 #pragma once
 
+#include <atomic>
 #include <memory>
 
+#include "broker/handlers/records/refresh_prompts.h"
 #include "broker/health/config.h"
 #include "broker/health/reporter.h"
 #include "broker/server/admin/reactor_pulse.h"
+#include "broker/server/subsystems/isolation_watch.h"
 #include "broker/server/subsystems/listeners.h"
 
 namespace penstock::server {
@@ -17,16 +20,28 @@ class HealthSubsystem final : public Subsystem {
 
   base::Result<> open() override;
   void add_routes(AdminRoutes& routes) override;
+  void write_metrics(base::Exposition& out) const override;
+  void reconfigure(const base::Properties& in_effect) override;
+  void after_image(const metadata::MetadataImage& image) override;
   void start();
   aio::Task<> stop();
 
  private:
+  void add_broker_parts(health::Reporter::Parts& parts);
+  void prompt_clients(kafka::NodeId silent);
   aio::Task<net::HttpReply> check();
 
   SecuritySubsystem& security_;
   ListenerSubsystem& listeners_;
   health::HealthConfig config_;
   std::unique_ptr<aio::Transport> transport_;
+  std::unique_ptr<aio::Transport> broker_transport_;
+  std::unique_ptr<health::PeerProber> prober_;  // It is null unless a broker has a reporter.
+  health::PeerProber::Peers peers_;
+  std::atomic<kafka::Offset> applied_offset_ = kafka::kNoOffset;
+  IsolationWatch isolation_{node(), [this] { listeners_.disconnect_clients(); }};
+  handlers::RefreshPrompts prompts_;
+  bool prompts_clients_ = true;
   std::unique_ptr<health::Reporter> reporter_;  // It is null unless fast failover is enabled.
   std::unique_ptr<ReactorPulse> pulse_;
 };

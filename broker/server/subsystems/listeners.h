@@ -44,7 +44,7 @@ class ListenerSubsystem final : public Subsystem {
   MetricsSubsystem& metrics_;
   security::ConnectionQuotas quotas_{security_.quota_config(), security_.quotas()};
   std::atomic<std::size_t> client_connections_max_ = 0;  // This is the current max.connections.
-  RequestRouter router_{node().services, &security_.quotas()};
+  RequestRouter router_{node().services, &security_.quotas(), &node().is_isolated};
   handlers::Services controller_services_;
   RequestRouter controller_router_{controller_services_};
   std::vector<std::unique_ptr<net::Listener>> broker_listeners_;

@@ -50,6 +50,11 @@ void MembershipSubsystem::open_publisher() {
       for (Subsystem* subsystem : node().subsystems) (subsystem->*hook)(argument);
     };
   };
+  log_ends_ =
+      std::make_unique<LogEndReporter>(LogEndReporter::Parts{.reactor = node().control(),
+                                                             .controller = node().metadata->controller(),
+                                                             .replicas = *services.replicas,
+                                                             .viewer = {node().id(), node().incarnation_id}});
   publisher_ = std::make_unique<MetadataPublisher>(
       MetadataPublisher::Parts{.self = node().id(),
                                .reactor = node().control(),
@@ -66,6 +71,7 @@ void MembershipSubsystem::open_publisher() {
                                .inter_broker_listener = inter_broker_listener(node().server),
                                .quotas = &uses_.security.quotas(),
                                .replica_waits = services.replica_waits,
+                               .log_ends = log_ends_.get(),
                                .on_broker_configs = to_all(&Subsystem::reconfigure),
                                .before_apply = to_all(&Subsystem::before_image),
                                .after_apply = to_all(&Subsystem::after_image)});
@@ -130,6 +136,7 @@ void MembershipSubsystem::give_up_start() {
 }
 
 aio::Task<> MembershipSubsystem::controlled_shutdown() {
+  log_ends_->begin_stop();
   if (node().services.replicas->has_failed())
     lifecycle_->set_lost_directories({uses_.storage.logs().meta().directory_id});
   if (!node().metadata_config.controlled_shutdown() || node().metadata->has_failed()) co_return;
@@ -140,6 +147,7 @@ aio::Task<> MembershipSubsystem::controlled_shutdown() {
 aio::Task<> MembershipSubsystem::stop_background_work() {
   co_await lifecycle_->stop();
   co_await directory_assigner_->stop();
+  co_await log_ends_->stop();
   co_await internal_topics_->stop();
 }
 
@@ -158,6 +166,7 @@ std::string MembershipSubsystem::why_not_ready() const {
     const bool has_leader = node().metadata->raft().leader() != kafka::kNoNode;
     return node().is_ready && has_leader ? "" : "the metadata quorum has no leader yet";
   }
+  if (node().is_isolated) return "the broker reaches neither the metadata quorum nor the other replicas";
   return node().is_ready ? readiness_->why_not(*node().metadata->images().current())
                          : "the broker is not registered and unfenced yet";
 }

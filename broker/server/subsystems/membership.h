@@ -52,6 +52,7 @@ class MembershipSubsystem final : public Subsystem {
   coordinator::InternalTopicsConfig topics_config_;
   std::unique_ptr<metadata::BrokerLifecycle> lifecycle_;
   std::unique_ptr<metadata::Readiness> readiness_;
+  std::unique_ptr<LogEndReporter> log_ends_;
   std::unique_ptr<MetadataPublisher> publisher_;
   std::unique_ptr<DirectoryAssigner> directory_assigner_;
   std::unique_ptr<InternalTopics> internal_topics_;

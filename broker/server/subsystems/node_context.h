@@ -40,7 +40,8 @@ struct NodeContext {
   metadata::BrokerLifecycle* lifecycle = nullptr;
 
   std::atomic<bool> is_ready = false;
-  bool is_start_given_up = false;  // Only the control reactor uses these two.
+  std::atomic<bool> is_isolated = false;  // IsolationWatch sets it.
+  bool is_start_given_up = false;         // Only the control reactor uses these two.
   bool is_stopping = false;
 
   // Loads and validates the configs of the node and of all subsystems. ERRORS: kInvalidArgument.

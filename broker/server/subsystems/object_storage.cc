@@ -23,7 +23,10 @@ std::unique_ptr<objects::ObjectStore> ObjectStorageSubsystem::open_store(const k
   Environment& environment = *node().environment;
   if (auto store = environment.object_store(lane)) return store;
   aio::Transport& transport = *transports_.emplace_back(environment.transport(lane));
-  return factory.open(lane, transport, environment.disk(), environment.random());
+  const objects::DirectorySettings* directory = factory.directory();
+  aio::Reactor& reactor =
+      directory == nullptr ? lane : environment.for_store_directory(lane, directory->path);
+  return factory.open(reactor, transport, environment.disk(), environment.random());
 }
 
 }  // namespace penstock::server

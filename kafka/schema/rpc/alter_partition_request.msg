@@ -12,3 +12,11 @@ request AlterPartitionRequest key=56 valid=2-3 flexible=0+
         BrokerEpoch int64 3+ default=-1
       LeaderRecoveryState int8 1+ default=0
       PartitionEpoch int32 0+
+  # Only Penstock has this tag. See docs/adr/0037-unclean-recovery.md.
+  LogEnds []LogEnd 2+ tag=10000@2+ ignorable
+    TopicId uuid 2+
+    PartitionIndex int32 2+
+    LeaderEpoch int32 2+
+    LastRecordEpoch int32 2+ default=-1
+    EndOffset int64 2+
+    IsMissingRecords bool 2+

@@ -12,6 +12,7 @@ request ApiVersionsRequest key=18 valid=0-5 flexible=3+
     WriteLatencyMs int32 3+ default=-1
     SilentBrokers []BrokerWait 3+
     UnreachableLeaders []BrokerWait 3+
+    UnreachedBrokers []int32 3+ tag=10000@3+ ignorable
   struct BrokerWait 3+
     BrokerId int32 3+
     Ms int32 3+

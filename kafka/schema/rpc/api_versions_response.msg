@@ -18,3 +18,4 @@ response ApiVersionsResponse key=18 valid=0-5 flexible=3+
   # Only Penstock has these tags. See docs/adr/0032-health-reports.md.
   AcceptsHealthReports bool 3+ default=false tag=10000@3+ ignorable
   ShouldDisconnectClients bool 3+ default=false tag=10001@3+ ignorable
+  MetadataOffset int64 3+ default=-1 tag=10002@3+ ignorable

@@ -103,6 +103,9 @@ class TlsChannel final : public Channel {
     const auto dropped = std::exchange(ready_, nullptr);  // It may be all that keeps our owner.
   }
 
+  void shut_down_writes() override { inner_->shut_down_writes(); }
+  void abort() override { inner_->abort(); }
+
   bool detach() override {
     if ((state_ != State::kOpen && state_ != State::kPlain) || !inner_->detach()) return false;
     // This drops a callback that was posted. Buffered bytes move along, and the next wait finds them.

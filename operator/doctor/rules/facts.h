@@ -60,6 +60,7 @@ struct Gauges {
   std::int64_t uncleanable_partitions = 0;
   std::int64_t unreadable_config_topics = 0;
   std::int64_t unopened_logs = 0;
+  std::int64_t isolated = 0;
   std::int64_t stray_logs = 0;
   std::int64_t waiting_for_memory = 0;
   std::int64_t open_files = 0;
@@ -203,7 +204,8 @@ struct ResourceFacts {
     std::string lost{};                  // What to do about a volume that is gone.
     std::vector<std::string> damage{};
     bool has_sidecar = false;
-    std::string demotion{};  // This is the cause, if the broker is demoted.
+    std::string demotion{};   // This is the cause, if the broker is demoted.
+    bool is_running = false;  // This refers to the broker's container.
 
     // Returns what kubectl needs to select the broker's container in a pod that has no default container.
     const char* container_option() const { return has_sidecar ? " -c broker" : ""; }

@@ -80,6 +80,11 @@ void tell_down(Case& found, std::int32_t id, const BrokerFacts& broker) {
     if (!pod->state.empty() && !pod->state.contains("last exited"))
       finding.remedies = {
           {"Check the pod's events to see why it does not start", finding.remedies.back().command}};
+    if (pod->is_running && pod->state.empty())
+      finding.remedies = {
+          {"The broker has not exited. Read its log: it may be frozen, or isolated because it reaches no "
+           "other node",
+           found.log_of(id)}};
     return;
   }
   finding.remedies = {{"Check the end of the broker's log for why it exited, then start it on its host",
@@ -118,6 +123,16 @@ void tell_cut_off(Case& found, std::int32_t id, const BrokerFacts& broker) {
       {"Check the broker's log and its network connectivity to the controllers", found.log_of(id)}};
 }
 
+void report_isolated(Case& found, std::int32_t id) {
+  Finding& finding = found.add("BrokerCutOff", Severity::kWarning, broker_name(id),
+                               fmt::format("Broker {} is running but isolated", id));
+  finding.evidence = {
+      "It reaches neither the metadata quorum nor the other replicas, so it closes client connections"};
+  finding.remedies = {
+      {"Check the other nodes and the network between them. This broker recovers without a restart",
+       found.log_of(id)}};
+}
+
 void tell_wrong_address(Case& found, std::int32_t id, const BrokerFacts& broker) {
   Finding& finding = found.add("WrongAdvertisedAddress", Severity::kCritical, broker_name(id),
                                fmt::format("Broker {} advertises {}, but {} cannot reach it at that address",
@@ -137,6 +152,7 @@ void tell_wrong_address(Case& found, std::int32_t id, const BrokerFacts& broker)
 }
 
 void check_broker(Case& found, std::int32_t id, const BrokerFacts& broker) {
+  if (broker.gauges && broker.gauges->isolated > 0) return report_isolated(found, id);
   const Contact::Outcome outcome = broker.contact.outcome;
   const BrokerFacts* earlier = found.before.broker(id);
   const bool lasts = earlier != nullptr && earlier->contact.outcome == outcome;

@@ -19,6 +19,7 @@ constexpr std::pair<std::string_view, std::int64_t Gauges::*> kCounts[] = {
     {"penstock_uncleanable_partitions", &Gauges::uncleanable_partitions},
     {"penstock_unreadable_config_topics", &Gauges::unreadable_config_topics},
     {"penstock_unopened_logs", &Gauges::unopened_logs},
+    {"penstock_broker_isolated", &Gauges::isolated},
     {"penstock_stray_logs", &Gauges::stray_logs},
     {"penstock_request_memory_waiting", &Gauges::waiting_for_memory},
     {"penstock_connections_refused_total", &Gauges::connections_refused},

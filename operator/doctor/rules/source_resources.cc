@@ -28,6 +28,7 @@ void read_pod(const Json& object, ResourceFacts::Pod& pod) {
         pod.state += ": container " + text_at(status, "/name") + " is not ready";
       continue;
     }
+    pod.is_running = kube::object_at(status, "/state").contains("running");
     if (const std::string why = text_at(status, "/state/waiting/reason"); !why.empty())
       pod.state += ": " + why;
     const Json& end = kube::object_at(status, "/lastState/terminated");

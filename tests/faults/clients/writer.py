@@ -1,6 +1,6 @@
 """A librdkafka producer that prints the events of Kafka's VerifiableProducer. It is idempotent, and otherwise has the defaults.
 
-    writer.py BOOTSTRAP TOPIC RECORDS_PER_SECOND KEYS"""
+    writer.py BOOTSTRAP TOPIC RECORDS_PER_SECOND KEYS [NAME=VALUE...]"""
 import itertools
 import json
 import signal
@@ -18,10 +18,10 @@ def report(error, record):
 
 
 def main():
-    bootstrap, topic, rate, keys = sys.argv[1:]
+    bootstrap, topic, rate, keys, *settings = sys.argv[1:]
     stopping = threading.Event()
     signal.signal(signal.SIGTERM, lambda *_: stopping.set())
-    producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True})
+    producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, **dict(one.split("=", 1) for one in settings)})
     started = time.monotonic()
     for number in itertools.takewhile(lambda _: not stopping.is_set(), itertools.count()):
         producer.produce(topic, str(number), str(number % int(keys)), on_delivery=report)

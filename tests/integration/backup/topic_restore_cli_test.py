@@ -92,6 +92,10 @@ class ResourceTest(LocalClusterTest):
         wait_until(lambda: getattr(configs().get(HOLD), "value", None) != "true", READY_SECONDS, "the hold is released")
         kcat(self, "-P", "-t", "test", input_text="d\n")
 
+        copy = run(["env", f"PENSTOCK_HOME={self.home}", f"KUBECONFIG={kubeconfig[1]}", BIN / "penstock", "backup", "restore", "first",
+                    "--topic", "test:copy", "--suspend-retention"], timeout=120)
+        self.assertIn(f"`PENSTOCK_HOME={self.home} penstock backup release-retention --topic copy ", copy.stdout)
+
 
 if __name__ == "__main__":
     unittest.main()

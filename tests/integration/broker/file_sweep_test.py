@@ -236,7 +236,7 @@ class ThreeBrokers(unittest.TestCase):
         self.cluster.nodes[3].start()
         self.expect_repair()
 
-    def test_the_last_in_sync_replica_does_not_lead_after_it_lost_its_end(self):
+    def restart_after_the_last_in_sync_replica_lost_its_end(self, overrides):
         first, second, third = self.cluster.nodes.values()
         config = {"Name": "min.insync.replicas", "ConfigOperation": 0, "Value": "1"}
         change = {"Resources": [{"ResourceType": 2, "ResourceName": "orders", "Configs": [config]}]}
@@ -245,7 +245,17 @@ class ThreeBrokers(unittest.TestCase):
             node.stop()
         max(segments_of(first.data / "orders-0")).unlink()
         for node in (first, second, third):
+            node.properties.update(overrides)
+            node.write_config()
             node.start(wait=False)
+
+    def test_a_complete_replica_is_elected_after_the_last_in_sync_replica_lost_its_end(self):
+        self.restart_after_the_last_in_sync_replica_lost_its_end({})
+        self.expect_repair()
+
+    def test_the_last_in_sync_replica_does_not_lead_after_it_lost_its_end(self):
+        first, second, third = self.cluster.nodes.values()
+        self.restart_after_the_last_in_sync_replica_lost_its_end({"penstock.unclean.recovery.timeout.ms": "0"})
         penstock.wait_until(lambda: "orders-0 is offline" in first.log_path.read_text(), 60, "the leader declines")
         self.assertEqual([self.records_of(second), self.records_of(third)], [self.expected] * 2)
         # The steps of docs/troubleshooting/missing-files.md.

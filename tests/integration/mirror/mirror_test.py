@@ -173,6 +173,13 @@ class PenstockSourceTest(MirrorTest):
         self.mirror("promote", "old", "--all")
         self.assertEqual(self.standby.committed("billing", "orders"), 41)
 
+    def test_verify_reports_a_topic_that_a_paused_mirror_has_not_seen(self):
+        self.create()
+        self.mirror("pause", "old")
+        self.source.create("late")
+        self.source.write("late", 1)
+        self.assertRegex(self.mirror("verify", "old", status=1), "late +NotMirrored")
+
     def test_a_topic_without_a_copy_is_reported_by_verify_and_after_a_failover(self):
         self.source.create("taken")
         self.standby.create("taken", 2)

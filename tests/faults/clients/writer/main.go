@@ -30,9 +30,15 @@ func main() {
 	topic := flag.String("topic", "", "")
 	throughput := flag.Int("throughput", 100, "records per second")
 	keys := flag.Int("repeating-keys", 20, "in turn, from 0")
+	tuned := flag.Bool("tuned", false, "use the timeouts of docs/concepts/failover.md")
 	flag.Parse()
-	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(*bootstrap, ",")...), kgo.DefaultProduceTopic(*topic),
-		kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
+	options := []kgo.Opt{kgo.SeedBrokers(strings.Split(*bootstrap, ",")...), kgo.DefaultProduceTopic(*topic),
+		kgo.RecordPartitioner(kgo.RoundRobinPartitioner())}
+	if *tuned {
+		options = append(options, kgo.ProduceRequestTimeout(5*time.Second), kgo.RequestTimeoutOverhead(5*time.Second),
+			kgo.MetadataMaxAge(5*time.Second))
+	}
+	client, err := kgo.NewClient(options...)
 	if err != nil {
 		panic(err)
 	}

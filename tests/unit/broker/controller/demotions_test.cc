@@ -107,6 +107,61 @@ TEST_F(Demotion, ADemotedBrokerJoinsOnlyAnIsrThatNeedsIt) {
   EXPECT_EQ(partition("followed").isr, Ids({1, 2}));
 }
 
+TEST_F(Demotion, ABrokerOnProbationRejoinsTheIsrAndLeadsOnlyIfNoOtherCan) {
+  stall(3, 2000);
+  EXPECT_TRUE(health::brokers_on_probation(controller_.image()).empty());
+  stall(3, 0);
+  EXPECT_EQ(demoted(), only(3, Cause::kReactorStalled));
+  EXPECT_EQ(health::brokers_on_probation(controller_.image()), health::BrokerIds{kafka::NodeId(3)});
+  EXPECT_EQ(alter_isr("led", {2, 1, 3}, epochs_), ErrorCode::kNone);
+  pass(base::seconds(1));
+  EXPECT_EQ(partition("led").isr, Ids({2, 1, 3}));
+  register_broker(2, 2, epochs_.at(2));
+  EXPECT_EQ(partition("led").leader, 1);
+  register_broker(1, 2, epochs_.at(1));
+  EXPECT_EQ(partition("led").leader, 3);
+}
+
+TEST_F(Demotion, AnUnreachableBrokerIsRestoredOnlyAfterTheOthersHaveReachedIt) {
+  reports_[1].unreachable_leaders = reports_[2].unreachable_leaders = {{.broker_id = 3, .ms = 4000}};
+  pass(health::kReportInterval);
+  reports_[1].unreachable_leaders = reports_[2].unreachable_leaders = {};
+  reports_[2].unreached_brokers = {3};
+  pass(base::seconds(60));
+  reports_[2].unreached_brokers = {};
+  pass(base::seconds(29));
+  EXPECT_EQ(demoted(), only(3, Cause::kUnreachable));
+  pass(base::seconds(1));
+  EXPECT_TRUE(demoted().empty());
+}
+
+TEST_F(Demotion, ASlowLeaderDoesNotHandOverToAnUnreachableBroker) {
+  create_on("pair", {2, 3});
+  reports_[1].unreachable_leaders = reports_[2].unreachable_leaders = {{.broker_id = 3, .ms = 4000}};
+  pass(health::kReportInterval);
+  reports_[1].unreachable_leaders = reports_[2].unreachable_leaders = {};
+  reports_[2].unreached_brokers = {3};
+  reports_[2].write_latency_ms = 300;
+  pass(base::seconds(6));
+  EXPECT_EQ(demoted().size(), 2u);
+  EXPECT_EQ(partition("pair").leader, 2);
+}
+
+TEST_F(Demotion, WaitsDuringAnOutageOfTheWholeNetworkAreNoEvidence) {
+  silent_ = {2, 3};
+  pass(base::seconds(6));
+  silent_ = {3};
+  reports_[2].silent_brokers = {{.broker_id = 3, .ms = 6000}};
+  pass(base::seconds(2));
+  EXPECT_EQ(partition("led").leader, 3);
+  silent_ = {};
+  reports_[1].unreachable_leaders = reports_[2].unreachable_leaders = {{.broker_id = 3, .ms = 8000}};
+  pass(base::seconds(5));
+  EXPECT_TRUE(demoted().empty());
+  pass(base::seconds(2));
+  EXPECT_EQ(demoted(), only(3, Cause::kUnreachable));
+}
+
 TEST_F(Demotion, ANewTopicLeavesADemotedBroker) {
   stall(3, 2000);
   create_on("new", {3, 1, 2});

@@ -108,8 +108,12 @@ class DataPathTest : public ::testing::Test {
   }
 
   Reply call(kafka::ApiKey key, std::int16_t version, base::ByteSpan body) {
-    RequestContext context{
-        .api_key = key, .api_version = version, .reactor = connection_, .services = services_};
+    RequestContext context{.api_key = key,
+                           .api_version = version,
+                           .reactor = connection_,
+                           .services = services_,
+                           .software = software_,
+                           .refresh_prompted_at = &prompted_at_};
     return run(find_handler(static_cast<std::int16_t>(key))->handle(context, body));
   }
   template <typename Request>
@@ -217,6 +221,8 @@ class DataPathTest : public ::testing::Test {
   ProducerIds ids_;
   security::AllowAll authorizer_;
   Services services_;
+  kafka::ClientSoftware software_ = kafka::ClientSoftware::kOther;
+  base::MonoTime prompted_at_ = base::MonoTime::min();
   base::Bytes body_;
   base::Bytes answer_;
 };

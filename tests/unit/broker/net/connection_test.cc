@@ -88,6 +88,22 @@ TEST_F(Fixture, AThrottledClientIsAnsweredAtOnceAndHeardLater) {
   EXPECT_EQ(sink.started, (Names{"A", "B"}));
 }
 
+TEST_F(Fixture, ALastResponseFollowsEarlierOnesAndNoLaterRequestStarts) {
+  sink.held["b"].set({.parts = {{.bytes = {'!'}}}, .is_last = true});
+  send({"a", "b", "c"});
+  EXPECT_FALSE(wire.has_end_of_stream);
+  sink.answer("a");
+  EXPECT_EQ(wire.to_client, "<a>!");
+  EXPECT_TRUE(wire.has_end_of_stream);
+  send({"d"});
+  scheduler.run_for(Connection::kLingerMax / 2);
+  EXPECT_EQ(wire.to_server, "") << "Unread bytes would reset the connection.";
+  EXPECT_FALSE(wire.is_closed);
+  scheduler.run_for(Connection::kLingerMax);
+  EXPECT_EQ(closed, 1);
+  EXPECT_EQ(sink.started, (Names{"a", "b"}));
+}
+
 TEST_F(Fixture, AThrottledClientTakesNoMemory) {
   send({"a"});
   sink.held["a"].set({.throttle = base::seconds(2)});

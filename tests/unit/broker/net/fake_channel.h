@@ -14,6 +14,7 @@ struct FarEnd {
   std::string to_client;
   std::size_t write_room = SIZE_MAX;  // How much the client still takes.
   bool is_closed = false;
+  bool has_end_of_stream = false;
   bool is_movable = false;
   aio::Reactor* reactor = nullptr;  // The channel was last attached to it.
   std::size_t writes = 0;
@@ -51,6 +52,7 @@ class FakeChannel final : public Channel {
     wire_.on_readable = nullptr;
     wire_.on_writable = nullptr;
   }
+  void shut_down_writes() override { wire_.has_end_of_stream = true; }
   bool detach() override {
     if (wire_.is_movable) wire_.on_readable = wire_.on_writable = nullptr;
     return wire_.is_movable;

@@ -72,5 +72,19 @@ TEST(ReadResources, DoesNotTakeASidecarForTheBroker) {
   EXPECT_EQ(report.findings[0].remedies[0].command, "kubectl -n kafka logs --previous demo-1 -c broker");
 }
 
+TEST(ReadResources, DoesNotTakeAnIsolatedBrokerForOneThatHasExited) {
+  const auto cluster = kube::parse_json(R"({"metadata": {"name": "demo", "namespace": "kafka"},
+      "status": {"brokers": [{"id": 1, "pod": "demo-1"}]}})");
+  const auto pod = kube::parse_json(R"({"metadata": {"name": "demo-1", "namespace": "kafka"},
+      "status": {"containerStatuses": [{"state": {"running": {}}}]}})");
+  Facts facts;
+  facts.resource = read_resources(*cluster, {&*pod}, {});
+  facts.brokers[1];
+  EXPECT_EQ(diagnose(facts, facts).findings.at(0).remedies.at(0).command,
+            "kubectl -n kafka logs demo-1 | tail -n 20");
+  facts.brokers[1].gauges = read_gauges("penstock_broker_isolated 1\n", 0, 0);
+  EXPECT_EQ(diagnose(facts, facts).findings.at(0).reason, "BrokerCutOff");
+}
+
 }  // namespace
 }  // namespace penstock::diagnosis::sources_test

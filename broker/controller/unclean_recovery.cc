@@ -1,0 +1,172 @@
+#include "broker/controller/unclean_recovery.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <tuple>
+#include <variant>
+
+#include <fmt/format.h>
+
+namespace penstock::metadata {
+
+namespace {
+
+constexpr base::Duration kRecoverySweepInterval = base::milliseconds(500);
+// A topic that allows unclean elections prefers availability, and waits only for unfenced brokers.
+constexpr base::Duration kWaitIfUncleanAllowed = base::seconds(5);
+// Recovering its logs after a power loss can take a broker minutes.
+constexpr int kStartingBrokerWaitFactor = 10;
+
+const Partition* find_partition(const ControllerView& view, const UncleanRecovery::Key& key) {
+  return view.image.partition(key.first, kafka::PartitionId(key.second));
+}
+
+bool can_lead(const ControllerView& view, const Partition& partition, std::int32_t broker) {
+  return view.is_active(broker) && view.may_host_leader(broker, partition);
+}
+
+}  // namespace
+
+bool UncleanRecovery::applies_to(const ControllerView& view, const Partition& partition) {
+  return view.options.unclean_recovery_timeout > base::Duration::zero() && partition.leader == kNoLeader &&
+         partition.replicas.size() > 1;
+}
+
+void UncleanRecovery::activate(const ControllerView& view) {
+  *this = {};
+  view.image.for_each_topic([&](const Topic& topic) {
+    for (std::int32_t index = 0; index < topic.partition_count(); ++index) {
+      const Partition* partition = topic.partition(kafka::PartitionId(index));
+      if (partition != nullptr && applies_to(view, *partition)) offline_.try_emplace({topic.id, index});
+    }
+  });
+  is_changed_ = !offline_.empty();
+}
+
+void UncleanRecovery::notice(const ControllerView& view, const Record& record) {
+  if (const auto* change = std::get_if<kafka::PartitionChangeRecord>(&record)) {
+    const Key key{change->topic_id, change->partition_id};
+    const Partition* partition = find_partition(view, key);
+    if (partition == nullptr || !applies_to(view, *partition)) {
+      offline_.erase(key);
+      return;
+    }
+    offline_.try_emplace(key);
+  }
+  is_changed_ = !offline_.empty();
+}
+
+void UncleanRecovery::record(const ControllerView& view, const kafka::AlterPartitionRequest& request) {
+  if (view.check_broker_epoch(request.broker_id, request.broker_epoch)) return;
+  for (const LogEnd& end : request.log_ends) {
+    const auto found = offline_.find({end.topic_id, end.partition_index});
+    const Partition* partition = found == offline_.end() ? nullptr : find_partition(view, found->first);
+    if (partition == nullptr || partition->leader_epoch != end.leader_epoch ||
+        !partition->has_replica(kafka::NodeId(request.broker_id)))
+      continue;
+    found->second.reports[request.broker_id] = {kafka::BrokerEpoch(request.broker_epoch), end};
+    is_changed_ = true;
+  }
+}
+
+const UncleanRecovery::LogEnd* UncleanRecovery::log_end(const ControllerView& view,
+                                                        const Partition& partition, const Offline& offline,
+                                                        std::int32_t broker) {
+  const auto found = offline.reports.find(broker);
+  const BrokerRegistration* registration = view.image.broker(kafka::NodeId(broker));
+  if (found == offline.reports.end() || registration == nullptr) return nullptr;
+  const Report& report = found->second;
+  return report.broker_epoch == registration->epoch && report.end.leader_epoch == partition.leader_epoch
+             ? &report.end
+             : nullptr;
+}
+
+std::int32_t UncleanRecovery::best_replica(const ControllerView& view, const Key& key,
+                                           std::int32_t candidate) const {
+  const auto found = offline_.find(key);
+  if (found == offline_.end()) return candidate;
+  const Partition& partition = *find_partition(view, key);
+  if (log_end(view, partition, found->second, candidate) == nullptr) return candidate;
+  // A replica that is missing committed records refuses to lead, so it loses a tie.
+  const auto best_of = [&](bool has_records) {
+    std::tuple<std::int32_t, std::int64_t, bool, bool, std::int32_t> best{-1, -1, false, false, kNoLeader};
+    for (const std::int32_t id : partition.replicas) {
+      const LogEnd* end = log_end(view, partition, found->second, id);
+      if (end == nullptr || (end->last_record_epoch >= 0) != has_records || !can_lead(view, partition, id))
+        continue;
+      best = std::max(
+          best, {end->last_record_epoch, end->end_offset, !end->is_missing_records, id == candidate, id});
+    }
+    const auto [epoch, end_offset, is_intact, is_candidate, id] = best;
+    return std::tuple(end_offset, is_intact, has_records, id);
+  };
+  // A log that retention has emptied has no epoch to compare, but every offset before its end was committed.
+  return std::get<std::int32_t>(std::max(best_of(true), best_of(false)));
+}
+
+base::Duration UncleanRecovery::wait_max(const ControllerView& view, const BrokerHeartbeats& heartbeats,
+                                         const PartitionChange& change, const Offline& offline,
+                                         base::MonoTime now) {
+  const base::Duration timeout = view.options.unclean_recovery_timeout;
+  const bool is_unclean_allowed = change.election == Election::kUnclean;
+  if (is_unclean_allowed && std::ranges::count_if(change.replicas, change.may_lead) <= 1) return {};
+  base::Duration wait{};
+  for (const std::int32_t id : change.replicas) {
+    const bool is_active = view.is_active(id);
+    if (is_active && log_end(view, change.partition, offline, id) != nullptr) continue;
+    if (is_unclean_allowed) {
+      if (is_active) wait = std::min(timeout, kWaitIfUncleanAllowed);
+    } else if (view.image.broker(kafka::NodeId(id)) != nullptr) {
+      const bool is_starting = !is_active && heartbeats.has_session(kafka::NodeId(id), now);
+      wait = std::max(wait, is_starting ? kStartingBrokerWaitFactor * timeout : timeout);
+    }
+  }
+  return wait;
+}
+
+DueWork UncleanRecovery::plan(const ControllerView& view, const BrokerHeartbeats& heartbeats,
+                              base::MonoTime now) {
+  if (now < next_deadline()) return {};
+  if (!cursor_) {
+    is_changed_ = false;
+    next_sweep_at_ = base::MonoTime::max();
+  }
+  DueWork work;
+  std::size_t timed_out = 0;
+  const TopicRules defaults = view.rules_of("");
+  auto entry = cursor_ ? offline_.lower_bound(*cursor_) : offline_.begin();
+  for (std::size_t left = view.options.moves_per_turn; left > 0 && entry != offline_.end(); --left) {
+    const auto topic = view.image.topic(entry->first.first);
+    if (!topic) {
+      entry = offline_.erase(entry);
+      continue;
+    }
+    auto& [key, offline] = *entry++;
+    PartitionChange change =
+        view.start_change(*topic, view.rules_of(*topic, defaults), key.second, *find_partition(view, key));
+    const base::Duration wait = wait_max(view, heartbeats, change, offline, now);
+    const base::MonoTime since = std::exchange(offline.electable_since, std::nullopt).value_or(now);
+    change.defers_unclean_election = false;
+    change.revise_unclean_leader = [&](std::int32_t candidate) {
+      offline.electable_since = since;
+      next_sweep_at_ = std::min(next_sweep_at_, now + kRecoverySweepInterval);
+      return now - since < wait ? kNoLeader : best_replica(view, key, candidate);
+    };
+    auto record = build_change(std::move(change));
+    if (!record || record->leader < 0 || !offline.electable_since) continue;
+    if (wait > base::Duration::zero()) ++timed_out;
+    work.records.emplace_back(std::move(*record));
+  }
+  cursor_ = entry == offline_.end() ? std::nullopt : std::optional(entry->first);
+  work.reason = fmt::format(
+      "Running unclean leader election for {} offline partitions, choosing the most complete log among the "
+      "available replicas; committed records may be lost",
+      work.records.size());
+  if (timed_out > 0)
+    work.reason += fmt::format(
+        ". For {} of them, a replica did not report its log in time (penstock.unclean.recovery.timeout.ms)",
+        timed_out);
+  return work;
+}
+
+}  // namespace penstock::metadata

@@ -1,0 +1,65 @@
+// Elects the replica with the most complete log when no replica is known to have every committed record.
+// docs/adr/0037-unclean-recovery.md has the rules.
+//
+// Threads: It belongs to the control reactor of the active controller.
+// Bounds: It has one entry for each replica of an offline partition. A call of plan() examines at most
+// ControllerOptions::moves_per_turn partitions.
+// Source: KIP-966.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "broker/controller/broker_heartbeats.h"
+#include "broker/controller/decide/view.h"
+#include "broker/controller/due_work.h"
+#include "kafka/messages/alter_partition_request.h"
+
+namespace penstock::metadata {
+
+class UncleanRecovery {
+ public:
+  using Key = std::pair<base::Uuid, std::int32_t>;  // It has a topic ID and a partition index.
+
+  static bool applies_to(const ControllerView& view, const Partition& partition);
+
+  void activate(const ControllerView& view);
+  // Call it after each record has been replayed.
+  void notice(const ControllerView& view, const Record& record);
+  // Keeps the log ends in the request, unless their broker epoch or leader epoch is stale.
+  void record(const ControllerView& view, const kafka::AlterPartitionRequest& request);
+
+  // Returns some of the elections that are due. Call it again at next_deadline().
+  DueWork plan(const ControllerView& view, const BrokerHeartbeats& heartbeats, base::MonoTime now);
+  base::MonoTime next_deadline() const { return is_changed_ || cursor_ ? base::MonoTime() : next_sweep_at_; }
+
+  // Returns `candidate`, unless the reports show that a replica that can lead has a more complete log.
+  std::int32_t best_replica(const ControllerView& view, const Key& key, std::int32_t candidate) const;
+
+ private:
+  using LogEnd = kafka::AlterPartitionRequest::LogEnd;
+  struct Report {
+    kafka::BrokerEpoch broker_epoch{};
+    LogEnd end{};
+  };
+  struct Offline {
+    std::map<std::int32_t, Report> reports;
+    std::optional<base::MonoTime> electable_since;
+  };
+
+  // Returns null unless the broker's current incarnation has reported in the current leader epoch.
+  static const LogEnd* log_end(const ControllerView& view, const Partition& partition, const Offline& offline,
+                               std::int32_t broker);
+  // Returns how long the election may wait for replicas that have not reported or cannot lead yet.
+  static base::Duration wait_max(const ControllerView& view, const BrokerHeartbeats& heartbeats,
+                                 const PartitionChange& change, const Offline& offline, base::MonoTime now);
+
+  std::map<Key, Offline> offline_;
+  bool is_changed_ = false;    // Another sweep over the offline partitions is due.
+  std::optional<Key> cursor_;  // The current sweep continues here.
+  base::MonoTime next_sweep_at_ = base::MonoTime::max();
+};
+
+}  // namespace penstock::metadata

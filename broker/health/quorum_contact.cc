@@ -1,0 +1,59 @@
+#include "broker/health/quorum_contact.h"
+
+#include <algorithm>
+
+namespace penstock::health {
+
+void QuorumContact::set_voters(const std::vector<kafka::Endpoint>& others, std::size_t needed,
+                               base::MonoTime now) {
+  needed_ = needed;
+  std::erase_if(voters_, [&](const auto& entry) { return std::ranges::count(others, entry.first) == 0; });
+  for (const kafka::Endpoint& endpoint : others) voters_.try_emplace(endpoint, Voter{.confirmed_at = now});
+}
+
+void QuorumContact::set_applied(kafka::Offset offset) {
+  applied_ = offset;
+  for (auto& [endpoint, voter] : voters_) {
+    if (!voter.unapplied || voter.unapplied->metadata_offset > applied_) continue;
+    voter.confirmed_at = voter.unapplied->sent_at;
+    voter.unapplied.reset();
+  }
+}
+
+void QuorumContact::on_response(const kafka::Endpoint& voter, base::MonoTime sent_at,
+                                kafka::Offset metadata_offset) {
+  const auto found = voters_.find(voter);
+  if (found == voters_.end()) return;
+  found->second.is_refusing = false;
+  if (metadata_offset <= applied_) {
+    found->second = {.confirmed_at = sent_at};
+  } else if (!found->second.unapplied) {
+    found->second.unapplied = {sent_at, metadata_offset};
+  }
+}
+
+void QuorumContact::on_ignored(const kafka::Endpoint& voter) {
+  on_response(voter, base::MonoTime::max(), kafka::kNoOffset);
+}
+
+void QuorumContact::on_failure(const kafka::Endpoint& voter, bool is_refused) {
+  if (const auto found = voters_.find(voter); found != voters_.end()) found->second.is_refusing = is_refused;
+}
+
+base::MonoTime QuorumContact::confirmed_at(base::MonoTime now) const {
+  if (needed_ == 0) return now;
+  if (needed_ > voters_.size()) return base::MonoTime::max();
+  std::vector<base::MonoTime> times;
+  times.reserve(voters_.size());
+  for (const auto& [endpoint, voter] : voters_) times.push_back(voter.confirmed_at);
+  std::ranges::sort(times);
+  return times[times.size() - needed_];
+}
+
+bool QuorumContact::is_quorum_down() const {
+  const auto may_run =
+      std::ranges::count_if(voters_, [](const auto& entry) { return !entry.second.is_refusing; });
+  return static_cast<std::size_t>(may_run) < needed_;
+}
+
+}  // namespace penstock::health

@@ -82,7 +82,7 @@ function(penstock_test name)
   penstock_test_is_listed(in_background ${name} PENSTOCK_TESTS_IN_BACKGROUND)
   set(launcher "")
   if(in_background AND NOT PENSTOCK_SANITIZE)
-    set(launcher nice -n 15)
+    set(launcher sh -c [[exec nice -n "${PENSTOCK_TEST_NICE:-15}" "$@"]] nice)
     # On a busy machine, such a test may not get much CPU time until the other tests have finished.
     math(EXPR arg_TIMEOUT "${arg_TIMEOUT} + 1800")
   elseif(in_background)

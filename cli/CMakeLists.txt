@@ -55,7 +55,7 @@ penstock_module(cli FOLDERS ${cli_folders} SOURCES ${cli_sources}
                 DEPS ${cli_modules} operator/resources operator/kube operator/kube/object kafka/client kafka/config kafka/sasl kafka/tls
                      kafka base/aio base operator/doctor/rules operator/doctor/collect operator/kube/document
                      operator/admin operator/rebalance operator/rebalance/planner kafka/backup kafka/groups kafka/mirror
-                     base/objects
+                     base/objects operator/api
                 LIBS nlohmann_json::nlohmann_json PkgConfig::RDKAFKA PkgConfig::RE2 fmt::fmt yaml-cpp ${cli_libs})
 penstock_join(penstock_cli APART commands console)
 target_compile_definitions(penstock_cli PRIVATE PENSTOCK_VERSION="${PROJECT_VERSION}")

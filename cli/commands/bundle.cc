@@ -16,6 +16,7 @@
 #include "cli/framework/words.h"
 #include "cli/kube/kube_command.h"
 #include "cli/view/json.h"
+#include "operator/api/kinds.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/resources/desired.h"
 #include "operator/resources/pod_template.h"
@@ -78,12 +79,9 @@ class Collector {
     for (const kube::Kind& kind : kLabelledKinds)
       keep(kind, co_await list(kube, kind, {kube.ns, fmt::format("{}={}", resources::kClusterLabel, name)}),
            [](const Json&) { return true; });
-    for (const kube::Kind& kind : {kube::kKafkaTopicKind, kube::kKafkaUserKind, kube::kKafkaBackupKind,
-                                   kube::kKafkaRestoreKind, kube::kKafkaMirrorKind}) {
-      keep(kind, co_await list(kube, kind, {.ns = kube.ns}), [&](const Json& one) {
-        return kube::text_at(one, "/spec/clusterRef/name") == name &&
-               kube::text_at(one, "/spec/clusterRef/namespace", kube.ns) == kube.ns;
-      });
+    for (const api::ResourceKind& row : api::dependent_kinds()) {
+      keep(row.kind, co_await list(kube, row.kind, {.ns = kube.ns}),
+           [&](const Json& one) { return api::referenced_cluster(one) == kube.ns + "/" + name; });
     }
     keep(kube::kEventKind, co_await list(kube, kube::kEventKind, {.ns = kube.ns}),
          [this](const Json& one) { return names_.contains(kube::text_at(one, "/involvedObject/name")); });

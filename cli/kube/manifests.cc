@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "operator/api/kinds.h"
 #include "operator/kube/document/reader.h"
 #include "operator/kube/object/object.h"
 #include "operator/resources/validation.h"
@@ -38,7 +39,9 @@ std::string text_at(const Json& object, const char* name) {
 }
 
 const kube::Kind* kind_of(const Json& object) {
-  for (const kube::Kind& kind : kube::all_kinds()) {
+  if (const api::ResourceKind* own = api::find_kind(text_at(object, "kind")))
+    return own->kind.api_version() == text_at(object, "apiVersion") ? &own->kind : nullptr;
+  for (const kube::Kind& kind : kube::built_in_kinds()) {
     if (kind.kind == text_at(object, "kind") && kind.api_version() == text_at(object, "apiVersion"))
       return &kind;
   }

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/assert.h"
+#include "operator/api/kinds.h"
 #include "operator/controller/nodes.h"
 #include "operator/kube/object/object.h"
 #include "operator/resources/user_identity.h"
@@ -88,7 +89,6 @@ kube::ObjectCache& Store::of(kube::Kind kind) {
   if (kind == kube::kKafkaClusterKind) return clusters;
   if (kind == kube::kKafkaBackupKind) return backups;
   if (kind == kube::kKafkaRestoreKind) return restores;
-  if (kind == kube::kKafkaMirrorKind) return mirrors;
   if (kind == kube::kStatefulSetKind) return stateful_sets;
   if (kind == kube::kPodKind) return pods;
   if (kind == kube::kServiceKind) return services;
@@ -96,8 +96,20 @@ kube::ObjectCache& Store::of(kube::Kind kind) {
   if (kind == kube::kServiceAccountKind) return service_accounts;
   if (kind == kube::kPersistentVolumeClaimKind) return claims;
   if (kind == kube::kNodeKind) return nodes;
-  BASE_ASSERT(kind == kube::kPodDisruptionBudgetKind, "the store does not cache this kind");
-  return disruption_budgets;
+  if (kind == kube::kPodDisruptionBudgetKind) return disruption_budgets;
+  const bool is_packed = kind == kube::kKafkaTopicKind || kind == kube::kKafkaUserKind;
+  BASE_ASSERT(api::find_kind(kind.kind) != nullptr && !is_packed, "the store does not cache this kind");
+  return other_resources_[kind.kind];
+}
+
+std::size_t Store::count_of(kube::Kind kind) const {
+  if (kind == kube::kKafkaClusterKind) return clusters.size();
+  if (kind == kube::kKafkaTopicKind) return topics.size();
+  if (kind == kube::kKafkaUserKind) return users.size();
+  if (kind == kube::kKafkaBackupKind) return backups.size();
+  if (kind == kube::kKafkaRestoreKind) return restores.size();
+  const auto found = other_resources_.find(kind.kind);
+  return found == other_resources_.end() ? 0 : found->second.size();
 }
 
 }  // namespace penstock::reconcile

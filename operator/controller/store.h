@@ -3,6 +3,7 @@
 // Threads: one reactor.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -35,7 +36,6 @@ struct Store {
   kube::PackedCache users;   // By user_key().
   kube::ObjectCache backups;
   kube::ObjectCache restores;
-  kube::ObjectCache mirrors;
   kube::ObjectCache stateful_sets;
   kube::ObjectCache pods;
   kube::ObjectCache services;
@@ -57,13 +57,16 @@ struct Store {
   // Returns the KafkaRestores of a cluster. The pointers are valid until the store changes.
   std::vector<const kube::Json*> restores_of(const std::string& ns, const std::string& cluster) const;
 
-  // REQUIRES: one of the kinds above, and none that is packed.
+  // REQUIRES: one of the kinds above or of api::resource_kinds(), and none that is packed.
   kube::ObjectCache& of(kube::Kind kind);
-  // REQUIRES: one of the kinds above.
+  // These also accept the packed kinds.
   kube::ObjectSink& sink_of(kube::Kind kind);
+  // REQUIRES: one of api::resource_kinds().
+  std::size_t count_of(kube::Kind kind) const;
 
  private:
-  std::set<std::string> node_labels_;  // That are kept: kNodeLabelsMax at most.
+  std::map<std::string_view, kube::ObjectCache> other_resources_;  // These kinds have no member above.
+  std::set<std::string> node_labels_;                              // That are kept: kNodeLabelsMax at most.
 };
 
 }  // namespace penstock::reconcile

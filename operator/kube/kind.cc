@@ -23,14 +23,8 @@ std::string Kind::path(std::string_view ns, std::string_view name, std::string_v
   return full;
 }
 
-std::span<const Kind> all_kinds() {
-  static constexpr std::array kKinds = {kKafkaClusterKind,
-                                        kKafkaTopicKind,
-                                        kKafkaUserKind,
-                                        kKafkaBackupKind,
-                                        kKafkaRestoreKind,
-                                        kKafkaMirrorKind,
-                                        kStatefulSetKind,
+std::span<const Kind> built_in_kinds() {
+  static constexpr std::array kKinds = {kStatefulSetKind,
                                         kPodKind,
                                         kServiceKind,
                                         kConfigMapKind,

@@ -43,8 +43,8 @@ inline constexpr Kind kNetworkPolicyKind{"networking.k8s.io", "v1", "NetworkPoli
 inline constexpr Kind kEventKind{"", "v1", "Event", "events"};
 inline constexpr Kind kLeaseKind{"coordination.k8s.io", "v1", "Lease", "leases"};
 
-// All of the above: those that belong to a namespace.
-std::span<const Kind> all_kinds();
+// Returns those of the above that Kubernetes itself defines. operator/api/kinds.h lists the others.
+std::span<const Kind> built_in_kinds();
 
 // Of the whole Kubernetes cluster; only read, and only where that is allowed.
 inline constexpr Kind kNodeKind{"", "v1", "Node", "nodes"};

@@ -145,7 +145,7 @@ class MirrorPass {
 
 aio::Task<base::Result<PassOutcome>> reconcile_mirror(Deps& deps, std::string ns, std::string name,
                                                       std::int64_t wall_ms) {
-  const Json& resource = deps.store.mirrors.find(ns, name);
+  const Json& resource = deps.store.of(kube::kKafkaMirrorKind).find(ns, name);
   if (!resource.is_object()) co_return PassOutcome{};
   MirrorPass pass(deps, resource, wall_ms);
   co_return co_await pass.run();

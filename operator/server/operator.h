@@ -17,9 +17,9 @@
 #include "base/aio/reactor.h"
 #include "base/random.h"
 #include "operator/cluster/checkups.h"
+#include "operator/controller/controller.h"
 #include "operator/controller/deps.h"
 #include "operator/controller/work_queue.h"
-#include "operator/kube/informer.h"
 #include "operator/rebalance/rebalancers.h"
 #include "operator/server/metrics.h"
 
@@ -56,18 +56,12 @@ class Operator {
   void add_metrics(MetricsText& text) const;
 
  private:
-  // How the passes over one kind of resource ended.
-  struct PassCounts {
-    std::string_view controller;
-    std::uint64_t successes = 0;
-    std::uint64_t requeues = 0;  // Successes that want another look after a while.
-    std::uint64_t errors = 0;
-    std::int64_t last_success_ms = 0;
-  };
-
-  using Informers = std::vector<std::unique_ptr<kube::Informer>>;
-
-  void add_informers(Informers& informers, kube::Kind kind, const std::string& label_selector);
+  void add_informers(kube::Kind kind, const std::string& label_selector, reconcile::Watches::Need need);
+  reconcile::Controller& controller_of(kube::Kind kind);
+  // REQUIRES: `kind` is one of api::dependent_kinds().
+  void add_resource(kube::Kind kind, const kube::Json& resource);
+  // Queues the cluster's resources whose trigger is not custom.
+  void add_dependents_of(const std::string& cluster_key, bool has_changed);
   void on_change(kube::Kind kind, const kube::Json& object);
   void on_node_change(const std::string& node);
   void add_cluster(const std::string& ns, const std::string& name);
@@ -76,7 +70,6 @@ class Operator {
   void add_topics_of(const std::string& cluster_key, News news);
   // If what they go by has changed.
   void add_users_of(const std::string& ns, const std::string& name, News news);
-  std::string group_of_topic(const std::string& key) const;
   // Against what there was to see of the cluster when this was asked last.
   News news_for_topics(const std::string& ns, const std::string& name);
   // Makes the image of the operator's pod the default image. Retries until it succeeds or the operator stops.
@@ -84,18 +77,8 @@ class Operator {
   // Waits for the first lists.
   aio::Task<> run();
   void work_if_ready();
-  // Waits until no informer is stale. Returns false if the operator stops first. A long wait counts as a
-  // series of failed reconciles, so that an outage of the API server raises an alert.
-  aio::Task<bool> wait_for_current_caches(PassCounts& counts);
   // Resyncs for ever: what no watch tells of is looked at again.
   aio::Task<> resync();
-  aio::Task<base::Result<reconcile::PassOutcome>> reconcile(std::string key, bool is_cluster);
-  aio::Task<base::Result<reconcile::PassOutcome>> reconcile_user(std::string key);
-  // `key` is that of the KafkaCluster.
-  aio::Task<base::Result<reconcile::PassOutcome>> reconcile_backups(std::string key);
-  aio::Task<base::Result<reconcile::PassOutcome>> reconcile_mirror(std::string key);
-  static reconcile::Store::Sight sight_of(const Informers& informers);
-  void count(PassCounts& counts, const base::Result<reconcile::PassOutcome>& outcome);
   aio::Task<base::Result<reconcile::PassOutcome>> report_deaths(std::string key);
   aio::Task<base::Result<reconcile::PassOutcome>> examine(std::string key);
   // Looks for topics of a cluster that were changed in Kafka. `key`: "NAMESPACE/NAME".
@@ -114,31 +97,16 @@ class Operator {
   // Apart, so that thousands of topics do not keep a cluster waiting, nor anything slow a failover.
   reconcile::WorkQueue deaths_;
   reconcile::WorkQueue examinations_;
-  reconcile::WorkQueue clusters_;
-  reconcile::WorkQueue topics_;
-  reconcile::WorkQueue users_;
-  reconcile::WorkQueue backups_;
-  reconcile::WorkQueue mirrors_;
-  Informers informers_;
-  // Only users wait for these: the kind, or the right to it, may come later than this operator.
-  Informers user_informers_;
-  // Only backups wait for these, for the same reason.
-  Informers backup_informers_;
-  Informers restore_informers_;
-  Informers mirror_informers_;
-  std::unique_ptr<kube::Informer> nodes_;
-  std::map<std::string, int> silent_looks_;  // At the topics of a cluster, in a row.
+  reconcile::WorkQueue drift_checks_;
+  reconcile::Watches watches_;
+  std::map<std::string_view, reconcile::Controller> controllers_;  // The key is the kind.
+  std::map<std::string, int> silent_looks_;                        // At the topics of a cluster, in a row.
   struct SeenCluster {
     std::string resource;
     std::string endpoints;
   };
   std::map<std::string, SeenCluster> seen_by_topics_;
   std::map<std::string, std::string> seen_by_users_;  // A hash of each cluster's listeners.
-  PassCounts cluster_passes_{"kafkacluster"};
-  PassCounts topic_passes_{"kafkatopic"};
-  PassCounts user_passes_{"kafkauser"};
-  PassCounts backup_passes_{"kafkabackup"};
-  PassCounts mirror_passes_{"kafkamirror"};
   // Why the operator is waiting for its own image; empty if it is not.
   std::string own_image_problem_;
   bool is_synced_ = false;

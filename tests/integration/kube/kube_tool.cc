@@ -20,6 +20,7 @@
 
 #include "base/aio/asio_reactor.h"
 #include "base/log.h"
+#include "operator/api/kinds.h"
 #include "operator/kube/http_client.h"
 #include "operator/kube/informer.h"
 
@@ -34,7 +35,8 @@ void print(const Json& line) {
 }
 
 kube::Kind kind_of(const std::string& name) {
-  for (const kube::Kind& kind : kube::all_kinds()) {
+  if (const api::ResourceKind* own = api::find_kind(name)) return own->kind;
+  for (const kube::Kind& kind : kube::built_in_kinds()) {
     if (kind.kind == name) return kind;
   }
   std::fprintf(stderr, "no kind %s\n", name.c_str());

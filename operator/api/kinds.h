@@ -1,0 +1,33 @@
+// The table of Penstock's resource kinds, over which the operator and the CLI iterate.
+//
+// Threads: It has constants and pure functions.
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "operator/kube/kind.h"
+#include "operator/kube/object/object.h"
+
+namespace penstock::api {
+
+struct ResourceKind {
+  kube::Kind kind;
+  // A client of an earlier release needed no permission for this kind, so a command continues without it.
+  bool is_optional = true;
+  // Its resources record jobs. One that is running or has failed does not make its cluster unhealthy.
+  bool runs_once = false;
+};
+
+// A kind comes after those that it depends on, so resources are deleted in the reverse order.
+std::span<const ResourceKind> resource_kinds();
+// Returns all but KafkaCluster. Each has a spec.clusterRef.
+std::span<const ResourceKind> dependent_kinds();
+// Returns null unless `name` is one of Penstock's kinds, such as "KafkaTopic".
+const ResourceKind* find_kind(std::string_view name);
+
+// Returns "NAMESPACE/NAME" of the KafkaCluster in the resource's spec.clusterRef.
+std::string referenced_cluster(const kube::Json& resource);
+
+}  // namespace penstock::api

@@ -1,6 +1,6 @@
 # The namespace and the CRDs that manifests/install.yaml needs. Keep them when you uninstall the operator.
 #
-# Warning: deleting this file's objects deletes every KafkaCluster, KafkaTopic, KafkaUser, KafkaBackup, KafkaRestore and KafkaMirror.
+# Warning: deleting this file's objects deletes every KafkaCluster, and all other resources of penstock.dev.
 #
 # Derived from crds/ and manifests/operator/ by scripts/checks/manifests.py --update.
 apiVersion: v1

@@ -23,18 +23,20 @@ rules:
 #
 # The custom resources. The operator never changes a spec. It uses patch for finalizers.
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters, kafkarestores]
+  # Derived: KIND
+  resources: [kafkabackups, kafkaclusters, kafkamirrors, kafkarestores, kafkatopics, kafkausers]
   verbs: [get, list, watch]
 - apiGroups: [penstock.dev]
   resources: [kafkatopics, kafkausers, kafkamirrors]
-  verbs: [get, list, watch, patch]
+  verbs: [patch]
 # spec.backups of a KafkaCluster creates KafkaBackups on a schedule, and deletes the old ones.
 - apiGroups: [penstock.dev]
   resources: [kafkabackups]
-  verbs: [get, list, watch, patch, create, delete]
+  verbs: [patch, create, delete]
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status, kafkabackups/status, kafkarestores/status,
-              kafkamirrors/status]
+  # Derived: KIND/status
+  resources: [kafkabackups/status, kafkaclusters/status, kafkamirrors/status, kafkarestores/status, kafkatopics/status,
+              kafkausers/status]
   verbs: [patch]
 # Required to set blockOwnerDeletion in owner references if the API server enforces owner reference permissions.
 - apiGroups: [penstock.dev]
@@ -160,8 +162,10 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters, kafkaclusters/status, kafkaclusters/scale, kafkatopics, kafkatopics/status, kafkausers, kafkausers/status,
-              kafkabackups, kafkabackups/status, kafkarestores, kafkarestores/status, kafkamirrors, kafkamirrors/status]
+  # Derived: KIND, KIND/status, kafkaclusters/scale
+  resources: [kafkabackups, kafkabackups/status, kafkaclusters/scale, kafkaclusters, kafkaclusters/status, kafkamirrors,
+              kafkamirrors/status, kafkarestores, kafkarestores/status, kafkatopics, kafkatopics/status, kafkausers,
+              kafkausers/status]
   verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -174,7 +178,8 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters, kafkatopics, kafkausers, kafkabackups, kafkarestores, kafkamirrors]
+  # Derived: KIND
+  resources: [kafkabackups, kafkaclusters, kafkamirrors, kafkarestores, kafkatopics, kafkausers]
   verbs: [create, update, patch, delete, deletecollection]
 - apiGroups: [penstock.dev]
   resources: [kafkaclusters/scale]

@@ -10,6 +10,7 @@
 #include "cli/framework/output.h"
 #include "cli/kube/kube_command.h"
 #include "cli/kube/manifests.h"
+#include "cli/kube/pruning.h"
 #include "operator/kube/http_client.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/object.h"
@@ -36,7 +37,7 @@ constexpr OptionSpec kApplyOptions[] = {
      "Namespace for resources that do not specify one (default: that of the kubeconfig context).", 'n'},
     {"prune", "", "Delete resources that were applied from the same directory and are no longer in it."},
     {"dry-run", "", "Validate the manifests without contacting Kubernetes."},
-    {"wait", "", "Wait until the KafkaClusters, KafkaTopics and KafkaUsers are Ready."},
+    {"wait", "", "Wait until the Penstock resources in the manifests are Ready."},
     {"timeout", "SECONDS", "Maximum time that --wait waits (default 300)."},
     kKubeconfigOption,
     kContextOption,
@@ -98,32 +99,13 @@ std::string place_of(const LoadedObject& object) {
                      object.title());
 }
 
-Task<Result<>> prune(HttpKubeClient& client, const ApplyRequest& request, kube::Kind kind, std::string ns) {
-  std::set<std::string> kept;
-  for (const LoadedObject& object : request.objects) {
-    if ((object.ns().empty() ? request.default_namespace : object.ns()) == ns) kept.insert(object.title());
-  }
-  const auto found = co_await client.list(kind, {.ns = ns});
-  // A server from before that kind has none of it.
-  if (!found && found.error().code() == base::Errc::kNotFound) co_return Result<>{};
-  if (!found) co_return fail(found.error());
-  for (const Json& object : kube::list_at(*found, "/items")) {
-    const std::string name = kube::name_of(object);
-    const std::string title = fmt::format("{}.{}/{}", kind.plural, kind.group, name);
-    if (kept.contains(title) ||
-        !is_left_over(kind, object, request.objects, request.directories, request.default_namespace))
-      continue;
-    CO_TRY(co_await client.remove(kind, ns, name, {}));
-    print_out("{} deleted\n", title);
-  }
-  co_return Result<>{};
-}
-
 Task<Result<>> prune(HttpKubeClient& client, const ApplyRequest& request) {
-  // Users and topics before the clusters that they are in.
-  for (const kube::Kind& kind : {kube::kKafkaUserKind, kube::kKafkaTopicKind, kube::kKafkaClusterKind}) {
-    for (const std::string& ns : namespaces_of(request.objects, request.default_namespace))
-      CO_TRY(co_await prune(client, request, kind, ns));
+  CO_TRY_ASSIGN(const auto pruned, co_await find_pruned(client, request.objects, request.directories,
+                                                        request.default_namespace));
+  for (const auto& [kind, object] : pruned) {
+    const kube::ObjectMeta meta = kube::read_meta(object);
+    CO_TRY(co_await client.remove(kind, meta.ns, meta.name, {.uid = meta.uid}));
+    print_out("{}.{}/{} deleted\n", kind.plural, kind.group, meta.name);
   }
   co_return Result<>{};
 }

@@ -10,6 +10,7 @@
 #include "cli/framework/progress.h"
 #include "cli/kube/kube_command.h"
 #include "cli/kube/manifests.h"
+#include "cli/kube/pruning.h"
 #include "operator/resources/desired.h"
 
 namespace penstock::cli {
@@ -35,32 +36,20 @@ constexpr OptionSpec kPlanOptions[] = {
     kCommandConfigOption,
 };
 
-constexpr kube::Kind kOwnKinds[] = {kube::kKafkaUserKind, kube::kKafkaTopicKind, kube::kKafkaClusterKind};
-
 // Reads what there is in Kubernetes. Our own kinds are listed, once for each namespace: there may be
 // thousands.
 class Gatherer {
  public:
   Task<Result<>> gather(InKube kube, const Manifests& manifests, const std::set<std::string>& pruned) {
-    std::set<std::string> named;
     for (const LoadedObject& object : manifests.objects) {
       const std::string ns = object.ns().empty() ? kube.ns : object.ns();
       CO_TRY_ASSIGN(Json before, co_await find(kube, object.kind, ns, object.name()));
       Json after = plan::as_applied(*object.document.object, before);
       after["metadata"]["namespace"] = ns;
-      named.insert(kube::uid_of(before));
       resources.push_back({std::move(before), std::move(after)});
     }
-    for (const kube::Kind& kind : std::span(kOwnKinds).first(pruned.empty() ? 0 : std::size(kOwnKinds))) {
-      for (const std::string& ns : namespaces_of(manifests.objects, kube.ns)) {
-        CO_TRY_ASSIGN(const Json all, co_await list(kube, kind, {.ns = ns}));
-        for (const Json& one : all) {
-          if (!named.contains(kube::uid_of(one)) &&
-              is_left_over(kind, one, manifests.objects, pruned, kube.ns))
-            resources.push_back({one, Json()});
-        }
-      }
-    }
+    CO_TRY_ASSIGN(auto deleted, co_await find_pruned(kube.client, manifests.objects, pruned, kube.ns));
+    for (PrunedResource& one : deleted) resources.push_back({std::move(one.object), Json()});
     for (const plan::Resource& resource : resources) CO_TRY(co_await add_cluster(kube, resource.either()));
     co_return Result<>{};
   }

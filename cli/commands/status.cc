@@ -6,6 +6,7 @@
 #include "cli/framework/output.h"
 #include "cli/kube/kube_command.h"
 #include "cli/kube/status_report.h"
+#include "operator/api/kinds.h"
 #include "operator/kube/http_client.h"
 #include "operator/resources/deleted_topic.h"
 #include "operator/resources/desired.h"
@@ -52,6 +53,13 @@ aio::Task<Result<kube::Json>> collect(HttpKubeClient& client, std::string ns) {
   // Who may not read ConfigMaps sees the rest.
   const auto marks = co_await client.list(kube::kConfigMapKind, std::move(deleted));
   kube::Json report = status_report(*clusters, *topics, *pods, *services);
+  for (const api::ResourceKind& row : api::dependent_kinds()) {
+    if (row.kind == kube::kKafkaTopicKind) continue;
+    const auto list = co_await list_or_empty(client, row.kind, ns);
+    if (!list && list.error().code() != Errc::kPermissionDenied) co_return list;
+    if (list) add_resources(report, row.kind.kind, *list);
+    if (!list) report["forbiddenKinds"].push_back(row.kind.kind);
+  }
   if (marks) add_deleted_topics(report, *clusters, *marks);
   const auto problems = co_await client.get(kube::kConfigMapKind, "default", resources::kProblemsName);
   if (problems) add_refused_manifests(report, *problems);
@@ -105,7 +113,7 @@ extern const Command status_command;
 const Command status_command = {
     .name = "status",
     .tool_name = "",
-    .summary = "Show the status of KafkaClusters, their brokers, and KafkaTopics.",
+    .summary = "Show the status of KafkaClusters, their brokers, and the resources that refer to them.",
     .synopsis = "[-o json] [-n NAMESPACE] [--check]",
     .details =
         "JSON fields (unknown values are null):\n"
@@ -124,6 +132,9 @@ const Command status_command = {
         "  clusters[].deletedTopics[]: topicName, resource, deletionTime\n"
         "  topics[]: namespace, name, topicName, topicId, cluster, ready, partitions, replicationFactor,\n"
         "    reassignment, generation, observedGeneration, conditions[]\n"
+        "  resources[]: kind, namespace, name, cluster, clusterNamespace, ready, generation,\n"
+        "    observedGeneration, conditions[], for every other kind; --check ignores backups and restores\n"
+        "  forbiddenKinds[]: kinds that you may not list, present only if there are any\n"
         "  refusedManifests[]: manifests that a local cluster rejected, present only if there are any",
     .options = kStatusOptions,
     .run = run_status,

@@ -7,6 +7,7 @@
 #include "cli/client/client_config.h"
 #include "cli/client/detour.h"
 #include "cli/kube/status_report.h"
+#include "operator/api/kinds.h"
 #include "operator/doctor/rules/sources.h"
 #include "operator/doctor/rules/words.h"
 #include "operator/resources/desired.h"
@@ -123,11 +124,17 @@ aio::Task<Result<diagnosis::ResourceFacts>> DoctorTargets::read(std::string ns, 
   const auto pods =
       co_await client.list(kube::kPodKind, {ns, std::string(resources::kClusterLabel) + "=" + name});
   // Once: there may be thousands, and what is wrong with one stays so.
-  if (!topics_) {
-    auto listed = co_await client.list(kube::kKafkaTopicKind, {wish_.ns, ""});
-    topics_ = std::make_shared<Result<Json>>(std::move(listed));
+  if (!dependents_) {
+    Json all;
+    for (const api::ResourceKind& row : api::dependent_kinds()) {
+      // The spec of a job that has failed cannot be corrected any more.
+      if (row.runs_once) continue;
+      const auto listed = co_await client.list(row.kind, {wish_.ns, ""});
+      for (const Json* item : items_of(listed)) all["items"].emplace_back(*item)["kind"] = row.kind.kind;
+    }
+    dependents_ = std::make_shared<Result<Json>>(std::move(all));
   }
-  diagnosis::ResourceFacts facts = diagnosis::read_resources(cluster, items_of(pods), items_of(*topics_));
+  diagnosis::ResourceFacts facts = diagnosis::read_resources(cluster, items_of(pods), items_of(*dependents_));
   facts.kubeconfig = wish_.kubeconfig;
   facts.context = wish_.context;
   co_return facts;

@@ -54,7 +54,7 @@ class DoctorTargets {
   base::Result<kube::KubeClient*> kube_;
   std::vector<Known> known_;
   base::Result<std::unique_ptr<Tunnel>> tunnel_;
-  std::shared_ptr<base::Result<kube::Json>> topics_;
+  std::shared_ptr<base::Result<kube::Json>> dependents_;
 };
 
 }  // namespace penstock::cli

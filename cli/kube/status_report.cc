@@ -10,6 +10,7 @@
 
 #include "cli/framework/columns.h"
 #include "cli/kube/broker_notes.h"
+#include "operator/api/kinds.h"
 #include "operator/doctor/rules/balancing_status.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
@@ -319,6 +320,27 @@ std::string state_text(const Json& cluster) {
   return lack.empty() || trouble == lack ? trouble : trouble + "\n  degraded: " + lack;
 }
 
+bool is_job_row(const Json& resource) { return api::find_kind(cell(resource.at("kind")))->runs_once; }
+
+// Completed jobs are left out, because a schedule keeps many of them.
+std::string other_resources_text(const Json& report) {
+  Columns rows({"KIND", "NAME", "NAMESPACE", "CLUSTER", "READY", "STATUS"});
+  bool has_rows = false;
+  for (const Json& resource : at(report, {"resources"})) {
+    const std::string trouble = trouble_of(resource);
+    if (trouble.empty() && is_job_row(resource)) continue;
+    const std::string ns = cell(resource.at("clusterNamespace"));
+    rows.add({cell(resource.at("kind")), cell(resource.at("name")), cell(resource.at("namespace")),
+              (ns.empty() ? "" : ns + "/") + cell(resource.at("cluster")), cell(resource.at("ready")),
+              trouble});
+    has_rows = true;
+  }
+  std::string text = has_rows ? "\n" + rows.text() : "";
+  for (const Json& kind : at(report, {"forbiddenKinds"}))
+    text += fmt::format("{} resources are not shown, because you may not list them.\n", cell(kind));
+  return text;
+}
+
 }  // namespace
 
 Json status_report(const Json& clusters, const Json& topics, const Json& pods, const Json& services) {
@@ -344,6 +366,17 @@ void add_deleted_topics(Json& report, const Json& clusters, const Json& marks) {
   }
 }
 
+void add_resources(Json& report, std::string_view kind, const Json& list) {
+  report.emplace("resources", Json::array());
+  for (const auto& [key, object] : by_name(list)) {
+    Json resource = common_of(*object);
+    resource["kind"] = kind;
+    resource["cluster"] = at(*object, {"spec", "clusterRef", "name"});
+    resource["clusterNamespace"] = at(*object, {"spec", "clusterRef", "namespace"});
+    report["resources"].push_back(std::move(resource));
+  }
+}
+
 void add_refused_manifests(Json& report, const Json& problems) {
   const std::string lines = kube::text_at(problems, std::string("/data/") + resources::kProblemsKey);
   for (std::size_t from = 0, end = 0; (end = lines.find('\n', from)) != std::string::npos; from = end + 1)
@@ -354,8 +387,9 @@ int status_code(const Json& report) {
   const Json& clusters = report.at("clusters");
   const auto is_cluster_ready = [](const Json& one) { return trouble_of_cluster(one).empty(); };
   const auto is_topic_ready = [](const Json& one) { return trouble_of(one).empty(); };
-  if (clusters.empty() || report.contains("refusedManifests") ||
-      !std::ranges::all_of(clusters, is_cluster_ready) ||
+  const auto is_failing = [](const Json& one) { return !is_job_row(one) && !trouble_of(one).empty(); };
+  if (clusters.empty() || std::ranges::any_of(at(report, {"resources"}), is_failing) ||
+      report.contains("refusedManifests") || !std::ranges::all_of(clusters, is_cluster_ready) ||
       !std::ranges::all_of(report.at("topics"), is_topic_ready))
     return 2;
   return std::ranges::all_of(clusters, [](const Json& one) { return lack_of(one).empty(); }) ? 0 : 3;
@@ -387,7 +421,7 @@ std::string status_text(const Json& report) {
                 trouble_of(topic)});
   }
   text += report.at("topics").empty() ? "No KafkaTopics.\n" : topics.text();
-  return text;
+  return text + other_resources_text(report);
 }
 
 }  // namespace penstock::cli

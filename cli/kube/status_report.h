@@ -14,7 +14,9 @@
 //    "topics":   [{"namespace", "name", "topicName", "topicId", "cluster", "clusterNamespace",
 //                  "ready": bool, "partitions", "replicationFactor", "reassignment": {"partitionsTotal",
 //                  "partitionsRemaining"}, "generation", "observedGeneration", "conditions": [...]}],
-//    "refusedManifests": ["text"]}
+//    "resources": [{"kind", "namespace", "name", "cluster", "clusterNamespace", "ready": bool,
+//                  "generation", "observedGeneration", "conditions": [...]}],
+//    "forbiddenKinds": ["kind"], "refusedManifests": ["text"]}
 // conditions are {"type", "status", "reason", "message", "lastTransitionTime"}. What is not known is null.
 // `controllers` are those that are nothing else. `deletedTopics` can still be kept, until `deletionTime`.
 // `refusedManifests` are there only when the local runtime has some: what is wrong with the files that it
@@ -24,6 +26,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -37,15 +40,18 @@ nlohmann::json status_report(const nlohmann::json& clusters, const nlohmann::jso
 // deleted.
 void add_deleted_topics(nlohmann::json& report, const nlohmann::json& clusters, const nlohmann::json& marks);
 
+// Appends the items of `list` to the report's `resources`. REQUIRES: `kind` is in api::resource_kinds().
+void add_resources(nlohmann::json& report, std::string_view kind, const nlohmann::json& list);
+
 // Adds `refusedManifests`. `problems`: the ConfigMap resources::kProblemsName.
 void add_refused_manifests(nlohmann::json& report, const nlohmann::json& problems);
 
 // The same for people.
 std::string status_text(const nlohmann::json& report);
 
-// The same for scripts: 0 when all is well, 2 when a cluster or topic is not ready, there is no cluster or a
-// manifest is not applied, 3 when all are ready and a cluster is degraded. A cluster that is hibernated is
-// not ready here.
+// The same for scripts: 0 when all is well, 2 when a resource other than a job is not ready, there is no
+// cluster or a manifest is not applied, 3 when all are ready and a cluster is degraded. A cluster that is
+// hibernated is not ready here.
 int status_code(const nlohmann::json& report);
 
 }  // namespace penstock::cli

@@ -2,18 +2,20 @@
 #
 # The custom resources. The operator never changes a spec. It uses patch for finalizers.
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters, kafkarestores]
+  # Derived: KIND
+  resources: [kafkabackups, kafkaclusters, kafkamirrors, kafkarestores, kafkatopics, kafkausers]
   verbs: [get, list, watch]
 - apiGroups: [penstock.dev]
   resources: [kafkatopics, kafkausers, kafkamirrors]
-  verbs: [get, list, watch, patch]
+  verbs: [patch]
 # spec.backups of a KafkaCluster creates KafkaBackups on a schedule, and deletes the old ones.
 - apiGroups: [penstock.dev]
   resources: [kafkabackups]
-  verbs: [get, list, watch, patch, create, delete]
+  verbs: [patch, create, delete]
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status, kafkabackups/status, kafkarestores/status,
-              kafkamirrors/status]
+  # Derived: KIND/status
+  resources: [kafkabackups/status, kafkaclusters/status, kafkamirrors/status, kafkarestores/status, kafkatopics/status,
+              kafkausers/status]
   verbs: [patch]
 # Required to set blockOwnerDeletion in owner references if the API server enforces owner reference permissions.
 - apiGroups: [penstock.dev]

@@ -5,6 +5,7 @@ from pathlib import Path
 from typing import Any
 
 import yaml
+from resource_kinds import read_crds
 
 Schema = dict[str, Any]
 
@@ -63,8 +64,8 @@ def values_schema(source: Path) -> str:
     return json.dumps(header | schema, indent=1) + "\n"
 
 
-def health_keys(script: str, indent: int) -> str:
-    first, *others = (f"resource.customizations.health.penstock.dev_{kind}" for kind in (*KINDS, "KafkaBackup", "KafkaRestore"))
+def health_keys(source: Path, script: str, indent: int) -> str:
+    first, *others = (f"resource.customizations.health.penstock.dev_{crd['names']['kind']}" for crd in read_crds(source))
     text = f"{first}: &penstock |\n{textwrap.indent(script, '  ')}" + "".join(f"{key}: *penstock\n" for key in others)
     return textwrap.indent(text, " " * indent)
 
@@ -78,7 +79,8 @@ def derive(source: Path) -> dict[str, str]:
         HEALTH + "argocd-cm-patch.yaml": (
             "# Adds Penstock's health checks to Argo CD:\n#\n"
             "#   kubectl -n argocd patch configmap argocd-cm --patch-file argocd-cm-patch.yaml\n#\n"
-            f"{origin}data:\n{health_keys(script, 2)}"),
+            f"{origin}data:\n{health_keys(source, script, 2)}"),
         HEALTH + "helm-values.yaml": (
-            f"# Values that add Penstock's health checks to Argo CD's Helm chart.\n#\n{origin}configs:\n  cm:\n{health_keys(script, 4)}"),
+            f"# Values that add Penstock's health checks to Argo CD's Helm chart.\n#\n{origin}configs:\n  cm:\n"
+            f"{health_keys(source, script, 4)}"),
     }

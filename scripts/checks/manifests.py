@@ -8,6 +8,7 @@ manifests/install-namespaced.yaml  the operator for its own namespace, without t
 charts/penstock-operator/files/    what the chart's templates take: CRDs, rules, the deletion protection
 
 gitops_files.py derives the values schema of charts/penstock-cluster and the files that configure Argo CD.
+resource_kinds.py updates the lists of kinds in manifests/operator/.
 """
 import argparse
 import pathlib
@@ -16,11 +17,12 @@ import sys
 
 sys.dont_write_bytecode = True
 import gitops_files
+import resource_kinds
 
 BASE_HEADER = """\
 # The namespace and the CRDs that manifests/install.yaml needs. Keep them when you uninstall the operator.
 #
-# Warning: deleting this file's objects deletes every KafkaCluster, KafkaTopic, KafkaUser, KafkaBackup, KafkaRestore and KafkaMirror.
+# Warning: deleting this file's objects deletes every KafkaCluster, and all other resources of penstock.dev.
 #
 # Derived from crds/ and manifests/operator/ by scripts/checks/manifests.py --update.
 """
@@ -90,13 +92,13 @@ def derive(source):
         return (source / name).read_text()
 
     crds = {path.name: path.read_text() for path in sorted((source / "crds").glob("*.yaml"))}
-    rules = read("manifests/operator/rules.yaml")
+    rules = resource_kinds.with_all_kinds(read("manifests/operator/rules.yaml"), source)
     if re.search(r"^[^#]*[*]", rules, re.M):
         sys.exit("manifests/operator/rules.yaml: wildcards are not allowed; list each permission by name")
     operator = read("manifests/operator/operator.yaml")
     if operator.count(ARGUMENTS) != 1:
         sys.exit(f"manifests/operator/operator.yaml must have the line '{ARGUMENTS.strip()}' once")
-    roles = read("manifests/operator/user_roles.yaml")
+    roles = resource_kinds.with_all_kinds(read("manifests/operator/user_roles.yaml"), source)
     everywhere = ROLE.format(name="penstock-operator", kind="Cluster", namespace="", rules=rules)
     nodes = ROLE.format(name="penstock-operator-nodes", kind="Cluster", namespace="",
                         rules=read("manifests/operator/node_rules.yaml"))
@@ -104,6 +106,8 @@ def derive(source):
     only_here = operator.replace(ARGUMENTS, ARGUMENTS + "        - --namespace=$(POD_NAMESPACE)\n")
     chart = "charts/penstock-operator/files/"
     return {
+        "manifests/operator/rules.yaml": rules,
+        "manifests/operator/user_roles.yaml": roles,
         "manifests/base.yaml": BASE_HEADER + "---\n".join([read("manifests/operator/namespace.yaml"), *crds.values()]),
         "manifests/install.yaml": INSTALL_HEADER + "---\n".join([everywhere, nodes, roles, operator]),
         "manifests/nodes.yaml": NODES_HEADER + "---\n" + nodes,

@@ -11,8 +11,10 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters, kafkaclusters/status, kafkaclusters/scale, kafkatopics, kafkatopics/status, kafkausers, kafkausers/status,
-              kafkabackups, kafkabackups/status, kafkarestores, kafkarestores/status, kafkamirrors, kafkamirrors/status]
+  # Derived: KIND, KIND/status, kafkaclusters/scale
+  resources: [kafkabackups, kafkabackups/status, kafkaclusters/scale, kafkaclusters, kafkaclusters/status, kafkamirrors,
+              kafkamirrors/status, kafkarestores, kafkarestores/status, kafkatopics, kafkatopics/status, kafkausers,
+              kafkausers/status]
   verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -25,7 +27,8 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters, kafkatopics, kafkausers, kafkabackups, kafkarestores, kafkamirrors]
+  # Derived: KIND
+  resources: [kafkabackups, kafkaclusters, kafkamirrors, kafkarestores, kafkatopics, kafkausers]
   verbs: [create, update, patch, delete, deletecollection]
 - apiGroups: [penstock.dev]
   resources: [kafkaclusters/scale]

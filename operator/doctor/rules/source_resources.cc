@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
 #include "operator/doctor/rules/forms.h"
 #include "operator/doctor/rules/sources.h"
 #include "operator/kube/object/conditions.h"
@@ -66,7 +67,7 @@ ResourceFacts::Pod read_row(const Json& row) {
   return pod;
 }
 
-void note_stalled(const char* kind, const Json& object, ResourceFacts& facts) {
+void note_stalled(const std::string& kind, const Json& object, ResourceFacts& facts) {
   if (!kube::is_condition_true(object, "Stalled") || facts.problems.size() >= kProblemsMax) return;
   const Json& stalled = kube::find_condition(object, "Stalled");
   facts.problems.push_back({kind, kube::namespace_of(object), kube::name_of(object),
@@ -82,7 +83,7 @@ std::string failure_of(const Json& cluster, std::string_view type) {
 }  // namespace
 
 ResourceFacts read_resources(const Json& cluster, const std::vector<const Json*>& pods,
-                             const std::vector<const Json*>& topics) {
+                             const std::vector<const Json*>& dependents) {
   const kube::ObjectMeta meta = kube::read_meta(cluster);
   ResourceFacts facts{.ns = meta.ns, .name = meta.name, .cluster_id = text_at(cluster, "/status/clusterId")};
   facts.is_asleep = text_at(cluster, "/spec/state") == "Hibernated";
@@ -105,10 +106,10 @@ ResourceFacts read_resources(const Json& cluster, const std::vector<const Json*>
   facts.restore_state = text_at(cluster, "/status/restore/state");
   facts.restore_message = text_at(cluster, "/status/restore/message");
   note_stalled("kafkacluster", cluster, facts);
-  for (const Json* topic : topics) {
-    if (text_at(*topic, "/spec/clusterRef/name") == meta.name &&
-        text_at(*topic, "/spec/clusterRef/namespace", kube::namespace_of(*topic)) == meta.ns)
-      note_stalled("kafkatopic", *topic, facts);
+  for (const Json* resource : dependents) {
+    if (text_at(*resource, "/spec/clusterRef/name") == meta.name &&
+        text_at(*resource, "/spec/clusterRef/namespace", kube::namespace_of(*resource)) == meta.ns)
+      note_stalled(base::to_lower(text_at(*resource, "/kind")), *resource, facts);
   }
   const Json& told = kube::find_condition(cluster, kNeedsAttention);
   if (text_at(told, "/status") == "True") facts.findings = read_condition_message(text_at(told, "/message"));

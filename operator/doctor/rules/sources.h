@@ -21,6 +21,6 @@ void read_lag_ages(std::string_view text, Facts& facts);
 
 // `pods` and `topics` may have those of other clusters among them.
 ResourceFacts read_resources(const kube::Json& cluster, const std::vector<const kube::Json*>& pods,
-                             const std::vector<const kube::Json*>& topics);
+                             const std::vector<const kube::Json*>& dependents);
 
 }  // namespace penstock::diagnosis

@@ -4,7 +4,7 @@
 #
 # Derived from health.lua by scripts/checks/manifests.py --update.
 data:
-  resource.customizations.health.penstock.dev_KafkaCluster: &penstock |
+  resource.customizations.health.penstock.dev_KafkaBackup: &penstock |
     -- The Argo CD health check for KafkaCluster, KafkaTopic, KafkaUser, KafkaBackup, KafkaRestore and KafkaMirror.
     -- It needs no useOpenLibs: of the standard libraries, it uses only base, os.time and os.date.
     local os = require("os")
@@ -105,8 +105,8 @@ data:
       end
     end
     return health("Degraded", degraded)
+  resource.customizations.health.penstock.dev_KafkaCluster: *penstock
+  resource.customizations.health.penstock.dev_KafkaMirror: *penstock
+  resource.customizations.health.penstock.dev_KafkaRestore: *penstock
   resource.customizations.health.penstock.dev_KafkaTopic: *penstock
   resource.customizations.health.penstock.dev_KafkaUser: *penstock
-  resource.customizations.health.penstock.dev_KafkaMirror: *penstock
-  resource.customizations.health.penstock.dev_KafkaBackup: *penstock
-  resource.customizations.health.penstock.dev_KafkaRestore: *penstock

@@ -1,5 +1,6 @@
 #include "cli/plan/plan.h"
 
+#include <array>
 #include <set>
 
 #include <fmt/format.h>
@@ -8,7 +9,9 @@
 #include "cli/framework/words.h"
 #include "cli/kube/manifests.h"
 #include "cli/plan/steps.h"
+#include "operator/api/field_effects.h"
 #include "operator/resources/diff.h"
+#include "operator/resources/spec_checks.h"
 #include "operator/resources/validation.h"
 
 namespace penstock::plan {
@@ -129,6 +132,12 @@ void add_resource_steps(const Resource& resource, Steps& steps) {
   add_removals(resource, is_own_kind, steps);
 }
 
+void add_declared_effects(const Resource& resource, Steps& steps) {
+  constexpr std::array kEffects = {Effect::kNote, Effect::kRestart, Effect::kMove, Effect::kLoss};
+  for (api::Consequence& one : api::consequences_of(resource.before, resource.after))
+    steps.push_back({kEffects.at(static_cast<std::size_t>(one.effect)), std::move(one.text)});
+}
+
 Steps steps_of(const Resource& resource, const std::map<std::string, Target>& targets) {
   Steps steps;
   if (!resource.after.is_null()) {
@@ -136,8 +145,12 @@ Steps steps_of(const Resource& resource, const std::map<std::string, Target>& ta
          resources::validate(resource.after, resource.before.is_null() ? nullptr : &resource.before))
       steps.push_back({Effect::kRefusal, resources::join({error})});
     if (!steps.empty()) return steps;
+    for (const auto& error : resources::check_spec(resource.after).errors)
+      steps.push_back({Effect::kRefusal, resources::join({error})});
+    if (!steps.empty()) return steps;
   }
   add_resource_steps(resource, steps);
+  add_declared_effects(resource, steps);
   const std::string kind = planned_kind_of(resource.either());
   if (kind == "KafkaCluster") add_cluster_steps(targets.at(cluster_key(resource.either())), steps);
   if (kind == "KafkaTopic") add_topic_steps(resource, targets.at(cluster_key(resource.either())), steps);

@@ -2,6 +2,7 @@
 
 #include "cli/framework/words.h"
 #include "cli/plan/steps.h"
+#include "kafka/restore_configs.h"
 #include "operator/resources/allowed_namespaces.h"
 #include "operator/resources/changes.h"
 
@@ -63,6 +64,8 @@ std::optional<std::string> effective(const LiveTopic& live, const std::string& n
 
 Effect effect_of(const std::string& name, const std::optional<std::string>& from,
                  const std::optional<std::string>& to) {
+  if (name == kafka::kRetentionHoldConfig || name == "remote.storage.enable")
+    return from == "true" && to != "true" ? Effect::kLoss : Effect::kChange;
   if (name != "cleanup.policy" && name != "retention.ms" && name != "retention.bytes") return Effect::kChange;
   if (!from || !to) return Effect::kUnknown;
   if (name == "cleanup.policy") {

@@ -3,16 +3,118 @@
 #include <algorithm>
 #include <array>
 
+#include <nlohmann/json.hpp>
+
+#include "operator/resources/duration.h"
+
 namespace penstock::api {
+namespace {
+
+using kube::Json;
+using enum Effect;
+
+bool is_turned_off(const Json& before, const Json& after) { return before == true && after != true; }
+
+bool is_lowered(const Json& before, const Json& after) {
+  return before.is_number() && after.is_number() && after < before;
+}
+
+bool is_shortened(const Json& before, const Json& after) {
+  const auto ms = [](const Json& value) {
+    return resources::parse_duration_ms(kube::text_at(value, "")).value_or(0);
+  };
+  return ms(after) < ms(before);
+}
+
+bool gains_item(const Json& before, const Json& after) {
+  return std::ranges::any_of(
+      after, [&](const Json& item) { return std::find(before.begin(), before.end(), item) == before.end(); });
+}
+
+constexpr std::string_view kRetentionResumes =
+    "retention and compaction resume, and delete the restored records that have expired";
+
+constexpr auto kClusterFields = std::to_array<FieldEffect>({
+    {"storage/size storage/storageClassName storage/reclaimPolicy storage/labels storage/annotations "
+     "pools/storage/*"},
+    {"features/* allowedNamespaces/* rollout/onFailure deletionProtection console/* networkPolicy suspend"},
+    {"backups/schedule backups/timeZone backups/verifySchedule restoreFrom/backup restoreFrom/prefix"},
+    // A volume that the operator replaces is already lost.
+    {"lostBrokers/policy lostBrokers/after"},
+    {"voters version image topicDefaults/* resources/* podTemplate/* state nodeTLS", kRestart},
+    {"listeners/* authorization/* certificates/* objectStorage/* backups/objectStorage/*", kRestart},
+    {"replicas pools/name pools/roles pools/replicas rack/topologyKey balancing/*", kMove},
+    {"config", kLoss},
+    {"backups/keep", kLoss, is_lowered, "scheduled backups beyond that number are deleted from the bucket"},
+    {"backups/keepFor", kLoss, is_shortened,
+     "scheduled backups that only their age has protected are deleted from the bucket"},
+    {"undeleteWindow", kLoss, is_shortened,
+     "topics that are pending deletion are deleted sooner, possibly at once"},
+    {"restoreFrom/suspendRetention", kLoss, is_turned_off, kRetentionResumes},
+});
+
+constexpr auto kTopicFields = std::to_array<FieldEffect>({
+    {"clusterRef/* topicName partitions minInSyncReplicas deletionPolicy suspend"},
+    {"replicationFactor", kMove},
+    {"config configPolicy", kLoss},
+});
+
+constexpr auto kUserFields = std::to_array<FieldEffect>({
+    {"clusterRef/* userName authentication/* authorization/* quotas/* secret/*"},
+});
+
+Consequence user_deletion(const Json& /*user*/) {
+  return {kNone, "the user's credentials, ACLs and quotas are removed"};
+}
+
+constexpr auto kBackupFields = std::to_array<FieldEffect>({
+    {"clusterRef/* full deletionPolicy"},
+    {"pinned", kLoss, is_turned_off, "a scheduled backup that has expired is deleted from the bucket"},
+});
+
+Consequence backup_deletion(const Json& backup) {
+  if (kube::text_at(backup, "/spec/deletionPolicy") == "Delete" && !kube::flag_at(backup, "/spec/pinned"))
+    return {kLoss, "the backup is deleted from the bucket"};
+  return {kNone, "a completed backup stays in the bucket"};
+}
+
+constexpr auto kRestoreFields = std::to_array<FieldEffect>({
+    {"clusterRef/* backup prefix topics/* until groups"},
+    {"suspendRetention", kLoss, is_turned_off, kRetentionResumes},
+});
+
+Consequence restore_deletion(const Json& /*restore*/) { return {kNone, "the restored topics stay"}; }
+
+constexpr auto kMirrorFields = std::to_array<FieldEffect>({
+    {"clusterRef/* source/* topics/* groups/* acls bytesPerSecond paused"},
+    {"acceptDataLoss", kLoss, gains_item,
+     "the added topics continue without the records that the source has removed, and delete their earlier "
+     "records"},
+    {"promote/*", kLoss, gains_item,
+     "the topics stop following the source, which cannot be undone; a failover leaves behind the records "
+     "that were not copied"},
+});
+
+Consequence mirror_deletion(const Json& /*mirror*/) {
+  return {kNone, "copying stops, and topics that are not promoted stay read-only"};
+}
+
+}  // namespace
 
 std::span<const ResourceKind> resource_kinds() {
   static const auto kKinds = std::to_array<ResourceKind>({
-      {.kind = kube::kKafkaClusterKind, .is_optional = false},
-      {.kind = kube::kKafkaTopicKind, .is_optional = false},
-      {.kind = kube::kKafkaUserKind, .is_optional = false},
-      {.kind = kube::kKafkaBackupKind, .runs_once = true},
-      {.kind = kube::kKafkaRestoreKind, .runs_once = true},
-      {.kind = kube::kKafkaMirrorKind},
+      {.kind = kube::kKafkaClusterKind, .fields = kClusterFields, .is_optional = false},
+      {.kind = kube::kKafkaTopicKind, .fields = kTopicFields, .is_optional = false},
+      {.kind = kube::kKafkaUserKind, .fields = kUserFields, .deletion = user_deletion, .is_optional = false},
+      {.kind = kube::kKafkaBackupKind,
+       .fields = kBackupFields,
+       .deletion = backup_deletion,
+       .runs_once = true},
+      {.kind = kube::kKafkaRestoreKind,
+       .fields = kRestoreFields,
+       .deletion = restore_deletion,
+       .runs_once = true},
+      {.kind = kube::kKafkaMirrorKind, .fields = kMirrorFields, .deletion = mirror_deletion},
   });
   return kKinds;
 }

@@ -8,7 +8,7 @@ namespace penstock::reconcile {
 
 base::Result<NextRun> track_next_run(const std::string& schedule, const std::string& time_zone,
                                      kube::Json& record, std::int64_t wall_ms) {
-  const auto parsed = CronSchedule::parse(schedule, time_zone);
+  const auto parsed = resources::CronSchedule::parse(schedule, time_zone);
   if (!parsed) {
     record.erase("nextScheduleTime");
     return base::fail(parsed.error());

@@ -7,13 +7,13 @@
 #include <optional>
 #include <string>
 
-#include "operator/backup/cron.h"
 #include "operator/kube/object/object.h"
+#include "operator/resources/cron.h"
 
 namespace penstock::reconcile {
 
 struct NextRun {
-  CronSchedule schedule;
+  resources::CronSchedule schedule;
   std::optional<std::int64_t> due_ms;  // It is set if the recorded run is due.
 };
 

@@ -5,44 +5,18 @@
 #include <array>
 #include <set>
 
-#include <absl/time/time.h>
-
 #include "operator/backup/backup_context.h"
 #include "operator/backup/job.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/resources/restore.h"
 #include "operator/resources/topic_restore.h"
-#include "operator/resources/validation.h"
 
 namespace penstock::reconcile {
 namespace {
 
 // It is empty if nothing is left to do.
 using RestoreVerdict = std::optional<Finding>;
-
-// An invalid `until` must not restore the records after it.
-base::Result<Json> topic_restore_request(Json restore) {
-  std::ignore = resources::normalize(restore);
-  if (const auto errors = resources::validate(restore, nullptr); !errors.empty())
-    return base::fail(base::Errc::kInvalidArgument, errors.front().path + ": " + errors.front().message);
-  const Json& spec = restore["spec"];
-  resources::TopicSelection selection{.topics = resources::restored_topics_of(restore)};
-  for (const Json& group : kube::list_at(spec, "/groups"))
-    selection.groups.push_back(group.get<std::string>());
-  if (spec.contains("until")) {
-    absl::Time until;
-    if (!absl::ParseTime(absl::RFC3339_full, kube::text_at(spec, "/until"), &until, nullptr) ||
-        until < absl::UnixEpoch() || until == absl::InfiniteFuture())
-      return base::fail(base::Errc::kInvalidArgument,
-                        "spec.until: expected a time such as 2027-01-02T09:41:00Z");
-    selection.until_ms = absl::ToUnixMillis(until);
-  }
-  Json request = {{"action", "RestoreTopics"}, {"backup", spec["backup"]}};
-  resources::add_topic_selection(selection, request);
-  if (spec.contains("prefix")) request["prefix"] = spec["prefix"];
-  return request;
-}
 
 // A job stays on its pod. A new one takes an idle broker, so that it does not wait for a verification.
 aio::Task<std::expected<BackupBroker, Finding>> choose_idle_broker(BackupContext& context, const Json& status,
@@ -96,7 +70,7 @@ RestoreVerdict judge_failed_attempt(BackupContext& context, const JobOutcome& jo
 }
 
 aio::Task<RestoreVerdict> advance_restore(BackupContext& context, const Json& restore, Json& status) {
-  auto request = topic_restore_request(restore);
+  auto request = resources::topic_restore_request(restore);
   if (!request) co_return fail_restore(context, status, "InvalidSpec", request.error().what());
   const auto broker = co_await choose_idle_broker(context, status, *request);
   if (!broker) co_return broker.error();

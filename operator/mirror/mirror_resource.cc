@@ -1,7 +1,6 @@
 #include "operator/mirror/mirror_resource.h"
 
 #include <algorithm>
-#include <tuple>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -10,8 +9,6 @@
 #include "kafka/mirror/source_settings.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/pki/secrets.h"
-#include "operator/resources/quantity.h"
-#include "operator/resources/validation.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -27,21 +24,6 @@ base::Result<std::string> required_entry(const Json& secret, const std::string& 
 }
 
 }  // namespace
-
-base::Result<mirror::Spec> mirror_spec_of(Json resource) {
-  std::ignore = resources::normalize(resource);
-  if (const auto errors = resources::validate(resource, nullptr); !errors.empty())
-    return base::fail(base::Errc::kInvalidArgument, errors.front().path + ": " + errors.front().message);
-  // The other fields have the same form in both places.
-  Json fields = resource["spec"];
-  fields.erase("source");
-  if (const Json rate = kube::value_at(fields, "/bytesPerSecond"); rate.is_string()) {
-    TRY_ASSIGN(const double bytes, resources::parse_size_bytes(rate.get<std::string>()));
-    fields["bytesPerSecond"] = static_cast<std::int64_t>(std::min(bytes, 1e15));
-  }
-  fields["managedBy"] = "KafkaMirror " + kube::read_meta(resource).key();
-  return mirror::parse_spec(fields.dump());
-}
 
 base::Result<std::string> mirror_source_of(const Json& resource, const Json& secret) {
   base::Properties client;

@@ -15,8 +15,6 @@ namespace penstock::reconcile {
 // Whoever may create a KafkaMirror could otherwise send any Secret's password to a server of their choice.
 inline constexpr const char* kMirrorSourceLabel = "penstock.dev/mirror-source";
 
-// The spec's source fields stay empty. ERRORS: kInvalidArgument.
-base::Result<mirror::Spec> mirror_spec_of(Json resource);
 // `secret` is null if the resource names none. ERRORS: kInvalidArgument and kUnsupported.
 base::Result<std::string> mirror_source_of(const Json& resource, const Json& secret);
 

@@ -10,6 +10,7 @@
 #include "operator/controller/dependent.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/mirror/mirror_resource.h"
+#include "operator/resources/kafka_mirror.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -80,7 +81,7 @@ class MirrorPass {
   }
 
   aio::Task<base::Result<Verdict>> apply() {
-    auto spec = mirror_spec_of(*resource_);
+    auto spec = resources::mirror_spec_of(*resource_);
     if (!spec) co_return Verdict{"False", true, "InvalidSpec", spec.error().what()};
     CO_TRY(co_await set_finalizer(deps_, kube::kKafkaMirrorKind, resource_, kMirrorFinalizer, true));
     CO_TRY_ASSIGN(Configs defaults, co_await admin_->describe_defaults());

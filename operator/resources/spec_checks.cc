@@ -4,11 +4,15 @@
 #include <nlohmann/json.hpp>
 
 #include "kafka/client/access.h"
+#include "kafka/client/endpoint.h"
 #include "kafka/config/config_checks.h"
 #include "kafka/restore_configs.h"
+#include "operator/resources/cron.h"
+#include "operator/resources/kafka_mirror.h"
 #include "operator/resources/object_storage_pods.h"
 #include "operator/resources/quantity.h"
 #include "operator/resources/restore.h"
+#include "operator/resources/topic_restore.h"
 #include "operator/resources/validation.h"
 
 namespace penstock::resources {
@@ -30,10 +34,36 @@ std::optional<FieldError> find_unusable_memory_limit(const KafkaCluster& cluster
                                : "Use a value such as 512Mi.")};
 }
 
+// Only the operator's machine needs to know the time zone.
+void check_schedules(const BackupSchedule& backups, SpecProblems& problems) {
+  for (const auto& [path, schedule] : {std::pair("spec.backups.schedule", backups.schedule),
+                                       std::pair("spec.backups.verifySchedule", backups.verify_schedule)}) {
+    if (schedule.empty()) continue;
+    if (const auto parsed = CronSchedule::parse(schedule, "UTC"); !parsed)
+      problems.errors.push_back({path, parsed.error().what()});
+  }
+  if (const auto parsed = CronSchedule::parse("@daily", backups.time_zone); !parsed)
+    problems.warnings.push_back({"spec.backups", parsed.error().what()});
+}
+
+void check_mirror_spec(const Json& object, SpecProblems& problems) {
+  if (const auto spec = mirror_spec_of(object); !spec)
+    problems.errors.push_back({"spec", spec.error().what()});
+  if (const auto servers = kafka::parse_endpoints(kube::text_at(object, "/spec/source/bootstrapServers"));
+      !servers)
+    problems.errors.push_back({"spec.source.bootstrapServers", servers.error().what()});
+}
+
+void check_restore_spec(const Json& object, SpecProblems& problems) {
+  if (const auto request = topic_restore_request(object); !request)
+    problems.errors.push_back({"", request.error().what()});
+}
+
 void check_cluster_spec(const Json& object, SpecProblems& problems) {
   const base::Result<KafkaCluster> cluster = KafkaCluster::parse(object);
   if (!cluster) return problems.errors.push_back({"", cluster.error().what()});
   if (auto fault = find_cluster_fault(*cluster)) problems.errors.push_back(std::move(*fault));
+  if (cluster->backups) check_schedules(*cluster->backups, problems);
   // Brokers of another release may have other configs.
   const bool is_pinned = !cluster->image.empty() || !kube::text_at(object, "/spec/version").empty();
   for (const auto& [name, value] : cluster->config) {
@@ -79,6 +109,8 @@ SpecProblems check_spec(const Json& object) {
   if (kind == "KafkaCluster") check_cluster_spec(object, problems);
   if (kind == "KafkaTopic") check_topic_spec(object, problems);
   if (kind == "KafkaUser") check_user_spec(object, problems);
+  if (kind == "KafkaRestore") check_restore_spec(object, problems);
+  if (kind == "KafkaMirror") check_mirror_spec(object, problems);
   return problems;
 }
 

@@ -2,10 +2,12 @@
 
 #include <cctype>
 
+#include <absl/time/time.h>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "base/text.h"
+#include "operator/resources/validation.h"
 
 namespace penstock::resources {
 namespace {
@@ -67,6 +69,29 @@ bool topic_restore_needs_backup(const kube::Json& restore, std::string_view clus
   const std::string source = kube::text_at(restore, "/spec/prefix");
   if (!source.empty()) return base::trim_end(source, "/") == base::trim_end(prefix, "/");
   return kube::namespace_of(restore) + "/" + kube::text_at(restore, "/spec/clusterRef/name") == cluster_key;
+}
+
+// An invalid `until` must not restore the records after it.
+base::Result<Json> topic_restore_request(Json restore) {
+  std::ignore = normalize(restore);
+  if (const auto errors = validate(restore, nullptr); !errors.empty())
+    return base::fail(base::Errc::kInvalidArgument, errors.front().path + ": " + errors.front().message);
+  const Json& spec = restore["spec"];
+  TopicSelection selection{.topics = restored_topics_of(restore)};
+  for (const Json& group : kube::list_at(spec, "/groups"))
+    selection.groups.push_back(group.get<std::string>());
+  if (spec.contains("until")) {
+    absl::Time until;
+    if (!absl::ParseTime(absl::RFC3339_full, kube::text_at(spec, "/until"), &until, nullptr) ||
+        until < absl::UnixEpoch() || until == absl::InfiniteFuture())
+      return base::fail(base::Errc::kInvalidArgument,
+                        "spec.until: expected a time such as 2027-01-02T09:41:00Z");
+    selection.until_ms = absl::ToUnixMillis(until);
+  }
+  Json request = {{"action", "RestoreTopics"}, {"backup", spec["backup"]}};
+  add_topic_selection(selection, request);
+  if (spec.contains("prefix")) request["prefix"] = spec["prefix"];
+  return request;
 }
 
 }  // namespace penstock::resources

@@ -27,6 +27,9 @@ struct TopicSelection {
 // Adds the members of the action RestoreTopics that `selection` gives to a job's request.
 void add_topic_selection(const TopicSelection& selection, kube::Json& request);
 
+// Returns the job's request for a KafkaRestore. ERRORS: kInvalidArgument.
+base::Result<kube::Json> topic_restore_request(kube::Json restore);
+
 // Returns the job's request that ends the suspension of retention. Without topics, it applies to all.
 kube::Json release_retention_request(const std::vector<RestoredTopic>& topics);
 

@@ -31,11 +31,12 @@ class ManifestsTest(unittest.TestCase):
                 self.assertLessEqual({plural, f"{plural}/status"}, set(granted), name)
 
     def test_the_base_holds_the_rest_and_is_protected(self):
-        self.assertEqual(kinds("base.yaml"), ["Namespace"] + ["CustomResourceDefinition"] * 6)
+        crds = len(list(MANIFESTS.parent.glob("crds/*.yaml")))
+        self.assertEqual(kinds("base.yaml"), ["Namespace"] + ["CustomResourceDefinition"] * crds)
         text = (MANIFESTS / "base.yaml").read_text()
-        self.assertEqual(text.count('\n    penstock.dev/deletion-protection: "true"\n'), 6)
-        self.assertEqual(text.count("\n    kustomize.toolkit.fluxcd.io/prune: disabled\n"), 7)
-        self.assertEqual(text.count("\n    argocd.argoproj.io/sync-options: Prune=false,Delete=false\n"), 7)
+        self.assertEqual(text.count('\n    penstock.dev/deletion-protection: "true"\n'), crds)
+        self.assertEqual(text.count("\n    kustomize.toolkit.fluxcd.io/prune: disabled\n"), crds + 1)
+        self.assertEqual(text.count("\n    argocd.argoproj.io/sync-options: Prune=false,Delete=false\n"), crds + 1)
 
 
 if __name__ == "__main__":

@@ -24,6 +24,26 @@ class KafkaMirrorTest(BackupResources):
         self.write(self.manifests / f"{kind}-{name}.yaml",
                    json.dumps({"apiVersion": version, "kind": kind, "metadata": metadata, **fields}))
 
+    def test_a_failing_mirror_is_shown_and_pruned(self):
+        def penstock(*words):
+            return run([BIN / "penstock", *words, "--kubeconfig", self.home / "kubeconfig"], check=False)
+        folder = self.home / "git"
+        folder.mkdir()
+        spec = {"clusterRef": {"name": "demo"}, "source": {"bootstrapServers": "127.0.0.1:1", "secretRef": {"name": "missing"}}}
+        (folder / "mirror.yaml").write_text(
+            json.dumps({"apiVersion": "penstock.dev/v1alpha1", "kind": "KafkaMirror", "metadata": {"name": "old"}, "spec": spec}))
+        self.assertEqual(penstock("apply", "-f", folder).returncode, 0)
+        self.wait_for(MIRROR, "Ready", "InvalidSource")
+        status = penstock("status", "--check")
+        self.assertRegex(status.stdout, "KafkaMirror +old .*InvalidSource")
+        self.assertEqual(status.returncode, 2)
+        self.assertIn("kafkamirror default/old", penstock("doctor").stdout)
+
+        (folder / "mirror.yaml").unlink()
+        self.assertIn("copying stops", penstock("plan", "-f", folder, "--prune").stdout)
+        self.assertIn("kafkamirrors.penstock.dev/old deleted", penstock("apply", "-f", folder, "--prune").stdout)
+        wait_until(lambda: self.status().get("resources") == [], READY_SECONDS, "the KafkaMirror is gone")
+
     def test_the_standby_is_promoted_after_its_source_and_its_secret_are_gone(self):
         (self.home / "source").mkdir()
         source = secure.SecureBroker(self.home / "source").start()

@@ -28,6 +28,8 @@ TEST(SpecChecks, NameTheCauseOfEachRefusal) {
       {"KafkaTopic", "config: {cleanup.policy: compacted}", "must be one of: compact, delete"},
       {"KafkaTopic", "config: {log.retention.ms: 1}",
        "broker config. Set it on the cluster, or set retention.ms"},
+      {"KafkaMirror", "source: {bootstrapServers: 'old:99999'}", "spec.source.bootstrapServers"},
+      {"KafkaRestore", "backup: b, topics: [{name: t}], until: '2027-02-30T00:00:00Z'", "spec.until"},
       {"KafkaTopic", "partitions: 0", "spec.partitions"}};
   for (const auto& [kind, spec, cause] : cases) {
     const std::string errors = join(check_spec(resource(kind, spec)).errors);

@@ -1,10 +1,10 @@
-#include "operator/backup/cron.h"
+#include "operator/resources/cron.h"
 
 #include <gtest/gtest.h>
 
 #include "operator/kube/object/rfc3339.h"
 
-namespace penstock::reconcile::cron_test {
+namespace penstock::resources::cron_test {
 namespace {
 
 std::string next(const char* schedule, const char* after, const char* zone = "UTC") {
@@ -58,4 +58,4 @@ TEST(Cron, RejectsWhatCanNeverRun) {
 }
 
 }  // namespace
-}  // namespace penstock::reconcile::cron_test
+}  // namespace penstock::resources::cron_test

@@ -17,7 +17,7 @@
 
 #include "base/error.h"
 
-namespace penstock::reconcile {
+namespace penstock::resources {
 
 class CronSchedule {
  public:
@@ -43,4 +43,4 @@ class CronSchedule {
   absl::TimeZone zone_;
 };
 
-}  // namespace penstock::reconcile
+}  // namespace penstock::resources

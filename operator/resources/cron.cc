@@ -1,4 +1,4 @@
-#include "operator/backup/cron.h"
+#include "operator/resources/cron.h"
 
 #include <algorithm>
 #include <array>
@@ -12,7 +12,7 @@
 
 #include "base/text.h"
 
-namespace penstock::reconcile {
+namespace penstock::resources {
 namespace {
 
 // February 29 can be eight years away.
@@ -158,4 +158,4 @@ std::optional<std::int64_t> CronSchedule::search(std::int64_t wall_ms, int direc
   return std::nullopt;
 }
 
-}  // namespace penstock::reconcile
+}  // namespace penstock::resources

@@ -1,0 +1,57 @@
+#include <gtest/gtest.h>
+
+#include "cli/plan/plan.h"
+#include "operator/resources/manifest.h"
+
+namespace penstock::plan::effects_test {
+namespace {
+
+// A null `spec` is a resource that does not exist.
+Json resource(const std::string& kind, const char* spec) {
+  if (spec == nullptr) return {};
+  std::string common = "clusterRef: {name: a}";
+  if (kind == "KafkaCluster")
+    common = "storage: {size: 1Gi}, objectStorage: {bucket: backups, region: eu-west-1, podIdentity: true}";
+  if (kind == "KafkaMirror") common += ", source: {bootstrapServers: 'old:9092'}";
+  if (kind == "KafkaRestore") common += ", backup: nightly, topics: [{name: orders}]";
+  const std::string text = "{apiVersion: penstock.dev/v1alpha1, kind: " + kind +
+                           ", metadata: {name: a, namespace: kafka}, spec: {" + common + ", " + spec + "}}";
+  return as_applied(resources::yaml_to_json(text).value(), {});
+}
+
+void expect_status(int status, const std::string& kind, const char* before, const char* after) {
+  const std::vector<Item> items =
+      make_plan({Resource{resource(kind, before), resource(kind, after)}}, {{"kafka/a", LiveCluster()}});
+  EXPECT_EQ(exit_status(items), status) << plan_text(items);
+}
+
+void expect_loss_one_way(const std::string& kind, const char* safe, const char* lossy) {
+  expect_status(3, kind, safe, lossy);
+  expect_status(2, kind, lossy, safe);
+}
+
+TEST(PlanEffects, ChangesThatDeleteDataAreNotHarmless) {
+  expect_loss_one_way("KafkaCluster", "backups: {schedule: '@daily', keep: 14}",
+                      "backups: {schedule: '@daily', keep: 1}");
+  expect_loss_one_way("KafkaCluster", "backups: {schedule: '@daily', keep: 1, keepFor: 168h}",
+                      "backups: {schedule: '@daily', keep: 1}");
+  expect_loss_one_way("KafkaCluster", "replicas: 3", "undeleteWindow: 90m");
+  expect_loss_one_way("KafkaBackup", "pinned: true", "pinned: false");
+  expect_loss_one_way("KafkaRestore", "suspendRetention: true", "suspendRetention: false");
+  expect_loss_one_way("KafkaMirror", "acceptDataLoss: [a]", "acceptDataLoss: [b, a]");
+  expect_loss_one_way("KafkaMirror", "acls: true", "promote: [{topics: ['*'], mode: Failover}]");
+  expect_status(3, "KafkaMirror", nullptr, "promote: [{topics: ['*'], mode: Failover}]");
+}
+
+TEST(PlanEffects, PruningABackupFollowsItsPolicy) {
+  expect_status(3, "KafkaBackup", "deletionPolicy: Delete", nullptr);
+  expect_status(2, "KafkaBackup", "deletionPolicy: Delete, pinned: true", nullptr);
+  expect_status(2, "KafkaBackup", "deletionPolicy: Retain", nullptr);
+}
+
+TEST(PlanEffects, WhatApplyRefusesIsARefusal) {
+  expect_status(1, "KafkaCluster", "replicas: 3", "backups: {schedule: '61 * * * *', keep: 1}");
+}
+
+}  // namespace
+}  // namespace penstock::plan::effects_test

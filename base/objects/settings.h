@@ -12,6 +12,7 @@
 #include "base/net/http_client.h"
 #include "base/net/proxy_settings.h"
 #include "base/secret.h"
+#include "base/tuning_key.h"
 
 namespace penstock::objects {
 
@@ -164,14 +165,14 @@ struct StoreConfig final : base::ConfigSection {
       {},
       kReadOnly,
       "The ID, ARN or alias of the KMS key for sse-kms or dsse-kms. The default is the AWS managed key."};
-  Key<std::int32_t> timeout_ms{
+  base::TuningKey<std::int32_t> timeout_ms{
       this,      "penstock.object.store.timeout.ms",
       30'000,    {.min = 1},
       kReadOnly, "How long a request may wait for a response, or take to transfer 256 KiB."};
-  Key<std::int32_t> attempts{this,      "penstock.object.store.attempts",
-                             4,         {.min = 1, .max = 20},
-                             kReadOnly, "The maximum number of times that a request is sent."};
-  Key<std::int32_t> backoff_ms{
+  base::TuningKey<std::int32_t> attempts{this,      "penstock.object.store.attempts",
+                                         4,         {.min = 1, .max = 20},
+                                         kReadOnly, "The maximum number of times that a request is sent."};
+  base::TuningKey<std::int32_t> backoff_ms{
       this,      "penstock.object.store.retry.backoff.ms",
       200,       {.min = 1, .max = 20'000},
       kReadOnly, "The longest wait before the first retry. It doubles with each retry, up to 20 seconds."};

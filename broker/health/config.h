@@ -8,13 +8,14 @@
 #include <string_view>
 
 #include "base/config.h"
+#include "base/tuning_key.h"
 
 namespace penstock::health {
 
 inline constexpr std::string_view kDemotedBrokers = "penstock.demoted.brokers";
 
 struct HealthConfig final : base::ConfigSection {
-  base::Key<std::int32_t> silence_timeout_ms{
+  base::TuningKey<std::int32_t> silence_timeout_ms{
       this,
       "penstock.failover.silence.timeout.ms",
       2000,
@@ -22,7 +23,7 @@ struct HealthConfig final : base::ConfigSection {
       base::Update::kClusterWide,
       "How long a majority of the voters must have heard nothing from a broker before it is demoted. If only "
       "broker.session.timeout.ms is set, the longer of the two applies."};
-  base::Key<std::int32_t> stall_timeout_ms{
+  base::TuningKey<std::int32_t> stall_timeout_ms{
       this,
       "penstock.failover.stall.timeout.ms",
       2000,
@@ -31,7 +32,7 @@ struct HealthConfig final : base::ConfigSection {
       "How long a reactor may be blocked before its broker is demoted. A leader may be unreachable for its "
       "followers for twice as long. If only broker.session.timeout.ms is set, the longer of the two "
       "applies."};
-  base::Key<std::int32_t> disk_timeout_ms{
+  base::TuningKey<std::int32_t> disk_timeout_ms{
       this,
       "penstock.failover.disk.timeout.ms",
       15'000,
@@ -39,14 +40,14 @@ struct HealthConfig final : base::ConfigSection {
       base::Update::kClusterWide,
       "How long a read or a flush that blocks no reactor may take before its broker is demoted. If only "
       "broker.session.timeout.ms is set, the longer of the two applies."};
-  base::Key<std::int32_t> slow_write_ms{
+  base::TuningKey<std::int32_t> slow_write_ms{
       this,
       "penstock.failover.slow.write.ms",
       100,
       {.min = 10},
       base::Update::kClusterWide,
       "The sustained latency of writes to the page cache at which a broker is demoted."};
-  base::Key<std::int32_t> probation_ms{
+  base::TuningKey<std::int32_t> probation_ms{
       this,
       "penstock.failover.probation.ms",
       30'000,
@@ -54,7 +55,7 @@ struct HealthConfig final : base::ConfigSection {
       base::Update::kClusterWide,
       "How long a demoted broker must be healthy before it gets its leaderships back. It may rejoin the ISRs "
       "meanwhile. This doubles with each relapse, up to 16 times the value."};
-  base::Key<bool> prompts_clients{
+  base::TuningKey<bool> prompts_clients{
       this,
       "penstock.failover.client.refresh.enable",
       true,

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/config.h"
+#include "base/tuning_key.h"
 
 namespace penstock::metadata {
 
@@ -89,7 +90,7 @@ struct MetadataConfig : base::ConfigSection {
       {.min = 1},
       Update::kReadOnly,
       "How often the controller checks for leaderless partitions that allow an unclean leader election."};
-  Key<std::int32_t> unclean_recovery_timeout_ms{
+  base::TuningKey<std::int32_t> unclean_recovery_timeout_ms{
       this,
       "penstock.unclean.recovery.timeout.ms",
       30'000,
@@ -167,7 +168,7 @@ struct MetadataConfig : base::ConfigSection {
                                       {.min = 8'388'608},
                                       Update::kReadOnly,
                                       "The maximum size of a metadata log segment."};
-  Key<bool> fast_failover{
+  base::TuningKey<bool> fast_failover{
       this,
       "penstock.fast.failover.enable",
       true,
@@ -175,7 +176,7 @@ struct MetadataConfig : base::ConfigSection {
       Update::kReadOnly,
       "Whether to fail over as soon as a node is known to be dead, silent or unable to use its disk, without "
       "waiting for its session timeout or a quorum timeout."};
-  Key<std::int32_t> stop_wait_max_ms{
+  base::TuningKey<std::int32_t> stop_wait_max_ms{
       this,
       "penstock.stop.wait.max.ms",
       15'000,

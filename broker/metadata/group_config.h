@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/config.h"
+#include "base/tuning_key.h"
 #include "broker/metadata/image.h"
 #include "broker/metadata/offset_reset.h"
 
@@ -57,16 +58,18 @@ struct GroupProtocolConfig : base::ConfigSection {
       {},
       kDynamic,
       "The prefix that the name of a dead-letter topic must have. If it is empty, any name is allowed."};
-  Int share_retry_backoff_ms{this,
-                             "penstock.share.retry.backoff.ms",
-                             0,
-                             {.min = 0},
-                             kDynamic,
-                             "The delay before a share group redelivers a record for the first time. It "
-                             "doubles with each attempt. 0 disables the backoff."};
-  Int share_retry_backoff_max_ms{this,     "penstock.share.retry.backoff.max.ms",
-                                 60'000,   {.min = 0},
-                                 kDynamic, "The maximum delay before a share group redelivers a record."};
+  base::TuningKey<std::int32_t> share_retry_backoff_ms{
+      this,
+      "penstock.share.retry.backoff.ms",
+      0,
+      {.min = 0},
+      kDynamic,
+      "The delay before a share group redelivers a record for the first time. It "
+      "doubles with each attempt. 0 disables the backoff."};
+  base::TuningKey<std::int32_t> share_retry_backoff_max_ms{
+      this,     "penstock.share.retry.backoff.max.ms",
+      60'000,   {.min = 0},
+      kDynamic, "The maximum delay before a share group redelivers a record."};
 
   Int consumer_assignment_interval_ms{
       this,     "group.consumer.assignment.interval.ms",

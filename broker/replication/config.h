@@ -9,6 +9,7 @@
 
 #include "base/config.h"
 #include "base/saturating.h"
+#include "base/tuning_key.h"
 
 namespace penstock::replication {
 
@@ -47,7 +48,7 @@ struct ReplicationConfig : base::ConfigSection {
   base::Key<std::int32_t> replica_fetch_backoff_ms{
       this,       "replica.fetch.backoff.ms", 1000,
       {.min = 0}, base::Update::kReadOnly,    "The maximum backoff of a follower after a failed fetch."};
-  base::Key<std::int32_t> fetch_connections_max{
+  base::TuningKey<std::int32_t> fetch_connections_max{
       this,
       "penstock.replica.fetch.connections",
       8,
@@ -157,7 +158,7 @@ struct ReplicationConfig : base::ConfigSection {
   base::Key<std::int32_t> fetch_bytes_max{
       this,          "fetch.max.bytes",       57671680,
       {.min = 1024}, base::Update::kReadOnly, "The maximum number of record bytes in a Fetch response."};
-  base::Key<std::int64_t> tail_cache_bytes_max{
+  base::TuningKey<std::int64_t> tail_cache_bytes_max{
       this,
       "penstock.tail.cache.bytes.max",
       64 << 20,
@@ -166,20 +167,21 @@ struct ReplicationConfig : base::ConfigSection {
       "The total memory for caching the newest batches of all "
       "partitions, which serves consumers at the end of the log. Partitions that have had no such consumer "
       "or follower can fill a quarter of it."};
-  base::Key<std::int64_t> index_cache_bytes_max{
+  base::TuningKey<std::int64_t> index_cache_bytes_max{
       this,
       "penstock.index.cache.bytes.max",
       64 << 20,
       {.min = 0},
       base::Update::kReadOnly,
       "The total memory for the indexes of old segments that are open for reading."};
-  base::Key<std::int64_t> scrub_interval_ms{this,
-                                            "penstock.scrub.interval.ms",
-                                            604'800'000,
-                                            {.min = 0},
-                                            base::Update::kReadOnly,
-                                            "The period in which the scrubber rereads every sealed segment "
-                                            "to detect and repair corruption. 0 disables scrubbing."};
+  base::TuningKey<std::int64_t> scrub_interval_ms{
+      this,
+      "penstock.scrub.interval.ms",
+      604'800'000,
+      {.min = 0},
+      base::Update::kReadOnly,
+      "The period in which the scrubber rereads every sealed segment "
+      "to detect and repair corruption. 0 disables scrubbing."};
   base::Key<std::int32_t> fetch_session_slots_max{this,
                                                   "max.incremental.fetch.session.cache.slots",
                                                   1000,

@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "base/config.h"
+#include "base/tuning_key.h"
 
 namespace penstock::remote {
 
@@ -39,13 +40,14 @@ struct TieredStorageConfig final : base::ConfigSection {
       {.min = 1},
       base::Update::kClusterWide,
       "The maximum average rate at which a broker serves records from remote storage."};
-  base::Key<std::int64_t> cache_bytes{this,
-                                      "penstock.remote.cache.bytes",
-                                      48 << 20,
-                                      {.min = 0},
-                                      base::Update::kReadOnly,
-                                      "The memory for records and indexes that were downloaded from remote "
-                                      "storage. The broker uses at least 6 MiB."};
+  base::TuningKey<std::int64_t> cache_bytes{
+      this,
+      "penstock.remote.cache.bytes",
+      48 << 20,
+      {.min = 0},
+      base::Update::kReadOnly,
+      "The memory for records and indexes that were downloaded from remote "
+      "storage. The broker uses at least 6 MiB."};
   base::Key<std::int32_t> metadata_partitions{
       this,
       "rlmm.config.remote.log.metadata.topic.num.partitions",

@@ -7,6 +7,7 @@
 
 #include "operator/kube/object/object.h"
 #include "operator/resources/quantity.h"
+#include "operator/resources/tuning_configs.h"
 
 namespace penstock::resources {
 namespace {
@@ -23,35 +24,6 @@ bool is_one_of(std::string_view key, std::initializer_list<std::string_view> nam
 bool starts_with_one_of(std::string_view key, std::initializer_list<std::string_view> prefixes) {
   return std::any_of(prefixes.begin(), prefixes.end(),
                      [key](std::string_view prefix) { return key.starts_with(prefix); });
-}
-
-// Returns whether `key` is one of Penstock's own configs that neither the operator nor a backup sets.
-bool is_tuning_config(std::string_view key) {
-  return is_one_of(key, {"penstock.disk.reserve.bytes",
-                         "penstock.failover.client.refresh.enable",
-                         "penstock.failover.disk.timeout.ms",
-                         "penstock.failover.probation.ms",
-                         "penstock.failover.silence.timeout.ms",
-                         "penstock.failover.slow.write.ms",
-                         "penstock.failover.stall.timeout.ms",
-                         "penstock.fast.failover.enable",
-                         "penstock.index.cache.bytes.max",
-                         "penstock.log.format",
-                         "penstock.log.level",
-                         "penstock.metrics.partitions.max",
-                         "penstock.metrics.topics.max",
-                         "penstock.object.store.attempts",
-                         "penstock.object.store.retry.backoff.ms",
-                         "penstock.object.store.timeout.ms",
-                         "penstock.reactors",
-                         "penstock.remote.cache.bytes",
-                         "penstock.replica.fetch.connections",
-                         "penstock.scrub.interval.ms",
-                         "penstock.share.retry.backoff.max.ms",
-                         "penstock.share.retry.backoff.ms",
-                         "penstock.stop.wait.max.ms",
-                         "penstock.tail.cache.bytes.max",
-                         "penstock.unclean.recovery.timeout.ms"});
 }
 
 bool min_isr_fits(const Json& self, int default_factor) {
@@ -172,7 +144,7 @@ constexpr auto kRules = std::to_array<Rule>({
      [](const Json& self, const Json&) {
        return no_key(self, [](std::string_view key) {
          return starts_with_one_of(key, {"listener", "advertised.", "controller.", "penstock."}) &&
-                !is_tuning_config(key);
+                !std::ranges::binary_search(kTuningConfigs, key);
        });
      }},
     // A broker does not start with another value.

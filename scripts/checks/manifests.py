@@ -8,7 +8,7 @@ manifests/install-namespaced.yaml  the operator for its own namespace, without t
 charts/penstock-operator/files/    what the chart's templates take: CRDs, rules, the deletion protection
 
 gitops_files.py derives the values schema of charts/penstock-cluster and the files that configure Argo CD.
-resource_kinds.py updates the lists of kinds in manifests/operator/.
+resource_kinds.py updates the lists of kinds in manifests/operator/, and tuning_configs.py the configs that spec.config accepts.
 """
 import argparse
 import pathlib
@@ -18,6 +18,7 @@ import sys
 sys.dont_write_bytecode = True
 import gitops_files
 import resource_kinds
+import tuning_configs
 
 BASE_HEADER = """\
 # The namespace and the CRDs that manifests/install.yaml needs. Keep them when you uninstall the operator.
@@ -91,7 +92,8 @@ def derive(source):
     def read(name):
         return (source / name).read_text()
 
-    crds = {path.name: path.read_text() for path in sorted((source / "crds").glob("*.yaml"))}
+    tuning = tuning_configs.derive(source)
+    crds = {path.name: tuning.get(f"crds/{path.name}") or path.read_text() for path in sorted((source / "crds").glob("*.yaml"))}
     rules = resource_kinds.with_all_kinds(read("manifests/operator/rules.yaml"), source)
     if re.search(r"^[^#]*[*]", rules, re.M):
         sys.exit("manifests/operator/rules.yaml: wildcards are not allowed; list each permission by name")
@@ -117,6 +119,7 @@ def derive(source):
         chart + "deletion_protection.yaml": read("manifests/operator/deletion_protection.yaml"),
         chart + "user_roles.yaml": roles,
         **{f"{chart}crds/{name}": text for name, text in crds.items()},
+        **tuning,
         **gitops_files.derive(source),
     }
 

@@ -11,6 +11,7 @@
 
 #include "base/config.h"
 #include "base/error.h"
+#include "base/tuning_key.h"
 
 namespace penstock::metadata {
 struct MetadataConfig;
@@ -137,13 +138,14 @@ struct ServerConfig final : base::ConfigSection {
       Update::kReadOnly,
       "The file with the bearer token that the admin API (/v1) requires. If empty, the API is served only "
       "when the admin port is bound to a loopback address."};
-  Key<std::int32_t> reactors{this,
-                             "penstock.reactors",
-                             0,
-                             {.min = 0, .max = 256},
-                             Update::kReadOnly,
-                             "The number of reactor threads, which serve connections and partitions. 0 means "
-                             "one per available CPU core."};
+  base::TuningKey<std::int32_t> reactors{
+      this,
+      "penstock.reactors",
+      0,
+      {.min = 0, .max = 256},
+      Update::kReadOnly,
+      "The number of reactor threads, which serve connections and partitions. 0 means "
+      "one per available CPU core."};
   Key<std::int32_t> blocking_threads{this,
                                      "background.threads",
                                      10,
@@ -151,7 +153,7 @@ struct ServerConfig final : base::ConfigSection {
                                      Update::kReadOnly,
                                      "The number of threads for blocking work such as fsync, uncached reads "
                                      "and file deletion. At most 256 are started."};
-  Key<std::int64_t> disk_reserve_bytes{
+  base::TuningKey<std::int64_t> disk_reserve_bytes{
       this,
       "penstock.disk.reserve.bytes",
       8 << 20,
@@ -166,21 +168,22 @@ struct ServerConfig final : base::ConfigSection {
       Update::kReadOnly,
       "How long the set of brokers must be stable before missing replicas are added to __consumer_offsets, "
       "__transaction_state and __share_group_state. -1 disables this."};
-  Key<std::string> log_level{this,
-                             "penstock.log.level",
-                             "info",
-                             {.one_of = {"debug", "info", "warn", "error"}},
-                             Update::kReadOnly,
-                             "The initial log level: debug, info, warn or error. Logger levels that are set "
-                             "at run time override it."};
-  Key<std::string> log_format{
+  base::TuningKey<std::string> log_level{
+      this,
+      "penstock.log.level",
+      "info",
+      {.one_of = {"debug", "info", "warn", "error"}},
+      Update::kReadOnly,
+      "The initial log level: debug, info, warn or error. Logger levels that are set "
+      "at run time override it."};
+  base::TuningKey<std::string> log_format{
       this,
       "penstock.log.format",
       "text",
       {.one_of = {"text", "json"}},
       Update::kReadOnly,
       "The format of the broker's log output: text, or json for one JSON object per line."};
-  Key<std::int32_t> metrics_topics_max{
+  base::TuningKey<std::int32_t> metrics_topics_max{
       this,
       "penstock.metrics.topics.max",
       1'000,
@@ -188,7 +191,7 @@ struct ServerConfig final : base::ConfigSection {
       Update::kReadOnly,
       "The maximum number of topics, and of group and topic pairs, with their own metric series. The rest "
       "are aggregated under the label value (others)."};
-  Key<std::int32_t> metrics_partitions_max{
+  base::TuningKey<std::int32_t> metrics_partitions_max{
       this,
       "penstock.metrics.partitions.max",
       2'000,

@@ -57,5 +57,12 @@ TEST(SpecChecks, TheOperatorAcceptsAnAclThatNoRequestNeeds) {
   EXPECT_EQ(parsed->acls.size(), 2U);
 }
 
+TEST(SpecChecks, AcceptTheTuningOfMirrorsButNotTheirDefinitions) {
+  EXPECT_EQ(
+      join(check_spec(resource("KafkaCluster", "config: {penstock.mirror.sync.interval.ms: 100}")).errors),
+      "");
+  EXPECT_NE(join(check_spec(resource("KafkaCluster", "config: {penstock.mirror.spec.old: a}")).errors), "");
+}
+
 }  // namespace
 }  // namespace penstock::resources::spec_checks_test

@@ -2604,6 +2604,8 @@ spec:
         x-kubernetes-validations:
         - rule: self.spec.clusterRef == oldSelf.spec.clusterRef || !has(oldSelf.status) || !has(oldSelf.status.clusterName)
           message: spec.clusterRef cannot be changed after the topic is created in Kafka; create a new KafkaTopic instead
+        - rule: '!has(self.spec.partitions) || !has(oldSelf.spec.partitions) || self.spec.partitions >= oldSelf.spec.partitions || !has(oldSelf.status) || !has(oldSelf.status.partitions) || self.spec.partitions >= oldSelf.status.partitions'
+          message: 'spec.partitions: the number of partitions cannot be decreased below that of the topic (status.partitions)'
         properties:
           apiVersion:
             type: string
@@ -2655,10 +2657,7 @@ spec:
                 format: int32
                 minimum: 1
                 maximum: 10000
-                description: Number of partitions. It can be increased but not decreased. If omitted, a new topic uses the cluster's default.
-                x-kubernetes-validations:
-                - rule: self >= oldSelf
-                  message: the number of partitions cannot be decreased
+                description: Number of partitions. It can be increased, but not decreased below the number that the topic has. If omitted, a new topic uses the cluster's default.
               replicationFactor:
                 type: integer
                 format: int32

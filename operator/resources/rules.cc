@@ -266,9 +266,18 @@ constexpr auto kRules = std::to_array<Rule>({
        return !is_one_of(self.get_ref<const std::string&>(), {"__consumer_offsets", "__transaction_state",
                                                               "__share_group_state", "__cluster_metadata"});
      }},
-    {kTopic, "spec.partitions", "self >= oldSelf", "the number of partitions cannot be decreased", true,
+    // A count that was never applied can be reverted.
+    {kTopic, "",
+     "!has(self.spec.partitions) || !has(oldSelf.spec.partitions) || self.spec.partitions >= "
+     "oldSelf.spec.partitions || !has(oldSelf.status) || !has(oldSelf.status.partitions) || "
+     "self.spec.partitions >= oldSelf.status.partitions",
+     "spec.partitions: the number of partitions cannot be decreased below that of the topic "
+     "(status.partitions)",
+     true,
      [](const Json& self, const Json& old_self) {
-       return self.get<std::int64_t>() >= old_self.get<std::int64_t>();
+       return kube::number_at(self, "/spec/partitions", INT32_MAX) >=
+              std::min(kube::number_at(old_self, "/spec/partitions", 0),
+                       kube::number_at(old_self, "/status/partitions", 0));
      }},
     {kTopic, "spec.config", "", "use spec.minInSyncReplicas for min.insync.replicas", false,
      [](const Json& self, const Json&) { return !self.contains("min.insync.replicas"); }},

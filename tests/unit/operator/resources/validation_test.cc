@@ -138,7 +138,13 @@ TEST(Validation, RefusesBadResourcesNamingTheField) {
 TEST(Validation, ComparesWithWhatIsStored) {
   const Json six = topic(R"({"clusterRef":{"name":"a"},"partitions":6})");
   const Json three = topic(R"({"clusterRef":{"name":"a"},"partitions":3})");
-  EXPECT_EQ(join(validate(three, &six)), "spec.partitions: the number of partitions cannot be decreased");
+  EXPECT_EQ(join(validate(three, &six)), "");
+  Json applied = six;
+  applied["status"]["partitions"] = 3;
+  EXPECT_EQ(join(validate(three, &applied)), "");
+  applied["status"]["partitions"] = 4;
+  EXPECT_TRUE(join(validate(three, &applied))
+                  .starts_with("spec.partitions: the number of partitions cannot be decreased"));
   EXPECT_EQ(join(validate(six, &three)), "");
   const Json other = topic(R"({"clusterRef":{"name":"b"},"partitions":6,"topicName":"x"})");
   EXPECT_EQ(join(validate(other, &six)),

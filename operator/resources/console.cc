@@ -150,7 +150,7 @@ Json build_console_service(const KafkaCluster& cluster) {
 Json build_console_set(const KafkaCluster& cluster, const Json& spec, const ConsoleRoute& route,
                        const Json& service, const PodDefaults& defaults, const BuildOptions& options) {
   Json object = part_of_service(cluster, "apps/v1", "StatefulSet", service);
-  Json pod = {{"serviceAccountName", service_account_name(cluster)},
+  Json pod = {{"serviceAccountName", console_name(cluster)},
               {"automountServiceAccountToken", false},
               {"enableServiceLinks", false}};
   pod["securityContext"] = {{"runAsNonRoot", true}, {"runAsUser", kUserId}, {"runAsGroup", kUserId}};
@@ -178,13 +178,13 @@ Json build_console_set(const KafkaCluster& cluster, const Json& spec, const Cons
   return sealed(std::move(object));
 }
 
-bool lacks_only_new_defaults(const Json& live, Json desired, const Json& spec) {
-  if (spec.contains("resources")) return false;
-  desired["metadata"].erase("annotations");
-  Json& pod_template = desired["spec"]["template"];
-  pod_template["metadata"].erase("annotations");
-  pod_template["spec"]["containers"][0]["resources"]["limits"].erase("cpu");
-  return is_covered(sealed(std::move(desired)), live);
+Json build_console_account(const KafkaCluster& cluster, const Json& service, const BuildOptions& options) {
+  Json object = part_of_service(cluster, "v1", "ServiceAccount", service);
+  object["metadata"]["labels"][kConsoleLabel] = cluster.meta.name;
+  object["automountServiceAccountToken"] = false;
+  for (const std::string& secret : options.pull_secrets)
+    object["imagePullSecrets"].push_back({{"name", secret}});
+  return sealed(std::move(object));
 }
 
 Json build_console_policy(const KafkaCluster& cluster, const Listener& listener, const Json& service) {

@@ -35,9 +35,8 @@ Json build_console_service(const KafkaCluster& cluster);
 // `spec` is spec.console; `service` is as the API server has it.
 Json build_console_set(const KafkaCluster& cluster, const Json& spec, const ConsoleRoute& route,
                        const Json& service, const PodDefaults& defaults, const BuildOptions& options);
-// Returns whether `live` is `desired` as an earlier release built it, without the default CPU limit and the
-// default container. A running console does not restart for those, because a restart logs out its users.
-bool lacks_only_new_defaults(const Json& live, Json desired, const Json& spec);
+// The console has its own ServiceAccount, because the brokers' may have a role for the backup bucket.
+Json build_console_account(const KafkaCluster& cluster, const Json& service, const BuildOptions& options);
 // Open to its own namespace; to the peers of a listener that has no other guard than those.
 Json build_console_policy(const KafkaCluster& cluster, const Listener& listener, const Json& service);
 // For the brokers' policy: opens the port to the console.

@@ -154,9 +154,6 @@ aio::Task<Result<>> keep_console_set(ClusterContext& context, Json desired, Step
   const std::string& ns = context.cluster.meta.ns;
   const std::string name = kube::name_of(desired);
   const bool has_pod = store.pods.find(ns, name + "-0").is_object();
-  if (has_pod &&
-      resources::lacks_only_new_defaults(store.stateful_sets.find(ns, name), desired, spec_of(context)))
-    co_return Result<>();
   CO_TRY(co_await apply_if_needed(context.deps, kube::kStatefulSetKind, std::move(desired)));
   if (has_pod) co_return Result<>();
   // Only an event reports a rejected pod, and events are not watched.
@@ -193,6 +190,8 @@ aio::Task<Result<>> keep_console(ClusterContext& context, StepOutcome& outcome) 
   if (!service.is_object())
     co_return base::fail(Errc::kUnavailable, "waiting for the console's Service to be created");
   CO_TRY(co_await keep_policy(context, *listener, service));
+  CO_TRY(co_await apply_if_needed(deps, kube::kServiceAccountKind,
+                                  resources::build_console_account(context.cluster, service, deps.options)));
   // Without its keys the pod waits for them: one that speaks plain HTTP does not stay in its place.
   const Result<> has_keys = co_await keep_console_keys(context, outcome);
   Json set = resources::build_console_set(context.cluster, spec_of(context), route, service,

@@ -122,5 +122,17 @@ TEST(Console, WithoutAListenerForItTheClusterSaysSoAndGoesOn) {
   EXPECT_TRUE(found(world, kube::kPodKind, "demo-0").is_object());
 }
 
+TEST(Console, DoesNotGetTheRoleOfTheBrokers) {
+  SecureWorld world(R"({"replicas":1,"console":{},"objectStorage":{"bucket":"backups","region":"eu-west-1",
+      "serviceAccountAnnotations":{"eks.amazonaws.com/role-arn":"backup-role"}}})");
+  world.come_to_rest();
+  EXPECT_TRUE(found(world, kube::kServiceAccountKind, "demo-brokers").dump().contains("backup-role"));
+  const std::string name = kube::text_at(found(world, kube::kStatefulSetKind, "demo-console"),
+                                         "/spec/template/spec/serviceAccountName");
+  const Json account = found(world, kube::kServiceAccountKind, name.c_str());
+  EXPECT_EQ(kube::name_of(account), "demo-console");
+  EXPECT_FALSE(account.dump().contains("backup-role"));
+}
+
 }  // namespace
 }  // namespace penstock::reconcile::console_test

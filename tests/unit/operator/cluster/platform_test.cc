@@ -122,28 +122,6 @@ TEST(Platform, TheDefaultContainerAndTheAntiAffinityAreNotPartOfThePodRevision) 
   EXPECT_EQ(resources::content_hash(pod_template.dump()), revision);
 }
 
-TEST(Platform, ARunningConsoleOfAnEarlierReleaseKeepsItsPodUntilItsNextChange) {
-  SecureWorld world(R"({"console":{}})");
-  world.settle();
-  const Json current = set_of(world, "demo-console");
-  Json earlier = current;
-  for (const char* field : {"annotations", "uid", "generation", "creationTimestamp", "resourceVersion"})
-    earlier["metadata"].erase(field);
-  earlier.erase("status");
-  earlier["spec"]["template"]["metadata"].erase("annotations");
-  earlier["spec"]["template"]["spec"]["containers"][0]["resources"]["limits"].erase("cpu");
-  earlier = resources::sealed(std::move(earlier));
-  world.kube.put(kube::kStatefulSetKind, earlier);
-  Json pod = earlier["spec"]["template"];
-  pod["metadata"].update({{"namespace", "kafka"}, {"name", "demo-console-0"}});
-  world.kube.put(kube::kPodKind, std::move(pod));
-  world.settle();
-  EXPECT_EQ(set_of(world, "demo-console")["spec"], earlier["spec"]);
-  world.edit(kube::kKafkaClusterKind, "demo", R"({"console":{"access":"ReadWrite"}})");
-  world.settle();
-  EXPECT_EQ(in_pod_spec(world, "demo-console", "/containers/0/resources/limits/cpu"), R"("500m")");
-}
-
 TEST(Platform, TheMainContainerIsFoundBehindASidecar) {
   for (const char* own : {R"({"name":"broker"})", R"({"name":"console"})", R"({"name":"operator"})",
                           R"({"name":"manager","command":["/usr/bin/penstock-operator"]})"}) {

@@ -1050,6 +1050,91 @@ spec:
                         maxLength: 249
                         pattern: ^([a-zA-Z0-9._-]+|[*])$
                         description: A name prefix, or "*" for any name.
+                    readPrefixes:
+                      type: array
+                      description: Prefixes of further topics on which the namespace's KafkaUsers can have Read, Describe and DescribeConfigs, and nothing more. Removing a prefix removes those ACLs.
+                      maxItems: 100
+                      x-kubernetes-list-type: set
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 249
+                        pattern: ^([a-zA-Z0-9._-]+|[*])$
+                        description: A topic name prefix, or "*" for any topic.
+                    limits:
+                      type: object
+                      description: Limits for the namespace's KafkaTopics and KafkaUsers. A resource past a limit reports LimitExceeded. Tightening a limit deletes nothing.
+                      properties:
+                        partitions:
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          description: Maximum number of partitions of all the namespace's KafkaTopics together.
+                        minReplicationFactor:
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          description: Lowest replication factor of a topic.
+                        configs:
+                          type: object
+                          maxProperties: 100
+                          description: Values that a KafkaTopic can set, by the name of the topic config. Configs that are not listed are not limited.
+                          additionalProperties:
+                            type: object
+                            description: Limits of one topic config. A negative value, which means unlimited, counts as larger than any number.
+                            properties:
+                              min:
+                                type: integer
+                                format: int64
+                                minimum: 0
+                                description: Lowest value.
+                              max:
+                                type: integer
+                                format: int64
+                                minimum: 0
+                                description: Highest value.
+                              values:
+                                type: array
+                                maxItems: 20
+                                description: The only allowed values. An empty list forbids setting the config.
+                                items:
+                                  type: string
+                                  maxLength: 100
+                                  description: An allowed value.
+                        operations:
+                          type: array
+                          maxItems: 11
+                          description: Operations that the namespace's KafkaUsers can be granted. Leave out All, Create, Alter and AlterConfigs, because their clients could bypass the limits on topics.
+                          items:
+                            type: string
+                            enum: [All, Read, Write, Create, Delete, Alter, Describe, DescribeConfigs, AlterConfigs, IdempotentWrite, TwoPhaseCommit]
+                            description: A Kafka ACL operation.
+                        quotas:
+                          type: object
+                          description: Default and maximum quotas of each of the namespace's KafkaUsers.
+                          properties:
+                            producerByteRate:
+                              x-kubernetes-int-or-string: true
+                              minimum: 1
+                              maxLength: 20
+                              pattern: ^[1-9][0-9]*([.][0-9]+)?(k|M|G|Ki|Mi|Gi)?$
+                              description: Maximum bytes per second that the user can produce (producer_byte_rate), such as 10Mi.
+                            consumerByteRate:
+                              x-kubernetes-int-or-string: true
+                              minimum: 1
+                              maxLength: 20
+                              pattern: ^[1-9][0-9]*([.][0-9]+)?(k|M|G|Ki|Mi|Gi)?$
+                              description: Maximum bytes per second that the user can fetch (consumer_byte_rate), such as 20Mi.
+                            requestPercentage:
+                              type: integer
+                              format: int32
+                              minimum: 1
+                              description: Maximum share of request handling time (request_percentage), where 100 is one full thread.
+                            controllerMutationRate:
+                              type: integer
+                              format: int32
+                              minimum: 1
+                              description: Maximum number of partitions per second that the user can create or delete (controller_mutation_rate).
               undeleteWindow:
                 type: string
                 minLength: 2

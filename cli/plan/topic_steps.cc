@@ -5,6 +5,7 @@
 #include "kafka/restore_configs.h"
 #include "operator/resources/allowed_namespaces.h"
 #include "operator/resources/changes.h"
+#include "operator/resources/namespace_limits.h"
 
 namespace penstock::plan {
 
@@ -127,6 +128,8 @@ std::string why_not(const KafkaTopic& topic, const std::optional<LiveTopic>& liv
   const std::int32_t brokers = target.parsed->brokers();
   const std::int32_t factor = topic.replication_factor.value_or(
       live ? live->factor : target.parsed->default_replication_factor(brokers));
+  const resources::NamespaceLimits limits(target.after, topic.meta.ns);
+  if (const auto allowed = limits.check_topic(topic, factor); !allowed) return allowed.error().what();
   if (topic.replication_factor > brokers)
     return fmt::format("cannot place {}: the cluster's broker count will be {}", counted(factor, "replica"),
                        brokers);

@@ -54,6 +54,10 @@ struct Store {
   Sight of_backups = Sight::kNotYet;
   Sight of_restores = Sight::kNotYet;
 
+  // This has the partitions that count against a namespace's limit, by the KafkaTopic's "NAMESPACE/NAME". It
+  // includes those that are being created, which the status does not show yet.
+  std::map<std::string, std::int32_t> granted_partitions;
+
   // Returns the KafkaRestores of a cluster. The pointers are valid until the store changes.
   std::vector<const kube::Json*> restores_of(const std::string& ns, const std::string& cluster) const;
 

@@ -13,6 +13,8 @@ namespace penstock::resources {
 // The cluster's own namespace may have them all, others those whose names begin as is written down for them.
 // Nobody may have a topic of a cluster that is not there: `cluster` may be null.
 bool may_have_topic(const Json& cluster, const std::string& ns, std::string_view topic_name);
+// Returns whether the name has one of the namespace's readPrefixes.
+bool may_read_topic(const Json& cluster, const std::string& ns, std::string_view topic_name);
 
 // "only names that begin with shop. or web.", or "nor any other", for people.
 std::string allowed_names(const Json& cluster, const std::string& ns);

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "kafka/restore_configs.h"
 #include "operator/resources/validation.h"
 
 namespace penstock::resources {
@@ -27,6 +28,19 @@ base::Result<KafkaTopic> KafkaTopic::parse(const Json& object) {
   topic.is_retained = kube::text_at(spec, "/deletionPolicy") != "Delete";
   topic.is_suspended = spec.value("suspend", false);
   return topic;
+}
+
+std::optional<FieldError> find_reserved_config(const KafkaTopic& topic) {
+  // A manifest without a namespace may be meant for the cluster's.
+  const bool is_beside_cluster = topic.meta.ns.empty() || topic.meta.ns == topic.cluster.ns;
+  for (const auto& [name, value] : topic.config) {
+    // The cluster's administrators may make a topic read-only, but not in the name of a job.
+    const bool names_job = value.empty() || kafka::is_mirror_owner(value) || value.starts_with("restore");
+    if (name == kafka::kReadOnlyConfig && is_beside_cluster && !names_job) continue;
+    if (kafka::is_job_state_config(name))
+      return FieldError{"spec.config." + name, "only restores and mirrors set this config; remove it"};
+  }
+  return std::nullopt;
 }
 
 }  // namespace penstock::resources

@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "operator/resources/kafka_cluster.h"
+#include "operator/resources/schema.h"
 
 namespace penstock::resources {
 
@@ -36,6 +37,10 @@ struct KafkaTopic {
   // ERRORS: kInvalidArgument listing every field that is wrong.
   static base::Result<KafkaTopic> parse(const Json& object);
 };
+
+// Returns an error for a config that only restores and mirrors may set. The operator has the permission to
+// set those, and must not use it for the author of a KafkaTopic.
+std::optional<FieldError> find_reserved_config(const KafkaTopic& topic);
 
 // The finalizer that lets us delete the topic before its resource goes.
 inline constexpr const char* kTopicFinalizer = "penstock.dev/topic";

@@ -18,11 +18,6 @@ using base::Result;
 using kube::text_at;
 
 constexpr const char* kDefaultOverlap = "24h";
-constexpr std::pair<const char*, const char*> kQuotas[] = {
-    {"producerByteRate", "producer_byte_rate"},
-    {"consumerByteRate", "consumer_byte_rate"},
-    {"requestPercentage", "request_percentage"},
-    {"controllerMutationRate", "controller_mutation_rate"}};
 
 // The schema has only names that Kafka has. Like Kafka's API, this accepts any operation on any resource
 // type.
@@ -76,7 +71,7 @@ Result<KafkaUser> KafkaUser::parse(const Json& object) {
              parse_duration_ms(text_at(spec, "/authentication/rotationOverlap", kDefaultOverlap)));
   user.acls = read_acls(spec, user.identity.principal());
   const auto quotas = kube::text_map(kube::object_at(spec, "/quotas"));
-  for (const auto& [field, key] : kQuotas) {
+  for (const auto& [field, key] : kQuotaFields) {
     if (!quotas.contains(field)) continue;
     TRY_ASSIGN(const double rate, parse_quantity(quotas.at(field)));
     user.quotas[key] = std::round(rate);
@@ -110,7 +105,18 @@ Result<> check_acl(const Json& cluster, const std::string& ns, const kafka::AclB
   // Who may alter the cluster gives itself the rest.
   if (acl.resource == kafka::AclResource::kCluster)
     return refuse(cluster, ns, "an ACL for the Cluster resource");
-  return check_prefix(cluster, ns, "an ACL for ", acl.name.value_or(""));
+  const std::string name = acl.name.value_or("");
+  if (acl.resource == kafka::AclResource::kTopic && may_read_topic(cluster, ns, name) &&
+      !may_have_topic(cluster, ns, name)) {
+    const std::string operation(kafka::acl_name(acl.operation));
+    if (acl.permission == kafka::AclPermission::kDeny || operation == "READ" || operation == "DESCRIBE" ||
+        operation == "DESCRIBE_CONFIGS")
+      return {};
+    return refuse(cluster, ns,
+                  operation + " on topic " + name +
+                      ", because readPrefixes allows only Read, Describe and DescribeConfigs");
+  }
+  return check_prefix(cluster, ns, "an ACL for ", name);
 }
 
 }  // namespace penstock::resources

@@ -31,6 +31,13 @@ struct KafkaUser {
   static base::Result<KafkaUser> parse(const Json& object);
 };
 
+// These are the fields of spec.quotas, with their names in Kafka.
+inline constexpr std::pair<const char*, const char*> kQuotaFields[] = {
+    {"producerByteRate", "producer_byte_rate"},
+    {"consumerByteRate", "consumer_byte_rate"},
+    {"requestPercentage", "request_percentage"},
+    {"controllerMutationRate", "controller_mutation_rate"}};
+
 inline constexpr const char* kUserFinalizer = "penstock.dev/user";
 // Each new value asks for a new password or certificate.
 inline constexpr const char* kRotateAnnotation = "penstock.dev/rotate";

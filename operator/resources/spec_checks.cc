@@ -9,6 +9,7 @@
 #include "kafka/restore_configs.h"
 #include "operator/resources/cron.h"
 #include "operator/resources/kafka_mirror.h"
+#include "operator/resources/kafka_topic.h"
 #include "operator/resources/object_storage_pods.h"
 #include "operator/resources/quantity.h"
 #include "operator/resources/restore.h"
@@ -39,8 +40,10 @@ void check_schedules(const BackupSchedule& backups, SpecProblems& problems) {
   for (const auto& [path, schedule] : {std::pair("spec.backups.schedule", backups.schedule),
                                        std::pair("spec.backups.verifySchedule", backups.verify_schedule)}) {
     if (schedule.empty()) continue;
-    if (const auto parsed = CronSchedule::parse(schedule, "UTC"); !parsed)
-      problems.errors.push_back({path, parsed.error().what()});
+    const auto parsed = CronSchedule::parse(schedule, "UTC");
+    if (parsed) continue;
+    const std::string cause = parsed.error().what();  // Its first word is the field's name.
+    problems.errors.push_back({path, cause.substr(cause.find(' ') + 1)});
   }
   if (const auto parsed = CronSchedule::parse("@daily", backups.time_zone); !parsed)
     problems.warnings.push_back({"spec.backups", parsed.error().what()});
@@ -63,6 +66,7 @@ void check_cluster_spec(const Json& object, SpecProblems& problems) {
   const base::Result<KafkaCluster> cluster = KafkaCluster::parse(object);
   if (!cluster) return problems.errors.push_back({"", cluster.error().what()});
   if (auto fault = find_cluster_fault(*cluster)) problems.errors.push_back(std::move(*fault));
+  if (auto unknown = find_unknown_limited_config(object)) problems.errors.push_back(std::move(*unknown));
   if (cluster->backups) check_schedules(*cluster->backups, problems);
   // Brokers of another release may have other configs.
   const bool is_pinned = !cluster->image.empty() || !kube::text_at(object, "/spec/version").empty();
@@ -74,6 +78,9 @@ void check_cluster_spec(const Json& object, SpecProblems& problems) {
 }
 
 void check_topic_spec(const Json& object, SpecProblems& problems) {
+  if (const auto topic = KafkaTopic::parse(object)) {
+    if (auto reserved = find_reserved_config(*topic)) problems.errors.push_back(std::move(*reserved));
+  }
   for (const auto& [name, value] : kube::text_map(kube::object_at(object, "/spec/config"))) {
     if (kafka::is_restore_config(name)) continue;
     const std::string path = "spec.config." + name;
@@ -112,6 +119,20 @@ SpecProblems check_spec(const Json& object) {
   if (kind == "KafkaRestore") check_restore_spec(object, problems);
   if (kind == "KafkaMirror") check_mirror_spec(object, problems);
   return problems;
+}
+
+std::optional<FieldError> find_unknown_limited_config(const Json& cluster) {
+  std::size_t index = 0;
+  for (const Json& entry : kube::list_at(cluster, "/spec/allowedNamespaces")) {
+    for (const auto& limit : kube::object_at(entry, "/limits/configs").items()) {
+      const std::string& name = limit.key();
+      if (kafka::is_restore_config(name) || kafka::find_kafka_topic_config(name) != nullptr) continue;
+      return FieldError{fmt::format("spec.allowedNamespaces[{}].limits.configs.{}", index, name),
+                        "unknown topic config. Check the spelling."};
+    }
+    ++index;
+  }
+  return std::nullopt;
 }
 
 std::optional<FieldError> find_cluster_fault(const KafkaCluster& cluster) {

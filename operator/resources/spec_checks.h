@@ -25,6 +25,9 @@ SpecProblems check_spec(const Json& object);
 // Returns a fault of a KafkaCluster's spec that no release of the broker could run with.
 std::optional<FieldError> find_cluster_fault(const KafkaCluster& cluster);
 
+// Returns a limit of a namespace that would have no effect, because its config is misspelled.
+std::optional<FieldError> find_unknown_limited_config(const Json& cluster);
+
 // These return why a broker of this release would refuse an entry of a KafkaCluster's spec.config.
 std::optional<FieldError> check_broker_config_name(const std::string& name);
 std::optional<FieldError> check_broker_config_value(const std::string& name, std::string_view value);

@@ -138,6 +138,7 @@ constexpr auto kTopicPipeline = std::to_array<StepRow<TopicContext>>({
     {"undelete", take_back_topic},
     {"reassignments", observe_moves},
     {"min ISR", check_min_isr},
+    {"limits", check_topic_limits},
     {"tiering", wait_for_object_storage},
     {"create", create_topic},
     // Before partitions: these cannot be taken back if the configs are then refused.
@@ -286,6 +287,7 @@ aio::Task<Result<PassOutcome>> reconcile_topic(Deps& deps, std::string ns, std::
   // Brought here by the write that ended its last pass: nothing is new.
   if (!live.is_null() && deps.settled.is_seen(key, live)) co_return PassOutcome{};
   deps.settled.forget(key);
+  if (live.is_null()) deps.store.granted_partitions.erase(key);
   if (live.is_null()) co_return PassOutcome{};
   deps.settled.begin_pass(key);
   auto outcome = co_await pass_over_topic(deps, key, std::move(live), wall_ms);

@@ -29,14 +29,6 @@ std::int32_t default_replicas(const resources::KafkaCluster& cluster) {
   return cluster.default_replication_factor(cluster.brokers());
 }
 
-// The replicas that the topic has or will be given.
-std::int32_t replicas_of(const TopicContext& context) {
-  if (context.topic.replication_factor) return *context.topic.replication_factor;
-  if (context.state) return context.state->replication_factor;
-  const auto cluster = parse_cluster(context);
-  return cluster ? default_replicas(*cluster) : 1;
-}
-
 // While a cluster starts, fewer brokers serve than it will have. Kafka takes replicas on those that are away,
 // but on none that it has never seen.
 bool has_brokers_to_come(const TopicContext& context) {
@@ -63,6 +55,13 @@ StepOutcome go_on_and_tell(const TopicContext& context) {
 }
 
 }  // namespace
+
+std::int32_t replicas_of(const TopicContext& context) {
+  if (context.topic.replication_factor) return *context.topic.replication_factor;
+  if (context.state) return context.state->replication_factor;
+  const auto cluster = parse_cluster(context);
+  return cluster ? default_replicas(*cluster) : 1;
+}
 
 base::Result<StepOutcome> refused_or_failed(const TopicContext& context, const base::Error& error,
                                             std::string reason, const std::string& field) {

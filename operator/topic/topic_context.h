@@ -41,6 +41,8 @@ struct TopicContext {
 // of namespaces that may not have the topic do not.
 Json holder_of(const TopicContext& context, const resources::ClusterRef& cluster,
                const std::string& topic_name);
+// Returns the replication factor that the topic has or will be given.
+std::int32_t replicas_of(const TopicContext& context);
 // Whether a resource carries our finalizer.
 bool is_held(const Json& object);
 // As of dependent.h.
@@ -74,6 +76,7 @@ StepResult observe_topic(TopicContext& context);
 StepResult wait_for_topic_restore(TopicContext& context);
 StepResult take_back_topic(TopicContext& context);
 StepResult observe_moves(TopicContext& context);
+StepResult check_topic_limits(TopicContext& context);
 StepResult check_min_isr(TopicContext& context);
 StepResult create_topic(TopicContext& context);
 StepResult reconcile_topic_config(TopicContext& context);

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "operator/resources/namespace_limits.h"
 #include "operator/resources/pod_security.h"
 #include "operator/user/user_context.h"
 
@@ -123,8 +124,14 @@ StepResult check_user_permission(UserContext& context) {
   if (!allowed) co_return refuse("NotAllowed", allowed.error().what());
   for (const kafka::AclBinding& acl : context.user.acls)
     if (allowed) allowed = resources::check_acl(context.cluster(), context.user.meta.ns, acl);
+  const char* reason = allowed ? "LimitExceeded" : "NotAllowed";
+  const resources::NamespaceLimits limits(context.cluster(), context.user.meta.ns);
+  const auto within_quotas = limits.limit_quotas(context.user.quotas);
+  if (allowed) allowed = within_quotas;
+  for (const kafka::AclBinding& acl : context.user.acls)
+    if (allowed) allowed = limits.check_acl(acl);
   if (allowed) co_return StepOutcome::go_on();
-  StepOutcome outcome = refuse("NotAllowed", allowed.error().what());
+  StepOutcome outcome = refuse(reason, allowed.error().what());
   // Who is in Kafka goes on without those ACLs: its credentials are still to be renewed, and to end.
   outcome.is_last = !has_principal(*context.object);
   co_return outcome;

@@ -3,6 +3,7 @@
 #include <iterator>
 
 #include "operator/controller/logger.h"
+#include "operator/resources/namespace_limits.h"
 #include "operator/user/user_context.h"
 
 namespace penstock::reconcile {
@@ -28,7 +29,10 @@ Result<> but_for(Errc harmless, Result<> done) {
 
 // Without what the namespace may not have. A denial that is there may stay: it gives nothing.
 AclBindings permitted(const UserContext& context, AclBindings acls, const AclBindings& live) {
+  const resources::NamespaceLimits limits(context.cluster(), kube::namespace_of(*context.object));
   std::erase_if(acls, [&](const kafka::AclBinding& acl) {
+    // A limit refuses new ACLs, but removes none.
+    if (!live.contains(acl) && !limits.check_acl(acl)) return true;
     const bool stays = acl.permission == kafka::AclPermission::kDeny && live.contains(acl);
     return !stays && !resources::check_acl(context.cluster(), kube::namespace_of(*context.object), acl);
   });

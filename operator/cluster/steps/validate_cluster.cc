@@ -179,6 +179,9 @@ StepResult validate_cluster(ClusterContext& context) {
   std::string wrong = context.spec_error;
   if (wrong.empty())
     wrong = resources::find_cluster_fault(context.cluster).value_or(resources::FieldError()).to_string();
+  if (wrong.empty())
+    wrong =
+        resources::find_unknown_limited_config(*context.object).value_or(resources::FieldError()).to_string();
   if (wrong.empty()) wrong = compare_with_running(context);
   if (wrong.empty()) wrong = compare_with_volumes(context);
   if (!wrong.empty()) co_return StepOutcome::stop().with(blocked("InvalidSpec", std::move(wrong)));

@@ -30,6 +30,10 @@ TEST(SpecChecks, NameTheCauseOfEachRefusal) {
        "broker config. Set it on the cluster, or set retention.ms"},
       {"KafkaMirror", "source: {bootstrapServers: 'old:99999'}", "spec.source.bootstrapServers"},
       {"KafkaRestore", "backup: b, topics: [{name: t}], until: '2027-02-30T00:00:00Z'", "spec.until"},
+      {"KafkaCluster",
+       "allowedNamespaces: [{name: a, prefixes: [a], limits: {configs: {retension.ms: {max: 1}}}}]",
+       "retension.ms"},
+      {"KafkaTopic", "config: {penstock.mirror.origin: a}", "only restores and mirrors"},
       {"KafkaTopic", "partitions: 0", "spec.partitions"}};
   for (const auto& [kind, spec, cause] : cases) {
     const std::string errors = join(check_spec(resource(kind, spec)).errors);

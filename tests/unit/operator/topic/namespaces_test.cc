@@ -158,5 +158,68 @@ TEST(Namespaces, ThatAreNotWatchedAreNamedInsteadOfWaitedFor) {
   EXPECT_EQ(kube::find_condition(world.cluster(), "Degraded")["reason"], "NamespaceNotWatched");
 }
 
+void set_limits(World& world, const std::string& limits) {
+  const std::string patch =
+      R"({"allowedNamespaces":[{"name":"shop","prefixes":["shop."],"limits":)" + limits + "}]}";
+  world.edit(kube::kKafkaClusterKind, "demo", patch.c_str());
+  world.settle();
+}
+
+TEST(Namespaces, CannotSetTheConfigsOfMirrorsAndRestores) {
+  World world;
+  world.add_cluster(kCluster);
+  put(world, "shop", "a", "shop.a", {{"config", {{"penstock.read.only", "frozen"}}}});
+  put(world, "shop", "b", "shop.b", {{"config", {{"penstock.mirror.origin", "old/a/b"}}}});
+  put(world, "kafka", "c", "c", {{"config", {{"penstock.read.only", "mirror/old"}}}});
+  put(world, "kafka", "d", "d", {{"config", {{"penstock.read.only", "frozen"}}}});
+  world.settle();
+  EXPECT_EQ(ready(world, "shop", "a")["reason"], "NotAllowed");
+  EXPECT_EQ(ready(world, "shop", "b")["reason"], "NotAllowed");
+  EXPECT_EQ(ready(world, "kafka", "c")["reason"], "NotAllowed");
+  EXPECT_EQ(ready(world, "kafka", "d")["reason"], "Synced");
+  EXPECT_EQ(world.admin.topics.size(), 1U);
+}
+
+TEST(Namespaces, ShareALimitOfPartitionsThatOnlyStopsGrowth) {
+  World world;
+  world.add_cluster(kCluster);
+  set_limits(world, R"({"partitions":10})");
+  put(world, "kafka", "large", "large", {{"partitions", 50}});
+  put(world, "shop", "b", "shop.b", {{"partitions", 6}});
+  put(world, "shop", "c", "shop.c", {{"partitions", 4}});
+  world.settle();
+  world.restart();
+  put(world, "shop", "a", "shop.a");
+  world.settle();
+  EXPECT_TRUE(ready(world, "shop", "a").dump().contains("11 partitions, but limits.partitions"));
+  EXPECT_FALSE(world.admin.topics.contains("shop.a"));
+  set_limits(world, R"({"partitions":5})");
+  EXPECT_EQ(ready(world, "shop", "b")["reason"], "Synced");
+  world.kube.erase(kube::kKafkaTopicKind, "shop", "b");
+  world.settle();
+  EXPECT_EQ(ready(world, "shop", "a")["reason"], "Synced");
+}
+
+TEST(Namespaces, ATighterLimitIsNamedAndLeavesTheTopicAsItIs) {
+  World world;
+  world.add_cluster(kCluster);
+  put(world, "shop", "a", "shop.a",
+      {{"config", {{"retention.ms", -1}, {"segment.ms", 1000}, {"preallocate", true}}}});
+  set_limits(world, R"({"configs":{"retention.ms":{"min":1},"preallocate":{"values":["true"]}}})");
+  ASSERT_EQ(ready(world, "shop", "a")["reason"], "Synced");
+  const Configs before = world.admin.topics.at("shop.a").configs;
+  const std::map<std::string, std::string> cases = {
+      {R"({"minReplicationFactor":3})", "limits.minReplicationFactor"},
+      {R"({"configs":{"retention.ms":{"max":2592000000}}})", "limits.configs[retention.ms].max"},
+      {R"({"configs":{"segment.ms":{"min":1001}}})", "limits.configs[segment.ms].min"},
+      {R"({"configs":{"preallocate":{"values":[]}}})", "limits.configs[preallocate].values"}};
+  for (const auto& [limits, name] : cases) {
+    set_limits(world, limits);
+    EXPECT_EQ(ready(world, "shop", "a")["reason"], "LimitExceeded");
+    EXPECT_TRUE(ready(world, "shop", "a").dump().contains(name)) << ready(world, "shop", "a");
+    EXPECT_EQ(world.admin.topics.at("shop.a").configs, before);
+  }
+}
+
 }  // namespace
 }  // namespace penstock::reconcile::namespaces_test

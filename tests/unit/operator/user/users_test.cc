@@ -450,5 +450,38 @@ TEST_F(Users, DoNotComeBackByAViewOfThePast) {
   EXPECT_TRUE(has_nothing() && secret().empty());
 }
 
+TEST_F(Users, MayOnlyReadTheTopicsOfAReadPrefix) {
+  world.change(R"({"allowedNamespaces":[{"name":"shop","prefixes":["shop."],"readPrefixes":["billing."]}]})");
+  const auto grant = [this](const std::string& type, const std::string& operation) {
+    return apply(R"({"authorization":{"acls":[{"resource":{"name":"billing.events","type":")" + type +
+                 R"("},"operations":[")" + operation + R"("]}]}})");
+  };
+  EXPECT_EQ(grant("Topic", "Delete"), "NotAllowed");
+  EXPECT_EQ(grant("Topic", "All"), "NotAllowed");
+  EXPECT_EQ(grant("Group", "Read"), "NotAllowed");
+  EXPECT_EQ(grant("Topic", "DescribeConfigs"), "Synced");
+  EXPECT_EQ(grant("Topic", "Read"), "Synced");
+  EXPECT_EQ(kafka.acls.size(), 1U);
+  world.change(R"({"allowedNamespaces":[{"name":"shop","prefixes":["shop."]}]})");
+  EXPECT_TRUE(kafka.acls.empty());
+}
+
+TEST_F(Users, KeepTheirAclsUnderATighterLimitButGetNoMore) {
+  apply();
+  world.change(R"({"allowedNamespaces":[{"name":"shop","prefixes":["shop.","old."],"limits":{
+      "operations":["Read"],"quotas":{"producerByteRate":"1Ki","consumerByteRate":2000}}}]})");
+  EXPECT_TRUE(user().dump().contains("limits.quotas.producerByteRate")) << user();
+  EXPECT_EQ(kafka.quotas.at({{"user", "shop.api"}}),
+            (kafka::QuotaRates{
+                {"producer_byte_rate", 1024}, {"consumer_byte_rate", 2000}, {"request_percentage", 50}}));
+  EXPECT_EQ(kafka.acls.size(), 3U);
+  EXPECT_TRUE(logs_in(secret()));
+  EXPECT_EQ(apply(R"({"quotas":null,"authorization":{"acls":[
+      {"resource":{"type":"Topic","name":"shop.a"},"operations":["Read","Delete"]}]}})"),
+            "LimitExceeded");
+  EXPECT_TRUE(user().dump().contains("limits.operations")) << user();
+  EXPECT_EQ(kafka.acls.size(), 1U);
+}
+
 }  // namespace
 }  // namespace penstock::reconcile::users_test

@@ -148,6 +148,9 @@ spec:
                 enum: [Retain, Delete]
                 default: Retain
                 description: What happens to the topic and its records when this resource is deleted. Retain keeps them, and a new KafkaTopic can adopt them. Delete deletes them after the cluster's undeleteWindow, unless you apply the KafkaTopic again before then.
+              deletionProtection:
+                type: boolean
+                description: If true, the brokers refuse to delete the topic for every client, and deletionPolicy has no effect. It sets the topic config penstock.deletion.protection, which stays if this resource is deleted. Retention and DeleteRecords still delete records.
               suspend:
                 type: boolean
                 default: false

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "broker/backup/topic_entries.h"
-#include "kafka/restore_configs.h"
+#include "kafka/own_topic_configs.h"
 
 namespace penstock::backup {
 
@@ -13,7 +13,7 @@ TopicEntry with_own_configs(JobContext& job, const RestoredTopic& topic) {
   TopicEntry effective = *topic.source;
   for (const auto& [name, value] :
        job.cluster.image()->configs({metadata::ResourceType::kTopic, topic.name})) {
-    if (!kafka::is_restore_config(name)) effective.configs[name] = value;
+    if (!kafka::is_own_topic_config(name)) effective.configs[name] = value;
   }
   return effective;
 }

@@ -6,7 +6,7 @@
 #include "base/config_text.h"
 #include "broker/metadata/features.h"
 #include "broker/metadata/tiering_validation.h"
-#include "kafka/restore_configs.h"
+#include "kafka/own_topic_configs.h"
 
 namespace penstock::metadata {
 namespace {
@@ -15,12 +15,12 @@ std::unexpected<base::Error> invalid_config(std::string message) {
   return base::fail(base::Errc::kInvalidArgument, std::move(message));
 }
 
-base::Result<> validate_restore_config(std::string_view name, std::string_view value) {
-  const bool is_hold = name == kafka::kRetentionHoldConfig;
-  if (is_hold ? base::parse_config_boolean(value).has_value() : !value.empty()) return {};
+base::Result<> validate_own_config(std::string_view name, std::string_view value) {
+  const bool is_flag = !kafka::is_job_state_config(name);
+  if (is_flag ? base::parse_config_boolean(value).has_value() : !value.empty()) return {};
   return invalid_config(
       fmt::format("Invalid value {} for configuration {}: {}", value, name,
-                  is_hold ? "Expected value to be either true or false" : "Value must not be empty"));
+                  is_flag ? "Expected value to be either true or false" : "Value must not be empty"));
 }
 
 base::Result<> validate_compaction_lags(const BrokerConfigView& view, const MetadataImage& image,
@@ -68,8 +68,8 @@ base::Result<> validate_topic_configs(const BrokerConfigView& view, const Metada
   for (const std::string& name : touched) {
     const auto value = configs.find(name);
     if (value == configs.end()) continue;
-    if (kafka::is_restore_config(name)) {
-      TRY(validate_restore_config(name, value->second));
+    if (kafka::is_own_topic_config(name)) {
+      TRY(validate_own_config(name, value->second));
       continue;
     }
     const kafka::KafkaConfig* config = kafka::find_kafka_topic_config(name);

@@ -15,7 +15,7 @@
 #include "broker/metadata/unserved_configs.h"
 #include "kafka/config/kafka_configs.h"
 #include "kafka/config_error.h"
-#include "kafka/restore_configs.h"
+#include "kafka/own_topic_configs.h"
 
 namespace penstock::metadata {
 namespace {
@@ -61,10 +61,11 @@ ConfigEntry topic_entry(std::string_view name, base::ConfigType type, std::strin
 // that tools that manage or copy a topic's own configs leave it alone.
 ConfigEntry restore_entry(const std::string& name, const std::string& text) {
   const bool is_state = kafka::is_job_state_config(name);
-  ConfigEntry entry =
-      topic_entry(name, is_state ? base::ConfigType::kString : base::ConfigType::kBoolean,
-                  is_state ? "The state of the restore or mirror that fills or has filled this topic."
-                           : "Whether retention and compaction are suspended.");
+  ConfigEntry entry = topic_entry(
+      name, is_state ? base::ConfigType::kString : base::ConfigType::kBoolean,
+      is_state ? "The state of the restore or mirror that fills or has filled this topic."
+      : name == kafka::kDeletionProtectionConfig ? "Whether requests to delete the topic are refused."
+                                                 : "Whether retention and compaction are suspended.");
   entry.value = text;
   entry.is_read_only = is_state;
   if (name == kafka::kRestoreSourceConfig || kafka::is_mirror_topic_state(name)) return entry;
@@ -197,7 +198,7 @@ std::vector<ConfigEntry> BrokerConfigView::describe_topic(const MetadataImage& i
     if (value.error) entry.value = entry.synonyms.front().value;  // The user needs to see what to correct.
   }
   for (const auto& [name, text] : overrides) {
-    if (kafka::is_restore_config(name)) entries.push_back(restore_entry(name, text));
+    if (kafka::is_own_topic_config(name)) entries.push_back(restore_entry(name, text));
     const kafka::KafkaConfig* kafka = kafka::find_kafka_topic_config(name);
     if (kafka == nullptr || !kafka->is_internal) continue;
     ConfigEntry& entry = entries.emplace_back(topic_entry(name, kafka->type, ""));

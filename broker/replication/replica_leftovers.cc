@@ -99,6 +99,7 @@ aio::Task<base::Result<>> ReplicaManager::let_go(aio::Reactor& home, storage::To
     const std::unique_ptr<storage::Log> closing = std::move(dropped);
     if (!directory.is_given_up) return logs_.set_aside(name, directory.topic_id);
     TRY_ASSIGN(removal, logs_.delete_log(name, key.topic_id, storage::DeletionReason::kReplicaRemoved));
+    if (closing && has_room_(kLogsOfRoom)) removal->delay_ms = closing->config().file_delete_delay_ms;
     return std::string();
   };
   const base::Result<std::string> moved = co_await aio::run_blocking(home, std::move(move));
@@ -123,6 +124,11 @@ aio::Task<base::Result<>> ReplicaManager::let_go(aio::Reactor& home, storage::To
 }
 
 aio::Task<> ReplicaManager::remove_files(aio::Reactor& home, storage::BackgroundJob removal) {
+  if (removal.delay_ms > 0) {
+    const base::Duration delay = base::milliseconds(std::min<std::int64_t>(removal.delay_ms, INT32_MAX));
+    if (!stopping_.is_cancelled()) std::ignore = co_await aio::sleep_for(home, delay, removal_alarm_.token());
+    if (stopping_.is_cancelled()) co_return;
+  }
   // Left over when it fails: the next start finds it by its name.
   const base::Result<> removed = co_await aio::run_blocking(home, [&removal] { return removal.run(); });
   if (!removed) logger.warn("{}: {}", removal.what, removed.error().what());

@@ -255,6 +255,9 @@ class ReplicaManager {
   std::set<PartitionKey> unopened_;                            // On `home`; no more than are assigned here.
   std::atomic<std::size_t> unopened_count_ = 0;
   bool is_trying_again_ = false;
+  // So many take a gigabyte when they are closed: what a quick disk takes between two looks.
+  static constexpr std::size_t kLogsOfRoom = 65'536;
+  aio::CancelSource removal_alarm_;  // It ends the delay before the files of deleted logs are removed.
   HasRoom has_room_ = [](std::size_t) { return true; };
   bool is_present_known_ = false;  // On `home`: an image was applied that is not of the past.
   std::atomic<bool> has_failed_ = false;

@@ -37,8 +37,6 @@ constexpr base::Duration kScarceAfter = base::seconds(5);
 constexpr base::Duration kTransactionsLook = base::seconds(5);
 // Longer than transaction.max.timeout.ms lets one be open, and than its coordinator takes to end it.
 constexpr std::int64_t kLateMs = 20 * 60'000;
-// So many take a gigabyte when they are closed: what a quick disk takes between two looks.
-constexpr std::size_t kLogsOfRoom = 65'536;
 
 // Configs allow 1 ms, and some allow 0 or less. Periodic work would then occupy a core.
 constexpr base::Duration kUpkeepIntervalMin = base::milliseconds(10);
@@ -268,6 +266,7 @@ aio::Task<> ReplicaManager::run_checkpoints(aio::Reactor& home) {
     for (const aio::Completion<bool>& saved : waiters) saved.set(!has_failed_);
     // A disk that fills ends the broker. Before that, files go that file.delete.delay.ms keeps.
     if (co_await aio::run_blocking(home, [this] { return has_room_(kLogsOfRoom); })) continue;
+    std::exchange(removal_alarm_, {}).cancel();
     for (const std::unique_ptr<Shard>& shard : shards_)
       co_await aio::run_on(home, *shard->reactor, [&shard] { return remove_deleted_files(shard->set); });
   }
@@ -302,6 +301,7 @@ aio::Task<> ReplicaManager::write_checkpoints(aio::Reactor& home) {
 
 aio::Task<base::Result<>> ReplicaManager::stop(aio::Reactor& home, kafka::BrokerEpoch broker_epoch) {
   stopping_.cancel();
+  removal_alarm_.cancel();
   checkpoint_alarm_.cancel();
   if (isr_mailbox_) isr_mailbox_->stop();
   co_await gate_.close();

@@ -11,6 +11,7 @@
 #include "cli/client/answer.h"
 #include "cli/client/kubeconfig.h"
 #include "cli/client/socket_session.h"
+#include "cli/framework/confirmation.h"
 #include "cli/framework/output.h"
 #include "cli/framework/refuse.h"
 #include "cli/framework/time_text.h"
@@ -334,16 +335,7 @@ Task<Result<Outcome>> restore_topics_job(BackupSession& session, JobRequest requ
 
 Result<> confirm_deletion(const std::string& name, const Json& backup) {
   const std::string location = kube::text_at(backup, "/location");
-  fmt::print(stderr, "Permanently delete backup {}{}? [y/N] ", name,
-             location.empty() ? "" : " from " + location);
-  std::string answer;
-  if (!std::getline(std::cin, answer)) {
-    fmt::print(stderr, "\n");
-    return refuse(
-        "standard input closed before the deletion was confirmed; use --yes to skip the confirmation");
-  }
-  if (answer == "y" || answer == "Y" || answer == "yes") return {};
-  return refuse("the deletion was not confirmed, so nothing was changed");
+  return confirm_permanent_deletion("backup " + name + (location.empty() ? "" : " from " + location));
 }
 
 Task<Result<Outcome>> delete_job(BackupSession& session, JobRequest request) {

@@ -1,6 +1,8 @@
 // `penstock topics VERB`.
 #include <fnmatch.h>
 
+#include <unistd.h>
+
 #include <fmt/format.h>
 
 #include "base/aio/sleep.h"
@@ -8,6 +10,7 @@
 #include "cli/client/client_config.h"
 #include "cli/framework/columns.h"
 #include "cli/framework/config_table.h"
+#include "cli/framework/confirmation.h"
 #include "cli/framework/verbs.h"
 #include "cli/framework/words.h"
 #include "cli/kube/names.h"
@@ -245,7 +248,18 @@ constexpr OptionSpec kCreateOptions[] = {
 };
 constexpr OptionSpec kGrowOptions[] = {{"partitions", "N", "New total number of partitions.", 'p'},
                                        PENSTOCK_CHANGE_OPTIONS};
-constexpr OptionSpec kDeleteTopicsOptions[] = {PENSTOCK_CHANGE_OPTIONS};
+// Without a terminal it does not ask, because scripts for earlier releases do not pass --yes.
+Result<int> run_delete_topics(const Options& options) {
+  if (!options.has("yes") && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1) {
+    const auto& names = options.positional();
+    TRY(confirm_permanent_deletion(fmt::format(
+        "{} {} with all records", names.size() == 1 ? "topic" : "topics", fmt::join(names, ", "))));
+  }
+  return run_answer(options, "deleting", erase_topics);
+}
+
+constexpr OptionSpec kDeleteTopicsOptions[] = {{"yes", "", "Do not ask for confirmation on a terminal.", 'y'},
+                                               PENSTOCK_CHANGE_OPTIONS};
 
 constexpr Verb kTopicVerbs[] = {
     {"list", "[TOPIC...]", "List topics with their size and health.",
@@ -264,8 +278,7 @@ constexpr Verb kTopicVerbs[] = {
      "Names are matched exactly. If any of the topics does not exist, nothing is deleted. If a KafkaTopic "
      "manages\n"
      "the topic, the operator recreates it empty. Delete the KafkaTopic instead.",
-     kDeleteTopicsOptions,
-     [](const Options& options) { return run_answer(options, "deleting", erase_topics); }},
+     kDeleteTopicsOptions, run_delete_topics},
 };
 
 }  // namespace

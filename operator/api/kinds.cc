@@ -54,7 +54,7 @@ constexpr auto kClusterFields = std::to_array<FieldEffect>({
 });
 
 constexpr auto kTopicFields = std::to_array<FieldEffect>({
-    {"clusterRef/* topicName partitions minInSyncReplicas deletionPolicy suspend"},
+    {"clusterRef/* topicName partitions minInSyncReplicas deletionPolicy deletionProtection suspend"},
     {"replicationFactor", kMove},
     {"config configPolicy", kLoss},
 });

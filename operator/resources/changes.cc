@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/config_text.h"
-#include "kafka/restore_configs.h"
+#include "kafka/own_topic_configs.h"
 #include "operator/resources/diff.h"
 #include "operator/resources/move_marks.h"
 #include "operator/resources/pod_template.h"
@@ -56,7 +56,7 @@ ConfigChanges config_changes(const Configs& wanted, const Configs& live, const C
   }
   // Replicas that are being moved are throttled by marks that are not the resource's.
   for (const auto& [name, value] : is_exclusive ? live : own) {
-    if (kafka::is_restore_config(name) && !own.contains(name)) continue;
+    if (kafka::is_own_topic_config(name) && !own.contains(name)) continue;
     if (!wanted.contains(name) && !(is_exclusive && is_of_move(name, live))) changes[name] = std::nullopt;
   }
   return changes;

@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "kafka/restore_configs.h"
+#include "kafka/own_topic_configs.h"
 #include "operator/resources/validation.h"
 
 namespace penstock::resources {
@@ -24,8 +24,12 @@ base::Result<KafkaTopic> KafkaTopic::parse(const Json& object) {
   if (const auto min_isr = kube::int_at(spec, "/minInSyncReplicas")) {
     topic.config["min.insync.replicas"] = std::to_string(*min_isr);
   }
+  if (spec.contains("deletionProtection"))
+    topic.config[kafka::kDeletionProtectionConfig] =
+        kube::flag_at(spec, "/deletionProtection") ? "true" : "false";
   topic.is_exclusive = kube::text_at(spec, "/configPolicy") == "Exclusive";
-  topic.is_retained = kube::text_at(spec, "/deletionPolicy") != "Delete";
+  topic.is_retained =
+      kube::text_at(spec, "/deletionPolicy") != "Delete" || kafka::is_deletion_protected(topic.config);
   topic.is_suspended = spec.value("suspend", false);
   return topic;
 }

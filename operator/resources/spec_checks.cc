@@ -6,7 +6,7 @@
 #include "kafka/client/access.h"
 #include "kafka/client/endpoint.h"
 #include "kafka/config/config_checks.h"
-#include "kafka/restore_configs.h"
+#include "kafka/own_topic_configs.h"
 #include "operator/resources/cron.h"
 #include "operator/resources/kafka_mirror.h"
 #include "operator/resources/kafka_topic.h"
@@ -82,7 +82,7 @@ void check_topic_spec(const Json& object, SpecProblems& problems) {
     if (auto reserved = find_reserved_config(*topic)) problems.errors.push_back(std::move(*reserved));
   }
   for (const auto& [name, value] : kube::text_map(kube::object_at(object, "/spec/config"))) {
-    if (kafka::is_restore_config(name)) continue;
+    if (kafka::is_own_topic_config(name)) continue;
     const std::string path = "spec.config." + name;
     const kafka::KafkaConfig* config = kafka::find_kafka_topic_config(name);
     if (config == nullptr) {
@@ -126,7 +126,7 @@ std::optional<FieldError> find_unknown_limited_config(const Json& cluster) {
   for (const Json& entry : kube::list_at(cluster, "/spec/allowedNamespaces")) {
     for (const auto& limit : kube::object_at(entry, "/limits/configs").items()) {
       const std::string& name = limit.key();
-      if (kafka::is_restore_config(name) || kafka::find_kafka_topic_config(name) != nullptr) continue;
+      if (kafka::is_own_topic_config(name) || kafka::find_kafka_topic_config(name) != nullptr) continue;
       return FieldError{fmt::format("spec.allowedNamespaces[{}].limits.configs.{}", index, name),
                         "unknown topic config. Check the spelling."};
     }

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "kafka/restore_configs.h"
+#include "kafka/own_topic_configs.h"
 #include "operator/resources/desired.h"
 
 namespace penstock::reconcile {
@@ -33,6 +33,7 @@ DeletionDecision decide_deletion(const resources::DeletedTopic& mark, const Topi
   if (live == nullptr || live->id != mark.topic_id) return {kForget};
   if (!mark.is_waiting() && mark.state != resources::DeletedTopic::kDeleting) return {kForget};
   if (has_resource) return {kTakeBack};
+  if (kafka::is_deletion_protected(live->configs)) return {kCancel, "it has deletion protection"};
   // This includes a stopped mirror, whose copy may be the last one and can be promoted at any moment.
   const std::string_view owner = config_or_empty(live->configs, kafka::kReadOnlyConfig);
   if (kafka::is_mirror_owner(owner))

@@ -34,6 +34,7 @@ aio::Task<Result<>> set_topic_held(TopicContext& context, bool is_needed) {
 bool is_topic_kept(const TopicContext& context) {
   const Json& object = *context.object;
   return kube::text_at(object, "/spec/deletionPolicy") != "Delete" ||
+         kube::flag_at(object, "/spec/deletionProtection") ||
          kube::text_at(object, "/status/topicId").empty() ||
          // As everything else of a suspended topic.
          kube::flag_at(object, "/spec/suspend") ||

@@ -13,7 +13,7 @@
 #include "broker/metadata/group_keys.h"
 #include "broker/metadata/min_isr.h"
 #include "kafka/config/kafka_configs.h"
-#include "kafka/restore_configs.h"
+#include "kafka/own_topic_configs.h"
 
 namespace penstock::metadata {
 
@@ -322,7 +322,7 @@ Decision<kafka::AlterConfigsResponse> decide(const ControllerView& view,
     for (const auto& [name, value] : view.image.configs(resource)) {
       touched.insert(name);
       // A tool that does not know these would otherwise release a hold, and so delete records.
-      if (kafka::is_restore_config(name) || kafka::is_mirror_definition(name)) to[name] = value;
+      if (kafka::is_own_topic_config(name) || kafka::is_mirror_definition(name)) to[name] = value;
     }
     for (const auto& config : asked.configs) {
       if (!config.value) {

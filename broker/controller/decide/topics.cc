@@ -5,6 +5,7 @@
 
 #include "broker/controller/decide/decide.h"
 #include "broker/controller/refusals.h"
+#include "kafka/own_topic_configs.h"
 
 namespace penstock::metadata {
 
@@ -221,6 +222,12 @@ Decision<kafka::DeleteTopicsResponse> decide(const ControllerView& view,
     if (seen[topic->id] > 1) {
       refuse(target, ErrorCode::kInvalidRequest,
              target.name ? "Duplicate topic name." : "Duplicate topic id.");
+      continue;
+    }
+    if (kafka::is_deletion_protected(view.image.configs({ResourceType::kTopic, topic->name}))) {
+      refuse(target, ErrorCode::kPolicyViolation,
+             "The topic is protected from deletion by its config penstock.deletion.protection, which a "
+             "KafkaTopic sets with spec.deletionProtection.");
       continue;
     }
     if (decision.records.size() == kRecordsPerOperationMax) return {.response = refuse_too_large(request)};

@@ -4,7 +4,7 @@
 
 #include "broker/metadata/features.h"
 #include "kafka/config/kafka_configs.h"
-#include "kafka/restore_configs.h"
+#include "kafka/own_topic_configs.h"
 
 namespace penstock::server {
 
@@ -17,7 +17,7 @@ void add_topic_warnings(const metadata::BrokerConfigView& view, const metadata::
         "topic {}: {}. Retention and compaction are suspended until you correct it.", topic.name, error));
   }
   for (const auto& [name, value] : image.configs(topic)) {
-    if (kafka::find_kafka_topic_config(name) != nullptr || kafka::is_restore_config(name)) continue;
+    if (kafka::find_kafka_topic_config(name) != nullptr || kafka::is_own_topic_config(name)) continue;
     warnings.push_back(
         fmt::format("topic {}: config {} has no effect, because Kafka 4 does not have it", topic.name, name));
   }

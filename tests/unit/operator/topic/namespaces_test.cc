@@ -221,5 +221,24 @@ TEST(Namespaces, ATighterLimitIsNamedAndLeavesTheTopicAsItIs) {
   }
 }
 
+TEST(DeletionProtection, OutlastsTheResourceAndItsDeletionPolicy) {
+  World world;
+  world.add_cluster(kCluster);
+  put(world, "kafka", "field", "field", {{"deletionPolicy", "Delete"}, {"deletionProtection", true}});
+  put(world, "kafka", "config", "config", {{"deletionPolicy", "Delete"}, {"configPolicy", "Exclusive"}});
+  put(world, "kafka", "off", "off", {{"deletionPolicy", "Delete"}, {"deletionProtection", false}});
+  world.settle();
+  world.admin.topics.at("config").configs["penstock.deletion.protection"] = "true";
+  world.restart();
+  world.settle();
+  for (const char* name : {"field", "config", "off"}) world.delete_topic(name);
+  world.settle();
+  world.now_ms += 7'200'000;
+  world.settle();
+  EXPECT_FALSE(world.admin.topics.contains("off"));
+  for (const char* name : {"field", "config"})
+    EXPECT_EQ(world.admin.topics.at(name).configs.at("penstock.deletion.protection"), "true");
+}
+
 }  // namespace
 }  // namespace penstock::reconcile::namespaces_test

@@ -29,15 +29,15 @@ ${pointers}};
 
 # These are the handlers of administrative requests.
 string(JOIN "|" small "(alter|create|delete|describe|incremental|streams|unregister)_" "[a-z_]+_(describe|registration|voter)"
-       "list_(config|groups|partition|transactions)" "assign_replicas|elect_leaders|envelope|loggers|offset_delete|update_features")
+       "list_(config|groups|partition|transactions)" "assign_replicas|audit|elect_leaders|envelope|loggers|offset_delete|update_features")
 
 penstock_module(broker/handlers NO_EXCEPTIONS SMALL "[a-z]+/(${small})"
-  FOLDERS cluster configs groups records security share topics transactions
+  FOLDERS audit cluster configs groups records security share topics transactions
   DEPS broker/coordinator/group broker/coordinator/share broker/coordinator/transaction
        broker/coordinator/group/streams
        broker/coordinator/group/consumer broker/coordinator/group/share
        broker/coordinator/runtime broker/controller broker/health broker/metadata broker/replication broker/security
-       broker/peers broker/raft broker/share broker/storage kafka base base/aio)
+       broker/peers broker/raft broker/share broker/storage kafka kafka/client kafka/config base base/aio)
 penstock_precompile(broker/handlers <base/config.h> <broker/handlers/access.h> <broker/metadata/controller_api.h>
                     <broker/metadata/image.h> <broker/coordinator/group/group_coordinators.h>
                     <broker/replication/replica_manager.h>)

@@ -1,6 +1,7 @@
 // Envelope: a broker passes on what a client asked of it (KIP-590). The request inside is served as if it had
 // come to this listener, for the principal and the address that the broker names.
 #include "broker/handlers/access.h"
+#include "broker/handlers/audit/audited_apis.h"
 #include "broker/handlers/handler_table.h"
 #include "broker/raft/quorum_service.h"
 #include "broker/security/address_range.h"
@@ -71,7 +72,7 @@ aio::Task<EnvelopeResponse> handle_envelope(RequestContext& context, EnvelopeReq
                            .disconnected = context.disconnected,
                            .frame = nullptr,  // The bytes are those of `request`.
                            .is_from_envelope = true};
-  const Reply reply = co_await handler->handle(forwarded, reader.rest());
+  const Reply reply = co_await handle_and_audit(*handler, forwarded, reader.rest());
   if (reply.must_close || reply.is_silent || !reply.pieces.empty())
     co_return refuse_envelope(ErrorCode::kInvalidRequest);
   base::ByteWriter writer;

@@ -20,7 +20,8 @@ constexpr std::string_view kRoot = "root";
 constexpr std::string_view kRequests = "kafka.request.logger";
 constexpr base::Duration kRequestsTime = std::chrono::minutes(10);
 // Every base::Logger of a broker; a test compares them with the source.
-constexpr auto kModules = std::to_array<std::string_view>({"authorizer",
+constexpr auto kModules = std::to_array<std::string_view>({"audit",
+                                                           "authorizer",
                                                            "backup",
                                                            "cleaner",
                                                            "controller-registrar",

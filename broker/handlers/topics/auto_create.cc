@@ -4,6 +4,7 @@
 
 #include "broker/coordinator/runtime/internal_topics.h"
 #include "broker/handlers/access.h"
+#include "broker/handlers/audit/audit_log.h"
 #include "broker/handlers/backup_guards.h"
 #include "broker/handlers/config.h"
 #include "broker/handlers/logger.h"
@@ -53,10 +54,12 @@ aio::Task<kafka::CreateTopicsResponse> create(RequestContext& context,
   request.topics = std::move(topics);
   request.timeout_ms = kCreateTimeoutMs;
   auto response = co_await context.services.controller->ask(context.reactor, std::move(request));
+  AuditEntries created;
   for (const auto& result : response.topics) {
     const auto error = static_cast<ErrorCode>(result.error_code);
     if (error == ErrorCode::kNone) {
       log.info("Auto-created topic {}", result.name);
+      created.add(result.error_code, audit_field("topic", result.name));
     } else if (error == ErrorCode::kRequestTimedOut) {
       // Every client asks again and again until there is a controller.
       log.debug("Auto topic creation for {} timed out waiting for the active controller", result.name);
@@ -65,6 +68,7 @@ aio::Task<kafka::CreateTopicsResponse> create(RequestContext& context,
                result.error_message.value_or(""));
     }
   }
+  co_await created.write(context, "AutoCreateTopics");
   co_return response;
 }
 

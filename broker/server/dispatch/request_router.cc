@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 
 #include "base/metrics.h"
+#include "broker/handlers/access.h"
+#include "broker/handlers/audit/audited_apis.h"
 #include "broker/handlers/backup_guards.h"
 #include "broker/handlers/handler_table.h"
 #include "broker/handlers/request_log.h"
@@ -77,6 +79,16 @@ bool is_node_client_id(const std::optional<std::string>& client_id, handlers::Li
   // A broker uses its bare ID only towards controllers. On other listeners, that is a client's choice.
   if (name == *client_id && listener == handlers::ListenerKind::kBroker) return false;
   return !name.empty() && name.front() >= '0' && name.front() <= '9';
+}
+
+// A broker has already audited the requests that it forwards to the controller, with the client's principal.
+aio::Task<handlers::Reply> call_handler(const handlers::Handler& handler, handlers::RequestContext& context,
+                                        base::ByteSpan body) {
+  constexpr auto kController = handlers::ListenerKind::kController;
+  const bool is_forwarded = context.services.listener_kind == kController &&
+                            is_node_client_id(context.client_id, kController) &&
+                            handlers::has_cluster_right(context, security::Operation::kClusterAction);
+  return is_forwarded ? handler.handle(context, body) : handlers::handle_and_audit(handler, context, body);
 }
 
 // Other nodes must be able to reconnect, and the doctor must be able to inspect the broker.
@@ -241,7 +253,7 @@ aio::Task<net::Response> RequestRouter::handle(net::Session& session, aio::React
   // A share session closes with its connection, by a callback that belongs to this reactor.
   if (handler->key == kafka::ApiKey::kShareFetch) session.is_pinned = true;
   const auto trace = observe(context, session);
-  handlers::Reply reply = co_await handler->handle(context, reader.rest());
+  handlers::Reply reply = co_await call_handler(*handler, context, reader.rest());
   if (trace) services_.request_log->end(context, header->correlation_id, frame.bytes.size(), reply);
   if (handler->key == kafka::ApiKey::kApiVersions) {
     session.software = context.software;

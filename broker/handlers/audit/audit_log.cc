@@ -1,0 +1,77 @@
+#include "broker/handlers/audit/audit_log.h"
+
+#include <mutex>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/aio/sleep.h"
+#include "base/json_string.h"
+#include "base/log_control.h"
+#include "kafka/error_codes.h"
+
+namespace penstock::handlers {
+
+namespace {
+
+constexpr base::Logger kAuditLog("audit");
+constexpr std::size_t kAuditedFailuresMax = 100;
+
+// Any client can cause failures, so their lines are limited for the whole process.
+bool admit_audited_failure(base::MonoTime now) {
+  static std::mutex mutex;
+  static base::MonoTime second_ends_at{};
+  static std::size_t lines = 0;
+  const std::lock_guard lock(mutex);
+  if (now >= second_ends_at) {
+    second_ends_at = now + base::seconds(1);
+    lines = 0;
+  }
+  return ++lines <= kAuditedFailuresMax;
+}
+
+}  // namespace
+
+std::string audit_field(std::string_view key, std::string_view value) {
+  constexpr std::size_t kValueBytesMax = 512;
+  const std::string shown =
+      fmt::format("{}{}", value.substr(0, kValueBytesMax), value.size() > kValueBytesMax ? "..." : "");
+  return fmt::format(" {}={}", key, base::quoted_name(shown));
+}
+
+void AuditEntries::add(std::int16_t error_code, std::string fields) {
+  // Failures must not take the place of the same request's changes.
+  if (entries_.size() == kEntriesMax || (error_code != 0 && ++failures_ > kAuditedFailuresMax)) {
+    ++omitted_;
+    return;
+  }
+  entries_.push_back({error_code, std::move(fields)});
+}
+
+aio::Task<> AuditEntries::write(const RequestContext& context, std::string_view action) const {
+  constexpr std::size_t kLinesPerTurn = 128;
+  const bool is_enabled = base::log_level_of("audit") <= base::LogLevel::kInfo;
+  const std::string sender =
+      audit_field("principal", context.principal) + audit_field("address", context.client_host) +
+      audit_field("listener", context.listener_name) + audit_field("client", context.client_id.value_or(""));
+  std::size_t omitted = omitted_;
+  std::size_t count = 0;
+  for (const auto& [error_code, fields] : entries_) {
+    if (++count % kLinesPerTurn == 0) co_await aio::yield(context.reactor);
+    if (!is_enabled) continue;
+    if (error_code != 0 && !admit_audited_failure(context.reactor.now())) {
+      ++omitted;
+      continue;
+    }
+    const std::string_view result =
+        error_code == 0 ? "OK" : kafka::error_name(static_cast<kafka::ErrorCode>(error_code));
+    // This bypasses the rate limit of ordinary log lines.
+    base::write_log_always(base::LogLevel::kInfo, "audit",
+                           fmt::format("action={} result={}{}{}", action, result, sender, fields));
+  }
+  if (omitted > 0)
+    kAuditLog.info("Left out {} lines of the audit log because of its limits: action={}{}", omitted, action,
+                   sender);
+}
+
+}  // namespace penstock::handlers

@@ -9,6 +9,7 @@
 #include "broker/backup/partition_restore.h"
 #include "broker/replication/types.h"
 #include "kafka/restore_configs.h"
+#include "kafka/topic_lifecycle.h"
 
 namespace penstock::backup {
 
@@ -27,7 +28,9 @@ bool is_claimed(JobContext& job, const RestoredTopic& topic) {
 
 base::Result<> check_shape(JobContext& job, const RestoredTopic& topic, const metadata::Topic& existing) {
   const std::string owner = topic_config(*job.cluster.image(), topic.name, kafka::kReadOnlyConfig);
-  if (!owner.empty() && owner != topic.owner) return topic_exists(job, topic, "is read-only for " + owner);
+  if (!kafka::lifecycle::next(kafka::lifecycle::state_of(owner, topic.owner),
+                              kafka::lifecycle::Event::kRestore))
+    return topic_exists(job, topic, "is read-only for " + owner);
   if (existing.partitions.size() == topic.source->partitions.size()) return {};
   return topic_exists(job, topic,
                       fmt::format("exists with {} partitions instead of {}", existing.partitions.size(),

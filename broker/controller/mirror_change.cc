@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "kafka/restore_configs.h"
+#include "kafka/topic_lifecycle.h"
 
 namespace penstock::metadata {
 
@@ -16,8 +17,12 @@ std::string_view value_or_empty(const Configs& configs, std::string_view name) {
 }  // namespace
 
 Refused check_mirror_change(const Configs& from, const Configs& to, bool is_from_mirror) {
+  // A mirror and another job may both have found the topic without an owner.
+  const std::string_view owner = value_or_empty(from, kafka::kReadOnlyConfig);
+  if (!kafka::lifecycle::may_change_owner(owner, value_or_empty(to, kafka::kReadOnlyConfig)))
+    return {kafka::ErrorCode::kPolicyViolation, fmt::format("The topic already belongs to {}.", owner)};
   if (!from.contains(kafka::kMirrorOriginConfig)) return {};
-  const std::string_view mirror = kafka::mirror_of_owner(value_or_empty(from, kafka::kReadOnlyConfig));
+  const std::string_view mirror = kafka::mirror_of_owner(owner);
   if (is_from_mirror) {
     // A request of a former coordinator may arrive late.
     if (!mirror.empty() || from == to) return {};

@@ -13,6 +13,7 @@
 #include "kafka/messages/describe_configs_request.h"
 #include "kafka/messages/describe_configs_response.h"
 #include "kafka/restore_configs.h"
+#include "kafka/topic_lifecycle.h"
 
 namespace penstock::mirror {
 
@@ -88,7 +89,9 @@ aio::Task<base::Result<>> TopicCreator::create(NewTopic topic) const {
 aio::Task<base::Result<>> TopicCreator::begin_claim(const NewTopic& topic, TopicPtr existing) const {
   const ClusterClient& cluster = context_.cluster;
   const metadata::Resource resource{metadata::ResourceType::kTopic, topic.name};
-  if (cluster.image()->configs(resource).contains(kafka::kReadOnlyConfig))
+  metadata::Configs configs = cluster.image()->configs(resource);
+  const auto state = kafka::lifecycle::state_of(configs[std::string(kafka::kReadOnlyConfig)]);
+  if (!kafka::lifecycle::next(state, kafka::lifecycle::Event::kMirror))
     co_return topic_in_use("belongs to a restore or another mirror");
   // This spares a topic that is in use from becoming read-only for a moment.
   CO_TRY_ASSIGN(const auto ends,

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "kafka/own_topic_configs.h"
+#include "kafka/topic_lifecycle.h"
 #include "operator/resources/desired.h"
 
 namespace penstock::reconcile {
@@ -36,10 +37,11 @@ DeletionDecision decide_deletion(const resources::DeletedTopic& mark, const Topi
   if (kafka::is_deletion_protected(live->configs)) return {kCancel, "it has deletion protection"};
   // This includes a stopped mirror, whose copy may be the last one and can be promoted at any moment.
   const std::string_view owner = config_or_empty(live->configs, kafka::kReadOnlyConfig);
-  if (kafka::is_mirror_owner(owner))
+  const auto state = kafka::lifecycle::state_of(owner, config_or_empty(mark.config, kafka::kReadOnlyConfig));
+  if (!kafka::lifecycle::next(state, kafka::lifecycle::Event::kPrune)) {
+    if (state == kafka::lifecycle::State::kRestoring) return {kCancel, "it is read-only for a restore"};
     return {kCancel, fmt::format("it belongs to the mirror {}", kafka::mirror_of_owner(owner))};
-  if (!owner.empty() && owner != config_or_empty(mark.config, kafka::kReadOnlyConfig))
-    return {kCancel, "it is read-only for a restore"};
+  }
   if (contents_revision(live->configs) != mark.contents_revision)
     return {kCancel, "it was restored or promoted after its KafkaTopic was last reconciled"};
   return {kDelete};

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "kafka/restore_configs.h"
+#include "kafka/topic_lifecycle.h"
 #include "operator/controller/dependent.h"
 #include "operator/controller/logger.h"
 #include "operator/rebalance/reassignment.h"
@@ -18,7 +19,6 @@ namespace {
 using resources::kMinIsr;
 constexpr std::string_view kTooFewBrokers = "INVALID_REPLICATION_FACTOR";
 constexpr auto kTopicRestoreInterval = base::seconds(2);
-constexpr auto kMirroredTopicInterval = base::seconds(10);
 
 base::Result<resources::KafkaCluster> parse_cluster(const TopicContext& context) {
   const auto& [ns, name] = context.topic.cluster;
@@ -85,15 +85,13 @@ StepResult wait_for_topic_restore(TopicContext& context) {
     const Configs& live = context.state->configs;
     const std::string name(kafka::kReadOnlyConfig);
     const auto read_only = live.find(name);
-    if (read_only == live.end() || read_only->second.empty() ||
-        resources::own_configs(*context.object, live).contains(name))
-      co_return StepOutcome::go_on();
-    if (const std::string_view mirror = kafka::mirror_of_owner(read_only->second); !mirror.empty()) {
-      const std::string message =
-          "The topic is read-only until it is promoted from the mirror " + std::string(mirror);
-      co_return StepOutcome::stop().again_in(kMirroredTopicInterval).with(waiting("Mirrored", message));
-    }
-    co_return wait("The topic is read-only until its restore has completed");
+    if (read_only == live.end()) co_return StepOutcome::go_on();
+    const auto state =
+        kafka::lifecycle::state_of(read_only->second, resources::own_configs(*context.object, live)[name]);
+    if (!kafka::lifecycle::next(state, kafka::lifecycle::Event::kApply))
+      co_return wait("The topic is read-only until its restore has completed");
+    context.mirror = kafka::mirror_of_owner(read_only->second);
+    co_return StepOutcome::go_on();
   }
   for (const Json* restore :
        context.deps.store.restores_of(context.topic.cluster.ns, context.topic.cluster.name)) {
@@ -144,7 +142,7 @@ StepResult create_topic(TopicContext& context) {
 StepResult reconcile_partitions(TopicContext& context) {
   const auto wanted = context.topic.partitions;
   const std::int32_t live = context.state->partitions;
-  if (!wanted || *wanted == live) co_return StepOutcome::go_on();
+  if (!wanted || *wanted == live || !context.mirror.empty()) co_return StepOutcome::go_on();
   if (*wanted < live) {
     co_return StepOutcome::stop().with(
         blocked("NotSupported", "spec.partitions: the topic has " + std::to_string(live) +

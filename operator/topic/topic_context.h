@@ -24,6 +24,7 @@ struct TopicContext {
   std::optional<Configs> own_configs{};  // The topic's properties that the operator has set, for the status.
   // The resource as we saw it is deleted or changed: no status is written, and its news brings another pass.
   bool is_gone = false;
+  std::string mirror{};  // This names the mirror that owns the topic, if one does.
   bool is_cluster_reachable = false;
   bool is_min_isr_unknown = false;  // A default took its place in this pass.
   // Partitions that are to have another number of replicas, when there are any.

@@ -18,6 +18,12 @@ Verdict judge_topic(const TopicContext& context) {
   if (auto verdict = judge(context.findings)) return std::move(*verdict);
   if (context.topic.is_suspended)
     return {"Unknown", false, "Suspended", "Reconciliation is paused because spec.suspend is true"};
+  if (!context.mirror.empty()) {
+    return {"True", false, "Mirrored",
+            "The topic is read-only. Its partitions, retention and other mirrored configs follow the source "
+            "of the mirror " +
+                context.mirror + " until it is promoted"};
+  }
   return {"True", false, "Synced", "The topic matches the spec"};
 }
 

@@ -62,8 +62,10 @@ class KafkaMirrorTest(BackupResources):
         self.apply("KafkaMirror", "old", spec={**spec, "bytesPerSecond": "50Mi"})
         mirror = self.wait_for(MIRROR, "Ready", "Mirroring")
         self.assertEqual((mirror["status"]["topics"], mirror["status"]["lagRecords"]), (1, 0))
-        self.apply("KafkaTopic", "orders", spec={"clusterRef": {"name": "demo"}, "partitions": 2})
-        self.wait_for(RESOURCES + "/kafkatopics/orders", "Ready", "Mirrored")
+        self.apply("KafkaTopic", "orders", spec={"clusterRef": {"name": "demo"}, "partitions": 2, "minInSyncReplicas": 1,
+                                                 "config": {"retention.ms": "-1"}})
+        topic = self.wait_for(RESOURCES + "/kafkatopics/orders", "Ready", "Mirrored")
+        self.assertEqual(topic["status"]["config"], {"min.insync.replicas": "1"})
         paused = run([BIN / "penstock", "mirror", "pause", "old", "--bootstrap-server", self.bootstrap], check=False)
         self.assertIn("edit that resource", paused.stderr)
         run([BIN / "penstock", "bundle", "-f", self.home / "bundle.tar.gz", "--kubeconfig", self.home / "kubeconfig"])

@@ -240,5 +240,33 @@ TEST(DeletionProtection, OutlastsTheResourceAndItsDeletionPolicy) {
     EXPECT_EQ(world.admin.topics.at(name).configs.at("penstock.deletion.protection"), "true");
 }
 
+TEST(MirroredTopic, IsReadyWithWhatItsMirrorDoesNotOwn) {
+  World world;
+  world.add_cluster(kCluster);
+  world.settle();
+  Configs expected = {
+      {"penstock.read.only", "mirror/old"}, {"retention.ms", "9"}, {"cleanup.policy", "compact"}};
+  world.admin.topics["orders"] = {"id-7", 1, 1, expected};
+  put(world, "kafka", "orders", "orders",
+      {{"partitions", 3},
+       {"minInSyncReplicas", 1},
+       {"configPolicy", "Exclusive"},
+       {"config", {{"retention.ms", 5}}}});
+  world.settle();
+  EXPECT_TRUE(kube::is_condition_true(topic(world, "kafka", "orders"), "Ready"));
+  EXPECT_EQ(ready(world, "kafka", "orders")["reason"], "Mirrored");
+  auto& live = world.admin.topics.at("orders");
+  expected["min.insync.replicas"] = "1";
+  EXPECT_EQ(live.configs, expected);
+  EXPECT_EQ(live.partitions, 1);
+
+  live.configs.erase("penstock.read.only");
+  world.restart();
+  world.settle();
+  EXPECT_EQ(ready(world, "kafka", "orders")["reason"], "Synced");
+  EXPECT_EQ(live.configs.at("retention.ms"), "5");
+  EXPECT_EQ(live.partitions, 3);
+}
+
 }  // namespace
 }  // namespace penstock::reconcile::namespaces_test

@@ -67,6 +67,8 @@ constexpr State state_of(std::string_view owner, std::string_view own_value = {}
 constexpr bool may_change_owner(std::string_view from, std::string_view to) {
   const State before = state_of(from);
   const State after = state_of(to);
+  // Only the value with which an administrator has made a topic read-only can change freely.
+  if (before == after && (from.starts_with("restore/") || to.starts_with("restore/"))) return from == to;
   if (before == after) return mirror_of_owner(from) == mirror_of_owner(to);
   const Event event = after == State::kLive       ? Event::kRelease
                       : after == State::kMirrored ? Event::kMirror

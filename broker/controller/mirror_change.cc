@@ -17,7 +17,7 @@ std::string_view value_or_empty(const Configs& configs, std::string_view name) {
 }  // namespace
 
 Refused check_mirror_change(const Configs& from, const Configs& to, bool is_from_mirror) {
-  // A mirror and another job may both have found the topic without an owner.
+  // Two jobs may both have found the topic without an owner.
   const std::string_view owner = value_or_empty(from, kafka::kReadOnlyConfig);
   if (!kafka::lifecycle::may_change_owner(owner, value_or_empty(to, kafka::kReadOnlyConfig)))
     return {kafka::ErrorCode::kPolicyViolation, fmt::format("The topic already belongs to {}.", owner)};

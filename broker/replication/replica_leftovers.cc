@@ -125,7 +125,9 @@ aio::Task<base::Result<>> ReplicaManager::let_go(aio::Reactor& home, storage::To
 
 aio::Task<> ReplicaManager::remove_files(aio::Reactor& home, storage::BackgroundJob removal) {
   if (removal.delay_ms > 0) {
-    const base::Duration delay = base::milliseconds(std::min<std::int64_t>(removal.delay_ms, INT32_MAX));
+    // The operator expects the space to be free soon, and would otherwise delete more pending topics early.
+    constexpr std::int64_t kRemovalDelayMaxMs = 60'000;
+    const base::Duration delay = base::milliseconds(std::min(removal.delay_ms, kRemovalDelayMaxMs));
     if (!stopping_.is_cancelled()) std::ignore = co_await aio::sleep_for(home, delay, removal_alarm_.token());
     if (stopping_.is_cancelled()) co_return;
   }

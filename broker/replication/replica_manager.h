@@ -255,7 +255,7 @@ class ReplicaManager {
   std::set<PartitionKey> unopened_;                            // On `home`; no more than are assigned here.
   std::atomic<std::size_t> unopened_count_ = 0;
   bool is_trying_again_ = false;
-  // So many take a gigabyte when they are closed: what a quick disk takes between two looks.
+  // Closing this many logs takes 1 GiB, which a fast disk can fill between two checks.
   static constexpr std::size_t kLogsOfRoom = 65'536;
   aio::CancelSource removal_alarm_;  // It ends the delay before the files of deleted logs are removed.
   HasRoom has_room_ = [](std::size_t) { return true; };

@@ -2,7 +2,7 @@
 
 #include "cli/framework/words.h"
 #include "cli/plan/steps.h"
-#include "kafka/restore_configs.h"
+#include "kafka/own_topic_configs.h"
 #include "operator/resources/allowed_namespaces.h"
 #include "operator/resources/changes.h"
 #include "operator/resources/namespace_limits.h"
@@ -24,6 +24,11 @@ struct LiveTopic {
   Configs configs;  // Its own.
   const view::Topic* view = nullptr;
   const view::Configs* weighty = nullptr;
+
+  bool is_mirrored() const {
+    const auto owner = configs.find(std::string(kafka::kReadOnlyConfig));
+    return owner != configs.end() && kafka::is_mirror_owner(owner->second);
+  }
 };
 
 std::optional<LiveTopic> find_live(const std::string& name, const Json& before, const LiveCluster& cluster) {
@@ -82,8 +87,14 @@ Effect effect_of(const std::string& name, const std::optional<std::string>& from
 
 void add_config_steps(const KafkaTopic& topic, const Json& before, const LiveTopic& live, Steps& steps) {
   const Configs own = resources::own_configs(before, live.configs);
-  for (const auto& [name, value] :
-       resources::config_changes(topic.config, live.configs, own, topic.is_exclusive)) {
+  auto changes = resources::config_changes(topic.config, live.configs, own, topic.is_exclusive);
+  if (live.is_mirrored()) {
+    resources::defer_until_promotion(changes);
+    steps.push_back(
+        {Effect::kNote,
+         "the topic is mirrored, so its partitions and retention change only after its promotion"});
+  }
+  for (const auto& [name, value] : changes) {
     const auto from = effective(live, name, false);
     const auto to = value ? value : effective(live, name, true);
     const Effect effect = effect_of(name, from, to);
@@ -133,7 +144,7 @@ std::string why_not(const KafkaTopic& topic, const std::optional<LiveTopic>& liv
   if (topic.replication_factor > brokers)
     return fmt::format("cannot place {}: the cluster's broker count will be {}", counted(factor, "replica"),
                        brokers);
-  if (live && topic.partitions.value_or(live->partitions) < live->partitions)
+  if (live && !live->is_mirrored() && topic.partitions.value_or(live->partitions) < live->partitions)
     return fmt::format("the topic has {} partitions, and Kafka cannot reduce the partition count to {}",
                        live->partitions, *topic.partitions);
   std::optional<std::string> min_isr;
@@ -148,7 +159,7 @@ std::string why_not(const KafkaTopic& topic, const std::optional<LiveTopic>& liv
 
 void add_deletion_steps(const KafkaTopic& topic, const std::optional<LiveTopic>& live, Steps& steps) {
   if (!live) return;
-  if (topic.is_retained)
+  if (topic.is_retained || live->is_mirrored() || kafka::is_deletion_protected(live->configs))
     return steps.push_back(
         {Effect::kNote, fmt::format("topic {} and its records are retained in Kafka", topic.topic_name)});
   const auto bytes = live->view == nullptr ? std::nullopt : live->view->bytes();
@@ -198,7 +209,7 @@ void add_topic_steps(const Resource& resource, const Target& target, Steps& step
   if (resource.before.is_null())
     steps.push_back(
         {Effect::kNote, fmt::format("topic {} already exists and is adopted", topic->topic_name)});
-  if (topic->partitions > live->partitions) {
+  if (topic->partitions > live->partitions && !live->is_mirrored()) {
     steps.push_back(
         {Effect::kChange,
          fmt::format("topic {}: {} -> {} partitions; record keys may map to different partitions afterwards",

@@ -17,6 +17,8 @@ std::vector<Consequence> consequences_of(const kube::Json& before, const kube::J
     if (kind->deletion == nullptr) return {};
     return {kind->deletion(before)};
   }
+  // A new cluster has no data to lose.
+  if (before.is_null() && kind->kind == kube::kKafkaClusterKind) return {};
   std::vector<Consequence> consequences;
   for (const FieldEffect& field : kind->fields) {
     if (field.applies == nullptr) continue;

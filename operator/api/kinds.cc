@@ -15,8 +15,9 @@ using enum Effect;
 
 bool is_turned_off(const Json& before, const Json& after) { return before == true && after != true; }
 
+// Without a number, all backups are kept.
 bool is_lowered(const Json& before, const Json& after) {
-  return before.is_number() && after.is_number() && after < before;
+  return after.is_number() && (before.is_null() || after < before);
 }
 
 bool is_shortened(const Json& before, const Json& after) {
@@ -47,7 +48,7 @@ constexpr auto kClusterFields = std::to_array<FieldEffect>({
     {"config", kLoss},
     {"backups/keep", kLoss, is_lowered, "scheduled backups beyond that number are deleted from the bucket"},
     {"backups/keepFor", kLoss, is_shortened,
-     "scheduled backups that only their age has protected are deleted from the bucket"},
+     "scheduled backups that only their age has protected are deleted, if backups.keep is set"},
     {"undeleteWindow", kLoss, is_shortened,
      "topics that are pending deletion are deleted sooner, possibly at once"},
     {"restoreFrom/suspendRetention", kLoss, is_turned_off, kRetentionResumes},

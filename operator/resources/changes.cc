@@ -62,6 +62,17 @@ ConfigChanges config_changes(const Configs& wanted, const Configs& live, const C
   return changes;
 }
 
+void defer_until_promotion(ConfigChanges& changes) {
+  std::erase_if(changes, [](const auto& change) {
+    const auto& [name, value] = change;
+    // The broker checks these against the retention, which is still the source's.
+    const bool depends_on_retention =
+        name.starts_with("local.retention.") || name.starts_with("remote.copy.lag.");
+    return kafka::is_mirrored_config(name) || depends_on_retention ||
+           (value && name == kafka::kReadOnlyConfig);
+  });
+}
+
 std::string lowered_min_isr(const Configs& configs) {
   const auto marks = configs.find(kLeaderMarks);
   const auto live = configs.find(kMinIsr);

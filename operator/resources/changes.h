@@ -30,6 +30,9 @@ Configs own_configs(const Json& kafka_topic, const Configs& live);
 ConfigChanges config_changes(const Configs& wanted, const Configs& live, const Configs& own,
                              bool is_exclusive);
 
+// Removes the changes that must wait until a mirrored topic is promoted.
+void defer_until_promotion(ConfigChanges& changes);
+
 // The topic configs that say which replicas are throttled.
 inline constexpr const char* kLeaderMarks = "leader.replication.throttled.replicas";
 inline constexpr const char* kFollowerMarks = "follower.replication.throttled.replicas";

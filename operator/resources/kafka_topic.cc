@@ -41,7 +41,7 @@ std::optional<FieldError> find_reserved_config(const KafkaTopic& topic) {
     // The cluster's administrators may make a topic read-only, but not in the name of a job.
     const bool names_job = value.empty() || kafka::is_mirror_owner(value) || value.starts_with("restore");
     if (name == kafka::kReadOnlyConfig && is_beside_cluster && !names_job) continue;
-    if (kafka::is_job_state_config(name))
+    if (is_beside_cluster ? kafka::is_job_state_config(name) : kafka::is_restore_config(name))
       return FieldError{"spec.config." + name, "only restores and mirrors set this config; remove it"};
   }
   return std::nullopt;

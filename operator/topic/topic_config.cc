@@ -9,7 +9,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "kafka/restore_configs.h"
 #include "operator/controller/dependent.h"
 #include "operator/controller/logger.h"
 #include "operator/resources/changes.h"
@@ -126,12 +125,7 @@ StepResult reconcile_topic_config(TopicContext& context) {
   ConfigChanges changes = resources::config_changes(wanted_for_now(context), context.state->configs, own,
                                                     context.topic.is_exclusive);
   std::ranges::move(keep_suspended_retention(context, changes), std::back_inserter(context.findings));
-  if (!context.mirror.empty()) {
-    std::erase_if(changes, [](const auto& change) {
-      return kafka::is_mirrored_config(change.first) ||
-             (change.second && change.first == kafka::kReadOnlyConfig);
-    });
-  }
+  if (!context.mirror.empty()) resources::defer_until_promotion(changes);
   Configs pending;
   for (const auto& [name, value] : changes) {
     if (value) pending[name] = *value;

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "operator/kube/object/conditions.h"
 #include "operator/resources/namespace_limits.h"
 #include "operator/topic/topic_context.h"
 
@@ -13,6 +14,7 @@ namespace {
 
 // No event tells a refused topic that another one has been deleted.
 constexpr auto kPartitionLimitRetry = base::seconds(20);
+constexpr const char* kAdoptionRefused = "The existing topic is not adopted";
 
 std::int64_t partitions_of_other_topics(Store& store, const resources::KafkaTopic& topic) {
   const std::string prefix = topic.meta.ns + "/";
@@ -40,7 +42,16 @@ base::Result<> reserve_partitions(TopicContext& context, const Json& cluster,
     topic.partitions = kube::int_at(cluster, "/spec/topicDefaults/partitions").value_or(1);
   const std::int32_t wanted = std::max(live, topic.partitions.value_or(live));
   store.granted_partitions[topic.meta.key()] = live;
-  if (wanted > live) TRY(limits.check_partitions(partitions_of_other_topics(store, topic), wanted));
+  // The status records a topic even if its adoption is refused.
+  const bool is_admitted = !kube::text_at(*context.object, "/status/topicId").empty() &&
+                           !kube::text_at(kube::find_condition(*context.object, "Ready"), "/message")
+                                .starts_with(kAdoptionRefused);
+  if (context.state && !is_admitted) {
+    const auto fits = limits.check_partitions(partitions_of_other_topics(store, topic), wanted);
+    if (!fits) return base::fail(fits.error().context(kAdoptionRefused));
+  } else if (wanted > live) {
+    TRY(limits.check_partitions(partitions_of_other_topics(store, topic), wanted));
+  }
   store.granted_partitions[topic.meta.key()] = wanted;
   return {};
 }

@@ -30,9 +30,15 @@ Result<> but_for(Errc harmless, Result<> done) {
 // Without what the namespace may not have. A denial that is there may stay: it gives nothing.
 AclBindings permitted(const UserContext& context, AclBindings acls, const AclBindings& live) {
   const resources::NamespaceLimits limits(context.cluster(), kube::namespace_of(*context.object));
+  // A limit refuses new ACLs, and keeps those that they would have replaced.
+  for (const kafka::AclBinding& added : acls_without(acls, live)) {
+    if (limits.check_acl(added)) continue;
+    acls.erase(added);
+    for (const kafka::AclBinding& acl : live) {
+      if (acl.resource == added.resource && acl.name == added.name) acls.insert(acl);
+    }
+  }
   std::erase_if(acls, [&](const kafka::AclBinding& acl) {
-    // A limit refuses new ACLs, but removes none.
-    if (!live.contains(acl) && !limits.check_acl(acl)) return true;
     const bool stays = acl.permission == kafka::AclPermission::kDeny && live.contains(acl);
     return !stays && !resources::check_acl(context.cluster(), kube::namespace_of(*context.object), acl);
   });

@@ -17,6 +17,11 @@ namespace {
 constexpr base::Logger kAuditLog("audit");
 constexpr std::size_t kAuditedFailuresMax = 100;
 
+// A change that has timed out may still take effect.
+bool is_audited_failure(std::int16_t error_code) {
+  return error_code != 0 && error_code != kafka::to_wire(kafka::ErrorCode::kRequestTimedOut);
+}
+
 // Any client can cause failures, so their lines are limited for the whole process.
 bool admit_audited_failure(base::MonoTime now) {
   static std::mutex mutex;
@@ -33,15 +38,15 @@ bool admit_audited_failure(base::MonoTime now) {
 }  // namespace
 
 std::string audit_field(std::string_view key, std::string_view value) {
-  constexpr std::size_t kValueBytesMax = 512;
-  const std::string shown =
-      fmt::format("{}{}", value.substr(0, kValueBytesMax), value.size() > kValueBytesMax ? "..." : "");
+  const std::string shown = fmt::format("{}{}", value.substr(0, kAuditValueBytesMax),
+                                        value.size() > kAuditValueBytesMax ? "..." : "");
   return fmt::format(" {}={}", key, base::quoted_name(shown));
 }
 
 void AuditEntries::add(std::int16_t error_code, std::string fields) {
   // Failures must not take the place of the same request's changes.
-  if (entries_.size() == kEntriesMax || (error_code != 0 && ++failures_ > kAuditedFailuresMax)) {
+  if (entries_.size() == kEntriesMax ||
+      (is_audited_failure(error_code) && ++failures_ > kAuditedFailuresMax)) {
     ++omitted_;
     return;
   }
@@ -59,7 +64,7 @@ aio::Task<> AuditEntries::write(const RequestContext& context, std::string_view 
   for (const auto& [error_code, fields] : entries_) {
     if (++count % kLinesPerTurn == 0) co_await aio::yield(context.reactor);
     if (!is_enabled) continue;
-    if (error_code != 0 && !admit_audited_failure(context.reactor.now())) {
+    if (is_audited_failure(error_code) && !admit_audited_failure(context.reactor.now())) {
       ++omitted;
       continue;
     }

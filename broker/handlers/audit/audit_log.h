@@ -15,7 +15,9 @@
 
 namespace penstock::handlers {
 
-// Returns ` KEY="VALUE"`. The value is escaped, and truncated to 512 bytes.
+inline constexpr std::size_t kAuditValueBytesMax = 512;
+
+// Returns ` KEY="VALUE"`. The value is escaped, and truncated to kAuditValueBytesMax.
 std::string audit_field(std::string_view key, std::string_view value);
 
 class AuditEntries {

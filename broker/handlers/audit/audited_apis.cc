@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -66,10 +67,16 @@ void append_audited(std::string& list, std::string_view item) {
   if (list.size() < kListBytesMax) list.append(list.empty() ? "" : ",").append(item.substr(0, kListBytesMax));
 }
 
-// Adds one entry for each result that the topic's partitions have.
+// Appends to a list that continues on further lines, so that no long item hides another.
+void append_audited(std::vector<std::string>& lines, std::string_view item) {
+  if (lines.empty() || lines.back().size() + item.size() >= kAuditValueBytesMax) lines.emplace_back();
+  append_audited(lines.back(), item);
+}
+
+// Adds entries for each result that the topic's partitions have.
 template <typename Partitions>
 void audit_partitions(const std::string& fields, const Partitions& partitions, AuditEntries& entries) {
-  std::map<std::int16_t, std::string> by_result;
+  std::map<std::int16_t, std::vector<std::string>> by_result;
   for (const auto& partition : partitions) {
     if constexpr (requires { partition.low_watermark; }) {
       append_audited(by_result[partition.error_code],
@@ -81,8 +88,9 @@ void audit_partitions(const std::string& fields, const Partitions& partitions, A
     }
   }
   by_result.erase(kafka::to_wire(kafka::ErrorCode::kElectionNotNeeded));
-  for (const auto& [error_code, list] : by_result)
-    entries.add(error_code, fields + audit_field("partitions", list));
+  for (const auto& [error_code, lines] : by_result) {
+    for (const std::string& list : lines) entries.add(error_code, fields + audit_field("partitions", list));
+  }
 }
 
 // Only the values of known topic configs are shown, because any other config may be a secret.
@@ -112,15 +120,18 @@ std::string_view audited_resource_type(std::int8_t type) {
 template <typename Request>
 void audit_configs(const Request& request, const typename Request::Response& response,
                    AuditEntries& entries) {
-  std::map<std::pair<int, std::string_view>, std::string> changes;
+  std::map<std::pair<int, std::string_view>, std::vector<std::string>> changes;
   for (const auto& resource : request.resources) {
     for (const auto& config : resource.configs)
       append_audited(changes[{resource.resource_type, resource.resource_name}], audited_config(config));
   }
   for (const auto& result : response.responses) {
-    entries.add(result.error_code,
-                audit_field(audited_resource_type(result.resource_type), result.resource_name) +
-                    audit_field("configs", changes[{result.resource_type, result.resource_name}]));
+    const std::string resource =
+        audit_field(audited_resource_type(result.resource_type), result.resource_name);
+    const auto lines = std::exchange(changes[{result.resource_type, result.resource_name}], {});
+    if (lines.empty()) entries.add(result.error_code, resource);
+    for (const std::string& list : lines)
+      entries.add(result.error_code, resource + audit_field("configs", list));
   }
 }
 

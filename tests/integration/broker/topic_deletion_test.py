@@ -46,9 +46,9 @@ class TopicDeletionTest(BrokerTest):
             self.assertEqual((done.returncode != 0, "asked" in self.topics()), (stays, stays))
 
     def test_the_files_stay_for_their_delay(self):
-        for topic, delay_ms in (("kept", 3_600_000), ("gone", 100)):
+        for topic, delay_ms in (("kept", 60_000), ("gone", 100)):
             self.create(topic, f"file.delete.delay.ms={delay_ms}")
-            run(self.command("penstock", "topics", "delete", topic))
+        run(self.command("penstock", "topics", "delete", "kept", "gone"))
         wait_until(lambda: not any(self.broker.data.glob("gone-*")), 120, "the files with a short delay are removed")
         [segment] = self.broker.data.glob("kept-0.*-delete/*.log")
         self.assertIn(b"the only record", segment.read_bytes())

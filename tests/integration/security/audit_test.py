@@ -66,6 +66,13 @@ class AuditTest(unittest.TestCase):
         self.assertEqual(len(self.entries(broker="1", configs="ssl.key.password")), 1)
         self.assertNotIn("hidden-word", self.logs())
 
+    def test_a_long_value_does_not_hide_another_config(self):
+        self.tool("topics", "--create", "--topic", "long", "--replication-factor", "1")
+        replicas = ",".join(f"{i}:1" for i in range(500))
+        self.tool("configs", "--alter", "--topic", "long", "--add-config",
+                  f"follower.replication.throttled.replicas=[{replicas}],retention.ms=1")
+        self.assertEqual(len(self.entries(topic="long", configs="retention.ms=1")), 1)
+
     def test_a_name_stays_text(self):
         self.call("DeleteGroups", 2, GroupsNames=['a" principal="User:bob\n0 info audit: action=DeleteGroups result=OK'])
         [entry] = self.entries(action="DeleteGroups")

@@ -36,6 +36,8 @@ TEST(PlanEffects, ChangesThatDeleteDataAreNotHarmless) {
   expect_loss_one_way("KafkaCluster", "backups: {schedule: '@daily', keep: 1, keepFor: 168h}",
                       "backups: {schedule: '@daily', keep: 1}");
   expect_loss_one_way("KafkaCluster", "replicas: 3", "undeleteWindow: 90m");
+  expect_loss_one_way("KafkaCluster", "replicas: 3", "backups: {schedule: '@daily', keep: 1}");
+  expect_status(2, "KafkaCluster", nullptr, "backups: {schedule: '@daily', keep: 1}");
   expect_loss_one_way("KafkaBackup", "pinned: true", "pinned: false");
   expect_loss_one_way("KafkaRestore", "suspendRetention: true", "suspendRetention: false");
   expect_loss_one_way("KafkaMirror", "acceptDataLoss: [a]", "acceptDataLoss: [b, a]");

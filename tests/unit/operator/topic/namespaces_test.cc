@@ -170,6 +170,7 @@ TEST(Namespaces, CannotSetTheConfigsOfMirrorsAndRestores) {
   world.add_cluster(kCluster);
   put(world, "shop", "a", "shop.a", {{"config", {{"penstock.read.only", "frozen"}}}});
   put(world, "shop", "b", "shop.b", {{"config", {{"penstock.mirror.origin", "old/a/b"}}}});
+  put(world, "shop", "held", "shop.held", {{"config", {{"penstock.retention.hold", true}}}});
   put(world, "kafka", "c", "c", {{"config", {{"penstock.read.only", "mirror/old"}}}});
   put(world, "kafka", "d", "d", {{"config", {{"penstock.read.only", "frozen"}}}});
   world.settle();
@@ -198,6 +199,9 @@ TEST(Namespaces, ShareALimitOfPartitionsThatOnlyStopsGrowth) {
   world.kube.erase(kube::kKafkaTopicKind, "shop", "b");
   world.settle();
   EXPECT_EQ(ready(world, "shop", "a")["reason"], "Synced");
+  put(world, "shop", "b", "shop.b");
+  world.settle();
+  EXPECT_EQ(ready(world, "shop", "b")["reason"], "LimitExceeded") << "The retained topic counts again.";
 }
 
 TEST(Namespaces, ATighterLimitIsNamedAndLeavesTheTopicAsItIs) {
@@ -251,7 +255,7 @@ TEST(MirroredTopic, IsReadyWithWhatItsMirrorDoesNotOwn) {
       {{"partitions", 3},
        {"minInSyncReplicas", 1},
        {"configPolicy", "Exclusive"},
-       {"config", {{"retention.ms", 5}}}});
+       {"config", {{"retention.ms", 5}, {"local.retention.ms", 4}}}});
   world.settle();
   EXPECT_TRUE(kube::is_condition_true(topic(world, "kafka", "orders"), "Ready"));
   EXPECT_EQ(ready(world, "kafka", "orders")["reason"], "Mirrored");

@@ -480,6 +480,7 @@ TEST_F(Users, KeepTheirAclsUnderATighterLimitButGetNoMore) {
       {"resource":{"type":"Topic","name":"shop.a"},"operations":["Read","Delete"]}]}})"),
             "LimitExceeded");
   EXPECT_TRUE(user().dump().contains("limits.operations")) << user();
+  apply(R"({"authorization":{"acls":[{"resource":{"type":"Topic","name":"shop.a"},"operations":["All"]}]}})");
   EXPECT_EQ(kafka.acls.size(), 1U);
 }
 

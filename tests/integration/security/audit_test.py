@@ -11,7 +11,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 import kafka_schema  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from kafka_wire import Connection  # noqa: E402
-from penstock import BIN, run  # noqa: E402
+from penstock import BIN, run, wait_until  # noqa: E402
 
 FIELD = re.compile(r'(\w+)=(\w+|"(?:[^"\\]|\\.)*")(?: |$)')
 
@@ -27,7 +27,7 @@ class AuditTest(unittest.TestCase):
         cls.cluster.start()
 
     def tool(self, name, *words, check=True):
-        run([BIN / f"kafka-{name}.sh", "--bootstrap-server", self.cluster.bootstrap, *words], check=check)
+        return run([BIN / f"kafka-{name}.sh", "--bootstrap-server", self.cluster.bootstrap, *words], check=check)
 
     def call(self, api, version, **fields):
         with Connection(self.cluster.nodes[1].port) as connection:
@@ -48,12 +48,14 @@ class AuditTest(unittest.TestCase):
         self.tool("configs", "--alter", *topic, "--add-config", "retention.ms=1000")
         acl = ("--allow-principal", "User:ANONYMOUS", "--operation", "Describe", *topic)
         self.tool("acls", "--add", *acl)
-        self.tool("topics", "--delete", *topic, check=False)
+        wait_until(lambda: self.tool("configs", "--describe", *topic, check=False).returncode != 0, 60, "the broker enforces the ACL")
+        self.tool("topics", "--alter", "--partitions", "2", *topic, check=False)
         self.tool("acls", "--remove", "--force", *acl)
+        wait_until(lambda: self.tool("configs", "--describe", *topic, check=False).returncode == 0, 60, "the broker has dropped the ACL")
         self.tool("topics", "--delete", *topic)
         history = self.entries(topic="orders", principal="User:ANONYMOUS", address="127.0.0.1")
         self.assertEqual([(entry["action"], entry["result"]) for entry in history],
-                         [("CreateTopics", "OK"), ("IncrementalAlterConfigs", "OK"), ("DeleteTopics", "TOPIC_AUTHORIZATION_FAILED"),
+                         [("CreateTopics", "OK"), ("IncrementalAlterConfigs", "OK"), ("CreatePartitions", "TOPIC_AUTHORIZATION_FAILED"),
                           ("DeleteTopics", "OK")])
         self.assertEqual(history[1]["configs"], "retention.ms=1000")
         acls = self.entries(resource="orders", acl_principal="User:ANONYMOUS", operation="DESCRIBE", permission="ALLOW", result="OK")

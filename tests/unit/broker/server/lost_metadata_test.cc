@@ -27,6 +27,7 @@ TEST(LostMetadata, ATopicThatWasDeletedWhileABrokerWasAwayIsGoneWhenItIsBack) {
   ASSERT_TRUE(cluster.builder.replay(kafka::RemoveTopicRecord{.topic_id = key_of(0).topic_id}));
   cluster.publish();
   cluster.restart(3);
+  cluster.run_for(seconds(60));  // This is file.delete.delay.ms.
   for (const int id : {1, 2, 3}) {
     EXPECT_TRUE(cluster.run_until([&] { return logs_on(*cluster.disks[id]).empty(); })) << "broker " << id;
   }

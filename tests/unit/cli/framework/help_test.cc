@@ -24,7 +24,7 @@ usage: penstock COMMAND [options]
 
 TEST(Help, OfStatus) {
   EXPECT_EQ(help_of(*find_command("status"), "penstock status"),
-            R"(Show the status of KafkaClusters, their brokers, and KafkaTopics.
+            R"(Show the status of KafkaClusters, their brokers, and the resources that refer to them.
 
 usage: penstock status [-o json] [-n NAMESPACE] [--check]
 
@@ -49,6 +49,9 @@ JSON fields (unknown values are null):
   clusters[].deletedTopics[]: topicName, resource, deletionTime
   topics[]: namespace, name, topicName, topicId, cluster, ready, partitions, replicationFactor,
     reassignment, generation, observedGeneration, conditions[]
+  resources[]: kind, namespace, name, cluster, clusterNamespace, ready, generation,
+    observedGeneration, conditions[], for every other kind; --check ignores backups and restores
+  forbiddenKinds[]: kinds that you may not list, present only if there are any
   refusedManifests[]: manifests that a local cluster rejected, present only if there are any
 )");
 }

@@ -32,6 +32,8 @@ class BadResourcesTest(NamespaceTest):
                 if "status" in case:
                     # The operator would otherwise replace this status with the real one.
                     self.patch(kind, case["name"], {"suspend": True})
+                    generation = self.get(kind, case["name"])["metadata"]["generation"]
+                    self.kubectl("wait", kind, case["name"], f"--for=jsonpath={{.status.observedGeneration}}={generation}", "--timeout=110s")
                     self.kubectl("patch", kind, case["name"], "--subresource=status", "--type=merge", "-p",
                                  json.dumps({"status": case["status"]}))
                 done = self.apply(manifest(case, case["spec"]), "--dry-run=server", "--validate=false", check=False)

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "cli/client/session.h"
 #include "cli/kube/manifests.h"
+#include "operator/api/kinds.h"
 #include "operator/kube/http_client.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/resources/desired.h"
@@ -162,9 +163,7 @@ struct Assessment {
   // A topic that needs its author's attention does not keep clients from using the others.
   void add_topic(const Json& topic) {
     const ResourceState status(topic);
-    const std::string cluster =
-        kube::text_at(topic, "/spec/clusterRef/namespace", kube::namespace_of(topic)) + "/" +
-        kube::text_at(topic, "/spec/clusterRef/name");
+    const std::string cluster = api::referenced_cluster(topic);
     const bool is_invalid = status.is_stalled || status.reason == "ClusterNotFound";
     if (is_invalid) state.warnings.push_back(status.description);
     add(topic, status.is_ready ? "ready" : status.reason,

@@ -10,6 +10,7 @@
 #include "cli/kube/manifests.h"
 #include "cli/plan/steps.h"
 #include "operator/api/field_effects.h"
+#include "operator/api/kinds.h"
 #include "operator/resources/diff.h"
 #include "operator/resources/spec_checks.h"
 #include "operator/resources/validation.h"
@@ -207,8 +208,7 @@ std::string cluster_key(const Json& object) {
   const std::string ns = kube::namespace_of(object);
   if (planned_kind_of(object) == "KafkaCluster") return ns + "/" + kube::name_of(object);
   if (planned_kind_of(object) != "KafkaTopic") return {};
-  return kube::text_at(object, "/spec/clusterRef/namespace", ns) + "/" +
-         kube::text_at(object, "/spec/clusterRef/name");
+  return api::referenced_cluster(object);
 }
 
 std::string topic_name(const Json& kafka_topic) {

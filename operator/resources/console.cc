@@ -3,7 +3,6 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/resources/build_json.h"
-#include "operator/resources/diff.h"
 #include "operator/resources/pod_security.h"
 #include "operator/resources/pod_template.h"
 #include "operator/resources/quantity.h"

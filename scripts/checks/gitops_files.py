@@ -4,7 +4,6 @@ import textwrap
 from pathlib import Path
 from typing import Any
 
-import yaml
 from resource_kinds import read_crds
 
 Schema = dict[str, Any]
@@ -42,10 +41,7 @@ def entries(spec: Schema, key_pattern: str) -> Schema:
 
 
 def values_schema(source: Path) -> str:
-    specs = {}
-    for kind in KINDS:
-        crd = yaml.safe_load((source / f"crds/{kind.lower()}.yaml").read_text())
-        specs[kind] = crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]
+    specs = {crd["names"]["kind"]: crd["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"] for crd in read_crds(source)}
     cluster, topic, user, mirror = (from_crd(specs[kind]) for kind in KINDS)
     schema = closed(
         enabled=BOOLEAN,

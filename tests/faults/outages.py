@@ -14,12 +14,12 @@ import os
 import pathlib
 import re
 import socket
-import struct
 import sys
 import tempfile
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import kafka_wire  # noqa: E402
 import safety  # noqa: E402
 from catalogue.gray_failures import stopped  # noqa: E402
 from cluster import Cluster  # noqa: E402
@@ -190,9 +190,8 @@ def silent_leader(site):
 def resets_new_clients(node):
     """After an orderly close instead, franz-go would fail its buffered records."""
     with socket.create_connection((node.host, node.port), timeout=WAIT_SECONDS) as connection:
-        api_versions = struct.pack(">hhih", 18, 0, 1, -1)
         try:
-            connection.sendall(struct.pack(">i", len(api_versions)) + api_versions)
+            connection.sendall(kafka_wire.request(18, 0, b"", client="outages"))  # ApiVersions
             connection.recv(1)
         except ConnectionResetError:
             return True

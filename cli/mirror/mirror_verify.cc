@@ -59,6 +59,18 @@ const char* comparison_result(const mirror::Comparison& found) {
   return found.not_compared > 0 ? "Partial" : "Equal";
 }
 
+// Returns what keeps a copy from catching up. A pause and a promotion are intended, and do not count.
+std::optional<std::string> copy_obstacle(const MirrorStatus& status, const mirror::TopicState& topic) {
+  const auto text = [](const mirror::Problem& problem) {
+    return fmt::format("{}: {}", problem.reason, printable(problem.message));
+  };
+  if (topic.phase == mirror::kPromoting || topic.phase == mirror::kPromoted) return std::nullopt;
+  if (topic.problem) return text(*topic.problem);
+  if (status.revision.empty()) return "the mirror was deleted";
+  if (topic.is_lag_unknown && !status.state.problems.empty()) return text(status.state.problems.front());
+  return std::nullopt;
+}
+
 aio::Task<base::Result<mirror::Comparison>> compare_topic(kafka::AdminClient& source,
                                                           kafka::AdminClient& local, const std::string& name,
                                                           const mirror::TopicState& state,
@@ -148,6 +160,10 @@ aio::Task<base::Result<Answer>> compare_topics(Asked asked, kafka::AdminClient& 
     if (found.difference)
       answer.failures.emplace_back(base::Errc::kCorrupt,
                                    fmt::format("topic {}: {}", name, *found.difference));
+    if (const auto obstacle = copy_obstacle(status, state); obstacle && found.not_copied > 0)
+      answer.failures.emplace_back(
+          base::Errc::kUnavailable,
+          fmt::format("topic {} is behind and is not catching up: {}", name, *obstacle));
   }
   if (answer.json["topics"].empty())
     co_return refuse(fmt::format("no topic of the mirror matches {}", fmt::join(patterns, ",")));

@@ -27,6 +27,9 @@ class PartitionComparison {
     from_ = end_ - std::min(end_, options_.count);
     if (source_end_ < end_)
       result_.difference = fmt::format("the source ends at offset {}, and the copy at {}", source_end_, end_);
+    if (options_.fork_offset && copy_end < *options_.fork_offset)
+      result_.difference = fmt::format("the copy ends at offset {}, but was promoted at offset {}", copy_end,
+                                       *options_.fork_offset);
     for (std::optional<base::Hash128> rest = base::Hash128{}; rest && !result_.difference;) {
       DisputedKeys keys(*rest, options_.keys_max);
       CO_TRY(co_await compare_records(keys));

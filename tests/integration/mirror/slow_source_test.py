@@ -59,7 +59,7 @@ class SlowSourceTest(MirrorTest):
         self.assertRegex(self.mirror("status", "old"), "profiles +Copying +0% +50 ")
         wait_until(lambda: metrics(self.standby_cluster.nodes[1])['penstock_mirror_problems{mirror="old"}'] == 1, WAIT_SECONDS,
                    "the metric counts the stall")
-        self.verify("Behind")
+        self.verify("Behind", status=1)
         self.mirror("promote", "old", "--all", "--wait", "0")
         self.wait_status(lambda status: "stalled topic" in status["topics"]["profiles"].get("waitingFor", ""), "the cutover waits")
 
@@ -118,6 +118,9 @@ class SlowSourceTest(MirrorTest):
         results(self.source.admin.create_partitions([admin.NewPartitions("profiles", 2)]))
         self.source.write("profiles", 1, partition=1)
         self.verify("Behind")
+        self.mirror("update", "old", "--exclude-topics", "profiles", status=None)
+        self.wait_reason("profiles", "Excluded")
+        self.verify("Behind", status=1)
 
 
 if __name__ == "__main__":

@@ -131,6 +131,12 @@ TEST_F(PartitionComparisonTest, ALaterRecordExplainsARemovalOnlyOnItsOwnSide) {
   EXPECT_EQ(compare("a1 b1", ". b1 c1"), "Different");
 }
 
+TEST_F(PartitionComparisonTest, APromotedCopyMustReachItsForkOffset) {
+  options_.fork_offset = 2;
+  EXPECT_EQ(compare("a1 b1 c1", "a1 b1"), "Behind");
+  EXPECT_EQ(compare("a1 b1 c1", "a1"), "Different");
+}
+
 TEST_F(PartitionComparisonTest, AcceptsATransactionThatCommitsBetweenTwoReads) {
   TextLog source("a +a2", 0);
   TextLog copy(". +a2", kCopiedProducerIdShift);

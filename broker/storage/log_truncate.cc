@@ -40,7 +40,7 @@ void restart_state(LogState& s, Offset offset) {
   s.producers.set_end_offset(offset);
 }
 
-Truncation::Plan plan_for(LogState& s, Offset offset) {
+Truncation::Plan plan_for(LogState& s, Offset offset, DeletionReason reason) {
   return {.files = s.files,
           .changes = s.changes,
           .offset = offset,
@@ -50,6 +50,8 @@ Truncation::Plan plan_for(LogState& s, Offset offset) {
           .dropped = {},
           .snapshots = s.snapshots.offsets(),
           .has_producer_state = s.options.has_producer_state,
+          // Unclean recovery relies on the last leader having no diverged records. Raft flushes its own log.
+          .is_synced = reason == DeletionReason::kDivergence && !s.options.is_quorum_log,
           .producer_id_expiration_ms = s.options.producer_id_expiration_ms};
 }
 
@@ -61,7 +63,7 @@ void replace_with_copy(LogState& s, const LogCopy& copy) {
   old.push_back(s.active.snapshot());
   std::vector<Offset> old_bases(old.size());
   std::ranges::transform(old, old_bases.begin(), &Segment::base);
-  Truncation::Plan plan = plan_for(s, copy.end());
+  Truncation::Plan plan = plan_for(s, copy.end(), DeletionReason::kRepair);
   plan.kept = s.sealed;
   s.flushed.truncate_to(s.log_end, Offset{0});
   for (const LeaderEpochCache::Entry& entry : copy.epochs().entries()) {
@@ -95,7 +97,7 @@ base::Result<> Log::begin_truncation(Offset offset, DeletionReason reason) {
   if (s.log_start <= offset && offset < s.local_start) return begin_anew(s.log_start, reason);
   if (offset < s.first_base()) return begin_anew(offset, reason);
   TRY(s.admit(reason, DeletionKind::kTail, offset, s.log_end));
-  Truncation::Plan plan = plan_for(s, offset);
+  Truncation::Plan plan = plan_for(s, offset, reason);
   plan.last = s.active.snapshot();
   plan.file = s.active.file();
   if (offset < s.active.base()) {
@@ -127,7 +129,7 @@ base::Result<> Log::begin_anew(Offset offset, DeletionReason reason, const LogCo
       s.changes->is_empty()) {
     TRY(s.roll_to(offset, 0));  // Nothing but another name for its file.
   } else {
-    Truncation::Plan plan = plan_for(s, offset);
+    Truncation::Plan plan = plan_for(s, offset, reason);
     plan.dropped = s.sealed.replace(0, s.sealed.size());
     plan.dropped.push_back(s.active.snapshot());
     s.truncation = std::make_shared<Truncation>(std::move(plan));
@@ -150,7 +152,7 @@ base::Result<> Log::begin_after_remote(TieredStart start) {
   TRY(ProducerState(INT64_MAX).load_snapshot(start.producer_snapshot, offset));
   if (s.local_start < s.log_end)
     TRY(s.admit(DeletionReason::kLeaderLogStart, DeletionKind::kAll, s.local_start, s.log_end));
-  Truncation::Plan plan = plan_for(s, offset);
+  Truncation::Plan plan = plan_for(s, offset, DeletionReason::kLeaderLogStart);
   plan.dropped = s.sealed.replace(0, s.sealed.size());
   plan.dropped.push_back(s.active.snapshot());
   restart_state(s, offset);

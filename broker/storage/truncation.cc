@@ -36,6 +36,10 @@ base::Result<Truncation::Outcome> Truncation::cut() {
     outcome.active = ActiveSegment(plan_.files, plan_.offset, std::move(file), 0);
   }
   TRY(plan_.seed ? plan_.files->disk.sync_directory(plan_.files->directory) : remove_snapshots());
+  if (plan_.is_synced) {
+    if (!outcome.dropped.empty()) TRY(plan_.files->disk.sync_directory(plan_.files->directory));
+    TRY(outcome.active.file()->sync());
+  }
   if (!plan_.has_producer_state) return outcome;
   LogView left;
   left.sealed_segments = plan_.kept;

@@ -38,6 +38,7 @@ class Truncation {
     std::vector<SegmentPtr> dropped;
     std::vector<Offset> snapshots;
     bool has_producer_state = true;
+    bool is_synced = false;  // A power loss after run() does not restore the dropped records.
     std::int64_t producer_id_expiration_ms = 0;
     std::optional<Seed> seed{};
   };

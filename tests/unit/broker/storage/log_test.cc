@@ -317,6 +317,22 @@ TEST_F(LogTest, TruncatesIntoAnEarlierSegment) {
   EXPECT_EQ(log->view().offset_of_max_timestamp().value()->offset, Offset{16});
 }
 
+TEST_F(LogTest, APowerLossDoesNotRestoreDivergedRecords) {
+  base::SeededRandom random(1);
+  for (int end = 10; end < 40; ++end) {
+    LogOptions o = options();
+    o.config.segment_bytes = 1000;
+    auto log = open(o);
+    while (log->log_end_offset() < Offset{40}) append(*log, batch({}));
+    ASSERT_TRUE(log->flush());
+    ASSERT_TRUE(disk_.sync_directory("/data"));
+    ASSERT_TRUE(log->truncate_to(Offset{end}, DeletionReason::kDivergence));
+    disk_.crash(random);
+    log = nullptr;
+    EXPECT_EQ(open(o)->log_end_offset(), Offset{end});
+  }
+}
+
 TEST_F(LogTest, StartsAgainElsewhere) {
   auto log = open(options());
   for (int i = 0; i < 5; ++i) append(*log, batch({}));

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <tuple>
 #include <variant>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -23,6 +24,45 @@ const Partition* find_partition(const ControllerView& view, const UncleanRecover
 
 bool can_lead(const ControllerView& view, const Partition& partition, std::int32_t broker) {
   return view.is_active(broker) && view.may_host_leader(broker, partition);
+}
+
+struct ReportedLog {
+  std::int32_t broker;
+  const kafka::AlterPartitionRequest::LogEnd* end;
+  bool wins_tie;
+};
+
+// Returns whether `rival` has uncommitted records of a later epoch at offsets where `leader` has older ones.
+// Those were abandoned: a leader can commit the older records without writing any in its own epoch.
+bool has_abandoned_tail(const kafka::AlterPartitionRequest::LogEnd& rival,
+                        const kafka::AlterPartitionRequest::LogEnd& leader) {
+  if (leader.last_record_epoch < 0) return false;
+  const auto later = std::ranges::find_if(
+      rival.last_epochs, [&](const auto& entry) { return entry.epoch > leader.last_record_epoch; });
+  return later != rival.last_epochs.end() && rival.high_watermark <= later->start_offset &&
+         later->start_offset < leader.end_offset;
+}
+
+// Returns kNoLeader if `logs` is empty.
+std::int32_t most_complete(const Partition& partition, std::vector<ReportedLog> logs) {
+  const std::int32_t last_leader =
+      partition.last_known_elr.size() == 1 ? partition.last_known_elr.front() : kNoLeader;
+  if (const auto leader = std::ranges::find(logs, last_leader, &ReportedLog::broker); leader != logs.end())
+    std::erase_if(
+        logs, [end = leader->end](const ReportedLog& rival) { return has_abandoned_tail(*rival.end, *end); });
+  // A replica that is missing committed records refuses to lead, so it loses a tie.
+  const auto best_of = [&](bool has_records) {
+    std::tuple<std::int32_t, std::int64_t, bool, bool, std::int32_t> best{-1, -1, false, false, kNoLeader};
+    for (const auto& [id, end, wins_tie] : logs) {
+      if ((end->last_record_epoch >= 0) != has_records) continue;
+      best =
+          std::max(best, {end->last_record_epoch, end->end_offset, !end->is_missing_records, wins_tie, id});
+    }
+    const auto [epoch, end_offset, is_intact, wins_tie, id] = best;
+    return std::tuple(end_offset, is_intact, has_records, id);
+  };
+  // A log that retention has emptied has no epoch to compare, but every offset before its end was committed.
+  return std::get<std::int32_t>(std::max(best_of(true), best_of(false)));
 }
 
 }  // namespace
@@ -61,9 +101,12 @@ void UncleanRecovery::record(const ControllerView& view, const kafka::AlterParti
   for (const LogEnd& end : request.log_ends) {
     const auto found = offline_.find({end.topic_id, end.partition_index});
     const Partition* partition = found == offline_.end() ? nullptr : find_partition(view, found->first);
-    if (partition == nullptr || partition->leader_epoch != end.leader_epoch ||
-        !partition->has_replica(kafka::NodeId(request.broker_id)))
-      continue;
+    if (partition == nullptr || !partition->has_replica(kafka::NodeId(request.broker_id))) continue;
+    // An unopened log has no leader epoch. Its report can arrive after the one that followed it.
+    const bool is_stale = end.is_unopened
+                              ? log_end(view, *partition, found->second, request.broker_id) != nullptr
+                              : partition->leader_epoch != end.leader_epoch;
+    if (is_stale) continue;
     found->second.reports[request.broker_id] = {kafka::BrokerEpoch(request.broker_epoch), end};
     is_changed_ = true;
   }
@@ -76,9 +119,16 @@ const UncleanRecovery::LogEnd* UncleanRecovery::log_end(const ControllerView& vi
   const BrokerRegistration* registration = view.image.broker(kafka::NodeId(broker));
   if (found == offline.reports.end() || registration == nullptr) return nullptr;
   const Report& report = found->second;
+  if (report.end.is_unopened) return nullptr;
   return report.broker_epoch == registration->epoch && report.end.leader_epoch == partition.leader_epoch
              ? &report.end
              : nullptr;
+}
+
+bool UncleanRecovery::is_unopened(const ControllerView& view, const Offline& offline, std::int32_t broker) {
+  const auto found = offline.reports.find(broker);
+  return found != offline.reports.end() && found->second.end.is_unopened &&
+         !view.check_broker_epoch(broker, found->second.broker_epoch.value());
 }
 
 std::int32_t UncleanRecovery::best_replica(const ControllerView& view, const Key& key,
@@ -86,30 +136,44 @@ std::int32_t UncleanRecovery::best_replica(const ControllerView& view, const Key
   const auto found = offline_.find(key);
   if (found == offline_.end()) return candidate;
   const Partition& partition = *find_partition(view, key);
-  if (log_end(view, partition, found->second, candidate) == nullptr) return candidate;
-  // A replica that is missing committed records refuses to lead, so it loses a tie.
-  const auto best_of = [&](bool has_records) {
-    std::tuple<std::int32_t, std::int64_t, bool, bool, std::int32_t> best{-1, -1, false, false, kNoLeader};
-    for (const std::int32_t id : partition.replicas) {
-      const LogEnd* end = log_end(view, partition, found->second, id);
-      if (end == nullptr || (end->last_record_epoch >= 0) != has_records || !can_lead(view, partition, id))
-        continue;
-      best = std::max(
-          best, {end->last_record_epoch, end->end_offset, !end->is_missing_records, id == candidate, id});
+  const Offline& offline = found->second;
+  if (log_end(view, partition, offline, candidate) == nullptr && !is_unopened(view, offline, candidate))
+    return candidate;
+  std::vector<ReportedLog> logs;
+  std::int32_t unreported = kNoLeader;
+  for (const std::int32_t id : partition.replicas) {
+    if (!can_lead(view, partition, id) || is_unopened(view, offline, id)) continue;
+    if (const LogEnd* end = log_end(view, partition, offline, id)) {
+      logs.push_back({.broker = id, .end = end, .wins_tie = id == candidate});
+    } else if (unreported == kNoLeader) {
+      unreported = id;
     }
-    const auto [epoch, end_offset, is_intact, is_candidate, id] = best;
-    return std::tuple(end_offset, is_intact, has_records, id);
-  };
-  // A log that retention has emptied has no epoch to compare, but every offset before its end was committed.
-  return std::get<std::int32_t>(std::max(best_of(true), best_of(false)));
+  }
+  return logs.empty() ? unreported : most_complete(partition, std::move(logs));
 }
 
-base::Duration UncleanRecovery::wait_max(const ControllerView& view, const BrokerHeartbeats& heartbeats,
-                                         const PartitionChange& change, const Offline& offline,
-                                         base::MonoTime now) {
+bool UncleanRecovery::is_best_log_unavailable(const ControllerView& view, const Partition& partition,
+                                              const Offline& offline) {
+  const auto is_available = [&](std::int32_t id) {
+    return view.is_active(id) && log_end(view, partition, offline, id) != nullptr;
+  };
+  std::vector<ReportedLog> logs;
+  for (const auto& [id, report] : offline.reports) {
+    if (!report.end.is_unopened && report.end.leader_epoch == partition.leader_epoch &&
+        view.may_host_leader(id, partition))
+      logs.push_back({.broker = id, .end = &report.end, .wins_tie = is_available(id)});
+  }
+  const std::int32_t best = most_complete(partition, std::move(logs));
+  return best != kNoLeader && !is_available(best);
+}
+
+base::Duration UncleanRecovery::wait_max(const ControllerView& view, const PartitionChange& change,
+                                         const Offline& offline, base::MonoTime since) {
   const base::Duration timeout = view.options.unclean_recovery_timeout;
   const bool is_unclean_allowed = change.election == Election::kUnclean;
   if (is_unclean_allowed && std::ranges::count_if(change.replicas, change.may_lead) <= 1) return {};
+  const base::Duration longest = kStartingBrokerWaitFactor * timeout;
+  if (!is_unclean_allowed && is_best_log_unavailable(view, change.partition, offline)) return longest;
   base::Duration wait{};
   for (const std::int32_t id : change.replicas) {
     const bool is_active = view.is_active(id);
@@ -117,8 +181,12 @@ base::Duration UncleanRecovery::wait_max(const ControllerView& view, const Broke
     if (is_unclean_allowed) {
       if (is_active) wait = std::min(timeout, kWaitIfUncleanAllowed);
     } else if (view.image.broker(kafka::NodeId(id)) != nullptr) {
-      const bool is_starting = !is_active && heartbeats.has_session(kafka::NodeId(id), now);
-      wait = std::max(wait, is_starting ? kStartingBrokerWaitFactor * timeout : timeout);
+      // The timeout runs from the end of a broker's start, because its report can arrive after it is
+      // unfenced.
+      const auto starting = offline.starting_at.find(id);
+      const base::MonoTime from =
+          starting == offline.starting_at.end() ? since : std::max(since, starting->second);
+      wait = std::max(wait, std::min(from - since + timeout, longest));
     }
   }
   return wait;
@@ -144,10 +212,18 @@ DueWork UncleanRecovery::plan(const ControllerView& view, const BrokerHeartbeats
     auto& [key, offline] = *entry++;
     PartitionChange change =
         view.start_change(*topic, view.rules_of(*topic, defaults), key.second, *find_partition(view, key));
-    const base::Duration wait = wait_max(view, heartbeats, change, offline, now);
+    for (const std::int32_t id : change.replicas) {
+      if (!view.is_active(id) && heartbeats.has_session(kafka::NodeId(id), now))
+        offline.starting_at[id] = now;
+    }
     const base::MonoTime since = std::exchange(offline.electable_since, std::nullopt).value_or(now);
+    const base::Duration wait = wait_max(view, change, offline, since);
+    const bool is_unclean_allowed = change.election == Election::kUnclean;
     change.defers_unclean_election = false;
     change.revise_unclean_leader = [&](std::int32_t candidate) {
+      // The last leader's log may have records that no other has, so it is awaited as if its broker were
+      // down.
+      if (!is_unclean_allowed && is_unopened(view, offline, candidate)) return kNoLeader;
       offline.electable_since = since;
       next_sweep_at_ = std::min(next_sweep_at_, now + kRecoverySweepInterval);
       return now - since < wait ? kNoLeader : best_replica(view, key, candidate);

@@ -36,6 +36,7 @@ class UncleanRecovery {
   base::MonoTime next_deadline() const { return is_changed_ || cursor_ ? base::MonoTime() : next_sweep_at_; }
 
   // Returns `candidate`, unless the reports show that a replica that can lead has a more complete log.
+  // It never returns a replica that cannot open its log, and returns kNoLeader if there is no other.
   std::int32_t best_replica(const ControllerView& view, const Key& key, std::int32_t candidate) const;
 
  private:
@@ -47,14 +48,20 @@ class UncleanRecovery {
   struct Offline {
     std::map<std::int32_t, Report> reports;
     std::optional<base::MonoTime> electable_since;
+    std::map<std::int32_t, base::MonoTime> starting_at;  // When each broker was last seen starting.
   };
 
-  // Returns null unless the broker's current incarnation has reported in the current leader epoch.
+  // Returns null unless the broker's current incarnation has reported its log in the current leader epoch.
   static const LogEnd* log_end(const ControllerView& view, const Partition& partition, const Offline& offline,
                                std::int32_t broker);
-  // Returns how long the election may wait for replicas that have not reported or cannot lead yet.
-  static base::Duration wait_max(const ControllerView& view, const BrokerHeartbeats& heartbeats,
-                                 const PartitionChange& change, const Offline& offline, base::MonoTime now);
+  static bool is_unopened(const ControllerView& view, const Offline& offline, std::int32_t broker);
+  // Returns whether the most complete log that was reported is on a broker that is now down or restarting.
+  static bool is_best_log_unavailable(const ControllerView& view, const Partition& partition,
+                                      const Offline& offline);
+  // Returns how long after `since` the election may wait for replicas that have not reported or cannot lead
+  // yet.
+  static base::Duration wait_max(const ControllerView& view, const PartitionChange& change,
+                                 const Offline& offline, base::MonoTime since);
 
   std::map<Key, Offline> offline_;
   bool is_changed_ = false;    // Another sweep over the offline partitions is due.

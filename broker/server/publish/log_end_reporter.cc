@@ -1,5 +1,6 @@
 #include "broker/server/publish/log_end_reporter.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <utility>
@@ -7,6 +8,7 @@
 #include "base/aio/backoff.h"
 #include "base/aio/sleep.h"
 #include "broker/replication/visit.h"
+#include "broker/storage/leader_epoch_cache.h"
 
 namespace penstock::server {
 
@@ -15,18 +17,34 @@ namespace {
 using LogEnd = kafka::AlterPartitionRequest::LogEnd;
 
 constexpr std::size_t kLogEndsPerRequestMax = 2000;
+constexpr std::ptrdiff_t kReportedEpochsMax = 8;
 constexpr base::Duration kLogEndRetryMin = base::milliseconds(100);
 constexpr base::Duration kLogEndRetryMax = base::seconds(2);
 
-std::optional<LogEnd> log_end_of(replication::Partition* partition) {
-  if (partition == nullptr || partition->role() != replication::Role::kOffline) return std::nullopt;
-  const storage::Log& local = partition->log();
+// Returns the last leader epochs that have records, in ascending order.
+std::vector<kafka::AlterPartitionRequest::EpochStart> last_epochs_of(const storage::Log& local) {
+  const auto& entries = local.epochs().entries();
+  const auto last =
+      std::ranges::lower_bound(entries, local.log_end_offset(), {}, &storage::LeaderEpochCache::Entry::start);
+  std::vector<kafka::AlterPartitionRequest::EpochStart> epochs;
+  for (auto entry = last - std::min(last - entries.begin(), kReportedEpochsMax); entry != last; ++entry)
+    epochs.push_back({.epoch = entry->epoch.value(), .start_offset = entry->start.value()});
+  return epochs;
+}
+
+std::optional<LogEnd> log_end_of(const replication::PartitionKey& key, replication::Partition* partition) {
   LogEnd end;
-  end.topic_id = partition->key().topic_id;
-  end.partition_index = partition->key().partition.value();
+  end.topic_id = key.topic_id;
+  end.partition_index = key.partition.value();
+  end.is_unopened = partition == nullptr;
+  if (partition == nullptr) return end;
+  if (partition->role() != replication::Role::kOffline) return std::nullopt;
+  const storage::Log& local = partition->log();
   end.leader_epoch = partition->leader_epoch().value();
   end.end_offset = local.log_end_offset().value();
   end.is_missing_records = local.is_missing_records();
+  end.high_watermark = local.high_watermark().value();
+  end.last_epochs = last_epochs_of(local);
   if (local.log_start_offset() < local.log_end_offset())
     end.last_record_epoch =
         local.epoch_at(local.log_end_offset() - 1).value_or(kafka::kNoLeaderEpoch).value();
@@ -86,17 +104,15 @@ aio::Task<LogEndReporter::Keys> LogEndReporter::report(Keys keys) {
   std::vector<std::optional<LogEnd>> ends(keys.size());
   co_await replication::visit_partitions(
       parts_.replicas, parts_.reactor, keys,
-      [&ends](std::size_t i, replication::Partition* partition) { ends[i] = log_end_of(partition); });
+      [&](std::size_t i, replication::Partition* partition) { ends[i] = log_end_of(keys[i], partition); });
   kafka::AlterPartitionRequest request;
   request.broker_id = parts_.viewer.self.value();
   request.broker_epoch = broker_epoch_.value();
   Keys unopened;
   for (std::size_t i = 0; i < keys.size(); ++i) {
-    if (const std::optional<LogEnd>& end = ends[i]) {
-      request.log_ends.push_back(*end);
-    } else {
-      unopened.push_back(keys[i]);
-    }
+    const std::optional<LogEnd>& end = ends[i];
+    if (end) request.log_ends.push_back(*end);
+    if (!end || end->is_unopened) unopened.push_back(keys[i]);
   }
   if (request.log_ends.empty() || stopping_.is_cancelled()) co_return keys;
   const auto response = co_await parts_.controller.ask(parts_.reactor, std::move(request));

@@ -20,3 +20,8 @@ request AlterPartitionRequest key=56 valid=2-3 flexible=0+
     LastRecordEpoch int32 2+ default=-1
     EndOffset int64 2+
     IsMissingRecords bool 2+
+    IsUnopened bool 2+
+    HighWatermark int64 2+
+    LastEpochs []EpochStart 2+
+      Epoch int32 2+
+      StartOffset int64 2+

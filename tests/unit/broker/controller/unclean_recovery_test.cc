@@ -51,6 +51,14 @@ class Recovery : public ControllerFixture {
     return partition("orders").leader;
   }
 
+  std::int32_t request_election() {
+    kafka::ElectLeadersRequest request;
+    request.election_type = 1;
+    request.topic_partitions.reset();
+    apply(controller_.decide(request, at()).records);
+    return partition("orders").leader;
+  }
+
   void report_all_but_first() {
     report(2, {.last_record_epoch = 0, .end_offset = 400});
     report(3, {.last_record_epoch = 0, .end_offset = 60});
@@ -75,6 +83,33 @@ TEST_F(Recovery, ALaterEpochBeatsALongerLog) {
   EXPECT_EQ(leader_after(1), 1);
 }
 
+TEST_F(Recovery, ALaterEpochThatTheLastLeaderNeverFetchedLoses) {
+  report(1, {.last_record_epoch = 5, .end_offset = 110});
+  report(2, {.last_record_epoch = 7,
+             .end_offset = 121,
+             .high_watermark = 100,
+             .last_epochs = {{5, 0}, {6, 100}, {7, 120}}});
+  report(3, {.last_record_epoch = 5, .end_offset = 105});
+  EXPECT_EQ(leader_after(1), 1);
+}
+
+TEST_F(Recovery, ALaterEpochThatContinuesTheLogOfTheLastLeaderWins) {
+  report(1, {.last_record_epoch = 5, .end_offset = 110});
+  report(2, {.last_record_epoch = 6, .end_offset = 101, .last_epochs = {{5, 0}, {6, 100}}});
+  report(3, {.last_record_epoch = 5, .end_offset = 100});
+  EXPECT_EQ(leader_after(1), 2);
+}
+
+TEST_F(Recovery, ALaterEpochWithCommittedRecordsBeatsTheLastLeader) {
+  report(1, {.last_record_epoch = 5, .end_offset = 110});
+  report(2, {.last_record_epoch = 7,
+             .end_offset = 106,
+             .high_watermark = 101,
+             .last_epochs = {{6, 100}, {7, 105}}});
+  report(3, {.last_record_epoch = 5, .end_offset = 110});
+  EXPECT_EQ(leader_after(1), 2);
+}
+
 TEST_F(Recovery, ALogThatRetentionHasEmptiedIsComparedByItsEnd) {
   report_all_but_first();
   report(1, {.end_offset = 401});
@@ -89,6 +124,7 @@ TEST_F(Recovery, AReplicaThatWouldRefuseToLeadLosesATie) {
 }
 
 TEST_F(Recovery, TheWaitForABrokerThatIsDownIsBounded) {
+  EXPECT_EQ(leader_after(10, {}), kNoLeader);  // The session of broker 1 expires.
   report_all_but_first();
   EXPECT_EQ(leader_after(30, {2, 3}), kNoLeader);
   EXPECT_EQ(leader_after(1, {2, 3}), 2);
@@ -99,6 +135,49 @@ TEST_F(Recovery, ABrokerThatIsStartingGetsMoreTime) {
   report_all_but_first();
   EXPECT_EQ(leader_after(300, {2, 3}, 1), kNoLeader);
   EXPECT_EQ(leader_after(1, {2, 3}, 1), 2);
+}
+
+TEST_F(Recovery, ABrokerThatStartsSlowlyHasTimeToReport) {
+  report_all_but_first();
+  EXPECT_EQ(leader_after(100, {2, 3}, 1), kNoLeader);
+  EXPECT_EQ(leader_after(29), kNoLeader);
+  EXPECT_EQ(leader_after(1), 2);
+}
+
+TEST_F(Recovery, TheBrokerWithTheBestReportMayRestart) {
+  report_all_but_first();
+  EXPECT_EQ(leader_after(100, {2, 3}, 1), kNoLeader);
+  EXPECT_EQ(leader_after(10, {3}, 1), kNoLeader);
+  report(1, {.last_record_epoch = 0, .end_offset = 70});
+  EXPECT_EQ(leader_after(60, {1, 3}), kNoLeader);
+  epochs_[2] = register_broker(2, 3);
+  EXPECT_EQ(leader_after(1), kNoLeader);
+  report(2, {.last_record_epoch = 0, .end_offset = 400});
+  EXPECT_EQ(leader_after(1), 2);
+}
+
+TEST_F(Recovery, TheWaitForTheBestReportIsBounded) {
+  report_all_but_first();
+  report(1, {.last_record_epoch = 0, .end_offset = 70});
+  EXPECT_EQ(leader_after(300, {1, 3}), kNoLeader);
+  EXPECT_EQ(leader_after(1, {1, 3}), 1);
+}
+
+TEST_F(Recovery, ALastLeaderThatCannotOpenItsLogIsReplacedOnlyOnRequest) {
+  report(1, {.last_record_epoch = 0, .end_offset = 70});
+  report(2, {.last_record_epoch = 0, .end_offset = 400});
+  report(3, {.leader_epoch = -1, .is_unopened = true});
+  EXPECT_EQ(leader_after(400), kNoLeader);
+  EXPECT_EQ(request_election(), 2);
+}
+
+TEST_F(Recovery, AnUnopenedLogIsElectedOnlyOnceItHasOpened) {
+  for (const std::int32_t id : {1, 2, 3}) report(id, {.is_unopened = true});
+  EXPECT_EQ(leader_after(40), kNoLeader);
+  EXPECT_EQ(request_election(), kNoLeader);
+  report(3, {.last_record_epoch = 0, .end_offset = 60});
+  report(3, {.is_unopened = true});  // This report was delayed.
+  EXPECT_EQ(leader_after(31), 3);
 }
 
 TEST_F(Recovery, ThePartitionWaitsForItsLastKnownLeaderAsInKafka) {
@@ -124,11 +203,7 @@ TEST_F(Recovery, ANewActiveControllerContinues) {
 TEST_F(Recovery, ARequestedUncleanElectionComparesWithoutWaiting) {
   report_all_but_first();
   EXPECT_EQ(leader_after(1), kNoLeader);
-  kafka::ElectLeadersRequest request;
-  request.election_type = 1;
-  request.topic_partitions.reset();
-  apply(controller_.decide(request, at()).records);
-  EXPECT_EQ(partition("orders").leader, 2);
+  EXPECT_EQ(request_election(), 2);
 }
 
 TEST_F(Recovery, ATopicThatAllowsUncleanElectionsWaitsOnlyForUnfencedBrokers) {

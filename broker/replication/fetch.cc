@@ -41,6 +41,12 @@ ReadOutcome redirect(const Partition& partition, kafka::NodeId reader) {
   return outcome;
 }
 
+// A follower that has lost its leader still serves the records that it has, because the leader may be down.
+bool is_stale_follower(const PartitionSet& set, const Partition& partition, const ReadRequest& request) {
+  return partition.is_out_of_sync_follower() || (set.is_leader_lost(partition.leader()) &&
+                                                 request.offset >= partition.readable_end(request.isolation));
+}
+
 }  // namespace
 
 FetchShare::FetchShare(PartitionSet& set, std::vector<FetchItem> items, OnChange on_change)
@@ -119,7 +125,7 @@ FetchOutcome FetchShare::read_item(std::size_t i, Budget& budget) {
   }
   if (outcome.read.preferred_reader != kafka::kNoNode) {
     outcome.read = redirect(*partition, outcome.read.preferred_reader);
-  } else if (!item.rack.empty() && partition->is_out_of_sync_follower()) {
+  } else if (!item.rack.empty() && is_stale_follower(set_, *partition, request)) {
     // This error makes a rack-aware consumer return to the leader.
     outcome.read.error = kafka::ErrorCode::kNotLeaderOrFollower;
   } else {

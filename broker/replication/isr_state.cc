@@ -220,6 +220,13 @@ IsrState::FollowerCounts IsrState::count_followers(base::MonoTime since,
   return counts;
 }
 
+void IsrState::merge_fetch_times(std::map<NodeId, std::optional<base::MonoTime>>& times) const {
+  for (const Follower& follower : followers_) {
+    std::optional<base::MonoTime>& time = times[follower.id];
+    time = std::max({time, follower.fetched_at, follower.caught_up_at});
+  }
+}
+
 std::vector<IsrState::Reader> IsrState::readers_at(Offset offset) const {
   std::vector<Reader> readers;
   for (const Follower& follower : followers_) {

@@ -9,6 +9,7 @@
 // Threads: values of the partition's reactor.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -86,6 +87,8 @@ class IsrState {
   // Counts the followers that could become the leader: those in the ISR, or all while the ISR is below its
   // minimum, because they may then be eligible leader replicas.
   FollowerCounts count_followers(base::MonoTime since, std::int32_t min_insync_replicas = 1) const;
+  // Raises each follower's entry to the time of its last fetch. It adds the entries that are missing.
+  void merge_fetch_times(std::map<kafka::NodeId, std::optional<base::MonoTime>>& times) const;
 
  private:
   struct Follower {

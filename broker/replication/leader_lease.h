@@ -5,7 +5,11 @@
 #pragma once
 
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
+#include <map>
+#include <mutex>
+#include <set>
 
 #include "base/clock.h"
 #include "broker/replication/isr_state.h"
@@ -18,6 +22,8 @@ class LeaderLease {
   void configure(base::Duration duration, base::Duration fetch_wait);
   // Sets when the broker's metadata was last known to be current. MonoTime::max() disables the lease.
   void renew(base::MonoTime confirmed_at) { confirmed_at_ = confirmed_at; }
+  // Sets the unfenced brokers that follow partitions of that reactor, but fetch none of them.
+  void set_silent_followers(std::size_t reactor, std::set<kafka::NodeId> brokers);
 
   bool has_expired(base::MonoTime now) const { return confirmed_at_.load() < now - duration_.load(); }
   // Returns after how long without a fetch a follower counts as silent.
@@ -29,6 +35,9 @@ class LeaderLease {
   std::atomic<base::MonoTime> confirmed_at_ = base::MonoTime::max();
   std::atomic<base::Duration> duration_{};
   std::atomic<base::Duration> follower_timeout_{};
+  std::atomic<bool> are_two_brokers_silent_ = false;
+  std::mutex mutex_;  // It guards silent_followers_, which may_append() does not read.
+  std::map<std::size_t, std::set<kafka::NodeId>> silent_followers_;
 };
 
 }  // namespace penstock::replication

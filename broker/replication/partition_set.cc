@@ -401,6 +401,24 @@ void PartitionSet::set_peers(PeersPtr peers) {
   for (auto& [key, partition] : partitions_) partition->set_peers(peers_, reactor_.now());
 }
 
+std::set<kafka::NodeId> PartitionSet::silent_followers(base::MonoTime since) const {
+  if (peers_ == nullptr) return {};
+  std::map<kafka::NodeId, std::optional<base::MonoTime>> fetched_at;
+  const auto has_fetched = [since](const auto& entry) { return entry.second >= since; };
+  for (const auto& [key, partition] : partitions_) {
+    // In a healthy cluster, the first few partitions show that all other brokers fetch.
+    if (fetched_at.size() + 1 == peers_->brokers.size() && std::ranges::all_of(fetched_at, has_fetched))
+      break;
+    if (partition->role() == Role::kLeader) partition->isr_state().merge_fetch_times(fetched_at);
+  }
+  std::set<kafka::NodeId> silent;
+  for (const auto& entry : fetched_at) {
+    const Peer* peer = peers_->find(entry.first);
+    if (peer != nullptr && peer->is_active && !has_fetched(entry)) silent.insert(entry.first);
+  }
+  return silent;
+}
+
 void PartitionSet::send_proposal(Partition& partition) {
   if (!send_proposal_) return;
   if (auto proposal = partition.take_isr_proposal()) send_proposal_(std::move(*proposal));

@@ -158,6 +158,11 @@ class PartitionSet {
   ReplicationQuotas* quotas() { return quotas_; }
   // The lease outlives this. Without one, a leader always appends.
   void set_lease(const LeaderLease* lease) { lease_ = lease; }
+  // Returns the unfenced brokers that follow partitions led here, but have fetched none since that time.
+  std::set<kafka::NodeId> silent_followers(base::MonoTime since) const;
+  // These leaders do not respond, and may have removed this broker from their ISRs without its knowledge.
+  void set_lost_leaders(std::set<kafka::NodeId> leaders) { lost_leaders_ = std::move(leaders); }
+  bool is_leader_lost(kafka::NodeId leader) const { return lost_leaders_.contains(leader); }
   // Null: no transaction begins here. Outlives this.
   void set_verification_terms(const VerificationTerms* terms) { verifications_.set_terms(terms); }
   // Null: any number of reads may wait for the disk at once. Outlives this.
@@ -216,6 +221,7 @@ class PartitionSet {
   SendProposal send_proposal_;
   ReplicationQuotas* quotas_ = nullptr;
   const LeaderLease* lease_ = nullptr;
+  std::set<kafka::NodeId> lost_leaders_;
   DiskReads* disk_reads_ = nullptr;
   RemoteTier* remote_tier_ = nullptr;
   bool is_full_ = false;

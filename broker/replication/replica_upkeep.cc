@@ -215,6 +215,21 @@ std::map<kafka::NodeId, base::Duration> ReplicaManager::overdue_fetches(std::siz
   return shard.fetchers ? shard.fetchers->overdue() : std::map<kafka::NodeId, base::Duration>();
 }
 
+void ReplicaManager::check_peers(std::size_t owner, base::Duration interval) {
+  PartitionSet& partitions = set(owner);
+  const base::MonoTime now = partitions.reactor().now();
+  // A follower counts already if it reaches its timeout before the next check.
+  lease_.set_silent_followers(owner, partitions.silent_followers(now + interval - lease_.follower_timeout()));
+  std::set<kafka::NodeId> lost;
+  // With a lease, this broker learns from the metadata that it has left an ISR.
+  if (lease_.has_expired(now)) {
+    for (const auto& [leader, overdue] : overdue_fetches(owner)) {
+      if (overdue >= lease_.follower_timeout()) lost.insert(leader);
+    }
+  }
+  partitions.set_lost_leaders(std::move(lost));
+}
+
 void ReplicaManager::reconnect_overdue_fetchers(kafka::NodeId leader) {
   for (const std::unique_ptr<Shard>& shard : shards_) {
     shard->reactor->post([&fetchers = shard->fetchers, leader] {

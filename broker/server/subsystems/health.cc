@@ -30,7 +30,11 @@ base::Result<> HealthSubsystem::open() {
       .sink = *node().metadata->health(),
       .lanes = node().is_broker ? environment.lanes() : std::vector<aio::Reactor*>(),
       .self = node().id(),
-      .overdue_fetches = [this](std::size_t lane) { return node().services.replicas->overdue_fetches(lane); },
+      .overdue_fetches =
+          [this](std::size_t lane) {
+            node().services.replicas->check_peers(lane, health::kReportInterval);
+            return node().services.replicas->overdue_fetches(lane);
+          },
       .disk_activity = [&environment] { return environment.disk_activity(); },
       .disconnect_clients = [this] { listeners_.disconnect_clients(); }};
   if (node().is_broker) add_broker_parts(parts);

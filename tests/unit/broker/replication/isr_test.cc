@@ -168,6 +168,22 @@ TEST_F(LeaseTest, WithTheQuorumOneOfTwoFollowersIsEnough) {
   EXPECT_TRUE(accepts(1));
 }
 
+TEST_F(LeaseTest, OnceTwoBrokersAreSilentEveryInSyncFollowerMustFetch) {
+  now_ += seconds(2);
+  lease_.renew(now_);
+  follower(2, 0);
+  lease_.set_silent_followers(0, {NodeId(3)});
+  lease_.set_silent_followers(1, {NodeId(3)});
+  EXPECT_TRUE(accepts(1));
+  lease_.set_silent_followers(1, {NodeId(4)});
+  EXPECT_FALSE(accepts(1));
+  EXPECT_TRUE(accepts(-1));
+  now_ += seconds(8);
+  lease_.renew(now_);
+  follower(2, 0);
+  EXPECT_TRUE(accepts(1)) << "The leader was not demoted.";
+}
+
 TEST_F(LeaseTest, ALeaderThatIsNotDemotedAppendsAgainSoThatItsIsrCanShrink) {
   now_ += seconds(10);
   EXPECT_FALSE(accepts(1));

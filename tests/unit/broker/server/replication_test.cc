@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "base/aio/cross_reactor.h"
+#include "broker/replication/fetch.h"
 #include "replica_cluster.h"
 
 namespace penstock::server::replication_test {
@@ -269,6 +270,63 @@ TEST(ReplicationToTheNearest, FollowersHearOfTheHighWatermarkAtOnce) {
       EXPECT_LT(cluster.scheduler.now() - from, milliseconds(50));
     }
   }
+}
+
+// Does what the health reporter does at each interval.
+void check_peers(Process& node, base::MonoTime lease_renewed_at) {
+  node.replicas->lease().configure(milliseconds(1500), milliseconds(500));
+  node.replicas->lease().renew(lease_renewed_at);
+  for (std::size_t i = 0; i < node.replicas->reactor_count(); ++i)
+    node.replicas->check_peers(i, milliseconds(500));
+}
+
+TEST(ReplicationLease, ASilentBrokerOutsideTheIsrCountsUnlessItIsFenced) {
+  Cluster cluster(7);
+  cluster.create_topic({1, 2, 3}, 2);
+  const auto accepts_after = [&](base::Duration time) {
+    cluster.run_for(time);
+    check_peers(cluster.node(1), cluster.scheduler.now());
+    return cluster.produce(1, 1, 1).is_ok();
+  };
+  EXPECT_TRUE(accepts_after(seconds(2)));
+  cluster.network.cut(1, 3);
+  EXPECT_TRUE(accepts_after(seconds(2)));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.is_isr({1, 2}); }, seconds(60)));
+  cluster.network.cut(1, 2);
+  EXPECT_FALSE(accepts_after(milliseconds(1600)));
+  cluster.fence(3);
+  EXPECT_TRUE(accepts_after(seconds(1)));
+}
+
+TEST(ReplicationLease, AFollowerWithoutQuorumAndLeaderSendsRackAwareConsumersBack) {
+  Cluster cluster(7);
+  cluster.create_topic({1, 2, 3}, 2);
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).partition() != nullptr; }));
+  ASSERT_TRUE(cluster.produce(1, 1).is_ok());
+  Process& follower = cluster.node(2);
+  const auto error_at = [&](std::int64_t offset) {
+    replication::FetchPlan plan{.items = {}, .bytes_max = 1000};
+    replication::FetchItem& item = plan.items.emplace_back();
+    item.key = key_of(0);
+    item.rack = "b";
+    item.request.offset = Offset(offset);
+    item.request.is_follower_enough = true;
+    return cluster
+        .run(follower.door, replication::fetch(*follower.replicas, follower.door, std::move(plan), {}))
+        .at(0)
+        .read.error;
+  };
+  const base::MonoTime expired = cluster.scheduler.now();
+  cluster.run_for(seconds(3));
+  check_peers(follower, expired);
+  EXPECT_EQ(error_at(1), ErrorCode::kNone);
+  cluster.network.cut(1, 2);
+  cluster.run_for(seconds(3));
+  check_peers(follower, expired);
+  EXPECT_EQ(error_at(0), ErrorCode::kNone);
+  EXPECT_EQ(error_at(1), ErrorCode::kNotLeaderOrFollower);
+  check_peers(follower, cluster.scheduler.now());
+  EXPECT_EQ(error_at(1), ErrorCode::kNone);
 }
 
 // A writer with acks=all that goes to whoever leads, and what it was promised.

@@ -27,9 +27,11 @@ Json trim_node(const Json& node, const std::set<std::string>& labels) {
   Json kept = {{"metadata", Json::object()}, {"spec", Json::object()}};
   for (const char* field : {"name", "uid", "resourceVersion"})
     kept["metadata"][field] = kube::text_at(node, std::string("/metadata/") + field);
-  for (const std::string& key : labels) kept["metadata"]["labels"][key] = kube::label_of(node, key);
+  for (const std::string& key : labels)
+    kept["metadata"]["labels"][key] = kube::object_at(node, "/metadata/labels").value(key, Json());
   if (is_cordoned(node)) kept["spec"]["unschedulable"] = true;
-  if (is_out_of_service(node)) kept["spec"]["taints"] = Json::array({Json{{"key", kOutOfServiceTaint}}});
+  if (const Json& taints = kube::list_at(node, "/spec/taints"); !taints.empty())
+    kept["spec"]["taints"] = taints;
   if (is_not_ready(node))
     kept["status"]["conditions"] = Json::array({Json{{"type", "Ready"}, {"status", "False"}}});
   return kept;

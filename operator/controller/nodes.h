@@ -12,9 +12,9 @@ namespace penstock::reconcile {
 
 struct Store;
 
-// What is kept of a Node: these labels, and what the next three functions look at. The rest is
+// What is kept of a Node: these labels, its taints, and what the next three functions look at. The rest is
 // large and changes all the time, and there may be thousands of them. A label that the node does not have is
-// kept too, as an empty one.
+// kept too, as null.
 kube::Json trim_node(const kube::Json& node, const std::set<std::string>& labels);
 
 // Nothing new is to run there: so a drain begins.

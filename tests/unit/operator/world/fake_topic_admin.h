@@ -107,6 +107,7 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
     co_return ConfigKinds{{"log.retention.hours", {base::ConfigType::kInt, true}},
                           {"log.retention.ms", {base::ConfigType::kLong, false}},
                           {"log.segment.bytes", {base::ConfigType::kInt, false}},
+                          {"max.connections.per.ip", {base::ConfigType::kInt, false}},
                           {"auto.create.topics.enable", {base::ConfigType::kBoolean, true}}};
   }
   aio::Task<base::Result<>> check_defaults(Configs configs) override {

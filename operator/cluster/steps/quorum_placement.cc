@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/cluster/cluster_context.h"
+#include "operator/cluster/node_fit.h"
 #include "operator/controller/nodes.h"
 
 namespace penstock::reconcile {
@@ -15,15 +16,43 @@ namespace {
 // With fewer failure domains, one of them must hold a majority, so a warning would have no remedy.
 constexpr std::size_t kFailureDomainsMin = 3;
 
-// An empty label stands for the node itself.
-std::size_t count_failure_domains(const Store& store, const std::string& label) {
-  std::set<std::string> domains;
-  for (const Json* node : store.nodes.all()) {
-    std::string domain = label.empty() ? kube::name_of(*node) : kube::label_of(*node, label);
-    if (!domain.empty() && !is_cordoned(*node) && !is_not_ready(*node)) domains.insert(std::move(domain));
-    if (domains.size() == kFailureDomainsMin) break;
+constexpr std::size_t kNodesReadMax = 16;  // This applies to one check.
+
+bool are_labels_known(const Store& store, const Json& node, const std::set<std::string>& labels) {
+  return std::ranges::all_of(
+      labels, [&](const std::string& label) { return is_label_known(store, kube::name_of(node), label); });
+}
+
+// The store keeps only the node labels that it was told about, so a node is read once for the others.
+aio::Task<> learn_node_labels(Deps& deps, std::set<std::string> labels) {
+  std::vector<std::string> names;
+  for (const Json* node : deps.store.nodes.all()) {
+    if (names.size() < kNodesReadMax && !are_labels_known(deps.store, *node, labels))
+      names.push_back(kube::name_of(*node));
   }
-  return domains.size();
+  for (const std::string& name : names) {
+    const auto node = co_await deps.kube.get(kube::kNodeKind, "", name);
+    if (!node) co_return;
+    for (const std::string& label : labels) deps.store.learn_label(*node, label);
+  }
+}
+
+// Returns whether enough failure domains have a node that can run `pod`. An empty label stands for the node
+// itself.
+aio::Task<bool> can_spread(Deps& deps, Json pod, std::string label) {
+  std::set<std::string> labels = selected_labels(pod);
+  if (!label.empty()) labels.insert(label);
+  co_await learn_node_labels(deps, labels);
+  std::set<std::string> domains;
+  for (const Json* node : deps.store.nodes.all()) {
+    if (is_cordoned(*node) || is_not_ready(*node) || !tolerates_node(pod, *node) ||
+        !are_labels_known(deps.store, *node, labels) || !selects_node(pod, *node))
+      continue;
+    std::string domain = label.empty() ? kube::name_of(*node) : kube::label_of(*node, label);
+    if (!domain.empty()) domains.insert(std::move(domain));
+    if (domains.size() == kFailureDomainsMin) co_return true;
+  }
+  co_return false;
 }
 
 // Stopping a voter is safe only in a healthy cluster. A PVC may hold the only replica of a partition.
@@ -38,25 +67,27 @@ const char* spreading_advice(const ClusterContext& context) {
          "volume\" in the manual: deleting a PVC loses every partition that has no other replica";
 }
 
-std::optional<Finding> find_quorum_in_one_domain(const ClusterContext& context, const std::string& label) {
+aio::Task<std::optional<Finding>> find_quorum_in_one_domain(const ClusterContext& context,
+                                                            std::string label) {
   const Store& store = context.deps.store;
   const std::vector<std::int32_t>& voters = context.view->voters;
-  std::map<std::string, std::size_t> counts;
+  std::map<std::string, std::vector<const Json*>> by_domain;
   for (const std::int32_t id : voters) {
     if (const Json* pod = context.pod_of(id))
-      ++counts[label.empty() ? kube::text_at(*pod, "/spec/nodeName") : topology_of(store, *pod, label)];
+      by_domain[label.empty() ? kube::text_at(*pod, "/spec/nodeName") : topology_of(store, *pod, label)]
+          .push_back(pod);
   }
-  for (const auto& [domain, count] : counts) {
-    if (domain.empty() || 2 * count < voters.size() ||
-        count_failure_domains(store, label) < kFailureDomainsMin)
-      continue;
-    return Finding{Severity::kDegraded, "QuorumNotSpread",
-                   std::to_string(count) + " of the " + std::to_string(voters.size()) +
-                       " metadata quorum voters run " +
-                       (label.empty() ? "on node " + domain : "where " + label + " is " + domain) +
-                       ", so one failure can stop the cluster. " + spreading_advice(context)};
+  for (const auto& [domain, pods] : by_domain) {
+    if (domain.empty() || 2 * pods.size() < voters.size()) continue;
+    // The store may change during this call, so the pointers are not used after it.
+    if (!co_await can_spread(context.deps, *pods.front(), label)) break;
+    co_return Finding{Severity::kDegraded, "QuorumNotSpread",
+                      std::to_string(pods.size()) + " of the " + std::to_string(voters.size()) +
+                          " metadata quorum voters run " +
+                          (label.empty() ? "on node " + domain : "where " + label + " is " + domain) +
+                          ", so one failure can stop the cluster. " + spreading_advice(context)};
   }
-  return std::nullopt;
+  co_return std::nullopt;
 }
 
 }  // namespace
@@ -64,9 +95,10 @@ std::optional<Finding> find_quorum_in_one_domain(const ClusterContext& context, 
 StepResult check_quorum_placement(ClusterContext& context) {
   if (!context.view || context.view->voters.size() < kFailureDomainsMin) co_return StepOutcome::go_on();
   const std::string& rack = context.cluster.rack_topology_key;
-  auto finding = find_quorum_in_one_domain(context, "");
+  auto finding = co_await find_quorum_in_one_domain(context, "");
   if (!finding)
-    finding = find_quorum_in_one_domain(context, rack.empty() ? "topology.kubernetes.io/zone" : rack);
+    finding =
+        co_await find_quorum_in_one_domain(context, rack.empty() ? "topology.kubernetes.io/zone" : rack);
   co_return finding ? StepOutcome::go_on().with(std::move(*finding)) : StepOutcome::go_on();
 }
 

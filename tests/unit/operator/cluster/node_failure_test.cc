@@ -115,5 +115,48 @@ TEST_F(NodeFailureTest, MemoryProblemsAreNamed) {
   EXPECT_FALSE(pod_spec()["containers"][0]["resources"].contains("limits"));
 }
 
+TEST_F(NodeFailureTest, AQuorumCanSpreadOnlyToNodesWhoseTaintsItTolerates) {
+  world_.pod_nodes["demo-2"] = "n1";
+  const auto is_reported = [this](const char* value, const char* effect) {
+    Json node = world_.kube.find(kube::kNodeKind, "", "n2");
+    node["spec"]["taints"] = Json::array({Json{{"key", "team"}, {"value", value}, {"effect", effect}}});
+    world_.kube.put(kube::kNodeKind, node);
+    return message("Degraded").contains("voters run");
+  };
+  EXPECT_FALSE(is_reported("kafka", "NoSchedule"));
+  EXPECT_TRUE(is_reported("kafka", "PreferNoSchedule"));
+  change(
+      R"({"podTemplate":{"spec":{"tolerations":[{"key":"team","value":"kafka","effect":"NoSchedule"}]}}})");
+  EXPECT_TRUE(is_reported("kafka", "NoSchedule"));
+  EXPECT_FALSE(is_reported("kafka", "NoExecute"));
+  EXPECT_FALSE(is_reported("search", "NoSchedule"));
+}
+
+TEST_F(NodeFailureTest, AQuorumCanSpreadOnlyToNodesThatItSelects) {
+  world_.pod_nodes["demo-2"] = "n1";
+  for (Json node : world_.kube.all(kube::kNodeKind)) {
+    node["metadata"]["labels"]["disks"] = "2";
+    node["metadata"]["labels"][kube::name_of(node) == "n2" ? "control-plane" : "worker"] = "";
+    world_.kube.put(kube::kNodeKind, node);
+  }
+  change(R"({"podTemplate":{"spec":{"nodeSelector":{"disks":"2"}}}})");
+  EXPECT_TRUE(message("Degraded").contains("voters run"));
+  change(R"({"podTemplate":{"spec":{"nodeSelector":{"worker":""}}}})");
+  EXPECT_EQ(message("Degraded"), "");
+  for (const auto& [requirement, is_reported] :
+       {std::pair(R"({"key":"control-plane","operator":"DoesNotExist"})", false),
+        std::pair(R"({"key":"topology.kubernetes.io/zone","operator":"NotIn","values":["zone-2"]})", false),
+        std::pair(R"({"key":"disks","operator":"Gt","values":["1"]})", true)}) {
+    Json spec = {{"nodeSelector", nullptr}};
+    spec["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]["nodeSelectorTerms"][0]
+        ["matchExpressions"][0] = Json::parse(requirement);
+    change(Json{{"podTemplate", {{"spec", spec}}}}.dump().c_str());
+    EXPECT_EQ(message("Degraded").contains("voters run"), is_reported) << requirement;
+  }
+  const auto reads = world_.kube.reads["nodes"];
+  world_.pass();
+  EXPECT_EQ(world_.kube.reads["nodes"], reads);
+}
+
 }  // namespace
 }  // namespace penstock::reconcile::node_failure_test

@@ -2047,6 +2047,13 @@ spec:
                     type: string
                     format: date-time
                     description: When the rolling restart began or last restarted a pod.
+                  failingPod:
+                    type: string
+                    description: The pod that a rollback restarts next, if it fails the operator's checks.
+                  failingSince:
+                    type: string
+                    format: date-time
+                    description: Since when that pod has failed every check.
                   message:
                     type: string
                     maxLength: 32768

@@ -118,4 +118,12 @@ aio::Task<CanaryResult> check_canary(ClusterContext& context, Json pod) {
   co_return co_await make_canary_lead(context, *admin, id, age_of(context, pod));
 }
 
+aio::Task<CanaryResult> check_missing_canary(ClusterContext& context, std::string set) {
+  const std::string refusal = co_await why_not_made(context, std::move(set));
+  // Events can be dropped, so the pod may have been rejected without one.
+  if (refusal.empty())
+    co_return CanaryResult{CanaryResult::kFailing, "it has not been created", kCanaryStartMaxMs};
+  co_return CanaryResult{CanaryResult::kFailing, "it cannot be created: " + refusal};
+}
+
 }  // namespace penstock::reconcile

@@ -86,6 +86,9 @@ struct ClusterContext {
     std::int32_t broker = -1;      // Whose stop is reserved.
     std::string message{};         // What it waits for.
     std::int64_t progress_ms = 0;  // A pod was last restarted, or the spec changed, at this time.
+    // This pod is the next of a rollback, and has failed every check since that time.
+    std::string failing_pod{};
+    std::int64_t failing_since_ms = 0;
   };
   std::map<std::string, resources::RolloutState> rollout_states{};  // The keys are pools.
   std::string canary_wait{};  // This says what a canary has yet to show.

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "operator/cluster/cluster_context.h"
 
@@ -11,6 +12,9 @@ namespace penstock::reconcile {
 
 // Returns what the scheduler or the kubelet reports about the pod.
 std::string why_not_running(const Json& pod);
+
+// Returns the names of the pods that the StatefulSet should have and that do not exist.
+std::vector<std::string> missing_pods(const Store& store, const Json& stateful_set);
 
 // Returns why the API server recently rejected a pod of the StatefulSet named `set`.
 aio::Task<std::string> why_not_made(ClusterContext& context, std::string set);

@@ -10,6 +10,7 @@
 #include "operator/cluster/never_started.h"
 #include "operator/cluster/pod_config.h"
 #include "operator/cluster/pod_revisions.h"
+#include "operator/cluster/pod_trouble.h"
 #include "operator/controller/live_objects.h"
 #include "operator/controller/logger.h"
 #include "operator/kube/object/conditions.h"
@@ -22,7 +23,6 @@ namespace {
 using resources::revision_of;
 using resources::RolloutState;
 
-constexpr std::int64_t kCanaryFailingMaxMs = 30'000;
 constexpr auto kCanaryInterval = base::seconds(2);
 // All annotations of an object may take 256 KiB.
 constexpr std::size_t kLastGoodBytesMax = 64 << 10;
@@ -41,10 +41,34 @@ bool has_outdated_pod(ClusterContext& context, const std::string& pool) {
                              [&](const Json* pod) { return !has_wanted_revision(context, *pod); });
 }
 
+RolloutState::Template identify_live(const ClusterContext& context, const TemplateChange& change) {
+  const auto& reverted = change.state.reverted;
+  const std::string name =
+      reverted ? reverted->config_map : mounted_config(kube::value_at(change.live, "/spec"));
+  const Json& config_map = context.deps.store.config_maps.find(context.cluster.meta.ns, name);
+  return {reverted ? reverted->revision : revision_of(change.live), name,
+          config_map.is_object()
+              ? resources::content_hash(resources::read_broker_config(config_map).properties)
+              : ""};
+}
+
+// A ConfigMap also lists the dynamic configs that the operator has set, so one spec can have several
+// revisions.
+bool has_wanted_spec(const ClusterContext& context, const TemplateChange& change,
+                     const RolloutState::Template& other) {
+  if (other.revision == revision_of(change.wanted)) return true;
+  if (other.properties_hash != resources::content_hash(context.config.properties)) return false;
+  const auto pool = std::ranges::find(context.cluster.pools, change.pool, &resources::Pool::name);
+  const Json set = resources::build_stateful_set(context.cluster, *pool, context.plan, context.identity,
+                                                 other.config_map, context.deps.options);
+  return other.revision == revision_of(kube::value_at(set, "/spec/template"));
+}
+
 void begin_change(ClusterContext& context, TemplateChange& change) {
+  const RolloutState::Template left = identify_live(context, change);
+  if (!change.state.needs_canary && has_wanted_spec(context, change, left)) return;
   const RolloutState before = std::exchange(change.state, {});
   RolloutState& state = change.state;
-  const std::string left = before.reverted ? before.reverted->revision : revision_of(change.live);
   const std::string wanted = revision_of(change.wanted);
   state.previous = before.needs_canary ? before.previous : left;
   if (!has_outdated_pod(context, change.pool)) return;
@@ -53,12 +77,12 @@ void begin_change(ClusterContext& context, TemplateChange& change) {
   for (const Json* pod : pods) {
     if (before.abandoned.contains(revision_of(*pod))) state.abandoned.insert(revision_of(*pod));
   }
-  const bool is_rollback = wanted == before.previous;
-  if (is_rollback || before.needs_canary) state.abandoned.insert(left);
+  const bool is_rollback = has_wanted_spec(context, change, before.previous);
+  if (is_rollback || before.needs_canary) state.abandoned.insert(left.revision);
   state.abandoned.erase(wanted);
   // A rollback needs no canary, which could not pass in a cluster that the other pods have broken.
   if (is_rollback) {
-    state.previous.clear();
+    state.previous = {};
     return;
   }
   state.needs_canary = true;
@@ -117,7 +141,13 @@ aio::Task<std::pair<std::string, CanaryResult>> check_canaries(ClusterContext& c
     if (!has_wanted_revision(context, *pod) || kube::is_being_deleted(*pod)) continue;
     if (canary == nullptr || (!is_pod_ready(*canary) && is_pod_ready(*pod))) canary = pod;
   }
-  if (canary == nullptr) co_return std::pair(std::string(), CanaryResult{CanaryResult::kWaiting});
+  if (canary == nullptr) {
+    const Json& set = context.live_set(change.pool);
+    const std::vector<std::string> missing = missing_pods(context.deps.store, set);
+    if (missing.empty()) co_return std::pair(std::string(), CanaryResult{CanaryResult::kWaiting});
+    CanaryResult result = co_await check_missing_canary(context, kube::name_of(set));
+    co_return std::pair(missing.front(), std::move(result));
+  }
   std::string name = kube::name_of(*canary);
   CanaryResult result = co_await check_canary(context, *canary);
   co_return std::pair(std::move(name), std::move(result));
@@ -130,14 +160,14 @@ aio::Task<> verify_change(ClusterContext& context, TemplateChange& change, StepO
     state = {.previous = state.previous, .abandoned = state.abandoned};
     co_return;
   }
+  if (result.outcome != CanaryResult::kFailing) state.failing_since_ms = -1;
   if (pod.empty()) co_return;
   outcome.look_again = kCanaryInterval;
   context.canary_wait = "Waiting for canary pod " + pod + ": " + result.reason;
-  if (result.outcome != CanaryResult::kFailing) state.failing_since_ms = -1;
   if (result.outcome == CanaryResult::kFailing && state.failing_since_ms < 0)
     state.failing_since_ms = context.wall_ms;
   const bool has_lasted =
-      state.failing_since_ms >= 0 && context.wall_ms - state.failing_since_ms >= kCanaryFailingMaxMs;
+      state.failing_since_ms >= 0 && context.wall_ms - state.failing_since_ms >= result.failing_max_ms;
   if (result.outcome != CanaryResult::kFailed && !has_lasted) co_return;
 
   const std::string failure = "Canary pod " + pod + " failed with the last change: " + result.reason +

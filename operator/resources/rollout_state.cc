@@ -10,7 +10,8 @@ RolloutState RolloutState::of(const Json& stateful_set) {
   const auto parsed = kube::parse_json(kube::annotation_of(stateful_set, kRolloutAnnotation));
   if (!parsed) return {};
   const Json& json = *parsed;
-  RolloutState state{.previous = kube::text_at(json, "/previous"),
+  RolloutState state{.previous = {kube::text_at(json, "/previous"), kube::text_at(json, "/previousConfigMap"),
+                                  kube::text_at(json, "/previousProperties")},
                      .needs_canary = kube::flag_at(json, "/needsCanary"),
                      .has_run_new_image = kube::flag_at(json, "/hasRunNewImage"),
                      .failing_since_ms = kube::number_at(json, "/failingSinceMs", -1)};
@@ -26,7 +27,9 @@ RolloutState RolloutState::of(const Json& stateful_set) {
 }
 
 std::string RolloutState::to_text() const {
-  Json json = {{"previous", previous}};
+  Json json = {{"previous", previous.revision}};
+  if (!previous.config_map.empty()) json["previousConfigMap"] = previous.config_map;
+  if (!previous.properties_hash.empty()) json["previousProperties"] = previous.properties_hash;
   if (!abandoned.empty()) json["abandoned"] = abandoned;
   if (needs_canary) json["needsCanary"] = true;
   if (has_run_new_image) json["hasRunNewImage"] = true;

@@ -25,7 +25,15 @@ struct RolloutState {
     friend bool operator==(const Revert&, const Revert&) = default;
   };
 
-  std::string previous{};  // A change to this revision is a rollback.
+  struct Template {
+    std::string revision;
+    std::string config_map;
+    std::string properties_hash;  // This covers server.properties, and outlives the ConfigMap.
+
+    friend bool operator==(const Template&, const Template&) = default;
+  };
+
+  Template previous{};  // A change to the spec of this template is a rollback.
   // Pods of these revisions are suspect, because their rollout failed or was rolled back.
   std::set<std::string> abandoned{};
   bool needs_canary = false;

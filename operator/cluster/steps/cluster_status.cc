@@ -322,6 +322,9 @@ void add_rollout(const ClusterContext& context, Json& status) {
   status["rollout"]["lastProgressTime"] = kube::rfc3339(context.rollout->progress_ms);
   if (!context.rollout->message.empty()) status["rollout"]["message"] = context.rollout->message;
   if (context.rollout->broker >= 0) status["rollout"]["brokerId"] = context.rollout->broker;
+  if (context.rollout->failing_pod.empty()) return;
+  status["rollout"]["failingPod"] = context.rollout->failing_pod;
+  status["rollout"]["failingSince"] = kube::rfc3339(context.rollout->failing_since_ms);
 }
 
 // The pods that spec.replicas counts.

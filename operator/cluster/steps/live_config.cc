@@ -9,6 +9,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/config.h"
 #include "operator/cluster/cluster_context.h"
 #include "operator/cluster/pod_config.h"
 #include "operator/controller/live_objects.h"
@@ -151,19 +152,37 @@ aio::Task<base::Result<>> take_back(const ClusterContext& context, TopicAdmin& a
   co_return co_await admin.alter_defaults(std::move(changes));
 }
 
-// A broker that was started with a value goes back to it when the default is gone, and that one may keep
-// fewer records. It restarts for it; until then the default stays.
+// Returns whether a broker may return from the dynamic default `current` to the value that it started with.
+bool may_fall_back(const std::string& name, const std::string& current, const std::string& started) {
+  if (started == current) return true;
+  // A connection limit that is too low can prevent the restarts for which it would be kept.
+  if (!name.contains("max.connection")) return false;
+  const auto limit = base::ConfigValue<std::int64_t>::parse(name, current, {});
+  const auto first_limit = base::ConfigValue<std::int64_t>::parse(name, started, {});
+  return !limit || !first_limit || *first_limit > *limit;
+}
+
+// Without the default, a broker returns to the value that it started with, which may keep fewer records. Such
+// a default stays until the broker has restarted.
 Configs split_off_needed(const ClusterContext& context, Configs& stale) {
+  if (stale.empty()) return {};
+  const auto& meta = context.cluster.meta;
   const auto pods = context.all_pods();
-  const bool is_any_to_come = pods.size() < static_cast<std::size_t>(context.plan.nodes());
-  const auto is_needed = [&](const std::string& name) {
-    return is_any_to_come || std::ranges::any_of(pods, [&](const Json* pod) {
-             return properties_of(context, mounted_config(kube::value_at(*pod, "/spec"))).contains(name);
-           });
-  };
+  std::set<std::string> config_maps;
+  for (const Json* pod : pods) config_maps.insert(mounted_config(kube::value_at(*pod, "/spec")));
+  // A missing pod may still be created from an earlier template.
+  if (std::ssize(pods) < context.plan.nodes()) {
+    for (const Json* one :
+         context.deps.store.config_maps.with_label(meta.ns, resources::kClusterLabel, meta.name))
+      config_maps.insert(kube::name_of(*one));
+  }
   Configs needed;
-  for (const auto& [name, value] : stale) {
-    if (is_needed(name)) needed[name] = value;
+  for (const std::string& config_map : config_maps) {
+    const base::Properties started = properties_of(context, config_map);
+    for (const auto& [name, value] : stale) {
+      const auto found = started.find(name);
+      if (found != started.end() && !may_fall_back(name, value, found->second)) needed[name] = value;
+    }
   }
   std::erase_if(stale, [&needed](const auto& one) { return needed.contains(one.first); });
   return needed;
@@ -226,7 +245,10 @@ StepResult apply_live_config(ClusterContext& context) {
   }
   ConfigChanges changes;
   std::string text;
+  CO_TRY_ASSIGN(const base::Properties wanted, base::parse_properties(context.config.properties));
   for (const auto& [name, value] : context.config.live) {
+    // A config that has left the spec is listed only so that its default is removed later.
+    if (!wanted.contains(name)) continue;
     const auto found = live->find(name);
     if (found != live->end() && found->second == value) continue;
     changes[name] = value;

@@ -81,6 +81,17 @@ std::string why_not_running(const Json& pod) {
   return {};
 }
 
+std::vector<std::string> missing_pods(const Store& store, const Json& stateful_set) {
+  std::vector<std::string> names;
+  const std::int64_t start = kube::number_at(stateful_set, "/spec/ordinals/start", 0);
+  for (std::int64_t i = start; i < start + kube::number_at(stateful_set, "/spec/replicas", 0); ++i) {
+    std::string name = kube::name_of(stateful_set) + "-" + std::to_string(i);
+    if (!store.pods.find(kube::namespace_of(stateful_set), name).is_object())
+      names.push_back(std::move(name));
+  }
+  return names;
+}
+
 // What the API server said when the StatefulSet wanted to make a pod; empty when it said nothing of late.
 aio::Task<std::string> why_not_made(ClusterContext& context, std::string set) {
   const auto& meta = context.cluster.meta;
@@ -172,13 +183,8 @@ StepResult explain_pods(ClusterContext& context) {
   std::vector<std::pair<std::string, std::string>> missing;
   for (const Json* set :
        context.deps.store.stateful_sets.with_label(meta.ns, resources::kClusterLabel, meta.name)) {
-    // Those of a pool with a name do not begin with 0.
-    const std::int64_t start = kube::number_at(*set, "/spec/ordinals/start", 0);
-    for (std::int64_t i = start; i < start + kube::number_at(*set, "/spec/replicas", 0); ++i) {
-      const std::string pod = kube::name_of(*set) + "-" + std::to_string(i);
-      if (!context.deps.store.pods.find(meta.ns, pod).is_object())
-        missing.emplace_back(kube::name_of(*set), pod);
-    }
+    for (std::string& pod : missing_pods(context.deps.store, *set))
+      missing.emplace_back(kube::name_of(*set), std::move(pod));
   }
   // It is the same for all of them.
   if (!missing.empty()) note(missing.front().second, co_await why_not_made(context, missing.front().first));

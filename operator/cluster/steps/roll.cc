@@ -19,11 +19,14 @@ namespace penstock::reconcile {
 namespace {
 
 constexpr const char* kHolder = "penstock-operator";
+constexpr const char* kWaitingForMissingPod = "Waiting for a stopped pod to be recreated";
 constexpr auto kRollInterval = base::seconds(2);
 // A rollout that has restarted no pod for this long is stalled.
 constexpr std::int64_t kRolloutStallMs = 10 * 60'000;
 // The pod that was restarted last has this long to repair the cluster before the next one is forced.
 constexpr std::int64_t kForcedRestartIntervalMs = 45'000;
+// A pod must fail every check for this long before that justifies a forced restart.
+constexpr std::int64_t kPodFailingMinMs = 30'000;
 constexpr std::int64_t kUnexplainedOutageMaxMs = 5 * 60'000;
 // A replica that catches up is making progress, which may take much longer.
 constexpr std::int64_t kCatchUpStallMs = 60 * 60'000;
@@ -71,6 +74,10 @@ struct Pods {
   std::size_t ready = 0;
   std::size_t running = 0;
 };
+
+bool is_pod_missing(const ClusterContext& context, const Pods& pods) {
+  return pods.total < static_cast<std::size_t>(context.plan.nodes());
+}
 
 // While voters leave the quorum, those that stay are not restarted.
 bool is_held_back(const ClusterContext& context, const resources::Node& node) {
@@ -220,15 +227,30 @@ bool is_unstable(const ClusterContext& context) {
          context.wall_ms - *since_ms < kForcedRestartIntervalMs;
 }
 
+// Records a failed check of the pod, and returns whether its checks have failed for kPodFailingMinMs.
+bool note_failed_check(ClusterContext& context, const Pod& pod) {
+  const Json& last = kube::object_at(*context.object, "/status/rollout");
+  const auto since_ms = kube::parse_rfc3339(kube::text_at(last, "/failingSince"));
+  const bool was_failing = since_ms && kube::text_at(last, "/failingPod") == pod.meta.name;
+  context.rollout->failing_pod = pod.meta.name;
+  context.rollout->failing_since_ms = was_failing ? std::min(*since_ms, context.wall_ms) : context.wall_ms;
+  return context.wall_ms - context.rollout->failing_since_ms >= kPodFailingMinMs;
+}
+
 // Returns whether the cluster is impaired in a way that only the restart of the suspect pod can repair. The
 // controller would refuse that restart indefinitely.
 aio::Task<bool> must_force_restart(ClusterContext& context, const Pods& pods) {
   const Pod& next = pods.outdated.front();
   const std::int64_t waited_ms = context.wall_ms - context.rollout->progress_ms;
-  if (!next.is_abandoned || !context.view || pods.running < static_cast<std::size_t>(context.plan.nodes()) ||
+  if (!next.is_abandoned) co_return false;
+  const bool is_only_unready = !next.is_ready && pods.ready + 1 == pods.total;
+  const bool is_failing =
+      is_only_unready || (next.has_broker && !co_await answers_probe(context, next.node_id));
+  const bool keeps_failing = is_failing && note_failed_check(context, next);
+  if (!context.view || pods.running < static_cast<std::size_t>(context.plan.nodes()) ||
       waited_ms < kForcedRestartIntervalMs)
     co_return false;
-  if (!next.is_ready && pods.ready + 1 == pods.total) co_return true;
+  if (is_only_unready) co_return keeps_failing;
   // No restarted pod becomes ready without a controller.
   const bool is_down =
       has_been_unavailable(context) && (pods.not_ready.empty() || context.lacks_controller());
@@ -237,7 +259,7 @@ aio::Task<bool> must_force_restart(ClusterContext& context, const Pods& pods) {
   // Suspect voters can elect each other again and again. Then no outage lasts, but the restarted pod cannot
   // join.
   if (!is_down && (pods.not_ready.empty() || !is_unstable(context))) co_return false;
-  co_return next.has_broker && !co_await answers_probe(context, next.node_id);
+  co_return keeps_failing;
 }
 
 StepResult force_restart(ClusterContext& context, Pod pod) {
@@ -267,8 +289,13 @@ std::string why_wait_for_canary(const ClusterContext& context, const Pod& next) 
 
 // The next pod that may be stopped is; otherwise rollout->message says what it waits for.
 StepResult roll_next(ClusterContext& context, Pods pods) {
-  const Pod& next = pods.outdated.front();
   auto& message = context.rollout->message;
+  if (pods.outdated.empty()) {
+    co_await release_last(context);
+    message = kWaitingForMissingPod;
+    co_return StepOutcome::go_on();
+  }
+  const Pod& next = pods.outdated.front();
   if (!pods.stopping.empty()) {
     message = "Waiting for pod " + pods.stopping + " to terminate";
     co_return StepOutcome::go_on();
@@ -294,8 +321,8 @@ StepResult roll_next(ClusterContext& context, Pods pods) {
     message = "Waiting for a pod to terminate";
     co_return StepOutcome::go_on();
   }
-  if (pods.total < static_cast<std::size_t>(context.plan.nodes())) {
-    message = "Waiting for a stopped pod to be recreated";
+  if (is_pod_missing(context, pods)) {
+    message = kWaitingForMissingPod;
     co_return StepOutcome::go_on();
   }
   // Clients are to find all others while this one is away. They have no business with a controller.
@@ -350,6 +377,14 @@ Finding describe_progress(const ClusterContext& context, const Pods& pods) {
   if (!pods.stuck.empty()) return blocked("RolloutStalled", "The rolling restart is blocked. " + pods.stuck);
   const std::int64_t limit_ms = pods.behind.empty() ? kRolloutStallMs : kCatchUpStallMs;
   if (context.wall_ms - context.rollout->progress_ms < limit_ms) return progressing(message);
+  // Deleting another pod would only lose that one too.
+  if (is_pod_missing(context, pods)) {
+    return blocked(
+        "RolloutStalled",
+        "The rolling restart is blocked, because a pod has not been created. Check the "
+        "Degraded condition and the StatefulSet's events for a quota or an admission policy that rejects it. "
+        "Correct that, or revert the last change.");
+  }
   return blocked(
       "RolloutStalled",
       "The rolling restart has restarted no pod for " + std::to_string(limit_ms / 60'000) + " minutes. " +
@@ -366,7 +401,9 @@ Finding describe_progress(const ClusterContext& context, const Pods& pods) {
 StepResult roll_pods(ClusterContext& context) {
   learn_former_revisions(context);
   Pods pods = look_at_pods(context);
-  if (pods.outdated.empty()) {
+  const bool awaits_last_pod = is_pod_missing(context, pods) && !is_reverted(context) &&
+                               kube::value_at(*context.object, "/status/rollout").is_object();
+  if (pods.outdated.empty() && !awaits_last_pod) {
     co_await release_last(context);
     // Steps that wait for the new configuration must not take a revert for its completion.
     if (is_reverted(context)) {

@@ -5,7 +5,7 @@ import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from local_cluster import LocalClusterTest  # noqa: E402
-from penstock import kcat, wait_until  # noqa: E402
+from penstock import BIN, kcat, run, wait_until  # noqa: E402
 
 CLUSTER = "/apis/penstock.dev/v1alpha1/namespaces/default/kafkaclusters/demo"
 CORE = "/api/v1/namespaces/default"
@@ -68,6 +68,19 @@ class RollbackTest(LocalClusterTest):
                     wait_until(lambda pod=pod, old=before[pod]: self.uids().get(pod, old) != old, 120, f"{pod} is recreated")
                 self.apply()
                 self.check_converges()
+
+    def test_a_connection_limit_that_locks_the_operator_out_can_be_reverted(self):
+        self.apply("  config:\n    max.connections.per.ip: 1\n")
+        wait_until(lambda: any("max.connections.per.ip" in text for text in self.events("ConfigChanged")), 120, "the limit is set")
+        old = self.uids()["demo-1"]
+        self.api(f"{CORE}/pods/demo-1", "DELETE")
+        wait_until(lambda: self.uids().get("demo-1", old) != old, 120, "demo-1 starts with the limit")
+        self.apply()
+        pod = self.api(f"{CORE}/pods/demo-0")
+        [port] = [one["containerPort"] for one in pod["spec"]["containers"][0]["ports"] if one["name"] == "controller"]
+        run([BIN / "kafka-configs.sh", "--bootstrap-controller", f"{pod['status']['podIP']}:{port}", "--alter", "--broker-defaults",
+             "--delete-config", "max.connections.per.ip"])
+        self.check_converges()
 
     def test_each_owned_object_can_be_deleted(self):
         for collection in OWNED:

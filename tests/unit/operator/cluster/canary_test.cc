@@ -352,5 +352,105 @@ TEST_F(CanaryTest, ARevertSurvivesTheOperatorsDeathAtAnyWrite) {
   }
 }
 
+TEST_F(CanaryTest, ACanaryThatAQuotaRejectsIsReverted) {
+  begin();
+  world_.pods_not_made = {"demo-1"};
+  change(kBadChange);
+  Json event = Json::parse(R"({"metadata":{"name":"demo.1","namespace":"kafka"},"reason":"FailedCreate",
+      "involvedObject":{"kind":"StatefulSet","name":"demo"},"message":"exceeded quota"})");
+  event["lastTimestamp"] = kube::rfc3339(world_.now_ms);
+  world_.kube.put(kube::kEventKind, event);
+  wait(29);
+  EXPECT_EQ(condition("Stalled", "status"), "False");
+  wait(1);
+  EXPECT_EQ(condition("Stalled", "reason"), "RolloutReverted");
+  EXPECT_TRUE(condition("Stalled", "message").contains("exceeded quota"));
+  world_.pods_not_made.clear();
+  wait(2);
+  EXPECT_EQ(resources::revision_of(pod("demo-1")), good_revision_);
+}
+
+TEST_F(CanaryTest, AnOnlyBrokerThatIsNotRecreatedIsRevertedWithoutAnEvent) {
+  world_.add_cluster(R"({"storage":{"size":"1Gi"}})");
+  world_.settle();
+  world_.pods_not_made = {"demo-0"};
+  change(kBadChange);
+  wait(299);
+  EXPECT_EQ(condition("Stalled", "status"), "False");
+  wait(1);
+  EXPECT_EQ(condition("Stalled", "reason"), "RolloutReverted");
+}
+
+TEST_F(CanaryTest, ALaterPodThatIsNotRecreatedStallsTheRollout) {
+  begin();
+  for (const char* name : {"demo-2", "demo-0"}) {
+    world_.pods_not_made = {name};
+    change(kBadChange);
+    wait(600);
+    EXPECT_EQ(condition("Stalled", "reason"), "RolloutStalled") << name;
+    EXPECT_FALSE(condition("Stalled", "message").contains("delete pod"));
+  }
+  world_.pods_not_made.clear();
+  wait(2);
+  EXPECT_TRUE(is_ready()) << condition("Ready", "message");
+}
+
+TEST_F(CanaryTest, TheRemovalOfADynamicConfigIsNotUndone) {
+  begin();
+  change(R"({"config":{"log.segment.bytes":7000000}})");
+  world_.kube.erase(kube::kPodKind, "kafka", "demo-1");
+  world_.settle();
+  world_.brokers.refusal = "the config has broken replication";
+  change(kRollback);
+  EXPECT_FALSE(world_.admin.defaults.contains("log.segment.bytes"));
+  world_.brokers.refusal.clear();
+  world_.admin.mute_brokers = {0, 1};
+  wait(2);
+  wait(30);
+  EXPECT_EQ(changed_pods(), Names{});
+  EXPECT_TRUE(is_ready()) << condition("Ready", "message");
+}
+
+TEST_F(CanaryTest, ARollbackThatIncludesADynamicConfigIsNotUndone) {
+  world_.add_cluster(R"({"replicas":3,"storage":{"size":"1Gi"},"config":{"log.retention.ms":9000}})");
+  world_.settle();
+  change(R"({"config":{"log.retention.hours":48,"log.retention.ms":5000}})");
+  world_.admin.mute_brokers = {1};
+  change(R"({"config":{"log.retention.hours":null,"log.retention.ms":9000}})");
+  wait(30);
+  EXPECT_TRUE(is_ready()) << condition("Ready", "message");
+}
+
+TEST_F(CanaryTest, OnlyProbesThatKeepFailingForceARestart) {
+  begin();
+  change(kBadChange);
+  world_.brokers.refusal = "test-0 has 0 in-sync replicas on other brokers and needs 2";
+  world_.brokers.changed.under_min_isr = 3;
+  change(kRollback);
+  for (int round = 0; round < 3; ++round) {
+    world_.admin.mute_brokers.clear();
+    wait(30);
+    world_.admin.mute_brokers = {1};
+    wait(30);
+    ASSERT_EQ(changed_pods().size(), 3U);
+  }
+  world_.restart();
+  wait(30);
+  EXPECT_EQ(changed_pods().size(), 2U);
+}
+
+TEST_F(CanaryTest, OnlyAPodThatStaysUnreadyIsForcedToRestart) {
+  begin();
+  change(kBadChange);
+  world_.brokers.refusal = "test-0 has 1 in-sync replicas on other brokers and needs 2";
+  change(kRollback);
+  set_container_status("demo-1", R"({"name":"broker","state":{"running":{}}})");
+  world_.pods_not_ready = {"demo-1"};
+  wait(60);
+  EXPECT_EQ(changed_pods().size(), 3U);
+  wait(30);
+  EXPECT_EQ(changed_pods().size(), 2U);
+}
+
 }  // namespace
 }  // namespace penstock::reconcile::canary_test

@@ -249,5 +249,29 @@ TEST(LiveConfig, NothingStaysBehindOfAnOperatorThatDies) {
   EXPECT_GE(deaths, 12);
 }
 
+TEST(LiveConfig, ADefaultThatHasLeftTheSpecIsNotSetAgain) {
+  World world;
+  world.add_cluster(R"({"replicas":3,"storage":{"size":"1Gi"},"config":{"log.retention.ms":9000}})");
+  world.settle();
+  set(world, R"({"log.retention.ms":1000})");
+  world.brokers.refusal = "not now";
+  set(world, R"({"log.retention.ms":null})");
+  world.admin.defaults.erase("log.retention.ms");
+  world.settle();
+  EXPECT_FALSE(world.admin.defaults.contains("log.retention.ms"));
+}
+
+TEST(LiveConfig, ARemovedConnectionLimitStaysOnlyIfBrokersStartedWithALowerOne) {
+  for (const int limit : {1, 1000}) {
+    World world;
+    world.add_cluster(R"({"replicas":3,"storage":{"size":"1Gi"},"config":{"max.connections.per.ip":100}})");
+    world.settle();
+    set(world, Json{{"max.connections.per.ip", limit}}.dump());
+    world.brokers.refusal = "not now";
+    set(world, R"({"max.connections.per.ip":null})");
+    EXPECT_EQ(world.admin.defaults.contains("max.connections.per.ip"), limit > 100);
+  }
+}
+
 }  // namespace
 }  // namespace penstock::reconcile::live_config_test

@@ -22,7 +22,7 @@ namespace {
 
 constexpr const char* kKubernetes = "pods and KafkaCluster status";
 
-// None for who may not list them.
+// A list that has failed has no items.
 std::vector<const Json*> items_of(const Result<Json>& list) {
   std::vector<const Json*> items;
   if (!list) return items;
@@ -47,6 +47,7 @@ aio::Task<Result<>> DoctorTargets::choose(const Options& options) {
   }
   const std::string ours = std::string(resources::kManagedByLabel) + "=" + resources::kManagedByValue;
   const auto services = co_await (*kube_)->list(kube::kServiceKind, {wish_.ns, ours});
+  if (!services) unlisted_.push_back({"Services", services.error().what()});
   const Json report = status_report(*clusters, Json(), Json(), services.value_or(Json()));
   std::vector<std::string> names;
   for (const Json& one : kube::list_at(report, "/clusters")) {
@@ -112,17 +113,19 @@ aio::Task<examination::Target> DoctorTargets::next(std::string cluster_id) {
                           : kube_.error().what()});
     co_return target;
   }
-  auto resource = co_await read(known->ns, known->name);
+  auto resource = co_await read(known->ns, known->name, target.unseen);
   if (resource) target.resource = std::move(*resource);
   if (!resource) target.unseen.push_back({kKubernetes, resource.error().what()});
   co_return target;
 }
 
-aio::Task<Result<diagnosis::ResourceFacts>> DoctorTargets::read(std::string ns, std::string name) {
+aio::Task<Result<diagnosis::ResourceFacts>> DoctorTargets::read(std::string ns, std::string name,
+                                                                std::vector<diagnosis::Unseen>& unseen) {
   kube::KubeClient& client = **kube_;
   CO_TRY_ASSIGN(const Json cluster, co_await client.get(kube::kKafkaClusterKind, ns, name));
   const auto pods =
       co_await client.list(kube::kPodKind, {ns, std::string(resources::kClusterLabel) + "=" + name});
+  if (!pods) unseen.push_back({"pods", pods.error().what()});
   // Once: there may be thousands, and what is wrong with one stays so.
   if (!dependents_) {
     Json all;
@@ -130,10 +133,14 @@ aio::Task<Result<diagnosis::ResourceFacts>> DoctorTargets::read(std::string ns, 
       // The spec of a job that has failed cannot be corrected any more.
       if (row.runs_once) continue;
       const auto listed = co_await client.list(row.kind, {wish_.ns, ""});
+      // A kind whose CRD is not installed has no resources.
+      if (!listed && listed.error().code() != Errc::kNotFound)
+        unlisted_.push_back({std::string(row.kind.kind) + " resources", listed.error().what()});
       for (const Json* item : items_of(listed)) all["items"].emplace_back(*item)["kind"] = row.kind.kind;
     }
     dependents_ = std::make_shared<Result<Json>>(std::move(all));
   }
+  unseen.insert(unseen.end(), unlisted_.begin(), unlisted_.end());
   diagnosis::ResourceFacts facts = diagnosis::read_resources(cluster, items_of(pods), items_of(*dependents_));
   facts.kubeconfig = wish_.kubeconfig;
   facts.context = wish_.context;

@@ -42,7 +42,9 @@ class DoctorTargets {
   aio::Task<examination::Target> next(std::string cluster_id);
 
  private:
-  aio::Task<base::Result<diagnosis::ResourceFacts>> read(std::string ns, std::string name);
+  // Adds the lists that it cannot read to `unseen`.
+  aio::Task<base::Result<diagnosis::ResourceFacts>> read(std::string ns, std::string name,
+                                                         std::vector<diagnosis::Unseen>& unseen);
 
   struct Known {
     std::string ns;
@@ -55,6 +57,7 @@ class DoctorTargets {
   std::vector<Known> known_;
   base::Result<std::unique_ptr<Tunnel>> tunnel_;
   std::shared_ptr<base::Result<kube::Json>> dependents_;
+  std::vector<diagnosis::Unseen> unlisted_;  // These lists are read only once, and have failed.
 };
 
 }  // namespace penstock::cli

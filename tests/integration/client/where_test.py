@@ -34,6 +34,9 @@ class Kubernetes(http.server.BaseHTTPRequestHandler):
         parts, objects = self.path.split("?")[0].split("/"), self.server.objects
         ns, plural, *name = parts[parts.index("namespaces") + 1:] if "namespaces" in parts else (None, parts[-1])
         key = (plural, ns, *name)
+        if plural in self.server.failures:
+            self.send_error(self.server.failures[plural])
+            return
         if self.command == "PATCH":
             objects[key] = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
             objects[key]["metadata"]["uid"] = "/".join(key)
@@ -68,7 +71,7 @@ class Where(unittest.TestCase):
 
     def kubernetes(self):
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Kubernetes)
-        server.objects, server.asked = {}, []
+        server.objects, server.asked, server.failures = {}, [], {}
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
@@ -199,6 +202,13 @@ class Where(unittest.TestCase):
         report = json.loads(self.do("doctor", "-o", "json", "--patience", 1, "--timeout", 2, status=1))
         self.assertEqual(report["verdict"], "unknown")
         self.assertIn("plain listener", json.dumps(report["unseen"]))
+
+    def test_the_doctor_reports_the_lists_that_it_cannot_read(self):
+        self.kafka(self.current)
+        self.current.failures = {"pods": 403, "kafkatopics": 403, "kafkausers": 500, "kafkamirrors": 404}
+        report = json.loads(self.do("doctor", "-o", "json", "--patience", 1, status=None))
+        self.assertEqual([one["what"] for one in report["unseen"] if one["what"].endswith(("pods", "resources"))],
+                         ["pods", "KafkaTopic resources", "KafkaUser resources"])
 
     def test_a_bundle_has_no_log_of_the_quickstart_beside_it(self):
         self.add_cluster(self.current)

@@ -8,10 +8,16 @@
 #include "broker/replication/logger.h"
 #include "broker/replication/replica_manager.h"
 #include "broker/replication/shard.h"
+#include "broker/storage/removal_delay.h"
 
 namespace penstock::replication {
 
 namespace {
+
+// On a volume this full, the operator ends the undelete window of topics. It waits two minutes for their
+// space.
+constexpr int kKeptLogsPercentMax = 80;
+constexpr std::int64_t kSpaceCheckIntervalMs = 60'000;
 
 std::string text_of(const std::optional<base::Uuid>& topic_id) {
   return topic_id ? "topic ID " + topic_id->to_string()
@@ -26,7 +32,13 @@ aio::Task<base::Result<>> ReplicaManager::scan(aio::Reactor& home) {
   for (const storage::PartitionDirectory& directory : found) {
     on_disk_[directory.partition] = {.topic_id = directory.topic_id};
   }
-  auto look_for_leftovers = [this] { return logs_.deleted_leftovers(); };
+  auto look_for_leftovers = [this] {
+    auto removals = logs_.deleted_leftovers();
+    if (removals && !has_room_(kLogsOfRoom)) {
+      for (storage::BackgroundJob& removal : *removals) removal.delay_ms = 0;
+    }
+    return removals;
+  };
   CO_TRY_ASSIGN(auto leftovers, co_await aio::run_blocking(home, std::move(look_for_leftovers)));
   for (storage::BackgroundJob& removal : leftovers) {
     aio::spawn(gate_, "remove leftover", remove_files(home, std::move(removal)));
@@ -98,8 +110,14 @@ aio::Task<base::Result<>> ReplicaManager::let_go(aio::Reactor& home, storage::To
     if (dropped && !directory.is_given_up) std::ignore = dropped->close();
     const std::unique_ptr<storage::Log> closing = std::move(dropped);
     if (!directory.is_given_up) return logs_.set_aside(name, directory.topic_id);
+    const std::int64_t delay_ms =
+        closing && has_room_(kLogsOfRoom) ? closing->config().file_delete_delay_ms : 0;
+    // If this fails, a restart ends the delay.
+    if (delay_ms > 0)
+      std::ignore =
+          storage::write_removal_delay(logs_.disk(), logs_.path() + "/" + name.to_string(), delay_ms);
     TRY_ASSIGN(removal, logs_.delete_log(name, key.topic_id, storage::DeletionReason::kReplicaRemoved));
-    if (closing && has_room_(kLogsOfRoom)) removal->delay_ms = closing->config().file_delete_delay_ms;
+    removal->delay_ms = delay_ms;
     return std::string();
   };
   const base::Result<std::string> moved = co_await aio::run_blocking(home, std::move(move));
@@ -124,13 +142,18 @@ aio::Task<base::Result<>> ReplicaManager::let_go(aio::Reactor& home, storage::To
 }
 
 aio::Task<> ReplicaManager::remove_files(aio::Reactor& home, storage::BackgroundJob removal) {
-  if (removal.delay_ms > 0) {
-    // The operator expects the space to be free soon, and would otherwise delete more pending topics early.
-    constexpr std::int64_t kRemovalDelayMaxMs = 60'000;
-    const base::Duration delay = base::milliseconds(std::min(removal.delay_ms, kRemovalDelayMaxMs));
-    if (!stopping_.is_cancelled()) std::ignore = co_await aio::sleep_for(home, delay, removal_alarm_.token());
-    if (stopping_.is_cancelled()) co_return;
+  const aio::CancelToken alarm = removal_alarm_.token();
+  const auto has_space = [this] {
+    return storage::volume_used_percent(logs_.disk(), logs_.path() + "/meta.properties") <
+           kKeptLogsPercentMax;
+  };
+  for (std::int64_t left_ms = removal.delay_ms; left_ms > 0;) {
+    const std::int64_t step_ms = std::min(left_ms, kSpaceCheckIntervalMs);
+    left_ms -= step_ms;
+    if (stopping_.is_cancelled() || !co_await aio::sleep_for(home, base::milliseconds(step_ms), alarm)) break;
+    if (left_ms > 0 && !co_await aio::run_blocking(home, has_space)) break;
   }
+  if (removal.delay_ms > 0 && stopping_.is_cancelled()) co_return;
   // Left over when it fails: the next start finds it by its name.
   const base::Result<> removed = co_await aio::run_blocking(home, [&removal] { return removal.run(); });
   if (!removed) logger.warn("{}: {}", removal.what, removed.error().what());

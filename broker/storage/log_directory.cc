@@ -11,6 +11,7 @@
 #include "broker/storage/checkpoint_file.h"
 #include "broker/storage/directory_layout.h"
 #include "broker/storage/logger.h"
+#include "broker/storage/removal_delay.h"
 #include "broker/storage/segment_audit.h"
 #include "broker/storage/unsupported_format.h"
 
@@ -203,6 +204,7 @@ base::Result<std::vector<BackgroundJob>> LogDirectory::deleted_leftovers() {
     if (!entry.is_directory || !entry.name.ends_with(kDeleteSuffix)) continue;
     const std::string name = path_ + "/" + entry.name;
     jobs.push_back({"Failed to remove " + name, [&disk = disk_, name]() { return disk.remove_all(name); }});
+    jobs.back().delay_ms = read_removal_delay(disk_, name);
   }
   return jobs;
 }

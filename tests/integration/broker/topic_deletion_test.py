@@ -46,7 +46,7 @@ class TopicDeletionTest(BrokerTest):
             self.assertEqual((done.returncode != 0, "asked" in self.topics()), (stays, stays))
 
     def test_the_files_stay_for_their_delay(self):
-        for topic, delay_ms in (("kept", 60_000), ("gone", 100)):
+        for topic, delay_ms in (("kept", 3_600_000), ("gone", 100)):
             self.create(topic, f"file.delete.delay.ms={delay_ms}")
         run(self.command("penstock", "topics", "delete", "kept", "gone"))
         wait_until(lambda: not any(self.broker.data.glob("gone-*")), 120, "the files with a short delay are removed")
@@ -54,7 +54,7 @@ class TopicDeletionTest(BrokerTest):
         self.assertIn(b"the only record", segment.read_bytes())
         self.broker.stop()
         self.broker.start()
-        wait_until(lambda: not segment.parent.exists(), 120, "a restart removes the others")
+        self.assertIn(b"the only record", segment.read_bytes())
 
 
 if __name__ == "__main__":

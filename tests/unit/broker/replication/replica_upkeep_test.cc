@@ -222,5 +222,34 @@ TEST_F(ReplicaUpkeepTest, ATruncationIsInTheCheckpointFilesBeforeAnythingIsAppen
   EXPECT_EQ(saved(), "0\n1\norders 0 2\n");
 }
 
+TEST_F(ReplicaUpkeepTest, FilesOfADeletedTopicStayForTheirDelayWhileTheDiskHasSpace) {
+  const auto delete_topic = [this](std::int64_t delay_ms) {
+    host(1, 1, {.file_delete_delay_ms = delay_ms});
+    LocalChanges changes;
+    changes.removed = {key_of(0)};
+    changes.given_up.topics = {key_of(0).topic_id};
+    run(finish(manager_->apply(home_, std::move(changes))));
+  };
+  const auto is_kept_after = [this](int time_seconds) {
+    scheduler_.run_for(seconds(time_seconds));
+    return std::ranges::any_of(disk_.files(),
+                               [](const std::string& name) { return name.contains("-delete/"); });
+  };
+  delete_topic(200'000);
+  EXPECT_TRUE(is_kept_after(190));
+  EXPECT_FALSE(is_kept_after(20));
+
+  delete_topic(200'000);
+  stop();
+  start();
+  EXPECT_TRUE(is_kept_after(190));
+  EXPECT_FALSE(is_kept_after(20));
+
+  delete_topic(INT64_MAX);
+  EXPECT_TRUE(is_kept_after(190));
+  manager_->set_room_check([](std::size_t) { return false; });
+  EXPECT_FALSE(is_kept_after(10));
+}
+
 }  // namespace
 }  // namespace penstock::replication::replica_upkeep_test

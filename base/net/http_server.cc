@@ -160,6 +160,7 @@ class Session final : public std::enable_shared_from_this<Session<Server>>, publ
     request.host = text_of(message[http::field::host]);
     request.origin = text_of(message[http::field::origin]);
     request.fetch_site = text_of(message["Sec-Fetch-Site"]);
+    request.peer_host = self->channel_->peer_host();
     request.body = message.body();
     const bool keep_alive = message.keep_alive();
     HttpReply reply = co_await self->server_->route(std::move(request));

@@ -28,6 +28,7 @@ struct HttpRequest {
   std::string host{};  // The headers Host, Origin and Sec-Fetch-Site; empty when there is none.
   std::string origin{};
   std::string fetch_site{};
+  std::string peer_host{};  // This is the client's address, without the port.
 };
 
 struct HttpReply {

@@ -19,7 +19,13 @@ constexpr std::size_t kAuditedFailuresMax = 100;
 
 // A change that has timed out may still take effect.
 bool is_audited_failure(std::int16_t error_code) {
-  return error_code != 0 && error_code != kafka::to_wire(kafka::ErrorCode::kRequestTimedOut);
+  return error_code != 0 && error_code != AuditEntries::kUnknownResult &&
+         error_code != kafka::to_wire(kafka::ErrorCode::kRequestTimedOut);
+}
+
+std::string_view audited_result(std::int16_t error_code) {
+  if (error_code == AuditEntries::kUnknownResult) return "UNKNOWN";
+  return error_code == 0 ? "OK" : kafka::error_name(static_cast<kafka::ErrorCode>(error_code));
 }
 
 // Any client can cause failures, so their lines are limited for the whole process.
@@ -43,6 +49,22 @@ std::string audit_field(std::string_view key, std::string_view value) {
   return fmt::format(" {}={}", key, base::quoted_name(shown));
 }
 
+bool is_audit_enabled() { return base::log_level_of("audit") <= base::LogLevel::kInfo; }
+
+bool write_audit_line(base::MonoTime now, std::string_view action, std::string_view result, bool is_failure,
+                      std::string_view fields) {
+  if (is_failure && !admit_audited_failure(now)) return false;
+  // This bypasses the rate limit of ordinary log lines.
+  base::write_log_always(base::LogLevel::kInfo, "audit",
+                         fmt::format("action={} result={}{}", action, result, fields));
+  return true;
+}
+
+void report_omitted_audit_lines(std::size_t count, std::string_view action, std::string_view sender) {
+  kAuditLog.info("Left out {} lines of the audit log because of its limits: action={}{}", count, action,
+                 sender);
+}
+
 void AuditEntries::add(std::int16_t error_code, std::string fields) {
   // Failures must not take the place of the same request's changes.
   if (entries_.size() == kEntriesMax ||
@@ -55,7 +77,7 @@ void AuditEntries::add(std::int16_t error_code, std::string fields) {
 
 aio::Task<> AuditEntries::write(const RequestContext& context, std::string_view action) const {
   constexpr std::size_t kLinesPerTurn = 128;
-  const bool is_enabled = base::log_level_of("audit") <= base::LogLevel::kInfo;
+  const bool is_enabled = is_audit_enabled();
   const std::string sender =
       audit_field("principal", context.principal) + audit_field("address", context.client_host) +
       audit_field("listener", context.listener_name) + audit_field("client", context.client_id.value_or(""));
@@ -64,19 +86,11 @@ aio::Task<> AuditEntries::write(const RequestContext& context, std::string_view 
   for (const auto& [error_code, fields] : entries_) {
     if (++count % kLinesPerTurn == 0) co_await aio::yield(context.reactor);
     if (!is_enabled) continue;
-    if (is_audited_failure(error_code) && !admit_audited_failure(context.reactor.now())) {
+    if (!write_audit_line(context.reactor.now(), action, audited_result(error_code),
+                          is_audited_failure(error_code), sender + fields))
       ++omitted;
-      continue;
-    }
-    const std::string_view result =
-        error_code == 0 ? "OK" : kafka::error_name(static_cast<kafka::ErrorCode>(error_code));
-    // This bypasses the rate limit of ordinary log lines.
-    base::write_log_always(base::LogLevel::kInfo, "audit",
-                           fmt::format("action={} result={}{}{}", action, result, sender, fields));
   }
-  if (omitted > 0)
-    kAuditLog.info("Left out {} lines of the audit log because of its limits: action={}{}", omitted, action,
-                   sender);
+  if (omitted > 0) report_omitted_audit_lines(omitted, action, sender);
 }
 
 }  // namespace penstock::handlers

@@ -20,9 +20,17 @@ inline constexpr std::size_t kAuditValueBytesMax = 512;
 // Returns ` KEY="VALUE"`. The value is escaped, and truncated to kAuditValueBytesMax.
 std::string audit_field(std::string_view key, std::string_view value);
 
+bool is_audit_enabled();
+// Returns false if the limit for failures leaves the line out. `fields` is a concatenation of audit_field().
+bool write_audit_line(base::MonoTime now, std::string_view action, std::string_view result, bool is_failure,
+                      std::string_view fields);
+void report_omitted_audit_lines(std::size_t count, std::string_view action, std::string_view sender);
+
 class AuditEntries {
  public:
   static constexpr std::size_t kEntriesMax = 20'000;
+  // This stands for the error code of a request that may or may not have taken effect.
+  static constexpr std::int16_t kUnknownResult = INT16_MIN;
 
   // `fields` is a concatenation of audit_field().
   void add(std::int16_t error_code, std::string fields);

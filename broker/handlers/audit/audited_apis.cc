@@ -321,13 +321,15 @@ AuditEntries audit_exchange(base::ByteSpan request_bytes, base::ByteSpan respons
   const auto request = kafka::decode<Request>(request_reader, version);
   const auto response = kafka::decode<typename Request::Response>(response_reader, version);
   AuditEntries entries;
+  // The handler has rejected a malformed request in the same way, and has changed nothing.
+  if (!request && response_bytes.empty()) return entries;
   if constexpr (requires { request->validate_only; }) {
     if (request && request->validate_only) return entries;
   }
   if (request && response) {
     audit_objects(*request, *response, entries);
   } else {
-    entries.add(0, audit_field("objects", "unknown"));
+    entries.add(AuditEntries::kUnknownResult, audit_field("objects", "unknown"));
   }
   return entries;
 }
@@ -346,7 +348,6 @@ aio::Task<Reply> handle_audited(const Handler& handler, RequestContext& context,
                                 AuditExchange audit) {
   const base::MemoryCharge charge(context.services.memory, request.size());
   Reply reply = co_await handler.handle(context, request);
-  if (reply.must_close) co_return reply;
   const AuditEntries entries = audit(request, reply.bytes, context.api_version);
   co_await entries.write(context, kafka::api_name(handler.key));
   co_return reply;

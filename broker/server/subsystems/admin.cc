@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "base/net/json_reply.h"
+#include "broker/handlers/audit/audit_log.h"
+#include "broker/server/admin/admin_audit.h"
 #include "broker/server/env/logger.h"
 #include "kafka/tls/serving/channel.h"
 
@@ -68,8 +70,14 @@ aio::Task<> AdminSubsystem::stop() {
 
 aio::Task<net::HttpReply> AdminSubsystem::answer(net::HttpRequest request) {
   if (!request.target.starts_with("/v1/")) co_return co_await routes_.open.answer(std::move(request));
-  if (auto rejection = co_await access_->check(request)) co_return std::move(*rejection);
-  co_return co_await routes_.api.answer(std::move(request));
+  // A request that turns the audit log off is its last line.
+  const bool was_audit_enabled = handlers::is_audit_enabled();
+  std::optional<net::HttpReply> reply = co_await access_->check(request);
+  const bool has_token = !reply && !node().server.admin_token_file().empty();
+  if (!reply) reply = co_await routes_.api.answer(request);
+  if (was_audit_enabled || handlers::is_audit_enabled())
+    audit_admin_request(node().control().now(), has_token ? "admin-token" : "anonymous", request, *reply);
+  co_return std::move(*reply);
 }
 
 void AdminSubsystem::add_routes(AdminRoutes& routes) {

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
 """The audit log names who changed what, once, with no secret, whatever text the client has chosen."""
+import contextlib
+import http.client
 import json
 import pathlib
 import re
@@ -20,9 +22,13 @@ class AuditTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         directory = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="penstock-audit-"))
+        token, store = pathlib.Path(directory, "token"), pathlib.Path(directory, "store")
+        token.write_text("hidden-token")
+        store.mkdir()
         cls.cluster = Cluster(directory, {1: "broker", 2: "controller"},
                               {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-                               "allow.everyone.if.no.acl.found": "true"})
+                               "allow.everyone.if.no.acl.found": "true", "penstock.admin.token.file": str(token),
+                               "penstock.object.store.directory": str(store)})
         cls.addClassCleanup(cls.cluster.kill)
         cls.cluster.start()
 
@@ -32,6 +38,11 @@ class AuditTest(unittest.TestCase):
     def call(self, api, version, **fields):
         with Connection(self.cluster.nodes[1].port) as connection:
             connection.ask(kafka_schema.encode_request(api, version, fields))
+
+    def admin(self, method, path, body, token="hidden-token", node=1):
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.cluster.nodes[node].admin_port, timeout=60)) as connection:
+            connection.request(method, path, json.dumps(body), {"Authorization": f"Bearer {token}"})
+            return connection.getresponse().status
 
     def logs(self):
         return "".join(node.log_path.read_text() for node in self.cluster.nodes.values())
@@ -60,6 +71,24 @@ class AuditTest(unittest.TestCase):
         self.assertEqual(history[1]["configs"], "retention.ms=1000")
         acls = self.entries(resource="orders", acl_principal="User:ANONYMOUS", operation="DESCRIBE", permission="ALLOW", result="OK")
         self.assertEqual([entry["action"] for entry in acls], ["CreateAcls", "DeleteAcls"])
+
+    def test_changes_and_denials_of_the_admin_api(self):
+        jobs, topics = "/v1/backup-jobs", ",".join(f"restored-{i}" for i in range(300))
+        self.assertEqual(self.admin("POST", jobs, {"action": "ReleaseRetention", "topics": topics}), 202)
+        self.admin("GET", jobs, {})
+        self.admin("POST", jobs, {"action": "Delete", "backup": 'a" b\n', "password": "hidden-word"}, token="hidden-mistake")
+        released, denied = self.entries(action="AdminApi", path=jobs, address="127.0.0.1")
+        self.assertEqual([released[key] for key in ("result", "principal", "job", "topics")],
+                         ["ACCEPTED", "admin-token", "ReleaseRetention", topics])
+        self.assertEqual([denied[key] for key in ("result", "principal", "backup")], ["HTTP_401", "anonymous", 'a" b\n'])
+        self.admin("POST", "/v1/dead-brokers", {"brokerId": 9, "epoch": 1}, node=2)
+        self.assertEqual(len(self.entries(path="/v1/dead-brokers", node="9", result="REFUSED")), 1)
+        self.assertNotIn("hidden-", self.logs())
+
+    def test_turning_the_audit_log_off_and_on_is_logged(self):
+        for level in ("error", "default"):
+            self.admin("POST", "/v1/log-levels", {"logger": "audit", "level": level})
+        self.assertEqual([entry["level"] for entry in self.entries(logger="audit", result="OK")], ["error", "default"])
 
     def test_secrets_are_not_logged(self):
         self.tool("configs", "--alter", "--user", "alice", "--add-config", "SCRAM-SHA-512=[password=hidden-word]")

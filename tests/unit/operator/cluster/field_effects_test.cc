@@ -9,16 +9,17 @@
 namespace penstock::reconcile::field_effects_test {
 namespace {
 
-// Both members are merge patches of the spec.
+// Both texts are merge patches of the spec.
 struct Sample {
   const char* change;
   const char* before = "{}";
+  bool is_rejected = false;  // The field cannot change once a broker has started.
 };
 
 constexpr const char* kBucket =
     R"({"objectStorage":{"bucket":"one","region":"eu-west-1","podIdentity":true}})";
 constexpr const char* kBackups = R"({"objectStorage":{"bucket":"one","region":"eu-west-1","podIdentity":true},
-    "backups":{"schedule":"0 1 * * *"}})";
+    "backups":{"schedule":"0 1 * * *","keep":3}})";
 constexpr const char* kRestoring =
     R"({"objectStorage":{"bucket":"one","region":"eu-west-1","podIdentity":true},
     "restoreFrom":{"backup":"a","prefix":"a/"}})";
@@ -27,7 +28,7 @@ constexpr const char* kTls = R"({"listeners":[{"name":"tls","port":9094,"tls":{}
 
 const std::map<std::string_view, Sample> kSamples = {
     {"storage/size", {R"({"storage":{"size":"2Gi"}})"}},
-    {"storage/storageClassName", {R"({"storage":{"storageClassName":"fast"}})"}},
+    {"storage/storageClassName", {R"({"storage":{"storageClassName":"fast"}})", "{}", true}},
     {"storage/reclaimPolicy", {R"({"storage":{"reclaimPolicy":"Delete"}})"}},
     {"storage/labels", {R"({"storage":{"labels":{"a":"b"}}})"}},
     {"storage/annotations", {R"({"storage":{"annotations":{"a":"b"}}})"}},
@@ -72,7 +73,7 @@ bool stops_a_pod(const Sample& sample) {
   const Json spec = world.cluster()["spec"];
   world.change(sample.change);
   EXPECT_NE(world.cluster()["spec"], spec);
-  EXPECT_NE(kube::find_condition(world.cluster(), "Ready")["reason"], "InvalidSpec")
+  EXPECT_EQ(kube::find_condition(world.cluster(), "Ready")["reason"] == "InvalidSpec", sample.is_rejected)
       << world.message("Ready");
   return std::ranges::any_of(pods, [&](const Json& pod) {
     return kube::uid_of(world.kube.find(kube::kPodKind, "kafka", kube::name_of(pod))) != kube::uid_of(pod);

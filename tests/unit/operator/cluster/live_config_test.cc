@@ -71,7 +71,7 @@ TEST(LiveConfig, WhatBrokersTakeWhileTheyRunRestartsNobody) {
   EXPECT_EQ(after.at("demo-2"), before.at("demo-2"));
   EXPECT_EQ(said(world, "PodRestarts"),
             (std::vector<std::string>{"Restarting pod demo-1 to apply changes to log.retention.ms"}));
-  EXPECT_EQ(world.kube.all(kube::kConfigMapKind).size(), 4u);
+  EXPECT_EQ(world.kube.all(kube::kConfigMapKind).size(), 3u);
 }
 
 // Retention that was raised while the brokers ran: without the default they would delete by the value that

@@ -141,18 +141,18 @@ TEST_F(NodeFailureTest, AQuorumCanSpreadOnlyToNodesThatItSelects) {
   }
   change(R"({"podTemplate":{"spec":{"nodeSelector":{"disks":"2"}}}})");
   EXPECT_TRUE(message("Degraded").contains("voters run"));
-  change(R"({"podTemplate":{"spec":{"nodeSelector":{"worker":""}}}})");
-  EXPECT_EQ(message("Degraded"), "");
   for (const auto& [requirement, is_reported] :
        {std::pair(R"({"key":"control-plane","operator":"DoesNotExist"})", false),
         std::pair(R"({"key":"topology.kubernetes.io/zone","operator":"NotIn","values":["zone-2"]})", false),
         std::pair(R"({"key":"disks","operator":"Gt","values":["1"]})", true)}) {
-    Json spec = {{"nodeSelector", nullptr}};
+    Json spec;
     spec["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]["nodeSelectorTerms"][0]
         ["matchExpressions"][0] = Json::parse(requirement);
     change(Json{{"podTemplate", {{"spec", spec}}}}.dump().c_str());
     EXPECT_EQ(message("Degraded").contains("voters run"), is_reported) << requirement;
   }
+  change(R"({"podTemplate":{"spec":{"nodeSelector":{"worker":""}}}})");
+  EXPECT_EQ(message("Degraded"), "");
   const auto reads = world_.kube.reads["nodes"];
   world_.pass();
   EXPECT_EQ(world_.kube.reads["nodes"], reads);

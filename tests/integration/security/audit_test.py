@@ -80,7 +80,7 @@ class AuditTest(unittest.TestCase):
         released, denied = self.entries(action="AdminApi", path=jobs, address="127.0.0.1")
         self.assertEqual([released[key] for key in ("result", "principal", "job", "topics")],
                          ["ACCEPTED", "admin-token", "ReleaseRetention", topics])
-        self.assertEqual([denied[key] for key in ("result", "principal", "backup")], ["HTTP_401", "anonymous", 'a" b\n'])
+        self.assertEqual([denied[key] for key in ("result", "principal", "backup")], ["HTTP_401", "anonymous", 'a" b%0A'])
         self.admin("POST", "/v1/dead-brokers", {"brokerId": 9, "epoch": 1}, node=2)
         self.assertEqual(len(self.entries(path="/v1/dead-brokers", node="9", result="REFUSED")), 1)
         self.assertNotIn("hidden-", self.logs())

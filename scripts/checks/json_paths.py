@@ -17,10 +17,10 @@ PATH = re.compile(r'"(/(?:spec|status)/[\w/.-]*)"')
 IGNORED_FOLDERS = ("cli/import/", "operator/local/")
 # These are fields of Kubernetes' own kinds, the Gateway API and cert-manager.
 KUBERNETES_FIELDS = {
-    "spec": {"acquireTime", "commonName", "containers", "csi", "dataSource", "dataSourceRef", "holderIdentity", "ingress",
+    "spec": {"acquireTime", "affinity", "commonName", "containers", "csi", "dataSource", "dataSourceRef", "holderIdentity", "ingress",
              "initContainers", "leaseDurationSeconds", "leaseTransitions", "limits", "maxUnavailable", "nodeAffinity",
-             "nodeName", "ordinals", "parentRefs", "ports", "renewTime", "selector", "storageClassName", "taints",
-             "template", "unschedulable", "volumeClaimTemplates", "volumeName", "volumes"},
+             "nodeName", "nodeSelector", "ordinals", "parentRefs", "ports", "renewTime", "selector", "storageClassName", "taints",
+             "template", "tolerations", "unschedulable", "volumeClaimTemplates", "volumeName", "volumes"},
     "status": {"allocatedResourceStatuses", "allocatedResources", "capacity", "containerStatuses", "hostIP", "initContainerStatuses",
                "lastFailureTime", "loadBalancer", "parents", "podIP", "updateRevision"},
 }

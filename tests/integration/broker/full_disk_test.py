@@ -94,6 +94,18 @@ class FullDiskTest(unittest.TestCase):
         self.assertTrue(self.produce("next", 20000))
         self.broker.stop()
 
+    def test_a_disk_that_is_80_percent_full_ends_the_delay_of_a_deleted_topic(self):
+        self.broker.stop()
+        # Without a reserve, the broker does not require 1 GiB of free space for the delay.
+        self.broker.config.write_text(self.broker.config.read_text() + "penstock.disk.reserve.bytes=0\n")
+        self.broker.start()
+        topics(self.broker, "--create", "--topic", "kept", "--config", "file.delete.delay.ms=86400000")
+        self.assertTrue(self.produce("kept", 60000))
+        topics(self.broker, "--delete", "--topic", "kept")
+        wait_until(lambda: any(self.broker.data.glob("kept-*-delete/removal-delay")), 60, "the files are kept")
+        (self.broker.data / "filler").write_bytes(bytes(36 << 20))
+        wait_until(lambda: not any(self.broker.data.glob("kept-*")), 180, "the files are removed")
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

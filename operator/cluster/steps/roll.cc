@@ -79,6 +79,10 @@ bool is_pod_missing(const ClusterContext& context, const Pods& pods) {
   return pods.total < static_cast<std::size_t>(context.plan.nodes());
 }
 
+bool is_only_unready(const Pods& pods, const Pod& pod) {
+  return !pod.is_ready && pods.ready + 1 == pods.total;
+}
+
 // While voters leave the quorum, those that stay are not restarted.
 bool is_held_back(const ClusterContext& context, const resources::Node& node) {
   if (!context.plan.is_quorum_shrinking()) return false;
@@ -124,11 +128,14 @@ Pods look_at_pods(const ClusterContext& context) {
       (is_serving ? pods.behind : pods.not_ready) = pod.meta.name;
     }
   }
+  // A failing pod stays next when the active controller changes, or its failure would never be seen to last.
+  const std::string failing = kube::text_at(*context.object, "/status/rollout/failingPod");
   // Pods that do not serve first: they may be waiting for exactly this change. Controllers before the brokers
   // that need them; the active one last, so that it changes once.
   const auto rank = [&](const Pod& pod) {
     const bool is_controller = context.view && pod.node_id == context.view->controller;
     return std::tuple(pod.is_volume_going, pod.is_ready || pod.has_process, !pod.is_abandoned,
+                      !is_only_unready(pods, pod), pod.meta.name != failing,
                       pod.is_ready ? 1 + is_controller : 0, pod.has_broker, pod.node_id);
   };
   std::sort(pods.outdated.begin(), pods.outdated.end(),
@@ -243,14 +250,13 @@ aio::Task<bool> must_force_restart(ClusterContext& context, const Pods& pods) {
   const Pod& next = pods.outdated.front();
   const std::int64_t waited_ms = context.wall_ms - context.rollout->progress_ms;
   if (!next.is_abandoned) co_return false;
-  const bool is_only_unready = !next.is_ready && pods.ready + 1 == pods.total;
   const bool is_failing =
-      is_only_unready || (next.has_broker && !co_await answers_probe(context, next.node_id));
+      is_only_unready(pods, next) || (next.has_broker && !co_await answers_probe(context, next.node_id));
   const bool keeps_failing = is_failing && note_failed_check(context, next);
   if (!context.view || pods.running < static_cast<std::size_t>(context.plan.nodes()) ||
       waited_ms < kForcedRestartIntervalMs)
     co_return false;
-  if (is_only_unready) co_return keeps_failing;
+  if (is_only_unready(pods, next)) co_return keeps_failing;
   // No restarted pod becomes ready without a controller.
   const bool is_down =
       has_been_unavailable(context) && (pods.not_ready.empty() || context.lacks_controller());

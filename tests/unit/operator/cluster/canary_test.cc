@@ -247,6 +247,7 @@ TEST_F(CanaryTest, ARollbackContinuesInAClusterThatKeepsFailingAndRecovering) {
     for (int round = 0; round < 6 && changed_pods().size() == 2; ++round) {
       set_container_status("demo-1", R"({"name":"broker","state":{"running":{}}})");
       world_.brokers.changed.under_min_isr = round % 2 == 0 ? 0 : 3;
+      world_.brokers.controller = round % 2 == 0 ? 0 : 2;
       wait(20);
     }
   };

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/aio/concurrently.h"
+#include "kafka/mirror/promotion_problems.h"
 #include "kafka/mirror_configs.h"
 
 namespace penstock::mirror {
@@ -24,11 +25,16 @@ bool is_fully_replicated(const metadata::Topic& topic) {
   });
 }
 
-std::optional<Problem> find_source_writes(const PromotionReport& report, const TopicOffsets& offsets) {
+std::int64_t records_after_fork(const PromotionReport& report, const TopicOffsets& offsets) {
   std::int64_t written = 0;
   for (std::size_t i = 0; i < offsets.size(); ++i)
     written += std::max<std::int64_t>(
         offsets[i].source_end - (i < report.fork_offsets.size() ? report.fork_offsets[i] : 0), 0);
+  return written;
+}
+
+std::optional<Problem> find_source_writes(const PromotionReport& report, const TopicOffsets& offsets) {
+  const std::int64_t written = records_after_fork(report, offsets);
   if (written == 0) return std::nullopt;
   return Problem{
       "SourceWritten",
@@ -51,8 +57,13 @@ void LagTracker::observe(const LocalTopics& local, const MirrorOffsets& offsets,
     if (!std::ranges::all_of(partitions, &PartitionOffsets::is_known)) continue;
     TopicState& state = context_.state.topics[name];
     if (current->stage == Stage::kFollow) observe_topic(*current, partitions, time_ms);
-    if (current->stage == Stage::kPromoted && state.promotion && state.promotion->mode == kPlanned)
+    if (current->stage != Stage::kPromoted || !state.promotion) continue;
+    if (check_promoted_topic(context_.spec, name)) {
+      state.lag_records = records_after_fork(*state.promotion, partitions);
+      measured_.insert(name);
+    } else if (state.promotion->mode == kPlanned) {
       state.problem = find_source_writes(*state.promotion, partitions);
+    }
   }
   estimate_time_left(time_ms);
   std::map<std::string, TopicOffsets> fetched;

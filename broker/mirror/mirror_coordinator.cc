@@ -6,6 +6,7 @@
 
 #include "base/aio/backoff.h"
 #include "broker/mirror/promotion.h"
+#include "kafka/mirror/promotion_problems.h"
 #include "kafka/restore_configs.h"
 
 namespace penstock::mirror {
@@ -101,7 +102,13 @@ void MirrorCoordinator::update_topic(const LocalTopic& local, TopicState& state)
   if (local.stage != Stage::kFollow) {
     state.phase = local.is_promoting() ? kPromoting : kPromoted;
     if (state.problem && state.problem->reason != "SourceWritten") state.problem.reset();
-    if (!local.is_promoting()) state.waiting_for.reset();
+    if (local.is_promoting()) return;
+    state.waiting_for.reset();
+    if (!sync_ || sync_->topic_problems().contains(local.name())) return;
+    if (auto withdrawn = check_promoted_topic(spec_, local.name())) {
+      state.problem = std::move(withdrawn);
+      state.is_lag_unknown = !sync_->lag().is_measured(local.name());
+    }
     return;
   }
   const bool is_first_copy = !local.text(kafka::kMirrorCopyingConfig).empty();

@@ -83,7 +83,8 @@ aio::Task<> SourceSync::sync(const SourceCluster& source) {
                                       "Failed to reach a broker at the address that the source advertises")));
   lag_.observe(local, offsets, time_ms);
   co_await lag_.store_progress(local);
-  if (synced && local.empty() && topics_.unsettled().empty() && spec.promote.empty())
+  if (synced && local.empty() && topics_.unsettled().empty() && topics_.problems().empty() &&
+      (spec.promote.empty() || context_.state.topics.empty()))
     problems_.push_back({"NoTopics",
                          "No topic of the source matches. Check the patterns, and that the source's user may "
                          "describe the topics"});

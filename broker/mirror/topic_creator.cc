@@ -90,9 +90,17 @@ aio::Task<base::Result<>> TopicCreator::begin_claim(const NewTopic& topic, Topic
   const ClusterClient& cluster = context_.cluster;
   const metadata::Resource resource{metadata::ResourceType::kTopic, topic.name};
   metadata::Configs configs = cluster.image()->configs(resource);
-  const auto state = kafka::lifecycle::state_of(configs[std::string(kafka::kReadOnlyConfig)]);
-  if (!kafka::lifecycle::next(state, kafka::lifecycle::Event::kMirror))
-    co_return topic_in_use("belongs to a restore or another mirror");
+  const std::string& owner = configs[std::string(kafka::kReadOnlyConfig)];
+  const auto state = kafka::lifecycle::state_of(owner);
+  if (!kafka::lifecycle::next(state, kafka::lifecycle::Event::kMirror)) {
+    if (state != kafka::lifecycle::State::kMirrored) co_return topic_in_use("is read-only for " + owner);
+    co_return base::fail(
+        base::Errc::kAlreadyExists,
+        fmt::format(
+            "it belongs to the mirror {}. If you have renamed that mirror, use its earlier name again. "
+            "Otherwise exclude the topic",
+            kafka::mirror_of_owner(owner)));
+  }
   // This spares a topic that is in use from becoming read-only for a moment.
   CO_TRY_ASSIGN(const auto ends,
                 co_await cluster.list_offsets(cluster.image(), peers::partitions_of({existing}),

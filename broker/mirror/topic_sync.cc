@@ -10,6 +10,7 @@
 #include "base/aio/concurrently.h"
 #include "kafka/messages/create_partitions_request.h"
 #include "kafka/messages/create_partitions_response.h"
+#include "kafka/mirror/promotion_problems.h"
 #include "kafka/restore_configs.h"
 
 namespace penstock::mirror {
@@ -101,7 +102,12 @@ aio::Task<base::Result<>> TopicSync::sync(SourceCluster source, bool checks_conf
   std::vector<std::string> described;
   bool has_new = false;
   for (const auto& [name, topic] : round.source.topics) {
-    if (topic.is_internal || !is_wanted(round, name)) continue;
+    if (topic.is_internal) continue;
+    if (!has_copy(round.local, name)) {
+      if (auto problem = check_uncopied_topic(context_.spec, name))
+        round.problems[name] = std::move(*problem);
+    }
+    if (!is_wanted(round, name)) continue;
     names.push_back(name);
     if (!check_source_topic(topic)) continue;
     has_new |= !has_copy(round.local, name);

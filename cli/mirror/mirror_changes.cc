@@ -98,7 +98,8 @@ Task<Result<Answer>> cancel_promotions(Asked asked, mirror::Spec spec) {
   spec.promote.clear();
   CO_TRY_ASSIGN(const MirrorStatus status, co_await apply_spec(asked, std::move(spec)));
   Answer answer = mirror_answer(status);
-  answer.hint = "The requests are withdrawn. Topics that were promoted stay writable.";
+  answer.hint =
+      "The requests are withdrawn. Topics that were promoted stay writable, and do not follow the source.";
   co_return answer;
 }
 

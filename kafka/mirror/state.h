@@ -30,6 +30,7 @@ inline constexpr std::string_view kPromoting = "Promoting";
 inline constexpr std::string_view kPromoted = "Promoted";
 
 inline constexpr std::string_view kExcluded = "Excluded";
+inline constexpr std::string_view kPromotionWithdrawn = "PromotionWithdrawn";
 
 struct Problem {
   std::string reason{};
@@ -57,6 +58,7 @@ struct TopicState {
 
   // Returns whether the topic is meant to follow its source.
   bool is_following() const {
+    if (problem && problem->reason == kPromotionWithdrawn) return true;
     return phase != kPromoting && phase != kPromoted && phase != kNotMirrored && !is_excluded();
   }
   bool is_excluded() const { return problem && problem->reason == kExcluded; }

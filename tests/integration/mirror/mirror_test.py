@@ -155,6 +155,17 @@ class PenstockSourceTest(MirrorTest):
             self.assertEqual(self.standby.read(topic), self.source.read(topic))
         self.assertEqual(self.standby.bounds("taken"), (0, 1))
 
+    def test_a_withdrawn_promotion_has_a_lag_until_the_topic_is_promoted_again(self):
+        self.create()
+        self.mirror("promote", "old", "--all")
+        self.source.write("orders", 400)
+        self.mirror("promote", "old", "--cancel")
+        status = self.status()
+        self.assertEqual((status["lagRecords"], status["topics"]["orders"]["problem"]["reason"]), (400, "PromotionWithdrawn"))
+        self.standby.write("orders", 1)
+        self.mirror("promote", "old", "--all")
+        self.wait_reason("orders", "SourceWritten")
+
     def test_a_group_with_members_here_is_left_alone(self):
         self.source.commit("billing", "orders", 40)
         self.create()

@@ -13,6 +13,9 @@
 
 namespace penstock::kafka::lifecycle {
 
+// The penstock.read.only of a topic that is being restored starts with this, followed by the backup's name.
+inline constexpr std::string_view kRestoreOwnerPrefix = "restore/";
+
 enum class State : std::uint8_t {
   kLive,       // Its producers own the records.
   kRestoring,  // The restore that penstock.read.only names owns them.
@@ -68,7 +71,8 @@ constexpr bool may_change_owner(std::string_view from, std::string_view to) {
   const State before = state_of(from);
   const State after = state_of(to);
   // Only the value with which an administrator has made a topic read-only can change freely.
-  if (before == after && (from.starts_with("restore/") || to.starts_with("restore/"))) return from == to;
+  if (before == after && (from.starts_with(kRestoreOwnerPrefix) || to.starts_with(kRestoreOwnerPrefix)))
+    return from == to;
   if (before == after) return mirror_of_owner(from) == mirror_of_owner(to);
   const Event event = after == State::kLive       ? Event::kRelease
                       : after == State::kMirrored ? Event::kMirror

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/config.h"
+#include "kafka/completed_restores.h"
 
 namespace penstock::backup {
 
@@ -48,6 +49,13 @@ struct BackupConfig final : base::ConfigSection {
   base::Key<std::string> restore_completed{
       this, kRestoreCompleted,          "",
       {},   base::Update::kClusterWide, "The backup that this cluster was restored from."};
+  base::Key<std::string> completed_restores{this,
+                                            kafka::kCompletedRestoresConfig,
+                                            "",
+                                            {},
+                                            base::Update::kClusterWide,
+                                            "The KafkaRestores that have completed. The operator sets this, "
+                                            "so that a recreated one does not run again."};
 };
 
 }  // namespace penstock::backup

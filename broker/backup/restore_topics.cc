@@ -17,10 +17,13 @@
 #include "kafka/messages/describe_configs_request.h"
 #include "kafka/messages/describe_configs_response.h"
 #include "kafka/restore_configs.h"
+#include "kafka/topic_lifecycle.h"
 
 namespace penstock::backup {
 
 namespace {
+
+static_assert(replication::kRestoreOwnerPrefix == kafka::lifecycle::kRestoreOwnerPrefix);
 
 constexpr int kReleaseChecksMax = 100;
 constexpr base::Duration kReleaseCheckPause = base::milliseconds(50);
@@ -48,7 +51,8 @@ class TopicsRestore {
     for (const GroupEntry* group : groups_) CO_TRY(co_await restore_offsets(*group));
     for (const RestoredTopic& topic : topics_)
       CO_TRY(co_await release_topic(job_, topic,
-                                    {{std::string(kafka::kRestoreSourceConfig), completed_source(topic)}}));
+                                    {{std::string(kafka::kRestoreSourceConfig),
+                                      completed_source(topic, request_.suspends_retention)}}));
     const metadata::ImagePtr image = cluster_.image();
     for (const auto& [id, broker] : image->brokers()) {
       if (!broker->is_fenced) co_await wait_for_release(id, topics_.back().name);
@@ -58,11 +62,11 @@ class TopicsRestore {
 
  private:
   // The options are part of it, so that a repetition cannot report a hold or offsets that it has not applied.
-  std::string completed_source(const RestoredTopic& topic) const {
+  std::string completed_source(const RestoredTopic& topic, bool is_held) const {
     std::string groups;
     for (const std::string& group : std::set(request_.groups.begin(), request_.groups.end()))
       groups += fmt::format("{}:{}", group.size(), group);
-    return fmt::format("{}/completed{}{}", topic.owner, request_.suspends_retention ? "/held" : "",
+    return fmt::format("{}/completed{}{}", topic.owner, is_held ? "/held" : "",
                        groups.empty() ? "" : "/groups-" + digest_of(base::as_bytes(groups)).substr(0, 16));
   }
 
@@ -95,16 +99,18 @@ class TopicsRestore {
         fmt::format("{}{}/{}/{}/{}", replication::kRestoreOwnerPrefix, manifest_.name, manifest_.id,
                     choice.name, request_.until_ms ? std::to_string(*request_.until_ms) : "all")};
     const std::string restored = topic_config(*cluster_.image(), topic.name, kafka::kRestoreSourceConfig);
-    if (restored != completed_source(topic) && restored.starts_with(topic.owner + "/")) {
+    const bool is_held = !topic_config(*cluster_.image(), topic.name, kafka::kRetentionHoldConfig).empty();
+    // A restore whose hold has been released equals one that never had a hold.
+    const bool is_repeated = restored == completed_source(topic, request_.suspends_retention) ||
+                             (!is_held && restored == completed_source(topic, true));
+    if (!is_repeated && restored.starts_with(topic.owner + "/")) {
       co_return job_.fail("TopicExists", base::Errc::kAlreadyExists,
                           fmt::format("the topic {} was already restored with other groups or another "
                                       "retention option; restore it under another name",
                                       topic.name));
     }
-    if (restored == completed_source(topic)) {
-      const bool was_released =
-          request_.suspends_retention &&
-          topic_config(*cluster_.image(), topic.name, kafka::kRetentionHoldConfig).empty();
+    if (is_repeated) {
+      const bool was_released = request_.suspends_retention && !is_held;
       job_.progress.warn(fmt::format("The topic {} was already restored, so it was not changed now.{}",
                                      topic.name,
                                      was_released ? " Its retention has been resumed since then." : ""));

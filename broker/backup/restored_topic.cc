@@ -87,11 +87,11 @@ aio::Task<base::Result<>> validate_topic(JobContext& job, const RestoredTopic& t
 aio::Task<base::Result<>> create_topic(JobContext& job, RestoredTopic& topic) {
   CO_TRY(co_await job.cluster.retry("cannot create the topic " + topic.name,
                                     [&] { return send_create_topic(job, topic, false); }));
-  co_return co_await job.cluster.wait_for_image("the topic " + topic.name,
-                                                [&](const metadata::MetadataImage& image) {
-                                                  topic.created = image.topic(topic.name);
-                                                  return topic.created != nullptr;
-                                                });
+  co_return co_await job.cluster.wait_for_image(
+      "the topic " + topic.name, [&](const metadata::MetadataImage& image) {
+        topic.created = image.topic(topic.name);
+        return topic.created && topic.created->id != topic.replaced_id;
+      });
 }
 
 aio::Task<base::Result<>> alter_topic(JobContext& job, const std::string& name,

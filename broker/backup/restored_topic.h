@@ -18,6 +18,7 @@ struct RestoredTopic {
   Configs configs{};  // The topic has these after the restore.
   TopicPtr created{};
   std::vector<std::int64_t> ends{};  // fill_topics() sets the end of each partition's restored records.
+  base::Uuid replaced_id{};  // The restore has deleted this empty topic, which the metadata may still show.
 
   // Returns `configs` and those of the read-only phase.
   Configs read_only_configs() const;

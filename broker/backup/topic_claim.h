@@ -13,7 +13,7 @@ namespace penstock::backup {
 
 // Checks what claim_topic() needs, and changes nothing.
 aio::Task<base::Result<>> check_claimable(JobContext& job, const RestoredTopic& topic);
-// An existing topic keeps the configs that it sets itself.
+// An existing topic keeps the configs that it sets itself, and gets the backup's partition count.
 aio::Task<base::Result<>> claim_topic(JobContext& job, RestoredTopic& topic);
 
 }  // namespace penstock::backup

@@ -5,6 +5,7 @@
 #include "cli/backup/pod_target.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
+#include "operator/resources/adoption.h"
 
 namespace penstock::cli::backups {
 namespace {
@@ -50,6 +51,7 @@ aio::Task<base::Result<Outcome>> create_backup_resource(aio::Reactor& reactor, k
   Json resource = {{"apiVersion", kube::kKafkaBackupKind.api_version()},
                    {"kind", kube::kKafkaBackupKind.kind}};
   resource["metadata"] = {{"name", request.name}, {"namespace", ns}};
+  resource["metadata"]["annotations"][resources::kAdoptAnnotation] = "false";
   resource["spec"]["clusterRef"]["name"] = kube::name_of(cluster);
   if (request.is_full) resource["spec"]["full"] = true;
   const auto created = co_await client.create(kube::kKafkaBackupKind, std::move(resource));

@@ -4,6 +4,7 @@
 #include "cli/backup/backup_resource.h"
 #include "cli/backup/pod_target.h"
 #include "operator/kube/object/rfc3339.h"
+#include "operator/resources/adoption.h"
 #include "operator/resources/desired.h"
 
 namespace penstock::cli::backups {
@@ -39,6 +40,7 @@ Json restore_resource_of(const Json& cluster, const JobRequest& request) {
                    {"kind", kube::kKafkaRestoreKind.kind}};
   resource["metadata"] = {{"name", std::string(base::trim_end(stem, ".-")) + "-" + hash},
                           {"namespace", kube::namespace_of(cluster)}};
+  resource["metadata"]["annotations"][resources::kAdoptAnnotation] = "false";
   resource["spec"] = std::move(spec);
   return resource;
 }

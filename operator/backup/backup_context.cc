@@ -38,6 +38,10 @@ bool uses_requested_store(const BackupContext& context, const BackupBroker& brok
 
 }  // namespace
 
+std::shared_ptr<TopicAdmin> BackupContext::admin() const {
+  return deps.admins.of(ns + "/" + cluster_name, ready_endpoints(deps, ns, cluster_name));
+}
+
 void BackupContext::requeue_in(base::Duration delay) {
   requeue_after = requeue_after == base::Duration::zero() ? delay : std::min(requeue_after, delay);
 }
@@ -90,6 +94,13 @@ std::optional<Finding> wait_for_requested_store(BackupContext& context, const Ba
 aio::Task<base::Result<bool>> write_backup_status(BackupContext& context, Seen& backup, Json status,
                                                   std::optional<Finding> finding) {
   std::string message = "The backup holds the state of the cluster at " + kube::text_at(status, "/time");
+  if (kube::flag_at(status, "/adopted")) {
+    message =
+        "No new backup was taken, because the bucket already has one of this name. It holds the state of the "
+        "cluster with the ID " +
+        kube::text_at(status, "/clusterId") + " at " + kube::text_at(status, "/time") +
+        ". For a new backup, use another name";
+  }
   return write_job_status(context, kube::kKafkaBackupKind, backup, std::move(status), std::move(finding),
                           std::move(message));
 }
@@ -98,7 +109,8 @@ aio::Task<base::Result<bool>> write_job_status(BackupContext& context, kube::Kin
                                                Json status, std::optional<Finding> finding,
                                                std::string completed_message) {
   const std::int64_t generation = kube::read_meta(*resource).generation;
-  Verdict verdict{"True", false, "Completed", std::move(completed_message)};
+  Verdict verdict{"True", false, kube::flag_at(status, "/adopted") ? "Adopted" : "Completed",
+                  std::move(completed_message)};
   if (finding)
     verdict = {"False", finding->severity == Severity::kBlocked, finding->reason, finding->message};
   Json conditions = kube::list_at(status, "/conditions");

@@ -34,6 +34,8 @@ struct BackupContext {
 
   std::string cluster_id() const { return kube::text_at(cluster, "/status/clusterId"); }
   const Json& verify_request() const { return kube::object_at(cluster, "/status/backups/verification"); }
+  // REQUIRES: a broker is ready.
+  std::shared_ptr<TopicAdmin> admin() const;
   void requeue_in(base::Duration delay);
 };
 
@@ -64,7 +66,7 @@ aio::Task<base::Result<>> finalize_backup(BackupContext& context, Seen backup);
 // Deletes the scheduled backups that neither spec.backups.keep nor keepFor covers, and old failed ones.
 aio::Task<base::Result<>> apply_backup_retention(BackupContext& context);
 
-bool needs_restore_reconcile(const Json& restore);
+bool needs_restore_reconcile(const BackupContext& context, const Json& restore);
 aio::Task<base::Result<>> reconcile_topic_restore(BackupContext& context, Seen restore);
 
 // Runs the job that deletes the resource's own backup from the bucket, and reports its progress in the

@@ -14,11 +14,6 @@ bool needs_backup_finalizer(const Json& backup) {
   return kube::text_at(backup, "/spec/deletionPolicy") == "Delete";
 }
 
-bool is_backup_unfinished(const Json& backup) {
-  const std::string state = backup_state(backup);
-  return state == "Pending" || state == "Running";
-}
-
 bool is_generation_observed(const Json& backup) {
   return kube::number_at(backup, "/status/observedGeneration", 0) == kube::read_meta(backup).generation;
 }
@@ -64,6 +59,11 @@ std::vector<const Json*> backups_of(const Store& store, const std::string& ns, c
 
 bool is_scheduled_backup(const Json& backup) { return kube::label_of(backup, kScheduledLabel) == "true"; }
 
+bool is_backup_unfinished(const Json& backup) {
+  const std::string state = backup_state(backup);
+  return state == "Pending" || state == "Running";
+}
+
 bool is_pinned_backup(const Json& backup) { return kube::flag_at(backup, "/spec/pinned"); }
 
 std::string backup_state(const Json& backup) { return kube::text_at(backup, "/status/state", "Pending"); }
@@ -85,7 +85,8 @@ aio::Task<base::Result<PassOutcome>> reconcile_backups(Deps& deps, std::string n
   }
   std::vector<Seen> restores;
   for (const Json* restore : deps.store.restores_of(ns, cluster)) {
-    if (needs_restore_reconcile(*restore)) restores.push_back(std::make_shared<const Json>(*restore));
+    if (needs_restore_reconcile(context, *restore))
+      restores.push_back(std::make_shared<const Json>(*restore));
   }
   base::Result<> result;
   for (Seen& restore : restores) {

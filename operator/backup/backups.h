@@ -22,6 +22,7 @@ inline constexpr const char* kScheduledLabel = "penstock.dev/scheduled";
 std::vector<const Json*> backups_of(const Store& store, const std::string& ns, const std::string& cluster);
 
 bool is_scheduled_backup(const Json& backup);
+bool is_backup_unfinished(const Json& backup);
 bool is_pinned_backup(const Json& backup);
 // Returns status.state, which is Pending until the operator has written it.
 std::string backup_state(const Json& backup);

@@ -5,10 +5,15 @@
 #include <array>
 #include <set>
 
+#include "kafka/restore_configs.h"
+#include "kafka/topic_lifecycle.h"
 #include "operator/backup/backup_context.h"
+#include "operator/backup/backups.h"
+#include "operator/backup/completed_restores.h"
 #include "operator/backup/job.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
+#include "operator/resources/adoption.h"
 #include "operator/resources/restore.h"
 #include "operator/resources/topic_restore.h"
 
@@ -55,6 +60,11 @@ RestoreVerdict fail_restore(const BackupContext& context, Json& status, std::str
 
 RestoreVerdict judge_failed_attempt(BackupContext& context, const JobOutcome& job, Json& status) {
   const bool needs_user = job.reason == "InsufficientDiskSpace" || job.reason == "GroupNotEmpty";
+  if (job.reason == "TopicExists") {
+    return fail_restore(
+        context, status, job.reason,
+        job.message + ", or remove this KafkaRestore if you no longer need it. The topic is unchanged");
+  }
   if (!needs_user && !is_transient_failure(job.reason))
     return fail_restore(context, status, job.reason, job.message);
   if (!has_restore_attempts_left(status)) {
@@ -69,6 +79,65 @@ RestoreVerdict judge_failed_attempt(BackupContext& context, const JobOutcome& jo
   return waiting("Retrying", job.reason + ": " + job.message);
 }
 
+aio::Task<base::Result<TopicStates>> describe_targets(BackupContext& context, const Json& restore) {
+  std::vector<std::string> names;
+  for (const resources::RestoredTopic& topic : resources::restored_topics_of(restore))
+    names.push_back(topic.target);
+  const auto admin = context.admin();
+  CO_TRY_ASSIGN(TopicStates states, co_await admin->describe_topics(std::move(names)));
+  for (const auto& [name, state] : states) {
+    if (!state) co_return base::fail(state.error());
+  }
+  co_return states;
+}
+
+// The name may since have been given to another topic, whose retention hold is not this restore's.
+bool is_restored_by(const Json& restore, const TopicStates& states, const std::string& target) {
+  const auto state = states.find(target);
+  if (state == states.end()) return false;
+  const auto source = state->second->configs.find(std::string(kafka::kRestoreSourceConfig));
+  return source != state->second->configs.end() &&
+         source->second.starts_with(std::string(kafka::lifecycle::kRestoreOwnerPrefix) +
+                                    kube::text_at(restore, "/spec/backup") + "/");
+}
+
+// Returns whether the restore has completed before. Running it again would bring back deleted topics.
+aio::Task<base::Result<bool>> adopt_earlier_result(BackupContext& context, const Json& restore,
+                                                   Json& status) {
+  if (!resources::may_adopt_result(restore)) co_return false;
+  CO_TRY_ASSIGN(const auto time, co_await find_completed_restore(context, restore));
+  if (!time) co_return false;
+  CO_TRY_ASSIGN(const TopicStates states, co_await describe_targets(context, restore));
+  const bool wants_hold = kube::flag_at(restore, "/spec/suspendRetention");
+  Json warnings = Json::array({"Nothing was restored now, because this restore completed at " + *time + "."});
+  for (const auto& [source, target] : resources::restored_topics_of(restore)) {
+    if (!states.contains(target)) {
+      warnings.push_back("The topic " + target + " has been deleted since.");
+    } else if (!is_restored_by(restore, states, target)) {
+      warnings.push_back("The topic " + target + " has been recreated since.");
+    } else if (states.at(target)->configs.contains(std::string(kafka::kRetentionHoldConfig)) != wants_hold) {
+      warnings.push_back("The retention of the topic " + target +
+                         (wants_hold ? " has been resumed since." : " is still suspended."));
+    }
+  }
+  status.update({{"state", "Completed"},
+                 {"adopted", true},
+                 {"recorded", true},
+                 {"completionTime", *time},
+                 {"clusterId", context.cluster_id()},
+                 {"suspendRetention", wants_hold},
+                 {"warnings", std::move(warnings)}});
+  co_return true;
+}
+
+// One commit can add a KafkaBackup together with its KafkaRestore.
+bool is_backup_being_taken(const BackupContext& context, const Json& restore) {
+  const Json& backup = context.deps.store.backups.find(context.ns, kube::text_at(restore, "/spec/backup"));
+  return kube::text_at(restore, "/spec/prefix").empty() && !kube::is_being_deleted(backup) &&
+         kube::text_at(backup, "/spec/clusterRef/name") == context.cluster_name &&
+         is_backup_unfinished(backup);
+}
+
 aio::Task<RestoreVerdict> advance_restore(BackupContext& context, const Json& restore, Json& status) {
   auto request = resources::topic_restore_request(restore);
   if (!request) co_return fail_restore(context, status, "InvalidSpec", request.error().what());
@@ -76,6 +145,16 @@ aio::Task<RestoreVerdict> advance_restore(BackupContext& context, const Json& re
   if (!broker) co_return broker.error();
   if (kube::text_at(status, "/state") != "Running") {
     if (auto finding = wait_for_requested_store(context, *broker)) co_return finding;
+    const auto is_adopted = co_await adopt_earlier_result(context, restore, status);
+    if (!is_adopted) {
+      context.requeue_in(kJobPollInterval);
+      co_return waiting("ClusterNotReady", "Failed to check whether this restore has completed before: " +
+                                               is_adopted.error().what());
+    }
+    if (*is_adopted) co_return std::nullopt;
+    if (is_backup_being_taken(context, restore))
+      co_return waiting("Queued",
+                        "Waiting for KafkaBackup " + kube::text_at(restore, "/spec/backup") + " to finish");
     // The job starts only after this is written, which proves that the resource still exists.
     status.update({{"state", "Running"},
                    {"startTime", kube::rfc3339(context.wall_ms)},
@@ -107,15 +186,14 @@ bool needs_retention_release(const Json& restore) {
          has_restore_attempts_left(kube::object_at(restore, "/status"));
 }
 
-// Leaves out the topics that have been deleted since, and those that another KafkaRestore holds now.
+// Leaves out the topics that have been deleted or replaced since, and those that another KafkaRestore holds
+// now.
 aio::Task<base::Result<std::vector<resources::RestoredTopic>>> find_held_topics(BackupContext& context,
                                                                                 const Json& restore) {
   std::vector<resources::RestoredTopic> topics;
   // A later cluster with the same name has none of them.
   if (kube::text_at(restore, "/status/clusterId") != context.cluster_id()) co_return topics;
-  const auto admin = context.deps.admins.of(context.ns + "/" + context.cluster_name,
-                                            ready_endpoints(context.deps, context.ns, context.cluster_name));
-  CO_TRY_ASSIGN(const ClusterLayout layout, co_await admin->describe_layout());
+  CO_TRY_ASSIGN(const TopicStates states, co_await describe_targets(context, restore));
   std::set<std::string> held_by_others;
   for (const Json* other : context.deps.store.restores_of(context.ns, context.cluster_name)) {
     if (!resources::topic_restore_holds_retention(*other)) continue;
@@ -124,7 +202,7 @@ aio::Task<base::Result<std::vector<resources::RestoredTopic>>> find_held_topics(
   }
   topics = resources::restored_topics_of(restore);
   std::erase_if(topics, [&](const resources::RestoredTopic& topic) {
-    return !layout.topics.contains(topic.target) || held_by_others.contains(topic.target);
+    return !is_restored_by(restore, states, topic.target) || held_by_others.contains(topic.target);
   });
   co_return topics;
 }
@@ -160,11 +238,20 @@ aio::Task<base::Result<RestoreVerdict>> release_restored_topics(BackupContext& c
   co_return RestoreVerdict(waiting("ReleasingRetention", job.message));
 }
 
+// This also covers the restores that an earlier release has completed.
+bool needs_completion_record(const BackupContext& context, const Json& restore, const Json& status) {
+  return kube::text_at(status, "/state") == "Completed" && !kube::flag_at(status, "/recorded") &&
+         resources::may_adopt_result(restore) &&
+         kube::text_at(status, "/clusterId") == context.cluster_id() &&
+         !ready_endpoints(context.deps, context.ns, context.cluster_name).empty();
+}
+
 }  // namespace
 
-bool needs_restore_reconcile(const Json& restore) {
+bool needs_restore_reconcile(const BackupContext& context, const Json& restore) {
   if (kube::is_being_deleted(restore)) return false;
   return resources::is_topic_restore_unfinished(restore) || needs_retention_release(restore) ||
+         needs_completion_record(context, restore, kube::object_at(restore, "/status")) ||
          kube::number_at(restore, "/status/observedGeneration", 0) != kube::read_meta(restore).generation;
 }
 
@@ -175,15 +262,28 @@ aio::Task<base::Result<>> reconcile_topic_restore(BackupContext& context, Seen r
     finding = co_await advance_restore(context, *restore, status);
   } else if (needs_retention_release(*restore)) {
     CO_TRY_ASSIGN(finding, co_await release_restored_topics(context, *restore, status));
-  } else if (kube::is_condition_true(*restore, "Stalled")) {
+  } else if (kube::text_at(kube::find_condition(*restore, "Stalled"), "/status") == "True") {
+    // A failure is final, so it also holds for later generations.
     const Json& ready = kube::find_condition(*restore, "Ready");
     finding = blocked(kube::text_at(ready, "/reason"), kube::text_at(ready, "/message"));
+  } else if (kube::text_at(status, "/state") == "Failed") {
+    finding =
+        blocked(kube::text_at(status, "/job/reason", "Interrupted"), kube::text_at(status, "/job/message"));
+  }
+  base::Result<> recorded;
+  if (needs_completion_record(context, *restore, status)) {
+    recorded = co_await record_completed_restore(context, *restore, kube::text_at(status, "/completionTime"));
+    if (recorded) status["recorded"] = true;
   }
   std::string message = "Restored the topics from backup " + kube::text_at(*restore, "/spec/backup") + ". " +
                         resources::kLocalStateAdvice;
+  if (kube::flag_at(status, "/adopted")) {
+    message = "Nothing was restored now, because a KafkaRestore with this name and spec completed at " +
+              kube::text_at(status, "/completionTime") + ". To restore the topics again, use another name";
+  }
   CO_TRY(co_await write_job_status(context, kube::kKafkaRestoreKind, restore, std::move(status),
                                    std::move(finding), std::move(message)));
-  co_return base::Result<>();
+  co_return recorded;
 }
 
 }  // namespace penstock::reconcile

@@ -2,7 +2,8 @@
 //
 // A broker completes a job at once if the bucket has the name, which makes a retry safe but would pass an
 // older backup off as new. A KafkaBackup therefore becomes Running only after the bucket has proven the name
-// unused, and its job starts only after that state is written.
+// unused, and its job starts only after that state is written. If the name is in use, it adopts that backup
+// and says so.
 #include <algorithm>
 
 #include <fmt/core.h>
@@ -12,6 +13,7 @@
 #include "operator/backup/job.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
+#include "operator/resources/adoption.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -51,6 +53,28 @@ BackupVerdict complete_backup(const BackupContext& context, Json& status, const 
   for (const std::string field : {"sizeBytes", "uploadedBytes", "topics", "partitions", "offsets", "groups"})
     status[field] = kube::number_at(backup, "/" + field, 0);
   return std::nullopt;
+}
+
+// A backup of another Kafka cluster that is newer than this one is not its predecessor's, so two running
+// clusters share the prefix.
+bool may_adopt_backup(const BackupContext& context, const Json& backup, const Json& stored) {
+  if (!resources::may_adopt_result(backup) || is_scheduled_backup(backup) || stored.contains("error"))
+    return false;
+  if (kube::text_at(stored, "/clusterId") == context.cluster_id()) return true;
+  const auto created_ms = kube::parse_rfc3339(kube::text_at(context.cluster, "/metadata/creationTimestamp"));
+  return created_ms && kube::number_at(stored, "/timeMs", INT64_MAX) / 1000 <= *created_ms / 1000;
+}
+
+BackupVerdict adopt_backup(const BackupContext& context, Json& status, const Json& stored) {
+  status["adopted"] = true;
+  status["clusterId"] = kube::text_at(stored, "/clusterId");
+  BackupVerdict verdict = complete_backup(context, status, stored);
+  // An old backup must not hide that a later one has failed.
+  status["completionTime"] = status["time"];
+  status["warnings"] = kube::list_at(stored, "/warnings");
+  status["warnings"].push_back("No new backup was taken. This one is from " + kube::text_at(status, "/time") +
+                               ".");
+  return verdict;
 }
 
 // Each write of the status triggers another request, and the errors of requests vary. The cause is therefore
@@ -99,12 +123,14 @@ aio::Task<BackupVerdict> claim_backup_name(BackupContext& context, const BackupB
   }
   const auto existing = co_await broker.api.find_backup(kube::name_of(backup));
   if (!existing) co_return wait_for_bucket(context, broker, backup, existing.error());
-  if (existing->is_object()) co_return fail_for_name(context, status, *existing);
+  if (existing->is_object() && !may_adopt_backup(context, backup, *existing))
+    co_return fail_for_name(context, status, *existing);
+  status["location"] = broker.location;
+  status["prefix"] = kube::text_at(context.cluster, "/status/objectStorage/prefix");
+  if (existing->is_object()) co_return adopt_backup(context, status, *existing);
   status["state"] = "Running";
   status["startTime"] = kube::rfc3339(context.wall_ms);
   status["clusterId"] = context.cluster_id();
-  status["location"] = broker.location;
-  status["prefix"] = kube::text_at(context.cluster, "/status/objectStorage/prefix");
   context.requeue_in(kJobPollInterval);
   co_return waiting("Running", "Starting the backup");
 }

@@ -74,7 +74,14 @@ Verdict judge_mirror(const mirror::MirrorState& state) {
     return {"False", !may_pass, first.reason, first.message};
   }
   const std::string phase(state.phase());
-  if (phase == mirror::kMirroring) return {"True", false, phase, "All topics follow the source"};
+  if (phase == mirror::kMirroring) {
+    const auto others =
+        std::ranges::count_if(state.topics, [](const auto& topic) { return !topic.second.is_following(); });
+    if (others == 0) return {"True", false, phase, "All topics follow the source"};
+    return {"True", false, phase,
+            fmt::format("{} of {} topics follow the source. The others are promoted or excluded",
+                        std::ssize(state.topics) - others, state.topics.size())};
+  }
   if (phase == mirror::kPaused) return {"True", false, phase, "No topic is being copied"};
   if (phase == mirror::kPromoted)
     return {"True", false, phase,

@@ -100,7 +100,9 @@ class MirrorPass {
     }
     CO_TRY_ASSIGN(const Verdict verdict, co_await observe(mirror::spec_revision(text)));
     if (source || (!spec->promote.empty() && verdict.reason != "InvalidSpec")) co_return verdict;
-    co_return Verdict{"False", true, "InvalidSource", "spec.source: " + source.error().what()};
+    // A KafkaUser or a secret store may be about to create the Secret.
+    co_return Verdict{"False", source.error().code() != base::Errc::kNotFound, "InvalidSource",
+                      "spec.source: " + source.error().what()};
   }
 
   aio::Task<base::Result<Verdict>> observe(std::string revision) {

@@ -21,8 +21,12 @@ base::Result<mirror::Spec> mirror_spec_of(Json resource) {
     TRY_ASSIGN(const double bytes, parse_size_bytes(rate.get<std::string>()));
     fields["bytesPerSecond"] = static_cast<std::int64_t>(std::min(bytes, 1e15));
   }
-  fields["managedBy"] = "KafkaMirror " + kube::read_meta(resource).key();
+  fields["managedBy"] = mirror_manager(kube::namespace_of(resource), kube::name_of(resource));
   return mirror::parse_spec(fields.dump());
+}
+
+std::string mirror_manager(const std::string& ns, const std::string& name) {
+  return "KafkaMirror " + ns + "/" + name;
 }
 
 }  // namespace penstock::resources

@@ -214,6 +214,11 @@ aio::Task<> look_at_brokers(ClusterContext& context, Result<PassOutcome>& outcom
 aio::Task<Result<PassOutcome>> pass_over_topic(Deps& deps, std::string key, Json live, std::int64_t wall_ms) {
   TopicContext context{.deps = deps, .object = std::make_shared<Json>(std::move(live)), .wall_ms = wall_ms};
   auto outcome = co_await run_steps(topic_pipeline(), context);
+  if (context.state && !owns_topic(context)) context.state.reset();
+  if (outcome) {
+    if (const auto applied = co_await apply_deletion_protection(context); !applied)
+      outcome = base::fail(applied.error());
+  }
   if (context.is_gone) co_return outcome;
   const Json status = topic_status(context);
   co_await tell_of_pass(deps, *context.object, context.findings, status, wall_ms);

@@ -9,6 +9,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "kafka/own_topic_configs.h"
 #include "operator/controller/dependent.h"
 #include "operator/controller/logger.h"
 #include "operator/resources/changes.h"
@@ -118,6 +119,20 @@ aio::Task<base::Result<bool>> announce_configs(TopicContext& context, Configs ow
                 co_await is_still_there(context.deps, kube::kKafkaTopicKind, *context.object));
   context.is_gone = !is_wanted;
   co_return is_wanted;
+}
+
+aio::Task<base::Result<>> apply_deletion_protection(TopicContext& context) {
+  if (!context.state || context.own_configs || context.is_gone ||
+      !kafka::is_deletion_protected(context.topic.config) ||
+      kafka::is_deletion_protected(context.state->configs))
+    co_return base::Result<>();
+  const Configs protection = {{kafka::kDeletionProtectionConfig, "true"}};
+  CO_TRY_ASSIGN(const bool is_wanted,
+                co_await announce_configs(
+                    context, resources::own_configs(*context.object, context.state->configs), protection));
+  if (!is_wanted) co_return base::Result<>();
+  co_return co_await context.admin->alter_configs(context.topic_name,
+                                                  ConfigChanges(protection.begin(), protection.end()));
 }
 
 StepResult reconcile_topic_config(TopicContext& context) {

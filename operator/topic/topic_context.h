@@ -26,6 +26,7 @@ struct TopicContext {
   bool is_gone = false;
   std::string mirror{};  // This names the mirror that owns the topic, if one does.
   bool is_cluster_reachable = false;
+  bool is_within_limits = false;    // The namespace has limits, and this reconcile has checked them.
   bool is_min_isr_unknown = false;  // A default took its place in this pass.
   // Partitions that are to have another number of replicas, when there are any.
   struct Reassignment {
@@ -83,6 +84,12 @@ StepResult create_topic(TopicContext& context);
 StepResult reconcile_topic_config(TopicContext& context);
 StepResult reconcile_partitions(TopicContext& context);
 StepResult reconcile_replication(TopicContext& context);
+
+// Returns false if the namespace's limits have yet to admit the topic. The resource must then neither record
+// nor change it.
+bool owns_topic(const TopicContext& context);
+// Turns deletion protection on if the reconcile has stopped before it applied the configs.
+aio::Task<base::Result<>> apply_deletion_protection(TopicContext& context);
 
 // The status that the pass arrived at.
 Json topic_status(const TopicContext& context);

@@ -5,7 +5,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "operator/kube/object/conditions.h"
 #include "operator/resources/namespace_limits.h"
 #include "operator/topic/topic_context.h"
 
@@ -14,7 +13,10 @@ namespace {
 
 // No event tells a refused topic that another one has been deleted.
 constexpr auto kPartitionLimitRetry = base::seconds(20);
-constexpr const char* kAdoptionRefused = "The existing topic is not adopted";
+
+bool has_recorded_topic(const TopicContext& context) {
+  return !kube::text_at(*context.object, "/status/topicId").empty();
+}
 
 std::int64_t partitions_of_other_topics(Store& store, const resources::KafkaTopic& topic) {
   const std::string prefix = topic.meta.ns + "/";
@@ -41,14 +43,11 @@ base::Result<> reserve_partitions(TopicContext& context, const Json& cluster,
   if (!context.state && !topic.partitions)
     topic.partitions = kube::int_at(cluster, "/spec/topicDefaults/partitions").value_or(1);
   const std::int32_t wanted = std::max(live, topic.partitions.value_or(live));
-  store.granted_partitions[topic.meta.key()] = live;
-  // The status records a topic even if its adoption is refused.
-  const bool is_admitted = !kube::text_at(*context.object, "/status/topicId").empty() &&
-                           !kube::text_at(kube::find_condition(*context.object, "Ready"), "/message")
-                                .starts_with(kAdoptionRefused);
+  const bool is_admitted = has_recorded_topic(context);
+  store.granted_partitions[topic.meta.key()] = is_admitted ? live : 0;
   if (context.state && !is_admitted) {
     const auto fits = limits.check_partitions(partitions_of_other_topics(store, topic), wanted);
-    if (!fits) return base::fail(fits.error().context(kAdoptionRefused));
+    if (!fits) return base::fail(fits.error().context("The existing topic is not adopted"));
   } else if (wanted > live) {
     TRY(limits.check_partitions(partitions_of_other_topics(store, topic), wanted));
   }
@@ -69,10 +68,18 @@ StepResult check_topic_limits(TopicContext& context) {
   if (limits.is_empty()) co_return StepOutcome::go_on();
   base::Result<> allowed = limits.check_topic(topic, replicas_of(context));
   if (allowed && limits.partitions_max()) allowed = reserve_partitions(context, cluster, limits);
+  context.is_within_limits = allowed.has_value();
   if (allowed) co_return StepOutcome::go_on();
   co_return StepOutcome::stop()
       .again_in(kPartitionLimitRetry)
       .with(blocked("LimitExceeded", allowed.error().what()));
+}
+
+bool owns_topic(const TopicContext& context) {
+  if (context.is_within_limits || has_recorded_topic(context)) return true;
+  const resources::ClusterRef& name = context.topic.cluster;
+  const Json& cluster = context.deps.store.clusters.find(name.ns, name.name);
+  return cluster.is_object() && resources::NamespaceLimits(cluster, context.topic.meta.ns).is_empty();
 }
 
 }  // namespace penstock::reconcile

@@ -7,7 +7,7 @@ sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from backup_cluster import WAIT_SECONDS, BackupTest, admin, ck, numbered, results  # noqa: E402
 from kafka_wire import batch  # noqa: E402
 from odd_client import ERRORS  # noqa: E402
-from penstock import wait_until  # noqa: E402
+from penstock import kcat, wait_until  # noqa: E402
 
 RESTORE_CLIENT = "broker-1-penstock-backup-restore"
 
@@ -48,11 +48,26 @@ class TopicRestoreTest(BackupTest):
         self.assertEqual(site.try_job("RestoreTopics", "nightly", **request, suspendRetention=True).get("reason"), "TopicExists")
         self.assertIn("are empty", site.job("RestoreTopics", "nightly", topics="orders:early", untilMs=1500)["warnings"][0])
 
+    def test_only_an_empty_topic_gets_the_partition_count_of_the_backup(self):
+        site = self.site("source")
+        site.create("orders", 2)
+        site.write("orders", numbered(3))
+        site.job("Create", "nightly")
+        for name, partitions in (("narrow", 1), ("wide", 5), ("used", 5)):
+            site.create(name, partitions, {"max.message.bytes": "2000000"})
+        kcat(site.broker, "-P", "-t", "used", "-p", "4", input_text="kept")
+        self.assertEqual(site.try_job("RestoreTopics", "nightly", topics="orders:used").get("reason"), "TopicExists")
+        site.job("RestoreTopics", "nightly", topics="orders:narrow,orders:wide")
+        topics = site.admin.list_topics(timeout=WAIT_SECONDS).topics
+        self.assertEqual([len(topics[name].partitions) for name in ("narrow", "wide", "used")], [2, 2, 5])
+        for name in ("narrow", "wide"):
+            self.assertEqual((site.read(name), site.configs(name)), (site.read("orders"), {"max.message.bytes": "2000000"}))
+
     def test_a_mistake_changes_nothing(self):
         site = self.site("source")
         site.create("orders")
         site.create("old", configs={"retention.ms": "3600000"})
-        site.create("wide", 3)
+        site.create("wide", 3, {"penstock.deletion.protection": "true"})
         site.write("orders", numbered(3))
         self.write_at(site, "old", [1000])
         site.commit("billing", "orders", 1)
@@ -69,7 +84,7 @@ class TopicRestoreTest(BackupTest):
                                 ({"topics": "old:copy", "untilMs": 2000}, "Rejected")):
             self.assertEqual(site.try_job("RestoreTopics", "nightly", **request).get("reason"), reason, request)
         self.assertEqual(set(site.admin.list_topics(timeout=WAIT_SECONDS).topics) - {"__consumer_offsets"}, {"orders", "old", "wide"})
-        self.assertEqual((site.configs("orders"), site.configs("wide")), ({}, {}))
+        self.assertEqual((site.configs("orders"), site.configs("wide")), ({}, {"penstock.deletion.protection": "true"}))
 
     def test_a_topic_is_read_only_until_its_interrupted_restore_has_completed(self):
         site = self.site("source")

@@ -54,7 +54,7 @@ class BackupTest(BackupResources):
     def test_a_deleted_cluster_is_restored_from_its_scheduled_backup(self) -> None:
         self.wait_for(CLUSTER, "ObjectStorageReady", "Accessible")
         # The name can be used again only if the policy Delete has removed the first backup.
-        for policy, reason in (("Delete", "Completed"), ("Retain", "Completed"), ("Retain", "NameInUse")):
+        for policy, reason in (("Delete", "Completed"), ("Retain", "Completed"), ("Retain", "Adopted")):
             self.apply_backup("manual", policy)
             self.wait_for(RESOURCES + "/kafkabackups/manual", "Ready", reason)
             self.remove_backup()

@@ -136,7 +136,7 @@ TEST(Backups, StayInTheBucketIfTheirNamespaceDeletesThemBeforeTheCluster) {
   EXPECT_EQ(world.stored_names(), Names{"a"});
 }
 
-TEST(Backups, NeitherAdoptNorDeleteAnOlderBackupWithTheirName) {
+TEST(Backups, AdoptButNeverDeleteAnOlderBackupWithTheirName) {
   // The older one has completed, or is still running.
   for (const bool is_running : {false, true}) {
     BackupWorld world;
@@ -148,12 +148,29 @@ TEST(Backups, NeitherAdoptNorDeleteAnOlderBackupWithTheirName) {
     world.settle();
     world.bucket.holds_jobs = false;
     world.settle();
-    EXPECT_EQ(reason_of_backup(world, "again"), "NameInUse");
+    EXPECT_EQ(reason_of_backup(world, "again"), "Adopted");
     world.delete_backup("again");
     world.settle();
     EXPECT_TRUE(world.backup("again").is_null());
     EXPECT_EQ(world.stored_names(), Names{"again"});
   }
+}
+
+TEST(Backups, AdoptNothingThatIsUnreadableOrFromAnotherRunningClusterOrOnRequest) {
+  BackupWorld world;
+  world.add_backup("own");
+  world.settle();
+  auto& stored = world.bucket.stores[kOwnLocation];
+  stored["unreadable"] = stored["foreign"] = stored["wanted-new"] = stored.at("own");
+  stored["unreadable"]["error"] = "the manifest is corrupt";
+  stored["foreign"]["clusterId"] = "other";
+  for (const char* name : {"unreadable", "foreign", "wanted-new"}) world.add_backup(name);
+  Json wanted_new = world.backup("wanted-new");
+  wanted_new["metadata"]["annotations"]["penstock.dev/adopt"] = "false";
+  world.kube.put(kube::kKafkaBackupKind, wanted_new);
+  world.settle();
+  for (const char* name : {"unreadable", "foreign", "wanted-new"})
+    EXPECT_EQ(reason_of_backup(world, name), "NameInUse") << name;
 }
 
 TEST(Backups, AreDeletedFromTheBucketOnlyOnRequestAndByTheirId) {

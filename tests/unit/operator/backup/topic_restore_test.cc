@@ -80,6 +80,7 @@ TEST_F(TopicRestore, ResumesAfterItsBrokerRestarts) {
 TEST_F(TopicRestore, CompletesWhicheverWriteTheOperatorDiesAt) {
   for (int write = 1; write <= 4; ++write) {
     for (const bool is_done : {false, true}) {
+      world.admin.defaults.erase("penstock.completed.restores");
       world.kube.put(kube::kKafkaRestoreKind, manifest("{}"));
       world.kube.fail_after_writes(write, is_done);
       world.settle();
@@ -90,6 +91,31 @@ TEST_F(TopicRestore, CompletesWhicheverWriteTheOperatorDiesAt) {
       world.kube.erase(kube::kKafkaRestoreKind, "kafka", "orders");
     }
   }
+}
+
+TEST_F(TopicRestore, RunsAgainOnlyWithTheAnnotationEvenIfAnEarlierReleaseCompletedIt) {
+  apply();
+  Json earlier = restore();
+  earlier["status"].erase("recorded");
+  world.kube.put(kube::kKafkaRestoreKind, earlier);
+  Json full;
+  for (int i = 0; i < 500; ++i) full[std::to_string(i)] = "2025-01-01T00:00:00Z";
+  world.admin.defaults["penstock.completed.restores"] = full.dump();
+  world.settle();
+  EXPECT_EQ(Json::parse(world.admin.defaults["penstock.completed.restores"]).size(), 500U);
+  world.kube.erase(kube::kKafkaRestoreKind, "kafka", "orders");
+  apply();
+  EXPECT_EQ(reason(), "Adopted");
+  EXPECT_TRUE(restore()["status"]["warnings"].dump().contains("orders has been deleted"));
+  EXPECT_EQ(world.bucket.requests.size(), 1U);
+
+  world.kube.erase(kube::kKafkaRestoreKind, "kafka", "orders");
+  Json again = manifest("{}");
+  again["metadata"]["annotations"]["penstock.dev/adopt"] = "false";
+  world.kube.put(kube::kKafkaRestoreKind, again);
+  world.settle();
+  EXPECT_EQ(reason(), "Completed");
+  EXPECT_EQ(world.bucket.requests.size(), 2U);
 }
 
 TEST_F(TopicRestore, TakesAnIdleBroker) {
@@ -130,12 +156,18 @@ TEST_F(TopicRestore, KeepsItsBackupFromExpiring) {
 
 TEST_F(TopicRestore, ReleasesRetentionOfItsTopicsOnRequest) {
   apply(
-      R"({"topics":[{"name":"orders","as":"copy"},{"name":"deleted"},{"name":"again"}],"suspendRetention":true})");
+      R"({"topics":[{"name":"orders","as":"copy"},{"name":"deleted"},{"name":"again"},{"name":"other"}],"suspendRetention":true})");
   Json later = manifest(R"({"topics":[{"name":"again"}],"suspendRetention":true})");
   later["metadata"]["name"] = "later";
   world.kube.put(kube::kKafkaRestoreKind, later);
-  for (const char* name : {"copy", "again"})
-    world.admin.topics[name] = {.id = name, .partitions = 1, .replication_factor = 3, .configs = {}};
+  for (const char* name : {"copy", "again", "other"})
+    world.admin.topics[name] = {
+        .id = name,
+        .partitions = 1,
+        .replication_factor = 3,
+        .configs = {{"penstock.restore.source", "restore/nightly/id/orders/all/completed/held"}}};
+  world.admin.topics["other"].configs["penstock.restore.source"] =
+      "restore/weekly/id/nightly/all/completed/held";
   EXPECT_EQ(world.bucket.requests.at(0)["suspendRetention"], "true");
   EXPECT_EQ(world.bucket.released, Names());
   world.edit(kube::kKafkaRestoreKind, "orders", R"({"suspendRetention":false})");

@@ -225,6 +225,40 @@ TEST(Namespaces, ATighterLimitIsNamedAndLeavesTheTopicAsItIs) {
   }
 }
 
+TEST(Namespaces, NeitherAdoptNorDeleteATopicPastTheirLimitAfterAnotherRefusal) {
+  World world;
+  world.add_cluster(kCluster);
+  set_limits(world, R"({"partitions":10})");
+  world.admin.topics["shop.a"] = {.id = "id", .partitions = 50, .replication_factor = 1, .configs = {}};
+  put(world, "shop", "a", "shop.a", {{"deletionPolicy", "Delete"}});
+  set_limits(world, R"({"minReplicationFactor":3,"partitions":10})");
+  set_limits(world, R"({"partitions":10})");
+  EXPECT_EQ(ready(world, "shop", "a")["reason"], "LimitExceeded");
+  world.kube.erase(kube::kKafkaTopicKind, "shop", "a");
+  world.settle();
+  world.now_ms += 7'200'000;
+  world.settle();
+  EXPECT_TRUE(world.admin.topics.contains("shop.a"));
+}
+
+TEST(DeletionProtection, AppliesWhileTheRestOfTheSpecCannot) {
+  World world;
+  world.add_cluster(kCluster);
+  world.settle();
+  world.admin.topics["restoring"] = {
+      .id = "a", .partitions = 1, .replication_factor = 1, .configs = {{"penstock.read.only", "restore/a"}}};
+  world.admin.topics["invalid"] = {.id = "b", .partitions = 1, .replication_factor = 1, .configs = {}};
+  world.admin.refuse_config = "retension.ms";
+  put(world, "kafka", "restoring", "restoring", {{"deletionProtection", true}});
+  put(world, "kafka", "invalid", "invalid",
+      {{"deletionProtection", true}, {"config", {{"retension.ms", 1}}}});
+  world.settle();
+  for (const char* name : {"restoring", "invalid"}) {
+    EXPECT_EQ(ready(world, "kafka", name)["status"], "False");
+    EXPECT_EQ(world.admin.topics[name].configs["penstock.deletion.protection"], "true");
+  }
+}
+
 TEST(DeletionProtection, OutlastsTheResourceAndItsDeletionPolicy) {
   World world;
   world.add_cluster(kCluster);

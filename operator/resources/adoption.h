@@ -1,0 +1,18 @@
+// A recreated KafkaBackup or KafkaRestore adopts the result of its predecessor, because tools that apply Git
+// recreate resources without meaning to repeat their work.
+//
+// Threads: It has a constant and a pure function.
+#pragma once
+
+#include "operator/kube/object/object.h"
+
+namespace penstock::resources {
+
+// With the value "false", the resource does its work or fails.
+inline constexpr const char* kAdoptAnnotation = "penstock.dev/adopt";
+
+inline bool may_adopt_result(const kube::Json& resource) {
+  return kube::annotation_of(resource, kAdoptAnnotation) != "false";
+}
+
+}  // namespace penstock::resources

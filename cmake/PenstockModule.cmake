@@ -115,6 +115,14 @@ function(penstock_precompile path)
   target_precompile_headers(${target} PRIVATE ${ARGN})
 endfunction()
 
+# Speeds up a test of the operator, which spends much of its time copying JSON.
+function(penstock_link_fast_json target)
+  if(NOT PENSTOCK_SANITIZE)
+    target_link_options(${target} PRIVATE "SHELL:-Wl,--whole-archive $<TARGET_FILE:fast_json> -Wl,--no-whole-archive")
+    target_link_libraries(${target} PRIVATE PkgConfig::JEMALLOC fast_json)
+  endif()
+endfunction()
+
 # The unit tests of a module: one binary from tests/unit/<path>/*_test.cc, and its ctest entries. They use the module's
 # precompiled headers, and are compiled without optimisation, which takes half the time; the module itself is as it ships.
 # It comes first for the linker, so that of a function that both have, as those of templates, the quick one is taken.
@@ -138,10 +146,8 @@ function(penstock_unit_tests path)
     target_link_libraries(${target} PRIVATE ${dep_target})
   endforeach()
   target_link_libraries(${target} PRIVATE GTest::gtest GTest::gtest_main)
-  if(path MATCHES "^operator/" AND NOT PENSTOCK_SANITIZE)
-    target_link_libraries(${target} PRIVATE PkgConfig::JEMALLOC)  # These tests spend much of their time copying JSON.
-    target_link_options(${target} PRIVATE "SHELL:-Wl,--whole-archive $<TARGET_FILE:fast_json> -Wl,--no-whole-archive")
-    target_link_libraries(${target} PRIVATE fast_json)
+  if(path MATCHES "^operator/")
+    penstock_link_fast_json(${target})
   endif()
   target_compile_options(${target} PRIVATE "SHELL:-Xclang -fno-pch-timestamp" -Wno-global-constructors)
   penstock_optimize(${target} test)

@@ -16,7 +16,7 @@ if(PENSTOCK_TESTS)
                   RESULT_VARIABLE PENSTOCK_LACKS_NETWORK_NAMESPACES)
 endif()
 # penstock_python_tests() adds each file that uses LocalClusterTest or use_default_ports(). They all mostly wait.
-set(PENSTOCK_TESTS_ON_9092 "^integration\\.quickstart\\." "^troubles\\.")
+set(PENSTOCK_TESTS_ON_9092 "^integration\\.quickstart\\." "^histories\\.replay$" "^troubles\\.")
 # These mostly wait for timers, and assert nothing about throughput or latency.
 set(PENSTOCK_TESTS_THAT_WAIT
     "^integration\\.(console|kube|metrics|releases)\\."
@@ -26,7 +26,7 @@ set(PENSTOCK_TESTS_THAT_WAIT
     "^integration\\.(environment|local|tiered)\\." "^troubles\\." "^faults\\.outages\\.")
 # These only compute, so they pass at any speed. They run at a low priority, in three queues: the linters, and two for the rest.
 set(PENSTOCK_TESTS_IN_BACKGROUND
-    "^checks\\.(format|lint)$" "^sim\\." "^unit\\.operator/(cluster|topic|user)$" "^unit\\.broker/raft$")
+    "^checks\\.(format|lint)$" "^sim\\." "^histories\\.model" "^unit\\.operator/(cluster|topic|user)$" "^unit\\.broker/raft$")
 set(PENSTOCK_TESTS_THAT_ARE_LONG
     "^integration\\.(apps|format|mixed|quickstart|quorum|transactions)\\." "^integration\\.client\\..*tools_test$"
     "^integration\\.docs\\.commands_test$" "^faults\\." "^troubles\\.")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Each bug that tests/sim/drill plants can be planted: its patch applies to the source as it is."""
+"""Each bug that tests/*/drill plants can be planted: its patch applies to the source as it is."""
 import argparse
 import pathlib
 import subprocess
@@ -10,7 +10,7 @@ def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--source", default=pathlib.Path(__file__).resolve().parents[2], type=pathlib.Path)
     source = parser.parse_args().source
-    patches = sorted((source / "tests/sim/drill").glob("*.patch"))
+    patches = sorted(source.glob("tests/*/drill/*.patch"))
     wrong = 0
     for patch in patches:
         tried = subprocess.run(["git", "apply", "--check", str(patch)], cwd=source, capture_output=True, text=True)

@@ -21,6 +21,7 @@ class LocalClusterTest(unittest.TestCase):
     """manifests/quickstart.yaml in a home of its own; `self.manifests` is kept applied."""
     maxDiff = None
     changes = ()  # What is first applied differs from the manifest by these: (text, other text).
+    starts_empty = False  # If this is set, no manifest is applied.
     bootstrap = "localhost:9092"  # So that it can stand for a broker where one is asked.
 
     operator_options = ("--guard-new-clusters=false",)  # As the quickstart has it.
@@ -36,12 +37,14 @@ class LocalClusterTest(unittest.TestCase):
         for path, text in ((self.cluster_file, self.cluster_text), (self.topic_file, self.topic_text)):
             for old, new in self.changes:
                 text = text.replace(old, new)
-            path.write_text(text)
+            if not self.starts_empty:
+                path.write_text(text)
         self.processes = {}
         self.addCleanup(self.stop)
         self.start_local()
         self.start_operator()
-        self.wait_ready()
+        if not self.starts_empty:
+            self.wait_ready()
 
     def start(self, name, *arguments):
         with open(self.home / f"{name}.log", "ab") as log:

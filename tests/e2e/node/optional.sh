@@ -6,7 +6,7 @@
 #   kube-router                               Enforces NetworkPolicies on node1. Stopping it removes its rules.
 # shellcheck shell=bash disable=SC2154,SC2034
 optional_parts=(kustomize-controller source-controller kube-router)
-flux=1.9.0 kube_router=2.1.0
+flux=1.9.0 kube_router=2.1.0 helm4=4.2.0
 artifact_address=127.0.0.1:9790
 declare -A health_ports=([source-controller]=9791 [kustomize-controller]=9792)
 
@@ -34,6 +34,14 @@ build_in_module() {
   mkdir -p "$home/src/$1"
   "$1_module" >"$home/src/$1/go.mod"
   CGO_ENABLED=0 go -C "$home/src/$1" build -mod=mod -gcflags='all=-N -l -dwarf=false' -ldflags '-s -w' -o "$bin/" "$2"
+}
+
+build_helm4() {
+  [ ! -x "$bin/helm4" ] || return 0
+  if ! { command -v micromamba >/dev/null && micromamba create -q -y -p "$home/helm4" -c conda-forge "kubernetes-helm=$helm4"; }; then
+    CGO_ENABLED=0 GOBIN=$home/helm4/bin go install -ldflags '-s -w' "helm.sh/helm/v4/cmd/helm@v$helm4"
+  fi
+  ln -sf "$home/helm4/bin/helm" "$bin/helm4"
 }
 
 build_optional() {

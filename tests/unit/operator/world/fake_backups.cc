@@ -22,7 +22,9 @@ FakeBackups::Json FakeBackups::describe_store(const std::string& location) const
 void FakeBackups::end_job(Job& job) {
   const std::string name = job.json["backup"];
   auto& own = stores[job.bucket + job.prefix];
-  std::string failure = job_failure;
+  const std::optional<std::string> outcome = do_work ? do_work(job.json) : job_failure;
+  if (!outcome) return;
+  std::string failure = *outcome;
   if (failure.empty() && job.json["action"] == "Create") {
     const Json cluster = kube_.all(kube::kKafkaClusterKind).at(0);
     const Json backup = {
@@ -51,11 +53,20 @@ void FakeBackups::end_job(Job& job) {
     job.json.update({{"reason", failure}, {"message", "the job for " + name + " failed"}});
 }
 
+void FakeBackups::advance_jobs() {
+  for (const Json& pod : kube_.view(kube::kPodKind)) {
+    for (Job& job : jobs_) {
+      if (job.pod_uid == kube::uid_of(pod) && job.json["state"] == "Running") end_job(job);
+    }
+  }
+}
+
 AdminResponse FakeBackups::start_job(Job job) {
   for (const Job& other : jobs_) {
     if (other.pod_uid != job.pod_uid || other.json["state"] != "Running") continue;
-    const bool is_same =
-        other.json["action"] == job.json["action"] && other.json["backup"] == job.json.value("backup", "");
+    const bool is_same = other.json["action"] == job.json["action"] &&
+                         other.json["backup"] == job.json.value("backup", "") &&
+                         other.json.value("topics", "") == job.json.value("topics", "");
     return is_same ? respond(202, other.json) : respond(409, {{"error", "another job is running"}});
   }
   requests.push_back(job.json);

@@ -5,7 +5,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -26,6 +28,12 @@ class FakeBackups {
   AdminResponse serve(const std::string& host, const std::string& method, const std::string& target,
                       const std::string& body);
 
+  // Lets the jobs of all existing pods run without a request.
+  void advance_jobs();
+
+  // This does a job's work. It returns the reason of a failure, an empty string for success, or nothing while
+  // the job is still running.
+  std::function<std::optional<std::string>(const Json& job)> do_work;
   // The backups are stored by location and name.
   std::map<std::string, std::map<std::string, Json>> stores;
   std::map<std::string, std::string> faults;  // Every access to these locations fails.

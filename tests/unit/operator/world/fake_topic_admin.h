@@ -12,6 +12,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
+#include "kafka/mirror/state.h"
 #include "operator/admin/topic_admin.h"
 #include "operator/resources/desired.h"
 #include "tests/support/fake_kube.h"
@@ -38,8 +39,10 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
     return std::shared_ptr<TopicAdmin>(std::shared_ptr<void>(), this);
   }
   void forget(const std::string& cluster_key) override { forgotten = cluster_key; }
-  aio::Task<base::Result<>> describe_mirrors(mirror::MirrorStates& /*into*/) override {
-    co_return base::fail(base::Errc::kUnsupported, "this fake has no mirrors");
+  aio::Task<base::Result<>> describe_mirrors(mirror::MirrorStates& into) override {
+    CO_TRY(check_answers());
+    into = mirrors;
+    co_return base::Result<>();
   }
   kafka::AccessAdmin& access() override { return users; }
 
@@ -335,6 +338,7 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
   std::map<std::int32_t, std::int64_t> usable_bytes_max;  // Files that await deletion have this effect.
   bool denies_log_dirs = false;
   Configs defaults;
+  mirror::MirrorStates mirrors;
   std::function<base::Result<>()> before_describe_defaults;
   bool rejects_defaults = false;
   std::string refuse_config;
@@ -406,7 +410,7 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
   // The layout of partitions that a test or a call has only counted.
   void fill(TopicState& state) const {
     const std::vector<std::int32_t> ids = brokers();
-    while (static_cast<int>(state.layout.size()) < state.partitions) {
+    while (!ids.empty() && static_cast<int>(state.layout.size()) < state.partitions) {
       PartitionState one;
       for (int i = 0; i < state.replication_factor; ++i) {
         one.replicas.push_back(ids[(state.layout.size() + static_cast<std::size_t>(i)) % ids.size()]);

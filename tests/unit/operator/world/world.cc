@@ -1,6 +1,7 @@
 #include "tests/unit/operator/world/world.h"
 
-#include "operator/backup/backups.h"
+#include "operator/api/kinds.h"
+#include "operator/server/controllers.h"
 
 namespace penstock::testing {
 
@@ -63,12 +64,14 @@ bool is_watched(kube::Kind kind, const Json& object) {
          kube::label_of(object, resources::kManagedByLabel) == resources::kManagedByValue;
 }
 
-aio::Task<> run_user(Deps& deps, kube::ObjectMeta meta, std::int64_t now_ms, bool& is_ok) {
-  is_ok = (co_await reconcile_user(deps, meta.ns, meta.name, now_ms)).has_value();
-}
-
-aio::Task<> run_backups(Deps& deps, std::string ns, std::string cluster, std::int64_t now_ms, bool& is_ok) {
-  is_ok = (co_await reconcile_backups(deps, ns, cluster, now_ms)).has_value();
+aio::Task<> run_dependent(Deps& deps, Json object, std::int64_t now_ms, bool& is_ok) {
+  const server::ControllerRow& own =
+      server::controller_row(api::find_kind(kube::text_at(object, "/kind"))->kind);
+  const server::ControllerRow& row = server::controller_row(own.shares_controller_of.value_or(own.kind));
+  const bool is_by_cluster = row.trigger == server::ControllerRow::Trigger::kCluster;
+  const std::string name =
+      is_by_cluster ? kube::text_at(object, "/spec/clusterRef/name") : kube::name_of(object);
+  is_ok = (co_await row.spec.reconcile(deps, kube::namespace_of(object), name, now_ms)).has_value();
 }
 
 }  // namespace
@@ -87,10 +90,9 @@ int World::pass() {
   int failures = 0;
   for (const Json& one : kube.all(kube::kKafkaClusterKind)) failures += !run(one, true);
   refresh();
-  for (const Json& one : kube.all(kube::kKafkaTopicKind)) failures += !run(one, false);
-  for (const Json& one : kube.all(kube::kKafkaUserKind)) failures += !run(one, false);
-  for (const Json& one : kube.all(kube::kKafkaBackupKind)) failures += !run(one, false);
-  for (const Json& one : kube.all(kube::kKafkaRestoreKind)) failures += !run(one, false);
+  for (const api::ResourceKind& row : api::dependent_kinds()) {
+    for (const Json& one : kube.all(row.kind)) failures += !run(one, false);
+  }
   return failures;
 }
 
@@ -184,16 +186,10 @@ bool World::run(const Json& object, bool is_cluster) {
   bool is_ok = false;
   aio::Gate gate;
   const kube::ObjectMeta meta = kube::read_meta(object);
-  const bool is_user = kube::text_at(object, "/kind") == kube::kKafkaUserKind.kind;
-  if (kube::text_at(object, "/kind") == kube::kKafkaBackupKind.kind ||
-      kube::text_at(object, "/kind") == kube::kKafkaRestoreKind.kind) {
-    aio::spawn(gate, "pass",
-               run_backups(deps, meta.ns, kube::text_at(object, "/spec/clusterRef/name"), now_ms, is_ok));
-  } else {
-    aio::spawn(
-        gate, "pass",
-        is_user ? run_user(deps, meta, now_ms, is_ok) : run_one(deps, meta, is_cluster, now_ms, is_ok));
-  }
+  const bool is_topic = kube::text_at(object, "/kind") == kube::kKafkaTopicKind.kind;
+  aio::spawn(gate, "pass",
+             is_cluster || is_topic ? run_one(deps, meta, is_cluster, now_ms, is_ok)
+                                    : run_dependent(deps, object, now_ms, is_ok));
   EXPECT_EQ(gate.count(), 0u);
   return is_ok;
 }

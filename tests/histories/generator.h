@@ -1,0 +1,12 @@
+// Generates a history from a seed. It uses few names, so that the resources meet each other often.
+#pragma once
+
+#include <cstdint>
+
+#include "tests/histories/history.h"
+
+namespace penstock::histories {
+
+void run_generated(History& history, std::uint64_t seed);
+
+}  // namespace penstock::histories

@@ -148,9 +148,6 @@ spec:
                 type: string
                 format: date-time
                 description: Time of the consistent cut. The backup holds the state of the cluster at this time.
-              adopted:
-                type: boolean
-                description: Whether the bucket already had this backup when the resource was created. If so, deletionPolicy does not delete it.
               backupId:
                 type: string
                 description: ID of the backup in the bucket.

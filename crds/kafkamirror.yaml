@@ -234,6 +234,12 @@ spec:
                 type: string
                 format: date-time
                 description: Time at which the source last responded.
+              warnings:
+                type: array
+                description: What the mirror does not copy although it is Ready, such as the offsets of groups that have had members here.
+                items:
+                  type: string
+                  description: Text of a warning.
               problems:
                 type: array
                 description: The first ten problems of the mirror and its topics.

@@ -146,9 +146,6 @@ spec:
               state:
                 type: string
                 description: Pending, Running, Completed or Failed. A failed restore is not retried, and a new KafkaRestore with the same spec resumes it.
-              adopted:
-                type: boolean
-                description: Whether this resource restored nothing, because an earlier one with the same name and spec had completed.
               recorded:
                 type: boolean
                 description: Whether the cluster has recorded the completion, so that the restore does not run again if this resource is recreated.

@@ -116,8 +116,11 @@ aio::Task<base::Result<>> record_claim(JobContext& job, RestoredTopic& topic) {
   if (const std::size_t wanted = topic.source->partitions.size(); count != wanted) {
     CO_TRY(co_await (count < wanted ? add_partitions(job, topic) : delete_empty_topic(job, topic)));
     if (count > wanted) topic.replaced_id = topic.created->id;
-    job.progress.warn(fmt::format("The empty topic {} had {} partitions, and now has the backup's {}.",
-                                  topic.name, count, wanted));
+    job.progress.warn(
+        fmt::format("The empty topic {} had {} partitions, and was given the backup's {}. If it has a "
+                    "KafkaTopic, that must not ask for fewer. If it asks for more, new records of a key go "
+                    "to another partition than its restored ones.",
+                    topic.name, count, wanted));
     co_return base::Result<>{};
   }
   const Configs existing = job.cluster.image()->configs({metadata::ResourceType::kTopic, topic.name});

@@ -108,6 +108,11 @@ void MirrorCoordinator::update_topic(const LocalTopic& local, TopicState& state)
     if (auto withdrawn = check_promoted_topic(spec_, local.name())) {
       state.problem = std::move(withdrawn);
       state.is_lag_unknown = !sync_->lag().is_measured(local.name());
+      // Unless the source is known to have the topic, this may be its only copy.
+      if (state.is_lag_unknown) return;
+      state.problem->message +=
+          ". If it was a drill, and you need no record that was written here since, delete the topic and the "
+          "drill's groups in this cluster to copy them again";
     }
     return;
   }

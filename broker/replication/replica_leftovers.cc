@@ -14,9 +14,8 @@ namespace penstock::replication {
 
 namespace {
 
-// On a volume this full, the operator ends the undelete window of topics. It waits two minutes for their
-// space.
-constexpr int kKeptLogsPercentMax = 80;
+// At 80%, the operator ends the undelete window of topics, so the files of deleted ones must go earlier.
+constexpr int kKeptLogsPercentMax = 70;
 constexpr std::int64_t kSpaceCheckIntervalMs = 60'000;
 
 std::string text_of(const std::optional<base::Uuid>& topic_id) {

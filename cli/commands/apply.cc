@@ -8,6 +8,7 @@
 #include "cli/client/session.h"
 #include "cli/framework/command.h"
 #include "cli/framework/output.h"
+#include "cli/framework/words.h"
 #include "cli/kube/kube_command.h"
 #include "cli/kube/manifests.h"
 #include "cli/kube/pruning.h"
@@ -113,7 +114,7 @@ Task<Result<>> prune(HttpKubeClient& client, const ApplyRequest& request) {
 // Why an object is not ready, as its condition says.
 std::string waiting_for(const Json& object) {
   const Json& condition = kube::find_condition(object, "Ready");
-  if (condition.empty()) return "waiting for the operator";
+  if (condition.empty() || condition.value("status", "") == "True") return "waiting for the operator";
   return fmt::format("{}: {}", condition.value("reason", ""), condition.value("message", ""));
 }
 
@@ -126,6 +127,10 @@ Task<Result<>> wait_until_ready(HttpKubeClient& client, aio::Reactor& reactor, c
     if (!found) co_return fail(found.error());
     if (kube::is_condition_true(*found, "Ready")) {
       print_out("{} is ready\n", object.title());
+      for (const Json& warning : kube::list_at(*found, "/status/warnings")) {
+        if (warning.is_string())
+          fmt::print(stderr, "warning: {}: {}\n", object.title(), printable(warning.get<std::string>()));
+      }
       co_return Result<>{};
     }
     if (std::string why = waiting_for(*found); why != said) {

@@ -227,6 +227,10 @@ resources::PoolPlan live_pool_plan(const LiveCluster& live, const KafkaCluster& 
 
 void add_cluster_steps(const Target& target, Steps& steps) {
   const LiveCluster& live = target.live;
+  if (target.after.is_null() && kube::flag_at(live.resource, "/spec/deletionProtection"))
+    steps.push_back({Effect::kNote,
+                     "spec.deletionProtection rejects this deletion wherever its policy is installed, and on "
+                     "the local runtime"});
   if (target.after.is_null())
     return steps.push_back(
         {Effect::kLoss, "all brokers stop; their PVCs are kept unless the spec sets them to be deleted"});

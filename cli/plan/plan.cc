@@ -221,6 +221,8 @@ std::vector<Item> make_plan(const std::vector<Resource>& resources, const LiveCl
   for (const Resource& resource : resources) {
     const std::string key = cluster_key(resource.either());
     if (planned_kind_of(resource.either()) == "KafkaCluster") targets.at(key).after = resource.after;
+    if (planned_kind_of(resource.after) == "KafkaTopic")
+      targets.at(key).declared_topics.insert(topic_name(resource.after));
     if (const auto factor = kube::int_at(resource.after, "/spec/replicationFactor"); factor && !key.empty())
       targets.at(key).factors[topic_name(resource.after)] = *factor;
   }

@@ -3,6 +3,7 @@
 // Threads: pure functions.
 #pragma once
 
+#include <set>
 #include "cli/plan/moves.h"
 #include "cli/plan/plan.h"
 #include "operator/resources/desired.h"
@@ -18,6 +19,7 @@ struct Target {
   std::optional<resources::KafkaCluster> parsed{};
   std::map<std::string, std::int32_t> factors{};  // That KafkaTopics ask for, by topic.
   PredictedMoves moves{};
+  std::set<std::string> declared_topics{};  // These have a KafkaTopic afterwards.
 };
 
 // REQUIRES: live.sets is not empty.

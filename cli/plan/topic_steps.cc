@@ -157,18 +157,22 @@ std::string why_not(const KafkaTopic& topic, const std::optional<LiveTopic>& liv
   return {};
 }
 
-void add_deletion_steps(const KafkaTopic& topic, const std::optional<LiveTopic>& live, Steps& steps) {
+void add_deletion_steps(const KafkaTopic& topic, const std::optional<LiveTopic>& live, const Target& target,
+                        Steps& steps) {
   if (!live) return;
-  if (topic.is_retained || live->is_mirrored() || kafka::is_deletion_protected(live->configs))
+  if (topic.is_retained || target.declared_topics.contains(topic.topic_name) || live->is_mirrored() ||
+      kafka::is_deletion_protected(live->configs))
     return steps.push_back(
         {Effect::kNote, fmt::format("topic {} and its records are retained in Kafka", topic.topic_name)});
   const auto bytes = live->view == nullptr ? std::nullopt : live->view->bytes();
-  steps.push_back(
-      {Effect::kLoss,
-       fmt::format("topic {} is deleted with its records{}, when the cluster's undelete window ends",
-                   topic.topic_name, bytes ? " (" + cli::size_text(bytes) + ")" : ""),
-       {},
-       bytes});
+  steps.push_back({Effect::kLoss,
+                   fmt::format("topic {} is deleted with its records{}, {}", topic.topic_name,
+                               bytes ? " (" + cli::size_text(bytes) + ")" : "",
+                               target.parsed && target.parsed->undelete_window_ms == 0
+                                   ? "at once"
+                                   : "when the cluster's undelete window ends"),
+                   {},
+                   bytes});
 }
 
 }  // namespace
@@ -184,7 +188,7 @@ void add_topic_steps(const Resource& resource, const Target& target, Steps& step
                                  "authorized to describe it; the plan uses the KafkaTopic's status instead",
                                  topic->topic_name)});
   }
-  if (resource.after.is_null()) return add_deletion_steps(*topic, live, steps);
+  if (resource.after.is_null()) return add_deletion_steps(*topic, live, target, steps);
   if (topic->is_suspended)
     return steps.push_back({Effect::kNote, "the KafkaTopic is suspended, so the topic is not changed"});
   if (std::string why = why_not(*topic, live, target); !why.empty())

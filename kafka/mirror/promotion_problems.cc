@@ -7,11 +7,9 @@ namespace penstock::mirror {
 std::optional<Problem> check_promoted_topic(const Spec& spec, std::string_view topic) {
   if (spec.paused || !spec.selects(topic)) return std::nullopt;
   if (spec.promotes(topic, kPlanned) || spec.promotes(topic, kFailover)) return std::nullopt;
-  return Problem{
-      std::string(kPromotionWithdrawn),
-      "it was promoted, so it does not follow the source. To keep using it here, promote it again or "
-      "exclude it. If it was a drill, and the source has every record that you need, delete the "
-      "topic in this cluster to copy it again"};
+  return Problem{std::string(kPromotionWithdrawn),
+                 "it was promoted, so it does not follow the source. To keep using it here, promote it again "
+                 "or exclude it"};
 }
 
 std::optional<Problem> check_uncopied_topic(const Spec& spec, std::string_view topic) {

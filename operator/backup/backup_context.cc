@@ -5,6 +5,7 @@
 #include "operator/controller/report.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/resources/admin_secret.h"
+#include "operator/resources/adoption.h"
 #include "operator/resources/object_storage.h"
 #include "operator/resources/restore.h"
 
@@ -94,7 +95,7 @@ std::optional<Finding> wait_for_requested_store(BackupContext& context, const Ba
 aio::Task<base::Result<bool>> write_backup_status(BackupContext& context, Seen& backup, Json status,
                                                   std::optional<Finding> finding) {
   std::string message = "The backup holds the state of the cluster at " + kube::text_at(status, "/time");
-  if (kube::flag_at(status, "/adopted")) {
+  if (resources::is_adopted_result(status)) {
     message =
         "No new backup was taken, because the bucket already has one of this name. It holds the state of the "
         "cluster with the ID " +
@@ -109,7 +110,7 @@ aio::Task<base::Result<bool>> write_job_status(BackupContext& context, kube::Kin
                                                Json status, std::optional<Finding> finding,
                                                std::string completed_message) {
   const std::int64_t generation = kube::read_meta(*resource).generation;
-  Verdict verdict{"True", false, kube::flag_at(status, "/adopted") ? "Adopted" : "Completed",
+  Verdict verdict{"True", false, resources::is_adopted_result(status) ? "Adopted" : "Completed",
                   std::move(completed_message)};
   if (finding)
     verdict = {"False", finding->severity == Severity::kBlocked, finding->reason, finding->message};

@@ -52,7 +52,7 @@ aio::Task<base::Result<>> record_completed_restore(BackupContext& context, const
                                                    std::string time) {
   const auto admin = context.admin();
   CO_TRY_ASSIGN(CompletedRestores completed, co_await read_completed_restores(*admin));
-  if (!completed.emplace(restore_fingerprint(restore), std::move(time)).second) co_return base::Result<>();
+  if (std::exchange(completed[restore_fingerprint(restore)], time) == time) co_return base::Result<>();
   // The broker that responded may not have seen the previous write yet.
   for (const Json* other : context.deps.store.restores_of(context.ns, context.cluster_name)) {
     if (kube::flag_at(*other, "/status/recorded") &&

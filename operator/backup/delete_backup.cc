@@ -9,6 +9,7 @@
 #include "operator/controller/logger.h"
 #include "operator/controller/report.h"
 #include "operator/kube/object/rfc3339.h"
+#include "operator/resources/adoption.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -66,7 +67,8 @@ aio::Task<bool> accept_unswept_deletion(BackupContext& context, const BackupBrok
 // Returns why the backup stays in the bucket, an empty string if it is gone, or nothing to try again later.
 aio::Task<base::Result<std::optional<std::string>>> try_delete(BackupContext& context, Seen& backup) {
   if (is_pinned_backup(*backup)) co_return "it is pinned";
-  if (kube::flag_at(*backup, "/status/adopted")) co_return "this KafkaBackup did not take it";
+  if (resources::is_adopted_result(kube::object_at(*backup, "/status")))
+    co_return "this KafkaBackup did not take it";
   // The cache may not show yet that the cluster is being deleted with its namespace.
   const auto cluster =
       co_await context.deps.kube.get(kube::kKafkaClusterKind, context.ns, context.cluster_name);

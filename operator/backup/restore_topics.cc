@@ -107,6 +107,10 @@ aio::Task<base::Result<bool>> adopt_earlier_result(BackupContext& context, const
   if (!resources::may_adopt_result(restore)) co_return false;
   CO_TRY_ASSIGN(const auto time, co_await find_completed_restore(context, restore));
   if (!time) co_return false;
+  // A backup that was deliberately taken again under its name has other records.
+  const Json& backup = context.deps.store.backups.find(context.ns, kube::text_at(restore, "/spec/backup"));
+  if (!resources::may_adopt_result(backup) && kube::text_at(backup, "/status/startTime") > *time)
+    co_return false;
   CO_TRY_ASSIGN(const TopicStates states, co_await describe_targets(context, restore));
   const bool wants_hold = kube::flag_at(restore, "/spec/suspendRetention");
   Json warnings = Json::array({"Nothing was restored now, because this restore completed at " + *time + "."});
@@ -114,14 +118,13 @@ aio::Task<base::Result<bool>> adopt_earlier_result(BackupContext& context, const
     if (!states.contains(target)) {
       warnings.push_back("The topic " + target + " has been deleted since.");
     } else if (!is_restored_by(restore, states, target)) {
-      warnings.push_back("The topic " + target + " has been recreated since.");
+      warnings.push_back("The topic " + target + " has been recreated since, or restored with its cluster.");
     } else if (states.at(target)->configs.contains(std::string(kafka::kRetentionHoldConfig)) != wants_hold) {
       warnings.push_back("The retention of the topic " + target +
                          (wants_hold ? " has been resumed since." : " is still suspended."));
     }
   }
   status.update({{"state", "Completed"},
-                 {"adopted", true},
                  {"recorded", true},
                  {"completionTime", *time},
                  {"clusterId", context.cluster_id()},
@@ -189,7 +192,8 @@ bool needs_retention_release(const Json& restore) {
 // Leaves out the topics that have been deleted or replaced since, and those that another KafkaRestore holds
 // now.
 aio::Task<base::Result<std::vector<resources::RestoredTopic>>> find_held_topics(BackupContext& context,
-                                                                                const Json& restore) {
+                                                                                const Json& restore,
+                                                                                Json& status) {
   std::vector<resources::RestoredTopic> topics;
   // A later cluster with the same name has none of them.
   if (kube::text_at(restore, "/status/clusterId") != context.cluster_id()) co_return topics;
@@ -199,6 +203,17 @@ aio::Task<base::Result<std::vector<resources::RestoredTopic>>> find_held_topics(
     if (!resources::topic_restore_holds_retention(*other)) continue;
     for (const resources::RestoredTopic& topic : resources::restored_topics_of(*other))
       held_by_others.insert(topic.target);
+  }
+  for (const auto& [name, state] : states) {
+    if (is_restored_by(restore, states, name) || held_by_others.contains(name) ||
+        !state->configs.contains(std::string(kafka::kRetentionHoldConfig)))
+      continue;
+    const Json warning = "The topic " + name +
+                         " keeps its retention hold, which may not be this restore's. To delete its expired "
+                         "records, run `penstock backup release-retention --topic " +
+                         name + " --kafka " + context.cluster_name + " -n " + context.ns + "`.";
+    Json& warnings = status["warnings"];
+    if (std::find(warnings.begin(), warnings.end(), warning) == warnings.end()) warnings.push_back(warning);
   }
   topics = resources::restored_topics_of(restore);
   std::erase_if(topics, [&](const resources::RestoredTopic& topic) {
@@ -212,7 +227,7 @@ aio::Task<base::Result<RestoreVerdict>> release_restored_topics(BackupContext& c
   const auto broker = co_await choose_idle_broker(
       context, status, resources::release_retention_request(resources::restored_topics_of(restore)));
   if (!broker) co_return RestoreVerdict(broker.error());
-  CO_TRY_ASSIGN(const auto topics, co_await find_held_topics(context, restore));
+  CO_TRY_ASSIGN(const auto topics, co_await find_held_topics(context, restore, status));
   // Retention deletes records, so the cache is not proof enough.
   CO_TRY_ASSIGN(const bool is_current,
                 co_await is_still_there(context.deps, kube::kKafkaRestoreKind, restore));
@@ -277,7 +292,7 @@ aio::Task<base::Result<>> reconcile_topic_restore(BackupContext& context, Seen r
   }
   std::string message = "Restored the topics from backup " + kube::text_at(*restore, "/spec/backup") + ". " +
                         resources::kLocalStateAdvice;
-  if (kube::flag_at(status, "/adopted")) {
+  if (resources::is_adopted_result(status)) {
     message = "Nothing was restored now, because a KafkaRestore with this name and spec completed at " +
               kube::text_at(status, "/completionTime") + ". To restore the topics again, use another name";
   }

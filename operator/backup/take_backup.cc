@@ -66,7 +66,6 @@ bool may_adopt_backup(const BackupContext& context, const Json& backup, const Js
 }
 
 BackupVerdict adopt_backup(const BackupContext& context, Json& status, const Json& stored) {
-  status["adopted"] = true;
   status["clusterId"] = kube::text_at(stored, "/clusterId");
   BackupVerdict verdict = complete_backup(context, status, stored);
   // An old backup must not hide that a later one has failed.

@@ -280,7 +280,7 @@ base::Result<ObjectPtr> Objects::remove(const Kind& kind, const std::string& ns,
         Errc::kConflict,
         described(kind, name) + ": precondition failed: the UID or resourceVersion does not match");
   // What a ValidatingAdmissionPolicy sees to in a real cluster (manifests/operator/deletion_protection.yaml).
-  if (flag_at(*old, "/spec/deletionProtection"))
+  if (kind.kind == "KafkaCluster" && flag_at(*old, "/spec/deletionProtection"))
     return base::fail(
         Errc::kPermissionDenied,
         described(kind, name) + " is protected from deletion; set spec.deletionProtection to false first");

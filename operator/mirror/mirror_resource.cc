@@ -23,6 +23,18 @@ base::Result<std::string> required_entry(const Json& secret, const std::string& 
   return content;
 }
 
+// Returns an empty string if each pattern of spec.promote matches a topic.
+std::string find_unmatched_promotion(const mirror::Spec& spec, const mirror::MirrorState& state) {
+  for (const mirror::PromotionRule& rule : spec.promote) {
+    for (const std::string& pattern : rule.topics) {
+      const mirror::Patterns patterns = {pattern};
+      const auto is_match = [&](const auto& topic) { return mirror::matches_any(patterns, topic.first); };
+      if (!state.topics.contains(pattern) && std::ranges::none_of(state.topics, is_match)) return pattern;
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 base::Result<std::string> mirror_source_of(const Json& resource, const Json& secret) {
@@ -63,10 +75,11 @@ Json mirror_status_of(const mirror::MirrorState& state, std::int64_t time_ms) {
   problems.resize(std::min(problems.size(), kMirrorProblemsMax));
   for (const auto& [reason, message] : problems)
     status["problems"].push_back({{"reason", reason}, {"message", message}});
+  if (!state.warnings.empty()) status["warnings"] = state.warnings;
   return status;
 }
 
-Verdict judge_mirror(const mirror::MirrorState& state) {
+Verdict judge_mirror(const mirror::Spec& spec, const mirror::MirrorState& state) {
   if (const std::vector<mirror::Problem> problems = state.all_problems(); !problems.empty()) {
     const mirror::Problem& first = problems.front();
     const bool may_pass = first.reason == "SourceUnreachable" || first.reason == "NoTopics" ||
@@ -74,6 +87,10 @@ Verdict judge_mirror(const mirror::MirrorState& state) {
     return {"False", !may_pass, first.reason, first.message};
   }
   const std::string phase(state.phase());
+  if (const std::string pattern = find_unmatched_promotion(spec, state);
+      !pattern.empty() && phase != mirror::kPromoted)
+    return {"False", true, "NothingToPromote",
+            "spec.promote: no mirrored topic matches '" + pattern + "'. Correct or remove it"};
   if (phase == mirror::kMirroring) {
     const auto others =
         std::ranges::count_if(state.topics, [](const auto& topic) { return !topic.second.is_following(); });

@@ -20,6 +20,6 @@ base::Result<std::string> mirror_source_of(const Json& resource, const Json& sec
 
 // Returns the status without conditions.
 Json mirror_status_of(const mirror::MirrorState& state, std::int64_t time_ms);
-Verdict judge_mirror(const mirror::MirrorState& state);
+Verdict judge_mirror(const mirror::Spec& spec, const mirror::MirrorState& state);
 
 }  // namespace penstock::reconcile

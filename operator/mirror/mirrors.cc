@@ -98,24 +98,25 @@ class MirrorPass {
       if (source) changes[source_key()] = *source;
       CO_TRY(co_await write_definition(std::move(changes)));
     }
-    CO_TRY_ASSIGN(const Verdict verdict, co_await observe(mirror::spec_revision(text)));
+    CO_TRY_ASSIGN(const Verdict verdict, co_await observe(*spec, mirror::spec_revision(text)));
     if (source || (!spec->promote.empty() && verdict.reason != "InvalidSpec")) co_return verdict;
     // A KafkaUser or a secret store may be about to create the Secret.
     co_return Verdict{"False", source.error().code() != base::Errc::kNotFound, "InvalidSource",
                       "spec.source: " + source.error().what()};
   }
 
-  aio::Task<base::Result<Verdict>> observe(std::string revision) {
+  aio::Task<base::Result<Verdict>> observe(const mirror::Spec& spec, std::string revision) {
     mirror::MirrorStates states;
     CO_TRY(co_await admin_->describe_mirrors(states));
     const auto state = states.mirrors.find(name_);
     if (state == states.mirrors.end() || state->second.revision != revision)
       co_return Verdict{"False", false, "Starting",
-                        "Waiting for the brokers to check the source. They must run a release with mirrors"};
+                        std::string("Waiting for the brokers to check the source") +
+                            (states.mirrors.empty() ? ". They must run a release with mirrors" : "")};
     Json status = mirror_status_of(state->second, states.time_ms);
     status["conditions"] = kube::list_at(status_, "/conditions");
     status_ = std::move(status);
-    if (wall_ms_ - states.time_ms <= kMirrorStateAgeMaxMs) co_return judge_mirror(state->second);
+    if (wall_ms_ - states.time_ms <= kMirrorStateAgeMaxMs) co_return judge_mirror(spec, state->second);
     co_return Verdict{"False", false, "StatusOutdated",
                       fmt::format("The brokers last reported at {}. Check that __penstock_mirror has a "
                                   "leader and enough in-sync replicas",

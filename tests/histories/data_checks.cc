@@ -21,7 +21,7 @@ void require(bool condition, const std::string& message) {
 void DataChecks::on_delete(const Json& resource) {
   if (kube::text_at(resource, "/spec/deletionPolicy") != "Delete" ||
       kube::flag_at(resource, "/spec/deletionProtection") || kube::flag_at(resource, "/spec/pinned") ||
-      kube::flag_at(resource, "/status/adopted"))
+      kube::text_at(kube::find_condition(resource, "Ready"), "/reason") == "Adopted")
     return;
   if (resource["kind"] == "KafkaBackup") backups_to_delete_.insert(kube::name_of(resource));
   if (const TopicState* topic = model_.find(kube::text_at(resource, "/spec/topicName")))

@@ -135,8 +135,9 @@ Json History::observe() {
   Json seen = {{"specs", repository_.specs()}, {"reasons", Json::object()}, {"topics", Json::object()}};
   for (const Json& resource : live_resources(world_))
     seen["reasons"][key_of(resource)] = ready_reason(resource);
-  seen["mirrors"] = Json::array();
-  for (const auto& [name, state] : world_.admin.mirrors.mirrors) seen["mirrors"].push_back(name);
+  seen["pausedMirrors"] = Json::object();
+  for (const auto& [name, state] : world_.admin.mirrors.mirrors)
+    seen["pausedMirrors"][name] = state.phase() == mirror::kPaused;
   for (const auto& [name, topic] : world_.admin.topics) {
     seen["topics"][name] = {{"records", model_.records[topic.id]},
                             {"partitions", topic.partitions},

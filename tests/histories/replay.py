@@ -80,10 +80,11 @@ class ReplayTest(LocalClusterTest):
                 topics[name] = {"records": [int(line.split()[-1]) for line in side.read(name)], "partitions": len(topic.partitions),
                                 "readOnly": "penstock.read.only" in configs, "held": "penstock.retention.hold" in configs}
         defaults = run([BIN / "kafka-configs", "--bootstrap-server", self.bootstrap, "--describe", "--broker-defaults"]).stdout
-        return {"topics": topics, "mirrors": sorted(set(re.findall(r"penstock\.mirror\.spec\.(\w+)", defaults)))}
+        mirrors = re.findall(r'(?m)^ *penstock\.mirror\.spec\.(\w+)=.*?"paused":(\w+)', defaults)
+        return {"topics": topics, "pausedMirrors": {name: json.loads(paused) for name, paused in mirrors}}
 
     def settle(self, state):
-        expected = {name: state[name] for name in (("reasons", "topics", "mirrors") if CLUSTER in self.specs else ("reasons",))}
+        expected = {name: state[name] for name in (("reasons", "topics", "pausedMirrors") if CLUSTER in self.specs else ("reasons",))}
         seen = {}
 
         def matches():

@@ -86,6 +86,9 @@ Words StatusChecks::mirror_remedy(const Json& resource) {
   const std::string reason = ready_reason(resource);
   const mirror::Spec spec = resources::mirror_spec_of(resource).value();
   for (const auto& [name, records] : model_.source) {
+    if (reason == "NothingToPromote" && is_promoted_by(spec, name) &&
+        !is_copy_for(model_.find(name), resource))
+      return edit_step(resource, {{"promote", nullptr}});
     if (!spec.selects(name)) continue;
     const TopicState* topic = model_.find(name);
     Json exclude = {{"topics", {{"exclude", spec.topics.exclude}}}};
@@ -99,7 +102,9 @@ Words StatusChecks::mirror_remedy(const Json& resource) {
       return {"delete", name};
     }
   }
-  return {};
+  const bool is_mistyped = std::ranges::none_of(
+      model_.source, [&](const auto& topic) { return is_promoted_by(spec, topic.first); });
+  return is_mistyped && !spec.promote.empty() ? edit_step(resource, {{"promote", nullptr}}) : Words();
 }
 
 Words StatusChecks::remedy(const Json& resource) {
@@ -123,9 +128,12 @@ Words StatusChecks::remedy(const Json& resource) {
 }
 
 void StatusChecks::check_leftovers(const Repository& repository) {
-  for (const auto& [name, state] : world_.admin.mirrors.mirrors)
-    require(repository.specs().contains("KafkaMirror/" + name),
+  for (const auto& [name, state] : world_.admin.mirrors.mirrors) {
+    const auto spec =
+        mirror::parse_spec(world_.admin.defaults.at(std::string(kafka::kMirrorSpecPrefix) + name));
+    require(spec.value().paused || repository.specs().contains("KafkaMirror/" + name),
             "The mirror " + name + " runs without a KafkaMirror");
+  }
   for (const auto& [owner, rates] : world_.admin.users.quotas) {
     const std::string user = owner.at("user").value_or("");
     const auto is_user = [&](const auto& entry) { return kube::text_at(entry.second, "/userName") == user; };

@@ -62,7 +62,7 @@ StepResult reconcile_cluster_defaults(ClusterContext& context) {
   const auto admin = context.deps.admins.of(meta.key(), endpoints);
   const auto live = co_await admin->describe_defaults();
   if (!live) co_return kafka_failed(live.error());
-  CO_TRY(co_await remove_orphaned_mirrors(context.deps, *admin, meta.ns, *live));
+  CO_TRY(co_await pause_orphaned_mirrors(context.deps, *admin, meta.ns, *live));
   const auto found = live->find("min.insync.replicas");
   ConfigChanges changes;
   const std::int32_t value = context.cluster.default_min_in_sync_replicas(context.plan.brokers());

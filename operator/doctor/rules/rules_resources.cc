@@ -35,9 +35,10 @@ void check_resources(Case& found) {
                                  "The operator cannot apply the spec of " + subject);
     finding.evidence = {problem.words};
     // With its group: Strimzi has kinds of the same names, and kubectl would take those.
-    finding.remedies = {{"Correct the spec in its manifest, or edit the resource",
-                         fmt::format("kubectl{} -n {} edit {}s.penstock.dev {}", found.kubeconfig(),
-                                     shell_word(problem.ns), problem.kind, shell_word(problem.name))}};
+    finding.remedies = {
+        {"Follow the advice in the evidence. If the spec is wrong, correct its manifest or edit the resource",
+         fmt::format("kubectl{} -n {} edit {}s.penstock.dev {}", found.kubeconfig(), shell_word(problem.ns),
+                     problem.kind, shell_word(problem.name))}};
   }
   if (resource.unseen_generation != 0 && found.before.resource &&
       found.before.resource->unseen_generation == resource.unseen_generation) {

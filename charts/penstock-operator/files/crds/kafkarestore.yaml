@@ -94,7 +94,7 @@ spec:
                 type: array
                 minItems: 1
                 maxItems: 100
-                description: Topics to restore. Each target must not exist, or must have the same partition count and never have held a record.
+                description: Topics to restore. Each target must not exist, or must never have held a record. It gets the backup's partition count.
                 items:
                   type: object
                   description: A topic of the backup.
@@ -146,6 +146,9 @@ spec:
               state:
                 type: string
                 description: Pending, Running, Completed or Failed. A failed restore is not retried, and a new KafkaRestore with the same spec resumes it.
+              recorded:
+                type: boolean
+                description: Whether the cluster has recorded the completion, so that the restore does not run again if this resource is recreated.
               startTime:
                 type: string
                 format: date-time

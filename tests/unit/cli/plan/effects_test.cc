@@ -51,6 +51,17 @@ TEST(PlanEffects, PruningABackupFollowsItsPolicy) {
   expect_status(2, "KafkaBackup", "deletionPolicy: Retain", nullptr);
 }
 
+TEST(PlanEffects, RenamingAKafkaTopicLosesNothing) {
+  Json old = resource("KafkaTopic", "topicName: orders, deletionPolicy: Delete");
+  Json renamed = old;
+  renamed["metadata"]["name"] = "b";
+  old["status"] = {{"topicName", "orders"}, {"topicId", "id"}, {"partitions", 1}, {"replicationFactor", 3}};
+  const LiveClusters clusters = {{"kafka/a", {.resource = resource("KafkaCluster", "replicas: 3")}}};
+  EXPECT_TRUE(plan_text(make_plan({Resource{old, {}}}, clusters)).contains("is deleted with its records"));
+  EXPECT_TRUE(
+      plan_text(make_plan({Resource{old, {}}, Resource{{}, renamed}}, clusters)).contains("are retained"));
+}
+
 TEST(PlanEffects, WhatApplyRefusesIsARefusal) {
   expect_status(1, "KafkaCluster", "replicas: 3", "backups: {schedule: '61 * * * *', keep: 1}");
 }

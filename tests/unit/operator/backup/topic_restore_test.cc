@@ -118,6 +118,30 @@ TEST_F(TopicRestore, RunsAgainOnlyWithTheAnnotationEvenIfAnEarlierReleaseComplet
   EXPECT_EQ(world.bucket.requests.size(), 2U);
 }
 
+TEST_F(TopicRestore, RunsOnceMoreForABackupThatWasDeliberatelyTakenAgain) {
+  apply();
+  world.delete_backup("nightly");
+  world.bucket.stores[kOwnLocation].clear();
+  world.advance_hours(1);
+  world.add_backup("nightly");
+  Json backup = world.backup("nightly");
+  backup["metadata"]["annotations"]["penstock.dev/adopt"] = "false";
+  world.kube.put(kube::kKafkaBackupKind, backup);
+  world.settle();
+  for (const char* expected : {"Completed", "Adopted"}) {
+    world.kube.erase(kube::kKafkaRestoreKind, "kafka", "orders");
+    apply();
+    EXPECT_EQ(reason(), expected);
+  }
+}
+
+TEST_F(TopicRestore, StaysFailedAfterAnEdit) {
+  apply(R"({"backup":"missing","suspendRetention":true})");
+  world.edit(kube::kKafkaRestoreKind, "orders", R"({"suspendRetention":false})");
+  world.settle();
+  EXPECT_EQ(reason(), "BackupNotFound");
+}
+
 TEST_F(TopicRestore, TakesAnIdleBroker) {
   world.bucket.holds_jobs = true;
   for (const char* pod : {"demo-0", "demo-2"}) {
@@ -168,12 +192,14 @@ TEST_F(TopicRestore, ReleasesRetentionOfItsTopicsOnRequest) {
         .configs = {{"penstock.restore.source", "restore/nightly/id/orders/all/completed/held"}}};
   world.admin.topics["other"].configs["penstock.restore.source"] =
       "restore/weekly/id/nightly/all/completed/held";
+  world.admin.topics["other"].configs["penstock.retention.hold"] = "true";
   EXPECT_EQ(world.bucket.requests.at(0)["suspendRetention"], "true");
   EXPECT_EQ(world.bucket.released, Names());
   world.edit(kube::kKafkaRestoreKind, "orders", R"({"suspendRetention":false})");
   world.settle();
   world.advance_hours(1);
   EXPECT_EQ(world.bucket.released, Names{"copy"});
+  EXPECT_TRUE(restore()["status"]["warnings"].dump().contains("release-retention --topic other "));
   EXPECT_EQ(reason(), "Completed");
   EXPECT_EQ(restore()["status"]["suspendRetention"], false);
 }

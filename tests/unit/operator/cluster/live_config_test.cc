@@ -71,7 +71,7 @@ TEST(LiveConfig, WhatBrokersTakeWhileTheyRunRestartsNobody) {
   EXPECT_EQ(after.at("demo-2"), before.at("demo-2"));
   EXPECT_EQ(said(world, "PodRestarts"),
             (std::vector<std::string>{"Restarting pod demo-1 to apply changes to log.retention.ms"}));
-  EXPECT_EQ(world.kube.all(kube::kConfigMapKind).size(), 3u);
+  EXPECT_EQ(world.kube.all(kube::kConfigMapKind).size(), 4u);
 }
 
 // Retention that was raised while the brokers ran: without the default they would delete by the value that
@@ -259,6 +259,19 @@ TEST(LiveConfig, ADefaultThatHasLeftTheSpecIsNotSetAgain) {
   world.admin.defaults.erase("log.retention.ms");
   world.settle();
   EXPECT_FALSE(world.admin.defaults.contains("log.retention.ms"));
+}
+
+TEST(LiveConfig, RetentionDoesNotFallBackToAValueThatWasRemovedBeforeItApplied) {
+  World world;
+  world.add_cluster(R"({"replicas":3,"storage":{"size":"1Gi"},"config":{"log.retention.ms":1000}})");
+  world.settle();
+  set(world, R"({"log.retention.ms":9000})");
+  world.admin.rejects_defaults = true;
+  world.brokers.refusal = "not now";
+  set(world, R"({"log.retention.ms":1000})");
+  world.admin.rejects_defaults = false;
+  set(world, R"({"log.retention.ms":null})");
+  EXPECT_EQ(world.admin.defaults["log.retention.ms"], "9000");
 }
 
 TEST(LiveConfig, ARemovedConnectionLimitStaysOnlyIfBrokersStartedWithALowerOne) {

@@ -101,8 +101,9 @@ class Bench:
                                    f"127.0.0.1:{self.health}")
 
     def make_cluster(self, name):
-        self.api.call("POST", KINDS + "kafkaclusters",
-                      resource("KafkaCluster", name, {"replicas": self.options.replicas, "storage": {"size": "1Gi"}}))
+        # The local runtime has no NetworkPolicies, and each attempt to create one would count as a write.
+        spec = {"replicas": self.options.replicas, "storage": {"size": "1Gi"}, "networkPolicy": "None"}
+        self.api.call("POST", KINDS + "kafkaclusters", resource("KafkaCluster", name, spec))
         wait_until(lambda: is_ready(self.api.call("GET", KINDS + "kafkaclusters/" + name)), 120, f"{name} is Ready")
 
     def brokers(self, cluster="demo"):

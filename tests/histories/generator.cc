@@ -21,7 +21,7 @@ class Generator {
       history_.run({"produce"});
     }
     for (int i = 0; i < kChangesPerHistory; ++i) {
-      history_.run(change());
+      history_.run(random_.below(30) == 0 ? prepare_rescue() : change());
       let_operator_work();
     }
     history_.run({"wait", "120"});
@@ -85,6 +85,16 @@ class Generator {
     if (roll < 90) return {"delete", pick({"copy", topic(), topic()})};
     if (roll < 92) return {"create", topic(), number(3)};
     if (roll < 94) return {"rebuild"};
+    return {"wait", number(90)};
+  }
+
+  // Single changes rarely add up to a restore into a topic whose deletion is pending. Returns the last step.
+  Words prepare_rescue() {
+    history_.run({"topic", "copy", "1", "Delete"});
+    history_.run({"settle"});
+    history_.run({"prune", "KafkaTopic/copy"});
+    history_.run({"restore", "pending", backup(), topic(), "copy", "Expire"});
+    history_.run({"reconcile", number(3)});
     return {"wait", number(90)};
   }
 

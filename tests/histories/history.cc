@@ -30,14 +30,18 @@ void History::advance(std::int64_t ms) {
   world_.kube.now = world_.kube.creation_time = kube::rfc3339(world_.now_ms);
 }
 
-bool History::reconcile() {
-  const int before = world_.kube.version() + world_.kube.writes() + world_.admin.changes;
-  repository_.sync();
+void History::run_brokers() {
   world_.run_controllers();
   if (!world_.admin.brokers().empty()) {
     world_.brokers.backups.advance_jobs();
     run_mirrors(world_, model_);
   }
+}
+
+bool History::reconcile() {
+  const int before = world_.kube.version() + world_.kube.writes() + world_.admin.changes;
+  repository_.sync();
+  run_brokers();
   data_checks_.before_reconciles();
   world_.pass();
   data_checks_.after_reconciles();
@@ -110,6 +114,9 @@ void History::run(const Words& step) {
   } else if (verb == "rebuild") {
     rebuild();
   } else if (verb == "wait") {
+    // The brokers finish their jobs while the operator is down.
+    run_brokers();
+    run_brokers();
     advance(std::stoi(step.at(1)) * kMinuteMs);
   } else if (verb == "expect") {
     Json seen = observe();

@@ -26,6 +26,7 @@ class History {
   bool run_operator_step(const Words& step);
   // Returns whether anything has changed.
   bool reconcile();
+  void run_brokers();
   void settle();
   void advance(std::int64_t ms);
   void rebuild();

@@ -19,6 +19,8 @@ namespace {
 constexpr auto kMirrorInterval = base::seconds(15);
 constexpr auto kMirrorChangeInterval = base::seconds(1);
 constexpr std::int64_t kMirrorStateAgeMaxMs = 300'000;
+// A KafkaUser or a secret store may be about to create the Secret of a new KafkaMirror.
+constexpr std::int64_t kSecretWaitMs = 600'000;
 
 class MirrorPass {
  public:
@@ -100,9 +102,10 @@ class MirrorPass {
     }
     CO_TRY_ASSIGN(const Verdict verdict, co_await observe(*spec, mirror::spec_revision(text)));
     if (source || (!spec->promote.empty() && verdict.reason != "InvalidSpec")) co_return verdict;
-    // A KafkaUser or a secret store may be about to create the Secret.
-    co_return Verdict{"False", source.error().code() != base::Errc::kNotFound, "InvalidSource",
-                      "spec.source: " + source.error().what()};
+    const auto created_ms = kube::parse_rfc3339(kube::text_at(*resource_, "/metadata/creationTimestamp"));
+    const bool may_appear = source.error().code() == base::Errc::kNotFound && created_ms &&
+                            wall_ms_ - *created_ms < kSecretWaitMs;
+    co_return Verdict{"False", !may_appear, "InvalidSource", "spec.source: " + source.error().what()};
   }
 
   aio::Task<base::Result<Verdict>> observe(const mirror::Spec& spec, std::string revision) {

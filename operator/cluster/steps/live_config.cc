@@ -155,7 +155,7 @@ aio::Task<base::Result<>> take_back(const ClusterContext& context, TopicAdmin& a
 // Returns whether a broker may return from the dynamic default `current` to the value that it started with.
 bool may_fall_back(const std::string& name, const std::string& current, const std::string& started) {
   // The brokers may not have received `current`, and may run with a value that keeps more records.
-  if (name.starts_with("log.") || name.contains("retention")) return false;
+  if (name.starts_with("log.clean") || name.contains("retention")) return false;
   if (started == current) return true;
   // A connection limit that is too low can prevent the restarts for which it would be kept.
   if (!name.contains("max.connection")) return false;

@@ -68,8 +68,12 @@ ResourceFacts::Pod read_row(const Json& row) {
 }
 
 void note_stalled(const std::string& kind, const Json& object, ResourceFacts& facts) {
-  if (!kube::is_condition_true(object, "Stalled") || facts.problems.size() >= kProblemsMax) return;
-  const Json& stalled = kube::find_condition(object, "Stalled");
+  // A new KafkaMirror waits for its Secret before it is Stalled.
+  const bool lacks_secret =
+      kube::text_at(kube::find_condition(object, "Ready"), "/reason") == "InvalidSource";
+  if (!(lacks_secret || kube::is_condition_true(object, "Stalled")) || facts.problems.size() >= kProblemsMax)
+    return;
+  const Json& stalled = kube::find_condition(object, lacks_secret ? "Ready" : "Stalled");
   facts.problems.push_back({kind, kube::namespace_of(object), kube::name_of(object),
                             text_at(stalled, "/reason") + ": " + text_at(stalled, "/message")});
 }

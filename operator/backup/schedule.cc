@@ -61,7 +61,7 @@ BackupHistory read_backup_history(const Store& store, const kube::ObjectMeta& cl
     if (state == "Deleting" && kube::text_at(*backup, "/status/clusterId") == cluster_id &&
         kube::text_at(*backup, "/status/location") == location && is_deletion_failing(*backup, wall_ms))
       undeletable = backup;
-    if (state == "Pending" || state == "Running") unfinished = kube::name_of(*backup);
+    if (is_backup_unfinished(*backup)) unfinished = kube::name_of(*backup);
   }
   return {*completed, *failed, unfinished, *undeletable,
           completed->is_object() && kube::text_at(*completed, "/status/location") == location};

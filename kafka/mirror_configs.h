@@ -8,6 +8,8 @@
 #include <array>
 #include <string_view>
 
+#include "kafka/system_topics.h"
+
 namespace penstock::kafka {
 
 // These are dynamic defaults of all brokers. The mirror's name follows the prefix.
@@ -27,9 +29,6 @@ inline constexpr std::string_view kMirrorCopyingConfig = "penstock.mirror.copyin
 inline constexpr std::string_view kMirrorStoppedConfig = "penstock.mirror.stopped";
 // The topic may grow to this number of partitions.
 inline constexpr std::string_view kMirrorPartitionsConfig = "penstock.mirror.partitions";
-
-// The last record of this topic has the state of all mirrors, and its leader coordinates them.
-inline constexpr std::string_view kMirrorStateTopic = "__penstock_mirror";
 
 // A mirrored topic takes these from its source.
 inline constexpr std::array<std::string_view, 14> kMirroredConfigs = {"cleanup.policy",

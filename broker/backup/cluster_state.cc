@@ -6,17 +6,11 @@
 #include <fmt/format.h>
 
 #include "broker/backup/config.h"
-#include "broker/coordinator/runtime/internal_topics.h"
-#include "kafka/mirror_configs.h"
+#include "kafka/system_topics.h"
 
 namespace penstock::backup {
 
 namespace {
-
-bool is_user_topic(const metadata::Topic& topic) {
-  return !coordinator::is_internal_topic(topic.name) && topic.name != coordinator::kRemoteMetadataTopic &&
-         topic.name != kafka::kMirrorStateTopic;
-}
 
 std::string owner_prefix(const metadata::BrokerRegistration& owner) {
   return fmt::format("{}:{}:", owner.id, owner.epoch);
@@ -49,7 +43,7 @@ std::string topic_config(const metadata::MetadataImage& image, const std::string
 
 std::vector<TopicPtr> user_topics(const metadata::MetadataImage& image) {
   std::vector<TopicPtr> topics = image.topics();
-  std::erase_if(topics, [](const TopicPtr& topic) { return !is_user_topic(*topic); });
+  std::erase_if(topics, [](const TopicPtr& topic) { return kafka::is_system_topic(topic->name); });
   return topics;
 }
 
@@ -59,7 +53,7 @@ RestoreStatus restore_status(const metadata::MetadataImage& image, bool is_requi
     return {State::kRunning, std::move(marker)};
   if (std::string marker = cluster_config(image, kRestoreCompleted); !marker.empty())
     return {State::kCompleted, std::move(marker)};
-  const auto is_internal = [](const metadata::Topic& topic) { return !is_user_topic(topic); };
+  const auto is_internal = [](const metadata::Topic& topic) { return kafka::is_system_topic(topic.name); };
   return {is_required && image.for_each_topic_from({}, is_internal) ? State::kRequired : State::kNone};
 }
 

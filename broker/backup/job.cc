@@ -11,7 +11,7 @@
 #include "base/json_string.h"
 #include "base/percent_decode.h"
 #include "base/text.h"
-#include "broker/coordinator/runtime/internal_topics.h"
+#include "kafka/system_topics.h"
 
 namespace penstock::backup {
 
@@ -31,7 +31,7 @@ base::Result<> read_topics(std::string_view list, JobRequest& request) {
     if (names.empty() || names.size() > names_max || names.front().empty() || names.back().empty())
       return bad_job_request("topics: invalid item " + base::quoted_name(item));
     const TopicChoice choice{std::string(names.front()), std::string(names.back())};
-    if (coordinator::is_internal_topic(choice.target) || choice.target == coordinator::kRemoteMetadataTopic)
+    if (kafka::is_system_topic(choice.target))
       return bad_job_request(fmt::format("topics: {} is an internal topic", choice.target));
     if (std::ranges::find(request.topics, choice.target, &TopicChoice::target) != request.topics.end())
       return bad_job_request(fmt::format("topics: {} is named twice", base::quoted_name(choice.target)));

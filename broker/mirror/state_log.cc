@@ -17,7 +17,7 @@ namespace {
 
 // No mirror can have this name.
 constexpr const char* kStateOwner = "mirror/__state";
-constexpr std::ptrdiff_t kStateReplicas = 3;
+constexpr std::ptrdiff_t kStateReplicas = kafka::kMirrorStateReplicas;
 constexpr base::Duration kSavePause = base::milliseconds(5);
 
 }  // namespace

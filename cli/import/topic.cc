@@ -1,12 +1,13 @@
 #include "cli/import/translators.h"
 
+#include "kafka/system_topics.h"
+
 namespace penstock::strimzi {
 namespace {
 
 // Early Topic Operators created a KafkaTopic for every topic in the cluster, including these.
 bool is_internal_topic(std::string_view name) {
-  return name == "__consumer_offsets" || name == "__transaction_state" || name == "__share_group_state" ||
-         name == "__remote_log_metadata" || name.starts_with("__strimzi") ||
+  return kafka::is_system_topic(name) || name.starts_with("__strimzi") ||
          name.starts_with("strimzi.cruisecontrol.");
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kafka/system_topics.h"
 #include "operator/resources/changes.h"
 
 namespace penstock::reconcile {
@@ -12,9 +13,7 @@ bool is_throttle_mark(std::string_view config) {
   return config == resources::kLeaderMarks || config == resources::kFollowerMarks;
 }
 
-bool is_internal_topic(std::string_view topic) {
-  return std::ranges::find(kRaisedTopics, topic) != kRaisedTopics.end();
-}
+bool is_internal_topic(std::string_view topic) { return kafka::is_system_topic(topic); }
 
 std::size_t count_moves(const ClusterLayout& layout) {
   std::size_t count = 0;

@@ -26,9 +26,7 @@ bool is_throttle_mark(std::string_view config);
 // Kafka's own topics, whose replicas are the operator's to choose.
 bool is_internal_topic(std::string_view topic);
 
-// Those of them that get more replicas when brokers come, up to so many.
-inline constexpr std::array<std::string_view, 4> kRaisedTopics = {
-    "__consumer_offsets", "__transaction_state", "__share_group_state", "__remote_log_metadata"};
+// They get up to this many replicas when brokers are added.
 inline constexpr std::size_t kRaisedReplicas = 3;
 
 std::size_t count_moves(const ClusterLayout& layout);

@@ -14,14 +14,14 @@
 #include <vector>
 
 #include "base/config.h"
+#include "kafka/system_topics.h"
 
 namespace penstock::coordinator {
 
-inline constexpr std::string_view kOffsetsTopic = "__consumer_offsets";
-inline constexpr std::string_view kTransactionsTopic = "__transaction_state";
-inline constexpr std::string_view kShareTopic = "__share_group_state";
-// Tiered storage owns this topic. As in Kafka, clients see it as an ordinary one.
-inline constexpr std::string_view kRemoteMetadataTopic = "__remote_log_metadata";
+using kafka::kOffsetsTopic;
+using kafka::kRemoteMetadataTopic;
+using kafka::kShareTopic;
+using kafka::kTransactionsTopic;
 
 struct InternalTopicsConfig final : base::ConfigSection {
   base::Key<std::int32_t> offsets_partitions{

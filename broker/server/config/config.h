@@ -167,7 +167,7 @@ struct ServerConfig final : base::ConfigSection {
       {.min = -1},
       Update::kReadOnly,
       "How long the set of brokers must be stable before missing replicas are added to __consumer_offsets, "
-      "__transaction_state and __share_group_state. -1 disables this."};
+      "__transaction_state, __share_group_state and __penstock_mirror. -1 disables this."};
   base::TuningKey<std::string> log_level{
       this,
       "penstock.log.level",

@@ -145,6 +145,7 @@ aio::Task<> InternalTopics::run() {
   for (const coordinator::InternalTopicKind& kind : coordinator::kInternalTopics)
     watched_topics.push_back(
         {kind.name, static_cast<std::size_t>(kind.layout(parts_.topics).replicas), parts_.reactor.now()});
+  watched_topics.push_back({kafka::kMirrorStateTopic, kafka::kMirrorStateReplicas, parts_.reactor.now()});
   std::vector<kafka::NodeId> brokers;
   std::int64_t failures = 0;
   while (!stopping_.is_cancelled()) {

@@ -32,7 +32,7 @@ std::string name_overridden(const ClusterContext& context, const Configs& live) 
 // Those that are still copied count as replicas, and those that a topic of Kafka's own has yet to get will.
 bool would_stop_writers(const ClusterLayout& layout, std::size_t min_isr) {
   return std::ranges::any_of(layout.topics, [min_isr](const auto& topic) {
-    const bool is_raised = std::ranges::find(kRaisedTopics, topic.first) != kRaisedTopics.end();
+    const bool is_raised = is_internal_topic(topic.first);
     return std::ranges::any_of(topic.second, [&](const PartitionState& one) {
       return one.isr.size() < std::min(min_isr, is_raised ? kRaisedReplicas : one.replicas.size());
     });

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "kafka/system_topics.h"
 #include "operator/cluster/cluster_context.h"
 #include "operator/rebalance/factor_change.h"
 #include "operator/rebalance/rebalancers.h"
@@ -35,7 +36,7 @@ StepResult raise_internal_topics(ClusterContext& context) {
   const std::int32_t factor = std::min(static_cast<std::int32_t>(kRaisedReplicas), context.plan.brokers());
   if (factor < 2 || !are_all_ready(context)) co_return StepOutcome::go_on();
   const auto admin = context.deps.admins.of(meta.key(), ready_endpoints(context.deps, meta.ns, meta.name));
-  for (const std::string_view name : kRaisedTopics) {
+  for (const std::string_view name : kafka::kSystemTopics) {
     const std::string topic(name);
     const auto state = co_await admin->describe(topic);
     if (!state) co_return kafka_failed(state.error());

@@ -46,6 +46,8 @@ struct Access {
   std::string_view name;     // "kafka-cluster" for the cluster.
   bool is_logged = true;     // False where a no refuses nothing: it shortens a list, or another right may do.
   bool is_any_name = false;  // In place of `name`: is there any such resource for which it is allowed?
+  // The ACLs decide on this ClusterAction even where that operation is otherwise reserved for nodes.
+  bool is_administrative = false;
 };
 
 class Authorizer {

@@ -21,8 +21,8 @@ class NodeAuthorizer final : public Authorizer {
   explicit NodeAuthorizer(std::unique_ptr<Authorizer> of_users) : of_users_(std::move(of_users)) {}
 
   bool authorize(const Access& access) const override {
-    return is_node(access.principal) ||
-           (access.operation != Operation::kClusterAction && of_users_->authorize(access));
+    const bool is_reserved = access.operation == Operation::kClusterAction && !access.is_administrative;
+    return is_node(access.principal) || (!is_reserved && of_users_->authorize(access));
   }
 
  private:

@@ -9,14 +9,30 @@
 
 namespace penstock::handlers {
 
+// A mirror creates topics and ACLs with the brokers' permissions, so its administrators need ClusterAction.
+inline bool may_administer_mirrors(const RequestContext& context) {
+  if (context.trace != nullptr)
+    context.trace->note(security::ResourceKind::kCluster, security::kClusterResource);
+  return context.services.authorizer->authorize({.principal = context.principal,
+                                                 .host = context.client_host,
+                                                 .operation = security::Operation::kClusterAction,
+                                                 .kind = security::ResourceKind::kCluster,
+                                                 .name = security::kClusterResource,
+                                                 .is_administrative = true});
+}
+
 // Returns whether the principal may apply these configs of a request. A tool may repeat a value that is set.
 template <typename Config>
 bool may_change_job_state(const RequestContext& context, const std::string& topic,
                           const std::vector<Config>& configs) {
+  bool changes_mirror = false;
   for (const Config& config : configs) {
-    // A mirror creates topics and ACLs with the brokers' permissions.
-    if (kafka::is_mirror_definition(config.name))
-      return may_on_cluster(context, security::Operation::kClusterAction);
+    // Deleting the reason for which a topic has stopped resumes it.
+    if (kafka::is_mirror_definition(config.name) ||
+        (config.name == kafka::kMirrorStoppedConfig && !config.value)) {
+      changes_mirror = true;
+      continue;
+    }
     if (!kafka::is_job_state_config(config.name)) continue;
     const metadata::ImagePtr image = context.services.images->current();
     const metadata::Configs& before = image->configs({metadata::ResourceType::kTopic, topic});
@@ -25,7 +41,7 @@ bool may_change_job_state(const RequestContext& context, const std::string& topi
     if constexpr (requires { config.config_operation; }) is_repeated &= config.config_operation == 0;
     if (!is_repeated) return may_on_cluster(context, security::Operation::kClusterAction);
   }
-  return true;
+  return !changes_mirror || may_administer_mirrors(context);
 }
 
 inline bool is_read_only(const metadata::MetadataImage& image, const std::string& topic) {

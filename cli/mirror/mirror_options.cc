@@ -21,6 +21,7 @@ base::Result<std::optional<MirrorSource>> mirror_source_of(const Options& option
   constexpr std::size_t kStoreBytesMax = 16 << 20;
   if (!options.has("source") && !options.has("source-config")) return std::nullopt;
   TRY_ASSIGN(base::Properties properties, properties_of(options, {"source-config"}, {}));
+  TRY_ASSIGN(properties, mirror::with_jaas_file_login(std::move(properties)));
   if (const auto addresses = options.value("source")) properties["bootstrap.servers"] = *addresses;
   if (!stored.empty()) properties.try_emplace("bootstrap.servers", stored);
   if (!properties.contains("bootstrap.servers"))

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/version.h"
+#include "kafka/client/session_stream.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/api_versions_request.h"
 #include "kafka/messages/api_versions_response.h"
@@ -30,7 +31,10 @@ Connection::Connection(aio::Reactor& reactor, std::unique_ptr<aio::Stream> strea
     : reactor_(reactor),
       stream_(std::move(stream)),
       endpoint_(std::move(endpoint)),
-      options_(std::move(options)) {}
+      options_(std::move(options)) {
+  if (const auto* session = dynamic_cast<const SessionStream*>(stream_.get()))
+    renewal_time_ = session->renewal_time();
+}
 
 Connection::~Connection() = default;
 
@@ -73,6 +77,12 @@ void Connection::close(const Error& reason) {
 void Connection::abort(const Error& reason) {
   if (is_open_) stream_->abort();
   close(reason);
+}
+
+void Connection::retire() {
+  is_retired_ = true;
+  if (waiting_.empty())
+    close({Errc::kUnavailable, fmt::format("the SASL session with {} has expired", endpoint_.to_string())});
 }
 
 std::optional<std::int16_t> Connection::common_version(ApiKey key, std::int16_t lowest,
@@ -126,6 +136,7 @@ Task<Connection::Answer> Connection::exchange(ApiKey key, Bytes frame, base::Mon
   auto result = co_await answer.wait();
   reactor_.cancel(timer);
   waiting_.erase(correlation_id);
+  if (is_retired_) retire();
   co_return result;
 }
 

@@ -48,6 +48,11 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // As close(); requests that have not arrived yet never will.
   void abort(const base::Error& reason);
 
+  // Returns whether the SASL session is about to expire, so that new requests need another connection.
+  bool is_expiring() const { return reactor_.now() >= renewal_time_; }
+  // Closes the connection as soon as no request is in flight.
+  void retire();
+
   // The highest version that both sides have; nullopt when there is none.
   std::optional<std::int16_t> common_version(ApiKey key, std::int16_t lowest, std::int16_t highest) const;
 
@@ -108,6 +113,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::map<std::int32_t, aio::Completion<Answer>> waiting_;  // By correlation id.
   std::deque<base::Bytes> outgoing_;
   std::int32_t next_correlation_id_ = 1;
+  base::MonoTime renewal_time_ = base::MonoTime::max();
+  bool is_retired_ = false;
   bool is_open_ = true;
   bool is_writing_ = false;
 };

@@ -9,6 +9,10 @@ namespace penstock::kafka {
 aio::Task<Link::Opened> Link::connection(base::MonoTime deadline) {
   const auto self = shared_from_this();
   if (is_closed_) co_return base::fail(base::Errc::kShuttingDown, "the Kafka client is shutting down");
+  if (connection_ != nullptr && connection_->is_expiring()) {
+    std::erase_if(retired_, [](const auto& old) { return !old->is_open(); });
+    retired_.emplace_back(std::exchange(connection_, nullptr))->retire();
+  }
   if (connection_ != nullptr && connection_->is_open()) co_return connection_;
   if (gate_.is_closed()) co_return base::fail(base::Errc::kShuttingDown, "the Kafka client is shutting down");
   const aio::Completion<Opened> opened = waiters_.emplace_back();
@@ -42,7 +46,10 @@ void Link::close(const base::Error& reason) {
 }
 
 void Link::drop(const base::Error& reason) {
-  if (const auto dropped = std::exchange(connection_, nullptr)) dropped->close(reason);
+  // Closing resumes the callers, which may destroy this link.
+  auto dropped = std::exchange(retired_, {});
+  if (connection_ != nullptr) dropped.push_back(std::exchange(connection_, nullptr));
+  for (const auto& connection : dropped) connection->close(reason);
 }
 
 }  // namespace penstock::kafka

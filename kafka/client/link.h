@@ -1,4 +1,5 @@
-// A connection to one address, opened when it is wanted and again after it was lost.
+// A connection to one address, opened when it is wanted, after it was lost, and before its SASL session
+// expires.
 //
 // Lifetime: shared: whoever waits for it holds it. The gate is its owner's, which closes it in its stop() and
 // then the gate. Threads: one reactor.
@@ -44,6 +45,8 @@ class Link : public std::enable_shared_from_this<Link> {
   const Endpoint endpoint_;
   const ConnectionOptions options_;
   std::shared_ptr<Connection> connection_;
+  // The sessions of these were about to expire. Each stays open until its requests end or time out.
+  std::vector<std::shared_ptr<Connection>> retired_;
   bool is_opening_ = false;
   bool is_closed_ = false;
   std::vector<aio::Completion<Opened>> waiters_;  // As many as their owner lets ask at a time.

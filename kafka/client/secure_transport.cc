@@ -8,6 +8,7 @@
 
 #include "base/aio/sleep.h"
 #include "base/text.h"
+#include "kafka/client/session_stream.h"
 #include "kafka/codec.h"
 #include "kafka/error_codes.h"
 #include "kafka/messages/request_header.h"
@@ -30,6 +31,7 @@ namespace {
 constexpr std::size_t kReadBytes = 64 << 10;
 constexpr std::size_t kWriteBytesMax = 256 << 10;
 constexpr std::uint32_t kLoginAnswerBytesMax = 64 << 10;
+constexpr std::int64_t kLifetimeMaxMs = 365LL * 86'400'000;
 constexpr std::int16_t kLoginVersion = 1;  // Of both requests; Kafka has it since 2.2.
 
 class TlsStream final : public aio::Stream {
@@ -118,7 +120,9 @@ Task<Result<typename Request::Response>> ask(aio::Stream& stream, Request reques
   co_return decode<typename Request::Response>(reader, kLoginVersion);
 }
 
-Task<Result<>> log_in(aio::Reactor& reactor, aio::Stream& stream, SaslLogin login, std::string nonce) {
+// Returns the lifetime of the session in milliseconds, or zero if it does not expire.
+Task<Result<std::int64_t>> log_in(aio::Reactor& reactor, aio::Stream& stream, SaslLogin login,
+                                  std::string nonce) {
   CO_TRY_ASSIGN(const auto offer, co_await ask(stream, SaslHandshakeRequest{.mechanism = login.mechanism}));
   if (offer.error_code == to_wire(ErrorCode::kIllegalSaslState))
     co_return fail(Errc::kPermissionDenied, "the listener does not use SASL; check security.protocol");
@@ -128,12 +132,14 @@ Task<Result<>> log_in(aio::Reactor& reactor, aio::Stream& stream, SaslLogin logi
                                login.mechanism, fmt::join(offer.mechanisms, ", ")));
   }
   SaslClient client(std::move(login), std::move(nonce));
+  std::int64_t lifetime_ms = 0;
   for (std::optional<std::string> message = client.first(); message;) {
     SaslAuthenticateRequest request;
     request.auth_bytes.assign(message->begin(), message->end());
     CO_TRY_ASSIGN(const auto heard, co_await ask(stream, std::move(request)));
     if (heard.error_code != 0)
       co_return fail(Errc::kPermissionDenied, heard.error_message.value_or("Authentication failed"));
+    lifetime_ms = heard.session_lifetime_ms;
     if (heard.auth_bytes.empty()) {
       CO_TRY_ASSIGN(message, client.next({}));  // Nothing to work on: no vote waits for the pool.
       continue;
@@ -141,7 +147,7 @@ Task<Result<>> log_in(aio::Reactor& reactor, aio::Stream& stream, SaslLogin logi
     auto next = [&] { return client.next(base::as_text(heard.auth_bytes)); };
     CO_TRY_ASSIGN(message, co_await aio::run_blocking(reactor, std::move(next)));
   }
-  co_return Result<>();
+  co_return lifetime_ms;
 }
 
 }  // namespace
@@ -189,8 +195,15 @@ Task<Result<std::unique_ptr<aio::Stream>>> SecureTransport::connect(std::string 
     done = co_await tls->shake_hands();
     stream = std::move(tls);
   }
-  if (done && security.login)
-    done = co_await log_in(reactor_, *stream, *security.login, scram_nonce(random_));
+  if (done && security.login) {
+    const base::MonoTime started = reactor_.now();
+    const auto lifetime_ms = co_await log_in(reactor_, *stream, *security.login, scram_nonce(random_));
+    if (!lifetime_ms) done = fail(lifetime_ms.error());
+    // The last quarter is for the requests that are in flight.
+    if (lifetime_ms && *lifetime_ms > 0)
+      stream = std::make_unique<SessionStream>(
+          std::move(stream), started + base::milliseconds(std::min(*lifetime_ms, kLifetimeMaxMs)) * 3 / 4);
+  }
   reactor_.cancel(timer);
   if (is_late) done = fail(Errc::kTimedOut, "timed out while authenticating the connection");
   if (done) co_return stream;

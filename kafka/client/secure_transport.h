@@ -1,7 +1,7 @@
 // A transport whose streams are encrypted and logged in before anybody gets them.
 //
-// A login is not renewed: when a broker ends it (connections.max.reauth.ms), the next connection logs in
-// anew. Threads: one reactor. Lifetime: what it is given outlives it.
+// If the broker limits the session (connections.max.reauth.ms), the stream is a SessionStream, whose
+// connection a Link replaces in time. Threads: one reactor. Lifetime: what it is given outlives it.
 #pragma once
 
 #include <functional>

@@ -8,6 +8,7 @@
 #include "base/disk.h"
 #include "base/text.h"
 #include "kafka/mirror/json_fields.h"
+#include "kafka/sasl/login.h"
 #include "kafka/tls/pem_export.h"
 #include "kafka/tls/ssl_config.h"
 
@@ -25,6 +26,17 @@ constexpr std::array<std::string_view, 7> kVerbatimProperties = {"bootstrap.serv
                                                                  "ssl.enabled.protocols",
                                                                  "ssl.cipher.suites",
                                                                  "ssl.endpoint.identification.algorithm"};
+
+constexpr auto kLibrdkafkaNames = std::to_array<std::pair<const char*, const char*>>({
+    {"metadata.broker.list", "bootstrap.servers"},
+    {"sasl.mechanisms", "sasl.mechanism"},
+    {"ssl.ca.location", "ssl.truststore.location"},
+    {"ssl.ca.pem", "ssl.truststore.certificates"},
+    {"ssl.certificate.location", "ssl.keystore.location"},
+    {"ssl.certificate.pem", "ssl.keystore.certificate.chain"},
+    {"ssl.key.location", "penstock.ssl.key.location"},
+    {"ssl.key.pem", "ssl.keystore.key"},
+});
 
 base::Result<> embed_stores(const base::Properties& client, const StoreReader& read_store,
                             base::Properties& settings) {
@@ -52,10 +64,62 @@ base::Result<> embed_stores(const base::Properties& client, const StoreReader& r
   return {};
 }
 
+std::string property_of(const base::Properties& properties, std::string_view name) {
+  const auto found = properties.find(name);
+  return found == properties.end() ? "" : std::string(base::trim(found->second));
+}
+
+bool lacks_sasl_login(const base::Properties& properties) {
+  return base::to_upper(property_of(properties, "security.protocol")).starts_with("SASL") &&
+         property_of(properties, "sasl.jaas.config").empty();
+}
+
+std::string jaas_config_of(std::string_view mechanism, const std::string& user, const std::string& password) {
+  const auto quoted = [](std::string text) {
+    for (const auto& [plain, escaped] :
+         {std::pair("\\", "\\\\"), std::pair("\"", "\\\""), std::pair("\n", "\\n"), std::pair("\r", "\\r")})
+      text = base::replace_all(std::move(text), plain, escaped);
+    return '"' + text + '"';
+  };
+  return fmt::format("org.apache.kafka.common.security.{} required username={} password={};",
+                     mechanism == "PLAIN" ? "plain.PlainLoginModule" : "scram.ScramLoginModule", quoted(user),
+                     quoted(password));
+}
+
+// Adds the Java client's properties for those of librdkafka. A property that is already set wins.
+base::Properties with_java_names(base::Properties client) {
+  for (const auto& [theirs, ours] : kLibrdkafkaNames) {
+    if (const auto found = client.find(theirs); found != client.end()) client.emplace(ours, found->second);
+  }
+  for (const auto& [theirs, type] :
+       {std::pair("ssl.ca.location", "ssl.truststore.type"), std::pair("ssl.ca.pem", "ssl.truststore.type"),
+        std::pair("ssl.certificate.location", "ssl.keystore.type"),
+        std::pair("ssl.certificate.pem", "ssl.keystore.type")}) {
+    if (client.contains(theirs)) client.emplace(type, "PEM");
+  }
+  if (property_of(client, "ssl.endpoint.identification.algorithm") == "none")
+    client["ssl.endpoint.identification.algorithm"] = "";
+  if (client.contains("sasl.username") && lacks_sasl_login(client))
+    client["sasl.jaas.config"] = jaas_config_of(property_of(client, "sasl.mechanism"),
+                                                client["sasl.username"], client["sasl.password"]);
+  return client;
+}
+
 }  // namespace
 
-base::Result<std::string> source_settings_text(const base::Properties& client,
+base::Result<base::Properties> with_jaas_file_login(base::Properties client) {
+  client = with_java_names(std::move(client));
+  const std::string mechanism = property_of(client, "sasl.mechanism");
+  if (!lacks_sasl_login(client) || !kafka::check_client_mechanism(mechanism)) return client;
+  TRY_ASSIGN(kafka::JaasOptions options, kafka::client_jaas_options(mechanism, ""));
+  TRY_ASSIGN(const kafka::SaslLogin login, kafka::sasl_login(mechanism, std::move(options)));
+  client["sasl.jaas.config"] = jaas_config_of(mechanism, login.user, login.password.text);
+  return client;
+}
+
+base::Result<std::string> source_settings_text(const base::Properties& properties,
                                                const StoreReader& read_store) {
+  const base::Properties client = with_java_names(properties);
   base::Properties settings;
   for (const std::string_view name : kVerbatimProperties) {
     if (const auto found = client.find(name); found != client.end()) settings.insert(*found);
@@ -82,6 +146,11 @@ base::Result<SourceSettings> parse_source_settings(std::string_view text) {
       return base::fail(base::Errc::kInvalidArgument,
                         name + " is not allowed, because brokers read no files for a mirror");
   }
+  // Without it, client_security() would take the login of this process from its JAAS file.
+  if (lacks_sasl_login(properties) &&
+      kafka::check_client_mechanism(property_of(properties, "sasl.mechanism")))
+    return base::fail(base::Errc::kInvalidArgument,
+                      "the source's settings use SASL, but have no login. Add sasl.jaas.config to them");
   SourceSettings settings;
   auto bootstrap = kafka::parse_endpoints(properties["bootstrap.servers"]);
   if (!bootstrap) return base::fail(bootstrap.error().context("the source's bootstrap.servers"));

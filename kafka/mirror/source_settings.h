@@ -23,9 +23,14 @@ struct SourceSettings {
 // Returns the content of a key store or a trust store.
 using StoreReader = std::function<base::Result<std::string>(const std::string& location)>;
 
-// Converts the properties of a Java client. Only bootstrap.servers and the security settings are kept.
-// ERRORS: kInvalidArgument naming the property, and those of `read_store`.
-base::Result<std::string> source_settings_text(const base::Properties& client, const StoreReader& read_store);
+// If the properties need a SASL login and have none, this adds that of this process's JAAS file. Call it only
+// in the user's own process. ERRORS: kInvalidArgument, and those of reading the file.
+base::Result<base::Properties> with_jaas_file_login(base::Properties client);
+
+// Converts the properties of a Java or librdkafka client. Only bootstrap.servers and the security settings
+// are kept. ERRORS: kInvalidArgument naming the property, and those of `read_store`.
+base::Result<std::string> source_settings_text(const base::Properties& properties,
+                                               const StoreReader& read_store);
 
 // ERRORS: kInvalidArgument and kUnsupported, which never quote a password.
 base::Result<SourceSettings> parse_source_settings(std::string_view text);

@@ -124,13 +124,17 @@ AppendOutcome Partition::append_marker(const TransactionMarker& marker, base::Mo
   if (!request.owner.empty() && !log_->has_open_transaction(marker.producer_id)) return {};
   if (kafka::is_mirror_owner(request.owner))
     return refused(ErrorCode::kPolicyViolation, "End a mirrored transaction in its source cluster.");
+  // A timestamp far in the future would keep the segment from expiring.
+  constexpr std::int64_t kAheadMaxMs = 3'600'000;
+  const bool has_commit_time = marker.commit_time_ms >= 0 && marker.commit_time_ms - wall_ms <= kAheadMaxMs;
   base::Bytes batch = kafka::end_transaction_marker({.timestamp_type = config_.rules.timestamp_type,
                                                      .log_append_time_ms = wall_ms,
                                                      .producer_id = marker.producer_id,
                                                      .producer_epoch = marker.producer_epoch,
                                                      .is_transactional = true,
                                                      .is_control = true},
-                                                    wall_ms, marker.is_commit, marker.coordinator_epoch);
+                                                    has_commit_time ? marker.commit_time_ms : wall_ms,
+                                                    marker.is_commit, marker.coordinator_epoch);
   return append_validated(batch, request, now, wall_ms);
 }
 

@@ -127,6 +127,8 @@ struct TransactionMarker {
   std::int32_t coordinator_epoch = -1;
   bool is_commit = false;
   std::int16_t transaction_version = 0;
+  // If this is set, it becomes the timestamp, so that all markers of a commit have the same one.
+  std::int64_t commit_time_ms = -1;
 };
 
 struct AppendOutcome {

@@ -84,6 +84,7 @@ struct EndMarker {
   std::int32_t coordinator_epoch = -1;  // Of the transaction's coordinator.
   bool is_commit = false;
   std::int16_t transaction_version = 0;
+  std::int64_t commit_time_ms = -1;
 };
 
 // One batch of them, as the Java coordinator writes it: CreateTime, not compressed.

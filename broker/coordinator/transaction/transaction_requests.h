@@ -109,6 +109,7 @@ struct MarkerOrder {
   bool is_commit = false;
   std::int16_t transaction_version = 0;
   TopicPartitions partitions;
+  std::int64_t commit_time_ms = -1;  // This is when a commit was decided. It is -1 for an abort.
 };
 
 class MarkerSender {

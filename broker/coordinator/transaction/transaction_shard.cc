@@ -73,7 +73,8 @@ void TransactionShard::order_markers() {
                    .coordinator_epoch = epoch_,
                    .is_commit = state.is(TransactionStatus::kPrepareCommit),
                    .transaction_version = state.version,
-                   .partitions = state.partitions});
+                   .partitions = state.partitions,
+                   .commit_time_ms = state.is(TransactionStatus::kPrepareCommit) ? state.updated_ms : -1});
   }
 }
 

@@ -99,7 +99,8 @@ class Writing {
                                      .producer_epoch = kafka::ProducerEpoch(marker.producer_epoch),
                                      .coordinator_epoch = marker.coordinator_epoch,
                                      .is_commit = marker.transaction_result,
-                                     .transaction_version = marker.transaction_version};
+                                     .transaction_version = marker.transaction_version,
+                                     .commit_time_ms = marker.commit_time_ms};
     if (topic->name == coordinator::kOffsetsTopic) {
       const aio::Completion<ErrorCode> done;
       aio::start_detached(end_offsets(services_, here_, partition, end, done));
@@ -111,7 +112,8 @@ class Writing {
                         .producer_epoch = end.producer_epoch,
                         .coordinator_epoch = end.coordinator_epoch,
                         .is_commit = end.is_commit,
-                        .transaction_version = end.transaction_version});
+                        .transaction_version = end.transaction_version,
+                        .commit_time_ms = end.commit_time_ms});
     places_.push_back(place);
   }
 

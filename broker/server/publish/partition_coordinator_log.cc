@@ -113,7 +113,8 @@ coordinator::RecordWriter::Written PartitionCoordinatorLog::append_marker(
                                        .producer_epoch = marker.producer_epoch,
                                        .coordinator_epoch = marker.coordinator_epoch,
                                        .is_commit = marker.is_commit,
-                                       .transaction_version = marker.transaction_version}));
+                                       .transaction_version = marker.transaction_version,
+                                       .commit_time_ms = marker.commit_time_ms}));
 }
 
 base::Result<> PartitionCoordinatorLog::delete_before(kafka::Offset offset) {

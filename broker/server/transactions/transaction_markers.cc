@@ -36,6 +36,7 @@ kafka::WriteTxnMarkersRequest::WritableTxnMarker marker_of(const MarkerOrder& or
   marker.transaction_result = order.is_commit;
   marker.coordinator_epoch = order.coordinator_epoch.value();
   marker.transaction_version = static_cast<std::int8_t>(order.transaction_version);
+  marker.commit_time_ms = order.commit_time_ms;
   for (const auto& [topic, indexes] : partitions)
     marker.topics.push_back({.name = topic, .partition_indexes = {indexes.begin(), indexes.end()}});
   return marker;

@@ -8,3 +8,4 @@ request WriteTxnMarkersRequest key=27 valid=1-2 flexible=1+
       PartitionIndexes []int32 0+
     CoordinatorEpoch int32 0+
     TransactionVersion int8 2+ default=0 ignorable
+    CommitTimeMs int64 1+ default=-1 tag=10000@1+ ignorable

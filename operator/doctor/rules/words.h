@@ -8,16 +8,15 @@
 #include <string_view>
 #include <vector>
 
+#include "base/quantity_words.h"
+
 namespace penstock::diagnosis {
 
 // "45s", "3m5s", "26h40m", "12d".
 std::string span_text(std::int64_t ms);
-// "512 B", "3.2 GiB".
-std::string bytes_text(std::int64_t bytes);
-// "1 partition", "2 partitions".
-std::string counted(std::int64_t count, std::string_view thing);
-// "a, b, c and 7 more".
-std::string some_of(const std::vector<std::string>& names);
+using base::bytes_text;
+using base::counted;
+using base::some_of;
 // With \xNN for control characters and for what is no UTF-8: names of groups and clients are anybody's, and a
 // terminal obeys those.
 std::string printable(std::string_view text);

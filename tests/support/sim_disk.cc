@@ -281,12 +281,15 @@ Result<> SimDisk::rename(const std::string& from, const std::string& to) {
   if (!exists(from)) return base::fail(Errc::kNotFound, fmt::format("rename {}: no such file", from));
   const HeapOwner nobody(0);
   Names renamed;
-  for (auto& [name, inode] : names_) {
-    const bool is_moved = name == from || name.starts_with(from + "/");
-    if (is_moved) renamed[to + name.substr(from.size())] = inode;
+  for (auto at = names_.lower_bound(from); at != names_.end() && at->first.starts_with(from);) {
+    const std::string rest = at->first.substr(from.size());
+    if (rest.empty() || rest.front() == '/') {
+      renamed[to + rest] = at->second;
+      at = names_.erase(at);
+    } else {
+      ++at;
+    }
   }
-  std::erase_if(names_,
-                [&](const auto& item) { return item.first == from || item.first.starts_with(from + "/"); });
   for (auto& [name, inode] : renamed) names_[name] = inode;
   if (directories_.erase(from) != 0) directories_.insert(to);
   note_change();
@@ -326,7 +329,7 @@ Result<> SimDisk::sync_directory(const std::string& path) {
   ++sync_count_;
   if (are_syncs_failing_) return base::fail(Errc::kIo, fmt::format("fsync {}: input/output error", path));
   const HeapOwner nobody(0);
-  history_ = {{names_, directories_}};
+  history_.erase(history_.begin(), history_.end() - 1);
   return {};
 }
 

@@ -54,7 +54,7 @@ endforeach()
 penstock_module(cli FOLDERS ${cli_folders} SOURCES ${cli_sources}
                 DEPS ${cli_modules} operator/resources operator/kube operator/kube/object kafka/client kafka/config kafka/sasl kafka/tls
                      kafka base/aio base operator/doctor/rules operator/doctor/collect operator/kube/document
-                     operator/admin operator/rebalance operator/rebalance/planner kafka/backup kafka/groups kafka/mirror
+                     operator/admin operator/rebalance operator/rebalance/planner kafka/account kafka/backup kafka/groups kafka/mirror
                      base/objects operator/api
                 LIBS nlohmann_json::nlohmann_json PkgConfig::RDKAFKA PkgConfig::RE2 fmt::fmt yaml-cpp ${cli_libs})
 penstock_join(penstock_cli APART commands console)

@@ -118,7 +118,7 @@ spec:
                 type: string
                 enum: [Retain, Delete]
                 default: Retain
-                description: What happens to the backup in the bucket when this resource is deleted. Retain keeps it. Delete deletes it if the cluster is still running and the namespace is not being deleted, and otherwise keeps it.
+                description: What happens to the backup in the bucket when this resource is deleted. Retain keeps it. Delete deletes it if the cluster is still running and the namespace is not being deleted, and otherwise keeps it. A backup that this resource adopted is always kept.
             x-kubernetes-validations:
             - rule: "self.clusterRef == oldSelf.clusterRef"
               message: "clusterRef cannot be changed; create a new KafkaBackup instead"

@@ -33,7 +33,7 @@ spec:
     - name: Ready
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].status
-      description: Whether the mirror has caught up once and has no problem.
+      description: Whether the mirror has caught up once, has no problem, and lacks nothing that is selected.
     - name: Status
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].reason
@@ -102,7 +102,7 @@ spec:
                         description: Name of a Secret in the same namespace, with the label penstock.dev/mirror-source=true.
               topics:
                 type: object
-                description: Topics to copy. Names that start with two underscores are never copied.
+                description: Topics to copy. A name that starts with two underscores needs a pattern that does too.
                 properties:
                   include:
                     type: array
@@ -122,6 +122,24 @@ spec:
                       maxLength: 249
                       pattern: ^[a-zA-Z0-9._*-]+$
                       description: A name, or a pattern in which * matches any text.
+                  includeRegex:
+                    type: array
+                    description: Further topics to copy. If this is set, include defaults to none.
+                    maxItems: 200
+                    items:
+                      type: string
+                      minLength: 1
+                      maxLength: 1000
+                      description: A regular expression in RE2's syntax, which must match the whole name.
+                  excludeRegex:
+                    type: array
+                    description: Further topics to leave out.
+                    maxItems: 200
+                    items:
+                      type: string
+                      minLength: 1
+                      maxLength: 1000
+                      description: A regular expression in RE2's syntax, which must match the whole name.
               groups:
                 type: object
                 description: Groups whose offsets are copied.
@@ -144,6 +162,24 @@ spec:
                       maxLength: 249
                       minLength: 1
                       description: A name, or a pattern in which * matches any text.
+                  includeRegex:
+                    type: array
+                    description: Further groups to copy. If this is set, include defaults to none.
+                    maxItems: 200
+                    items:
+                      type: string
+                      minLength: 1
+                      maxLength: 1000
+                      description: A regular expression in RE2's syntax, which must match the whole name.
+                  excludeRegex:
+                    type: array
+                    description: Further groups to leave out.
+                    maxItems: 200
+                    items:
+                      type: string
+                      minLength: 1
+                      maxLength: 1000
+                      description: A regular expression in RE2's syntax, which must match the whole name.
               acls:
                 type: boolean
                 description: If true, the ACLs of topics, groups and transactional IDs are copied.
@@ -166,6 +202,15 @@ spec:
                   maxLength: 249
                   pattern: ^[a-zA-Z0-9._*-]+$
                   description: A name, or a pattern in which * matches any text.
+              acceptMissing:
+                type: array
+                description: Items of status.account that are Missing or Unknown, and for which a planned cutover does not wait.
+                maxItems: 200
+                items:
+                  type: string
+                  minLength: 1
+                  maxLength: 1100
+                  description: The exact name of an item, such as Replicas or Group/billing.
               promote:
                 type: array
                 description: Topics to make writable. Removing an entry withdraws a request that waits, but does not undo a promotion.
@@ -234,6 +279,22 @@ spec:
                 type: string
                 format: date-time
                 description: Time at which the source last responded.
+              account:
+                type: array
+                description: What the mirror carries over, and what it does not. The most serious entries come first.
+                items:
+                  type: object
+                  description: One entry of the account.
+                  properties:
+                    item:
+                      type: string
+                      description: What the entry is about, such as Replicas or Group/billing.
+                    state:
+                      type: string
+                      description: Missing, Unknown, Accepted, Omitted or Included.
+                    message:
+                      type: string
+                      description: The details, and what to do.
               warnings:
                 type: array
                 description: What the mirror does not copy although it is Ready, such as the offsets of groups that have had members here.

@@ -112,9 +112,9 @@ spec:
                       description: Name of the restored topic. Defaults to name.
               until:
                 type: string
-                format: date-time
                 maxLength: 40
-                description: If set, each partition ends before its first record with a later timestamp. An example is 2027-01-02T09:41:00Z.
+                pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}[Tt ][0-9]{2}:[0-9]{2}
+                description: If set, the topics and the groups return to this time, and each transaction is whole or aborted. An example is 2027-01-02T09:41:00Z. A time without a zone is in UTC.
               groups:
                 type: array
                 maxItems: 100
@@ -167,6 +167,22 @@ spec:
               suspendRetention:
                 type: boolean
                 description: Whether the restore has suspended retention and compaction, and the operator has not resumed them yet.
+              account:
+                type: array
+                description: What the restore carries over, and what it does not. The most serious entries come first.
+                items:
+                  type: object
+                  description: One entry of the account.
+                  properties:
+                    item:
+                      type: string
+                      description: What the entry is about, such as Replicas or Group/billing.
+                    state:
+                      type: string
+                      description: Missing, Unknown, Accepted, Omitted or Included.
+                    message:
+                      type: string
+                      description: The details, and what to do.
               warnings:
                 type: array
                 description: The first warnings that the job reported.

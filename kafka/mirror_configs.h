@@ -59,6 +59,15 @@ constexpr std::string_view mirror_of_owner(std::string_view owner) {
   return owner.substr(0, owner.find('/'));
 }
 
+// The coordinator appends the state of the mirrors as this owner. No mirror can have that name.
+inline constexpr std::string_view kMirrorStateOwner = "mirror/__state";
+
+// Returns whether the owner appends only the state of the mirrors, or the abort markers of a promotion.
+constexpr bool is_mirror_coordinator(std::string_view owner) {
+  return owner == kMirrorStateOwner ||
+         (is_mirror_owner(owner) && owner.find('/', kMirrorOwnerPrefix.size()) != std::string_view::npos);
+}
+
 constexpr bool is_mirror_definition(std::string_view name) {
   return name.starts_with(kMirrorSpecPrefix) || name.starts_with(kMirrorSourcePrefix);
 }

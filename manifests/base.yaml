@@ -135,7 +135,7 @@ spec:
                 type: string
                 enum: [Retain, Delete]
                 default: Retain
-                description: What happens to the backup in the bucket when this resource is deleted. Retain keeps it. Delete deletes it if the cluster is still running and the namespace is not being deleted, and otherwise keeps it.
+                description: What happens to the backup in the bucket when this resource is deleted. Retain keeps it. Delete deletes it if the cluster is still running and the namespace is not being deleted, and otherwise keeps it. A backup that this resource adopted is always kept.
             x-kubernetes-validations:
             - rule: "self.clusterRef == oldSelf.clusterRef"
               message: "clusterRef cannot be changed; create a new KafkaBackup instead"
@@ -664,7 +664,7 @@ spec:
                     description: Default for min.insync.replicas, the number of in-sync replicas that a produce request with acks=all requires. Defaults to 2 if replicationFactor is at least 3, otherwise 1.
               config:
                 type: object
-                description: Broker configs by their Kafka names, such as log.retention.hours, plus penstock.disk.reserve.bytes, penstock.failover.client.refresh.enable, penstock.failover.disk.timeout.ms, penstock.failover.probation.ms, penstock.failover.silence.timeout.ms, penstock.failover.slow.write.ms, penstock.failover.stall.timeout.ms, penstock.fast.failover.enable, penstock.index.cache.bytes.max, penstock.log.format, penstock.log.level, penstock.metrics.partitions.max, penstock.metrics.topics.max, penstock.mirror.cutover.quiet.ms, penstock.mirror.stall.timeout.ms, penstock.mirror.sync.interval.ms, penstock.object.store.attempts, penstock.object.store.retry.backoff.ms, penstock.object.store.timeout.ms, penstock.reactors, penstock.remote.cache.bytes, penstock.replica.fetch.connections, penstock.scrub.interval.ms, penstock.share.retry.backoff.max.ms, penstock.share.retry.backoff.ms, penstock.stop.wait.max.ms, penstock.tail.cache.bytes.max and penstock.unclean.recovery.timeout.ms. Configs that the operator manages are rejected. Dynamic configs are applied without a restart. Changing any other config triggers a rolling restart.
+                description: Broker configs by their Kafka names, such as log.retention.hours, plus penstock.backup.position.topics, penstock.backup.schema.topics, penstock.disk.reserve.bytes, penstock.failover.client.refresh.enable, penstock.failover.disk.timeout.ms, penstock.failover.probation.ms, penstock.failover.silence.timeout.ms, penstock.failover.slow.write.ms, penstock.failover.stall.timeout.ms, penstock.fast.failover.enable, penstock.index.cache.bytes.max, penstock.log.format, penstock.log.level, penstock.metrics.partitions.max, penstock.metrics.topics.max, penstock.mirror.cutover.quiet.ms, penstock.mirror.stall.timeout.ms, penstock.mirror.sync.interval.ms, penstock.object.store.attempts, penstock.object.store.retry.backoff.ms, penstock.object.store.timeout.ms, penstock.reactors, penstock.remote.cache.bytes, penstock.replica.fetch.connections, penstock.scrub.interval.ms, penstock.share.retry.backoff.max.ms, penstock.share.retry.backoff.ms, penstock.stop.wait.max.ms, penstock.tail.cache.bytes.max and penstock.unclean.recovery.timeout.ms. Configs that the operator manages are rejected. Dynamic configs are applied without a restart. Changing any other config triggers a rolling restart.
                 maxProperties: 200
                 additionalProperties:
                   x-kubernetes-preserve-unknown-fields: true
@@ -1974,6 +1974,22 @@ spec:
                     type: string
                     format: date-time
                     description: Time at which the restored backup took its consistent cut.
+                  account:
+                    type: array
+                    description: What the restore carries over, and what it does not. The most serious entries come first.
+                    items:
+                      type: object
+                      description: One entry of the account.
+                      properties:
+                        item:
+                          type: string
+                          description: What the entry is about, such as Replicas or Group/billing.
+                        state:
+                          type: string
+                          description: Missing, Unknown, Accepted, Omitted or Included.
+                        message:
+                          type: string
+                          description: The details, and what to do.
                   warnings:
                     type: array
                     description: The first warnings that the job reported.
@@ -2128,7 +2144,7 @@ spec:
     - name: Ready
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].status
-      description: Whether the mirror has caught up once and has no problem.
+      description: Whether the mirror has caught up once, has no problem, and lacks nothing that is selected.
     - name: Status
       type: string
       jsonPath: .status.conditions[?(@.type=="Ready")].reason
@@ -2197,7 +2213,7 @@ spec:
                         description: Name of a Secret in the same namespace, with the label penstock.dev/mirror-source=true.
               topics:
                 type: object
-                description: Topics to copy. Names that start with two underscores are never copied.
+                description: Topics to copy. A name that starts with two underscores needs a pattern that does too.
                 properties:
                   include:
                     type: array
@@ -2217,6 +2233,24 @@ spec:
                       maxLength: 249
                       pattern: ^[a-zA-Z0-9._*-]+$
                       description: A name, or a pattern in which * matches any text.
+                  includeRegex:
+                    type: array
+                    description: Further topics to copy. If this is set, include defaults to none.
+                    maxItems: 200
+                    items:
+                      type: string
+                      minLength: 1
+                      maxLength: 1000
+                      description: A regular expression in RE2's syntax, which must match the whole name.
+                  excludeRegex:
+                    type: array
+                    description: Further topics to leave out.
+                    maxItems: 200
+                    items:
+                      type: string
+                      minLength: 1
+                      maxLength: 1000
+                      description: A regular expression in RE2's syntax, which must match the whole name.
               groups:
                 type: object
                 description: Groups whose offsets are copied.
@@ -2239,6 +2273,24 @@ spec:
                       maxLength: 249
                       minLength: 1
                       description: A name, or a pattern in which * matches any text.
+                  includeRegex:
+                    type: array
+                    description: Further groups to copy. If this is set, include defaults to none.
+                    maxItems: 200
+                    items:
+                      type: string
+                      minLength: 1
+                      maxLength: 1000
+                      description: A regular expression in RE2's syntax, which must match the whole name.
+                  excludeRegex:
+                    type: array
+                    description: Further groups to leave out.
+                    maxItems: 200
+                    items:
+                      type: string
+                      minLength: 1
+                      maxLength: 1000
+                      description: A regular expression in RE2's syntax, which must match the whole name.
               acls:
                 type: boolean
                 description: If true, the ACLs of topics, groups and transactional IDs are copied.
@@ -2261,6 +2313,15 @@ spec:
                   maxLength: 249
                   pattern: ^[a-zA-Z0-9._*-]+$
                   description: A name, or a pattern in which * matches any text.
+              acceptMissing:
+                type: array
+                description: Items of status.account that are Missing or Unknown, and for which a planned cutover does not wait.
+                maxItems: 200
+                items:
+                  type: string
+                  minLength: 1
+                  maxLength: 1100
+                  description: The exact name of an item, such as Replicas or Group/billing.
               promote:
                 type: array
                 description: Topics to make writable. Removing an entry withdraws a request that waits, but does not undo a promotion.
@@ -2329,6 +2390,22 @@ spec:
                 type: string
                 format: date-time
                 description: Time at which the source last responded.
+              account:
+                type: array
+                description: What the mirror carries over, and what it does not. The most serious entries come first.
+                items:
+                  type: object
+                  description: One entry of the account.
+                  properties:
+                    item:
+                      type: string
+                      description: What the entry is about, such as Replicas or Group/billing.
+                    state:
+                      type: string
+                      description: Missing, Unknown, Accepted, Omitted or Included.
+                    message:
+                      type: string
+                      description: The details, and what to do.
               warnings:
                 type: array
                 description: What the mirror does not copy although it is Ready, such as the offsets of groups that have had members here.
@@ -2497,9 +2574,9 @@ spec:
                       description: Name of the restored topic. Defaults to name.
               until:
                 type: string
-                format: date-time
                 maxLength: 40
-                description: If set, each partition ends before its first record with a later timestamp. An example is 2027-01-02T09:41:00Z.
+                pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}[Tt ][0-9]{2}:[0-9]{2}
+                description: If set, the topics and the groups return to this time, and each transaction is whole or aborted. An example is 2027-01-02T09:41:00Z. A time without a zone is in UTC.
               groups:
                 type: array
                 maxItems: 100
@@ -2552,6 +2629,22 @@ spec:
               suspendRetention:
                 type: boolean
                 description: Whether the restore has suspended retention and compaction, and the operator has not resumed them yet.
+              account:
+                type: array
+                description: What the restore carries over, and what it does not. The most serious entries come first.
+                items:
+                  type: object
+                  description: One entry of the account.
+                  properties:
+                    item:
+                      type: string
+                      description: What the entry is about, such as Replicas or Group/billing.
+                    state:
+                      type: string
+                      description: Missing, Unknown, Accepted, Omitted or Included.
+                    message:
+                      type: string
+                      description: The details, and what to do.
               warnings:
                 type: array
                 description: The first warnings that the job reported.

@@ -7,17 +7,21 @@
 
 #include "base/aio/concurrently.h"
 #include "base/aio/sleep.h"
+#include "broker/backup/commit_history.h"
 #include "broker/backup/compaction_hold.h"
 #include "broker/backup/group_offsets.h"
+#include "broker/backup/mirrored_topics.h"
 #include "broker/backup/offset_replay.h"
 #include "broker/backup/settings.h"
 #include "broker/backup/topic_entries.h"
-#include "kafka/mirror_configs.h"
 #include "kafka/restore_configs.h"
+#include "kafka/topic_lifecycle.h"
 
 namespace penstock::backup {
 
 namespace {
+
+constexpr std::int64_t kBackupHistoryBytesMax = 16 << 20;
 
 class BackupPass {
  public:
@@ -51,20 +55,20 @@ class BackupPass {
 
   aio::Task<base::Result<>> copy_while_held() {
     CO_TRY(co_await hold_.acquire(job_.is_compaction_paused()));
-    CO_TRY_ASSIGN(cut_, co_await take_cut(job_.cluster, job_.random));
+    const mirror::MirrorStates mirrors = co_await read_mirror_states(job_.cluster);
+    CO_TRY_ASSIGN(cut_, co_await take_cut(job_.cluster, job_.cut_order, job_.random));
     result_.image = cut_.image;
     result_.time_ms = cut_.time_ms;
     Contents& contents = result_.contents;
     CO_TRY_ASSIGN(contents.settings, co_await aio::run_blocking(job_.cluster.reactor(), [&] {
                     contents.topics = describe_topics(*cut_.image, job_.configs);
+                    result_.history.mirrored_topics = mirrored_topics_of(cut_, mirrors);
                     return capture_settings(*cut_.image);
                   }));
     for (const TopicEntry& topic : contents.topics) {
       const auto owner = topic_config(*cut_.image, topic.name, kafka::kReadOnlyConfig);
-      if (!owner.empty() && !kafka::is_mirror_owner(owner))
-        job_.progress.warn(
-            fmt::format("The topic {} was still being restored, so the backup may lack some of its records.",
-                        topic.name));
+      if (owner.starts_with(kafka::lifecycle::kRestoreOwnerPrefix))
+        result_.history.unfinished_topics.push_back(topic.name);
     }
     places_ = partitions_of(contents);
     job_.progress.step = "Copying partitions";
@@ -106,10 +110,26 @@ class BackupPass {
             fmt::format("cannot read {}: {}", cut.partition.name(), replayed.error().what()));
       }
     }
-    auto groups = co_await aio::run_blocking(job_.cluster.reactor(),
-                                             [&] { return replay.groups(result_.contents.topics); });
+    const std::vector<TopicEntry>& topics = result_.contents.topics;
+    auto [groups, series] = co_await aio::run_blocking(job_.cluster.reactor(), [&] {
+      return std::pair(replay.groups(topics), replay.take_history(topics));
+    });
     std::ranges::move(groups, std::back_inserter(result_.contents.groups));
+    co_await add_history(std::move(series));
     co_return base::Result<>{};
+  }
+
+  // Other partitions may add theirs while this one's is thinned, and are thinned with the next.
+  aio::Task<> add_history(std::vector<CommitSeries> added) {
+    if (added.empty()) co_return;
+    std::ranges::move(std::exchange(result_.history.series, {}), std::back_inserter(added));
+    co_await aio::run_blocking(job_.cluster.reactor(), [&] {
+      std::vector<CommitSeries*> all;
+      all.reserve(added.size());
+      for (CommitSeries& series : added) all.push_back(&series);
+      return thin_commits(all, kBackupHistoryBytesMax);
+    });
+    std::ranges::move(added, std::back_inserter(result_.history.series));
   }
 
   aio::Task<base::Result<>> copy_all(bool is_held) {

@@ -20,6 +20,7 @@ struct PassResult {
   metadata::ImagePtr image;
   std::int64_t time_ms = 0;
   Contents contents{};
+  History history{};
   // If this is set, the contents are incomplete and must not become a backup.
   std::optional<base::Error> outdated{};
   // If this is set, it names records that were deleted between the cut and their copy.

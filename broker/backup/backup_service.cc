@@ -53,7 +53,7 @@ aio::Task<base::Result<>> perform_action(JobContext& context, Job& job, bool is_
   if (request.action == Action::kVerify) {
     CO_TRY_ASSIGN(job.result, co_await verify_backup(context.bucket, request.backup, job.progress));
   } else if (request.action == Action::kRestore) {
-    CO_TRY_ASSIGN(job.result, co_await restore_backup(context, request.backup, request.suspends_retention));
+    CO_TRY_ASSIGN(job.result, co_await restore_backup(context, request));
   } else if (restore_status(*context.cluster.image(), is_restore_required).rejects_clients()) {
     co_return base::fail(base::Errc::kConflict, "this cluster is waiting for a restore to complete");
   } else if (request.action == Action::kRestoreTopics) {
@@ -87,7 +87,25 @@ net::HttpReply BackupService::describe_jobs() const {
       200, {{"jobs", std::move(rows)}, {"restore", {{"state", state}, {"backup", restore.backup()}}}});
 }
 
+BackupService::RestoreSummary BackupService::last_restore() const {
+  const std::lock_guard lock(mutex_);
+  return last_restore_;
+}
+
+net::HttpReply BackupService::cancel_job(const std::map<std::string, std::string>& members) {
+  if (members.size() != 2 || !members.contains("backup"))
+    return net::json_error(400, "the action Cancel has only the member backup");
+  if (jobs_.empty() || jobs_.back().end_ms || jobs_.back().request.backup != members.at("backup"))
+    return net::json_reply(200, nlohmann::ordered_json::object());
+  Job& job = jobs_.back();
+  job.cancellation.cancel();
+  job.progress.step = "Cancelling after the current request";
+  return net::json_reply(202, describe_job(job));
+}
+
 net::HttpReply BackupService::start_job(const std::map<std::string, std::string>& members) {
+  if (const auto action = members.find("action"); action != members.end() && action->second == "Cancel")
+    return cancel_job(members);
   auto request = parse_job_request(members, parts_.own_prefix);
   if (!request) return net::json_error(400, request.error().what());
   if (stopping_.is_cancelled()) return net::json_error(503, "This broker is shutting down");
@@ -119,7 +137,8 @@ aio::Task<net::HttpReply> BackupService::describe_backups(std::string name,
 aio::Task<> BackupService::run(Job& job) {
   const auto action = static_cast<std::size_t>(job.request.action);
   logger.info("Started the job {} for the backup {}", action_name(action), job.request.backup);
-  restore_running.set(job.request.action == Action::kRestore ? 1 : 0);
+  const bool is_restore = job.request.is_restore() && !job.request.is_dry_run;
+  restore_running.set(is_restore ? 1 : 0);
   const base::Result<> done = co_await perform(job);
   restore_running.set(0);
   job.end_ms = parts_.reactor.wall_ms();
@@ -128,9 +147,15 @@ aio::Task<> BackupService::run(Job& job) {
   if (done) {
     logger.info("Completed the job {} for the backup {} in {} ms", action_name(action), job.request.backup,
                 *job.end_ms - job.start_ms);
+    const std::lock_guard lock(mutex_);
+    if (is_restore) last_restore_ = {job.request.backup, *job.end_ms, job.progress.account.gaps()};
+  } else if (job.cancellation.is_cancelled() && !stopping_.is_cancelled()) {
+    job.reason = "Cancelled";
+    job.error = base::Error(base::Errc::kCancelled, "the job was cancelled on request");
+    logger.info("Cancelled the job {} for the backup {}", action_name(action), job.request.backup);
   } else {
     job.error = done.error();
-    job_failures.add(action);
+    if (!job.request.is_dry_run) job_failures.add(action);
     logger.warn("Failed the job {} for the backup {}: {}", action_name(action), job.request.backup,
                 done.error().what());
   }
@@ -139,14 +164,17 @@ aio::Task<> BackupService::run(Job& job) {
 
 aio::Task<base::Result<>> BackupService::perform(Job& job) {
   const JobRequest& request = job.request;
-  Bucket bucket(parts_.reactor, *parts_.root_store,
-                {.prefix = request.prefix, .retry_for = kJobStoreRetryFor, .cancel = stopping_.token()});
+  const auto stopped = stopping_.token().on_cancel([&job] { job.cancellation.cancel(); });
+  Bucket bucket(
+      parts_.reactor, *parts_.root_store,
+      {.prefix = request.prefix, .retry_for = kJobStoreRetryFor, .cancel = job.cancellation.token()});
   ClusterClient cluster(parts_.reactor, request.is_restore() ? parts_.restore_links : parts_.backup_links,
-                        kJobRequestTimeout, stopping_.token());
+                        kJobRequestTimeout, job.cancellation.token());
   JobContext context{cluster,           bucket,
                      parts_.configs,    parts_.random,
                      job.progress,      parts_.cluster_id,
-                     parts_.own_prefix, parts_.is_compaction_paused};
+                     parts_.own_prefix, parts_.is_compaction_paused,
+                     parts_.cut_order};
   const base::Result<> done = co_await perform_action(context, job, parts_.is_restore_required);
   job.reason = context.reason;
   co_return done;

@@ -1,18 +1,20 @@
 // BackupService: runs this broker's backup jobs, one at a time, and serves their part of the admin API.
 // docs/reference/admin-api.md describes the routes.
 //
-// Threads: one reactor. Lifetime: cancel() and stop() before destruction.
+// Threads: one reactor, except last_restore(). Lifetime: cancel() and stop() before destruction.
 // Bounds: it keeps the last 16 jobs that have ended.
 #pragma once
 
 #include <deque>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 
 #include "base/aio/gate.h"
 #include "base/net/http_server.h"
+#include "broker/backup/cut_order.h"
 #include "broker/backup/job.h"
 #include "broker/backup/store_monitor.h"
 #include "broker/metadata/config_view.h"
@@ -35,6 +37,7 @@ class BackupService {
     bool is_restore_required = false;
     std::function<std::uint64_t()> count_store_errors;  // See StoreMonitor.
     std::function<bool()> is_compaction_paused;         // See CompactionHold.
+    CutOrder cut_order;
   };
 
   explicit BackupService(Parts parts);
@@ -49,13 +52,24 @@ class BackupService {
   // With an empty name, it lists all backups.
   aio::Task<net::HttpReply> describe_backups(std::string name, std::optional<std::string> prefix);
 
+  struct RestoreSummary {
+    std::string backup{};
+    std::int64_t end_ms = 0;
+    std::vector<account::Entry> gaps{};
+  };
+  // Describes the last restore that has completed on this broker. Any thread may call it.
+  RestoreSummary last_restore() const;
+
  private:
+  net::HttpReply cancel_job(const std::map<std::string, std::string>& members);
   aio::Task<> run(Job& job);
   aio::Task<base::Result<>> perform(Job& job);
 
   const Parts parts_;
   StoreMonitor monitor_;
-  std::deque<Job> jobs_;  // Only the last one may be running.
+  std::deque<Job> jobs_;      // Only the last one may be running.
+  mutable std::mutex mutex_;  // This guards `last_restore_`.
+  RestoreSummary last_restore_;
   aio::CancelSource stopping_;
   aio::Gate gate_;
 };

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/config.h"
+#include "base/tuning_key.h"
 #include "kafka/completed_restores.h"
 
 namespace penstock::backup {
@@ -25,6 +26,20 @@ struct BackupConfig final : base::ConfigSection {
                                       base::Update::kReadOnly,
                                       "Whether a cluster that has no topics rejects producers and consumers "
                                       "until a backup has been restored."};
+  base::TuningKey<std::string> position_topics{this,
+                                               "penstock.backup.position.topics",
+                                               "",
+                                               {},
+                                               base::Update::kReadOnly,
+                                               "Comma-separated patterns of further topics in which sources "
+                                               "store their positions. A backup cuts them first."};
+  base::TuningKey<std::string> schema_topics{
+      this,
+      "penstock.backup.schema.topics",
+      "",
+      {},
+      base::Update::kReadOnly,
+      "Comma-separated patterns of further topics that hold schemas. A backup cuts them last."};
   base::Key<std::string> commit_hold{
       this,
       kCommitHold,

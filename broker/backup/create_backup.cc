@@ -7,7 +7,9 @@
 #include <fmt/format.h>
 
 #include "base/aio/sleep.h"
+#include "base/quantity_words.h"
 #include "broker/backup/backup_pass.h"
+#include "broker/backup/held_backup.h"
 #include "broker/backup/logger.h"
 
 namespace penstock::backup {
@@ -19,6 +21,11 @@ constexpr int kBackupPassesMax = 4;
 void summarize(const PassResult& pass, Manifest& manifest) {
   manifest.time_ms = pass.time_ms;
   manifest.warning = pass.deleted_records;
+  if (!pass.history.unfinished_topics.empty()) {
+    manifest.warning +=
+        fmt::format("{}{} {}, whose restore had not completed.", manifest.warning.empty() ? "" : " ",
+                    kPartialTopicsWarning, base::some_of(pass.history.unfinished_topics));
+  }
   manifest.topics = std::ssize(pass.contents.topics);
   manifest.groups = std::ssize(pass.contents.groups);
   manifest.users = static_cast<std::int64_t>(pass.image->scram_users().size());
@@ -70,7 +77,6 @@ aio::Task<base::Result<PassResult>> copy_cluster(JobContext& job, Lock& lock, st
       co_return base::fail(base::Errc::kUnavailable,
                            fmt::format("the cluster changed during each of {} attempts: {}", passes, flaw));
     } else {
-      job.progress.warn(flaw);
       co_return pass;
     }
   }
@@ -82,10 +88,13 @@ aio::Task<base::Result<>> write_contents(JobContext& job, Lock& lock, Manifest& 
       co_await job.bucket.put(std::string(kUnfinishedFolder) + manifest.id, base::as_bytes(manifest.name)));
   CO_TRY_ASSIGN(const PassResult pass, co_await copy_cluster(job, lock, manifest.id, is_full));
   job.progress.step = "Writing the manifest";
-  const base::Bytes metadata = co_await aio::run_blocking(job.cluster.reactor(), [&] {
+  const auto [metadata, history] = co_await aio::run_blocking(job.cluster.reactor(), [&] {
     summarize(pass, manifest);
-    return encode_contents(pass.contents);
+    return std::pair(encode_contents(pass.contents), encode_history(pass.history));
   });
+  if (!manifest.warning.empty()) job.progress.warn(manifest.warning);
+  manifest.history = co_await job.bucket.describe(manifest.id, history);
+  CO_TRY(co_await job.bucket.put(std::string(kHistoryFolder) + manifest.id, history));
   manifest.metadata = co_await job.bucket.describe(manifest.id, metadata);
   CO_TRY(co_await job.bucket.put(std::string(kMetadataFolder) + manifest.id, metadata));
   co_return co_await lock.renew();

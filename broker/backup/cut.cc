@@ -1,6 +1,8 @@
 #include "broker/backup/cut.h"
 
 #include <algorithm>
+#include <array>
+#include <numeric>
 #include <set>
 #include <utility>
 
@@ -37,13 +39,21 @@ std::vector<std::pair<base::Uuid, std::int32_t>> partition_counts(const metadata
 
 class CutAttempt {
  public:
-  explicit CutAttempt(ClusterClient& cluster) : cluster_(cluster) {}
+  CutAttempt(ClusterClient& cluster, const CutOrder& order) : cluster_(cluster), order_(order) {}
 
   // Reads the log start offsets. That also shows that every partition is available before commits are
   // delayed.
   aio::Task<base::Result<>> prepare() {
     image_ = cluster_.image();
-    data_ = peers::partitions_of(user_topics(*image_));
+    data_ = {};
+    stages_ = {};
+    for (const TopicPtr& topic : user_topics(*image_)) {
+      std::vector<std::size_t>& stage = stages_.at(std::to_underlying(order_.stage_of(topic->name)));
+      for (TopicPartition& partition : peers::partitions_of({topic})) {
+        stage.push_back(data_.size());
+        data_.push_back(std::move(partition));
+      }
+    }
     offsets_ = peers::partitions_of({image_->topic(coordinator::kOffsetsTopic)});
     const auto transactions = peers::partitions_of({image_->topic(coordinator::kTransactionsTopic)});
     std::vector<TopicPartition> all = data_;
@@ -93,18 +103,24 @@ class CutAttempt {
     co_return base::fail(base::Errc::kTimedOut, fmt::format("broker {} {}", broker, why));
   }
 
-  aio::Task<base::Result<std::vector<CutPartition>>> read_ends(const std::vector<TopicPartition>& partitions,
-                                                               std::size_t starts_at) {
-    CO_TRY_ASSIGN(const auto ends, co_await cluster_.list_offsets(
-                                       image_, partitions, replication::kLatestTimestamp, time_left()));
-    std::vector<CutPartition> cut;
-    for (std::size_t i = 0; i < partitions.size(); ++i) {
-      cut.push_back({.partition = partitions[i],
-                     .leader_epoch = find_leader(*image_, partitions[i])->epoch,
-                     .start_offset = std::min(starts_[starts_at + i], ends[i]),
-                     .end_offset = ends[i]});
+  // Sets the given entries of `cut`. The start offsets of `partitions` are in `starts_` from `starts_at` on.
+  aio::Task<base::Result<>> read_ends(const std::vector<TopicPartition>& partitions, std::size_t starts_at,
+                                      const std::vector<std::size_t>& chosen,
+                                      std::vector<CutPartition>& cut) {
+    if (chosen.empty()) co_return base::Result<>{};
+    std::vector<TopicPartition> listed;
+    listed.reserve(chosen.size());
+    for (const std::size_t i : chosen) listed.push_back(partitions[i]);
+    CO_TRY_ASSIGN(const auto ends,
+                  co_await cluster_.list_offsets(image_, listed, replication::kLatestTimestamp, time_left()));
+    cut.resize(partitions.size());
+    for (std::size_t i = 0; i < chosen.size(); ++i) {
+      cut[chosen[i]] = {.partition = listed[i],
+                        .leader_epoch = find_leader(*image_, listed[i])->epoch,
+                        .start_offset = std::min(starts_[starts_at + chosen[i]], ends[i]),
+                        .end_offset = ends[i]};
     }
-    co_return cut;
+    co_return base::Result<>{};
   }
 
   aio::Task<base::Result<Cut>> read_while_held(std::string token) {
@@ -113,16 +129,21 @@ class CutAttempt {
         cluster_.reactor(), brokers_.size(), brokers_.size(),
         [&](std::size_t i) { return wait_until_drained(brokers_[i], token); }));
     Cut cut{.image = image_, .time_ms = cluster_.reactor().wall_ms()};
-    CO_TRY_ASSIGN(cut.offsets, co_await read_ends(offsets_, data_.size()));
-    CO_TRY_ASSIGN(cut.data, co_await read_ends(data_, 0));
+    std::vector<std::size_t> all_offsets(offsets_.size());
+    std::iota(all_offsets.begin(), all_offsets.end(), 0);
+    CO_TRY(co_await read_ends(offsets_, data_.size(), all_offsets, cut.offsets));
+    for (const std::vector<std::size_t>& stage : stages_)
+      CO_TRY(co_await read_ends(data_, 0, stage, cut.data));
     if (time_left() <= base::Duration::zero() || live_hold(*cluster_.image(), kCommitHold) != token)
       co_return base::fail(base::Errc::kTimedOut, "commits resumed before all end offsets had been read");
     co_return cut;
   }
 
   ClusterClient& cluster_;
+  const CutOrder& order_;
   metadata::ImagePtr image_;
   std::vector<TopicPartition> data_;
+  std::array<std::vector<std::size_t>, 3> stages_;  // Each CutStage has indexes into `data_`.
   std::vector<TopicPartition> offsets_;
   std::vector<std::int64_t> starts_;  // Those of `data_` come first, and those of `offsets_` follow.
   std::vector<kafka::NodeId> brokers_;
@@ -141,9 +162,9 @@ bool has_same_leaders(const metadata::MetadataImage& before, const metadata::Met
          });
 }
 
-aio::Task<base::Result<Cut>> take_cut(ClusterClient& cluster, base::Random& random) {
+aio::Task<base::Result<Cut>> take_cut(ClusterClient& cluster, const CutOrder& order, base::Random& random) {
   for (int attempts = 1;; ++attempts) {
-    CutAttempt attempt(cluster);
+    CutAttempt attempt(cluster, order);
     CO_TRY(co_await cluster.retry("cannot list offsets", [&] { return attempt.prepare(); }));
     CO_TRY_ASSIGN(std::string token, new_hold_token(cluster, random));
     auto cut = co_await attempt.run(std::move(token));

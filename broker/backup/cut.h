@@ -2,8 +2,8 @@
 // of its markers below them or none.
 //
 // All brokers delay commits, the commits that were under way finish, and the high watermarks are read. Those
-// of
-// __consumer_offsets are read first, so that no committed offset is ahead of the data.
+// of __consumer_offsets are read first, so that no committed offset is ahead of the data. The others follow
+// in the stages of a CutOrder.
 //
 // Threads: one reactor.
 #pragma once
@@ -13,6 +13,7 @@
 
 #include "base/random.h"
 #include "broker/backup/cluster_state.h"
+#include "broker/backup/cut_order.h"
 
 namespace penstock::backup {
 
@@ -30,7 +31,7 @@ struct Cut {
   std::vector<CutPartition> offsets{};
 };
 
-aio::Task<base::Result<Cut>> take_cut(ClusterClient& cluster, base::Random& random);
+aio::Task<base::Result<Cut>> take_cut(ClusterClient& cluster, const CutOrder& order, base::Random& random);
 
 // Returns whether the topic has the same leader epochs in both images, or is in neither.
 bool has_same_leaders(const metadata::MetadataImage& before, const metadata::MetadataImage& after,

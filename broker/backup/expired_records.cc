@@ -34,18 +34,20 @@ aio::Task<base::Result<>> check_expired_records(JobContext& job, RestoredTopic& 
       }));
   std::int64_t expired = 0;
   std::int64_t all = 0;
-  for (std::size_t i = 0; i < topic.ends.size(); ++i) {
-    const std::int64_t end = topic.ends[i];
+  for (std::size_t i = 0; i < topic.plans.size(); ++i) {
+    const std::int64_t end = topic.plans[i].end_offset;
     const std::int64_t start = std::min(topic.source->partitions[i].start_offset, end);
     expired += (first_kept[i] < 0 ? end : std::clamp(first_kept[i], start, end)) - start;
     all += end - start;
   }
   if (expired == 0) co_return base::Result<>{};
   if (expired < all) {
-    job.progress.warn(fmt::format(
-        "Of the {} offsets of {}, {} are older than its retention.ms of {}, so retention may delete "
-        "them at once. To keep them, restore with --suspend-retention.",
-        all, topic.name, expired, *retention_ms));
+    job.progress.record(
+        account::State::kMissing, "Records/" + topic.name,
+        fmt::format(
+            "Of the {} offsets of {}, {} are older than its retention.ms of {}, so retention may delete "
+            "them at once. To keep them, restore with --suspend-retention.",
+            all, topic.name, expired, *retention_ms));
     co_return base::Result<>{};
   }
   topic.configs[std::string(kafka::kRetentionHoldConfig)] = "true";

@@ -59,8 +59,8 @@ aio::Task<base::Result<>> check_ends(JobContext& job, std::span<const RestoredTo
                                                                    replication::kLatestTimestamp));
   std::size_t i = 0;
   for (const RestoredTopic& topic : topics) {
-    for (const std::int64_t end : topic.ends) {
-      if (ends[i] < end) {
+    for (const PartitionPlan& plan : topic.plans) {
+      if (const std::int64_t end = plan.end_offset; ends[i] < end) {
         co_return base::fail(
             base::Errc::kConflict,
             fmt::format("partition {} ends at offset {} instead of {}", partitions[i].name(), ends[i], end));
@@ -73,26 +73,20 @@ aio::Task<base::Result<>> check_ends(JobContext& job, std::span<const RestoredTo
 
 }  // namespace
 
-aio::Task<base::Result<>> fill_topics(JobContext& job, std::span<RestoredTopic> topics,
-                                      std::optional<std::int64_t> until_ms) {
-  std::vector<std::pair<RestoredTopic*, std::size_t>> places;
-  for (RestoredTopic& topic : topics) {
-    topic.ends.resize(topic.source->partitions.size());
-    for (std::size_t i = 0; i < topic.ends.size(); ++i) {
-      places.emplace_back(&topic, i);
-      job.progress.bytes_total += topic.source->partitions[i].size_bytes;
+aio::Task<base::Result<>> fill_topics(JobContext& job, std::span<const RestoredTopic> topics) {
+  std::vector<std::pair<const RestoredTopic*, std::int32_t>> places;
+  job.progress.partitions_done = job.progress.bytes_done = job.progress.bytes_total = 0;
+  for (const RestoredTopic& topic : topics) {
+    for (std::size_t i = 0; i < topic.plans.size(); ++i) {
+      places.emplace_back(&topic, static_cast<std::int32_t>(i));
+      job.progress.bytes_total += topic.plans[i].size_bytes;
     }
   }
   job.progress.partitions_total = std::ssize(places);
-  // How much a time cut leaves is not known before it is reached, so the whole topics have to fit.
   CO_TRY(co_await check_disk_space(job, topics));
   job.progress.step = "Restoring partitions";
-  const auto restore = [&](std::size_t i) -> aio::Task<base::Result<>> {
-    const auto [topic, index] = places[i];
-    CO_TRY_ASSIGN(topic->ends[index],
-                  co_await restore_partition(job, *topic, static_cast<std::int32_t>(index),
-                                             until_ms.value_or(INT64_MAX)));
-    co_return base::Result<>{};
+  const auto restore = [&](std::size_t i) {
+    return restore_partition(job, *places[i].first, places[i].second);
   };
   CO_TRY(co_await aio::run_concurrently(job.cluster.reactor(), places.size(), kPartitionsAtOnce, restore));
   CO_TRY(

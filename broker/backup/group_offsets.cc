@@ -66,6 +66,23 @@ aio::Task<base::Result<std::vector<GroupEntry>>> read_share_groups(ClusterClient
   co_return groups;
 }
 
+aio::Task<base::Result<GroupEntry>> read_group(ClusterClient& cluster, const GroupEntry& like) {
+  GroupEntry group{.id = like.id, .is_share_group = like.is_share_group};
+  if (like.is_share_group) {
+    CO_TRY_ASSIGN(const std::vector<GroupEntry> all, co_await read_share_groups(cluster));
+    const auto found = std::ranges::find(all, like.id, &GroupEntry::id);
+    co_return found == all.end() ? group : *found;
+  }
+  CO_TRY(co_await cluster.retry(
+      "cannot read the offsets of group " + like.id, [&]() -> aio::Task<base::Result<>> {
+        CO_TRY_ASSIGN(const peers::GroupOffsets read, co_await peers::fetch_group_offsets(cluster, like.id));
+        for (const auto& [partition, position] : read.offsets)
+          group.offsets.push_back({partition.first, partition.second, position.offset});
+        co_return base::Result<>{};
+      }));
+  co_return group;
+}
+
 aio::Task<base::Result<bool>> has_members(ClusterClient& cluster, std::string group) {
   bool is_active = false;
   CO_TRY(co_await cluster.retry("cannot describe the group " + group, [&]() -> aio::Task<base::Result<>> {

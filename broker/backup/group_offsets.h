@@ -13,6 +13,9 @@ namespace penstock::backup {
 // Call it before the cut, so that no start offset is ahead of the data.
 aio::Task<base::Result<std::vector<GroupEntry>>> read_share_groups(ClusterClient& cluster);
 
+// Returns the offsets that a group with this ID and type has in this cluster.
+aio::Task<base::Result<GroupEntry>> read_group(ClusterClient& cluster, const GroupEntry& like);
+
 aio::Task<base::Result<bool>> has_members(ClusterClient& cluster, std::string group);
 
 aio::Task<base::Result<>> restore_group(ClusterClient& cluster, const GroupEntry& group);

@@ -4,6 +4,7 @@
 
 #include "base/aio/gate.h"
 #include "base/aio/sleep.h"
+#include "base/text.h"
 
 namespace penstock::backup {
 
@@ -19,9 +20,9 @@ aio::Task<> renew_hold_until(aio::Reactor& reactor, RestoreHold& hold, aio::Canc
 
 }  // namespace
 
-aio::Task<base::Result<>> with_held_backup(JobContext& job, RestoreHold& hold, const Manifest& manifest,
+aio::Task<base::Result<>> with_held_backup(JobContext& job, RestoreHold* hold, const Manifest& manifest,
                                            RestoreSteps steps) {
-  if (const base::Result<> held = co_await hold.acquire(); !held) {
+  if (const base::Result<> held = hold != nullptr ? co_await hold->acquire() : base::Result<>{}; !held) {
     if (held.error().code() != base::Errc::kIo) co_return held;
     // A full bucket, or a source that this cluster may only read, must not prevent a recovery.
     job.progress.warn(
@@ -34,10 +35,15 @@ aio::Task<base::Result<>> with_held_backup(JobContext& job, RestoreHold& hold, c
                          fmt::format("the backup {} was replaced while its restore started", manifest.name));
   }
   CO_TRY_ASSIGN(const Contents contents, co_await read_backup(job.bucket, manifest));
-  if (!manifest.warning.empty()) job.progress.warn(manifest.warning);
+  // The plan accounts for each partial topic that it restores.
+  const std::string_view warning = manifest.warning;
+  if (const auto deleted = base::trim(warning.substr(0, warning.find(kPartialTopicsWarning)));
+      !deleted.empty())
+    job.progress.record(account::State::kMissing, "Records", std::string(deleted));
   aio::CancelSource finished;
   aio::Gate gate;
-  aio::spawn(gate, "restore hold", renew_hold_until(job.cluster.reactor(), hold, finished.token()));
+  if (hold != nullptr)
+    aio::spawn(gate, "restore hold", renew_hold_until(job.cluster.reactor(), *hold, finished.token()));
   const base::Result<> restored = co_await steps(contents);
   finished.cancel();
   co_await gate.close();

@@ -88,6 +88,10 @@ base::Result<> read_job_member(const std::string& name, const std::string& value
   } else if (name == "full" || name == "suspendRetention") {
     if (value != "true" && value != "false") return bad_job_request(name + ": expected true or false");
     (name == "full" ? request.is_full : request.suspends_retention) = value == "true";
+  } else if ((name == "dryRun" && request.is_restore()) ||
+             (name == "newCluster" && action == Action::kRestore)) {
+    if (value != "true" && value != "false") return bad_job_request(name + ": expected true or false");
+    (name == "dryRun" ? request.is_dry_run : request.is_for_new_cluster) = value == "true";
   } else {
     return bad_job_request(fmt::format("the action {} has no member {}",
                                        action_name(static_cast<std::size_t>(action)),
@@ -139,7 +143,7 @@ base::Result<JobRequest> parse_job_request(const std::map<std::string, std::stri
   const auto* action = std::ranges::find(kActionNames, named == members.end() ? "" : named->second);
   if (action == kActionNames.end())
     return bad_job_request(
-        "action: expected Create, Verify, Delete, Restore, RestoreTopics or ReleaseRetention");
+        "action: expected Create, Verify, Delete, Restore, RestoreTopics, ReleaseRetention or Cancel");
   JobRequest request{.action = static_cast<Action>(action - kActionNames.begin()), .prefix = own_prefix};
   for (const auto& [name, value] : members) TRY(read_job_member(name, value, request));
   if (request.action == Action::kReleaseRetention) return request;
@@ -147,6 +151,9 @@ base::Result<JobRequest> parse_job_request(const std::map<std::string, std::stri
   if (request.action == Action::kRestoreTopics && request.topics.empty())
     return bad_job_request("topics: name the topics to restore");
   if (request.action != Action::kRestore) return request;
+  if (request.is_for_new_cluster && !request.is_dry_run)
+    return bad_job_request("newCluster: it requires dryRun");
+  if (request.is_for_new_cluster) return request;
   if (!members.contains("prefix")) return bad_job_request("prefix: a restore needs the prefix of the source");
   // A source without a prefix shares the bucket with every prefix except that of its own backups.
   const std::string source = request.prefix.empty() ? "backups/" : request.prefix;
@@ -178,6 +185,8 @@ nlohmann::ordered_json describe_job(const Job& job) {
   if (job.request.until_ms) json["untilMs"] = *job.request.until_ms;
   if (job.request.is_restore())
     json.update({{"prefix", job.request.prefix}, {"suspendRetention", job.request.suspends_retention}});
+  if (job.request.is_dry_run) json["dryRun"] = true;
+  if (!progress.account.is_empty()) json["account"] = nlohmann::json(progress.account);
   if (job.end_ms) json["endTimeMs"] = *job.end_ms;
   if (job.error)
     json.update({{"reason", job.reason.empty() ? reason_of(job.error->code()) : job.reason},

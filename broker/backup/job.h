@@ -33,6 +33,8 @@ struct JobRequest {
   std::vector<TopicChoice> topics{};
   std::vector<std::string> groups{};
   std::optional<std::int64_t> until_ms{};
+  bool is_dry_run = false;          // The restore only checks its request and writes its account.
+  bool is_for_new_cluster = false;  // The dry run is for an empty cluster like this one.
 
   bool is_restore() const { return action == Action::kRestore || action == Action::kRestoreTopics; }
 
@@ -54,6 +56,7 @@ struct Job {
   std::optional<base::Error> error{};
   std::string_view reason{};  // If this literal is set, it is more exact than the error's code.
   std::optional<Manifest> result{};
+  aio::CancelSource cancellation{};
 };
 
 nlohmann::ordered_json describe_job(const Job& job);

@@ -8,6 +8,7 @@
 
 #include "base/random.h"
 #include "broker/backup/cluster_state.h"
+#include "broker/backup/cut_order.h"
 #include "broker/metadata/config_view.h"
 #include "kafka/backup/repository.h"
 
@@ -22,6 +23,7 @@ struct JobContext {
   std::string cluster_id;
   std::string own_prefix;
   std::function<bool()> is_compaction_paused;
+  const CutOrder& cut_order;
   std::string_view reason{};  // See Job::reason.
 
   // `why` is a literal that docs/reference/admin-api.md lists.

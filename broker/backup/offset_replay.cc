@@ -4,16 +4,29 @@
 #include <utility>
 #include <variant>
 
+#include "broker/backup/commit_history.h"
+#include "broker/backup/markers.h"
+
 namespace penstock::backup {
 
 namespace {
 
 constexpr std::size_t kOffsetBatchBytesMax = 128 << 20;
 
+bool is_commit_for(const TopicEntry* topic, const kafka::OffsetCommitValue& value) {
+  return topic != nullptr && (value.topic_id.is_zero() || value.topic_id.to_string() == topic->id);
+}
+
 }  // namespace
 
 base::Result<> OffsetReplay::replay(const kafka::RecordBatchView& batch) {
+  has_lost_commits_ |= batch.next_offset().value() - next_offset_ != batch.count();
+  next_offset_ = batch.next_offset().value();
   if (batch.count() == 0) return {};
+  if (batch.is_control()) {
+    end_transaction(batch);
+    return {};
+  }
   TRY_ASSIGN(const base::ByteSpan records, batch.records(decompressor_, kOffsetBatchBytesMax));
   kafka::RecordCursor cursor(batch, records);
   for (kafka::Record record; cursor.next(record);) TRY(replay_record(batch, record));
@@ -22,39 +35,77 @@ base::Result<> OffsetReplay::replay(const kafka::RecordBatchView& batch) {
 }
 
 base::Result<> OffsetReplay::replay_record(const kafka::RecordBatchView& batch, const kafka::Record& record) {
-  if (batch.is_control()) {
-    end_transaction(batch.producer_id(), kafka::control_type(record) == kafka::ControlType::kCommit);
-    return {};
-  }
   TRY_ASSIGN(auto parsed, coordinator::parse_record(record.key.value_or(base::ByteSpan()), record.value));
   auto* offset = std::get_if<coordinator::OffsetRecord>(&parsed);
   if (offset == nullptr) return {};
-  if (offset->value) {
-    Commits& commits = batch.is_transactional() ? open_[batch.producer_id()] : committed_;
-    commits.insert_or_assign(std::move(offset->key), Commit{record.offset, std::move(*offset->value)});
+  if (!offset->value) {
+    committed_.erase(offset->key);
+    has_lost_commits_ |= history_.erase(offset->key) > 0;
+    for (auto& [producer, commits] : open_) commits.erase(offset->key);
     return {};
   }
-  committed_.erase(offset->key);
-  for (auto& [producer, commits] : open_) commits.erase(offset->key);
+  Commit commit{record.offset, batch.producer_epoch().value(), std::move(*offset->value)};
+  if (batch.is_transactional()) {
+    open_[batch.producer_id()].insert_or_assign(std::move(offset->key), std::move(commit));
+  } else {
+    apply(offset->key, commit, {.time_ms = commit.value.commit_timestamp});
+  }
   return {};
 }
 
-void OffsetReplay::end_transaction(kafka::ProducerId producer, bool is_commit) {
-  const auto ended = open_.extract(producer);
-  if (!ended || !is_commit) return;
+void OffsetReplay::end_transaction(const kafka::RecordBatchView& batch) {
+  const auto ended = open_.extract(batch.producer_id());
+  auto end = read_marker(batch);
+  if (!ended || !end || !end->is_commit) return;
   for (const auto& [key, commit] : ended.mapped()) {
     // As in Kafka, the later record wins, so that the result does not depend on compaction.
-    const auto [place, is_new] = committed_.try_emplace(key, commit);
-    if (place->second.position < commit.position) place->second = commit;
+    const auto before = committed_.find(key);
+    end->marker.has_own_epoch = end->marker.producer_epoch > commit.producer_epoch;
+    if (before == committed_.end() || before->second.position < commit.position)
+      apply(key, commit, end->marker);
   }
+}
+
+void OffsetReplay::apply(const coordinator::OffsetKey& key, const Commit& commit,
+                         const CommitMarker& marker) {
+  const auto before = committed_.find(key);
+  // The earlier commits are for a deleted topic of the same name.
+  const bool is_recreated = before != committed_.end() && !before->second.value.topic_id.is_zero() &&
+                            !commit.value.topic_id.is_zero() &&
+                            before->second.value.topic_id != commit.value.topic_id;
+  committed_.insert_or_assign(key, commit);
+  const auto [place, is_new] = history_.try_emplace(key);
+  if (is_new || is_recreated)
+    place->second = {key.group_id, key.topic, key.partition, has_lost_commits_ || is_recreated};
+  std::vector<OffsetCommit>& commits = place->second.commits;
+  // An idle consumer commits the same offset again and again.
+  if (!commits.empty() && marker.producer_id < 0 && commits.back().marker.producer_id < 0 &&
+      commits.back().offset == commit.value.offset && commits.back().metadata == commit.value.metadata)
+    return;
+  commits.push_back({commit.value.offset, commit.value.metadata, marker});
+  history_bytes_ += memory_of(commits.back());
+  if (history_bytes_ <= thinning_bytes_) return;
+  std::vector<CommitSeries*> all;
+  all.reserve(history_.size());
+  for (auto& [partition, series] : history_) all.push_back(&series);
+  history_bytes_ = thin_commits(all, kHistoryBytesMax * 3 / 4);
+  thinning_bytes_ = std::max(kHistoryBytesMax, history_bytes_ * 4 / 3);
+}
+
+std::vector<CommitSeries> OffsetReplay::take_history(const std::vector<TopicEntry>& topics) {
+  std::vector<CommitSeries> all;
+  for (auto& [key, series] : history_) {
+    if (is_commit_for(find_topic(topics, key.topic), committed_.at(key).value))
+      all.push_back(std::move(series));
+  }
+  history_.clear();
+  return all;
 }
 
 std::vector<GroupEntry> OffsetReplay::groups(const std::vector<TopicEntry>& topics) const {
   std::vector<GroupEntry> groups;
   for (const auto& [key, commit] : committed_) {
-    const TopicEntry* topic = find_topic(topics, key.topic);
-    const base::Uuid& id = commit.value.topic_id;
-    if (topic == nullptr || (!id.is_zero() && id.to_string() != topic->id)) continue;
+    if (!is_commit_for(find_topic(topics, key.topic), commit.value)) continue;
     if (groups.empty() || groups.back().id != key.group_id) groups.push_back({.id = key.group_id});
     groups.back().offsets.push_back({key.topic, key.partition, commit.value.offset, commit.value.metadata});
   }

@@ -16,7 +16,6 @@ namespace penstock::backup {
 
 namespace {
 
-// This bounds how far the markers of an earlier attempt reach beyond a time cut.
 constexpr std::int64_t kAbortsMax = 1'000'000;
 
 // Returns the leader's log end offset before the append.
@@ -36,25 +35,22 @@ aio::Task<base::Result<std::int64_t>> send_restored(JobContext& job, const Resto
 
 class PartitionRestore {
  public:
-  PartitionRestore(JobContext& job, const RestoredTopic& topic, std::int32_t index, std::int64_t until_ms)
+  PartitionRestore(JobContext& job, const RestoredTopic& topic, std::int32_t index)
       : job_(job),
         cluster_(job.cluster),
         topic_(topic),
         partition_{topic.created, index},
         entry_(topic.source->partitions[static_cast<std::size_t>(index)]),
         folder_(partition_folder(*topic.source, static_cast<std::size_t>(index))),
-        until_ms_(until_ms) {}
+        plan_(topic.plans[static_cast<std::size_t>(index)]) {}
 
-  aio::Task<base::Result<std::int64_t>> run() {
-    if (entry_.end_offset == 0) co_return 0;
-    CO_TRY_ASSIGN(const ChunkIndex chunks, co_await job_.bucket.read_index(folder_, entry_.index));
+  aio::Task<base::Result<>> run() {
+    const std::int64_t records_end = plan_.end_offset;
+    if (records_end == 0) co_return base::Result<>{};
     CO_TRY_ASSIGN(end_, co_await read_only_end(job_, topic_, partition_.index));
-    const std::int64_t read_from = until_ms_ == INT64_MAX ? end_ : end_ - kAbortsMax;
-    for (const Chunk& chunk : chunks) {
-      if (!cut_ && chunk.end_offset > read_from) CO_TRY(co_await restore_chunk(chunk));
-      job_.progress.bytes_done += chunk.object.size_bytes;
-    }
-    const std::int64_t records_end = cut_.value_or(entry_.end_offset);
+    CO_TRY(co_await restore_range(plan_.earlier, entry_.start_offset, plan_.earlier_end));
+    CO_TRY(co_await restore_range(entry_, std::max(entry_.start_offset, plan_.earlier_end), records_end));
+    job_.progress.bytes_done += plan_.size_bytes - bytes_done_;
     if (end_ < records_end) {
       // The last records were deleted or compacted away, but the next one must get the same offset.
       kafka::RecordBatchOptions options;
@@ -62,21 +58,31 @@ class PartitionRestore {
       const base::Bytes filler = kafka::empty_batch(options, options.base_offset, kafka::kNoTimestamp);
       CO_TRY(co_await append({filler, records_end}));
     }
-    CO_TRY(
-        co_await cluster_.retry("cannot abort open transactions", [&] { return abort_open(records_end); }));
-    co_return records_end;
+    co_return co_await cluster_.retry("cannot abort open transactions",
+                                      [&] { return abort_open(records_end); });
   }
 
  private:
-  aio::Task<base::Result<>> restore_chunk(const Chunk& chunk) {
-    if (chunk.end_offset > end_)
-      CO_TRY(co_await wait_for_disk_space(job_, topic_, partition_.index, chunk.object.size_bytes));
+  aio::Task<base::Result<>> restore_range(const PartitionEntry& source, std::int64_t start,
+                                          std::int64_t end) {
+    if (start >= end) co_return base::Result<>{};
+    CO_TRY_ASSIGN(const ChunkIndex chunks, co_await job_.bucket.read_index(folder_, source.index));
+    for (const Chunk& chunk : chunks) {
+      if (chunk.end_offset <= start || chunk.start_offset >= end) continue;
+      if (std::min(chunk.end_offset, end) > end_) CO_TRY(co_await restore_chunk(chunk, start, end));
+      const std::int64_t bytes = std::min(chunk.object.size_bytes, plan_.size_bytes - bytes_done_);
+      bytes_done_ += bytes;
+      job_.progress.bytes_done += bytes;
+    }
+    co_return base::Result<>{};
+  }
+
+  aio::Task<base::Result<>> restore_chunk(const Chunk& chunk, std::int64_t start, std::int64_t end) {
+    CO_TRY(co_await wait_for_disk_space(job_, topic_, partition_.index, chunk.object.size_bytes));
     CO_TRY_ASSIGN(base::Bytes content, co_await job_.bucket.read(folder_, chunk.object));
     const auto runs =
         co_await aio::run_blocking(cluster_.reactor(), [&]() -> base::Result<std::vector<RestoredRun>> {
-          TRY_ASSIGN(TrimmedChunk trimmed, trim_chunk(std::move(content), entry_.start_offset, until_ms_));
-          content = std::move(trimmed.batches);
-          cut_ = trimmed.cut_offset;
+          TRY_ASSIGN(content, trim_chunk(std::move(content), start, end, topic_.transactions.get()));
           return prepare_chunk(content);
         });
     if (!runs) {
@@ -114,9 +120,9 @@ class PartitionRestore {
   const TopicPartition partition_;
   const PartitionEntry& entry_;
   const std::string folder_;
-  const std::int64_t until_ms_;
+  const PartitionPlan& plan_;
   std::int64_t end_ = 0;  // The log is known to reach this offset.
-  std::optional<std::int64_t> cut_;
+  std::int64_t bytes_done_ = 0;
 };
 
 }  // namespace
@@ -126,10 +132,9 @@ aio::Task<base::Result<std::int64_t>> read_only_end(JobContext& job, const Resto
   return send_restored(job, topic, index, 0, {});
 }
 
-aio::Task<base::Result<std::int64_t>> restore_partition(JobContext& job, const RestoredTopic& topic,
-                                                        std::int32_t index, std::int64_t until_ms) {
+aio::Task<base::Result<>> restore_partition(JobContext& job, const RestoredTopic& topic, std::int32_t index) {
   co_await aio::yield(job.cluster.reactor());  // An empty partition would not let requests run.
-  PartitionRestore restore(job, topic, index, until_ms);
+  PartitionRestore restore(job, topic, index);
   const auto restored = co_await restore.run();
   if (!restored)
     co_return base::fail(restored.error().context(fmt::format("partition {}-{}", topic.name, index)));

@@ -4,10 +4,14 @@
 
 #include <fmt/format.h>
 
+#include "base/quantity_words.h"
 #include "broker/backup/config.h"
 #include "broker/backup/fill_topics.h"
 #include "broker/backup/group_offsets.h"
+#include "broker/backup/group_positions.h"
 #include "broker/backup/held_backup.h"
+#include "broker/backup/restore_account.h"
+#include "broker/backup/restore_plan.h"
 #include "broker/backup/settings.h"
 #include "broker/backup/topic_entries.h"
 #include "broker/replication/restored_append.h"
@@ -28,37 +32,63 @@ std::string restore_marker(const Manifest& manifest) { return manifest.name + "/
 
 class ClusterRestore {
  public:
-  ClusterRestore(JobContext& job, const Manifest& manifest, bool suspends_retention)
+  ClusterRestore(JobContext& job, const JobRequest& request, const Manifest& manifest, EarlierBackup& earlier)
       : job_(job),
         cluster_(job.cluster),
+        request_(request),
+        manifest_(manifest),
+        earlier_(earlier),
         marker_(restore_marker(manifest)),
         age_ms_(job.cluster.reactor().wall_ms() - manifest.time_ms),
-        suspends_retention_(suspends_retention) {}
+        suspends_retention_(request.suspends_retention) {}
 
   aio::Task<base::Result<>> run(const Contents& contents) {
     CO_TRY_ASSIGN(const metadata::Records settings, decode_settings(contents.settings));
     for (const TopicEntry& source : contents.topics)
       topics_.push_back({&source, source.name, std::string(replication::kRestoreOwnerPrefix) + marker_});
     warn_of_expired_topics();
-    if (cluster_config(*cluster_.image(), kRestoreRunning) != marker_) CO_TRY(co_await close_cluster());
+    const bool is_resumed = cluster_config(*cluster_.image(), kRestoreRunning) == marker_;
+    if (!is_resumed && !request_.is_for_new_cluster) CO_TRY(check_no_topics(*cluster_.image()));
+    if (!is_resumed) CO_TRY(co_await validate_topics());
+    // Clients are kept out first, because the plan may have to read whole topics.
+    if (!is_resumed && !request_.is_dry_run) CO_TRY(co_await close_cluster());
+    CO_TRY_ASSIGN(const std::vector<GroupEntry> groups, co_await plan(contents, settings));
+    if (request_.is_dry_run) co_return base::Result<>{};
     job_.progress.step = "Creating topics";
     CO_TRY(co_await restore_configs(cluster_, settings, job_.progress));
     for (RestoredTopic& topic : topics_) CO_TRY(co_await prepare_topic(topic));
-    CO_TRY(co_await fill_topics(job_, topics_, std::nullopt));
+    CO_TRY(co_await fill_topics(job_, topics_));
     job_.progress.step = "Restoring offsets, users and ACLs";
-    for (const GroupEntry& group : contents.groups) {
+    for (const GroupEntry& group : groups) {
       CO_TRY(check_still_running());
       CO_TRY(co_await restore_group(cluster_, group));
     }
     for (const RestoredTopic& topic : topics_) CO_TRY(co_await release_topic(job_, topic));
     CO_TRY(check_still_running());
     CO_TRY(co_await restore_min_isr(cluster_, settings, job_.progress));
-    CO_TRY(co_await restore_access(cluster_, settings, job_.progress));
+    CO_TRY(co_await restore_access(cluster_, settings));
     co_return co_await cluster_.set_cluster_configs(
         {{std::string(kRestoreCompleted), marker_}, {std::string(kRestoreRunning), std::nullopt}});
   }
 
  private:
+  // Returns the offsets to commit.
+  aio::Task<base::Result<std::vector<GroupEntry>>> plan(const Contents& contents,
+                                                        const metadata::Records& settings) {
+    RestorePlan plan(job_, manifest_, earlier_);
+    CO_TRY(co_await plan.make(topics_, std::nullopt));
+    GroupPositions positions(job_, plan.history(), earlier_, topics_);
+    std::vector<GroupEntry> groups;
+    for (const GroupEntry& source : contents.groups) {
+      CO_TRY_ASSIGN(groups.emplace_back(), co_await positions.of(source));
+    }
+    co_await account_for_topics(job_, topics_, request_.is_for_new_cluster);
+    job_.progress.record(account::State::kIncluded, "Groups",
+                         fmt::format("The offsets of {}.", base::counted(std::ssize(groups), "group")));
+    CO_TRY(co_await account_for_settings(cluster_, settings, job_.progress));
+    co_return groups;
+  }
+
   // Another broker may have been asked for the same restore, and have opened the cluster to clients.
   base::Result<> check_still_running() const {
     if (cluster_config(*cluster_.image(), kRestoreRunning) == marker_) return {};
@@ -71,7 +101,8 @@ class ClusterRestore {
       if (!suspends_retention_ && has_expired(*topic.source, age_ms_)) expired.push_back(topic.name);
     }
     if (expired.empty()) return;
-    job_.progress.warn(
+    job_.progress.record(
+        account::State::kMissing, "Records",
         fmt::format("The backup is older than the retention.ms of {} of its topics, such as {}, so retention "
                     "deletes their "
                     "records after the restore. Restore with --suspend-retention to keep them.",
@@ -90,8 +121,6 @@ class ClusterRestore {
   }
 
   aio::Task<base::Result<>> close_cluster() {
-    CO_TRY(check_no_topics(*cluster_.image()));
-    CO_TRY(co_await validate_topics());
     CO_TRY(co_await cluster_.set_cluster_configs({{std::string(kRestoreRunning), marker_}}));
     const base::Result<> empty = check_no_topics(*cluster_.image());
     if (!empty) CO_TRY(co_await cluster_.set_cluster_configs({{std::string(kRestoreRunning), std::nullopt}}));
@@ -119,6 +148,9 @@ class ClusterRestore {
 
   JobContext& job_;
   ClusterClient& cluster_;
+  const JobRequest& request_;
+  const Manifest& manifest_;
+  EarlierBackup& earlier_;
   const std::string marker_;
   const std::int64_t age_ms_;
   const bool suspends_retention_;
@@ -127,17 +159,18 @@ class ClusterRestore {
 
 }  // namespace
 
-aio::Task<base::Result<Manifest>> restore_backup(JobContext& job, std::string name, bool suspends_retention) {
+aio::Task<base::Result<Manifest>> restore_backup(JobContext& job, const JobRequest& request) {
   job.progress.step = "Reading the backup";
-  CO_TRY_ASSIGN(Manifest manifest, co_await find_backup(job.bucket, std::move(name)));
+  CO_TRY_ASSIGN(Manifest manifest, co_await find_backup(job.bucket, request.backup));
   // Clusters can have the same ID, but those that share a bucket have different prefixes.
-  RestoreHold hold(job.bucket, manifest.name,
-                   fmt::format("cluster {} with the prefix \"{}\"", job.cluster_id, job.own_prefix));
+  const std::string holder = fmt::format("cluster {} with the prefix \"{}\"", job.cluster_id, job.own_prefix);
+  RestoreHold hold(job.bucket, manifest.name, holder);
   const std::string marker = restore_marker(manifest);
-  const RestoreStatus status = restore_status(*job.cluster.image(), false);
+  const RestoreStatus status =
+      request.is_for_new_cluster ? RestoreStatus() : restore_status(*job.cluster.image(), false);
   if (status.state == RestoreStatus::State::kCompleted && status.marker == marker) {
     job.progress.warn("This cluster was already restored from this backup, so nothing was restored now.");
-    co_await hold.release();
+    if (!request.is_dry_run) co_await hold.release();
     co_return manifest;
   }
   if (status.state == RestoreStatus::State::kRunning && status.marker != marker) {
@@ -146,11 +179,15 @@ aio::Task<base::Result<Manifest>> restore_backup(JobContext& job, std::string na
         fmt::format("this cluster has part of another backup, {}; restore into a new cluster",
                     status.marker));
   }
-  ClusterRestore restore(job, manifest, suspends_retention);
-  const base::Result<> restored = co_await with_held_backup(
-      job, hold, manifest, [&](const Contents& contents) { return restore.run(contents); });
+  // Only offsets are taken from an earlier backup here, so it needs no hold.
+  EarlierBackup earlier(job, manifest, "");
+  ClusterRestore restore(job, request, manifest, earlier);
+  const base::Result<> restored =
+      co_await with_held_backup(job, request.is_dry_run ? nullptr : &hold, manifest,
+                                [&](const Contents& contents) { return restore.run(contents); });
   const bool is_running = cluster_config(*job.cluster.image(), kRestoreRunning) == marker;
-  if (restored || (!is_running && is_final(restored.error()))) co_await hold.release();
+  if (!request.is_dry_run && (restored || (!is_running && is_final(restored.error()))))
+    co_await hold.release();
   CO_TRY(restored);
   co_return manifest;
 }

@@ -4,14 +4,13 @@
 // Threads: one reactor.
 #pragma once
 
-#include <string>
-
+#include "broker/backup/job.h"
 #include "broker/backup/job_context.h"
 
 namespace penstock::backup {
 
 // Repeating it continues an unfinished restore, and does nothing after a completed one.
 // ERRORS: also kAlreadyExists if the cluster is not empty.
-aio::Task<base::Result<Manifest>> restore_backup(JobContext& job, std::string name, bool suspends_retention);
+aio::Task<base::Result<Manifest>> restore_backup(JobContext& job, const JobRequest& request);
 
 }  // namespace penstock::backup

@@ -7,10 +7,14 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/quantity_words.h"
 #include "broker/backup/expired_records.h"
 #include "broker/backup/fill_topics.h"
 #include "broker/backup/group_offsets.h"
+#include "broker/backup/group_positions.h"
 #include "broker/backup/held_backup.h"
+#include "broker/backup/restore_account.h"
+#include "broker/backup/restore_plan.h"
 #include "broker/backup/topic_claim.h"
 #include "broker/backup/topic_entries.h"
 #include "broker/replication/restored_append.h"
@@ -28,94 +32,91 @@ static_assert(replication::kRestoreOwnerPrefix == kafka::lifecycle::kRestoreOwne
 constexpr int kReleaseChecksMax = 100;
 constexpr base::Duration kReleaseCheckPause = base::milliseconds(50);
 
+// Release 0.3.0 cut transactions differently, so its restores as of a time have another name.
+constexpr std::string_view kWholeTransactionsSuffix = "+transactions";
+
 class TopicsRestore {
  public:
-  TopicsRestore(JobContext& job, const JobRequest& request, const Manifest& manifest)
-      : job_(job), cluster_(job.cluster), request_(request), manifest_(manifest) {}
+  TopicsRestore(JobContext& job, const JobRequest& request, const Manifest& manifest, EarlierBackup& earlier)
+      : job_(job), cluster_(job.cluster), request_(request), manifest_(manifest), earlier_(earlier) {}
 
   aio::Task<base::Result<>> run(const Contents& contents) {
     job_.progress.step = "Checking the topics";
-    for (const TopicChoice& choice : request_.topics) CO_TRY(co_await plan_topic(contents, choice));
+    for (const TopicChoice& choice : request_.topics) CO_TRY(co_await check_topic(contents, choice));
     if (topics_.empty()) co_return base::Result<>{};
     CO_TRY(choose_groups(contents));
-    CO_TRY(co_await check_groups_are_empty());
+    const bool has_work = std::ranges::any_of(
+        topics_, [this](const RestoredTopic& topic) { return !unchanged_.contains(topic.name); });
+    if (has_work) CO_TRY(co_await check_groups_are_empty());
+    CO_TRY_ASSIGN(std::vector<GroupEntry> groups, co_await plan(contents));
+    if (request_.is_dry_run || !has_work) co_return base::Result<>{};
+    std::erase_if(topics_, [this](const RestoredTopic& topic) { return completed_.contains(topic.name); });
     job_.progress.step = "Creating topics";
     for (RestoredTopic& topic : topics_) CO_TRY(co_await claim_topic(job_, topic));
-    CO_TRY(co_await fill_topics(job_, topics_, request_.until_ms));
-    for (RestoredTopic& topic : topics_) {
-      report_time_cut(topic);
-      CO_TRY(co_await check_expired_records(job_, topic));
-    }
+    CO_TRY(co_await fill_topics(job_, topics_));
+    for (RestoredTopic& topic : topics_) CO_TRY(co_await check_expired_records(job_, topic));
     job_.progress.step = "Restoring offsets";
     CO_TRY(co_await check_groups_are_empty());
-    for (const GroupEntry* group : groups_) CO_TRY(co_await restore_offsets(*group));
+    for (GroupEntry& group : groups) CO_TRY(co_await restore_offsets(std::move(group)));
     for (const RestoredTopic& topic : topics_)
-      CO_TRY(co_await release_topic(job_, topic,
-                                    {{std::string(kafka::kRestoreSourceConfig),
-                                      completed_source(topic, request_.suspends_retention)}}));
+      CO_TRY(co_await release_topic(
+          job_, topic,
+          {{std::string(kafka::kRestoreSourceConfig),
+            completed_source(topic.owner, request_.suspends_retention) + groups_suffix()}}));
     const metadata::ImagePtr image = cluster_.image();
     for (const auto& [id, broker] : image->brokers()) {
-      if (!broker->is_fenced) co_await wait_for_release(id, topics_.back().name);
+      if (!broker->is_fenced && !topics_.empty()) co_await wait_for_release(id, topics_.back().name);
     }
     co_return base::Result<>{};
   }
 
  private:
   // The options are part of it, so that a repetition cannot report a hold or offsets that it has not applied.
-  std::string completed_source(const RestoredTopic& topic, bool is_held) const {
+  static std::string completed_source(std::string_view owner, bool is_held) {
+    return fmt::format("{}/completed{}", owner, is_held ? "/held" : "");
+  }
+
+  std::string groups_suffix() const {
     std::string groups;
     for (const std::string& group : std::set(request_.groups.begin(), request_.groups.end()))
       groups += fmt::format("{}:{}", group.size(), group);
-    return fmt::format("{}/completed{}{}", topic.owner, is_held ? "/held" : "",
-                       groups.empty() ? "" : "/groups-" + digest_of(base::as_bytes(groups)).substr(0, 16));
+    return groups.empty() ? "" : "/groups-" + digest_of(base::as_bytes(groups)).substr(0, 16);
   }
 
-  void report_time_cut(const RestoredTopic& topic) {
-    std::int64_t kept = 0;
-    std::int64_t all = 0;
-    std::size_t emptied = 0;
-    for (std::size_t i = 0; i < topic.ends.size(); ++i) {
-      const PartitionEntry& source = topic.source->partitions[i];
-      kept += topic.ends[i] - source.start_offset;
-      all += source.end_offset - source.start_offset;
-      emptied += topic.ends[i] == source.start_offset && source.end_offset > source.start_offset ? 1 : 0;
-    }
-    if (emptied == 0) return;
-    job_.progress.warn(
-        fmt::format("{} partitions of {} are empty, because their oldest record in the backup is later than "
-                    "the requested time. The topic has {} of the backup's {} offsets.",
-                    emptied, topic.name, kept, all));
+  // Returns the suffix of the groups if this restore has completed for the topic with this retention option.
+  std::optional<std::string> completed_groups(const std::string& topic, std::string_view owner) const {
+    const std::string restored = topic_config(*cluster_.image(), topic, kafka::kRestoreSourceConfig);
+    const std::size_t groups_at = std::min(restored.find("/groups-", owner.size()), restored.size());
+    const std::string_view source = std::string_view(restored).substr(0, groups_at);
+    // A restore whose hold has been released equals one that never had a hold.
+    if (source == completed_source(owner, request_.suspends_retention) ||
+        (!is_held(topic) && source == completed_source(owner, true)))
+      return restored.substr(groups_at);
+    return std::nullopt;
+  }
+
+  bool is_held(const std::string& topic) const {
+    return !topic_config(*cluster_.image(), topic, kafka::kRetentionHoldConfig).empty();
   }
 
   // This changes nothing, so that a mistake in any topic leaves no trace.
-  aio::Task<base::Result<>> plan_topic(const Contents& contents, const TopicChoice& choice) {
+  aio::Task<base::Result<>> check_topic(const Contents& contents, const TopicChoice& choice) {
     const auto source = std::ranges::find(contents.topics, choice.name, &TopicEntry::name);
     if (source == contents.topics.end()) {
       co_return job_.fail("TopicNotInBackup", base::Errc::kNotFound,
                           fmt::format("the backup {} has no topic {}", manifest_.name, choice.name));
     }
-    RestoredTopic topic{
-        &*source, choice.target,
+    const std::string origin =
         fmt::format("{}{}/{}/{}/{}", replication::kRestoreOwnerPrefix, manifest_.name, manifest_.id,
-                    choice.name, request_.until_ms ? std::to_string(*request_.until_ms) : "all")};
-    const std::string restored = topic_config(*cluster_.image(), topic.name, kafka::kRestoreSourceConfig);
-    const bool is_held = !topic_config(*cluster_.image(), topic.name, kafka::kRetentionHoldConfig).empty();
-    // A restore whose hold has been released equals one that never had a hold.
-    const bool is_repeated = restored == completed_source(topic, request_.suspends_retention) ||
-                             (!is_held && restored == completed_source(topic, true));
-    if (!is_repeated && restored.starts_with(topic.owner + "/")) {
-      co_return job_.fail("TopicExists", base::Errc::kAlreadyExists,
-                          fmt::format("the topic {} was already restored with other groups or another "
-                                      "retention option; restore it under another name",
-                                      topic.name));
-    }
-    if (is_repeated) {
-      const bool was_released = request_.suspends_retention && !is_held;
-      job_.progress.warn(fmt::format("The topic {} was already restored, so it was not changed now.{}",
-                                     topic.name,
-                                     was_released ? " Its retention has been resumed since then." : ""));
+                    choice.name, request_.until_ms ? std::to_string(*request_.until_ms) : "all");
+    RestoredTopic topic{&*source, choice.target, origin};
+    if (request_.until_ms) topic.owner += kWholeTransactionsSuffix;
+    const auto groups = completed_groups(topic.name, topic.owner);
+    if (groups || completed_groups(topic.name, origin) == groups_suffix()) {
+      note_completed(std::move(topic), groups);
       co_return base::Result<>{};
     }
+    CO_TRY(check_other_restores(topic, origin));
     choose_configs(job_, topic, request_.suspends_retention);
     CO_TRY(co_await check_claimable(job_, topic));
     CO_TRY(check_time(topic));
@@ -124,17 +125,83 @@ class TopicsRestore {
     co_return base::Result<>{};
   }
 
+  // `groups` is absent if an earlier release has restored the topic.
+  void note_completed(RestoredTopic topic, const std::optional<std::string>& groups) {
+    const bool was_released = request_.suspends_retention && !is_held(topic.name);
+    job_.progress.warn(
+        fmt::format("The topic {} was already restored, so its records were not changed now.{}", topic.name,
+                    was_released ? " Its retention has been resumed since then." : ""));
+    if (!groups) return;
+    completed_.insert(topic.name);
+    if (*groups == groups_suffix()) unchanged_.insert(topic.name);
+    topics_.push_back(std::move(topic));
+  }
+
+  base::Result<> check_other_restores(const RestoredTopic& topic, const std::string& origin) {
+    const metadata::ImagePtr image = cluster_.image();
+    const std::string restored = topic_config(*image, topic.name, kafka::kRestoreSourceConfig);
+    if (restored.starts_with(topic.owner + "/") || restored.starts_with(origin + "/"))
+      return job_.fail(
+          "TopicExists", base::Errc::kAlreadyExists,
+          fmt::format("the topic {} was already restored with other options; restore it under another name",
+                      topic.name));
+    if (topic.owner != origin && topic_config(*image, topic.name, kafka::kReadOnlyConfig) == origin)
+      return job_.fail(
+          "TopicExists", base::Errc::kAlreadyExists,
+          fmt::format("an earlier release has started to restore {0}, and may have split transactions; "
+                      "delete the unfinished topic {0}, and repeat the restore",
+                      topic.name));
+    return {};
+  }
+
+  // Returns the offsets to commit.
+  aio::Task<base::Result<std::vector<GroupEntry>>> plan(const Contents& contents) {
+    using account::State;
+    RestorePlan plan(job_, manifest_, earlier_);
+    CO_TRY(co_await plan.make(topics_, request_.until_ms));
+    co_await account_for_topics(job_, topics_, false);
+    GroupPositions positions(job_, plan.history(), earlier_, topics_);
+    std::vector<GroupEntry> groups;
+    std::vector<std::string> left_out;
+    for (const GroupEntry& source : contents.groups) {
+      const bool is_chosen = std::ranges::find(groups_, &source) != groups_.end();
+      const bool has_offsets = positions.has_offsets(source);
+      if (is_chosen && has_offsets) {
+        CO_TRY_ASSIGN(GroupEntry group, co_await positions.of(source));
+        CO_TRY(co_await keep_own_offsets(group));
+        if (group.offsets.empty()) continue;
+        groups.push_back(std::move(group));
+        job_.progress.record(
+            State::kIncluded, "Group/" + source.id,
+            fmt::format("Its offsets in {}.", base::counted(std::ssize(groups.back().offsets), "partition")));
+      } else if (is_chosen) {
+        job_.progress.record(State::kMissing, "Group/" + source.id,
+                             fmt::format("The group {} had no offsets for the restored topics.", source.id));
+      } else if (has_offsets && completed_.size() < topics_.size()) {
+        left_out.push_back(source.id);
+        job_.progress.record(
+            State::kOmitted, "Group/" + source.id,
+            "It has consumed these topics, but is not selected. Without offsets, it starts where "
+            "auto.offset.reset says.");
+      }
+    }
+    if (!left_out.empty())
+      job_.progress.warn(
+          fmt::format("The offsets of these groups are not restored: {}. To add them, repeat the "
+                      "restore with their names before you start their consumers.",
+                      base::some_of(left_out)));
+    job_.progress.record(
+        State::kOmitted, "Settings",
+        "A restore of topics leaves ACLs, users, quotas and the configs of groups and brokers as they are.");
+    co_return groups;
+  }
+
   base::Result<> check_time(const RestoredTopic& topic) {
     const std::int64_t until_ms = request_.until_ms.value_or(manifest_.time_ms);
     if (until_ms > manifest_.time_ms)
-      job_.progress.warn(
+      job_.progress.record(
+          account::State::kMissing, "Records",
           "The backup was taken before the requested time, so it lacks the records in between.");
-    if (until_ms < manifest_.time_ms && topic.source->is_compacted) {
-      job_.progress.warn(
-          fmt::format("The topic {} is compacted, so it may lack keys that were overwritten or deleted after "
-                      "the requested time.",
-                      topic.name));
-    }
     const TopicEntry effective = with_own_configs(job_, topic);
     const std::int64_t age_ms = cluster_.reactor().wall_ms() - std::min(until_ms, manifest_.time_ms);
     if (request_.suspends_retention || !has_expired(effective, age_ms)) return {};
@@ -159,7 +226,8 @@ class TopicsRestore {
       differences.push_back(fmt::format("{}={} instead of {}", name, value, in_backup));
     }
     if (differences.empty()) return;
-    job_.progress.warn(
+    job_.progress.record(
+        account::State::kMissing, "Configs/" + topic.name,
         fmt::format("The topic {} existed, so it keeps configs that differ from the backup's: {}.",
                     topic.name, fmt::join(differences, ", ")));
   }
@@ -187,20 +255,28 @@ class TopicsRestore {
     co_return base::Result<>{};
   }
 
-  aio::Task<base::Result<>> restore_offsets(const GroupEntry& source) {
-    GroupEntry group{.id = source.id, .is_share_group = source.is_share_group};
-    for (const RestoredTopic& topic : topics_) {
-      CO_TRY(check_still_owned(job_, topic));
-      for (const OffsetEntry& entry : source.offsets) {
-        if (entry.topic != topic.source->name || entry.partition < 0 ||
-            entry.partition >= std::ssize(topic.ends))
-          continue;
-        const std::int64_t end = topic.ends[static_cast<std::size_t>(entry.partition)];
-        group.offsets.push_back({topic.name, entry.partition, std::min(entry.offset, end), entry.metadata});
-      }
-    }
-    if (group.offsets.empty())
-      job_.progress.warn(fmt::format("The group {} had no offsets for the restored topics.", group.id));
+  // A group may have consumed a topic since its restore has completed, and then keeps its own offsets.
+  aio::Task<base::Result<>> keep_own_offsets(GroupEntry& group) {
+    std::erase_if(group.offsets,
+                  [this](const OffsetEntry& entry) { return unchanged_.contains(entry.topic); });
+    if (completed_.size() == unchanged_.size()) co_return base::Result<>{};
+    CO_TRY_ASSIGN(const GroupEntry here, co_await read_group(cluster_, group));
+    std::erase_if(group.offsets, [&](const OffsetEntry& entry) {
+      const auto own = std::ranges::find_if(here.offsets, [&](const OffsetEntry& other) {
+        return other.topic == entry.topic && other.partition == entry.partition;
+      });
+      if (own == here.offsets.end() || !completed_.contains(entry.topic)) return false;
+      job_.progress.record(account::State::kOmitted, "Group/" + group.id,
+                           fmt::format("It already has offsets for {}, and keeps them.", entry.topic));
+      return true;
+    });
+    co_return base::Result<>{};
+  }
+
+  aio::Task<base::Result<>> restore_offsets(GroupEntry group) {
+    for (const RestoredTopic& topic : topics_) CO_TRY(check_still_owned(job_, topic));
+    CO_TRY(co_await keep_own_offsets(group));
+    if (group.offsets.empty()) co_return base::Result<>{};
     const base::Result<> restored = co_await restore_group(cluster_, group);
     if (!restored) CO_TRY(co_await check_groups_are_empty());
     co_return restored;
@@ -223,7 +299,10 @@ class TopicsRestore {
   ClusterClient& cluster_;
   const JobRequest& request_;
   const Manifest& manifest_;
+  EarlierBackup& earlier_;
   std::vector<RestoredTopic> topics_;
+  std::set<std::string> completed_;  // These have their records.
+  std::set<std::string> unchanged_;  // These also have the offsets of the same groups.
   std::vector<const GroupEntry*> groups_;
 };
 
@@ -232,13 +311,18 @@ class TopicsRestore {
 aio::Task<base::Result<Manifest>> restore_topics(JobContext& job, const JobRequest& request) {
   job.progress.step = "Reading the backup";
   CO_TRY_ASSIGN(Manifest manifest, co_await find_backup(job.bucket, request.backup));
-  RestoreHold hold(job.bucket, manifest.name,
-                   fmt::format("cluster {} with the prefix \"{}\", for the topic {}", job.cluster_id,
-                               job.own_prefix, request.topics.front().target));
-  TopicsRestore restore(job, request, manifest);
-  const base::Result<> restored = co_await with_held_backup(
-      job, hold, manifest, [&](const Contents& contents) { return restore.run(contents); });
-  if (restored || is_final(restored.error())) co_await hold.release();
+  const std::string holder = fmt::format("cluster {} with the prefix \"{}\", for the topic {}",
+                                         job.cluster_id, job.own_prefix, request.topics.front().target);
+  RestoreHold hold(job.bucket, manifest.name, holder);
+  EarlierBackup earlier(job, manifest, request.is_dry_run ? "" : holder);
+  TopicsRestore restore(job, request, manifest, earlier);
+  const base::Result<> restored =
+      co_await with_held_backup(job, request.is_dry_run ? nullptr : &hold, manifest,
+                                [&](const Contents& contents) { return restore.run(contents); });
+  if (!request.is_dry_run && (restored || is_final(restored.error()))) {
+    co_await earlier.release();
+    co_await hold.release();
+  }
   CO_TRY(restored);
   co_return manifest;
 }

@@ -9,7 +9,7 @@
 
 namespace penstock::backup {
 
-// Repeating it continues an unfinished restore, and does nothing after a completed one.
+// Repeating it continues an unfinished restore. After a completed one, it only adds further groups.
 aio::Task<base::Result<Manifest>> restore_topics(JobContext& job, const JobRequest& request);
 
 }  // namespace penstock::backup

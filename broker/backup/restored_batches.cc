@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/backup/markers.h"
 #include "kafka/compression.h"
 #include "kafka/record.h"
 #include "kafka/record_batch.h"
@@ -15,7 +16,7 @@ namespace {
 
 // Rebuilds a batch with the records that remain, in the way that compaction does.
 base::Result<> trim_batch(const kafka::RecordBatchView& batch, std::int64_t start_offset,
-                          std::int64_t until_ms, TrimmedChunk& out) {
+                          std::int64_t end_offset, base::Bytes& out) {
   TRY(kafka::check_batch(batch));
   if (batch.count() == 0) return {};
   kafka::Decompressor decompressor;
@@ -32,26 +33,34 @@ base::Result<> trim_batch(const kafka::RecordBatchView& batch, std::int64_t star
                                      .is_control = batch.is_control(),
                                      .delete_horizon_ms = batch.delete_horizon_ms()});
   kafka::RecordCursor cursor(batch, records);
-  for (kafka::Record record; !out.cut_offset && cursor.next(record);) {
-    if (record.offset.value() < start_offset) continue;
-    if (record.timestamp > until_ms) {
-      out.cut_offset = record.offset.value();
-    } else {
+  for (kafka::Record record; cursor.next(record);) {
+    if (record.offset.value() >= start_offset && record.offset.value() < end_offset)
       builder.append_at(record.offset, record.timestamp, record.key, record.value, record.headers());
-    }
   }
   if (cursor.failed()) return base::fail(base::Errc::kCorrupt, cursor.failure());
   if (builder.is_empty()) return {};
   TRY_ASSIGN(const base::Bytes rebuilt, builder.build());
-  out.batches.insert(out.batches.end(), rebuilt.begin(), rebuilt.end());
+  out.insert(out.end(), rebuilt.begin(), rebuilt.end());
   return {};
+}
+
+// Returns nothing unless the batch is a commit marker that has to be replaced.
+base::Bytes abort_marker_for(const kafka::RecordBatchView& batch, const TransactionCut* transactions) {
+  const auto end = transactions != nullptr ? read_marker(batch) : std::nullopt;
+  if (!end || !end->is_commit || transactions->includes(end->marker)) return {};
+  kafka::RecordBatchOptions options;
+  options.base_offset = batch.base_offset();
+  options.producer_id = batch.producer_id();
+  options.producer_epoch = batch.producer_epoch();
+  return kafka::end_transaction_marker(options, end->marker.time_ms, false, end->coordinator_epoch);
 }
 
 }  // namespace
 
-base::Result<TrimmedChunk> trim_chunk(base::Bytes chunk, std::int64_t start_offset, std::int64_t until_ms) {
+base::Result<base::Bytes> trim_chunk(base::Bytes chunk, std::int64_t start_offset, std::int64_t end_offset,
+                                     const TransactionCut* transactions) {
   const auto is_whole = [&](const kafka::RecordBatchView& batch) {
-    return batch.base_offset().value() >= start_offset && batch.max_timestamp() <= until_ms;
+    return batch.base_offset().value() >= start_offset && batch.next_offset().value() <= end_offset;
   };
   std::vector<kafka::RecordBatchView> batches;
   for (kafka::BatchCursor cursor(chunk); cursor.remaining() > 0;) {
@@ -59,15 +68,16 @@ base::Result<TrimmedChunk> trim_chunk(base::Bytes chunk, std::int64_t start_offs
     if (!batch) return base::fail(base::Errc::kCorrupt, "it ends with a partial batch");
     batches.push_back(*batch);
   }
-  if (std::ranges::all_of(batches, is_whole)) return TrimmedChunk{std::move(chunk)};
-  TrimmedChunk out;
+  if (transactions == nullptr && std::ranges::all_of(batches, is_whole)) return chunk;
+  base::Bytes out;
   for (const kafka::RecordBatchView& batch : batches) {
     if (is_whole(batch)) {
-      out.batches.insert(out.batches.end(), batch.bytes().begin(), batch.bytes().end());
-    } else if (batch.next_offset().value() > start_offset) {
-      TRY(trim_batch(batch, start_offset, until_ms, out));
+      const base::Bytes abort = abort_marker_for(batch, transactions);
+      const base::ByteSpan kept = abort.empty() ? batch.bytes() : base::ByteSpan(abort);
+      out.insert(out.end(), kept.begin(), kept.end());
+    } else if (batch.next_offset().value() > start_offset && batch.base_offset().value() < end_offset) {
+      TRY(trim_batch(batch, start_offset, end_offset, out));
     }
-    if (out.cut_offset) break;
   }
   return out;
 }

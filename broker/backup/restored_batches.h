@@ -4,12 +4,12 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <span>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "broker/backup/transaction_cut.h"
 #include "broker/replication/restored_append.h"
 
 namespace penstock::backup {
@@ -18,13 +18,9 @@ using replication::kProducerIdShift;
 using replication::prepare_chunk;
 using replication::RestoredRun;
 
-struct TrimmedChunk {
-  base::Bytes batches;
-  std::optional<std::int64_t> cut_offset{};  // This is the first offset with a later timestamp, if any.
-};
-
-// Drops the records below `start_offset`, and all from the first one on whose timestamp is after `until_ms`.
-// ERRORS: kCorrupt.
-base::Result<TrimmedChunk> trim_chunk(base::Bytes chunk, std::int64_t start_offset, std::int64_t until_ms);
+// Keeps the records from `start_offset` up to `end_offset`. With `transactions`, it replaces the commit
+// markers that the cut does not include with abort markers. ERRORS: kCorrupt.
+base::Result<base::Bytes> trim_chunk(base::Bytes chunk, std::int64_t start_offset, std::int64_t end_offset,
+                                     const TransactionCut* transactions);
 
 }  // namespace penstock::backup

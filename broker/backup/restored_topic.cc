@@ -16,16 +16,6 @@ namespace penstock::backup {
 
 namespace {
 
-std::int16_t replication_factor(JobContext& job, const TopicEntry& topic) {
-  // Fenced brokers count, so that a restart does not lower the replication factor.
-  const std::int64_t brokers = std::ssize(job.cluster.image()->brokers());
-  if (brokers < topic.replication_factor) {
-    job.progress.warn(fmt::format(
-        "Topics that had more replicas now have {}, because this cluster has no more brokers.", brokers));
-  }
-  return static_cast<std::int16_t>(std::min(brokers, topic.replication_factor));
-}
-
 aio::Task<base::Result<>> send_create_topic(JobContext& job, const RestoredTopic& topic, bool is_validation) {
   kafka::CreateTopicsRequest request;
   request.timeout_ms = job.cluster.timeout_ms();
@@ -33,7 +23,7 @@ aio::Task<base::Result<>> send_create_topic(JobContext& job, const RestoredTopic
   auto& wanted = request.topics.emplace_back();
   wanted.name = topic.name;
   wanted.num_partitions = static_cast<std::int32_t>(topic.source->partitions.size());
-  wanted.replication_factor = replication_factor(job, *topic.source);
+  wanted.replication_factor = static_cast<std::int16_t>(restored_replicas(job, *topic.source));
   for (const auto& [name, value] : topic.read_only_configs())
     wanted.configs.push_back({.name = name, .value = value});
   CO_TRY_ASSIGN(const auto response, co_await job.cluster.call(job.cluster.self(), std::move(request)));
@@ -77,6 +67,11 @@ void choose_configs(JobContext& job, RestoredTopic& topic, bool suspends_retenti
                     topic.name));
   }
   if (suspends_retention) topic.configs[std::string(kafka::kRetentionHoldConfig)] = "true";
+}
+
+std::int64_t restored_replicas(const JobContext& job, const TopicEntry& topic) {
+  // Fenced brokers count, so that a restart does not lower the replication factor.
+  return std::min<std::int64_t>(std::ssize(job.cluster.image()->brokers()), topic.replication_factor);
 }
 
 aio::Task<base::Result<>> validate_topic(JobContext& job, const RestoredTopic& topic) {

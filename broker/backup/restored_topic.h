@@ -4,12 +4,24 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "broker/backup/job_context.h"
+#include "broker/backup/transaction_cut.h"
 
 namespace penstock::backup {
+
+// Says what a restore writes to one partition.
+struct PartitionPlan {
+  std::int64_t end_offset = 0;  // The abort markers of open transactions follow this.
+  std::int64_t size_bytes = 0;
+  // The records below `earlier_end` come from this entry of an earlier backup, if there is one.
+  PartitionEntry earlier{};
+  std::int64_t earlier_end = 0;
+  std::int64_t first_late_commit = INT64_MAX;  // See ScanResult.
+};
 
 struct RestoredTopic {
   const TopicEntry* source = nullptr;
@@ -17,7 +29,9 @@ struct RestoredTopic {
   std::string owner;  // This is the value of penstock.read.only.
   Configs configs{};  // The topic has these after the restore.
   TopicPtr created{};
-  std::vector<std::int64_t> ends{};  // fill_topics() sets the end of each partition's restored records.
+  // A RestorePlan sets these two. Without a cut, the topic keeps all its commits.
+  std::vector<PartitionPlan> plans{};
+  std::shared_ptr<const TransactionCut> transactions{};
   base::Uuid replaced_id{};  // The restore has deleted this empty topic, which the metadata may still show.
 
   // Returns `configs` and those of the read-only phase.
@@ -27,6 +41,9 @@ struct RestoredTopic {
 // Sets the configs that give the topic the source's behavior in this cluster, and warns of those that it
 // adds.
 void choose_configs(JobContext& job, RestoredTopic& topic, bool suspends_retention);
+
+// Returns the replication factor with which the restore creates the topic.
+std::int64_t restored_replicas(const JobContext& job, const TopicEntry& topic);
 
 // Asks the controller whether it would create the topic.
 aio::Task<base::Result<>> validate_topic(JobContext& job, const RestoredTopic& topic);

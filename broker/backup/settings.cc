@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/quantity_words.h"
 #include "broker/metadata/image_builder.h"
 #include "broker/metadata/min_isr.h"
 #include "broker/metadata/scram_keys.h"
@@ -16,6 +17,8 @@
 #include "kafka/messages/alter_user_scram_credentials_response.h"
 #include "kafka/messages/create_acls_request.h"
 #include "kafka/messages/create_acls_response.h"
+#include "kafka/messages/describe_acls_request.h"
+#include "kafka/messages/describe_acls_response.h"
 
 namespace penstock::backup {
 
@@ -113,7 +116,78 @@ aio::Task<base::Result<>> restore_acls(ClusterClient& cluster, const metadata::R
   co_return base::Result<>{};
 }
 
+void account_for_kept_config(const kafka::ConfigRecord& config, std::string_view here, Progress& progress) {
+  progress.record(account::State::kMissing, "Config/" + config.name,
+                  fmt::format("This cluster keeps its own {}={}. The source had {}.", config.name, here,
+                              config.value.value_or("")));
+}
+
+aio::Task<base::Result<bool>> has_authorizer(ClusterClient& cluster) {
+  constexpr std::int8_t kAny = 1;
+  const kafka::DescribeAclsRequest request{.resource_type_filter = kAny,
+                                           .resource_name_filter = "",
+                                           .pattern_type_filter = kAny,
+                                           .principal_filter = "",
+                                           .host_filter = "",
+                                           .operation = kAny,
+                                           .permission_type = kAny};
+  bool is_enabled = false;
+  CO_TRY(co_await cluster.retry("cannot list the ACLs", [&]() -> aio::Task<base::Result<>> {
+    CO_TRY_ASSIGN(const auto response, co_await cluster.call(cluster.self(), request));
+    is_enabled = response.error_code != kafka::to_wire(kafka::ErrorCode::kSecurityDisabled);
+    co_return base::Result<>{};
+  }));
+  co_return is_enabled;
+}
+
+template <typename Record>
+std::string count_records(const metadata::Records& settings, std::string_view thing) {
+  return base::counted(
+      std::ranges::count_if(settings,
+                            [](const auto& record) { return std::holds_alternative<Record>(record); }),
+      thing);
+}
+
 }  // namespace
+
+aio::Task<base::Result<>> account_for_settings(ClusterClient& cluster, const metadata::Records& settings,
+                                               Progress& progress) {
+  using account::State;
+  const metadata::ImagePtr image = cluster.image();
+  bool has_acls = false;
+  for (const metadata::Record& record : settings) {
+    has_acls |= std::holds_alternative<kafka::AccessControlEntryRecord>(record);
+    const auto* config = std::get_if<kafka::ConfigRecord>(&record);
+    if (config == nullptr) continue;
+    const auto& configs =
+        image->configs({static_cast<ResourceType>(config->resource_type), config->resource_name});
+    const auto here = configs.find(config->name);
+    const bool is_replaced =
+        config->name == metadata::kMinIsr && here != configs.end() && here->second == "1";
+    if (here != configs.end() && here->second != config->value && !is_replaced)
+      account_for_kept_config(*config, here->second, progress);
+  }
+  CO_TRY_ASSIGN(const bool keeps_acls, co_await has_authorizer(cluster));
+  if (has_acls && !keeps_acls) {
+    progress.record(
+        State::kMissing, "Acls",
+        "The ACLs are not restored, because this cluster has no authorizer. Every client has access.");
+  } else {
+    progress.record(State::kIncluded, "Acls",
+                    count_records<kafka::AccessControlEntryRecord>(settings, "ACL") + ".");
+  }
+  progress.record(State::kIncluded, "Users",
+                  fmt::format("{} and {}. Those that this cluster already has keep their values.",
+                              count_records<kafka::UserScramCredentialRecord>(settings, "SCRAM credential"),
+                              count_records<kafka::ClientQuotaRecord>(settings, "quota")));
+  progress.record(
+      State::kIncluded, "Configs",
+      count_records<kafka::ConfigRecord>(settings, "config") + " of groups, client metrics and all brokers.");
+  progress.record(
+      State::kOmitted, "Configs",
+      "A backup has no configs of single brokers or listeners, feature levels, Secrets or resources.");
+  co_return base::Result<>{};
+}
 
 base::Result<std::vector<std::string>> capture_settings(const metadata::MetadataImage& image) {
   std::vector<std::string> settings;
@@ -144,20 +218,16 @@ aio::Task<base::Result<>> restore_configs(ClusterClient& cluster, const metadata
     if (config == nullptr) continue;
     const metadata::Resource resource{static_cast<ResourceType>(config->resource_type),
                                       config->resource_name};
-    const auto here = image->configs(resource).find(config->name);
-    if (here == image->configs(resource).end()) {
-      missing[resource][config->name] = config->value;
-    } else if (here->second != config->value && config->name != metadata::kMinIsr) {
-      progress.warn(fmt::format("This cluster keeps its own {}={}. The source had {}.", config->name,
-                                here->second, config->value.value_or("")));
-    }
+    if (!image->configs(resource).contains(config->name)) missing[resource][config->name] = config->value;
   }
   for (const auto& [resource, changes] : missing) {
     const bool is_default = resource.type == ResourceType::kBroker;
     const base::Result<> altered = co_await (is_default ? cluster.set_cluster_configs(changes)
                                                         : cluster.alter_configs(resource, changes));
     if (!altered && altered.error().code() != base::Errc::kInvalidArgument) co_return altered;
-    if (!altered) progress.warn("Some configs were not restored: " + altered.error().what());
+    if (!altered)
+      progress.record(account::State::kMissing, "Configs",
+                      "Some configs were not restored: " + altered.error().what());
   }
   co_return base::Result<>{};
 }
@@ -170,14 +240,12 @@ aio::Task<base::Result<>> restore_min_isr(ClusterClient& cluster, const metadata
     const auto* config = std::get_if<kafka::ConfigRecord>(&record);
     if (config == nullptr || config->name != name || !config->value || config->value == here) continue;
     if (here == "1") co_return co_await cluster.set_cluster_configs({{name, config->value}});
-    progress.warn(
-        fmt::format("This cluster keeps its own {}={}. The source had {}.", name, here, *config->value));
+    account_for_kept_config(*config, here, progress);
   }
   co_return base::Result<>{};
 }
 
-aio::Task<base::Result<>> restore_access(ClusterClient& cluster, const metadata::Records& settings,
-                                         Progress& progress) {
+aio::Task<base::Result<>> restore_access(ClusterClient& cluster, const metadata::Records& settings) {
   for (const metadata::Record& record : settings) {
     if (const auto* user = std::get_if<kafka::UserScramCredentialRecord>(&record))
       CO_TRY(co_await restore_user(cluster, *user));
@@ -185,10 +253,8 @@ aio::Task<base::Result<>> restore_access(ClusterClient& cluster, const metadata:
       CO_TRY(co_await restore_quota(cluster, *quota));
   }
   const base::Result<> acls = co_await restore_acls(cluster, settings);
-  if (acls || acls.error().code() != base::Errc::kUnsupported) co_return acls;
-  progress.warn(
-      "The ACLs were not restored, because this cluster has no authorizer. Every client has access.");
-  co_return base::Result<>{};
+  // The account has reported a cluster without an authorizer.
+  co_return !acls && acls.error().code() == base::Errc::kUnsupported ? base::Result<>{} : acls;
 }
 
 }  // namespace penstock::backup

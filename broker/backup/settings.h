@@ -17,7 +17,11 @@ base::Result<std::vector<std::string>> capture_settings(const metadata::Metadata
 // ERRORS: kCorrupt, kUnsupported.
 base::Result<metadata::Records> decode_settings(const std::vector<std::string>& settings);
 
-// A config that this cluster rejects becomes a warning.
+// Accounts for the settings that a restore of the whole cluster would carry over, and changes nothing.
+aio::Task<base::Result<>> account_for_settings(ClusterClient& cluster, const metadata::Records& settings,
+                                               Progress& progress);
+
+// A config that this cluster rejects becomes an entry of the account.
 aio::Task<base::Result<>> restore_configs(ClusterClient& cluster, const metadata::Records& settings,
                                           Progress& progress);
 // Every new cluster has a cluster-wide min.insync.replicas, which is 1 unless the user chose one. Call this
@@ -25,7 +29,6 @@ aio::Task<base::Result<>> restore_configs(ClusterClient& cluster, const metadata
 aio::Task<base::Result<>> restore_min_isr(ClusterClient& cluster, const metadata::Records& settings,
                                           Progress& progress);
 // Call it last, because quotas and ACLs may also apply to the restore's own requests.
-aio::Task<base::Result<>> restore_access(ClusterClient& cluster, const metadata::Records& settings,
-                                         Progress& progress);
+aio::Task<base::Result<>> restore_access(ClusterClient& cluster, const metadata::Records& settings);
 
 }  // namespace penstock::backup

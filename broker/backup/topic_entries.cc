@@ -146,8 +146,10 @@ bool has_expired(const TopicEntry& topic, std::int64_t age_ms) {
          std::ranges::any_of(topic.partitions, has_records);
 }
 
+bool is_tiered(const TopicEntry& topic) { return is_true(topic, "remote.storage.enable"); }
+
 bool frees_local_disk(const TopicEntry& topic) {
-  return is_true(topic, "remote.storage.enable") && !is_true(topic, "remote.log.copy.disable");
+  return is_tiered(topic) && !is_true(topic, "remote.log.copy.disable");
 }
 
 }  // namespace penstock::backup

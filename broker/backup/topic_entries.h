@@ -37,6 +37,7 @@ std::string source_value(const TopicEntry& topic, std::string_view name);
 std::optional<std::int64_t> applied_retention_ms(const TopicEntry& topic);
 // Returns whether retention would delete every record of the topic at once, if the backup has this age.
 bool has_expired(const TopicEntry& topic, std::int64_t age_ms);
+bool is_tiered(const TopicEntry& topic);
 // Returns whether the brokers delete their copies of segments that they have uploaded.
 bool frees_local_disk(const TopicEntry& topic);
 

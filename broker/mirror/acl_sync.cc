@@ -4,6 +4,9 @@
 #include <span>
 #include <utility>
 
+#include <fmt/format.h>
+
+#include "base/quantity_words.h"
 #include "kafka/client/access.h"
 #include "kafka/messages/create_acls_request.h"
 #include "kafka/messages/create_acls_response.h"
@@ -19,6 +22,7 @@ namespace {
 
 constexpr std::int8_t kAnyAcl = 1;
 constexpr std::int8_t kIdempotentWrite = 12;
+constexpr std::int8_t kPrefixedPattern = 4;
 constexpr std::size_t kAclsPerRequest = 500;
 
 kafka::DescribeAclsRequest all_acls_request() {
@@ -72,14 +76,65 @@ aio::Task<base::Result<>> change_acls(const ClusterClient& cluster, bool is_crea
   co_return base::Result<>{};
 }
 
+bool is_denial(const MirrorAcl& acl) {
+  return kafka::AclPermission{acl.permission} == kafka::AclPermission::kDeny;
+}
+
+bool is_topic_acl(const MirrorAcl& acl) {
+  return kafka::AclResource{acl.resource_type} == kafka::AclResource::kTopic;
+}
+
+bool covers_any(const MirrorAcl& acl, const std::set<std::string>& topics) {
+  if (acl.pattern_type != kPrefixedPattern)
+    return acl.resource == "*" ? !topics.empty() : topics.contains(acl.resource);
+  const auto first = topics.lower_bound(acl.resource);
+  return first != topics.end() && first->starts_with(acl.resource);
+}
+
+// It also keeps the ACLs of topics that the source has yet to create.
+bool is_selected_acl(const MirrorAcl& acl, const Spec& spec, const std::set<std::string>& topics) {
+  if (!is_topic_acl(acl) || covers_any(acl, topics) || spec.selects(acl.resource)) return true;
+  if (acl.pattern_type != kPrefixedPattern) return acl.resource == "*";
+  return std::ranges::any_of(spec.topics.include,
+                             [&](const std::string& pattern) { return pattern.starts_with(acl.resource); });
+}
+
+bool can_match_one_topic(const MirrorAcl& first, const MirrorAcl& second) {
+  const auto covers = [](const MirrorAcl& wide, const MirrorAcl& narrow) {
+    return wide.pattern_type == kPrefixedPattern ? narrow.resource.starts_with(wide.resource)
+                                                 : wide.resource == "*" || wide.resource == narrow.resource;
+  };
+  return covers(first, second) || covers(second, first);
+}
+
+bool concerns(const MirrorAcl& acl, const std::set<std::string>& topics) {
+  return is_topic_acl(acl) ? covers_any(acl, topics) : !topics.empty();
+}
+
 }  // namespace
+
+AclSet select_acls(const AclSet& source, const AclSet& owned, const Spec& spec,
+                   const std::set<std::string>& topics) {
+  AclSet selected;
+  std::vector<const MirrorAcl*> wide_grants;
+  for (const MirrorAcl& acl : source) {
+    if (!owned.contains(acl) && !is_selected_acl(acl, spec, topics)) continue;
+    selected.insert(acl);
+    if (is_topic_acl(acl) && !is_denial(acl) && (acl.pattern_type == kPrefixedPattern || acl.resource == "*"))
+      wide_grants.push_back(&acl);
+  }
+  for (const MirrorAcl& acl : source) {
+    if (is_denial(acl) && std::ranges::any_of(wide_grants, [&](const MirrorAcl* grant) {
+          return can_match_one_topic(*grant, acl);
+        }))
+      selected.insert(acl);
+  }
+  return selected;
+}
 
 std::vector<AclChange> plan_acl_changes(const AclSet& source, const AclSet& local, const AclSet& owned) {
   // These add denials, remove grants, add grants and remove denials.
   std::vector<AclChange> changes = {{true}, {false}, {true}, {false}};
-  const auto is_denial = [](const MirrorAcl& acl) {
-    return kafka::AclPermission{acl.permission} == kafka::AclPermission::kDeny;
-  };
   for (const MirrorAcl& acl : source) {
     if (!local.contains(acl)) changes[is_denial(acl) ? 0 : 2].acls.push_back(acl);
   }
@@ -90,18 +145,81 @@ std::vector<AclChange> plan_acl_changes(const AclSet& source, const AclSet& loca
   return changes;
 }
 
-aio::Task<base::Result<>> sync_acls(const MirrorContext& context, SourceClient& source) {
-  const ClusterClient& cluster = context.cluster;
-  CO_TRY_ASSIGN(const AclSet theirs,
-                acls_of(co_await source.call(source.some_broker(), all_acls_request()), "the source"));
+WithheldAcls withhold_acl_changes(std::vector<AclChange>& changes, const AclSet& owned,
+                                  const PromotedTopics& topics) {
+  WithheldAcls withheld;
+  bool has_withheld_denial = false;
+  // The restrictions come first. Without all of them, a grant could allow more than the source does.
+  for (AclChange& change : changes) {
+    std::erase_if(change.acls, [&](const MirrorAcl& acl) {
+      const bool is_concerned = concerns(acl, topics.requested);
+      if (change.is_creation == is_denial(acl)) {
+        has_withheld_denial |= is_concerned && change.is_creation;
+        withheld.restrictions += is_concerned ? 1 : 0;
+        return is_concerned;
+      }
+      // An administrator of this cluster has revoked it.
+      if (change.is_creation && is_concerned && owned.contains(acl)) return true;
+      const bool is_withheld = concerns(acl, topics.promoted) ||
+                               (change.is_creation ? has_withheld_denial : withheld.restrictions > 0);
+      withheld.grants += is_withheld ? 1 : 0;
+      return is_withheld;
+    });
+  }
+  std::erase_if(changes, [](const AclChange& change) { return change.acls.empty(); });
+  return withheld;
+}
+
+void AclSync::account_for(Findings& findings) const {
+  using account::State;
+  if (!context_.spec.acls) return findings.add(State::kOmitted, "Acls", "ACLs are not selected.");
+  findings.add(State::kIncluded, "Acls",
+               fmt::format("{} of topics, groups and transactional IDs.", base::counted(selected_, "ACL")));
+  findings.add(State::kOmitted, "Acls",
+               fmt::format("Permissions on the cluster are not copied, and neither are {} of other topics.",
+                           base::counted(unselected_, "ACL")));
+  if (withheld_.restrictions > 0)
+    findings.add(
+        State::kOmitted, "Acls",
+        fmt::format("The source has {} since the promotion was requested. They are not copied, so that "
+                    "applications keep their access here.",
+                    base::counted(withheld_.restrictions, "further restriction")));
+  if (withheld_.grants > 0)
+    findings.add(
+        State::kMissing, "Acls",
+        fmt::format("The source allows more than this cluster, in {}. After a promotion was requested, that "
+                    "is not copied if it could allow too much. Create here the grants that you need.",
+                    base::counted(withheld_.grants, "ACL")));
+}
+
+aio::Task<base::Result<>> AclSync::sync(const SourceCluster& source) {
+  const ClusterClient& cluster = context_.cluster;
+  const Spec& spec = context_.spec;
+  CO_TRY_ASSIGN(const AclSet all,
+                acls_of(co_await source_.call(source_.some_broker(), all_acls_request()), "the source"));
   CO_TRY_ASSIGN(const AclSet ours,
                 acls_of(co_await cluster.call(cluster.self(), all_acls_request()), "this cluster"));
-  AclSet& owned = context.state.acls;
-  const std::vector<AclChange> changes = plan_acl_changes(theirs, ours, owned);
+  std::set<std::string> selected;
+  for (const auto& [name, topic] : source.topics) {
+    if (spec.selects(name)) selected.insert(name);
+  }
+  PromotedTopics topics;
+  for (const auto& [name, topic] : context_.local_topics()) {
+    if (topic.stage > Stage::kFollow) topics.promoted.insert(name);
+    if (topic.stage > Stage::kFollow || spec.promotes(name, kPlanned) || spec.promotes(name, kFailover))
+      topics.requested.insert(name);
+  }
+  AclSet& owned = context_.state.acls;
+  const AclSet theirs = select_acls(all, owned, spec, selected);
+  selected_ = std::ssize(theirs);
+  unselected_ = std::ssize(all) - selected_;
+  std::vector<AclChange> changes = plan_acl_changes(theirs, ours, owned);
+  withheld_ = withhold_acl_changes(changes, owned, topics);
+  if (context_.is_dry_run()) co_return base::Result<>{};
   std::erase_if(owned, [&](const MirrorAcl& acl) { return !theirs.contains(acl) && !ours.contains(acl); });
   for (const AclChange& change : changes) owned.insert(change.acls.begin(), change.acls.end());
   // A binding that was created without this record could never be revoked.
-  if (!changes.empty()) CO_TRY(co_await context.log.save());
+  if (!changes.empty()) CO_TRY(co_await context_.log.save());
   for (const AclChange& change : changes) {
     for (std::span<const MirrorAcl> left = change.acls; !left.empty();) {
       const auto part = left.first(std::min(left.size(), kAclsPerRequest));

@@ -33,7 +33,7 @@ Definition parse_definition(const std::string& name, const StoredDefinition& sto
                         fmt::format("a cluster has at most {} mirrors", kMirrorsMax));
     TRY(validate_mirror_name(name));
     TRY_ASSIGN(definition.spec, parse_spec(stored.spec));
-    if (definition.spec->paused) return {};
+    if (definition.spec->paused && definition.spec->dry_run_of.empty()) return {};
     if (stored.source.empty()) return base::fail(base::Errc::kInvalidArgument, "it has no source");
     TRY_ASSIGN(definition.source, parse_source_settings(stored.source));
     return {};

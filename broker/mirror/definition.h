@@ -29,6 +29,8 @@ struct Definition {
   std::optional<Spec> spec{};              // It is absent if it is invalid.
   std::optional<SourceSettings> source{};  // It is absent if the mirror is paused or has an error.
   std::string error{};
+
+  bool is_dry_run() const { return spec && !spec->dry_run_of.empty(); }
 };
 
 // A mirror whose source is missing or invalid still has its spec, so that it can fail over.

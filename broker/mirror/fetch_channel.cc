@@ -51,7 +51,7 @@ kafka::FetchRequest source_fetch_request(const LedPartitions& partitions, std::i
     wanted.partition = led->partition.index;
     wanted.current_leader_epoch = led->source.epoch;
     wanted.fetch_offset = led->copy.fetch_offset();
-    wanted.partition_max_bytes = bytes_max;
+    wanted.partition_max_bytes = led->has_disk_space ? bytes_max : 1;
   }
   return request;
 }
@@ -186,7 +186,8 @@ std::vector<LocalWrite> FetchChannel::take_response(const LedPartitions& partiti
                                    .log_start = row.log_start_offset,
                                    .records = row.records ? row.records->bytes : base::ByteSpan(),
                                    .requested_ms = requested_ms,
-                                   .received_ms = context_.reactor.wall_ms()};
+                                   .received_ms = context_.reactor.wall_ms(),
+                                   .has_disk_space = led->has_disk_space};
     fetched_bytes.add(fetched.records.size());
     is_behind |= fetched.high_watermark > led->copy.fetch_offset();
     write.step = led->copy.on_fetched(fetched);

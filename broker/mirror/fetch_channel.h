@@ -31,6 +31,7 @@ struct LedPartition {
   base::MonoTime served_at{};       // The partitions that have waited longest come first in a request.
   kafka::ErrorCode logged_error{};  // Each error is logged once in a row.
   bool is_busy = false;             // A channel works on it.
+  bool has_disk_space = true;
 
   replication::PartitionKey key() const { return {partition.topic->id, kafka::PartitionId(partition.index)}; }
 };

@@ -18,6 +18,13 @@ constexpr std::int64_t kAllRequestsBytes = 12 << 20;
 constexpr std::int64_t kRequestBytesMin = 1 << 20;
 constexpr std::int64_t kRequestBytesMax = 4 << 20;
 
+// A first copy that skips records equals one that has started later. Kafka Streams deletes the records of a
+// repartition topic only after it has processed them.
+bool skips_deleted_records(const LocalTopic& topic) {
+  return !topic.text(kafka::kMirrorCopyingConfig).empty() ||
+         (topic.name().ends_with("-repartition") && topic.number("retention.ms", 0) == -1);
+}
+
 }  // namespace
 
 Fetcher::Fetcher(const BrokerContext& context, std::string mirror, Spec spec, SourceSettings source)
@@ -46,6 +53,7 @@ aio::Task<> Fetcher::run() {
   do {
     follow_image();
     co_await stop_topics();
+    if (!led_.empty()) co_await disk_.refresh();
     co_await find_source_leaders();
     std::set<ChannelId> wanted;
     for (const auto& [key, led] : led_) {
@@ -67,7 +75,8 @@ void Fetcher::follow_image() {
     if (!topic.is_fetched() || !spec_.selects(topic.name())) return true;
     const CopyRules rules{.delete_retention_ms = topic.number("delete.retention.ms", 0),
                           .synced_ms = topic.number(kafka::kMirrorSyncedConfig, 0),
-                          .accepts_data_loss = matches_any(spec_.accept_data_loss, topic.name())};
+                          .accepts_data_loss = matches_any(spec_.accept_data_loss, topic.name()),
+                          .skips_deleted_records = skips_deleted_records(topic)};
     const std::size_t count = led_.size();
     for (const TopicPartition& partition : peers::partitions_of({topic.topic})) {
       const auto leader = peers::find_leader(*image_, partition);
@@ -127,7 +136,7 @@ std::int32_t Fetcher::request_bytes() const {
   std::int64_t bytes = std::clamp(kAllRequestsBytes / channels, kRequestBytesMin, kRequestBytesMax);
   if (spec_.bytes_per_second > 0)
     bytes = std::clamp<std::int64_t>(spec_.bytes_per_second / channels, 1, bytes);
-  return static_cast<std::int32_t>(bytes);
+  return static_cast<std::int32_t>(std::clamp<std::int64_t>(disk_.bytes_left() / channels, 1, bytes));
 }
 
 void Fetcher::throttle(std::int64_t bytes) {
@@ -146,12 +155,17 @@ aio::Task<> Fetcher::run_channel(ChannelId id) {
     for (const auto& [key, led] : led_) {
       if (channel_of(*led) != id || led->copy.need() == PartitionCopy::Need::kStop) continue;
       is_used = true;
-      if (started >= led->not_before && started >= throttled_until_) ready.push_back(led);
+      if (started >= led->not_before && started >= throttled_until_ && disk_.bytes_left() > 0)
+        ready.push_back(led);
     }
-    for (const auto& led : ready) led->is_busy = true;
+    for (const auto& led : ready) {
+      led->is_busy = true;
+      led->has_disk_space = disk_.has_space(led->partition);
+    }
     const std::int64_t bytes = ready.empty() ? 0 : co_await channel.run_round(ready, request_bytes());
     for (const auto& led : ready) led->is_busy = false;
     throttle(bytes);
+    disk_.spend(bytes);
     if (bytes == 0)
       std::ignore = co_await aio::sleep_until(context_.reactor, started + kChannelPause, stopping_.token());
   }

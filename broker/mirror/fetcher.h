@@ -11,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/mirror/disk_budget.h"
 #include "broker/mirror/fetch_channel.h"
 #include "broker/mirror/local_topic.h"
 #include "kafka/mirror/spec.h"
@@ -42,6 +43,7 @@ class Fetcher {
   aio::CancelSource stopping_;
   const ClusterClient cluster_;
   SourceClient source_;
+  DiskBudget disk_{cluster_};
   metadata::ImagePtr image_;
   LocalTopics topics_;  // These have a partition in `led_`.
   std::map<replication::PartitionKey, std::shared_ptr<LedPartition>> led_;

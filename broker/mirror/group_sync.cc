@@ -1,13 +1,16 @@
 #include "broker/mirror/group_sync.h"
 
 #include <algorithm>
+#include <functional>
 #include <set>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "base/aio/concurrently.h"
+#include "base/quantity_words.h"
 #include "broker/coordinator/runtime/internal_topics.h"
+#include "broker/mirror/group_plan.h"
 #include "kafka/messages/list_groups_request.h"
 #include "kafka/messages/list_groups_response.h"
 
@@ -18,8 +21,17 @@ namespace {
 // Offsets that do not change are committed again, so that they do not expire here.
 constexpr base::Duration kCommitRefreshInterval = base::seconds(600);
 
-// Returns whether each group of this cluster has had members. It fails unless it has found all of them.
-aio::Task<base::Result<std::map<std::string, bool>>> list_local_groups(const ClusterClient& cluster) {
+// Offsets also vanish just before their topic, whose copy may then be the last one. That stops the topic
+// first.
+constexpr int kPassesToDeleteOffsets = 4;
+
+struct LocalGroup {
+  bool has_members = false;
+  bool has_had_members = false;
+};
+
+// It fails unless it has found all groups of this cluster.
+aio::Task<base::Result<std::map<std::string, LocalGroup>>> list_local_groups(const ClusterClient& cluster) {
   const metadata::ImagePtr image = cluster.image();
   const TopicPtr topic = image->topic(coordinator::kOffsetsTopic);
   std::set<kafka::NodeId> coordinators;
@@ -27,14 +39,15 @@ aio::Task<base::Result<std::map<std::string, bool>>> list_local_groups(const Clu
     CO_TRY_ASSIGN(const peers::Leader leader, peers::find_leader(*image, partition));
     coordinators.insert(leader.broker);
   }
-  std::map<std::string, bool> groups;
+  std::map<std::string, LocalGroup> groups;
   for (const kafka::NodeId broker : coordinators) {
     CO_TRY_ASSIGN(const auto listed, co_await cluster.call(broker, kafka::ListGroupsRequest()));
     CO_TRY(check_response(listed.error_code));
     for (const auto& row : listed.groups) {
       // The first member gives a group its protocol type. A share group has one from the start.
-      groups[row.group_id] = (row.group_state != "Empty" && row.group_state != "Dead") ||
-                             (!row.protocol_type.empty() && row.protocol_type != "share");
+      const bool has_members = row.group_state != "Empty" && row.group_state != "Dead";
+      groups[row.group_id] = {has_members,
+                              has_members || (!row.protocol_type.empty() && row.protocol_type != "share")};
     }
   }
   if (cluster.image()->topic(coordinator::kOffsetsTopic) != topic)
@@ -46,85 +59,243 @@ bool has_source_group(const SourceGroups& source, const std::string& group) {
   return std::ranges::binary_search(source.groups, group, {}, &peers::GroupOffsets::group);
 }
 
+std::map<std::string, OffsetsByPartition> by_topic(const peers::GroupOffsets& group) {
+  std::map<std::string, OffsetsByPartition> topics;
+  for (const auto& [partition, position] : group.offsets)
+    topics[partition.first][partition.second] = position.offset;
+  return topics;
+}
+
+bool has_all_offsets(const peers::GroupOffsets& here, const peers::GroupOffsets& wanted) {
+  return std::ranges::all_of(wanted.offsets, [&](const auto& entry) {
+    const auto own = here.offsets.find(entry.first);
+    return own != here.offsets.end() && own->second.offset == entry.second.offset &&
+           own->second.metadata.value_or("") == entry.second.metadata.value_or("");
+  });
+}
+
 }  // namespace
 
-aio::Task<base::Result<>> GroupSync::find_released_groups(const SourceGroups& source) const {
+std::vector<std::string> GroupSync::copied_groups() const {
+  std::vector<std::string> names;
+  names.reserve(context_.state.commits.size());
+  for (const auto& [group, topics] : context_.state.commits) names.push_back(group);
+  return names;
+}
+
+bool GroupSync::release(const std::string& group, std::string_view why) const {
+  if (!context_.state.released_groups.insert(group).second) return false;
+  if (!context_.is_dry_run())
+    logger.info("Mirror {} no longer synchronizes the offsets of group {}, because {}", context_.name, group,
+                why);
+  return true;
+}
+
+aio::Task<base::Result<>> GroupSync::find_released_groups(const SourceGroups& source) {
   CO_TRY_ASSIGN(const auto local, co_await list_local_groups(context_.cluster));
-  std::set<std::string>& released = context_.state.released_groups;
-  std::erase_if(released, [&](const std::string& group) { return !local.contains(group); });
+  std::erase_if(context_.state.released_groups,
+                [&](const std::string& group) { return !local.contains(group); });
+  active_.clear();
   bool has_new = false;
-  for (const auto& [group, has_members] : local) {
-    if (!has_members || !has_source_group(source, group) || !released.insert(group).second) continue;
-    logger.info("Mirror {} no longer synchronizes the offsets of group {}, because it has had members here",
-                context_.name, group);
-    has_new = true;
+  for (const auto& [name, group] : local) {
+    if (!has_source_group(source, name)) continue;
+    if (group.has_members) active_.insert(name);
+    if (group.has_had_members) has_new |= release(name, "it has had members here");
   }
   if (has_new) CO_TRY(co_await context_.log.save());
   co_return base::Result<>{};
 }
 
-peers::GroupOffsets GroupSync::local_offsets(const peers::GroupOffsets& group,
-                                             const MirrorOffsets& offsets) const {
+void GroupSync::forget_commits(const SourceGroups& source) {
+  const auto is_followed = [&](const std::string& group) {
+    return context_.spec.groups.contains(group) && !context_.state.released_groups.contains(group);
+  };
+  const LocalTopics local = context_.local_topics();
+  for (auto& [group, topics] : context_.state.commits) {
+    std::erase_if(topics, [&](const auto& topic) {
+      const auto copy = local.find(topic.first);
+      return copy == local.end() || copy->second.stage != Stage::kFollow;
+    });
+  }
+  std::erase_if(context_.state.commits,
+                [&](const auto& entry) { return entry.second.empty() || !is_followed(entry.first); });
+  const auto is_gone = [&](const auto& entry) {
+    return !has_source_group(source, entry.first) || !is_followed(entry.first);
+  };
+  std::erase_if(commits_, is_gone);
+  std::erase_if(deletions_, is_gone);
+}
+
+aio::Task<base::Result<>> GroupSync::read(Plan& plan, const MirrorOffsets& offsets) const {
+  const peers::GroupOffsets& group = *plan.source;
   const metadata::ImagePtr image = context_.cluster.image();
-  peers::GroupOffsets local{.group = group.group, .is_share_group = group.is_share_group};
   std::optional<LocalTopic> topic;
-  for (const auto& [partition, position] : group.offsets) {
+  // Returns null unless the partition is being copied.
+  const auto ends_of = [&](const std::pair<std::string, std::int32_t>& partition) -> const PartitionOffsets* {
     const auto& [name, index] = partition;
     const auto ends = offsets.topics.find(name);
-    if (ends == offsets.topics.end()) continue;
+    if (ends == offsets.topics.end()) return nullptr;
     if (!topic || topic->name() != name) topic = read_local_topic(image, context_.name, name);
     if (!topic || !topic->is_fetched() || index < 0 ||
         index >= std::min<std::int64_t>(topic->topic->partition_count(), std::ssize(ends->second)))
-      continue;
-    const std::int64_t end = ends->second[static_cast<std::size_t>(index)].local_end;
-    if (end >= 0) local.offsets[partition] = {std::min(position.offset, end), position.metadata};
+      return nullptr;
+    return &ends->second[static_cast<std::size_t>(index)];
+  };
+  plan.here = plan.wanted = plan.deleted = {.group = group.group, .is_share_group = group.is_share_group};
+  for (const auto& [partition, position] : group.offsets) {
+    if (const PartitionOffsets* ends = ends_of(partition); ends != nullptr && ends->local_end >= 0)
+      plan.wanted.offsets[partition] = {std::min(position.offset, ends->local_end), position.metadata};
   }
-  return local;
-}
-
-aio::Task<base::Result<>> GroupSync::check_released_groups(SourceGroups& source,
-                                                           const MirrorOffsets& offsets) const {
-  for (const peers::GroupOffsets& group : source.groups) {
-    if (group.is_share_group || !context_.state.released_groups.contains(group.group)) continue;
-    CO_TRY_ASSIGN(const peers::GroupOffsets here,
-                  co_await peers::fetch_group_offsets(context_.cluster, group.group));
-    for (const auto& [partition, position] : local_offsets(group, offsets).offsets) {
-      const auto own = here.offsets.find(partition);
-      if (own != here.offsets.end() && own->second.offset >= position.offset) continue;
-      source.obstacles[partition.first] = fmt::format(
-          "group {} to catch up with the source's offset {} in partition {}-{}. It has had members here, so "
-          "its "
-          "offsets are not copied until you delete it here",
-          group.group, position.offset, partition.first, partition.second);
-    }
+  const bool is_known_here =
+      context_.state.commits.contains(group.group) || context_.state.released_groups.contains(group.group);
+  if (!group.is_share_group && (!plan.wanted.offsets.empty() || is_known_here)) {
+    CO_TRY_ASSIGN(plan.here, co_await peers::fetch_group_offsets(context_.cluster, group.group));
+    std::erase_if(plan.here.offsets, [&](const auto& entry) { return ends_of(entry.first) == nullptr; });
   }
+  for (const auto& [partition, position] : plan.here.offsets) {
+    if (!group.offsets.contains(partition) && ends_of(partition)->is_known())
+      plan.deleted.offsets[partition] = position;
+  }
+  plan.is_read = true;
   co_return base::Result<>{};
 }
 
-aio::Task<base::Result<>> GroupSync::sync(const SourceGroups& source, const MirrorOffsets& offsets,
-                                          bool is_forced) {
+bool GroupSync::decide(Plan& plan, SourceGroups& source) {
+  const std::string& name = plan.source->group;
+  if (plan.source->is_share_group || context_.state.released_groups.contains(name)) return false;
+  auto& hashes = context_.state.commits[name];
+  auto offsets = by_topic(plan.here);
+  auto theirs = by_topic(*plan.source);
+  // Nothing proves who has committed these. Release 0.3.0 kept the offsets that the source had deleted.
+  std::erase_if(offsets, [&](const auto& topic) {
+    return !hashes.contains(topic.first) && !theirs.contains(topic.first);
+  });
+  std::erase_if(plan.deleted.offsets,
+                [&](const auto& entry) { return !offsets.contains(entry.first.first); });
+  for (const auto& [topic, here] : offsets) {
+    if (is_consumers_commit(here, theirs[topic], hashes[topic]))
+      return release(name, "a consumer has committed offsets here");
+  }
+  if (source.unstable.contains(name)) plan.deleted.offsets.clear();
+  deletions_[name] =
+      plan.deleted.offsets.empty() ? 0 : std::min(deletions_[name] + 1, kPassesToDeleteOffsets);
+  for (const auto& [partition, position] : plan.deleted.offsets)
+    source.obstacles[partition.first] =
+        fmt::format("the deleted offsets of group {} to be deleted here", name);
+  if (deletions_[name] < kPassesToDeleteOffsets) plan.deleted.offsets.clear();
+  // The offsets pass through these three states.
+  bool has_changed = false;
+  const auto remember = [&] {
+    for (const auto& [topic, here] : offsets)
+      has_changed |= !here.empty() && remember_commit(here, hashes[topic]);
+  };
+  remember();
+  for (const auto& [partition, position] : plan.wanted.offsets)
+    offsets[partition.first][partition.second] = position.offset;
+  remember();
+  for (const auto& [partition, position] : plan.deleted.offsets)
+    offsets[partition.first].erase(partition.second);
+  remember();
+  if (plan.here.offsets.empty() && plan.wanted.offsets.empty() && plan.source->offsets.empty())
+    context_.state.commits.erase(name);
+  return has_changed;
+}
+
+aio::Task<base::Result<>> GroupSync::apply(const Plan& plan, bool is_forced) {
+  const std::string& name = plan.source->group;
+  const base::MonoTime now = context_.broker.reactor.now();
+  const auto last = commits_.find(name);
+  const bool is_recent = last != commits_.end() && now - last->second.time < kCommitRefreshInterval;
+  // A commit that changes nothing could still overwrite that of a consumer which has just moved here.
+  const bool is_current =
+      is_recent && (plan.wanted.is_share_group ? last->second.offsets == plan.wanted.offsets && !is_forced
+                                               : has_all_offsets(plan.here, plan.wanted));
+  if (!is_current) {
+    commits_.erase(name);
+    CO_TRY(co_await peers::commit_group_offsets(context_.cluster, plan.wanted));
+    if (!plan.wanted.offsets.empty()) commits_[name] = {plan.wanted.offsets, now};
+  }
+  co_return co_await peers::delete_group_offsets(context_.cluster, plan.deleted);
+}
+
+void GroupSync::account_for(const Plan& plan, Findings& findings) const {
+  using account::State;
+  const std::string& name = plan.source->group;
+  const std::string item = "Group/" + name;
+  const std::string advice = "If it ran here only for a test, delete it here to copy its offsets again.";
+  std::set<std::string> behind;
+  std::set<std::string> ahead;
+  std::string example;
+  for (const auto& [partition, position] : plan.source->offsets) {
+    const auto wanted = plan.wanted.offsets.find(partition);
+    const auto own = plan.here.offsets.find(partition);
+    const std::int64_t offset = own == plan.here.offsets.end() ? -1 : own->second.offset;
+    if (wanted == plan.wanted.offsets.end() || (offset >= wanted->second.offset && offset <= position.offset))
+      continue;
+    const bool is_behind = offset < position.offset && !plan.source->is_share_group;
+    if (behind.empty() && (is_behind || ahead.empty()))
+      example = fmt::format("{} in partition {}-{} instead of the source's {}",
+                            offset < 0 ? "another position" : fmt::format("the offset {}", offset),
+                            partition.first, partition.second, position.offset);
+    (is_behind ? behind : ahead).insert(partition.first);
+  }
+  if (!behind.empty()) {
+    findings.add(
+        State::kMissing, item,
+        fmt::format("The group {} has run here, so its offsets are not copied. It has {}, and would repeat "
+                    "records. {}",
+                    name, example, advice),
+        {behind.begin(), behind.end()});
+  }
+  if (!ahead.empty() && !active_.contains(name)) {
+    findings.add(
+        State::kUnknown, item,
+        fmt::format(
+            "The group {} has run here, so its offsets are not copied. It {} skip records, unless its "
+            "application has moved here. {}",
+            name, behind.empty() ? "has " + example + ", and would" : "would also", advice),
+        {ahead.begin(), ahead.end()});
+  } else if (behind.empty()) {
+    findings.add(State::kOmitted, item,
+                 fmt::format("The group {} has run here, so its offsets are not copied.", name));
+  }
+}
+
+aio::Task<base::Result<>> GroupSync::sync(SourceGroups& source, const MirrorOffsets& offsets, bool is_forced,
+                                          Findings& findings) {
   if (!source.groups.empty() || !context_.state.released_groups.empty())
     CO_TRY(co_await find_released_groups(source));
-  std::erase_if(commits_, [&](const auto& entry) {
-    return !has_source_group(source, entry.first) || context_.state.released_groups.contains(entry.first);
-  });
+  forget_commits(source);
   base::Result<> outcome = source.outcome;
-  aio::Reactor& reactor = context_.broker.reactor;
-  co_await aio::run_concurrently(
-      reactor, source.groups.size(), kRequestsAtOnce, [&](std::size_t i) -> aio::Task<> {
-        const std::string& name = source.groups[i].group;
-        if (context_.state.released_groups.contains(name)) co_return;
-        const peers::GroupOffsets wanted = local_offsets(source.groups[i], offsets);
-        const auto last = commits_.find(name);
-        const bool is_current = last != commits_.end() && last->second.offsets == wanted.offsets &&
-                                reactor.now() - last->second.time < kCommitRefreshInterval;
-        if (wanted.offsets.empty() || (is_current && !is_forced)) co_return;
-        commits_.erase(name);
-        const base::Result<> committed = co_await peers::commit_group_offsets(context_.cluster, wanted);
-        if (committed) commits_[name] = {wanted.offsets, reactor.now()};
-        if (!committed && outcome)
-          outcome = base::fail(committed.error().context("failed to commit the offsets of group " + name));
-      });
+  std::vector<Plan> plans(source.groups.size());
+  const auto for_each_plan = [&](const char* action,
+                                 const std::function<aio::Task<base::Result<>>(Plan&)>& step) -> aio::Task<> {
+    co_await aio::run_concurrently(
+        context_.broker.reactor, plans.size(), kRequestsAtOnce, [&](std::size_t i) -> aio::Task<> {
+          const base::Result<> done = co_await step(plans[i]);
+          if (!done && outcome)
+            outcome = base::fail(done.error().context(
+                fmt::format("failed to {} the offsets of group {}", action, plans[i].source->group)));
+        });
+  };
+  for (std::size_t i = 0; i < plans.size(); ++i) plans[i].source = &source.groups[i];
+  co_await for_each_plan("read", [&](Plan& plan) { return read(plan, offsets); });
+  std::erase_if(plans, [](const Plan& plan) { return !plan.is_read; });
+  for (Plan& plan : plans) has_unsaved_hashes_ |= decide(plan, source);
+  const auto is_released = [this](const Plan& plan) {
+    return context_.state.released_groups.contains(plan.source->group);
+  };
+  for (const Plan& plan : plans) {
+    if (is_released(plan)) account_for(plan, findings);
+  }
+  std::erase_if(plans, is_released);
+  findings.add(account::State::kIncluded, "Groups",
+               fmt::format("The offsets of {}.", base::counted(std::ssize(plans), "group")));
+  if (context_.is_dry_run()) co_return outcome;
+  // The next coordinator would take a commit without its hash for a consumer's.
+  if (has_unsaved_hashes_) CO_TRY(co_await context_.log.save());
+  has_unsaved_hashes_ = false;
+  co_await for_each_plan("commit", [&](const Plan& plan) { return apply(plan, is_forced); });
   context_.state.synced_groups = std::ssize(commits_);
   co_return outcome;
 }

@@ -1,5 +1,6 @@
 #include "broker/mirror/local_logs.h"
 
+#include <algorithm>
 #include <tuple>
 #include <utility>
 
@@ -21,10 +22,21 @@ base::Result<LocalLog> describe_view(const storage::LogView& view) {
 
 aio::Task<base::Result<LocalLog>> read_own_log(replication::PartitionSet& set, replication::PartitionKey key,
                                                const std::string& owner) {
-  const replication::Partition* partition = set.find(key);
-  if (partition == nullptr || set.is_full() || partition->refuse_append({.records = {}, .owner = owner}))
+  replication::Partition* partition = set.find(key);
+  if (partition == nullptr || partition->refuse_append({.records = {}, .owner = owner}))
     co_return base::fail(base::Errc::kUnavailable, "the partition accepts no records");
-  co_return co_await replication::read_beside(set, key, &replication::DiskReads::consumers, describe_view);
+  std::vector<OpenTransaction> open;
+  for (const storage::ActiveProducer& producer : partition->log().producers()) {
+    if (producer.transaction_first_offset.value() < 0 || producer.id.value() < kCopiedProducerIdShift)
+      continue;
+    open.push_back({producer.id.value() - kCopiedProducerIdShift, producer.epoch.value(),
+                    std::max(producer.coordinator_epoch, 0), producer.transaction_first_offset.value()});
+  }
+  // Only the caller appends to this log, so both describe the same end.
+  CO_TRY_ASSIGN(LocalLog log, co_await replication::read_beside(set, key, &replication::DiskReads::consumers,
+                                                                describe_view));
+  log.open = std::move(open);
+  co_return log;
 }
 
 aio::Task<> raise_log_starts(const BrokerContext& context, const std::string& owner,

@@ -23,6 +23,8 @@ struct MirrorContext {
   // Two loops change this, so a reference to one of its topics does not last across a suspension.
   MirrorState& state;
 
+  // A dry run changes nothing but its own state.
+  bool is_dry_run() const { return !spec.dry_run_of.empty(); }
   LocalTopics local_topics() const { return read_local_topics(cluster.image(), name); }
 };
 

@@ -6,6 +6,7 @@
 
 #include "base/aio/backoff.h"
 #include "broker/mirror/promotion.h"
+#include "broker/mirror/topic_account.h"
 #include "kafka/mirror/promotion_problems.h"
 #include "kafka/restore_configs.h"
 
@@ -15,14 +16,26 @@ namespace {
 
 constexpr base::Duration kClusterTick = base::milliseconds(250);
 constexpr base::Duration kPromotionPauseMax = base::seconds(2);
+constexpr base::Duration kDryRunLifetime = base::seconds(300);
+
+Spec effective_spec(const Definition& definition) {
+  Spec spec = definition.spec.value_or(Spec{});
+  spec.paused &= !definition.is_dry_run();
+  return spec;
+}
 
 }  // namespace
 
 MirrorCoordinator::MirrorCoordinator(const BrokerContext& broker, Definition definition, StateLog& log)
     : definition_(std::move(definition)),
-      spec_(definition_.spec.value_or(Spec{})),
+      spec_(effective_spec(definition_)),
       cluster_(broker.reactor, broker.links, kLocalTimeout, stopping_.token()),
-      context_{broker, cluster_, definition_.name, spec_, log, log.states().mirrors[definition_.name]} {
+      context_{broker, cluster_, definition_.is_dry_run() ? spec_.dry_run_of : definition_.name,
+               spec_,  log,      log.states().mirrors[definition_.name]} {
+  if (const auto real = log.states().mirrors.find(spec_.dry_run_of); real != log.states().mirrors.end()) {
+    context_.state = real->second;
+    context_.state.revision.clear();
+  }
   if (context_.state.created_ms == 0) context_.state.created_ms = broker.reactor.wall_ms();
   if (!definition_.source) {
     source_problems_.emplace();
@@ -36,7 +49,7 @@ MirrorCoordinator::MirrorCoordinator(const BrokerContext& broker, Definition def
 
 void MirrorCoordinator::start() {
   update_state();
-  aio::spawn(gate_, "mirror coordinator", follow_cluster());
+  aio::spawn(gate_, "mirror coordinator", context_.is_dry_run() ? expire_dry_run() : follow_cluster());
   if (sync_) aio::spawn(gate_, "mirror source", follow_source());
 }
 
@@ -72,6 +85,16 @@ aio::Task<> MirrorCoordinator::follow_cluster() {
     if (was_promoting) std::ignore = co_await context_.log.save();
     if (!was_promoting) backoff.reset();
   } while (co_await cluster_.pause(backoff.next()));
+}
+
+// The command that has started the dry run deletes it, unless it is killed.
+aio::Task<> MirrorCoordinator::expire_dry_run() {
+  while (co_await cluster_.pause(kDryRunLifetime)) {
+    std::ignore = co_await cluster_.alter_configs_once(
+        {metadata::ResourceType::kBroker, ""},
+        {{std::string(kafka::kMirrorSpecPrefix) + definition_.name, std::nullopt},
+         {std::string(kafka::kMirrorSourcePrefix) + definition_.name, std::nullopt}});
+  }
 }
 
 // A change that fails is tried again at the next tick.
@@ -142,6 +165,7 @@ void MirrorCoordinator::update_state() {
     return !entry.second.promotion || !spec_.promotes(entry.first, kPlanned);
   });
   for (const auto& [name, topic] : local) update_topic(topic, state.topics[name]);
+  account_for_failovers(state);
   if (!source_problems_) return;
   for (const auto& [name, problem] : sync_ ? sync_->topic_problems() : TopicProblems()) {
     if (!local.contains(name) && state.topics.size() >= 2 * kMirrorTopicsMax) continue;

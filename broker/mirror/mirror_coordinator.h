@@ -23,6 +23,7 @@ class MirrorCoordinator {
  private:
   aio::Task<> follow_source();
   aio::Task<> follow_cluster();
+  aio::Task<> expire_dry_run();
   aio::Task<> apply_rules();
   // Brings the phases and the problems of the state up to date.
   void update_state();

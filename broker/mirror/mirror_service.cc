@@ -67,7 +67,7 @@ aio::Task<> MirrorService::follow_definitions() {
     Definition definition = co_await aio::run_blocking(
         context_.reactor, [&entry] { return parse_definition(entry.first, entry.second); });
     Mirror& mirror = mirrors_.emplace(entry.first, Mirror{entry.second, std::move(definition)}).first->second;
-    if (!mirror.definition.source) continue;
+    if (!mirror.definition.source || mirror.definition.is_dry_run()) continue;
     mirror.fetcher =
         std::make_unique<Fetcher>(context_, entry.first, *mirror.definition.spec, *mirror.definition.source);
     mirror.fetcher->start();
@@ -122,11 +122,12 @@ bool MirrorService::forget_deleted_mirrors() {
 void MirrorService::publish_summaries() {
   std::vector<MirrorSummary> summaries;
   for (const auto& [name, mirror] : mirrors_) {
-    if (!mirror.coordinator) continue;
+    if (!mirror.coordinator || mirror.definition.is_dry_run()) continue;
     const MirrorState& state = log_->states().mirrors.at(name);
     summaries.push_back({name, state.lag_records(), state.lag_ms(context_.reactor.wall_ms()),
                          std::ssize(state.all_problems()),
-                         mirror.definition.spec && mirror.definition.spec->paused});
+                         mirror.definition.spec && mirror.definition.spec->paused,
+                         state.has_promoted_all() ? std::vector<account::Entry>() : state.account.gaps()});
   }
   const std::lock_guard lock(mutex_);
   summaries_ = std::move(summaries);

@@ -23,6 +23,7 @@ struct MirrorSummary {
   std::int64_t lag_ms = 0;
   std::int64_t problems = 0;
   bool is_paused = false;
+  std::vector<account::Entry> gaps{};
 };
 
 class MirrorService {

@@ -31,20 +31,9 @@ bool starts_with_old_format(base::ByteSpan records) {
   return records.size() > kafka::kBatchMagicAt && records[kafka::kBatchMagicAt] < kafka::kBatchMagic;
 }
 
-// Consumers would skip a foreign control batch, but the log would take it for a marker.
-base::Bytes without_foreign_controls(base::ByteSpan batches) {
-  base::Bytes kept;
-  kept.reserve(batches.size());
-  kafka::BatchCursor cursor(batches);
-  for (auto next = cursor.next(); next && *next; next = cursor.next()) {
-    const kafka::RecordBatchView& batch = **next;
-    base::Bytes filler;
-    if (is_foreign_control_batch(batch) && batch.is_crc_valid())
-      filler = filler_batch(batch.base_offset().value(), batch.last_offset().value());
-    const base::ByteSpan bytes = filler.empty() ? batch.bytes() : base::ByteSpan(filler);
-    kept.insert(kept.end(), bytes.begin(), bytes.end());
-  }
-  return kept;
+void erase_producer(std::vector<OpenTransaction>& transactions, const kafka::RecordBatchView& batch) {
+  std::erase_if(transactions,
+                [&](const OpenTransaction& open) { return open.producer_id == batch.producer_id().value(); });
 }
 
 }  // namespace
@@ -59,6 +48,7 @@ base::Result<LocalLog> LocalLog::of(std::int64_t start, std::int64_t end, base::
 }
 
 std::int64_t PartitionCopy::fetch_offset() const {
+  if (mode_ == Mode::kCheckTransactions) return checked_until_.value_or(local_.end);
   return mode_ == Mode::kCompare ? local_.last_records.front().offset : std::max(local_.end, skip_to_);
 }
 
@@ -72,6 +62,9 @@ void PartitionCopy::on_local_log(LocalLog log) {
   need_ = Need::kFetch;
   mode_ = local_.last_records.empty() ? Mode::kCopy : Mode::kCompare;
   skip_to_ = 0;
+  has_appended_ = false;
+  ended_.clear();
+  checked_until_.reset();
 }
 
 void PartitionCopy::restart() {
@@ -96,6 +89,9 @@ PartitionCopy::Step PartitionCopy::on_fetched(const FetchedPartition& fetched) {
     step.backs_off = true;
   } else if (!gaps_.accepts(fetch_offset(), fetched.records)) {
     step.discarded_bytes = std::ssize(fetched.records);
+  } else if (mode_ == Mode::kCheckTransactions) {
+    check_transactions(fetched);
+    step.discarded_bytes = std::ssize(fetched.records);
   } else if (mode_ == Mode::kCopy || compare(fetched, step)) {
     copy(fetched, step);
   }
@@ -115,15 +111,47 @@ PartitionCopy::Step PartitionCopy::on_source_start(std::int64_t start) {
     restart();
     return {.backs_off = true};
   }
-  if (start > local_.end && local_.end > 0 && !rules_.accepts_data_loss) {
-    stop("SourceDataLost", fmt::format("the source has deleted the offsets {} to {} before they were copied",
-                                       local_.end, start - 1));
-    return {};
-  }
+  ended_.clear();
+  checked_until_.reset();
+  if (start > local_.end && local_.end > 0 && !prepare_skip(start)) return {};
   skip_to_ = start;
   std::erase_if(local_.last_records, [start](const RecordDigest& record) { return record.offset < start; });
   mode_ = local_.last_records.empty() ? Mode::kCopy : Mode::kCompare;
   return {};
+}
+
+// Returns whether the copy may continue at `start`. It then deletes all its records, so aborting its open
+// transactions loses nothing more.
+bool PartitionCopy::prepare_skip(std::int64_t start) {
+  const bool may_skip = rules_.accepts_data_loss || rules_.skips_deleted_records;
+  if (may_skip && has_appended_) {
+    restart();
+    return false;
+  }
+  if (may_skip && std::ssize(local_.open) <= start - local_.end) {
+    ended_ = local_.open;
+    return true;
+  }
+  stop("SourceDataLost",
+       fmt::format(
+           "the source has deleted the offsets {} to {} before they were copied{}", local_.end, start - 1,
+           may_skip ? ", and they are too few to end the open transactions. Copy the topic again" : ""));
+  return false;
+}
+
+// Compaction keeps a marker for as long as its transaction has a record.
+void PartitionCopy::check_transactions(const FetchedPartition& fetched) {
+  kafka::BatchCursor cursor(fetched.records);
+  for (auto next = cursor.next(); next && *next && mode_ == Mode::kCheckTransactions; next = cursor.next()) {
+    const kafka::RecordBatchView& batch = **next;
+    const bool is_copied = batch.base_offset().value() < local_.end;
+    std::erase_if(ended_, [&](const OpenTransaction& open) {
+      return is_copied && batch.count() > 0 && open.producer_id == batch.producer_id().value() &&
+             batch.last_offset().value() >= open.first_offset;
+    });
+    checked_until_ = batch.next_offset().value();
+    if (batch.next_offset().value() >= local_.end) mode_ = Mode::kCopy;
+  }
 }
 
 bool PartitionCopy::compare(const FetchedPartition& fetched, Step& step) {
@@ -184,8 +212,17 @@ base::Result<base::ByteSpan> PartitionCopy::new_batches(base::ByteSpan records) 
 // as a margin, as in replication/gap_guard.h.
 bool PartitionCopy::allows_gap(const FetchedPartition& fetched) {
   const std::int64_t behind_ms = base::saturating_sub(fetched.received_ms, sync_point_.synced_ms());
-  if (local_.start == local_.end || rules_.accepts_data_loss || behind_ms < rules_.delete_retention_ms / 2)
-    return true;
+  if (local_.start == local_.end || behind_ms < rules_.delete_retention_ms / 2) return true;
+  // The copy is about to delete every record for which it could miss something.
+  if (skip_to_ > local_.end) return true;
+  if (rules_.accepts_data_loss) {
+    if (local_.open.empty() || checked_until_) return true;
+    ended_ = local_.open;
+    checked_until_ = std::max(std::ranges::min(ended_, {}, &OpenTransaction::first_offset).first_offset,
+                              fetched.log_start);
+    mode_ = Mode::kCheckTransactions;
+    return false;
+  }
   stop("SourceDataLost",
        fmt::format(
            "the source has compacted the offsets after {}, and the copy was behind for more than half of "
@@ -194,12 +231,50 @@ bool PartitionCopy::allows_gap(const FetchedPartition& fetched) {
   return false;
 }
 
-base::Result<> PartitionCopy::append(base::ByteSpan batches, Step& step) {
-  base::Bytes own = without_foreign_controls(batches);
-  TRY_ASSIGN(const auto runs, replication::prepare_chunk(own));
+// Returns abort markers for the offsets from `offset` up to `end`, and advances `offset`.
+base::Bytes PartitionCopy::abort_ended(std::int64_t& offset, std::int64_t end, std::int64_t time_ms) {
+  base::ByteWriter markers;
+  for (; !ended_.empty() && offset < end; ended_.pop_back()) {
+    const OpenTransaction& ended = ended_.back();
+    kafka::RecordBatchOptions options;
+    options.base_offset = kafka::Offset(offset++);
+    options.producer_id = kafka::ProducerId(ended.producer_id);
+    options.producer_epoch = kafka::ProducerEpoch(ended.producer_epoch);
+    markers.write_bytes(kafka::end_transaction_marker(options, time_ms, false, ended.coordinator_epoch));
+    std::erase_if(local_.open,
+                  [&](const OpenTransaction& open) { return open.producer_id == ended.producer_id; });
+  }
+  return markers.take();
+}
+
+base::Bytes PartitionCopy::prepare_batches(base::ByteSpan batches, std::int64_t time_ms) {
+  base::Bytes own;
+  own.reserve(batches.size());
+  const auto keep = [&own](base::ByteSpan bytes) { own.insert(own.end(), bytes.begin(), bytes.end()); };
+  std::int64_t offset = local_.end;
+  kafka::BatchCursor cursor(batches);
+  for (auto next = cursor.next(); next && *next; next = cursor.next()) {
+    const kafka::RecordBatchView& batch = **next;
+    if (!ended_.empty()) keep(abort_ended(offset, batch.base_offset().value(), time_ms));
+    offset = batch.next_offset().value();
+    erase_producer(ended_, batch);
+    if (batch.is_control()) erase_producer(local_.open, batch);
+    // Consumers would skip a foreign control batch, but the log would take it for a marker.
+    if (is_foreign_control_batch(batch) && batch.is_crc_valid()) {
+      keep(filler_batch(batch.base_offset().value(), batch.last_offset().value()));
+    } else {
+      keep(batch.bytes());
+    }
+  }
+  return own;
+}
+
+base::Result<> PartitionCopy::append(base::Bytes batches, Step& step) {
+  TRY_ASSIGN(const auto runs, replication::prepare_chunk(batches));
   for (const replication::RestoredRun& run : runs) {
     step.appends.push_back(replication::make_restored_append(kafka::Offset(local_.end), run.batches));
     local_.end = run.end_offset;
+    has_appended_ = true;
   }
   return {};
 }
@@ -207,15 +282,19 @@ base::Result<> PartitionCopy::append(base::ByteSpan batches, Step& step) {
 void PartitionCopy::copy(const FetchedPartition& fetched, Step& step) {
   const std::int64_t position = fetch_offset();
   if (local_.start == local_.end) sync_point_.raise(fetched.requested_ms);
-  auto batches = new_batches(fetched.records);
-  // A source that has deleted all its records starts where it ends, and the copy must end there too.
-  const bool is_source_empty = skip_to_ > local_.end && fetched.high_watermark == skip_to_;
-  base::Bytes filler;
-  if (batches && batches->empty() && is_source_empty)
-    batches = filler = filler_batch(skip_to_ - 1, skip_to_ - 1);
+  const auto batches = new_batches(fetched.has_disk_space ? fetched.records : base::ByteSpan());
+  step.backs_off = !fetched.has_disk_space;
   if (batches && replication::has_offset_gap(*batches, kafka::Offset(position)) && !allows_gap(fetched))
     return;
-  const base::Result<> appended = batches ? append(*batches, step) : base::fail(batches.error());
+  base::Bytes own = prepare_batches(batches.value_or(base::ByteSpan()), fetched.received_ms);
+  // A source that has deleted all its records starts where it ends, and the copy must end there too.
+  if (batches && own.empty() && skip_to_ > local_.end && fetched.high_watermark == skip_to_) {
+    std::int64_t offset = local_.end;
+    own = abort_ended(offset, skip_to_, fetched.received_ms);
+    const base::Bytes filler = offset < skip_to_ ? filler_batch(skip_to_ - 1, skip_to_ - 1) : base::Bytes();
+    own.insert(own.end(), filler.begin(), filler.end());
+  }
+  const base::Result<> appended = batches ? append(std::move(own), step) : base::fail(batches.error());
   if (!appended) {
     const base::Errc code = appended.error().code();
     if (code == base::Errc::kConflict) return stop("Diverged", appended.error().what());
@@ -224,6 +303,8 @@ void PartitionCopy::copy(const FetchedPartition& fetched, Step& step) {
     if (++corrupt_responses_ >= kConfirmations)
       stop("SourceCorrupt",
            fmt::format("the records after offset {} are corrupt: {}", position, appended.error().what()));
+    // The list of open transactions has changed, although nothing is appended.
+    if (batches) restart();
     step.backs_off = true;
     return;
   }

@@ -24,10 +24,19 @@
 
 namespace penstock::mirror {
 
+// A copied transaction that has no marker yet.
+struct OpenTransaction {
+  std::int64_t producer_id = -1;  // This is the source's ID.
+  std::int16_t producer_epoch = 0;
+  std::int32_t coordinator_epoch = 0;
+  std::int64_t first_offset = 0;
+};
+
 struct LocalLog {
   std::int64_t start = 0;
   std::int64_t end = 0;
   std::vector<RecordDigest> last_records{};  // These are from the last batch.
+  std::vector<OpenTransaction> open{};
 
   // `last_batch` may be empty. ERRORS: those of digest_records().
   static base::Result<LocalLog> of(std::int64_t start, std::int64_t end, base::ByteSpan last_batch);
@@ -37,6 +46,8 @@ struct CopyRules {
   std::int64_t delete_retention_ms = 0;
   std::int64_t synced_ms = 0;  // This is the stored penstock.mirror.synced.ms.
   bool accepts_data_loss = false;
+  // No application needs the records that the source deletes before they are copied.
+  bool skips_deleted_records = false;
 };
 
 struct FetchedPartition {
@@ -46,6 +57,7 @@ struct FetchedPartition {
   base::ByteSpan records{};
   std::int64_t requested_ms = 0;
   std::int64_t received_ms = 0;
+  bool has_disk_space = true;  // Without it, the copy only follows the source's log start.
 };
 
 class PartitionCopy {
@@ -79,12 +91,17 @@ class PartitionCopy {
     kCompare,
     kProbe,  // It fetches at the local end only to learn whether the source's log reaches that far.
     kCopy,
+    kCheckTransactions,  // It reads the open transactions again, to learn which the source still has.
   };
 
   // Returns whether copying may go on with this response.
   bool compare(const FetchedPartition& fetched, Step& step);
   void copy(const FetchedPartition& fetched, Step& step);
-  base::Result<> append(base::ByteSpan batches, Step& step);
+  void check_transactions(const FetchedPartition& fetched);
+  bool prepare_skip(std::int64_t start);
+  base::Bytes abort_ended(std::int64_t& offset, std::int64_t end, std::int64_t time_ms);
+  base::Bytes prepare_batches(base::ByteSpan batches, std::int64_t time_ms);
+  base::Result<> append(base::Bytes batches, Step& step);
   base::Result<base::ByteSpan> new_batches(base::ByteSpan records);
   bool allows_gap(const FetchedPartition& fetched);
   void stop(std::string reason, std::string message);
@@ -93,7 +110,12 @@ class PartitionCopy {
   Mode mode_ = Mode::kCompare;
   CopyRules rules_;
   LocalLog local_;
-  std::int64_t skip_to_ = 0;  // The source has removed the offsets from the local end up to this one.
+  std::int64_t skip_to_ = 0;   // The source has removed the offsets from the local end up to this one.
+  bool has_appended_ = false;  // Further transactions may be open since the local log was read.
+  // The source may have removed the markers of these. Each gets an abort marker at an offset that the source
+  // lacks.
+  std::vector<OpenTransaction> ended_;
+  std::optional<std::int64_t> checked_until_;  // It is set once kCheckTransactions has started.
   SyncPoint sync_point_;
   GapCheck gaps_;
   int rejections_ = 0;

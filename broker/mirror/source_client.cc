@@ -33,6 +33,8 @@ SourceCluster source_cluster_of(const kafka::MetadataResponse& response) {
              .is_readable = operations <= 0 || (operations & kReadPermission) != 0,
              .leaders = std::vector<SourceLeader>(row.partitions.size())};
     for (const auto& partition : row.partitions) {
+      const std::int64_t replicas = std::ssize(partition.replica_nodes);
+      topic.replicas = topic.replicas == 0 ? replicas : std::min(topic.replicas, replicas);
       const auto index = static_cast<std::size_t>(partition.partition_index);
       if (index < topic.leaders.size() && partition.leader_id >= 0)
         topic.leaders[index] = {kafka::NodeId(partition.leader_id), partition.leader_epoch};

@@ -30,6 +30,7 @@ struct SourceTopic {
   base::Uuid id{};
   bool is_internal = false;
   bool is_readable = true;
+  std::int64_t replicas = 0;  // This is the lowest count of any partition, which ignores a reassignment.
   std::vector<SourceLeader> leaders{};  // The index is the partition.
 };
 

@@ -4,6 +4,7 @@
 #include <array>
 #include <span>
 
+#include "base/config_text.h"
 #include "broker/metadata/config_validation.h"
 #include "kafka/client/admin_client.h"
 #include "kafka/config/kafka_configs.h"
@@ -22,6 +23,8 @@ constexpr const char* kUnlimited = "9223372036854775807";
 constexpr std::string_view kTimestampDifference = "message.timestamp.difference.max.ms";
 constexpr std::array<std::string_view, 5> kDeletionConfigs = {
     "cleanup.policy", "delete.retention.ms", "min.compaction.lag.ms", "retention.bytes", "retention.ms"};
+constexpr std::array<std::string_view, 3> kTieringConfigs = {"local.retention.bytes", "local.retention.ms",
+                                                             "remote.storage.enable"};
 
 }  // namespace
 
@@ -29,7 +32,11 @@ base::Result<MirroredConfigs> mirrored_configs(const std::vector<SourceConfig>& 
   MirroredConfigs mirrored;
   for (const auto& [name, value, is_set_on_topic] : source) {
     const kafka::KafkaConfig* known = kafka::find_kafka_topic_config(name);
-    if (!kafka::is_mirrored_config(name)) {
+    if (std::ranges::find(kTieringConfigs, name) != kTieringConfigs.end()) {
+      if (metadata::validate_config_value(*known, value)) mirrored.tiering[name] = value;
+    } else if (!kafka::is_mirrored_config(name)) {
+      if (known != nullptr && is_set_on_topic && !name.ends_with(".throttled.replicas"))
+        mirrored.left_to_cluster.insert(name);
       if (known == nullptr && is_set_on_topic && name != kTimestampDifference &&
           !name.starts_with("penstock."))
         mirrored.skipped.insert(name);
@@ -50,6 +57,7 @@ base::Result<MirroredConfigs> mirrored_configs(const std::vector<SourceConfig>& 
       if (value.empty() || value == kUnlimited) value = difference->value;
     }
   }
+  if (base::parse_config_boolean(mirrored.tiering["remote.storage.enable"]) != true) mirrored.tiering.clear();
   for (const char* name : {"cleanup.policy", "retention.ms"}) {
     if (!mirrored.values.contains(name))
       return base::fail(base::Errc::kInvalidArgument, std::string("the source does not report ") + name);

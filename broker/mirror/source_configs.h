@@ -20,7 +20,10 @@ struct SourceConfig {
 
 struct MirroredConfigs {
   std::map<std::string, std::string> values;
-  std::set<std::string> skipped{};  // These are a vendor's own, or have a value that is invalid here.
+  std::set<std::string> skipped{};          // These are a vendor's own, or have a value that is invalid here.
+  std::set<std::string> left_to_cluster{};  // The topic sets these, but a copy takes them from this cluster.
+  std::map<std::string, std::string>
+      tiering{};  // These are the configs of tiered storage, if the topic uses it.
 };
 
 // Copies get the values in effect, because the two clusters may have other defaults.

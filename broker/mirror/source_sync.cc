@@ -5,14 +5,17 @@
 
 #include <fmt/format.h>
 
-#include "broker/mirror/acl_sync.h"
+#include "base/quantity_words.h"
 #include "broker/mirror/promotion.h"
+#include "broker/mirror/selection_account.h"
+#include "broker/mirror/topic_account.h"
 
 namespace penstock::mirror {
 
 namespace {
 
 constexpr std::int64_t kPassesPerConfigCheck = 6;
+constexpr std::int64_t kPassesPerPermissionCheck = 60;
 // An error that may pass, such as a change of a leader, is reported once it has lasted for so many passes.
 constexpr int kFailuresToReport = 3;
 
@@ -22,6 +25,21 @@ Problem connection_problem(const base::Error& error) {
   if (error.code() == base::Errc::kUnsupported)
     return {"SourceTooOld", "The source must run Kafka 2.4 or later: " + error.what()};
   return {"SourceUnreachable", "Failed to reach the source: " + error.what()};
+}
+
+// A change of the spec stops the pass, which then says nothing about the source.
+bool is_interrupted(const base::Result<>& outcome) {
+  return !outcome && (outcome.error().code() == base::Errc::kShuttingDown ||
+                      outcome.error().code() == base::Errc::kCancelled);
+}
+
+// Returns the outcome, unless the user has accepted that it fails.
+base::Result<> account_for_sync(const char* item, const char* noun, const base::Result<>& outcome,
+                                Findings& findings) {
+  if (outcome) return {};
+  findings.add(account::State::kUnknown, item,
+               fmt::format("Some {} may be missing or outdated: {}.", noun, outcome.error().what()));
+  return findings.is_accepted(item) ? base::Result<>() : outcome;
 }
 
 }  // namespace
@@ -69,6 +87,8 @@ aio::Task<> SourceSync::sync(const SourceCluster& source) {
   const Spec& spec = context_.spec;
   const bool has_cutover = std::ranges::any_of(
       context_.state.topics, [](const auto& topic) { return topic.second.phase == kCuttingOver; });
+  const bool checks_permissions =
+      passes_ % (has_cutover ? kPassesPerConfigCheck : kPassesPerPermissionCheck) == 0;
   const bool checks_configs = passes_++ % kPassesPerConfigCheck == 0;
   base::Result<> synced = co_await topics_.sync(source, checks_configs || has_cutover);
   report(!synced && synced.error().code() == base::Errc::kUnsupported ? "BrokerTooOld" : "TopicSyncFailed",
@@ -82,54 +102,90 @@ aio::Task<> SourceSync::sync(const SourceCluster& source) {
                                 : base::fail(offsets.source_outcome.error().context(
                                       "Failed to reach a broker at the address that the source advertises")));
   lag_.observe(local, offsets, time_ms);
-  co_await lag_.store_progress(local);
-  if (synced && local.empty() && topics_.unsettled().empty() && topics_.problems().empty() &&
+  if (!context_.is_dry_run()) co_await lag_.store_progress(local);
+  const bool is_following =
+      context_.is_dry_run()
+          ? std::ranges::any_of(source.topics, [&](const auto& topic) { return spec.selects(topic.first); })
+          : std::ranges::any_of(local, [](const auto& topic) { return topic.second.is_fetched(); });
+  if (synced && !is_following && local.empty() && topics_.unsettled().empty() && topics_.problems().empty() &&
       (spec.promote.empty() || context_.state.topics.empty()))
     problems_.push_back({"NoTopics",
                          "No topic of the source matches. Check the patterns, and that the source's user may "
                          "describe the topics"});
 
+  Findings findings(spec);
   SourceGroups groups;
-  if (!spec.groups.include.empty() &&
-      std::ranges::any_of(local, [](const auto& topic) { return topic.second.is_fetched(); })) {
-    groups = co_await read_source_groups(context_.broker.reactor, source_, source, spec.groups, has_cutover);
-    const base::Result<> committed = co_await groups_.sync(groups, offsets, has_cutover);
-    report("GroupSyncFailed", committed);
-    if (synced) synced = committed;
-    if (synced && has_cutover) synced = co_await groups_.check_released_groups(groups, offsets);
-    context_.state.warnings = topics_.warnings();
-    if (!context_.state.released_groups.empty())
-      context_.state.warnings.push_back(
-          fmt::format("The offsets of {} groups, such as {}, are not copied, because they have had members "
-                      "here. Delete a group here to copy them again.",
-                      context_.state.released_groups.size(), *context_.state.released_groups.begin()));
-    if (groups.outcome && groups.listed == 0)
-      context_.state.warnings.emplace_back(
-          "The source lists no groups. If it has some, its user needs the permission Describe on them.");
-  } else {
-    context_.state.warnings = topics_.warnings();
+  base::Result<> committed = co_await permissions_.check(checks_permissions);
+  if (committed && is_following)
+    committed = co_await sync_groups(source, offsets, has_cutover, groups, findings);
+  report("GroupSyncFailed", committed);
+  if (spec.acls && is_following && (checks_configs || has_cutover || !acl_outcome_ || !has_synced_acls_)) {
+    acl_outcome_ = co_await acls_.sync(source);
+    has_synced_acls_ = true;
   }
-  // Users revoke permissions at the source for a promotion, and that must not follow them here.
-  if (spec.acls && spec.promote.empty() && (checks_configs || !acl_outcome_))
-    acl_outcome_ = co_await sync_acls(context_, source_);
-  if (spec.acls && !spec.promote.empty()) {
-    acl_outcome_ = {};
-    context_.state.warnings.emplace_back("ACLs are no longer copied, because a promotion was requested.");
+  report("AclSyncFailed", is_following ? acl_outcome_ : base::Result<>());
+  co_await account_for_source(source, checks_configs, findings);
+  const base::Result<> group_sync = account_for_sync("GroupSync", "group offsets", committed, findings);
+  const base::Result<> acl_sync =
+      account_for_sync("AclSync", "ACLs", is_following ? acl_outcome_ : base::Result<>(), findings);
+  // A pass that has failed has not seen everything, so it must not make the account look better.
+  if (synced) synced = group_sync;
+  if (!is_interrupted(committed) && !is_interrupted(acl_outcome_) &&
+      (synced || context_.state.account.gaps().size() <= findings.account().gaps().size()))
+    context_.state.account = findings.account();
+  if (synced) synced = acl_sync;
+  if (const auto full = is_following ? co_await disk_.find_full_broker() : std::nullopt)
+    problems_.push_back(*full);
+  for (std::size_t rule = 0; has_cutover && !context_.is_dry_run() && rule < spec.promote.size(); ++rule) {
+    if (spec.promote[rule].mode == kPlanned)
+      co_await check_cutover(rule, local, offsets, groups, findings, synced);
   }
-  report("AclSyncFailed", acl_outcome_);
-  for (std::size_t rule = 0; has_cutover && rule < spec.promote.size(); ++rule) {
-    if (spec.promote[rule].mode == kPlanned) co_await check_cutover(rule, local, offsets, groups, synced);
+}
+
+aio::Task<base::Result<>> SourceSync::sync_groups(const SourceCluster& source, const MirrorOffsets& offsets,
+                                                  bool has_cutover, SourceGroups& groups,
+                                                  Findings& findings) {
+  const Spec& spec = context_.spec;
+  if (spec.groups.is_empty()) {
+    findings.add(account::State::kOmitted, "Groups", "No groups are selected.");
+    co_return base::Result<>{};
   }
+  groups = co_await read_source_groups(context_.broker.reactor, source_, source, spec.groups,
+                                       groups_.copied_groups(), has_cutover);
+  account_for_group_selection(spec, groups.listed, findings);
+  co_return co_await groups_.sync(groups, offsets, has_cutover, findings);
+}
+
+aio::Task<> SourceSync::account_for_source(const SourceCluster& source, bool measures_disks,
+                                           Findings& findings) {
+  std::vector<std::string> names;
+  names.reserve(source.topics.size());
+  for (const auto& [name, topic] : source.topics) names.push_back(name);
+  account_for_topic_selection(context_.spec, names, findings);
+  const auto first_copies = account_for_topics(context_, source, topics_, findings);
+  permissions_.account_for(findings);
+  if (acl_outcome_) acls_.account_for(findings);
+  if (measures_disks) co_await disk_.measure(source, first_copies);
+  disk_.account_for(findings);
+  // Clients of release 0.3.0 show only the warnings.
+  context_.state.warnings = topics_.warnings();
+  if (!context_.state.released_groups.empty())
+    context_.state.warnings.push_back(fmt::format(
+        "The offsets of groups that have run here are not copied: {}. Delete a "
+        "group here to copy them again.",
+        base::some_of({context_.state.released_groups.begin(), context_.state.released_groups.end()})));
 }
 
 aio::Task<> SourceSync::check_cutover(std::size_t rule, const LocalTopics& local,
                                       const MirrorOffsets& offsets, const SourceGroups& groups,
-                                      const base::Result<>& synced) {
+                                      const Findings& findings, const base::Result<>& synced) {
   const Patterns& patterns = context_.spec.promote[rule].topics;
-  std::optional<std::string> obstacle;
+  std::optional<std::string> obstacle = findings.obstacle_for(patterns);
   if (!synced) obstacle = "a complete synchronization: " + synced.error().what();
   for (const std::string& name : topics_.unsettled()) {
-    if (matches_any(patterns, name)) obstacle = fmt::format("topic {} to be mirrored or excluded", name);
+    const bool is_left_behind = !local.contains(name) && findings.is_accepted("Topic/" + name);
+    if (matches_any(patterns, name) && !is_left_behind)
+      obstacle = fmt::format("topic {} to be mirrored or excluded", name);
   }
   std::vector<LocalTopic> topics;
   std::map<std::string, TopicOffsets> ends;
@@ -137,6 +193,7 @@ aio::Task<> SourceSync::check_cutover(std::size_t rule, const LocalTopics& local
     if (topic.stage != Stage::kFollow || !matches_any(patterns, name) || !context_.spec.selects(name) ||
         context_.spec.promotes(name, kFailover))
       continue;
+    if (topic.stop && findings.is_accepted("Topic/" + name)) continue;
     topics.push_back(topic);
     const auto found = offsets.topics.find(name);
     if (topic.stop || found == offsets.topics.end()) {

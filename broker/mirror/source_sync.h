@@ -1,4 +1,4 @@
-// One pass over a mirror's source: topics, lag, group offsets, ACLs, and planned cutovers.
+// One pass over a mirror's source: topics, lag, group offsets, ACLs, the account, and planned cutovers.
 //
 // Threads: the reactor of the mirrors. Lifetime: the context and the client outlive it.
 #pragma once
@@ -8,9 +8,12 @@
 #include <string>
 #include <vector>
 
+#include "broker/mirror/acl_sync.h"
 #include "broker/mirror/cutover.h"
+#include "broker/mirror/disk_check.h"
 #include "broker/mirror/group_sync.h"
 #include "broker/mirror/lag_tracker.h"
+#include "broker/mirror/source_permissions.h"
 #include "broker/mirror/topic_sync.h"
 
 namespace penstock::mirror {
@@ -18,7 +21,14 @@ namespace penstock::mirror {
 class SourceSync {
  public:
   SourceSync(const MirrorContext& context, SourceClient& source)
-      : context_(context), source_(source), topics_(context, source), lag_(context), groups_(context) {}
+      : context_(context),
+        source_(source),
+        topics_(context, source),
+        lag_(context),
+        groups_(context),
+        acls_(context, source),
+        permissions_(context.spec, source),
+        disk_(context, source) {}
 
   // Returns the problems of the whole mirror.
   aio::Task<std::vector<Problem>> run();
@@ -27,19 +37,27 @@ class SourceSync {
 
  private:
   aio::Task<> sync(const SourceCluster& source);
+  aio::Task<base::Result<>> sync_groups(const SourceCluster& source, const MirrorOffsets& offsets,
+                                        bool has_cutover, SourceGroups& groups, Findings& findings);
+  aio::Task<> account_for_source(const SourceCluster& source, bool measures_disks, Findings& findings);
   std::optional<Problem> check_identity(const SourceCluster& source) const;
   void report(const std::string& reason, const base::Result<>& outcome);
   aio::Task<> check_cutover(std::size_t rule, const LocalTopics& local, const MirrorOffsets& offsets,
-                            const SourceGroups& groups, const base::Result<>& synced);
+                            const SourceGroups& groups, const Findings& findings,
+                            const base::Result<>& synced);
 
   const MirrorContext& context_;
   SourceClient& source_;
   TopicSync topics_;
   LagTracker lag_;
   GroupSync groups_;
+  AclSync acls_;
+  SourcePermissions permissions_;
+  DiskCheck disk_;
   std::map<std::size_t, Cutover> cutovers_;  // The key is the index of the rule.
   std::int64_t passes_ = 0;
   base::Result<> acl_outcome_;
+  bool has_synced_acls_ = false;
   std::map<std::string, int> failures_;  // These count the passes in a row with each reason.
   std::vector<Problem> problems_;
 };

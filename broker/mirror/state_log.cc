@@ -15,8 +15,6 @@ namespace penstock::mirror {
 
 namespace {
 
-// No mirror can have this name.
-constexpr const char* kStateOwner = "mirror/__state";
 constexpr std::ptrdiff_t kStateReplicas = kafka::kMirrorStateReplicas;
 constexpr base::Duration kSavePause = base::milliseconds(5);
 
@@ -30,11 +28,12 @@ aio::Task<base::Result<>> create_state_topic(const ClusterClient& cluster) {
   topic.num_partitions = 1;
   const std::ptrdiff_t replicas = std::min(kStateReplicas, std::ssize(cluster.image()->brokers()));
   topic.replication_factor = static_cast<std::int16_t>(replicas);
-  topic.configs = {{.name = std::string(kafka::kReadOnlyConfig), .value = kStateOwner},
-                   {.name = "cleanup.policy", .value = "compact"},
-                   {.name = "min.compaction.lag.ms", .value = "60000"},
-                   {.name = "min.insync.replicas", .value = replicas == kStateReplicas ? "2" : "1"},
-                   {.name = "segment.bytes", .value = "4194304"}};
+  topic.configs = {
+      {.name = std::string(kafka::kReadOnlyConfig), .value = std::string(kafka::kMirrorStateOwner)},
+      {.name = "cleanup.policy", .value = "compact"},
+      {.name = "min.compaction.lag.ms", .value = "60000"},
+      {.name = "min.insync.replicas", .value = replicas == kStateReplicas ? "2" : "1"},
+      {.name = "segment.bytes", .value = "4194304"}};
   CO_TRY_ASSIGN(const auto response, co_await cluster.call(cluster.self(), std::move(request)));
   if (response.topics.empty()) co_return peers::incomplete_response();
   const auto& row = response.topics.front();
@@ -55,7 +54,8 @@ aio::Task<base::Result<std::int64_t>> StateLog::append(base::Bytes batch) {
   const TopicPtr topic = cluster_.image()->topic(term_.topic);
   if (!topic || own_state_term(cluster_) != term_)
     co_return base::fail(base::Errc::kUnavailable, "the coordinator has moved");
-  co_return co_await peers::append_read_only(cluster_, {topic, 0}, kStateOwner, 0, batch);
+  co_return co_await peers::append_read_only(cluster_, {topic, 0}, std::string(kafka::kMirrorStateOwner), 0,
+                                             batch);
 }
 
 aio::Task<base::Result<>> StateLog::load() {

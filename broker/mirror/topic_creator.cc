@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/config_text.h"
 #include "broker/peers/read_only_writes.h"
 #include "broker/replication/types.h"
 #include "kafka/client/admin_client.h"
@@ -20,9 +21,10 @@ namespace penstock::mirror {
 namespace {
 
 std::unexpected<base::Error> topic_in_use(std::string_view why) {
-  return base::fail(
-      base::Errc::kAlreadyExists,
-      fmt::format("this cluster has a topic of that name that {}. Exclude it from the mirror", why));
+  return base::fail(base::Errc::kAlreadyExists,
+                    fmt::format("this cluster has a topic of that name that {}. Exclude it from the mirror, "
+                                "or delete it here if you need none of its records",
+                                why));
 }
 
 }  // namespace
@@ -50,8 +52,42 @@ aio::Task<base::Result<>> TopicCreator::check_brokers() {
   co_return base::Result<>{};
 }
 
+aio::Task<base::Result<>> TopicCreator::load_defaults() {
+  if (default_replicas_ > 0) co_return base::Result<>{};
+  const kafka::NodeId self = context_.cluster.self();
+  kafka::DescribeConfigsRequest request;
+  request.resources.push_back({.resource_type = kafka::kResourceBroker,
+                               .resource_name = std::to_string(self.value()),
+                               .configuration_keys = std::vector<std::string>{
+                                   "default.replication.factor", "remote.log.storage.system.enable"}});
+  CO_TRY_ASSIGN(const auto response, co_await context_.cluster.call(self, std::move(request)));
+  if (response.results.empty()) co_return peers::incomplete_response();
+  CO_TRY(check_response(response.results.front().error_code));
+  for (const auto& config : response.results.front().configs) {
+    const std::string value = config.value.value_or("");
+    if (config.name == "default.replication.factor") {
+      default_replicas_ = base::parse_config_integer(base::ConfigType::kLong, value).value_or(0);
+    } else {
+      has_tiered_storage_ = base::parse_config_boolean(value) == true;
+    }
+  }
+  co_return base::Result<>{};
+}
+
+std::int64_t TopicCreator::replicas_for(const SourceTopic& source) const {
+  const metadata::ImagePtr image = context_.cluster.image();
+  const std::int64_t brokers =
+      std::ranges::count_if(image->brokers(), [](const auto& broker) { return !broker.second->is_fenced; });
+  return std::max(default_replicas_, std::min({source.replicas, kCopiedReplicasMax, brokers}));
+}
+
 std::map<std::string, std::string> TopicCreator::initial_configs(const NewTopic& topic) const {
   std::map<std::string, std::string> configs = topic.configs.values;
+  // A topic that existed keeps its own choice.
+  const metadata::ImagePtr image = context_.cluster.image();
+  if (has_tiered_storage_ &&
+      !image->configs({metadata::ResourceType::kTopic, topic.name}).contains("remote.storage.enable"))
+    configs.insert(topic.configs.tiering.begin(), topic.configs.tiering.end());
   configs.emplace(kafka::kReadOnlyConfig, owner_of(context_.name, Stage::kFollow));
   configs.emplace(kafka::kMirrorOriginConfig,
                   origin_of(context_.name, topic.source.id, topic.source_cluster));
@@ -68,25 +104,37 @@ aio::Task<base::Result<>> TopicCreator::create(NewTopic topic) const {
       CO_TRY(co_await begin_claim(topic, std::move(existing)));
     co_return co_await finish_claim(topic);
   }
-  kafka::CreateTopicsRequest request;
-  request.timeout_ms = cluster.timeout_ms();
-  auto& wanted = request.topics.emplace_back();
-  wanted.name = topic.name;
-  wanted.num_partitions = static_cast<std::int32_t>(topic.source.leaders.size());
-  wanted.replication_factor = -1;
-  for (const auto& [name, value] : initial_configs(topic))
-    wanted.configs.push_back({.name = name, .value = value});
-  CO_TRY_ASSIGN(const auto response, co_await cluster.call(cluster.self(), std::move(request)));
-  if (response.topics.empty()) co_return peers::incomplete_response();
-  const auto& row = response.topics.front();
-  if (row.error_code != kafka::to_wire(kafka::ErrorCode::kTopicAlreadyExists))
-    CO_TRY(check_response(row.error_code, row.error_message));
+  CO_TRY(co_await send_creation(topic, false));
   co_return co_await cluster.wait_for_image(
       "the topic " + topic.name,
       [&](const metadata::MetadataImage& image) { return image.topic(topic.name) != nullptr; });
 }
 
-aio::Task<base::Result<>> TopicCreator::begin_claim(const NewTopic& topic, TopicPtr existing) const {
+aio::Task<base::Result<>> TopicCreator::check(NewTopic topic) const {
+  TopicPtr existing = context_.cluster.image()->topic(topic.name);
+  co_return co_await (existing ? check_claimable(topic, std::move(existing)) : send_creation(topic, true));
+}
+
+aio::Task<base::Result<>> TopicCreator::send_creation(const NewTopic& topic, bool is_validation) const {
+  const ClusterClient& cluster = context_.cluster;
+  kafka::CreateTopicsRequest request;
+  request.timeout_ms = cluster.timeout_ms();
+  request.validate_only = is_validation;
+  auto& wanted = request.topics.emplace_back();
+  wanted.name = topic.name;
+  wanted.num_partitions = static_cast<std::int32_t>(topic.source.leaders.size());
+  const std::int64_t replicas = replicas_for(topic.source);
+  wanted.replication_factor = static_cast<std::int16_t>(replicas > default_replicas_ ? replicas : -1);
+  for (const auto& [name, value] : initial_configs(topic))
+    wanted.configs.push_back({.name = name, .value = value});
+  CO_TRY_ASSIGN(const auto response, co_await cluster.call(cluster.self(), std::move(request)));
+  if (response.topics.empty()) co_return peers::incomplete_response();
+  const auto& row = response.topics.front();
+  if (row.error_code == kafka::to_wire(kafka::ErrorCode::kTopicAlreadyExists)) co_return base::Result<>{};
+  co_return check_response(row.error_code, row.error_message);
+}
+
+aio::Task<base::Result<>> TopicCreator::check_claimable(const NewTopic& topic, TopicPtr existing) const {
   const ClusterClient& cluster = context_.cluster;
   const metadata::Resource resource{metadata::ResourceType::kTopic, topic.name};
   metadata::Configs configs = cluster.image()->configs(resource);
@@ -108,6 +156,13 @@ aio::Task<base::Result<>> TopicCreator::begin_claim(const NewTopic& topic, Topic
   if (std::ranges::any_of(ends, [](std::int64_t end) { return end > 0; }))
     co_return topic_in_use("has had records");
   if (ends.size() > topic.source.leaders.size()) co_return topic_in_use("has more partitions");
+  co_return base::Result<>{};
+}
+
+aio::Task<base::Result<>> TopicCreator::begin_claim(const NewTopic& topic, TopicPtr existing) const {
+  const ClusterClient& cluster = context_.cluster;
+  const metadata::Resource resource{metadata::ResourceType::kTopic, topic.name};
+  CO_TRY(co_await check_claimable(topic, std::move(existing)));
   CO_TRY(co_await cluster.alter_configs_once(
       resource, {{std::string(kafka::kReadOnlyConfig), owner_of(context_.name, Stage::kClaim)}}));
   co_return co_await cluster.wait_for_image("the configs of " + topic.name,

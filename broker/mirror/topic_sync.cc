@@ -115,18 +115,26 @@ aio::Task<base::Result<>> TopicSync::sync(SourceCluster source, bool checks_conf
       described.push_back(name);
   }
   if (has_new) CO_TRY(co_await creator_.check_brokers());
+  CO_TRY(co_await creator_.load_defaults());
   CO_TRY_ASSIGN(round.configs, co_await read_source_configs(source_, std::move(described)));
-  if (checks_configs) skipped_configs_.clear();
-  for (const auto& [name, configs] : round.configs) {
-    if (configs && skipped_configs_.size() < kSkippedConfigsMax)
-      skipped_configs_.insert(configs->skipped.begin(), configs->skipped.end());
-  }
+  note_configs(round.configs, checks_configs);
   co_await aio::run_concurrently(context_.broker.reactor, names.size(), kRequestsAtOnce,
                                  [&](std::size_t i) { return sync_topic(round, names[i]); });
   std::erase_if(suspicions_, [&](const auto& entry) { return !round.unsettled.contains(entry.first); });
   problems_ = std::move(round.problems);
   unsettled_ = std::move(round.unsettled);
   co_return base::Result<>{};
+}
+
+void TopicSync::note_configs(const ConfigsByTopic& all, bool is_complete) {
+  if (is_complete) skipped_configs_ = cluster_configs_ = tiered_topics_ = {};
+  for (const auto& [name, configs] : all) {
+    if (!configs) continue;
+    if (skipped_configs_.size() < kSkippedConfigsMax)
+      skipped_configs_.insert(configs->skipped.begin(), configs->skipped.end());
+    cluster_configs_.insert(configs->left_to_cluster.begin(), configs->left_to_cluster.end());
+    if (!configs->tiering.empty()) tiered_topics_.insert(name);
+  }
 }
 
 aio::Task<> TopicSync::sync_topic(Round& round, const std::string& name) {
@@ -148,6 +156,8 @@ aio::Task<base::Result<>> TopicSync::create(Round& round, const std::string& nam
   if (round.topic_count++ >= kMirrorTopicsMax)
     co_return base::fail(base::Errc::kLimitExceeded,
                          fmt::format("a mirror has at most {} topics", kMirrorTopicsMax));
+  if (context_.is_dry_run())
+    co_return co_await creator_.check({name, source, round.source.id, *configs->second});
   // What is known about an earlier topic of this name does not hold for the new one.
   if (!context_.cluster.image()->topic(name) && context_.state.topics.contains(name) &&
       context_.state.topics[name].phase != kNotMirrored) {
@@ -171,7 +181,7 @@ aio::Task<base::Result<>> TopicSync::follow(Round& round, const LocalTopic& loca
   if (local.stage == Stage::kPromoted)
     co_return base::fail(base::Errc::kAlreadyExists,
                          "it was promoted from another source. Exclude it from the mirror");
-  if (local.stop) co_return base::Result<>{};
+  if (local.stop || context_.is_dry_run()) co_return base::Result<>{};
   if (source.error == kafka::ErrorCode::kUnknownTopicOrPartition)
     co_return co_await stop_if_confirmed(local, {"SourceTopicDeleted", "the source's topic was deleted"});
   CO_TRY(check_source_topic(source));
@@ -187,6 +197,12 @@ aio::Task<base::Result<>> TopicSync::follow(Round& round, const LocalTopic& loca
   for (const auto& [name, value] : configs->second->values) {
     if (local.text(name) != value) changes[name] = value;
   }
+  // A KafkaTopic may set these, but the local retention must never exceed the retention that is copied.
+  const bool follows_tiering = local.text("remote.storage.enable").empty() ||
+                               (local.text("remote.storage.enable") == "true" &&
+                                (changes.contains("retention.ms") || changes.contains("retention.bytes")));
+  if (creator_.has_tiered_storage() && follows_tiering)
+    changes.insert(configs->second->tiering.begin(), configs->second->tiering.end());
   if (changes.empty()) co_return base::Result<>{};
   co_return co_await alter_local_topic(context_.cluster, context_.name, local, std::move(changes));
 }

@@ -19,7 +19,7 @@ class TopicSync {
   TopicSync(const MirrorContext& context, SourceClient& source)
       : context_(context), source_(source), creator_(context) {}
 
-  // Without `checks_configs`, it reads only the configs of new topics.
+  // Without `checks_configs`, it reads only the configs of new topics. A dry run only finds the problems.
   // ERRORS: those of SourceClient and of TopicCreator::check_brokers().
   aio::Task<base::Result<>> sync(SourceCluster source, bool checks_configs);
 
@@ -28,6 +28,12 @@ class TopicSync {
   std::vector<std::string> warnings() const;
   // Returns the selected topics of the source that have no copy, or whose copy may have other configs.
   const std::set<std::string>& unsettled() const { return unsettled_; }
+  // These name the configs of the source's topics that their copies do not get.
+  const std::set<std::string>& skipped_configs() const { return skipped_configs_; }
+  const std::set<std::string>& cluster_configs() const { return cluster_configs_; }
+  // Returns the selected topics that use tiered storage in the source.
+  const std::set<std::string>& tiered_topics() const { return tiered_topics_; }
+  const TopicCreator& creator() const { return creator_; }
 
  private:
   struct Round {
@@ -41,6 +47,7 @@ class TopicSync {
 
   aio::Task<base::Result<>> describe_unlisted(Round& round);
   bool is_wanted(const Round& round, const std::string& name) const;
+  void note_configs(const ConfigsByTopic& all, bool is_complete);
   aio::Task<> sync_topic(Round& round, const std::string& name);
   aio::Task<base::Result<>> follow(Round& round, const LocalTopic& local, const SourceTopic& source);
   aio::Task<base::Result<>> stop_if_confirmed(const LocalTopic& local, Problem why);
@@ -53,6 +60,8 @@ class TopicSync {
   TopicProblems problems_;
   std::set<std::string> unsettled_;
   std::set<std::string> skipped_configs_;
+  std::set<std::string> cluster_configs_;
+  std::set<std::string> tiered_topics_;
   std::map<std::string, int> suspicions_;  // These count the syncs in a row that would stop a topic.
 };
 

@@ -10,6 +10,8 @@
 #include "kafka/messages/find_coordinator_response.h"
 #include "kafka/messages/offset_commit_request.h"
 #include "kafka/messages/offset_commit_response.h"
+#include "kafka/messages/offset_delete_request.h"
+#include "kafka/messages/offset_delete_response.h"
 #include "kafka/messages/offset_fetch_request.h"
 #include "kafka/messages/offset_fetch_response.h"
 
@@ -109,6 +111,21 @@ aio::Task<base::Result<>> commit_group_offsets(const ClusterClient& cluster, con
     CO_TRY(co_await commit(cluster, coordinator, group.group, part));
   }
   co_return base::Result<>{};
+}
+
+aio::Task<base::Result<>> delete_group_offsets(const ClusterClient& cluster, const GroupOffsets& group) {
+  if (group.offsets.empty()) co_return base::Result<>{};
+  CO_TRY_ASSIGN(const kafka::NodeId coordinator, co_await find_group_coordinator(cluster, group.group));
+  kafka::OffsetDeleteRequest request;
+  request.group_id = group.group;
+  for (const auto& [partition, position] : group.offsets) {
+    if (request.topics.empty() || request.topics.back().name != partition.first)
+      request.topics.emplace_back().name = partition.first;
+    request.topics.back().partitions.push_back({.partition_index = partition.second});
+  }
+  CO_TRY_ASSIGN(const auto response, co_await cluster.call(coordinator, std::move(request)));
+  CO_TRY(check_response(response.error_code));
+  co_return check_offset_rows(response.topics, group.offsets.size());
 }
 
 }  // namespace penstock::peers

@@ -34,4 +34,7 @@ aio::Task<base::Result<GroupOffsets>> fetch_group_offsets(const ClusterClient& c
 // The offsets get no leader epoch, because copied logs have other epochs than their source.
 aio::Task<base::Result<>> commit_group_offsets(const ClusterClient& cluster, const GroupOffsets& group);
 
+// Deletes the committed offsets of these partitions. Their values do not matter.
+aio::Task<base::Result<>> delete_group_offsets(const ClusterClient& cluster, const GroupOffsets& group);
+
 }  // namespace penstock::peers

@@ -10,6 +10,7 @@
 #include "broker/replication/leader_lease.h"
 #include "broker/replication/offset_search.h"
 #include "broker/storage/truncation.h"
+#include "kafka/mirror_configs.h"
 
 namespace penstock::replication {
 
@@ -181,7 +182,7 @@ void PartitionSet::append_item(Produce& produce, std::size_t i) {
   const ProduceItem& item = produce.batch.items[i];
   const std::uint64_t client = produce.batch.client;
   AppendOutcome& outcome = produce.outcomes[i];
-  Partition* partition = find_to_append(item.key, outcome);
+  Partition* partition = find_to_append(item, outcome);
   if (partition == nullptr) return note_if_retriable(item, outcome);
   const base::MonoTime now = reactor_.now();
   if (refuse_for_retry(*partition, item, produce.batch, now, outcome)) return;
@@ -240,11 +241,12 @@ bool PartitionSet::refuse_for_retry(Partition& partition, const ProduceItem& ite
   return true;
 }
 
-Partition* PartitionSet::find_to_append(const PartitionKey& key, AppendOutcome& outcome) {
-  Partition* partition = find(key);
+Partition* PartitionSet::find_to_append(const ProduceItem& item, AppendOutcome& outcome) {
+  Partition* partition = find(item.key);
   if (partition == nullptr) {
     outcome.error = ErrorCode::kNotLeaderOrFollower;
-  } else if (is_full_) {
+  } else if (is_full_ && !kafka::is_mirror_coordinator(item.owner)) {
+    // A standby needs those few records in order to fail over, or to exclude topics and free space.
     outcome.error = ErrorCode::kKafkaStorageError;
     outcome.message = "The disk of this broker is full.";
     return nullptr;
@@ -268,7 +270,7 @@ aio::Task<> PartitionSet::append_late(Produce& produce, std::size_t i) {
   AppendOutcome& outcome = produce.outcomes[i];
   const AppendRequest request = request_of(produce.batch, item);
   const auto find_open = [&]() -> Partition* {
-    Partition* found = find_to_append(item.key, outcome);
+    Partition* found = find_to_append(item, outcome);
     auto refusal = found == nullptr ? std::nullopt : found->refuse_append(request);
     if (found != nullptr && !refusal) return refuse_overtaking(*found, item, outcome) ? nullptr : found;
     if (refusal) outcome = std::move(*refusal);

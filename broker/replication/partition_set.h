@@ -190,7 +190,7 @@ class PartitionSet {
   template <typename Append>
   AppendOutcome append_for_coordinator(const PartitionKey& key, Append append);
   // Where a client may append; null with the reason in `outcome`.
-  Partition* find_to_append(const PartitionKey& key, AppendOutcome& outcome);
+  Partition* find_to_append(const ProduceItem& item, AppendOutcome& outcome);
   // A request under way; appends that come late refer to it.
   struct Produce;
   // Under load, small requests wait until the reactor has read the other ready sockets. Then they are

@@ -36,6 +36,7 @@ aio::Task<base::Result<std::optional<Outcome>>> check_job_resource(kube::KubeCli
     Outcome outcome = state == "Failed" ? failed_outcome(reason, message) : Outcome{};
     if (state == "Completed" && kind == kube::kKafkaBackupKind) outcome.backup = backup_of_resource(resource);
     outcome.warnings = strings_at(resource, "/status/warnings");
+    outcome.account = account_at(resource, "/status/account");
     co_return outcome;
   }
   if (reason == "Running") progress = progress_of(kube::object_at(resource, "/status/job"));

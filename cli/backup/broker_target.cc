@@ -57,6 +57,8 @@ Json job_body(const JobRequest& request) {
   Json body = {{"action", action_name(request.action)}, {"backup", request.name}};
   if (!request.prefix.empty()) body["prefix"] = request.prefix;
   if (request.action == Action::kRestoreTopics) resources::add_topic_selection(request.selection, body);
+  if (request.is_dry_run) body["dryRun"] = true;
+  if (request.is_for_new_cluster) body["newCluster"] = true;
   if (request.is_full) body["full"] = true;
   if (request.suspends_retention) body["suspendRetention"] = true;
   return body;
@@ -69,7 +71,24 @@ std::optional<Outcome> outcome_of_job(const Json& job) {
                  .reason = text_at(job, "/reason"),
                  .message = state == "Failed" ? text_at(job, "/message") : "",
                  .warnings = strings_at(job, "/warnings"),
-                 .backup = kube::value_at(job, "/result")};
+                 .backup = kube::value_at(job, "/result"),
+                 .account = account_at(job, "/account")};
+}
+
+// Returns the outcome of `penstock backup cancel` once the job has ended.
+Outcome outcome_of_cancellation(const Json& job) {
+  const std::string action = text_at(job, "/action");
+  if (text_at(job, "/reason") != "Cancelled")
+    return failed_outcome(
+        "TooLate", fmt::format("the job {} has ended with the state {}", action, text_at(job, "/state")));
+  std::string message = fmt::format("Cancelled the job {} for backup {}.", action, text_at(job, "/backup"));
+  if (action == action_name(Action::kRestoreTopics) && !job.contains("dryRun"))
+    message += " Its unfinished topics stay read-only. Repeat the restore to resume it, or delete them.";
+  if (action == action_name(Action::kRestore) && !job.contains("dryRun"))
+    message +=
+        " The cluster rejects clients until you repeat the restore. With spec.restoreFrom, the operator does "
+        "that.";
+  return {.message = std::move(message)};
 }
 
 class BrokerTarget final : public BackupTarget {
@@ -107,6 +126,8 @@ class BrokerTarget final : public BackupTarget {
     request_ = std::move(request);
     resubmissions_ = 0;
     CO_TRY(co_await submit());
+    if (request_.action == Action::kCancel && job_id_.empty())
+      co_return failed_outcome(std::string(kNoJobReason), "no job for that backup is running on this broker");
     const JobCheck check = [this](JobProgress& progress) { return check_job(progress); };
     co_return co_await follow_job(reactor_, following_, check);
   }
@@ -140,13 +161,17 @@ class BrokerTarget final : public BackupTarget {
 
   Task<Result<std::optional<Outcome>>> check_job(JobProgress& progress) {
     CO_TRY_ASSIGN(const Json response, co_await call("/v1/backup-jobs", std::nullopt, kJobCallTimeout));
+    const bool is_cancellation = request_.action == Action::kCancel;
     for (const Json& job : kube::list_at(response, "/jobs")) {
       if (text_at(job, "/id") != job_id_ || text_at(job, "/backup") != request_.name ||
-          text_at(job, "/action") != action_name(request_.action))
+          (text_at(job, "/action") != action_name(request_.action) && !is_cancellation))
         continue;
       progress = progress_of(job);
-      co_return outcome_of_job(job);
+      const std::optional<Outcome> outcome = outcome_of_job(job);
+      co_return outcome&& is_cancellation ? outcome_of_cancellation(job) : outcome;
     }
+    if (is_cancellation)
+      co_return failed_outcome("Interrupted", "the broker has restarted, so the job may be started again");
     // A broker forgets its jobs when it restarts. Every job is safe to repeat.
     if (resubmissions_ == kResubmissionsMax)
       co_return failed_outcome("Interrupted", "the broker restarted repeatedly during the job");

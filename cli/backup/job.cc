@@ -19,10 +19,10 @@ using diagnosis::counted;
 using kube::number_at;
 using kube::text_at;
 
-constexpr std::array<std::string_view, 6> kActionNames = {"Create",  "Verify",        "Delete",
-                                                          "Restore", "RestoreTopics", "ReleaseRetention"};
-constexpr std::array<std::string_view, 6> kActionVerbs = {"create",  "verify",  "delete",
-                                                          "restore", "restore", "release-retention"};
+constexpr std::array<std::string_view, 7> kActionNames = {
+    "Create", "Verify", "Delete", "Restore", "RestoreTopics", "ReleaseRetention", "Cancel"};
+constexpr std::array<std::string_view, 7> kActionVerbs = {
+    "create", "verify", "delete", "restore", "restore", "release-retention", "cancel"};
 constexpr std::array<std::string_view, 4> kStateNames = {"Completed", "Started", "Unfinished", "Failed"};
 constexpr base::Duration kPollMin = base::milliseconds(20);
 constexpr base::Duration kPollMax = base::milliseconds(500);
@@ -49,6 +49,7 @@ std::string topics_text(const JobRequest& request) {
 // Returns words such as "verify backup nightly".
 std::string job_text(const JobRequest& request, const Outcome& outcome) {
   if (request.action == Action::kReleaseRetention) return "resume retention of " + topics_text(request);
+  if (request.action == Action::kCancel) return "cancel the job for backup " + request.name;
   if (request.action == Action::kRestoreTopics)
     return fmt::format("restore {} from backup {}", topics_text(request), request.name);
   return fmt::format("{} backup {}{}", verb_of(request.action), request.name,
@@ -74,27 +75,34 @@ std::string advice_after_restore(const JobRequest& request) {
 
 std::string completed_text(const JobRequest& request, const Outcome& outcome) {
   const std::string contents = outcome.backup.is_object() ? ": " + contents_text(outcome.backup) : "";
+  if (request.is_dry_run) return "This was a dry run, so nothing was changed.\n";
+  const std::string gaps = outcome.account.gaps().empty()
+                               ? ""
+                               : "The items above that are Missing or Unknown need your attention.\n";
   switch (request.action) {
     case Action::kCreate:
       return fmt::format("Created backup {}{}.\nUploaded {} to {}\n", request.name, contents,
                          bytes_text(number_at(outcome.backup, "/uploadedBytes", 0)),
                          text_at(outcome.backup, "/location"));
     case Action::kVerify:
-      return fmt::format("Backup {} is intact{}.\n", request.name, contents);
+      return fmt::format("Backup {} is intact{}{}.\n", request.name,
+                         outcome.backup.contains("warning") ? ", but incomplete" : "", contents);
     case Action::kDelete:
       return outcome.message.empty() ? fmt::format("Deleted backup {}.\n", request.name)
                                      : outcome.message + "\n";
     case Action::kRestore:
       return fmt::format("Restored backup {}{}{}.\n{}", request.name,
                          outcome.cluster.empty() ? "" : " into KafkaCluster " + outcome.cluster, contents,
-                         advice_after_restore(request));
+                         gaps + advice_after_restore(request));
     case Action::kRestoreTopics:
       return fmt::format(
           "Restored {} from backup {}{}.\n{}", topics_text(request), request.name,
           request.selection.until_ms ? ", up to " + kube::rfc3339(*request.selection.until_ms) : "",
-          advice_after_restore(request));
+          gaps + advice_after_restore(request));
     case Action::kReleaseRetention:
       return fmt::format("Resumed retention and compaction of {}.\n", topics_text(request));
+    case Action::kCancel:
+      return outcome.message + "\n";
   }
   return {};
 }
@@ -109,7 +117,8 @@ std::string_view advice_for(const JobRequest& request, const Outcome& outcome) {
   if (outcome.reason == "TopicNotInBackup")
     return "Run `penstock backup describe` to see the backup's topics and groups.\n";
   const bool can_resume = outcome.reason == "StoreError" || outcome.reason == "ClusterUnavailable" ||
-                          outcome.reason == "InsufficientDiskSpace" || outcome.reason == "GroupNotEmpty";
+                          outcome.reason == "Cancelled" || outcome.reason == "InsufficientDiskSpace" ||
+                          outcome.reason == "GroupNotEmpty";
   const bool is_restore = request.action == Action::kRestore || request.action == Action::kRestoreTopics;
   if (can_resume && is_restore && outcome.cluster.empty())
     return "Correct the cause, then repeat the command to resume the restore.\n";
@@ -143,6 +152,7 @@ Json outcome_json(const JobRequest& request, const Outcome& outcome) {
           {"reason", text_or_null(outcome.reason)},
           {"message", text_or_null(outcome.message)},
           {"warnings", outcome.warnings},
+          {"account", outcome.account},
           {"backup", outcome.backup},
           {"cluster", text_or_null(outcome.cluster)}};
 }
@@ -155,14 +165,16 @@ base::Result<Outcome> parse_outcome(const Json& json) {
                  .message = text_at(json, "/message"),
                  .warnings = strings_at(json, "/warnings"),
                  .backup = kube::value_at(json, "/backup"),
-                 .cluster = text_at(json, "/cluster")};
+                 .cluster = text_at(json, "/cluster"),
+                 .account = account_at(json, "/account")};
 }
 
 std::string outcome_text(const JobRequest& request, const Outcome& outcome) {
   const std::string job = job_text(request, outcome);
   switch (outcome.state) {
     case Outcome::State::kCompleted:
-      return completed_text(request, outcome);
+      return completed_text(request, outcome) +
+             (outcome.account.is_empty() ? "" : "\n" + outcome.account.text());
     case Outcome::State::kStarted:
       return fmt::format("Started to {}.\n", job);
     case Outcome::State::kUnfinished:
@@ -172,6 +184,10 @@ std::string outcome_text(const JobRequest& request, const Outcome& outcome) {
                          advice_for(request, outcome));
   }
   return {};
+}
+
+account::Account account_at(const Json& object, std::string_view path) {
+  return kube::list_at(object, path).get<account::Account>();
 }
 
 std::vector<std::string> strings_at(const Json& object, std::string_view path) {

@@ -14,6 +14,7 @@
 
 #include "base/aio/reactor.h"
 #include "base/aio/task.h"
+#include "kafka/account/account.h"
 #include "operator/kube/object/object.h"
 #include "operator/resources/topic_restore.h"
 
@@ -21,7 +22,15 @@ namespace penstock::cli::backups {
 
 using kube::Json;
 
-enum class Action : std::uint8_t { kCreate, kVerify, kDelete, kRestore, kRestoreTopics, kReleaseRetention };
+enum class Action : std::uint8_t {
+  kCreate,
+  kVerify,
+  kDelete,
+  kRestore,
+  kRestoreTopics,
+  kReleaseRetention,
+  kCancel
+};
 // Returns the name in the admin API, such as "Create".
 std::string_view action_name(Action action);
 // Returns the name on the command line, such as "create".
@@ -33,7 +42,9 @@ struct JobRequest {
   std::string prefix{};  // If it is empty, the cluster's own prefix applies.
   bool is_full = false;
   bool suspends_retention = false;
-  resources::TopicSelection selection{};  // Only the last two actions have one.
+  resources::TopicSelection selection{};  // Only kRestoreTopics and kReleaseRetention have one.
+  bool is_dry_run = false;
+  bool is_for_new_cluster = false;  // The dry run is for an empty cluster like the one that runs it.
   // Advice repeats these, so that its commands reach the same cluster. The options start with a space.
   std::string program = "penstock";
   std::string target_options{};
@@ -48,7 +59,11 @@ struct Outcome {
   std::vector<std::string> warnings{};
   Json backup{};          // It has the fields of the admin API, or is null.
   std::string cluster{};  // This is "NAMESPACE/NAME" of the KafkaCluster that a restore has created.
+  account::Account account{};
 };
+
+// A cancellation fails for this reason if the broker runs no such job.
+inline constexpr std::string_view kNoJobReason = "NoJob";
 
 Outcome failed_outcome(std::string reason, std::string message);
 // Returns whether a failure's reason says that the backup is missing or corrupt.
@@ -60,6 +75,7 @@ base::Result<Outcome> parse_outcome(const Json& json);
 // Returns the lines for standard output, or for standard error if the exit status is not 0.
 std::string outcome_text(const JobRequest& request, const Outcome& outcome);
 
+account::Account account_at(const Json& object, std::string_view path);
 // Ignores items that are not strings.
 std::vector<std::string> strings_at(const Json& object, std::string_view path);
 

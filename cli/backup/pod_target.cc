@@ -8,6 +8,7 @@
 #include "cli/backup/broker_target.h"
 #include "operator/admin/node_dialer.h"
 #include "operator/kube/object/conditions.h"
+#include "operator/kube/object/rfc3339.h"
 #include "operator/kube/url.h"
 #include "operator/resources/admin_secret.h"
 #include "operator/resources/desired.h"
@@ -59,13 +60,19 @@ class ExecTarget final : public BackupTarget {
     co_return exec(std::move(words), request.prefix);
   }
 
-  // Resources request the actions that create and restore, so those need no pod.
+  // Resources request the actions that create and restore, so those need a pod only for a dry run.
   aio::Task<base::Result<Outcome>> run(JobRequest request) override {
     std::vector<std::string> words = {std::string(verb_of(request.action)),
                                       fmt::format("--{}", kResultOnlyOption)};
     if (!request.name.empty()) words.push_back(request.name);
     for (const resources::RestoredTopic& topic : request.selection.topics)
-      words.push_back("--topic=" + topic.target);
+      words.push_back("--topic=" + (topic.source == topic.target ? "" : topic.source + ":") + topic.target);
+    for (const std::string& group : request.selection.groups) words.push_back("--group=" + group);
+    if (request.selection.until_ms)
+      words.push_back("--until=" + kube::rfc3339_micro(*request.selection.until_ms));
+    if (request.suspends_retention) words.emplace_back("--suspend-retention");
+    if (request.is_dry_run) words.emplace_back("--dry-run");
+    if (request.is_for_new_cluster) words.push_back(fmt::format("--{}", kNewClusterOption));
     if (request.action == Action::kDelete) words.insert(words.end(), {"--yes", "--ignore-not-found"});
     if (following_.timeout)
       words.push_back(fmt::format("--timeout={}", *following_.timeout / base::seconds(1)));
@@ -113,19 +120,20 @@ class DirectTarget final : public BackupTarget {
 };
 
 // It takes the last one, because a broker runs one job at a time and the operator prefers the first.
-aio::Task<base::Result<Json>> ready_broker_pod(kube::KubeClient& client, Json cluster) {
+aio::Task<base::Result<Json>> ready_broker_pod(kube::KubeClient& client, Json cluster, std::size_t skipped) {
   const kube::ObjectMeta meta = kube::read_meta(cluster);
   const kube::Selection own{meta.ns, fmt::format("{}={}", resources::kClusterLabel, meta.name)};
   CO_TRY_ASSIGN(const Json pods, co_await client.list(kube::kPodKind, own));
-  Json chosen;
+  std::vector<Json> ready;
   for (const Json& broker : kube::list_at(cluster, "/status/brokers")) {
     for (const Json& pod : kube::list_at(pods, "/items")) {
       if (kube::name_of(pod) == kube::text_at(broker, "/pod") && !kube::is_being_deleted(pod) &&
           kube::text_at(kube::find_condition(pod, "Ready"), "/status") == "True")
-        chosen = pod;
+        ready.push_back(pod);
     }
   }
-  if (!chosen.is_null()) co_return chosen;
+  if (skipped < ready.size()) co_return ready[ready.size() - 1 - skipped];
+  if (skipped > 0) co_return base::fail(base::Errc::kOutOfRange, "no further broker is ready");
   co_return base::fail(base::Errc::kUnavailable,
                        fmt::format("no broker of KafkaCluster {} is ready. To work without the cluster, pass "
                                    "--store with its bucket and prefix",
@@ -135,9 +143,9 @@ aio::Task<base::Result<Json>> ready_broker_pod(kube::KubeClient& client, Json cl
 }  // namespace
 
 aio::Task<OpenedTarget> open_pod_target(Runtime runtime, KubeAccess access, Json cluster,
-                                        const Following& following) {
+                                        const Following& following, std::size_t skipped) {
   CO_TRY(require_object_storage(cluster));
-  CO_TRY_ASSIGN(Json pod, co_await ready_broker_pod(access.client, cluster));
+  CO_TRY_ASSIGN(Json pod, co_await ready_broker_pod(access.client, cluster, skipped));
   if (!is_directly_reachable(access.credentials, pod))
     co_return std::make_unique<ExecTarget>(std::move(access.kubectl), std::move(pod), following);
   resources::KafkaCluster named;

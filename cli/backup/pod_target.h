@@ -17,6 +17,8 @@ namespace penstock::cli::backups {
 
 // With this option, the command exits with 0 whenever it prints a result.
 inline constexpr std::string_view kResultOnlyOption = "result-only";
+// With this option, a dry run is for an empty cluster like the one that runs it.
+inline constexpr std::string_view kNewClusterOption = "new-cluster";
 
 // Runs kubectl with these arguments, passes its standard error through, and returns its standard output.
 using Kubectl = std::function<base::Result<std::string>(std::vector<std::string> arguments)>;
@@ -27,10 +29,13 @@ struct KubeAccess {
   Kubectl kubectl;
 };
 
-// ERRORS: kInvalidArgument without spec.objectStorage, kUnavailable if no broker is ready, and the client's.
+// It uses the last broker that is ready, after it has passed over `skipped` others.
+// ERRORS: kInvalidArgument without spec.objectStorage, kUnavailable if no broker is ready, kOutOfRange if no
+// further one is, and the client's.
 aio::Task<base::Result<std::unique_ptr<BackupTarget>>> open_pod_target(Runtime runtime, KubeAccess access,
                                                                        Json cluster,
-                                                                       const Following& following);
+                                                                       const Following& following,
+                                                                       std::size_t skipped = 0);
 
 // Returns the arguments of kubectl that call the pod's own broker with `penstock backup WORDS`.
 std::vector<std::string> exec_arguments(const Json& pod, const std::vector<std::string>& words);

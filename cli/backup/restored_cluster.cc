@@ -85,6 +85,7 @@ aio::Task<base::Result<std::optional<Outcome>>> check_restore(kube::KubeClient& 
   CO_TRY_ASSIGN(const Json cluster, co_await client.get(kube::kKafkaClusterKind, meta.ns, meta.name));
   if (auto outcome = restore_outcome_of(cluster)) {
     outcome->warnings = strings_at(cluster, "/status/restore/warnings");
+    outcome->account = account_at(cluster, "/status/restore/account");
     co_return outcome;
   }
   const Json& store = kube::find_condition(cluster, "ObjectStorageReady");

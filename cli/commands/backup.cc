@@ -102,7 +102,8 @@ constexpr OptionSpec kVerifyOptions[] = {kOtherPrefix,     kJobTimeout,       kO
 constexpr OptionSpec kRestoreOptions[] = {
     {"topic", "NAME[:NEW_NAME]", "Restore only this topic, into a running cluster. Can be repeated.", 0,
      true},
-    {"until", "TIME", "With --topic, leave out the records after this time, such as 2027-01-02T09:41:00Z."},
+    {"until", "TIME",
+     "With --topic, return the records and the groups to this time, such as 2027-01-02T09:41:00Z."},
     {"group", "ID", "With --topic, restore this group's offsets too. Can be repeated.", 0, true},
     kCluster,
     {"to", "NAME", "Name of the new KafkaCluster (default: the name in the manifest)."},
@@ -113,6 +114,9 @@ constexpr OptionSpec kRestoreOptions[] = {
      "Prefix of the new KafkaCluster (default: the manifest's, then NAMESPACE/NAME)."},
     {"suspend-retention", "",
      "Suspend retention and compaction until `release-retention`, so that old records stay."},
+    {"dry-run", "", "Print what the restore would and would not carry over, and change nothing."},
+    {backups::kNewClusterOption, "", ""},
+    kResultOnly,
     kNoWait,
     kJobTimeout,
     kOutputOption,
@@ -134,6 +138,9 @@ constexpr OptionSpec kReleaseOptions[] = {
     kTokenFile,
     kTlsDirectory,
     kResultOnly};
+constexpr OptionSpec kCancelOptions[] = {kJobTimeout,       kOutputOption,  kCluster,  kNamespaceOption,
+                                         kKubeconfigOption, kContextOption, kAdminUrl, kTokenFile,
+                                         kTlsDirectory,     kResultOnly};
 constexpr OptionSpec kDeleteOptions[] = {
     {"yes", "", "Delete without asking for confirmation.", 'y'},
     {"ignore-not-found", "", "Succeed if there is no such backup, and complete any interrupted deletion."},
@@ -153,6 +160,9 @@ constexpr OptionSpec kDeleteOptions[] = {
     kCaFile,
     kChecksum,
     kResultOnly};
+
+// A dry run exits with this status if something is missing or unknown.
+constexpr int kGapsStatus = 4;
 
 using Work = std::function<Task<Result<int>>(BackupSession& session, Format format)>;
 
@@ -196,7 +206,7 @@ Task<Result<std::string>> restored_cluster_options(BackupSession& session, std::
 Task<Result<int>> run_and_print(BackupSession& session, Format format, JobRequest request, Job job) {
   CO_TRY_ASSIGN(const Outcome outcome, co_await job(session, request));
   session.clear_progress();
-  if (request.suspends_retention && outcome.state == Outcome::State::kCompleted) {
+  if (request.suspends_retention && !request.is_dry_run && outcome.state == Outcome::State::kCompleted) {
     request.program = program_name();
     // In a shell without this variable, the command would select another cluster.
     if (session.uses_kubernetes() && !session.options().has("kubeconfig") && !configured_home().empty())
@@ -207,10 +217,16 @@ Task<Result<int>> run_and_print(BackupSession& session, Format format, JobReques
   const int status = backups::exit_status(outcome);
   if (format != Format::kTable) write_output(formatted(backups::outcome_json(request, outcome), format));
   if (session.options().has(backups::kResultOnlyOption)) co_return 0;
-  for (const std::string& warning : outcome.warnings) fmt::print(stderr, "warning: {}\n", printable(warning));
+  // The table of the account has its own warnings.
+  const auto listed =
+      status == 0 && format == Format::kTable ? outcome.account.gaps() : std::vector<account::Entry>();
+  for (const std::string& warning : outcome.warnings) {
+    if (std::ranges::find(listed, warning, &account::Entry::message) == listed.end())
+      fmt::print(stderr, "warning: {}\n", printable(warning));
+  }
   if (status != 0) fmt::print(stderr, "{}", backups::outcome_text(request, outcome));
   if (status == 0 && format == Format::kTable) write_output(backups::outcome_text(request, outcome));
-  co_return status;
+  co_return status == 0 && request.is_dry_run && !outcome.account.gaps().empty() ? kGapsStatus : status;
 }
 
 // Returns a name such as "manual-20270102-030405".
@@ -252,7 +268,9 @@ Result<int> run_job(const Options& options, Action action, Job job) {
                      .name = options.positional().empty() ? default_name() : options.positional().front(),
                      .prefix = options.value_or("prefix", ""),
                      .is_full = options.has("full"),
-                     .suspends_retention = options.has("suspend-retention")};
+                     .suspends_retention = options.has("suspend-retention"),
+                     .is_dry_run = options.has("dry-run"),
+                     .is_for_new_cluster = options.has(backups::kNewClusterOption)};
   TRY(backup::validate_backup_name(request.name));
   if (action == Action::kReleaseRetention) request.name.clear();
   TRY_ASSIGN(request.selection, topic_selection_of(options, action));
@@ -297,16 +315,21 @@ Result<Json> cluster_in_file(const std::string& path) {
   return *std::ranges::find(manifests.objects, kube::kKafkaClusterKind, &LoadedObject::kind)->document.object;
 }
 
-Task<Result<Json>> manifest_to_restore(InKube kube, const Options& options) {
-  if (const auto file = options.value("file")) co_return cluster_in_file(*file);
+Task<Result<Json>> find_original_cluster(InKube kube, const Options& options) {
   std::string name = options.value_or("like", "");
   if (const std::size_t slash = name.find('/'); slash != std::string::npos) {
     kube.ns = name.substr(0, slash);
     name.erase(0, slash + 1);
   }
   if (kube.ns.empty() || name.empty()) co_return refuse("--like must be NAME or NAMESPACE/NAME");
-  CO_TRY_ASSIGN(const Json original, co_await find_cluster(kube, name));
+  CO_TRY_ASSIGN(Json original, co_await find_cluster(kube, name));
   CO_TRY(backups::require_object_storage(original));
+  co_return original;
+}
+
+Task<Result<Json>> manifest_to_restore(InKube kube, const Options& options) {
+  if (const auto file = options.value("file")) co_return cluster_in_file(*file);
+  CO_TRY_ASSIGN(const Json original, co_await find_original_cluster(kube, options));
   co_return backups::manifest_like(original);
 }
 
@@ -314,6 +337,12 @@ Task<Result<Outcome>> restore_job(BackupSession& session, JobRequest request) {
   if (!session.uses_kubernetes()) co_return co_await run_on_target(session, std::move(request));
   const Options& options = session.options();
   CO_TRY_ASSIGN(const InKube kube, session.kubernetes());
+  if (request.is_dry_run) {
+    CO_TRY_ASSIGN(Json original, co_await find_original_cluster(kube, options));
+    session.use_cluster(std::move(original));
+    request.is_for_new_cluster = true;
+    co_return co_await run_on_target(session, std::move(request));
+  }
   CO_TRY_ASSIGN(Json manifest, co_await manifest_to_restore(kube, options));
   const backups::RestorePlace place{
       .ns = options.value_or("namespace", kube::text_at(manifest, "/metadata/namespace", kube.ns)),
@@ -325,11 +354,27 @@ Task<Result<Outcome>> restore_job(BackupSession& session, JobRequest request) {
 }
 
 Task<Result<Outcome>> restore_topics_job(BackupSession& session, JobRequest request) {
-  if (!session.uses_kubernetes()) co_return co_await run_on_target(session, std::move(request));
+  if (!session.uses_kubernetes() || request.is_dry_run)
+    co_return co_await run_on_target(session, std::move(request));
   CO_TRY_ASSIGN(const InKube kube, session.kubernetes());
   CO_TRY_ASSIGN(Json cluster, co_await session.cluster());
   co_return co_await backups::create_restore_resource(kube.reactor, kube.client, std::move(cluster),
                                                       std::move(request), session.following());
+}
+
+// The operator may have started the job on any broker.
+Task<Result<Outcome>> cancel_job(BackupSession& session, JobRequest request) {
+  if (!session.uses_kubernetes()) co_return co_await run_on_target(session, std::move(request));
+  for (std::size_t skipped = 0;; ++skipped) {
+    const auto target = co_await session.target(skipped);
+    if (!target && target.error().code() == base::Errc::kOutOfRange) break;
+    CO_TRY(target);
+    CO_TRY_ASSIGN(Outcome outcome, co_await (*target)->run(request));
+    if (outcome.reason != backups::kNoJobReason) co_return outcome;
+  }
+  co_return backups::failed_outcome(std::string(backups::kNoJobReason),
+                                    "no ready broker runs a job for that backup. To stop a KafkaBackup or a "
+                                    "KafkaRestore that waits for its next attempt, delete it");
 }
 
 Result<> confirm_deletion(const std::string& name, const Json& backup) {
@@ -450,16 +495,23 @@ Result<int> run_restore(const Options& options) {
   if (options.has("kafka"))
     return refuse("--kafka requires --topic, because a whole backup needs a new cluster");
   if (options.has("admin-url")) {
-    if (!options.has("prefix")) return refuse("--admin-url requires --prefix, with the prefix of the backup");
+    if (!options.has("prefix") && !options.has(backups::kNewClusterOption))
+      return refuse("--admin-url requires --prefix, with the prefix of the backup");
   } else if (!options.has("like") && !options.has("file")) {
     return refuse(
         "choose topics with --topic, describe a new cluster with --like CLUSTER or -f FILE, or name an empty "
         "one with --admin-url");
+  } else if (options.has("file") && options.has("dry-run")) {
+    return refuse(
+        "a dry run needs running brokers, so use --like or --admin-url. `penstock backup describe` needs "
+        "none");
   } else if (options.has("like") && !options.has("to")) {
     return refuse("--like requires --to, with the name of the new cluster");
   }
   return run_job(options, Action::kRestore, restore_job);
 }
+
+Result<int> run_cancel(const Options& options) { return run_job(options, Action::kCancel, cancel_job); }
 
 Result<int> run_release(const Options& options) {
   return run_job(options, Action::kReleaseRetention, run_on_target);
@@ -494,6 +546,11 @@ constexpr Verb kVerbs[] = {
      "--admin-url, it restores into that running cluster, which must have no topics. Ctrl-C stops waiting,\n"
      "but does not cancel the restore. Repeat the command to follow it again.",
      kRestoreOptions, run_restore},
+    {"cancel", "NAME", "Stop the running job that creates, verifies, restores or deletes a backup.",
+     "A cancelled restore keeps what it has written, and its topics stay read-only. Repeat the restore to "
+     "resume\n"
+     "it, or delete those topics. With --admin-url, name the broker that runs the job.",
+     kCancelOptions, run_cancel},
     {"release-retention", "", "Resume the retention and compaction that a restore has suspended.",
      "Warning: records that are older than retention.ms are deleted at once. Without --topic, this\n"
      "applies to every topic that has a hold, whichever restore has set it.",
@@ -517,12 +574,13 @@ const Command backup_command = {
         "  0  The job has completed, or has started and was not to be awaited.\n"
         "  1  An error occurred, or the deletion was not confirmed.\n"
         "  2  The backup is missing or corrupt.\n"
-        "  3  The job was still running when the timeout expired.\n\n"
+        "  3  The job was still running when the timeout expired.\n"
+        "  4  A dry run has found items that are Missing or Unknown.\n\n"
         "JSON fields (unknown values are null or absent):\n"
         "  list: backups[]\n"
         "  describe: backup, topics[], groups[], warnings[]; or reason and error\n"
         "  other verbs: action, name, result (Completed, Started, Unfinished or Failed), reason, message,\n"
-        "    warnings[], backup, cluster\n"
+        "    warnings[], account[], backup, cluster\n"
         "  each backup: name, id, clusterId, location, timeMs, durationMs, sizeBytes, uploadedBytes, "
         "topics,\n"
         "    partitions, offsets, groups, users, acls, brokers, replicationFactorMax, error",

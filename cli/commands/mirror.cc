@@ -12,12 +12,23 @@ constexpr OptionSpec kSourceConfig = {
     "source-config", "FILE", "The client.properties for the source, with its TLS and SASL settings."};
 constexpr OptionSpec kForce = {"force", "", "Change the mirror although a KafkaMirror manages it."};
 
+constexpr OptionSpec kMirrorDryRun = {"dry-run", "",
+                                      "Print what would and would not be carried over, and change nothing."};
+constexpr OptionSpec kAcceptMissing = {
+    "accept-missing", "ITEM",
+    "Item of the account for which a planned cutover does not wait. Can be repeated.", 0, true};
+
 #define PENSTOCK_MIRROR_SPEC_OPTIONS                                                                        \
   kSource, kSourceConfig,                                                                                   \
       {"topics", "PATTERNS", "Topics to copy, such as 'orders,audit-*' (default: all).", 0, true},          \
       {"exclude-topics", "PATTERNS", "Topics to leave out.", 0, true},                                      \
       {"groups", "PATTERNS", "Groups whose offsets to copy (default: all).", 0, true},                      \
       {"exclude-groups", "PATTERNS", "Groups to leave out.", 0, true},                                      \
+      {"topics-regex", "REGEX", "Topics to copy, by a regular expression. Can be repeated.", 0, true},      \
+      {"exclude-topics-regex", "REGEX", "Topics to leave out, by a regular expression.", 0, true},          \
+      {"groups-regex", "REGEX", "Groups whose offsets to copy, by a regular expression.", 0, true},         \
+      {"exclude-groups-regex", "REGEX", "Groups to leave out, by a regular expression.", 0, true},          \
+      kAcceptMissing, kMirrorDryRun,                                                                        \
       {"acls", "true|false", "Whether to copy ACLs (default false).", 0, false, "true"},                    \
       {"bytes-per-second", "SIZE", "Limit for each broker of this cluster, such as 50Mi (default: none)."}, \
   {                                                                                                         \
@@ -42,6 +53,8 @@ constexpr OptionSpec kPromoteOptions[] = {
     {"yes", "", "Confirm a failover.", 'y'},
     {"wait", "SECONDS", "Maximum time to wait. The request stays in effect afterwards (default 600)."},
     {"cancel", "", "Withdraw all requests for a promotion."},
+    kAcceptMissing,
+    kMirrorDryRun,
     kForce,
     PENSTOCK_CHANGE_OPTIONS};
 constexpr OptionSpec kMirrorDeleteOptions[] = {
@@ -91,7 +104,9 @@ constexpr Verb kMirrorVerbs[] = {
      [](const Options& options) { return run_answer(options, "resuming", resume_mirror); }},
     {"promote", "NAME", "Make mirrored topics writable. This cannot be undone.",
      "Stop the clients of the source first. A planned cutover waits until the source no longer changes, and\n"
-     "until all records and group offsets are copied.",
+     "until all records and group offsets are copied. It also waits for each item of the mirror's account "
+     "that\n"
+     "is Missing or Unknown, unless you accept it. A failover never waits.",
      kPromoteOptions,
      [](const Options& options) { return run_answer(options, "promoting", promote_mirror); }},
     {"delete", "NAME", "Delete a mirror and its credentials. Its topics keep their records.", "",
@@ -107,7 +122,9 @@ const Command mirror_command = {
     .name = "mirror",
     .summary = "Copy another cluster's topics with their offsets, and promote them.",
     .details =
-        "In a pattern, * matches any text. If a KafkaMirror manages the mirror, edit that resource instead.",
+        "In a pattern, * matches any text. If a KafkaMirror manages the mirror, edit that resource instead. "
+        "A dry\n"
+        "run exits with status 1 if it finds a problem, or an item that is Missing or Unknown.",
     .verbs = mirror_verbs::kMirrorVerbs,
 };
 

@@ -127,6 +127,21 @@ Json mirrors_json(const diagnosis::MirrorsMetrics& mirrors) {
   return json;
 }
 
+Json gaps_json(const diagnosis::AccountMetrics& accounts) {
+  Json json = Json::array();
+  for (const auto& [topic, backup] : accounts.unfinished_topics)
+    json.push_back({{"kind", "Restore"},
+                    {"name", backup},
+                    {"item", "Topic/" + topic},
+                    {"state", accounts.is_restore_running ? "Restoring" : "Unfinished"}});
+  for (const diagnosis::AccountGap& gap : accounts.gaps)
+    json.push_back({{"kind", gap.is_of_mirror ? "Mirror" : "Restore"},
+                    {"name", gap.name},
+                    {"item", gap.item},
+                    {"state", gap.state}});
+  return json;
+}
+
 // Returns null if the brokers report no use of an object store.
 Json object_storage_json(const diagnosis::ObjectStorageMetrics& metrics, std::int64_t now_ms) {
   const bool is_used = metrics.is_failing || metrics.has_transfers || metrics.last_backup_ms ||
@@ -187,6 +202,7 @@ Answer pulse_call(const Call& call) {
     json["samples"] = samples_of(history);
     json["objectStorage"] = object_storage_json(history.object_storage(), call.reactor.wall_ms());
     json["mirrors"] = mirrors_json(history.mirrors());
+    json["accountGaps"] = gaps_json(history.accounts());
     if (!trouble.empty())
       json["note"] = "The charts are incomplete. Failed to read the metrics of " + trouble;
   } else {

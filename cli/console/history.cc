@@ -91,6 +91,12 @@ diagnosis::MirrorsMetrics History::mirrors() const {
   return all;
 }
 
+diagnosis::AccountMetrics History::accounts() const {
+  diagnosis::AccountMetrics all;
+  for (const auto& [id, reading] : last_.readings) all.add(reading.accounts);
+  return all;
+}
+
 diagnosis::ObjectStorageMetrics History::object_storage() const {
   diagnosis::ObjectStorageMetrics total;
   for (const auto& [id, reading] : last_.readings) total.add(reading.object_storage);

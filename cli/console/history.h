@@ -54,6 +54,7 @@ class History {
   // Returns the total over the brokers that gave a reading at the last look.
   diagnosis::ObjectStorageMetrics object_storage() const;
   diagnosis::MirrorsMetrics mirrors() const;
+  diagnosis::AccountMetrics accounts() const;
 
  private:
   void add_sample(const Look& look);

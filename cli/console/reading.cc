@@ -25,6 +25,7 @@ constexpr std::pair<std::string_view, double Traffic::*> kTraffic[] = {
 void add_sample(const base::MetricSample& sample, Reading& reading) {
   reading.object_storage.read(sample);
   diagnosis::read_mirror_sample(sample, reading.mirrors);
+  reading.accounts.read(sample);
   for (const auto& [known, field] : kSums) {
     if (sample.name == known) reading.*field += sample.value;
   }

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "operator/doctor/rules/account_metrics.h"
 #include "operator/doctor/rules/mirror_metrics.h"
 #include "operator/doctor/rules/object_storage_metrics.h"
 
@@ -35,6 +36,7 @@ struct Reading {
   Buckets produces;
   diagnosis::ObjectStorageMetrics object_storage;
   diagnosis::MirrorsMetrics mirrors;
+  diagnosis::AccountMetrics accounts;
 };
 
 // Lines that it does not know, or cannot read, are left out.

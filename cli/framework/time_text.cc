@@ -1,6 +1,5 @@
 #include "cli/framework/time_text.h"
 
-#include <chrono>
 #include <string>
 
 #include <fmt/format.h>
@@ -11,32 +10,6 @@ namespace penstock::cli {
 using base::Errc;
 using base::fail;
 using base::Result;
-
-Result<std::int64_t> parse_date_time_ms(std::string_view text) {
-  static const RE2 kPattern(
-      R"((\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:\.(\d{3}))?(?:Z|([+-])(\d\d)(?::?(\d\d))?)?)");
-  int year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0;
-  std::string fraction, sign, zone_hours, zone_minutes;
-  const auto number = [](const std::string& digits) { return digits.empty() ? 0 : std::stoi(digits); };
-  const re2::StringPiece whole(text.data(), text.size());
-  if (RE2::FullMatch(whole, kPattern, &year, &month, &day, &hour, &minute, &second, &fraction, &sign,
-                     &zone_hours, &zone_minutes)) {
-    const std::chrono::year_month_day date(std::chrono::year(year),
-                                           std::chrono::month(static_cast<unsigned>(month)),
-                                           std::chrono::day(static_cast<unsigned>(day)));
-    const int east_hours = number(zone_hours);
-    const int east_minutes = number(zone_minutes);
-    if (date.ok() && hour < 24 && minute < 60 && second < 60 && east_hours < 24 && east_minutes < 60) {
-      const std::int64_t days = std::chrono::sys_days(date).time_since_epoch().count();
-      const std::int64_t east_ms = east_hours * kHourMs + east_minutes * kMinuteMs;
-      return days * kDayMs + hour * kHourMs + minute * kMinuteMs + second * kSecondMs + number(fraction) -
-             (sign == "-" ? -east_ms : east_ms);
-    }
-  }
-  return fail(Errc::kInvalidArgument, fmt::format("invalid timestamp '{}': expected a format such as "
-                                                  "2024-02-29T13:00:00.000 or 2024-02-29T13:00:00.000+01:00",
-                                                  text));
-}
 
 Result<std::int64_t> parse_duration_ms(std::string_view text) {
   static const RE2 kPattern(

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "operator/resources/date_time.h"
 
 namespace penstock::cli {
 
@@ -16,9 +17,7 @@ inline constexpr std::int64_t kMinuteMs = 60 * kSecondMs;
 inline constexpr std::int64_t kHourMs = 60 * kMinuteMs;
 inline constexpr std::int64_t kDayMs = 24 * kHourMs;
 
-// "2024-02-29T13:00:00.000", "…Z" or "…+01:00", in milliseconds since 1970. UTC when no zone is named.
-// ERRORS: kInvalidArgument.
-base::Result<std::int64_t> parse_date_time_ms(std::string_view text);
+using resources::parse_date_time_ms;
 
 // "PT1H30M", "P7D", "PT0.5S", in milliseconds. ERRORS: kInvalidArgument, also when it does not fit.
 base::Result<std::int64_t> parse_duration_ms(std::string_view text);

@@ -26,7 +26,8 @@ constexpr base::Duration kProgressLineInterval = base::seconds(10);
 base::Result<> check_backup_target_options(const Options& options) {
   for (const std::string& name : options.order()) {
     const bool is_flag = name == "full" || name == "no-wait" || name == "yes" || name == "ignore-not-found" ||
-                         name == "suspend-retention" || name == backups::kResultOnlyOption;
+                         name == "suspend-retention" || name == "dry-run" ||
+                         name == backups::kNewClusterOption || name == backups::kResultOnlyOption;
     // An unset shell variable must not select another cluster or prefix.
     if (!is_flag && std::ranges::any_of(options.values(name), &std::string::empty))
       return refuse("--" + name + " must not be empty");
@@ -49,10 +50,11 @@ base::Result<> check_backup_target_options(const Options& options) {
   for (const char* target : {"admin-url", "store"})
     TRY(exclude(target, {"kafka", "namespace", "kubeconfig", "context", "to", "like", "file", "new-prefix"}));
   TRY(exclude("store", {"admin-url", "prefix", "timeout"}));
-  TRY(exclude("no-wait", {"timeout"}));
+  TRY(exclude("no-wait", {"timeout", "dry-run"}));
   TRY(exclude("like", {"file"}));
   TRY(exclude("topic", {"to", "like", "file", "new-prefix"}));
   TRY(require("topic", {"until", "group"}));
+  TRY(require("dry-run", {"new-cluster"}));
   TRY(require("admin-url", {"token-file", "tls-dir"}));
   return require("store", {"endpoint", "region", "ca-file", "checksum", "addressing"});
 }
@@ -98,7 +100,7 @@ aio::Task<base::Result<kube::Json>> BackupSession::cluster() {
   co_return cluster_;
 }
 
-aio::Task<base::Result<backups::BackupTarget*>> BackupSession::target() {
+aio::Task<base::Result<backups::BackupTarget*>> BackupSession::target(std::size_t skipped_pods) {
   const auto value = [this](std::string_view name) { return options_.value_or(name, ""); };
   if (options_.has("admin-url")) {
     const backups::BrokerSettings settings{value("admin-url"), value("token-file"), value("tls-dir")};
@@ -118,7 +120,7 @@ aio::Task<base::Result<backups::BackupTarget*>> BackupSession::target() {
                                  return run_kubectl(std::move(arguments));
                                }};
     CO_TRY_ASSIGN(target_, co_await backups::open_pod_target(runtime_, std::move(access), std::move(found),
-                                                             following_));
+                                                             following_, skipped_pods));
   }
   co_return target_.get();
 }

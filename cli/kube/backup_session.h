@@ -28,8 +28,10 @@ class BackupSession {
   base::Result<InKube> kubernetes();
   // Returns the KafkaCluster that --kafka names, or the only one in the namespace.
   aio::Task<base::Result<kube::Json>> cluster();
-  // The session owns the target.
-  aio::Task<base::Result<backups::BackupTarget*>> target();
+  // Makes cluster() return this KafkaCluster.
+  void use_cluster(kube::Json cluster) { cluster_ = std::move(cluster); }
+  // The session owns the target until the next call. open_pod_target() explains `skipped_pods`.
+  aio::Task<base::Result<backups::BackupTarget*>> target(std::size_t skipped_pods = 0);
 
   const Options& options() const { return options_; }
   const backups::Following& following() const { return following_; }

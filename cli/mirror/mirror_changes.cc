@@ -11,6 +11,7 @@
 #include "cli/framework/output.h"
 #include "cli/framework/refuse.h"
 #include "cli/framework/words.h"
+#include "cli/mirror/mirror_dry_run.h"
 #include "cli/mirror/mirror_options.h"
 #include "cli/mirror/mirror_status.h"
 
@@ -30,7 +31,7 @@ const std::string& mirror_name(const Asked& asked) { return asked.options.positi
 Result<mirror::Spec> editable_spec(const MirrorStatus& status, const Options& options) {
   if (!status.spec)
     return refuse(fmt::format("the mirror {} was deleted or is invalid. Create it again", status.name));
-  if (status.spec->managed_by.empty() || options.has("force")) return *status.spec;
+  if (status.spec->managed_by.empty() || options.has("force") || options.has("dry-run")) return *status.spec;
   return refuse(fmt::format(
       "{} manages this mirror, so edit that resource. If its operator is not running, pass --force",
       status.spec->managed_by));
@@ -71,29 +72,55 @@ Answer checked_answer(const MirrorStatus& status) {
 }
 
 // A planned cutover leaves out the excluded topics.
+// A planned cutover leaves such a topic read-only.
+bool is_left_behind(const MirrorStatus& status, const std::string& name, const mirror::TopicState& topic) {
+  return topic.is_excluded() || (topic.phase == mirror::kStopped && status.spec &&
+                                 std::ranges::count(status.spec->accept_missing, "Topic/" + name) > 0);
+}
+
 bool has_read_only_topics(const MirrorStatus& status, const mirror::PromotionRule& rule) {
   return std::ranges::any_of(status.state.topics, [&](const auto& topic) {
     return mirror::matches_any(rule.topics, topic.first) && topic.second.phase != mirror::kPromoted &&
            topic.second.phase != mirror::kNotMirrored &&
-           (rule.mode != mirror::kPlanned || !topic.second.is_excluded());
+           (rule.mode != mirror::kPlanned || !is_left_behind(status, topic.first, topic.second));
   });
 }
 
 std::string left_out_text(const MirrorStatus& status, const mirror::Patterns& patterns) {
   std::vector<std::string> names;
   for (const auto& [name, topic] : status.state.topics) {
-    if (mirror::matches_any(patterns, name) && (topic.phase == mirror::kNotMirrored || topic.is_excluded()))
+    if (mirror::matches_any(patterns, name) &&
+        (topic.phase == mirror::kNotMirrored || is_left_behind(status, name, topic)))
       names.push_back(printable(name));
   }
-  return names.empty() ? ""
-                       : fmt::format(
-                             "\nThese topics are not mirrored: {}. Excluded ones stay read-only until you "
-                             "delete them or fail them over.\n",
-                             fmt::join(names, ", "));
+  return names.empty()
+             ? ""
+             : fmt::format(
+                   "\nThese topics are not mirrored: {}. Those with a copy stay read-only until you "
+                   "delete them or fail them over.\n",
+                   fmt::join(names, ", "));
+}
+
+// A topic that an earlier mirror has promoted is already writable, so the cutover would not wait for it.
+Result<> check_earlier_promotions(const MirrorStatus& status, const mirror::PromotionRule& rule,
+                                  const mirror::Spec& spec) {
+  for (const account::Entry& gap : status.state.account.gaps()) {
+    constexpr std::string_view kKind = "Topic/";
+    if (!gap.item.starts_with(kKind) ||
+        std::ranges::find(spec.accept_missing, gap.item) != spec.accept_missing.end())
+      continue;
+    const auto topic = status.state.topics.find(gap.item.substr(kKind.size()));
+    if (topic != status.state.topics.end() && topic->second.phase == mirror::kPromoted &&
+        mirror::matches_any(rule.topics, topic->first))
+      return refuse(fmt::format("{} To continue without it, pass --accept-missing {}", printable(gap.message),
+                                gap.item));
+  }
+  return {};
 }
 
 Task<Result<Answer>> cancel_promotions(Asked asked, mirror::Spec spec) {
-  if (asked.options.has("topic") || asked.options.has("all") || asked.options.has("failover"))
+  if (asked.options.has("topic") || asked.options.has("all") || asked.options.has("failover") ||
+      asked.options.has("dry-run"))
     co_return refuse("--cancel withdraws all requests, and takes no other choice");
   spec.promote.clear();
   CO_TRY_ASSIGN(const MirrorStatus status, co_await apply_spec(asked, std::move(spec)));
@@ -122,6 +149,9 @@ Task<Result<Answer>> follow_promotion(Asked asked, mirror::PromotionRule rule) {
   Answer answer = mirror_answer(status);
   if (has_read_only_topics(status, rule)) {
     answer.hint =
+        (status.state.account.gaps().empty()
+             ? ""
+             : "To continue without an item that is Missing or Unknown, add --accept-missing ITEM. ") +
         fmt::format("The request stays in effect. To withdraw all promotions of this mirror, run {}.",
                     command_line("mirror promote " + status.name + " --cancel"));
     if (wait_s != 0)
@@ -152,6 +182,7 @@ Task<Result<Answer>> create_mirror(Asked asked) {
                                  command_line("mirror update " + name)));
   if (specs.size() >= mirror::kMirrorsMax)
     co_return refuse(fmt::format("a cluster has at most {} mirrors", mirror::kMirrorsMax));
+  if (asked.options.has("dry-run")) co_return co_await dry_run_mirror(asked, name, spec, *source);
   CO_TRY_ASSIGN(const MirrorStatus status, co_await apply_spec(asked, spec, source));
   if (status.state.problems.empty() || !status.state.topics.empty()) co_return checked_answer(status);
   CO_TRY(co_await mirror::delete_mirror(asked.admin, name));
@@ -165,6 +196,11 @@ Task<Result<Answer>> update_mirror(Asked asked) {
   CO_TRY_ASSIGN(mirror::Spec spec, editable_spec(before, asked.options));
   CO_TRY_ASSIGN(spec, apply_spec_options(std::move(spec), asked.options));
   CO_TRY_ASSIGN(const auto source, mirror_source_of(asked.options, spec.source));
+  if (asked.options.has("dry-run") && !source)
+    co_return refuse(
+        "the cluster never returns the source's credentials, so a dry run needs --source or --source-config");
+  if (asked.options.has("dry-run"))
+    co_return co_await dry_run_mirror(asked, before.name, std::move(spec), *source);
   CO_TRY_ASSIGN(const MirrorStatus status, co_await apply_spec(asked, std::move(spec), source));
   co_return checked_answer(status);
 }
@@ -217,14 +253,33 @@ Task<Result<Answer>> promote_mirror(Asked asked) {
     };
     if (std::ranges::none_of(status.state.topics, is_match))
       co_return refuse(fmt::format("no mirrored topic matches '{}'", printable(pattern)));
+    const auto is_promotable = [&](const auto& topic) {
+      return is_match(topic) && !is_left_behind(status, topic.first, topic.second);
+    };
+    if (rule.mode == mirror::kPlanned && std::ranges::none_of(status.state.topics, is_promotable))
+      co_return refuse(fmt::format(
+          "every topic that matches '{}' is excluded or has stopped, so only a failover can promote it",
+          printable(pattern)));
   }
   if (rule.mode == mirror::kPlanned && spec.paused)
     co_return refuse("a planned cutover needs the source, so resume the mirror first");
+  for (std::string& item : whole_values_of(options, "accept-missing")) {
+    if (std::ranges::find(spec.accept_missing, item) == spec.accept_missing.end())
+      spec.accept_missing.push_back(std::move(item));
+  }
+  if (options.has("dry-run")) {
+    Answer answer = dry_run_promotion(status, rule, spec.accept_missing);
+    if (rule.mode == mirror::kPlanned) answer.text += left_out_text(status, rule.topics);
+    co_return answer;
+  }
+  if (rule.mode == mirror::kPlanned) CO_TRY(check_earlier_promotions(status, rule, spec));
   if (rule.mode == mirror::kFailover && !options.has("yes")) {
     co_return refuse(
         promotion_table(status, rule.topics)
             .insert(0, "a failover cannot be undone, and leaves behind what was not copied:\n\n") +
-        left_out_text(status, rule.topics) + "\nPass --yes to continue.");
+        left_out_text(status, rule.topics) +
+        (status.state.account.is_empty() ? "" : "\n" + status.state.account.text()) +
+        "\nPass --yes to continue.");
   }
   if (std::ranges::find(spec.promote, rule) == spec.promote.end()) spec.promote.push_back(rule);
   CO_TRY(co_await mirror::write_mirror(asked.admin, status.name, std::move(spec), std::nullopt));

@@ -8,6 +8,27 @@
 
 namespace penstock::cli {
 
+namespace {
+
+void apply_regex_options(const Options& options, const std::string& name, mirror::Selection& selection) {
+  if (options.has("exclude-" + name + "-regex"))
+    selection.exclude_regex = mirror::Regexes(whole_values_of(options, "exclude-" + name + "-regex"));
+  if (!options.has(name + "-regex")) return;
+  selection.include_regex = mirror::Regexes(whole_values_of(options, name + "-regex"));
+  // The default of all names applies only without a regular expression.
+  const mirror::Patterns all = {"*"};
+  if (!options.has(name) && (selection.include == all || selection.include.empty()))
+    selection.include = selection.include_regex.is_empty() ? all : mirror::Patterns();
+}
+
+}  // namespace
+
+std::vector<std::string> whole_values_of(const Options& options, std::string_view name) {
+  std::vector<std::string> values = options.values(name);
+  std::erase(values, "");
+  return values;
+}
+
 mirror::Patterns patterns_of(const Options& options, std::string_view name) {
   mirror::Patterns patterns;
   for (const std::string& value : options.values(name)) {
@@ -39,6 +60,9 @@ base::Result<mirror::Spec> apply_spec_options(mirror::Spec spec, const Options& 
         std::pair("accept-data-loss", &spec.accept_data_loss)}) {
     if (options.has(name)) *patterns = patterns_of(options, name);
   }
+  for (const auto& [name, selection] : {std::pair("topics", &spec.topics), std::pair("groups", &spec.groups)})
+    apply_regex_options(options, name, *selection);
+  if (options.has("accept-missing")) spec.accept_missing = whole_values_of(options, "accept-missing");
   if (const auto acls = options.value("acls")) {
     if (*acls != "true" && *acls != "false") return refuse("--acls must be true or false");
     spec.acls = *acls == "true";

@@ -14,6 +14,8 @@ namespace penstock::cli {
 
 // Splits each value of a repeatable option at its commas.
 mirror::Patterns patterns_of(const Options& options, std::string_view name);
+// Returns the values that are not empty, for an option whose values may contain commas.
+std::vector<std::string> whole_values_of(const Options& options, std::string_view name);
 
 struct MirrorSource {
   std::string addresses;

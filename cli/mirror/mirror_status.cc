@@ -157,9 +157,8 @@ Answer mirror_answer(const MirrorStatus& status) {
     answer.text += fmt::format("Progress:      {}\nGroups:        {} synchronized\n", progress_text(status),
                                state.synced_groups);
   if (!state.released_groups.empty())
-    answer.text +=
-        fmt::format("Local groups:  {} (no longer synchronized, because they have had members here)\n",
-                    printable(fmt::format("{}", fmt::join(state.released_groups, ", "))));
+    answer.text += fmt::format("Local groups:  {} (no longer synchronized, because they have run here)\n",
+                               printable(fmt::format("{}", fmt::join(state.released_groups, ", "))));
   Columns table({"TOPIC", "PHASE", "COPIED", "LAG", "COMPLETE UNTIL", "REASON"});
   for (const auto& [name, topic] : state.topics) {
     const bool is_measured = topic.is_following() && !topic.source_ends.empty() && !topic.is_lag_unknown;
@@ -170,6 +169,7 @@ Answer mirror_answer(const MirrorStatus& status) {
                topic.problem ? topic.problem->reason : ""});
   }
   if (!state.topics.empty()) answer.text += "\n" + table.text();
+  if (!state.account.is_empty()) answer.text += "\n" + state.account.text();
   answer.text += mirror_notes(status);
   if (status.revision.empty()) {
     answer.hint =

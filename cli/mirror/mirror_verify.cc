@@ -64,7 +64,8 @@ std::optional<std::string> copy_obstacle(const MirrorStatus& status, const mirro
   const auto text = [](const mirror::Problem& problem) {
     return fmt::format("{}: {}", problem.reason, printable(problem.message));
   };
-  if (topic.phase == mirror::kPromoting || topic.phase == mirror::kPromoted) return std::nullopt;
+  const bool is_promoted = topic.phase == mirror::kPromoting || topic.phase == mirror::kPromoted;
+  if (is_promoted && !topic.is_following()) return std::nullopt;
   if (topic.problem) return text(*topic.problem);
   if (status.revision.empty()) return "the mirror was deleted";
   if (topic.is_lag_unknown && !status.state.problems.empty()) return text(status.state.problems.front());

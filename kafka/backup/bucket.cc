@@ -172,4 +172,9 @@ aio::Task<base::Result<Contents>> Bucket::read_contents(ObjectRef metadata) {
   return read_decoded(std::string(kMetadataFolder), std::move(metadata), decode_contents);
 }
 
+aio::Task<base::Result<History>> Bucket::read_history(ObjectRef history) {
+  if (history.name.empty()) co_return History();
+  co_return co_await read_decoded(std::string(kHistoryFolder), std::move(history), decode_history);
+}
+
 }  // namespace penstock::backup

@@ -13,11 +13,13 @@
 #include "base/aio/reactor.h"
 #include "base/objects/object_store.h"
 #include "kafka/backup/contents.h"
+#include "kafka/backup/history.h"
 
 namespace penstock::backup {
 
 inline constexpr std::string_view kManifestFolder = "manifests/";
 inline constexpr std::string_view kMetadataFolder = "metadata/";
+inline constexpr std::string_view kHistoryFolder = "history/";
 inline constexpr std::string_view kDataFolder = "data/";
 inline constexpr std::string_view kLockFolder = "locks/";
 inline constexpr std::string_view kRestoreFolder = "restores/";
@@ -63,6 +65,7 @@ class Bucket {
   aio::Task<base::Result<base::Bytes>> read(std::string folder, ObjectRef object);
   aio::Task<base::Result<ChunkIndex>> read_index(std::string folder, ObjectRef index);
   aio::Task<base::Result<Contents>> read_contents(ObjectRef metadata);
+  aio::Task<base::Result<History>> read_history(ObjectRef history);
 
  private:
   std::string full_key(std::string_view key) const;

@@ -8,6 +8,8 @@
 #include <fmt/ranges.h>
 #include <openssl/sha.h>
 
+#include "kafka/backup/history.h"
+
 namespace penstock::backup {
 
 namespace {
@@ -32,6 +34,17 @@ void each_field(Is<TopicEntry> auto& v, auto& visit) {
 void each_field(Is<OffsetEntry> auto& v, auto& visit) { visit(v.topic, v.partition, v.offset, v.metadata); }
 void each_field(Is<GroupEntry> auto& v, auto& visit) { visit(v.id, v.is_share_group, v.offsets); }
 void each_field(Is<Contents> auto& v, auto& visit) { visit(v.topics, v.groups, v.settings); }
+void each_field(Is<CommitMarker> auto& v, auto& visit) {
+  visit(v.producer_id, v.producer_epoch, v.time_ms, v.has_own_epoch);
+}
+void each_field(Is<OffsetCommit> auto& v, auto& visit) {
+  visit(v.offset, v.metadata, v.marker, v.has_gap_after);
+}
+void each_field(Is<CommitSeries> auto& v, auto& visit) {
+  visit(v.group, v.topic, v.partition, v.has_gap_before, v.commits);
+}
+void each_field(Is<MirroredTopic> auto& v, auto& visit) { visit(v.name, v.complete_ms, v.is_at_source_end); }
+void each_field(Is<History> auto& v, auto& visit) { visit(v.series, v.mirrored_topics, v.unfinished_topics); }
 
 class FieldWriter {
  public:
@@ -121,6 +134,8 @@ base::Bytes encode_contents(const Contents& contents) { return encode_versioned(
 base::Bytes encode_index(const ChunkIndex& index) { return encode_versioned(index); }
 base::Result<Contents> decode_contents(base::ByteSpan bytes) { return decode_versioned<Contents>(bytes); }
 base::Result<ChunkIndex> decode_index(base::ByteSpan bytes) { return decode_versioned<ChunkIndex>(bytes); }
+base::Bytes encode_history(const History& history) { return encode_versioned(history); }
+base::Result<History> decode_history(base::ByteSpan bytes) { return decode_versioned<History>(bytes); }
 
 std::string digest_of(base::ByteSpan bytes) {
   std::array<std::uint8_t, SHA256_DIGEST_LENGTH> digest{};

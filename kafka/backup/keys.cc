@@ -6,7 +6,7 @@
 namespace penstock::backup {
 
 bool is_backup_key(std::string_view key) {
-  static const RE2 kKeys(fmt::format(R"((metadata|unfinished|manifests/{name})/{id})"
+  static const RE2 kKeys(fmt::format(R"((metadata|history|unfinished|manifests/{name})/{id})"
                                      R"(|data/[\w-]+/\d+/({id}-\d+\.index|\d+-{id}-\d+-\d+\.log)(\.damaged)?)"
                                      R"(|locks/[a-z]+-{id}(-[0-9a-f]+)?)"
                                      R"(|restores/{name}/[0-9a-f]{{64}})",

@@ -55,6 +55,10 @@ std::string encode_manifest(const Manifest& manifest) {
   add_summary(manifest, json);
   json["metadataBytes"] = manifest.metadata.size_bytes;
   json["metadataSha256"] = manifest.metadata.sha256;
+  if (!manifest.history.name.empty()) {
+    json["historyBytes"] = manifest.history.size_bytes;
+    json["historySha256"] = manifest.history.sha256;
+  }
   return json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
@@ -74,6 +78,11 @@ base::Result<Manifest> decode_manifest(std::string_view text) {
   TRY(read_member(root, "metadataSha256", manifest.metadata.sha256));
   if (root.contains("warning")) TRY(read_member(root, "warning", manifest.warning));
   manifest.metadata.name = manifest.id;
+  if (root.contains("historyBytes") || root.contains("historySha256")) {
+    TRY(read_member(root, "historyBytes", manifest.history.size_bytes));
+    TRY(read_member(root, "historySha256", manifest.history.sha256));
+    manifest.history.name = manifest.id;
+  }
   return manifest;
 }
 

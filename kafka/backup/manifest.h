@@ -32,6 +32,7 @@ struct Manifest {
   std::int64_t brokers = 0;
   std::int64_t replication_factor_max = 0;
   ObjectRef metadata{};
+  ObjectRef history{};    // Its name is empty if the backup has none.
   std::string warning{};  // It is empty unless the backup lacks records of its cut.
 
   // These two are not stored. If `error` is set, the manifest is unreadable and only has its name and ID.

@@ -127,6 +127,11 @@ void Progress::warn(std::string warning) {
     warnings.push_back(std::move(warning));
 }
 
+void Progress::record(account::State state, std::string item, std::string message) {
+  if (account::is_gap(state)) warn(message);
+  account.add({state, std::move(item), std::move(message)});
+}
+
 std::vector<PartitionPlace> partitions_of(const Contents& contents) {
   std::vector<PartitionPlace> places;
   for (std::size_t topic = 0; topic < contents.topics.size(); ++topic) {
@@ -161,6 +166,7 @@ aio::Task<base::Result<Manifest>> verify_backup(Bucket& bucket, std::string name
   progress.step = "Verifying objects";
   CO_TRY_ASSIGN(Manifest manifest, co_await find_backup(bucket, std::move(name)));
   CO_TRY_ASSIGN(const Contents contents, co_await read_backup(bucket, manifest));
+  CO_TRY(co_await bucket.read_history(manifest.history));
   if (!manifest.warning.empty()) progress.warn(manifest.warning);
   const std::vector<PartitionPlace> places = partitions_of(contents);
   progress.partitions_total = std::ssize(places);

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/random.h"
+#include "kafka/account/account.h"
 #include "kafka/backup/bucket.h"
 #include "kafka/backup/manifest.h"
 
@@ -29,9 +30,12 @@ struct Progress {
   std::int64_t bytes_done = 0;
   std::int64_t bytes_total = 0;  // It is zero if it is not known.
   std::vector<std::string> warnings{};
+  account::Account account{};  // Only a restore has one.
 
   // Keeps the first 20 distinct warnings.
   void warn(std::string warning);
+  // Adds an entry to the account. A gap is also a warning, which clients without accounts show.
+  void record(account::State state, std::string item, std::string message);
 };
 
 struct PartitionPlace {

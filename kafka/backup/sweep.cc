@@ -25,7 +25,7 @@ class Sweep {
     CO_TRY(co_await check_manifest_keys());
     CO_TRY_ASSIGN(manifests_, co_await list_backups(bucket_));
     CO_TRY(co_await load_references(""));
-    for (const std::string_view folder : {kDataFolder, kMetadataFolder, kUnfinishedFolder})
+    for (const std::string_view folder : {kDataFolder, kHistoryFolder, kMetadataFolder, kUnfinishedFolder})
       CO_TRY(co_await sweep_folder(std::string(folder)));
     co_return base::Result<>{};
   }
@@ -95,7 +95,8 @@ class Sweep {
   // A listing is sorted, so the objects of one folder are adjacent.
   aio::Task<base::Result<>> enter(std::string folder) {
     if (folder.starts_with(kDataFolder) && !is_loaded(folder)) CO_TRY(co_await load_references(folder));
-    needed_ = folder == kMetadataFolder ? metadata_ : std::set<std::string>();
+    // A backup's history has the same name as its metadata.
+    needed_ = folder == kMetadataFolder || folder == kHistoryFolder ? metadata_ : std::set<std::string>();
     if (const auto found = indexes_.find(folder); found != indexes_.end()) {
       const std::vector<Indexes::value_type> indexes(found->second.begin(), found->second.end());
       CO_TRY(co_await aio::run_concurrently(

@@ -1,6 +1,7 @@
 #include "kafka/mirror/spec.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -8,12 +9,26 @@
 #include "base/crc32c.h"
 #include "base/text.h"
 #include "kafka/mirror/json_fields.h"
+#include "kafka/system_topics.h"
 
 namespace penstock::mirror {
 
-void list_fields(Selection& selection, auto field) {
-  field("include", selection.include);
-  field("exclude", selection.exclude);
+// A spec without the newer fields keeps its text, so that upgrading the operator restarts no mirror.
+void to_json(nlohmann::json& json, const Selection& selection) {
+  json = {{"include", selection.include}, {"exclude", selection.exclude}};
+  if (!selection.include_regex.is_empty()) json["includeRegex"] = selection.include_regex.texts();
+  if (selection.exclude_regex.is_empty()) return;
+  json["excludeRegex"] = selection.exclude_regex.texts();
+  // Release 0.3.0 ignores regular expressions. It must then copy nothing, and not what they exclude.
+  json["includeWithExcludeRegex"] = std::exchange(json["include"], nlohmann::json::array());
+}
+
+void from_json(const nlohmann::json& json, Selection& selection) {
+  selection.include_regex = Regexes(json.value("includeRegex", Patterns()));
+  selection.exclude_regex = Regexes(json.value("excludeRegex", Patterns()));
+  const Patterns by_default = selection.include_regex.is_empty() ? Patterns{"*"} : Patterns();
+  selection.include = json.value("includeWithExcludeRegex", json.value("include", by_default));
+  selection.exclude = json.value("exclude", Patterns());
 }
 
 void list_fields(PromotionRule& rule, auto field) {
@@ -32,24 +47,13 @@ void list_fields(Spec& spec, auto field) {
   field("paused", spec.paused);
   field("acceptDataLoss", spec.accept_data_loss);
   field("promote", spec.promote);
+  field("acceptMissing", spec.accept_missing);
+  field("dryRunOf", spec.dry_run_of);
 }
 
 namespace {
 
 constexpr std::size_t kMirrorNameBytesMax = 63;
-
-bool matches_pattern(std::string_view pattern, std::string_view name) {
-  const std::vector<std::string_view> parts = base::split(pattern, '*');
-  if (parts.size() <= 1) return pattern == name;
-  if (!name.starts_with(parts.front())) return false;
-  name.remove_prefix(parts.front().size());
-  for (std::size_t i = 1; i + 1 < parts.size(); ++i) {
-    const std::size_t at = name.find(parts[i]);
-    if (at == std::string_view::npos) return false;
-    name.remove_prefix(at + parts[i].size());
-  }
-  return name.ends_with(parts.back());
-}
 
 bool is_lower_or_digit(char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); }
 
@@ -60,20 +64,27 @@ base::Result<> validate_topic_patterns(const Patterns& patterns) {
   for (const std::string& pattern : patterns) {
     // ".*" is valid, but whoever writes it means a regular expression.
     if (!pattern.empty() && pattern != ".*" && std::ranges::all_of(pattern, is_allowed)) continue;
-    return base::fail(
-        base::Errc::kInvalidArgument,
-        fmt::format(
-            "'{}' is not a topic name or a pattern such as 'orders-*'. Regular expressions are not supported",
-            pattern));
+    return base::fail(base::Errc::kInvalidArgument,
+                      fmt::format("'{}' is not a topic name or a pattern such as 'orders-*'. Regular "
+                                  "expressions have options of their own",
+                                  pattern));
   }
   return {};
 }
 
 }  // namespace
 
-bool matches_any(const Patterns& patterns, std::string_view name) {
-  return std::ranges::any_of(patterns,
-                             [name](const std::string& pattern) { return matches_pattern(pattern, name); });
+bool Spec::selects(std::string_view topic) const {
+  constexpr std::string_view kReserved = "__";
+  if (!topic.starts_with(kReserved)) return topics.contains(topic);
+  if (kafka::is_system_topic(topic) || topics.excludes(topic)) return false;
+  for (std::size_t i = 0; i < topics.include_regex.texts().size(); ++i) {
+    if (topics.include_regex.texts()[i].contains(kReserved) && topics.include_regex.matches(i, topic))
+      return true;
+  }
+  return std::ranges::any_of(topics.include, [&](const std::string& pattern) {
+    return pattern.starts_with(kReserved) && kafka::matches_pattern(pattern, topic);
+  });
 }
 
 bool Spec::promotes(std::string_view topic, std::string_view mode) const {
@@ -94,6 +105,11 @@ base::Result<> validate_mirror_name(std::string_view name) {
 base::Result<> validate_spec(const Spec& spec) {
   for (const Patterns* patterns : {&spec.topics.include, &spec.topics.exclude, &spec.accept_data_loss})
     TRY(validate_topic_patterns(*patterns));
+  for (const Selection* selection : {&spec.topics, &spec.groups}) {
+    TRY(selection->include_regex.validate());
+    TRY(selection->exclude_regex.validate());
+  }
+  if (!spec.dry_run_of.empty()) TRY(validate_mirror_name(spec.dry_run_of));
   if (spec.bytes_per_second < 0)
     return base::fail(base::Errc::kInvalidArgument, "bytesPerSecond must not be negative");
   for (const PromotionRule& rule : spec.promote) {
@@ -110,7 +126,12 @@ base::Result<Spec> parse_spec(std::string_view text) {
   return spec;
 }
 
-std::string spec_text(const Spec& spec) { return json_text(spec); }
+std::string spec_text(const Spec& spec) {
+  nlohmann::json json = spec;
+  if (spec.accept_missing.empty()) json.erase("acceptMissing");
+  if (spec.dry_run_of.empty()) json.erase("dryRunOf");
+  return json_text(json);
+}
 
 std::string spec_revision(std::string_view text) {
   return fmt::format("{:08x}", base::crc32c(base::as_bytes(text)));

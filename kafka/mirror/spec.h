@@ -10,6 +10,8 @@
 #include <vector>
 
 #include "base/error.h"
+#include "kafka/mirror/regexes.h"
+#include "kafka/name_patterns.h"
 
 namespace penstock::mirror {
 
@@ -18,15 +20,22 @@ inline constexpr std::size_t kMirrorTopicsMax = 10'000;
 
 // In a pattern, "*" matches any text and every other character matches itself.
 using Patterns = std::vector<std::string>;
-bool matches_any(const Patterns& patterns, std::string_view name);
+using kafka::matches_any;
 
 struct Selection {
   Patterns include{"*"};
   Patterns exclude{};
+  Regexes include_regex{};
+  Regexes exclude_regex{};
 
-  bool contains(std::string_view name) const {
-    return matches_any(include, name) && !matches_any(exclude, name);
+  bool is_empty() const { return include.empty() && include_regex.is_empty(); }
+  bool includes(std::string_view name) const {
+    return matches_any(include, name) || include_regex.matches_any(name);
   }
+  bool excludes(std::string_view name) const {
+    return matches_any(exclude, name) || exclude_regex.matches_any(name);
+  }
+  bool contains(std::string_view name) const { return includes(name) && !excludes(name); }
   friend bool operator==(const Selection&, const Selection&) = default;
 };
 
@@ -51,9 +60,15 @@ struct Spec {
   bool paused = false;
   Patterns accept_data_loss{};  // These topics continue when the source has removed unread records.
   std::vector<PromotionRule> promote{};
+  std::vector<std::string>
+      accept_missing{};  // A planned cutover does not wait for these items of the account.
+  // If this is set, the brokers only write the account that a mirror of this name would have. The spec is
+  // then also paused, so that a release without dry runs does nothing.
+  std::string dry_run_of{};
 
-  // Topics whose names start with two underscores belong to one cluster, and are never selected.
-  bool selects(std::string_view topic) const { return !topic.starts_with("__") && topics.contains(topic); }
+  // A topic whose name starts with two underscores needs a pattern that does too. System topics are never
+  // selected.
+  bool selects(std::string_view topic) const;
   bool promotes(std::string_view topic, std::string_view mode) const;
   friend bool operator==(const Spec&, const Spec&) = default;
 };

@@ -57,6 +57,8 @@ void list_fields(MirrorState& state, auto field) {
   field("syncedGroups", state.synced_groups);
   field("releasedGroups", state.released_groups);
   field("acls", state.acls);
+  field("commits", state.commits);
+  field("account", state.account);
 }
 
 void list_fields(MirrorStates& states, auto field) {
@@ -100,6 +102,13 @@ std::int64_t MirrorState::lag_ms(std::int64_t now_ms) const {
   return now_ms - oldest_ms;
 }
 
+bool MirrorState::has_promoted_all() const {
+  return !topics.empty() && std::ranges::all_of(topics, [](const auto& topic) {
+    const TopicState& state = topic.second;
+    return state.phase == kPromoted ? state.promotion.has_value() : state.is_excluded();
+  });
+}
+
 std::vector<Problem> MirrorState::all_problems() const {
   std::vector<Problem> all = problems;
   for (const auto& [name, topic] : topics) {
@@ -134,6 +143,10 @@ base::Result<MirrorStates> decode_states(base::ByteSpan batches) {
   return states;
 }
 
-nlohmann::json state_json(const MirrorState& state) { return state; }
+nlohmann::json state_json(const MirrorState& state) {
+  nlohmann::json json = state;
+  json.erase("commits");
+  return json;
+}
 
 }  // namespace penstock::mirror

@@ -16,6 +16,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "kafka/account/account.h"
 
 namespace penstock::mirror {
 
@@ -86,8 +87,12 @@ struct MirrorState {
   std::map<std::string, TopicState> topics{};
   std::optional<std::int64_t> seconds_left{};  // It is set while the lag shrinks.
   std::int64_t synced_groups = 0;
-  std::set<std::string> released_groups{};  // These have had members here, and are no longer synchronized.
+  std::set<std::string> released_groups{};  // These have run here, and are no longer synchronized.
   std::set<MirrorAcl> acls{};               // The mirror has created these, and may delete them.
+  // For each group and topic, these are hashes of the offsets that the mirror has last committed. Any other
+  // offsets are those of a consumer in this cluster.
+  std::map<std::string, std::map<std::string, std::vector<std::uint32_t>>> commits{};
+  account::Account account{};  // It is as of the last pass that has reached the source.
 
   // Returns "Failing" if there is a problem, and otherwise the phase that needs the most attention.
   std::string_view phase() const;
@@ -96,6 +101,8 @@ struct MirrorState {
   bool is_lag_unknown() const;
   // Returns the age of the oldest state of the source that a topic may not have reached.
   std::int64_t lag_ms(std::int64_t now_ms) const;
+  // Returns whether this mirror has promoted all of its topics.
+  bool has_promoted_all() const;
   // Returns the mirror's problems, and then those of its topics, with their names.
   std::vector<Problem> all_problems() const;
 };

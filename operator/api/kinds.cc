@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "operator/resources/adoption.h"
 #include "operator/resources/duration.h"
 
 namespace penstock::api {
@@ -74,7 +75,8 @@ constexpr auto kBackupFields = std::to_array<FieldEffect>({
 });
 
 Consequence backup_deletion(const Json& backup) {
-  if (kube::text_at(backup, "/spec/deletionPolicy") == "Delete" && !kube::flag_at(backup, "/spec/pinned"))
+  if (kube::text_at(backup, "/spec/deletionPolicy") == "Delete" && !kube::flag_at(backup, "/spec/pinned") &&
+      !resources::is_adopted_result(kube::object_at(backup, "/status")))
     return {kLoss, "the backup is deleted from the bucket"};
   return {kNone, "a completed backup stays in the bucket"};
 }
@@ -91,6 +93,8 @@ constexpr auto kMirrorFields = std::to_array<FieldEffect>({
     {"acceptDataLoss", kLoss, gains_item,
      "the added topics continue without the records that the source has removed, and delete their earlier "
      "records"},
+    {"acceptMissing", kLoss, gains_item,
+     "a planned cutover no longer waits for the added items, and leaves them behind"},
     {"promote/*", kLoss, gains_item,
      "the topics stop following the source, which cannot be undone; a failover leaves behind the records "
      "that were not copied"},

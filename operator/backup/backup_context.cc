@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "operator/controller/account_condition.h"
 #include "operator/controller/report.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/resources/admin_secret.h"
@@ -117,6 +118,8 @@ aio::Task<base::Result<bool>> write_job_status(BackupContext& context, kube::Kin
   Json conditions = kube::list_at(status, "/conditions");
   set_verdict(conditions, verdict, generation, kube::rfc3339(context.wall_ms));
   status["conditions"] = std::move(conditions);
+  if (kube::text_at(status, "/state") == "Completed")
+    set_account_condition(status, generation, kube::rfc3339(context.wall_ms));
   status["observedGeneration"] = generation;
   status.emplace("state", "Pending");
   const Seen before = resource;

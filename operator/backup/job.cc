@@ -65,6 +65,7 @@ void record_warnings(Json& status, const Json& job) {
 
 JobOutcome observe_job(const Json& job, Json& status, std::int64_t wall_ms) {
   record_warnings(status, job);
+  if (const Json& account = kube::list_at(job, "/account"); !account.empty()) status["account"] = account;
   const std::string state = kube::text_at(job, "/state");
   if (state == "Completed") {
     status.erase("job");

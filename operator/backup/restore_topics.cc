@@ -11,6 +11,7 @@
 #include "operator/backup/backups.h"
 #include "operator/backup/completed_restores.h"
 #include "operator/backup/job.h"
+#include "operator/controller/logger.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/resources/adoption.h"
@@ -64,6 +65,12 @@ RestoreVerdict judge_failed_attempt(BackupContext& context, const JobOutcome& jo
     return fail_restore(
         context, status, job.reason,
         job.message + ", or remove this KafkaRestore if you no longer need it. The topic is unchanged");
+  }
+  if (job.reason == "Cancelled") {
+    return fail_restore(
+        context, status, job.reason,
+        "The restore was cancelled. To resume it, delete this KafkaRestore and create it again. To "
+        "abandon it, delete this KafkaRestore and then each of its topics that is still read-only");
   }
   if (!needs_user && !is_transient_failure(job.reason))
     return fail_restore(context, status, job.reason, job.message);
@@ -150,9 +157,13 @@ aio::Task<RestoreVerdict> advance_restore(BackupContext& context, const Json& re
     if (auto finding = wait_for_requested_store(context, *broker)) co_return finding;
     const auto is_adopted = co_await adopt_earlier_result(context, restore, status);
     if (!is_adopted) {
+      // An error that varies would change the status, and each change starts another reconcile at once.
+      log.warn("Failed to check whether KafkaRestore {} has completed before: {}",
+               kube::read_meta(restore).key(), is_adopted.error().what());
       context.requeue_in(kJobPollInterval);
-      co_return waiting("ClusterNotReady", "Failed to check whether this restore has completed before: " +
-                                               is_adopted.error().what());
+      co_return waiting(
+          "ClusterNotReady",
+          "Failed to check whether this restore has completed before. The operator's log has the cause");
     }
     if (*is_adopted) co_return std::nullopt;
     if (is_backup_being_taken(context, restore))
@@ -265,8 +276,11 @@ bool needs_completion_record(const BackupContext& context, const Json& restore, 
 
 bool needs_restore_reconcile(const BackupContext& context, const Json& restore) {
   if (kube::is_being_deleted(restore)) return false;
+  // Release 0.3.0 could turn a failed restore Ready.
+  const bool is_falsely_ready =
+      kube::text_at(restore, "/status/state") == "Failed" && kube::is_condition_true(restore, "Ready");
   return resources::is_topic_restore_unfinished(restore) || needs_retention_release(restore) ||
-         needs_completion_record(context, restore, kube::object_at(restore, "/status")) ||
+         is_falsely_ready || needs_completion_record(context, restore, kube::object_at(restore, "/status")) ||
          kube::number_at(restore, "/status/observedGeneration", 0) != kube::read_meta(restore).generation;
 }
 

@@ -1,5 +1,5 @@
 penstock_module(operator/controller
-                DEPS base base/aio kafka operator/kube operator/kube/object operator/resources
+                DEPS base base/aio kafka kafka/account operator/kube operator/kube/object operator/resources
                      operator/admin operator/api
                 LIBS nlohmann_json::nlohmann_json)
 penstock_precompile(operator/controller <cmake/json_templates.h> <base/log.h> <operator/controller/deps.h>)

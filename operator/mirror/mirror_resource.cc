@@ -76,10 +76,18 @@ Json mirror_status_of(const mirror::MirrorState& state, std::int64_t time_ms) {
   for (const auto& [reason, message] : problems)
     status["problems"].push_back({{"reason", reason}, {"message", message}});
   if (!state.warnings.empty()) status["warnings"] = state.warnings;
+  if (!state.account.is_empty()) status["account"] = state.account;
   return status;
 }
 
 Verdict judge_mirror(const mirror::Spec& spec, const mirror::MirrorState& state) {
+  const auto has_regex = [](const mirror::Selection& selection) {
+    return !selection.include_regex.is_empty() || !selection.exclude_regex.is_empty();
+  };
+  if ((has_regex(spec.topics) || has_regex(spec.groups)) && state.last_contact_ms > 0 &&
+      state.account.is_empty() && !spec.paused)
+    return {"False", false, "BrokerTooOld",
+            "The brokers have not reported that they support regular expressions. Upgrade them"};
   if (const std::vector<mirror::Problem> problems = state.all_problems(); !problems.empty()) {
     const mirror::Problem& first = problems.front();
     const bool may_pass = first.reason == "SourceUnreachable" || first.reason == "NoTopics" ||
@@ -91,6 +99,12 @@ Verdict judge_mirror(const mirror::Spec& spec, const mirror::MirrorState& state)
       !pattern.empty() && phase != mirror::kPromoted)
     return {"False", true, "NothingToPromote",
             "spec.promote: no mirrored topic matches '" + pattern + "'. Correct or remove it"};
+  if (const std::vector<account::Entry> gaps = state.account.gaps();
+      !gaps.empty() && gaps.front().state == account::State::kMissing && !state.has_promoted_all() &&
+      (phase == mirror::kMirroring || phase == mirror::kPromoted))
+    return {"False", true, "Incomplete",
+            fmt::format("{} To continue without it, add \"{}\" to spec.acceptMissing", gaps.front().message,
+                        gaps.front().item)};
   if (phase == mirror::kMirroring) {
     const auto others =
         std::ranges::count_if(state.topics, [](const auto& topic) { return !topic.second.is_following(); });

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "kafka/mirror_configs.h"
+#include "operator/controller/account_condition.h"
 #include "operator/controller/dependent.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/mirror/mirror_resource.h"
@@ -131,6 +132,7 @@ class MirrorPass {
     Json conditions = kube::list_at(status_, "/conditions");
     set_verdict(conditions, verdict, generation, kube::rfc3339(wall_ms_));
     status_["conditions"] = std::move(conditions);
+    set_account_condition(status_, generation, kube::rfc3339(wall_ms_));
     status_["observedGeneration"] = generation;
     const Seen before = resource_;
     CO_TRY_ASSIGN(const bool is_written,

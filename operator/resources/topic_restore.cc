@@ -2,11 +2,11 @@
 
 #include <cctype>
 
-#include <absl/time/time.h>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include "base/text.h"
+#include "operator/resources/date_time.h"
 #include "operator/resources/validation.h"
 
 namespace penstock::resources {
@@ -81,12 +81,10 @@ base::Result<Json> topic_restore_request(Json restore) {
   for (const Json& group : kube::list_at(spec, "/groups"))
     selection.groups.push_back(group.get<std::string>());
   if (spec.contains("until")) {
-    absl::Time until;
-    if (!absl::ParseTime(absl::RFC3339_full, kube::text_at(spec, "/until"), &until, nullptr) ||
-        until < absl::UnixEpoch() || until == absl::InfiniteFuture())
+    selection.until_ms = parse_date_time_ms(kube::text_at(spec, "/until")).value_or(-1);
+    if (*selection.until_ms < 0)
       return base::fail(base::Errc::kInvalidArgument,
-                        "spec.until: expected a time such as 2027-01-02T09:41:00Z");
-    selection.until_ms = absl::ToUnixMillis(until);
+                        "spec.until: expected an existing time such as 2027-01-02T09:41:00Z");
   }
   Json request = {{"action", "RestoreTopics"}, {"backup", spec["backup"]}};
   add_topic_selection(selection, request);

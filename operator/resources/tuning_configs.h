@@ -8,6 +8,8 @@ namespace penstock::resources {
 
 // clang-format off
 inline constexpr auto kTuningConfigs = std::to_array<std::string_view>({
+    "penstock.backup.position.topics",
+    "penstock.backup.schema.topics",
     "penstock.disk.reserve.bytes",
     "penstock.failover.client.refresh.enable",
     "penstock.failover.disk.timeout.ms",

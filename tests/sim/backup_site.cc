@@ -15,18 +15,7 @@ namespace {
 constexpr int kJobAttemptsMax = 12;
 
 ClusterOptions site_options(const std::string& prefix, base::Properties properties) {
-  properties.insert({{"remote.log.storage.system.enable", "true"},
-                     {"penstock.object.store.directory", "/bucket"},
-                     {"penstock.object.store.prefix", prefix},
-                     {"remote.log.manager.task.interval.ms", "500"},
-                     {"rlmm.config.remote.log.metadata.topic.num.partitions", "1"},
-                     {"offsets.topic.num.partitions", "1"},
-                     {"transaction.state.log.num.partitions", "1"},
-                     {"log.retention.check.interval.ms", "1000"},
-                     {"log.cleaner.backoff.ms", "300"},
-                     {"log.cleaner.dedupe.buffer.size", "1048576"},
-                     {"log.segment.delete.delay.ms", "100"},
-                     {"replica.lag.time.max.ms", "3000"}});
+  properties.merge(BackupSite::properties_for(prefix));
   // The cluster's own checks look at no partition, because the scenario compares whole topics.
   return {.nodes = BackupSite::kNodes,
           .partitions = 0,
@@ -56,6 +45,21 @@ aio::Task<> read_until_done(Client& client, std::string topic, int partition,
 }
 
 }  // namespace
+
+base::Properties BackupSite::properties_for(const std::string& prefix) {
+  return {{"remote.log.storage.system.enable", "true"},
+          {"penstock.object.store.directory", "/bucket"},
+          {"penstock.object.store.prefix", prefix},
+          {"remote.log.manager.task.interval.ms", "500"},
+          {"rlmm.config.remote.log.metadata.topic.num.partitions", "1"},
+          {"offsets.topic.num.partitions", "1"},
+          {"transaction.state.log.num.partitions", "1"},
+          {"log.retention.check.interval.ms", "1000"},
+          {"log.cleaner.backoff.ms", "300"},
+          {"log.cleaner.dedupe.buffer.size", "1048576"},
+          {"log.segment.delete.delay.ms", "100"},
+          {"replica.lag.time.max.ms", "3000"}};
+}
 
 BackupSite::BackupSite(std::uint64_t seed, const std::string& prefix, base::Properties defaults,
                        std::int64_t ahead_ms)
@@ -108,8 +112,8 @@ void BackupSite::inject_fault() {
   settle();
 }
 
-nlohmann::json BackupSite::call(int node, const Run* process, const char* method, const std::string& body) {
-  Run* const current = cluster.host(node).run();
+nlohmann::json BackupSite::call(Host& host, const Run* process, const char* method, const std::string& body) {
+  Run* const current = host.run();
   if (current != process || current == nullptr) return nullptr;
   const auto reply = std::make_shared<std::optional<net::HttpReply>>();
   net::HttpRequest request;
@@ -122,23 +126,30 @@ nlohmann::json BackupSite::call(int node, const Run* process, const char* method
   return *reply && (*reply)->status < 300 ? nlohmann::json::parse((*reply)->body) : nullptr;
 }
 
+nlohmann::json BackupSite::run_job_on(Host& host, const nlohmann::json& request,
+                                      const std::function<void()>& meanwhile) {
+  const Run* process = host.run();
+  nlohmann::json job = {{"state", "Lost"}};
+  if (call(host, process, "POST", request.dump()).is_null()) return job;
+  if (meanwhile) meanwhile();
+  const base::MonoTime deadline = cluster.scheduler.now() + 10 * kPatience;
+  do {
+    cluster.run_for(base::milliseconds(100));
+    const nlohmann::json listed = call(host, process, "GET", "");
+    job = listed.is_null() ? nlohmann::json{{"state", "Lost"}} : listed["jobs"].back();
+  } while (job["state"] == "Running" && cluster.scheduler.now() < deadline && !cluster.has_failed());
+  return job;
+}
+
 nlohmann::json BackupSite::run_job(const nlohmann::json& request, int faults) {
   nlohmann::json job = {{"state", "Lost"}};
   for (int attempt = 0; attempt < kJobAttemptsMax && !cluster.has_failed(); ++attempt) {
     settle();
-    const int node = some_node(cluster);
-    const Run* process = cluster.host(node).run();
-    if (call(node, process, "POST", request.dump()).is_null()) continue;
-    if (faults-- > 0) {
+    job = run_job_on(cluster.host(some_node(cluster)), request, [&] {
+      if (faults-- <= 0) return;
       cluster.run_for(cluster.some_time(base::milliseconds(1500)));
       inject_fault();
-    }
-    const base::MonoTime deadline = cluster.scheduler.now() + 10 * kPatience;
-    do {
-      cluster.run_for(base::milliseconds(100));
-      const nlohmann::json listed = call(node, process, "GET", "");
-      job = listed.is_null() ? nlohmann::json{{"state", "Lost"}} : listed["jobs"].back();
-    } while (job["state"] == "Running" && cluster.scheduler.now() < deadline && !cluster.has_failed());
+    });
     const std::string reason = job.value("reason", "");
     const bool may_pass = reason == "ClusterUnavailable" || reason == "StoreError" || reason == "Conflict";
     if (job["state"] != "Lost" && (!may_pass || request["action"] == "Delete")) break;
@@ -148,10 +159,11 @@ nlohmann::json BackupSite::run_job(const nlohmann::json& request, int faults) {
   return job;
 }
 
-void BackupSite::complete_job(const nlohmann::json& request, int faults) {
-  const nlohmann::json job = run_job(request, faults);
+nlohmann::json BackupSite::complete_job(const nlohmann::json& request, int faults) {
+  nlohmann::json job = run_job(request, faults);
   if (job["state"] != "Completed" && !cluster.has_failed())
     cluster.history.violation(fmt::format("the job {} did not complete: {}", request.dump(), job.dump()));
+  return job;
 }
 
 TopicContents BackupSite::read_topic(const std::string& topic) {

@@ -28,6 +28,10 @@ class BackupSite {
  public:
   static constexpr int kNodes = 3;
 
+  // Returns the configs of a broker with tiered storage and backups under this prefix, and with short
+  // intervals.
+  static base::Properties properties_for(const std::string& prefix);
+
   BackupSite(std::uint64_t seed, const std::string& prefix, base::Properties defaults, std::int64_t ahead_ms);
 
   void expect(const std::function<bool()>& condition, const std::string& otherwise);
@@ -40,7 +44,10 @@ class BackupSite {
   // Repeats the job through up to `faults` faults, and returns it once it has completed or failed for good.
   nlohmann::json run_job(const nlohmann::json& request, int faults);
   // Does the same, and reports a violation unless the job completes.
-  void complete_job(const nlohmann::json& request, int faults);
+  nlohmann::json complete_job(const nlohmann::json& request, int faults);
+  // Runs the job once on a node of any cluster on this network, and calls `meanwhile` after it has started.
+  nlohmann::json run_job_on(Host& host, const nlohmann::json& request,
+                            const std::function<void()>& meanwhile = {});
 
   TopicContents read_topic(const std::string& topic);
   // Returns whether every replica has deleted its copies of the topic's records.
@@ -52,7 +59,7 @@ class BackupSite {
 
  private:
   // Returns null if the broker has restarted or has rejected the request.
-  nlohmann::json call(int node, const Run* process, const char* method, const std::string& body);
+  nlohmann::json call(Host& host, const Run* process, const char* method, const std::string& body);
   void inject_fault();
 
   const std::int64_t ahead_ms_;

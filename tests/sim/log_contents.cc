@@ -21,6 +21,10 @@ namespace {
 using EntryKind = LogContents::Entry::Kind;
 constexpr int kEmptyFetchesMax = 50;
 
+std::int64_t number_in(const std::optional<base::ByteSpan>& bytes) {
+  return bytes && bytes->size() == kValueBytes ? base::load_be<std::int64_t>(bytes->data()) : -1;
+}
+
 // Returns the offset that follows the batches.
 std::int64_t add_entries(base::ByteSpan batches, std::int64_t position, LogContents& log) {
   kafka::Decompressor decompressor;
@@ -37,7 +41,8 @@ std::int64_t add_entries(base::ByteSpan batches, std::int64_t position, LogConte
                                                                           : EntryKind::kAbort;
       log.entries.push_back({record.offset.value(), record.timestamp, batch.producer_id().value(), kind,
                              (record.key ? 31 * hash(base::as_text(*record.key)) : 0) +
-                                 (record.value ? hash(base::as_text(*record.value)) : 0)});
+                                 (record.value ? hash(base::as_text(*record.value)) : 0),
+                             number_in(record.key), number_in(record.value)});
     }
     position = std::max(position, batch.next_offset().value());
   }
@@ -48,8 +53,12 @@ std::int64_t add_entries(base::ByteSpan batches, std::int64_t position, LogConte
 
 LogContents LogContents::until(std::int64_t time_ms) const {
   LogContents cut = *this;
-  const auto later =
-      std::ranges::find_if(cut.entries, [&](const Entry& entry) { return entry.timestamp > time_ms; });
+  const auto marker = std::ranges::find_if(cut.entries | std::views::reverse, [&](const Entry& entry) {
+    return (entry.kind == EntryKind::kCommit || entry.kind == EntryKind::kAbort) &&
+           entry.timestamp <= time_ms;
+  });
+  const auto later = std::find_if(marker.base(), cut.entries.end(),
+                                  [&](const Entry& entry) { return entry.timestamp > time_ms; });
   if (later != cut.entries.end()) cut.end = later->offset;
   cut.entries.erase(later, cut.entries.end());
   return cut;
@@ -62,7 +71,11 @@ std::vector<LogContents::Entry> LogContents::committed() const {
     if (entry.kind == EntryKind::kCommit || entry.kind == EntryKind::kAbort) {
       is_committed[entry.producer] = entry.kind == EntryKind::kCommit;
     } else if (entry.kind == EntryKind::kPlain || is_committed[entry.producer]) {
-      visible.push_back({.offset = entry.offset, .timestamp = entry.timestamp, .hash = entry.hash});
+      visible.push_back({.offset = entry.offset,
+                         .timestamp = entry.timestamp,
+                         .hash = entry.hash,
+                         .key = entry.key,
+                         .value = entry.value});
     }
   }
   std::ranges::reverse(visible);
@@ -84,7 +97,7 @@ std::string LogContents::difference(const LogContents& restored) const {
                      theirs != found.end() ? theirs->offset : ours->offset);
 }
 
-aio::Task<std::optional<LogContents>> read_log_contents(Client& client, std::string topic, int partition) {
+aio::Task<std::optional<LogContents>> read_log_offsets(Client& client, std::string topic, int partition) {
   co_await client.refresh(topic);
   const int leader = client.leader_of(partition);
   if (leader <= 0 || client.topic() != topic) co_return std::nullopt;
@@ -100,6 +113,14 @@ aio::Task<std::optional<LogContents>> read_log_contents(Client& client, std::str
     *offset = listed->topics.front().partitions.front().offset;
   }
   log.last_stable = log.end;
+  co_return log;
+}
+
+aio::Task<std::optional<LogContents>> read_log_contents(Client& client, std::string topic, int partition) {
+  std::optional<LogContents> offsets = co_await read_log_offsets(client, topic, partition);
+  if (!offsets) co_return std::nullopt;
+  LogContents log = std::move(*offsets);
+  const int leader = client.leader_of(partition);
   kafka::FetchRequest fetch;
   fetch.max_wait_ms = 200;
   fetch.min_bytes = 1;

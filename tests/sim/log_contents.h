@@ -20,6 +20,9 @@ struct LogContents {
     std::int64_t producer = -1;
     Kind kind = Kind::kPlain;
     std::size_t hash = 0;  // This covers the key and the value.
+    // These are -1 unless the key or the value is a number of 8 bytes.
+    std::int64_t key = -1;
+    std::int64_t value = -1;
 
     friend bool operator==(const Entry&, const Entry&) = default;
   };
@@ -29,7 +32,8 @@ struct LogContents {
   std::int64_t last_stable = 0;
   std::vector<Entry> entries;
 
-  // Returns the log as it ends before its first entry with a later timestamp.
+  // Returns the log as of the time. It keeps everything up to its last marker of that time, and then ends
+  // before its first entry with a later timestamp.
   LogContents until(std::int64_t time_ms) const;
   // Returns the records outside of transactions and in committed ones, without their producers.
   std::vector<Entry> committed() const;
@@ -39,7 +43,8 @@ struct LogContents {
   friend bool operator==(const LogContents&, const LogContents&) = default;
 };
 
-// Makes one attempt.
+// Each makes one attempt. The first one returns only the start and the end.
+aio::Task<std::optional<LogContents>> read_log_offsets(Client& client, std::string topic, int partition);
 aio::Task<std::optional<LogContents>> read_log_contents(Client& client, std::string topic, int partition);
 
 }  // namespace penstock::sim

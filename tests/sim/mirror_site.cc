@@ -19,8 +19,8 @@ base::Uuid mirror_directory(int id) {
   return {.most_significant = 0x52, .least_significant = static_cast<std::uint64_t>(id)};
 }
 
-std::unique_ptr<Host> make_mirror_host(SimNetwork& network, int id) {
-  const base::Properties properties{
+std::unique_ptr<Host> make_mirror_host(SimNetwork& network, int id, MirrorSite::Features features) {
+  base::Properties properties{
       {"node.id", std::to_string(id)},
       {"process.roles", "broker,controller"},
       {"listeners", "PLAINTEXT://:9092,CONTROLLER://:9093"},
@@ -41,6 +41,10 @@ std::unique_ptr<Host> make_mirror_host(SimNetwork& network, int id) {
       {"log.cleaner.enable", "false"},
       {"log.retention.ms", "1"},
       {"log.retention.check.interval.ms", "1000"}};
+  if (features == MirrorSite::Features::kAll) {
+    for (const auto& [name, value] : BackupSite::properties_for("standby")) properties[name] = value;
+    properties["log.cleaner.enable"] = "true";
+  }
   server::FormatPlan plan;
   plan.cluster_id = "6L6g3nShT-eMCtK--X86sw";
   plan.node = kafka::NodeId(id);
@@ -85,10 +89,10 @@ aio::Task<> read_state_until_done(Client& client, std::int64_t offset,
 
 }  // namespace
 
-MirrorSite::MirrorSite(BackupSite& source)
+MirrorSite::MirrorSite(BackupSite& source, Features features)
     : client(source.cluster.network, "standby-client", kNodes, kFirstNode), source_(source) {
   for (int id = kFirstNode; id < kFirstNode + kNodes; ++id)
-    hosts_.push_back(make_mirror_host(source.cluster.network, id));
+    hosts_.push_back(make_mirror_host(source.cluster.network, id, features));
   settle();
 }
 
@@ -129,10 +133,11 @@ void MirrorSite::kill_some() {
   }
 }
 
-void MirrorSite::cut_from_source() {
+void MirrorSite::cut_from_source(const Host* only) {
   ++faults_injected;
   for (auto& ours : hosts_) {
     for (auto& theirs : source_.cluster.hosts) {
+      if (only != nullptr && only != theirs.get()) continue;
       source_.cluster.network.cut(ours->name(), theirs->name());
       source_.cluster.network.cut(theirs->name(), ours->name());
     }

@@ -20,13 +20,18 @@ class MirrorSite {
   static constexpr int kFirstNode = 4;
   static constexpr int kNodes = 3;
 
-  explicit MirrorSite(BackupSite& source);
+  // With kAll, the standby also has compaction, tiered storage and backups.
+  enum class Features : std::uint8_t { kOnlyMirrors, kAll };
+
+  explicit MirrorSite(BackupSite& source, Features features = Features::kOnlyMirrors);
 
   // Restarts what is down, and waits until all replicas are in sync.
   void settle();
   // Kills the coordinator, another node or all of them.
   void kill_some();
-  void cut_from_source();
+  // Cuts the links to one broker of the source, or to all of them.
+  void cut_from_source(const Host* only = nullptr);
+  Host& some_host() { return *hosts_.at(static_cast<std::size_t>(client.any_broker() - kFirstNode)); }
   void apply(const mirror::Spec& spec);
 
   // Returns null while no node runs.

@@ -25,13 +25,17 @@ aio::Task<bool> produce_once(Client& client, std::string topic, std::size_t valu
                    base::as_bytes(key),
                    random.below(5) == 0 ? std::nullopt : std::optional(base::as_bytes(value)));
   }
+  co_return co_await produce_batch(client, std::move(topic), builder.build().value());
+}
+
+aio::Task<bool> produce_batch(Client& client, std::string topic, base::Bytes batch) {
   kafka::ProduceRequest request;
   request.acks = -1;
   request.timeout_ms = 1000;
   auto& data = request.topic_data.emplace_back();
   data.name = topic;
   data.topic_id = client.topic_id();
-  data.partition_data.push_back({.index = 0, .records = kafka::RecordsRef::shared(builder.build().value())});
+  data.partition_data.push_back({.index = 0, .records = kafka::RecordsRef::shared(std::move(batch))});
   if (client.leader_of(0) <= 0 || client.topic() != topic) co_return false;
   const auto response = co_await client.call(client.leader_of(0), std::move(request));
   co_return response && response->responses.at(0).partition_responses.at(0).error_code == 0;

@@ -241,7 +241,19 @@ class BackupStory {
     if (job["state"] != "Completed" || has_failed())
       return void(++seen_["topics that a producer filled first"]);
     if (has_intruder) drop_intruder(wanted.partitions.front().end, restored.partitions.front());
+    if (job.value("account", nlohmann::json()).dump().contains("come from the backup")) {
+      ++seen_["compacted topics with the values of an earlier backup"];
+      drop_compacted(wanted.partitions.front(), restored.partitions.front());
+    }
     compare("copy", wanted, restored, true);
+  }
+
+  // An earlier backup brings back records that compaction has removed from the source.
+  static void drop_compacted(const LogContents& source, LogContents& log) {
+    std::erase_if(log.entries, [&](const LogContents::Entry& entry) {
+      return entry.offset < source.end &&
+             !std::ranges::binary_search(source.entries, entry.offset, {}, &LogContents::Entry::offset);
+    });
   }
 
   // Its records may only follow the restored ones and their abort markers.

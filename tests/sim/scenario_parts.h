@@ -28,6 +28,7 @@ aio::Task<> change_retention(Client& client, std::int64_t ms);
 
 // Those that have a file of their own.
 Outcome run_age(std::uint64_t seed);
+Outcome run_backup_outcomes(std::uint64_t seed);
 Outcome run_backups(std::uint64_t seed);
 Outcome run_isr(std::uint64_t seed);
 Outcome run_deaths(std::uint64_t seed);
@@ -39,6 +40,7 @@ Outcome run_growth(std::uint64_t seed);
 Outcome run_load(std::uint64_t seed);
 Outcome run_membership(std::uint64_t seed);
 Outcome run_mirror(std::uint64_t seed);
+Outcome run_mirror_outcomes(std::uint64_t seed);
 Outcome run_outages(std::uint64_t seed);
 Outcome run_refetch(std::uint64_t seed);
 Outcome run_rot(std::uint64_t seed);

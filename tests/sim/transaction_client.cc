@@ -162,7 +162,8 @@ kafka::RecordsRef TransactionClient::make_batch(int partition, const std::vector
     std::uint8_t bytes[kValueBytes];
     base::store_be(bytes, value);
     // Each has a key of its own, so that compaction keeps it.
-    builder.append(client_.reactor().wall_ms(), base::ByteSpan(bytes), base::ByteSpan(bytes));
+    builder.append(client_.reactor().wall_ms() + clock_ahead_ms_, base::ByteSpan(bytes),
+                   base::ByteSpan(bytes));
   }
   sequence += static_cast<std::int32_t>(values.size());
   return kafka::RecordsRef::shared(*builder.build());

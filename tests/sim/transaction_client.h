@@ -62,6 +62,9 @@ class TransactionClient {
   // Whether another transaction may follow without begin().
   bool may_go_on() const { return may_go_on_; }
 
+  // Sets how far the timestamps of later records are ahead of the true time.
+  void set_clock_ahead_ms(std::int64_t ahead_ms) { clock_ahead_ms_ = ahead_ms; }
+
   // A request to commit that this process leaves behind, and its way to the coordinator.
   kafka::EndTxnRequest last_words() const { return end_request(true); }
   aio::Task<> deliver(kafka::EndTxnRequest late);
@@ -89,6 +92,7 @@ class TransactionClient {
   std::int64_t producer_id_ = -1;
   std::int16_t producer_epoch_ = -1;
   std::map<int, std::int32_t> sequences_;  // By partition.
+  std::int64_t clock_ahead_ms_ = 0;
   bool may_go_on_ = false;
   bool is_doubtful_ = false;  // Something in this transaction was not answered, or not written.
 };

@@ -1,5 +1,6 @@
 """Faults of the object store, of backups and of restores."""
 import shutil
+import time
 import urllib.request
 
 from fake_s3 import FakeS3
@@ -63,3 +64,17 @@ class ObjectStorage(Ward):
         report = self.doctor()
         self.assertIn("nightly", self.expect("RestoreFailed", "cluster", report=report)["evidence"][0])
         self.assertEqual(len(report["findings"]), 1, report)
+
+    def test_restore_of_a_topic_stops_and_another_lacks_records(self):
+        self.start_with_store()
+        self.create("orders", "1")
+        self.write("orders", 0, records(1, 10_000, timestamp=int(time.time() * 1000)))
+        command = [BIN / "penstock", "backup"]
+        target = ["--admin-url", f"http://127.0.0.1:{self.node.admin_port}"]
+        run([*command, "create", "nightly", *target])
+        run([*command, "restore", "nightly", "--topic", "orders:later", "--until", "2100-01-01T00:00:00Z", *target])
+        self.expect("RestoreIncomplete", "backup nightly")
+        max((path for path in self.bucket.rglob("*") if path.is_file()), key=lambda path: path.stat().st_size).unlink()
+        self.fail_backup("restore", "nightly", "--topic", "orders:copy")
+        finding = self.expect("TopicRestoreUnfinished", "topic copy")
+        self.assertIn("BackupCorrupt", self.mend(finding, change=("http://BROKER:9644", target[1])))

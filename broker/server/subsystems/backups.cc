@@ -1,6 +1,7 @@
 #include "broker/server/subsystems/backups.h"
 
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -11,6 +12,8 @@
 #include "broker/server/env/json_text.h"
 #include "broker/server/env/logger.h"
 #include "broker/tiering/counters.h"
+#include "kafka/restore_configs.h"
+#include "kafka/topic_lifecycle.h"
 
 namespace penstock::server {
 
@@ -19,6 +22,13 @@ namespace {
 base::Gauge restore_pending(
     "penstock_restore_pending",
     "1 while this broker rejects producers and consumers until a restore has completed.");
+
+const base::Family restore_unfinished(base::Family::kGauge, "penstock_restore_unfinished", "topic,backup",
+                                      "1 for each of up to 100 topics whose restore has not completed. The "
+                                      "leader of its first partition reports it.");
+const base::Family restore_gaps(
+    base::Family::kGauge, "penstock_restore_gap", "backup,item,state",
+    "1 for each item that is Missing or Unknown in the account of this broker's last restore, for a day.");
 
 base::Result<std::optional<std::string>> prefix_in_query(std::string_view query) {
   constexpr std::string_view kParameter = "prefix=";
@@ -55,7 +65,8 @@ base::Result<> BackupSubsystem::open() {
       .cluster_id = node().services.cluster_id,
       .is_restore_required = config_.is_restore_required(),
       .count_store_errors = [this] { return tiering_check_ ? 0 : remote::store_error_count(); },
-      .is_compaction_paused = [this, &lane] { return guards_.is_compaction_held(lane.now()); }});
+      .is_compaction_paused = [this, &lane] { return guards_.is_compaction_held(lane.now()); },
+      .cut_order = {base::split_list(config_.position_topics()), base::split_list(config_.schema_topics())}});
   describer_ = std::make_unique<BackupDescriber>(objects_.open_store(factory.without_prefix(), lane),
                                                  factory.prefix());
   return {};
@@ -98,6 +109,28 @@ void BackupSubsystem::after_image(const metadata::MetadataImage& image) {
   guards_.hold_compaction(backup::live_hold(image, backup::kCompactionHold), now,
                           backup::kCompactionHoldLease);
   guards_.hold_commits(backup::live_hold(image, backup::kCommitHold), now, backup::kCommitHoldLease);
+}
+
+void BackupSubsystem::write_metrics(base::Exposition& out) const {
+  constexpr int kUnfinishedMax = 100;
+  constexpr std::int64_t kGapsShownMs = 86'400'000;
+  if (!service_) return;
+  const metadata::ImagePtr image = node().metadata->images().current();
+  int count = 0;
+  for (const std::string& name : image->configured_names(metadata::ResourceType::kTopic)) {
+    const std::string owner = backup::topic_config(*image, name, kafka::kReadOnlyConfig);
+    if (!owner.starts_with(kafka::lifecycle::kRestoreOwnerPrefix)) continue;
+    const peers::TopicPtr topic = image->topic(name);
+    if (!topic || peers::leader_of(*topic, 0) != node().id() || ++count > kUnfinishedMax) continue;
+    out.add_count(restore_unfinished, 1, {name, base::split(owner, '/')[1]});
+  }
+  const auto restore = service_->last_restore();
+  if (node().control().wall_ms() - restore.end_ms > kGapsShownMs) return;
+  std::set<std::string> listed;
+  for (const account::Entry& gap : restore.gaps) {
+    if (listed.insert(gap.item).second)
+      out.add_count(restore_gaps, 1, {restore.backup, gap.item, account::state_name(gap.state)});
+  }
 }
 
 void BackupSubsystem::add_routes(AdminRoutes& routes) {

@@ -22,6 +22,7 @@ class BackupSubsystem final : public Subsystem {
   void add_routes(AdminRoutes& routes) override;
   void before_image(const metadata::MetadataImage& image) override;
   void after_image(const metadata::MetadataImage& image) override;
+  void write_metrics(base::Exposition& out) const override;
   void start();
   aio::Task<> stop();
 

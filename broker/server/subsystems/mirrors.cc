@@ -1,5 +1,6 @@
 #include "broker/server/subsystems/mirrors.h"
 
+#include <set>
 #include <vector>
 
 #include "broker/mirror/mirror_service.h"
@@ -19,6 +20,9 @@ const base::Family mirror_problems(
     "Problems of a mirror and its topics, which `penstock mirror status` lists.");
 const base::Family mirror_paused(base::Family::kGauge, "penstock_mirror_paused", "mirror",
                                  "1 while a mirror is paused.");
+const base::Family mirror_gaps(
+    base::Family::kGauge, "penstock_mirror_gap", "mirror,item,state",
+    "1 for each item that is Missing or Unknown in a mirror's account. A planned cutover waits for these.");
 
 }  // namespace
 
@@ -65,6 +69,13 @@ void MirrorSubsystem::write_metrics(base::Exposition& out) const {
     out.add(mirror_lag_seconds, static_cast<double>(mirror.lag_ms) / 1000, {mirror.name});
   for (const auto& mirror : mirrors) out.add_count(mirror_problems, mirror.problems, {mirror.name});
   for (const auto& mirror : mirrors) out.add_count(mirror_paused, mirror.is_paused ? 1 : 0, {mirror.name});
+  for (const auto& mirror : mirrors) {
+    std::set<std::string> listed;
+    for (const account::Entry& gap : mirror.gaps) {
+      if (listed.insert(gap.item).second)
+        out.add_count(mirror_gaps, 1, {mirror.name, gap.item, account::state_name(gap.state)});
+    }
+  }
 }
 
 }  // namespace penstock::server

@@ -1,5 +1,6 @@
 // How the cluster is, in one sentence; then what is wrong, what flows, and who is behind.
 import {Balancing} from './balancing.js';
+import {accountsCard} from './accounts.js';
 import {h, href, patch} from './dom.js';
 import {byteRate, compact, count, duration, number, rate} from './format.js';
 import {mirrorsCard} from './mirrors.js';
@@ -84,7 +85,7 @@ export default function overview(life) {
     grid.hidden = !pulse.samples;
     lately.hidden = !pulse.events;
     patch(notes, pulse.note && h('p.notice', pulse.note));
-    patch(storage, storageCard(pulse.objectStorage), mirrorsCard(pulse.mirrors));
+    patch(storage, storageCard(pulse.objectStorage), mirrorsCard(pulse.mirrors), accountsCard(pulse.accountGaps));
     if (pulse.samples) plots.forEach(([plot, ...lines]) => plot.set(pulse.samples.atMs, ...lines.map((line) => pulse.samples[line])));
     patch(latest, pulse.events?.length ? events(pulse.events.slice(0, SHOWN_MAX)) : empty('No events yet.'));
   });

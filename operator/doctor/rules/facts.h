@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "kafka/groups/group.h"
+#include "operator/doctor/rules/account_metrics.h"
 #include "operator/doctor/rules/balancing_status.h"
 #include "operator/doctor/rules/finding.h"
 #include "operator/doctor/rules/mirror_metrics.h"
@@ -75,6 +76,7 @@ struct Gauges {
   std::map<std::int32_t, std::string> demotions{};  // The active controller lists the cause for each broker.
   ObjectStorageMetrics object_storage{};
   MirrorsMetrics mirrors{};
+  AccountMetrics accounts{};
 };
 
 struct DiskFacts {

@@ -89,6 +89,7 @@ void check_transactions(Case& found);
 void check_hot_partitions(Case& found);
 void check_groups(Case& found);
 void check_mirrors(Case& found);
+void check_accounts(Case& found);
 void check_balance(Case& found);
 void check_rebalance(Case& found);
 void check_replica_spread(Case& found);

@@ -74,6 +74,7 @@ Gauges read_gauges(std::string_view text, std::int64_t asked_ms, std::int64_t an
   for_each_sample(text, [&](const Sample& sample) {
     gauges.object_storage.read(sample);
     read_mirror_sample(sample, gauges.mirrors);
+    gauges.accounts.read(sample);
     if (!sample.labels.empty()) return take_labelled(sample, gauges);
     for (const auto& [name, member] : kCounts)
       if (sample.name == name) gauges.*member = sample.count();

@@ -3,6 +3,7 @@ import json
 import pathlib
 import sys
 import tempfile
+import time
 import unittest
 import urllib.error
 import urllib.request
@@ -21,6 +22,9 @@ REPLICATED = ("offsets.topic.replication.factor", "transaction.state.log.replica
               "share.coordinator.state.topic.replication.factor", "rlmm.config.remote.log.metadata.topic.replication.factor")
 OVERRIDES = {"penstock.reactors": "2", "transaction.state.log.num.partitions": "3", "offsets.topic.num.partitions": "3",
              "share.coordinator.state.topic.num.partitions": "1", "log.cleaner.backoff.ms": "20"}
+TIERING = {"remote.log.storage.system.enable": "true", "remote.log.manager.task.interval.ms": "50",
+           "rlmm.config.remote.log.metadata.topic.num.partitions": "1", "log.segment.delete.delay.ms": "0"}
+RESTORE_CLIENT = "broker-1-penstock-backup-restore"
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
@@ -153,6 +157,18 @@ class BackupTest(unittest.TestCase):
         # A failure would print megabytes otherwise.
         self.assertEqual(len(first), len(second))
         self.assertEqual(next((pair for pair in zip(first, second, strict=True) if pair[0] != pair[1]), None), None)
+
+
+def gaps(job):
+    """Returns the items of the account that are missing or unknown."""
+    return {entry["item"] for entry in job["account"] if entry["state"] in ("Missing", "Unknown")}
+
+
+def moment():
+    """Returns a time that is after everything so far, and before everything that follows."""
+    first = time.time_ns() // 1_000_000
+    wait_until(lambda: time.time_ns() // 1_000_000 > first + 1, WAIT_SECONDS, "the clock has advanced")
+    return first + 1
 
 
 def numbered(count, size=10, first=0):

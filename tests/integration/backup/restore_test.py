@@ -98,7 +98,7 @@ class RestoreTest(BackupTest):
         before = self.objects()
         source.job("Create", "idle")
         self.assertEqual(sorted(path.relative_to(self.bucket).parts[2] for path in self.objects() - before),
-                         ["manifests", "metadata"])
+                         ["history", "manifests", "metadata"])
         source.write("events", numbered(10, first=1000))
         self.assertLess(source.job("Create", "third")["result"]["uploadedBytes"], 1_100_000)
         self.assertGreater(source.job("Create", "full", full=True)["result"]["uploadedBytes"], 20_000_000)

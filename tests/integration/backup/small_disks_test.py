@@ -6,10 +6,7 @@ import sys
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
-from backup_cluster import BackupTest, numbered  # noqa: E402
-
-TIERING = {"remote.log.storage.system.enable": "true", "remote.log.manager.task.interval.ms": "50",
-           "rlmm.config.remote.log.metadata.topic.num.partitions": "1", "log.segment.delete.delay.ms": "0"}
+from backup_cluster import TIERING, BackupTest, numbered  # noqa: E402
 
 
 @unittest.skipUnless(os.geteuid() == 0, "only root can mount a small disk")

@@ -47,7 +47,7 @@ class AdminPortTest(BackupTest):
                       "--suspend-retention", *target)
         self.assertRegex(done.stdout, r"^Restored topic orders as copy from backup first, up to 2023-11-14T22:13:24Z\.\n(?s:.*)state\.dir")
         self.assertEqual(site.read("copy", text="%s"), list("01234"))
-        self.assertEqual(site.committed("bill,ing")["copy", 0], 3)
+        self.assertEqual(site.committed("bill,ing")["copy", 0], 0)  # Its commit is after the time.
         self.assertIn(HOLD, site.configs("copy"))
         backup(self, "restore", "first", "--topic", "orders:unrelated", "--suspend-retention", *target)
         self.assertEqual(printed_command(done), ["release-retention", "--topic", "copy", *target])

@@ -4,12 +4,10 @@ import sys
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
-from backup_cluster import WAIT_SECONDS, BackupTest, admin, ck, numbered, results  # noqa: E402
+from backup_cluster import RESTORE_CLIENT, WAIT_SECONDS, BackupTest, admin, ck, gaps, numbered, results  # noqa: E402
 from kafka_wire import batch  # noqa: E402
 from odd_client import ERRORS  # noqa: E402
 from penstock import kcat, wait_until  # noqa: E402
-
-RESTORE_CLIENT = "broker-1-penstock-backup-restore"
 
 
 def produce_error(site, topic, client="producer"):
@@ -35,11 +33,12 @@ class TopicRestoreTest(BackupTest):
         site.job("Create", "nightly")
         request = {"topics": "orders:before", "untilMs": 3500, "groups": "billing"}
         job = site.job("RestoreTopics", "nightly", **request)
-        self.assertEqual((job["partitionsDone"], job["topics"], job["warnings"]), (2, "orders:before", []))
+        self.assertEqual((job["partitionsDone"], job["topics"]), (2, "orders:before"))
+        self.assertEqual(gaps(job), {"Group/billing"})  # It had yet to consume the deleted record.
         self.assertEqual(site.read("before"), site.read("orders")[:2])
         self.assertEqual(site.bounds("before"), (1, 3))
         self.assertEqual(site.configs("before"), {"retention.ms": "-1"})
-        self.assertEqual(site.committed("billing"), {("orders", 0): 5, ("before", 0): 3})
+        self.assertEqual(site.committed("billing"), {("orders", 0): 5, ("before", 0): 1})
 
         site.write("before", numbered(1))
         site.commit("billing", "before", 4)

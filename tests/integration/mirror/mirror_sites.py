@@ -31,6 +31,11 @@ def results(futures: dict[Any, Any]) -> list[Any]:
     return [future.result(WAIT_SECONDS) for future in futures.values()]
 
 
+def gaps(status: dict[str, Any]) -> set[str]:
+    """Returns the items of the account that are missing or unknown."""
+    return {entry["item"] for entry in status["account"] if entry["state"] in ("Missing", "Unknown")}
+
+
 class Side:
     """Clients of one cluster."""
 

@@ -46,6 +46,7 @@ class PenstockSourceTest(MirrorTest):
         self.assertEqual(consumer.poll(WAIT_SECONDS).offset(), 40)
         self.assertIn("no group biling", self.create("--groups", "biling", status=1))
         self.mirror("update", "old", "--exclude-topics", "scratch", status=1)
+        self.assertIn("is excluded", self.mirror("promote", "old", "--topic", "scratch", status=1))
         self.mirror("promote", "old", "--all", "--wait", "0")
         self.wait_waiting("no group biling")
         self.mirror("update", "old", "--groups", "billing")
@@ -179,9 +180,10 @@ class PenstockSourceTest(MirrorTest):
         self.wait_status(lambda status: status["releasedGroups"] == ["billing"], "the group is released")
         self.source.commit("billing", "orders", 60)
         self.mirror("promote", "old", "--all", "--wait", "0")
-        self.wait_waiting("group billing to catch up")
+        self.wait_waiting("would repeat records")
         self.source.commit("billing", "orders", 7)
-        self.mirror("promote", "old", "--all")
+        self.wait_waiting("would skip records")
+        self.mirror("promote", "old", "--all", "--accept-missing", "Group/billing")
         self.assertEqual(self.standby.committed("billing", "orders"), 41)
 
     def test_verify_reports_a_topic_that_a_paused_mirror_has_not_seen(self):

@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """Mirrors from a source with TLS, SASL and ACLs."""
+import os
 import sys
 import unittest
+from unittest import mock
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 import secure
-from mirror_sites import WAIT_SECONDS, MirrorTest, admin, results
+from mirror_sites import WAIT_SECONDS, MirrorTest, admin, gaps, results
 from penstock import BIN, run, wait_until
 
 AUTHORIZER = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -20,7 +22,7 @@ class SecureSourceTest(MirrorTest):
     def setUp(self):
         super().setUp()
         (self.directory / "source").mkdir()
-        self.broker = secure.SecureBroker(self.directory / "source", AUTHORIZER)
+        self.broker = secure.SecureBroker(self.directory / "source", {**AUTHORIZER, "connections.max.reauth.ms": "1000"})
         self.source = self.start(self.broker)
         self.objects = self.directory / "objects"
         self.objects.mkdir()
@@ -61,6 +63,54 @@ class SecureSourceTest(MirrorTest):
         self.assertIn(b"orders", stored)
         self.assertNotIn(secure.PASSWORD.encode(), stored)
         self.assertNotIn(b"penstock.mirror", stored)
+
+    def allow_alice(self):
+        results(self.source.admin.create_acls([acl("orders", "User:alice", name) for name in ("DESCRIBE_CONFIGS", "READ")]))
+
+    def test_groups_that_the_user_may_not_describe_delay_a_cutover(self):
+        self.allow_alice()
+        self.source.commit("billing", "orders", 4)
+        self.mirror("create", "old", *self.with_password("PLAIN", secure.PASSWORD), status=None)
+        self.mirror("promote", "old", "--all", "--wait", "0")
+        status = self.wait_status(lambda status: "HiddenGroups" in status["topics"]["orders"].get("waitingFor", ""), "the cutover waits")
+        self.assertEqual(gaps(status), {"HiddenGroups"})
+        results(self.source.admin.create_acls([acl("*", "User:alice", "DESCRIBE", "GROUP")]))
+        self.mirror("promote", "old", "--all")
+        self.assertEqual(self.standby.committed("billing", "orders"), 4)
+
+    def test_the_login_of_a_jaas_file_is_stored_and_outlives_its_sessions(self):
+        self.allow_alice()
+        options = self.client_file("SASL", {"security.protocol": "SASL_SSL", "sasl.mechanism": "PLAIN",
+                                            **secure.stores(self.broker.authority)})
+        self.assertIn("sasl.jaas.config", self.mirror("create", "old", *options, status=1))
+        path = self.directory / "client.jaas"
+        path.write_text(f"KafkaClient {{ {secure.jaas('PLAIN', username='alice', password=secure.PASSWORD)} }};")
+        with mock.patch.dict(os.environ, KAFKA_OPTS=f"-Djava.security.auth.login.config={path}"):
+            self.mirror("create", "old", *options, "--groups", "")
+        first = self.status()["lastContactMs"]
+        self.wait_status(lambda status: self.assertEqual(status["problems"], []) or status["lastContactMs"] > first + 3000,
+                         "sessions have expired")
+        self.assertNotIn("SourceUnreachable", self.standby_cluster.nodes[1].log_path.read_text())
+
+    def test_acls_follow_the_selection_and_never_lock_out_moved_applications(self):
+        def acls():
+            everything = admin.AclBindingFilter("ANY", None, "ANY", None, None, "ANY", "ANY")
+            return {(one.name, one.principal) for one in self.standby.admin.describe_acls(everything).result(WAIT_SECONDS)}
+        results(self.source.admin.create_acls([acl(topic, "User:shop", "WRITE") for topic in ("orders", "other")]))
+        self.mirror("create", "old", "--source", self.source.bootstrap, "--topics", "orders", "--acls")
+        self.assertEqual(acls(), {("orders", "User:shop")})
+        self.mirror("pause", "old")
+        results(self.source.admin.create_acls([acl("orders", "User:late", "READ")]))
+        self.mirror("promote", "old", "--all", "--wait", "0", status=None)
+        self.mirror("resume", "old", status=None)
+        self.mirror("promote", "old", "--all")
+        granted = {("orders", "User:shop"), ("orders", "User:late")}
+        self.assertEqual(acls(), granted)
+        results(self.source.admin.delete_acls([admin.AclBindingFilter("ANY", None, "ANY", None, None, "ANY", "ANY")]))
+        self.mirror("promote", "old", "--cancel")
+        first = self.status()["lastContactMs"]
+        self.wait_status(lambda status: status["lastContactMs"] > first + 500, "later passes have run")
+        self.assertEqual(acls(), granted)
 
     def test_acls_follow_over_mutual_tls(self):
         identity = secure.Identity(self.directory, "mirror", self.broker.authority)

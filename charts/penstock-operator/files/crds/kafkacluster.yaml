@@ -299,7 +299,7 @@ spec:
                     description: Default for min.insync.replicas, the number of in-sync replicas that a produce request with acks=all requires. Defaults to 2 if replicationFactor is at least 3, otherwise 1.
               config:
                 type: object
-                description: Broker configs by their Kafka names, such as log.retention.hours, plus penstock.disk.reserve.bytes, penstock.failover.client.refresh.enable, penstock.failover.disk.timeout.ms, penstock.failover.probation.ms, penstock.failover.silence.timeout.ms, penstock.failover.slow.write.ms, penstock.failover.stall.timeout.ms, penstock.fast.failover.enable, penstock.index.cache.bytes.max, penstock.log.format, penstock.log.level, penstock.metrics.partitions.max, penstock.metrics.topics.max, penstock.mirror.cutover.quiet.ms, penstock.mirror.stall.timeout.ms, penstock.mirror.sync.interval.ms, penstock.object.store.attempts, penstock.object.store.retry.backoff.ms, penstock.object.store.timeout.ms, penstock.reactors, penstock.remote.cache.bytes, penstock.replica.fetch.connections, penstock.scrub.interval.ms, penstock.share.retry.backoff.max.ms, penstock.share.retry.backoff.ms, penstock.stop.wait.max.ms, penstock.tail.cache.bytes.max and penstock.unclean.recovery.timeout.ms. Configs that the operator manages are rejected. Dynamic configs are applied without a restart. Changing any other config triggers a rolling restart.
+                description: Broker configs by their Kafka names, such as log.retention.hours, plus penstock.backup.position.topics, penstock.backup.schema.topics, penstock.disk.reserve.bytes, penstock.failover.client.refresh.enable, penstock.failover.disk.timeout.ms, penstock.failover.probation.ms, penstock.failover.silence.timeout.ms, penstock.failover.slow.write.ms, penstock.failover.stall.timeout.ms, penstock.fast.failover.enable, penstock.index.cache.bytes.max, penstock.log.format, penstock.log.level, penstock.metrics.partitions.max, penstock.metrics.topics.max, penstock.mirror.cutover.quiet.ms, penstock.mirror.stall.timeout.ms, penstock.mirror.sync.interval.ms, penstock.object.store.attempts, penstock.object.store.retry.backoff.ms, penstock.object.store.timeout.ms, penstock.reactors, penstock.remote.cache.bytes, penstock.replica.fetch.connections, penstock.scrub.interval.ms, penstock.share.retry.backoff.max.ms, penstock.share.retry.backoff.ms, penstock.stop.wait.max.ms, penstock.tail.cache.bytes.max and penstock.unclean.recovery.timeout.ms. Configs that the operator manages are rejected. Dynamic configs are applied without a restart. Changing any other config triggers a rolling restart.
                 maxProperties: 200
                 additionalProperties:
                   x-kubernetes-preserve-unknown-fields: true
@@ -1609,6 +1609,22 @@ spec:
                     type: string
                     format: date-time
                     description: Time at which the restored backup took its consistent cut.
+                  account:
+                    type: array
+                    description: What the restore carries over, and what it does not. The most serious entries come first.
+                    items:
+                      type: object
+                      description: One entry of the account.
+                      properties:
+                        item:
+                          type: string
+                          description: What the entry is about, such as Replicas or Group/billing.
+                        state:
+                          type: string
+                          description: Missing, Unknown, Accepted, Omitted or Included.
+                        message:
+                          type: string
+                          description: The details, and what to do.
                   warnings:
                     type: array
                     description: The first warnings that the job reported.

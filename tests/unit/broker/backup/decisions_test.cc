@@ -162,11 +162,10 @@ TEST(RestoredBatches, AreTrimmedToTheLogStartAndTheTimeCut) {
   base::Bytes chunk = batches_at({3});
   std::ranges::copy(builder.build().value(), std::back_inserter(chunk));
   std::ranges::copy(batches_at({15}), std::back_inserter(chunk));
-  EXPECT_EQ(trim_chunk(chunk, 0, INT64_MAX)->batches, chunk);
-  const TrimmedChunk trimmed = trim_chunk(chunk, 11, 7).value();
-  EXPECT_EQ(trimmed.cut_offset, 13);
-  const auto batch = kafka::RecordBatchView::parse(trimmed.batches).value();
-  EXPECT_EQ(batch.size_bytes(), trimmed.batches.size());
+  EXPECT_EQ(trim_chunk(chunk, 0, INT64_MAX, nullptr).value(), chunk);
+  const base::Bytes trimmed = trim_chunk(chunk, 11, 13, nullptr).value();
+  const auto batch = kafka::RecordBatchView::parse(trimmed).value();
+  EXPECT_EQ(batch.size_bytes(), trimmed.size());
   EXPECT_EQ(batch.count(), 2);
   EXPECT_EQ(batch.last_offset().value(), 12);
   EXPECT_EQ(batch.max_timestamp(), 7);

@@ -121,6 +121,44 @@ TEST_F(PartitionCopyTest, SkipsLostRecordsOnRequest) {
   EXPECT_EQ(step.log_start, 50);
 }
 
+TEST_F(PartitionCopyTest, SkipsRecordsThatNoApplicationNeeds) {
+  copy_.set_rules({.skips_deleted_records = true});
+  reject(50);
+  EXPECT_EQ(fetch(batch_of(50, 1), 51, 50).log_start, 50);
+  EXPECT_EQ(copy_.fetch_offset(), 51);
+}
+
+TEST_F(PartitionCopyTest, AbortsATransactionWhoseMarkerItSkips) {
+  copy_.set_rules({.accepts_data_loss = true});
+  copy_.on_local_log({.start = 0, .end = 10, .open = {{.producer_id = 7, .first_offset = 8}}});
+  reject(50);
+  const PartitionCopy::Step step = fetch({}, 50, 50);
+  EXPECT_TRUE(appended(step).is_control());
+  EXPECT_EQ(appended(step).producer_id().value(), 7 + replication::kProducerIdShift);
+  EXPECT_EQ(copy_.fetch_offset(), 50);
+}
+
+TEST_F(PartitionCopyTest, AbortsATransactionThatCompactionHasRemovedWithItsMarker) {
+  for (const bool is_removed : {true, false}) {
+    copy_ = {};
+    copy_.set_rules({.accepts_data_loss = true});
+    copy_.on_local_log({.start = 0, .end = 10, .open = {{.producer_id = 7, .first_offset = 8}}});
+    fetch_after_gap(batch_of(20, 1), 21);
+    ASSERT_EQ(copy_.fetch_offset(), 8);
+    fetch(joined(batch_of(8, 2, "v", is_removed ? -1 : 7), batch_of(20, 1)), 21);
+    PartitionCopy::Step step = fetch(batch_of(20, 1), 21);
+    if (step.appends.empty()) step = fetch(batch_of(20, 1), 21);
+    EXPECT_EQ(appended(step).is_control(), is_removed);
+  }
+}
+
+TEST_F(PartitionCopyTest, FollowsOnlyTheLogStartWithoutDiskSpace) {
+  const base::Bytes records = joined(batch_of(8, 2), batch_of(10, 1));
+  const PartitionCopy::Step step = copy_.on_fetched({{}, 11, 5, records, 1, 1, false});
+  EXPECT_TRUE(step.appends.empty());
+  EXPECT_EQ(step.log_start, 5);
+}
+
 TEST_F(PartitionCopyTest, AcceptsAGapOnlyWhileNoTombstoneCanHaveExpired) {
   fetch(batch_of(8, 2), 10);
   now_ms_ += kDeleteRetentionMs / 2 - 1;

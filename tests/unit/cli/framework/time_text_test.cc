@@ -14,9 +14,17 @@ TEST(DateTime, IsUtcUnlessAZoneIsNamed) {
   EXPECT_EQ(parse_date_time_ms("2024-02-29T13:00:01-01").value(), 1709211601000 + 3'600'000);
 }
 
+TEST(DateTime, ReadsWhatOtherToolsPrint) {
+  for (const char* text :
+       {"2026-12-28T09:41:00.000000Z", "2026-12-28T09:41:00.000000000Z", "2026-12-28T09:41:00.0Z",
+        "2026-12-28 09:41:00+00:00", "2026-12-28T09:41Z", "2026-12-28T09:41:00"})
+    EXPECT_EQ(parse_date_time_ms(text).value_or(0), 1798450860000) << text;
+  EXPECT_EQ(parse_date_time_ms("1970-01-01T00:00:00.5").value(), 500);
+}
+
 TEST(DateTime, RefusesWhatIsNone) {
   for (const char* text : {"", "2024-02-29", "2023-02-29T13:00:00.000", "2024-13-01T00:00:00.000",
-                           "2024-01-01T24:00:00.000", "2024-01-01T00:00:00.5", "2024-01-01T00:00:00.000 "}) {
+                           "2024-01-01T24:00:00.000", "2024-01-01T00:00:00.", "2024-01-01T00:00:00.000 "}) {
     EXPECT_FALSE(parse_date_time_ms(text).has_value()) << text;
   }
 }

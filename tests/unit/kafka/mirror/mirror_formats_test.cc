@@ -17,6 +17,16 @@ TEST(MirrorSpec, MatchesPatternsAndNeverSelectsInternalTopics) {
   EXPECT_FALSE(matches_any({"ab*ba"}, "aba"));
 }
 
+TEST(MirrorSpec, RegularExpressionsMatchWholeNames) {
+  const Spec spec{.topics = {.include = {"__audit"},
+                             .include_regex = Regexes({"orders|hr-.*"}),
+                             .exclude_regex = Regexes({".*-pay"})}};
+  EXPECT_EQ(parse_spec(spec_text(spec)).value(), spec);
+  for (const char* topic : {"orders", "hr-public", "__audit"}) EXPECT_TRUE(spec.selects(topic)) << topic;
+  for (const char* topic : {"orders2", "hr-pay", "__other"}) EXPECT_FALSE(spec.selects(topic)) << topic;
+  EXPECT_FALSE(validate_spec({.topics = {.include_regex = Regexes({"("})}}));
+}
+
 TEST(MirrorSpec, ReadsTheStoredForm) {
   const auto spec = parse_spec(
       R"({"topics": {"exclude": ["x"]}, "bytesPerSecond": 5, "later": 1, "promote": [{"topics": ["a*"], "mode": "Failover"}]})");
@@ -61,6 +71,19 @@ TEST(SourceSettings, KeepsOnlySecuritySettingsAndNamesNoFile) {
   EXPECT_FALSE(
       parse_source_settings(R"({"bootstrap.servers": "old", "ssl.keystore.location": "broker.p12"})"));
   EXPECT_FALSE(parse_source_settings("{}"));
+}
+
+TEST(SourceSettings, ReadsTheLoginOfLibrdkafkaAndNeverThatOfTheBroker) {
+  const base::Properties client = {{"bootstrap.servers", "old:9092"},
+                                   {"security.protocol", "SASL_PLAINTEXT"},
+                                   {"sasl.mechanisms", "PLAIN"},
+                                   {"sasl.username", "reader"},
+                                   {"sasl.password", R"(a"b\c)"}};
+  EXPECT_TRUE(parse_source_settings(source_settings_text(client, {}).value()));
+  const auto without = parse_source_settings(
+      R"({"bootstrap.servers": "old:9092", "security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "PLAIN"})");
+  ASSERT_FALSE(without);
+  EXPECT_TRUE(without.error().what().contains("Add sasl.jaas.config"));
 }
 
 TEST(SourceSettings, ErrorsQuoteNoPassword) {

@@ -49,7 +49,7 @@ TEST_F(TopicRestore, RunsOnceAndReportsProgress) {
 
 TEST_F(TopicRestore, RestoresNothingWithAnInvalidTime) {
   for (const char* patch :
-       {R"({"until":"2027-01-02 09:41"})", R"({"until":"infinite-future"})", R"({"until":5})"}) {
+       {R"({"until":"2027-02-30T09:41:00Z"})", R"({"until":"infinite-future"})", R"({"until":5})"}) {
     apply(patch);
     EXPECT_EQ(reason("Stalled"), "InvalidSpec") << patch;
     world.kube.erase(kube::kKafkaRestoreKind, "kafka", "orders");

@@ -27,5 +27,26 @@ TEST(DoctorMirrors, ReportsProblemsAndLongLags) {
                                     {"mirror paused", {"MirrorBehind", Severity::kNote}}}));
 }
 
+TEST(DoctorAccounts, ReportsGapsAndARestoreThatHasStopped) {
+  const auto reasons = [](const std::string& metrics) {
+    Facts facts;
+    facts.is_reached = true;
+    facts.brokers[1] = {
+        .contact = {"b:9092", Contact::kAnswers}, .heard_ago_ms = 100, .gauges = read_gauges(metrics, 0, 0)};
+    std::set<std::string> found;
+    for (const Finding& finding : diagnose(facts, facts).findings)
+      found.insert(finding.reason + " " + finding.subject);
+    return found;
+  };
+  const std::string unfinished = "penstock_restore_unfinished{topic=\"orders\",backup=\"nightly\"} 1\n";
+  EXPECT_EQ(
+      reasons(unfinished + "penstock_mirror_gap{mirror=\"old\",state=\"Missing\",item=\"Replicas\"} 1\n"
+                           "penstock_restore_gap{backup=\"nightly\",state=\"Unknown\",item=\"Group/a\"} 1\n"),
+      (std::set<std::string>{"MirrorIncomplete mirror old", "RestoreIncomplete backup nightly",
+                             "TopicRestoreUnfinished topic orders"}));
+  EXPECT_FALSE(
+      reasons(unfinished + "penstock_restore_running 1\n").contains("TopicRestoreUnfinished topic orders"));
+}
+
 }  // namespace
 }  // namespace penstock::diagnosis::mirrors_test

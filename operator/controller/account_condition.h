@@ -1,0 +1,17 @@
+// Turns the account of a mirror or a restore into the condition Complete.
+//
+// Threads: It has pure functions.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "operator/kube/object/object.h"
+
+namespace penstock::reconcile {
+
+// Sets the condition in `status` from its field `account`. Brokers of an earlier release report no account,
+// and the status then has no such condition. `now` is in RFC 3339.
+void set_account_condition(kube::Json& status, std::int64_t generation, const std::string& now);
+
+}  // namespace penstock::reconcile

@@ -70,6 +70,15 @@ std::string join_groups(const std::vector<std::string>& groups) {
   return text;
 }
 
+// Returns null unless the request's action has a Boolean member of this name.
+bool* flag_named(std::string_view name, JobRequest& request) {
+  if (name == "full") return &request.is_full;
+  if (name == "suspendRetention") return &request.suspends_retention;
+  if (name == "dryRun" && request.is_restore()) return &request.is_dry_run;
+  if (name == "newCluster" && request.action == Action::kRestore) return &request.is_for_new_cluster;
+  return nullptr;
+}
+
 base::Result<> read_job_member(const std::string& name, const std::string& value, JobRequest& request) {
   const Action action = request.action;
   if (name == "action") return {};
@@ -85,13 +94,9 @@ base::Result<> read_job_member(const std::string& name, const std::string& value
       return bad_job_request("untilMs: expected milliseconds since the epoch");
   } else if (name == "prefix" && (action == Action::kVerify || request.is_restore())) {
     TRY_ASSIGN(request.prefix, normalize_prefix(value));
-  } else if (name == "full" || name == "suspendRetention") {
+  } else if (bool* flag = flag_named(name, request)) {
     if (value != "true" && value != "false") return bad_job_request(name + ": expected true or false");
-    (name == "full" ? request.is_full : request.suspends_retention) = value == "true";
-  } else if ((name == "dryRun" && request.is_restore()) ||
-             (name == "newCluster" && action == Action::kRestore)) {
-    if (value != "true" && value != "false") return bad_job_request(name + ": expected true or false");
-    (name == "dryRun" ? request.is_dry_run : request.is_for_new_cluster) = value == "true";
+    *flag = value == "true";
   } else {
     return bad_job_request(fmt::format("the action {} has no member {}",
                                        action_name(static_cast<std::size_t>(action)),

@@ -71,7 +71,6 @@ Answer checked_answer(const MirrorStatus& status) {
   return answer;
 }
 
-// A planned cutover leaves out the excluded topics.
 // A planned cutover leaves such a topic read-only.
 bool is_left_behind(const MirrorStatus& status, const std::string& name, const mirror::TopicState& topic) {
   return topic.is_excluded() || (topic.phase == mirror::kStopped && status.spec &&
@@ -247,6 +246,11 @@ Task<Result<Answer>> promote_mirror(Asked asked) {
   const mirror::PromotionRule rule{
       options.has("all") ? mirror::Patterns{"*"} : patterns_of(options, "topic"),
       std::string(options.has("failover") ? mirror::kFailover : mirror::kPlanned)};
+  for (std::string& item : whole_values_of(options, "accept-missing")) {
+    if (std::ranges::find(spec.accept_missing, item) == spec.accept_missing.end())
+      spec.accept_missing.push_back(std::move(item));
+  }
+  status.spec = spec;
   for (const std::string& pattern : rule.topics) {
     const auto is_match = [&](const auto& topic) {
       return mirror::matches_any({pattern}, topic.first) && topic.second.phase != mirror::kNotMirrored;
@@ -263,10 +267,6 @@ Task<Result<Answer>> promote_mirror(Asked asked) {
   }
   if (rule.mode == mirror::kPlanned && spec.paused)
     co_return refuse("a planned cutover needs the source, so resume the mirror first");
-  for (std::string& item : whole_values_of(options, "accept-missing")) {
-    if (std::ranges::find(spec.accept_missing, item) == spec.accept_missing.end())
-      spec.accept_missing.push_back(std::move(item));
-  }
   if (options.has("dry-run")) {
     Answer answer = dry_run_promotion(status, rule, spec.accept_missing);
     if (rule.mode == mirror::kPlanned) answer.text += left_out_text(status, rule.topics);

@@ -136,6 +136,8 @@ class AccountTest(MirrorTest):
         self.source.create("recreated")
         self.mirror("resume", "old", status=None)
         self.wait_gaps("AclSync", "Topic/recreated")
+        refused = self.mirror("promote", "old", "--topic", "recreated", "--accept-missing", "Topic/recreated", status=1)
+        self.assertIn("only a failover can promote it", refused)
         done = self.mirror("promote", "old", "--all", "--accept-missing", "AclSync", "--accept-missing", "Topic/recreated")
         self.assertIn("not mirrored: recreated", done)
         self.standby.write("orders", 1)

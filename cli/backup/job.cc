@@ -78,7 +78,7 @@ std::string completed_text(const JobRequest& request, const Outcome& outcome) {
   if (request.is_dry_run) return "This was a dry run, so nothing was changed.\n";
   const std::string gaps = outcome.account.gaps().empty()
                                ? ""
-                               : "The items above that are Missing or Unknown need your attention.\n";
+                               : "The items below that are Missing or Unknown need your attention.\n";
   switch (request.action) {
     case Action::kCreate:
       return fmt::format("Created backup {}{}.\nUploaded {} to {}\n", request.name, contents,

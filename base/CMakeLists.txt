@@ -5,6 +5,8 @@ penstock_unit_tests(base/aio)
 
 # These modules pass the bytes of segments on in large blocks, so little time is spent in their own code.
 set(PENSTOCK_OPTIMIZATION size)
+penstock_module(base/transfer DEPS base/aio base)
+penstock_unit_tests(base/transfer)
 penstock_module(base/net DEPS base/aio base LIBS Boost::system PkgConfig::RE2 nlohmann_json::nlohmann_json)
 penstock_unit_tests(base/net)
 penstock_module(base/objects DEPS base/net base/aio base LIBS PkgConfig::RE2)

@@ -41,7 +41,8 @@ HttpPool::~HttpPool() { close_idle_connections(); }
 
 aio::Task<base::Result<std::unique_ptr<HttpPool::Lease>>> HttpPool::acquire(base::Duration timeout,
                                                                             aio::CancelToken cancel) {
-  if (!idle_.empty() && reactor_.now() - idle_.back().since > kIdleTimeMax) close_idle_connections();
+  for (; !idle_.empty() && reactor_.now() - idle_.front().since > kIdleTimeMax; idle_.erase(idle_.begin()))
+    idle_.front().stream->close();
   const bool is_reused = !idle_.empty();
   std::unique_ptr<aio::Stream> stream;
   if (is_reused) {

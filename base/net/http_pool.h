@@ -52,7 +52,7 @@ class HttpPool {
     aio::CancelToken::Registration on_cancel_;
   };
 
-  static constexpr std::size_t kIdleConnectionsMax = 16;
+  static constexpr std::size_t kIdleConnectionsMax = 64;
   // S3 closes idle connections after about 20 seconds.
   static constexpr base::Duration kIdleTimeMax = base::seconds(15);
   // Connecting cannot be cancelled, so this also bounds the delay of a shutdown.

@@ -136,6 +136,10 @@ class ObjectStore {
   // Returns "s3://bucket/prefix/" or the directory's path. It ends with a slash.
   virtual std::string location() const = 0;
 
+  // Counts the attempts that were throttled, timed out or found the server unavailable, and that the back end
+  // has repeated by itself. A caller that sees it grow should keep fewer requests in flight.
+  virtual std::uint64_t overloaded_attempts() const { return 0; }
+
   // The caller keeps `content` alive and unchanged until the call returns.
   aio::Task<StoreResult<PutReceipt>> put(std::string key, base::ByteSpan content,
                                          aio::CancelToken cancel = {});

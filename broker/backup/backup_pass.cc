@@ -7,6 +7,7 @@
 
 #include "base/aio/concurrently.h"
 #include "base/aio/sleep.h"
+#include "base/saturating.h"
 #include "broker/backup/commit_history.h"
 #include "broker/backup/compaction_hold.h"
 #include "broker/backup/group_offsets.h"
@@ -14,6 +15,7 @@
 #include "broker/backup/offset_replay.h"
 #include "broker/backup/settings.h"
 #include "broker/backup/topic_entries.h"
+#include "kafka/backup/partition_tasks.h"
 #include "kafka/restore_configs.h"
 #include "kafka/topic_lifecycle.h"
 
@@ -22,6 +24,8 @@ namespace penstock::backup {
 namespace {
 
 constexpr std::int64_t kBackupHistoryBytesMax = 16 << 20;
+// A decoded index and the listing of its chunks take about this many times the size of its object.
+constexpr std::int64_t kIndexMemoryFactor = 8;
 
 class BackupPass {
  public:
@@ -74,7 +78,7 @@ class BackupPass {
     job_.progress.step = "Copying partitions";
     job_.progress.partitions_done = 0;
     job_.progress.partitions_total = std::ssize(places_);
-    CO_TRY(co_await aio::run_concurrently(job_.cluster.reactor(), cut_.offsets.size(), kPartitionsAtOnce,
+    CO_TRY(co_await aio::run_concurrently(job_.cluster.reactor(), cut_.offsets.size(), kLocalPartitionsAtOnce,
                                           [this](std::size_t i) { return read_offsets(cut_.offsets[i]); }));
     co_return co_await copy_all(true);
   }
@@ -87,7 +91,7 @@ class BackupPass {
   // The pass goes on after the cut is outdated, so that the next one has little left to copy.
   base::Result<> note_failure(const CutPartition& cut, const base::Error& error) {
     if (!job_.cluster.image()->topic(cut.partition.topic->id)) return {};
-    if (error.code() != base::Errc::kOutOfRange) return base::fail(error);
+    if (error.code() != base::Errc::kOutOfRange) return job_.turns.fail(error);
     if (!result_.outdated) result_.outdated = error;
     return {};
   }
@@ -132,27 +136,42 @@ class BackupPass {
     std::ranges::move(added, std::back_inserter(result_.history.series));
   }
 
+  // Partitions that are in progress together fetch in any order, so the compacted ones wait for the others.
   aio::Task<base::Result<>> copy_all(bool is_held) {
+    CO_TRY(co_await copy_some(is_held, false));
+    co_return co_await copy_some(is_held, true);
+  }
+
+  aio::Task<base::Result<>> copy_some(bool is_held, bool is_compacted) {
     std::vector<std::size_t> chosen;
-    for (const bool is_compacted : {false, true}) {
-      for (std::size_t i = 0; i < places_.size(); ++i) {
-        const TopicEntry& topic = result_.contents.topics[places_[i].topic];
-        if (is_urgent(topic) == is_held && topic.is_compacted == is_compacted) chosen.push_back(i);
-      }
+    for (std::size_t i = 0; i < places_.size(); ++i) {
+      const TopicEntry& topic = result_.contents.topics[places_[i].topic];
+      if (is_urgent(topic) == is_held && topic.is_compacted == is_compacted) chosen.push_back(i);
     }
-    co_return co_await aio::run_concurrently(job_.cluster.reactor(), chosen.size(), kPartitionsAtOnce,
-                                             [&](std::size_t i) { return copy(chosen[i], is_held); });
+    const auto bytes_of = [&](std::size_t i) {
+      const auto previous = copies_.find(folder_of(chosen[i]));
+      return previous == copies_.end()
+                 ? 0
+                 : base::saturating_mul(previous->second.entry.index.size_bytes, kIndexMemoryFactor);
+    };
+    co_return co_await run_partition_tasks(job_.cluster.reactor(), chosen.size(), bytes_of,
+                                           [&](std::size_t i) { return copy(chosen[i], is_held); });
+  }
+
+  std::string folder_of(std::size_t i) const {
+    return partition_folder(result_.contents.topics[places_[i].topic], places_[i].partition);
   }
 
   aio::Task<base::Result<>> copy(std::size_t i, bool is_held) {
     co_await aio::yield(job_.cluster.reactor());  // An empty partition would not let requests run.
     TopicEntry& topic = result_.contents.topics[places_[i].topic];
-    const std::string folder = partition_folder(topic, places_[i].partition);
+    const std::string folder = folder_of(i);
     const auto previous = copies_.find(folder);
     const auto entry = co_await copy_partition(
         {.cluster = job_.cluster,
          .bucket = job_.bucket,
          .progress = job_.progress,
+         .turns = job_.turns,
          .cut = cut_.data[i],
          .is_compacted = topic.is_compacted,
          .folder = folder,

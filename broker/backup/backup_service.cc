@@ -165,9 +165,11 @@ aio::Task<> BackupService::run(Job& job) {
 aio::Task<base::Result<>> BackupService::perform(Job& job) {
   const JobRequest& request = job.request;
   const auto stopped = stopping_.token().on_cancel([&job] { job.cancellation.cancel(); });
-  Bucket bucket(
-      parts_.reactor, *parts_.root_store,
-      {.prefix = request.prefix, .retry_for = kJobStoreRetryFor, .cancel = job.cancellation.token()});
+  Bucket bucket(parts_.reactor, *parts_.root_store,
+                {.prefix = request.prefix,
+                 .retry_for = kJobStoreRetryFor,
+                 .cancel = job.cancellation.token(),
+                 .budget = &parts_.budget});
   ClusterClient cluster(parts_.reactor, request.is_restore() ? parts_.restore_links : parts_.backup_links,
                         kJobRequestTimeout, job.cancellation.token());
   JobContext context{cluster,           bucket,

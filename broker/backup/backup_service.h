@@ -14,6 +14,7 @@
 
 #include "base/aio/gate.h"
 #include "base/net/http_server.h"
+#include "base/transfer/budget.h"
 #include "broker/backup/cut_order.h"
 #include "broker/backup/job.h"
 #include "broker/backup/store_monitor.h"
@@ -28,6 +29,7 @@ class BackupService {
     aio::Reactor& reactor;
     const metadata::BrokerConfigView& configs;
     base::Random& random;
+    transfer::Budget& budget;
     peers::BrokerLinks& backup_links;
     peers::BrokerLinks& restore_links;
     std::unique_ptr<objects::ObjectStore> own_store;   // It has this cluster's prefix.

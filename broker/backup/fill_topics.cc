@@ -5,10 +5,10 @@
 
 #include <fmt/format.h>
 
-#include "base/aio/concurrently.h"
 #include "broker/backup/disk_space.h"
 #include "broker/backup/partition_restore.h"
 #include "broker/replication/types.h"
+#include "kafka/backup/partition_tasks.h"
 #include "kafka/messages/delete_records_request.h"
 #include "kafka/messages/delete_records_response.h"
 
@@ -88,7 +88,10 @@ aio::Task<base::Result<>> fill_topics(JobContext& job, std::span<const RestoredT
   const auto restore = [&](std::size_t i) {
     return restore_partition(job, *places[i].first, places[i].second);
   };
-  CO_TRY(co_await aio::run_concurrently(job.cluster.reactor(), places.size(), kPartitionsAtOnce, restore));
+  const auto bytes_of = [&](std::size_t i) {
+    return places[i].first->plans[static_cast<std::size_t>(places[i].second)].size_bytes;
+  };
+  CO_TRY(co_await run_partition_tasks(job.cluster.reactor(), places.size(), bytes_of, restore));
   CO_TRY(
       co_await job.cluster.retry("cannot confirm the end offsets", [&] { return check_ends(job, topics); }));
   co_return co_await job.cluster.retry("cannot set the log start offsets",

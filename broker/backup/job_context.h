@@ -9,6 +9,7 @@
 #include "base/random.h"
 #include "broker/backup/cluster_state.h"
 #include "broker/backup/cut_order.h"
+#include "broker/backup/partition_turns.h"
 #include "broker/metadata/config_view.h"
 #include "kafka/backup/repository.h"
 
@@ -25,6 +26,7 @@ struct JobContext {
   std::function<bool()> is_compaction_paused;
   const CutOrder& cut_order;
   std::string_view reason{};  // See Job::reason.
+  PartitionTurns turns{cluster.reactor()};
 
   // `why` is a literal that docs/reference/admin-api.md lists.
   std::unexpected<base::Error> fail(std::string_view why, base::Errc code, std::string message) {

@@ -6,8 +6,10 @@
 
 #include <fmt/format.h>
 
+#include "base/transfer/pipeline.h"
 #include "broker/backup/chunking.h"
 #include "broker/replication/types.h"
+#include "kafka/backup/chunk_reader.h"
 #include "kafka/backup/keys.h"
 
 namespace penstock::backup {
@@ -24,26 +26,42 @@ class PartitionCopy {
   aio::Task<base::Result<PartitionEntry>> run() {
     if (reader_.is_done()) co_return entry_;
     if (order_.previous) CO_TRY(co_await start_from_previous(*order_.previous));
-    while (!reader_.is_done()) {
-      CO_TRY_ASSIGN(const CutReader::Fetched fetched, co_await reader_.next());
-      CO_TRY(co_await order_.renew());
-      CO_TRY(co_await take(fetched));
-    }
-    CO_TRY(co_await end_chunk());
+    base::Result<> copied = co_await read_all();
+    if (copied) copied = co_await take_uploads(true);
+    co_await uploads_.clear();
+    CO_TRY(copied);
     if (chunks_.empty()) co_return entry_;
     for (const Chunk& chunk : chunks_) entry_.size_bytes += chunk.object.size_bytes;
     const base::Bytes index = encode_index(chunks_);
-    CO_TRY_ASSIGN(entry_.index, co_await store(order_.tag + ".index", index));
+    CO_TRY_ASSIGN(Permit permit, co_await order_.bucket.reserve(std::ssize(index)));
+    CO_TRY_ASSIGN(entry_.index, co_await store(order_.tag + ".index", index, std::move(permit)));
     co_return entry_;
   }
 
  private:
+  using Permit = transfer::Queue::Permit;
+
+  aio::Task<base::Result<>> read_all() {
+    CO_TRY_ASSIGN(const Permit turn, co_await order_.turns.acquire());
+    while (!reader_.is_done()) {
+      CO_TRY_ASSIGN(const CutReader::Fetched fetched, co_await reader_.next());
+      CO_TRY(order_.turns.outcome());
+      CO_TRY(co_await order_.renew());
+      CO_TRY(co_await take(fetched));
+    }
+    CO_TRY(co_await end_chunk());
+    content_ = base::Bytes();
+    co_return base::Result<>{};
+  }
+
   aio::Task<base::Result<>> start_from_previous(PreviousCopy previous) {
-    auto chunks = co_await order_.bucket.read_index(order_.folder, previous.entry.index);
+    auto chunks = co_await read_chunk_index(order_.bucket, order_.folder, previous.entry.index);
     if (!chunks && chunks.error().code() != base::Errc::kCorrupt) co_return base::fail(chunks.error());
     if (!chunks) order_.progress.warn("The previous backup is damaged: " + chunks.error().what());
     if (!chunks || chunks->empty()) co_return base::Result<>{};
+    CO_TRY_ASSIGN(Permit permit, co_await order_.bucket.reserve(previous.entry.index.size_bytes));
     CO_TRY_ASSIGN(const auto objects, co_await order_.bucket.list(order_.folder));
+    permit.complete();
     std::map<std::string, std::int64_t> stored;
     for (const objects::ObjectInfo& object : objects) stored.emplace(object.key, object.size_bytes);
     if (!stored.contains(previous.entry.index.name + std::string(kDamagedSuffix)))
@@ -87,7 +105,8 @@ class PartitionCopy {
     co_return is_proved;
   }
 
-  void start_over(std::int64_t offset) {
+  aio::Task<> start_over(std::int64_t offset) {
+    co_await uploads_.clear();
     chunks_.clear();
     content_.clear();
     entry_.start_offset = offset;
@@ -98,9 +117,10 @@ class PartitionCopy {
     std::span<const kafka::RecordBatchView> batches = fetched.batches;
     const std::optional<BatchId> expected = std::exchange(expected_, std::nullopt);
     if (fetched.has_log_start_moved) {
-      start_over(reader_.position());
+      co_await start_over(reader_.position());
     } else if (expected && (batches.empty() || id_of(batches.front()) != *expected)) {
-      start_over(entry_.start_offset);  // An unclean election has replaced records of the previous backup.
+      // An unclean election has replaced records of the previous backup.
+      co_await start_over(entry_.start_offset);
       batches = {};
     } else if (expected) {
       batches = batches.subspan(1);
@@ -120,17 +140,32 @@ class PartitionCopy {
 
   aio::Task<base::Result<>> end_chunk() {
     if (content_.empty()) co_return base::Result<>{};
-    const std::string name = fmt::format("{:020}-{}-{}.log", open_.start_offset, order_.tag, uploads_++);
-    CO_TRY_ASSIGN(open_.object, co_await store(name, content_));
-    chunks_.push_back(open_);
+    open_.object.name = fmt::format("{:020}-{}-{}.log", open_.start_offset, order_.tag, chunk_count_++);
+    CO_TRY_ASSIGN(Permit permit, co_await order_.bucket.reserve(std::ssize(content_)));
+    uploads_.push(upload(open_, content_, std::move(permit)));
     content_.clear();
+    co_return co_await take_uploads(false);
+  }
+
+  aio::Task<base::Result<Chunk>> upload(Chunk chunk, base::Bytes content, Permit permit) {
+    CO_TRY_ASSIGN(chunk.object, co_await store(chunk.object.name, content, std::move(permit)));
+    co_return chunk;
+  }
+
+  aio::Task<base::Result<>> take_uploads(bool waits) {
+    while (waits ? !uploads_.is_empty() : uploads_.has_result()) {
+      CO_TRY_ASSIGN(Chunk chunk, co_await uploads_.pop());
+      chunks_.push_back(std::move(chunk));
+    }
     co_return base::Result<>{};
   }
 
-  aio::Task<base::Result<ObjectRef>> store(std::string name, base::ByteSpan content) {
+  aio::Task<base::Result<ObjectRef>> store(std::string name, base::ByteSpan content, Permit permit) {
     ObjectRef object = co_await order_.bucket.describe(std::move(name), content);
     if (const auto known = known_.find(object.sha256); known != known_.end()) co_return known->second;
     CO_TRY(co_await order_.bucket.put(order_.folder + object.name, content));
+    permit.complete();
+    CO_TRY(co_await order_.renew());
     co_return object;
   }
 
@@ -142,7 +177,8 @@ class PartitionCopy {
   ChunkIndex chunks_;
   Chunk open_;
   base::Bytes content_;
-  std::int64_t uploads_ = 0;
+  std::int64_t chunk_count_ = 0;
+  transfer::Pipeline<base::Result<Chunk>> uploads_;  // These chunks follow `chunks_`.
 };
 
 }  // namespace

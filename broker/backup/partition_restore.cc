@@ -10,6 +10,7 @@
 #include "broker/backup/restored_batches.h"
 #include "broker/peers/read_only_writes.h"
 #include "broker/replication/types.h"
+#include "kafka/backup/chunk_reader.h"
 #include "kafka/record_batch_builder.h"
 
 namespace penstock::backup {
@@ -47,10 +48,11 @@ class PartitionRestore {
   aio::Task<base::Result<>> run() {
     const std::int64_t records_end = plan_.end_offset;
     if (records_end == 0) co_return base::Result<>{};
-    CO_TRY_ASSIGN(end_, co_await read_only_end(job_, topic_, partition_.index));
+    CO_TRY(co_await read_end());
     CO_TRY(co_await restore_range(plan_.earlier, entry_.start_offset, plan_.earlier_end));
     CO_TRY(co_await restore_range(entry_, std::max(entry_.start_offset, plan_.earlier_end), records_end));
     job_.progress.bytes_done += plan_.size_bytes - bytes_done_;
+    CO_TRY_ASSIGN(const auto turn, co_await job_.turns.acquire());
     if (end_ < records_end) {
       // The last records were deleted or compacted away, but the next one must get the same offset.
       kafka::RecordBatchOptions options;
@@ -63,23 +65,42 @@ class PartitionRestore {
   }
 
  private:
-  aio::Task<base::Result<>> restore_range(const PartitionEntry& source, std::int64_t start,
-                                          std::int64_t end) {
-    if (start >= end) co_return base::Result<>{};
-    CO_TRY_ASSIGN(const ChunkIndex chunks, co_await job_.bucket.read_index(folder_, source.index));
-    for (const Chunk& chunk : chunks) {
-      if (chunk.end_offset <= start || chunk.start_offset >= end) continue;
-      if (std::min(chunk.end_offset, end) > end_) CO_TRY(co_await restore_chunk(chunk, start, end));
-      const std::int64_t bytes = std::min(chunk.object.size_bytes, plan_.size_bytes - bytes_done_);
-      bytes_done_ += bytes;
-      job_.progress.bytes_done += bytes;
-    }
+  aio::Task<base::Result<>> read_end() {
+    CO_TRY_ASSIGN(const auto turn, co_await job_.turns.acquire());
+    CO_TRY_ASSIGN(end_, co_await read_only_end(job_, topic_, partition_.index));
     co_return base::Result<>{};
   }
 
-  aio::Task<base::Result<>> restore_chunk(const Chunk& chunk, std::int64_t start, std::int64_t end) {
+  aio::Task<base::Result<>> restore_range(const PartitionEntry& source, std::int64_t start,
+                                          std::int64_t end) {
+    if (start >= end) co_return base::Result<>{};
+    CO_TRY_ASSIGN(const ChunkIndex chunks, co_await read_chunk_index(job_.bucket, folder_, source.index));
+    ChunkIndex missing;
+    for (const Chunk& chunk : chunks) {
+      if (chunk.end_offset <= start || chunk.start_offset >= end) continue;
+      if (std::min(chunk.end_offset, end) > end_) {
+        missing.push_back(chunk);
+      } else {
+        count_as_done(chunk);
+      }
+    }
+    co_return co_await read_chunks(job_.bucket, folder_, missing,
+                                   [&](const Chunk& chunk, base::Result<base::Bytes> read) {
+                                     return restore_chunk(chunk, std::move(read), start, end);
+                                   });
+  }
+
+  void count_as_done(const Chunk& chunk) {
+    const std::int64_t bytes = std::min(chunk.object.size_bytes, plan_.size_bytes - bytes_done_);
+    bytes_done_ += bytes;
+    job_.progress.bytes_done += bytes;
+  }
+
+  aio::Task<base::Result<>> restore_chunk(const Chunk& chunk, base::Result<base::Bytes> read,
+                                          std::int64_t start, std::int64_t end) {
+    CO_TRY_ASSIGN(base::Bytes content, std::move(read));
+    CO_TRY_ASSIGN(const auto turn, co_await job_.turns.acquire());
     CO_TRY(co_await wait_for_disk_space(job_, topic_, partition_.index, chunk.object.size_bytes));
-    CO_TRY_ASSIGN(base::Bytes content, co_await job_.bucket.read(folder_, chunk.object));
     const auto runs =
         co_await aio::run_blocking(cluster_.reactor(), [&]() -> base::Result<std::vector<RestoredRun>> {
           TRY_ASSIGN(content, trim_chunk(std::move(content), start, end, topic_.transactions.get()));
@@ -94,6 +115,7 @@ class PartitionRestore {
     for (const RestoredRun& run : *runs) {
       if (run.end_offset > end_) CO_TRY(co_await append(run));
     }
+    count_as_done(chunk);
     co_return base::Result<>{};
   }
 
@@ -137,7 +159,7 @@ aio::Task<base::Result<>> restore_partition(JobContext& job, const RestoredTopic
   PartitionRestore restore(job, topic, index);
   const auto restored = co_await restore.run();
   if (!restored)
-    co_return base::fail(restored.error().context(fmt::format("partition {}-{}", topic.name, index)));
+    co_return job.turns.fail(restored.error().context(fmt::format("partition {}-{}", topic.name, index)));
   ++job.progress.partitions_done;
   co_return restored;
 }

@@ -6,9 +6,10 @@
 
 #include <fmt/format.h>
 
-#include "base/aio/concurrently.h"
 #include "base/aio/sleep.h"
 #include "base/quantity_words.h"
+#include "kafka/backup/chunk_reader.h"
+#include "kafka/backup/partition_tasks.h"
 
 namespace penstock::backup {
 
@@ -54,12 +55,15 @@ aio::Task<base::Result<>> RestorePlan::make(std::span<RestoredTopic> topics,
   job_.progress.step = "Finding where each partition ends";
   job_.progress.partitions_total = std::ssize(places_);
   aio::Reactor& reactor = job_.cluster.reactor();
-  CO_TRY(co_await aio::run_concurrently(reactor, places_.size(), kPartitionsAtOnce,
-                                        [this](std::size_t i) { return plan_partition(i); }));
+  const auto bytes_of = [this](std::size_t i) {
+    return places_[i].topic->source->partitions[places_[i].index].size_bytes;
+  };
+  CO_TRY(co_await run_partition_tasks(reactor, places_.size(), bytes_of,
+                                      [this](std::size_t i) { return plan_partition(i); }));
   if (std::ranges::any_of(places_, may_lack_values, &Place::scan)) {
     CO_TRY(co_await earlier_.load(records_until_ms_));
-    CO_TRY(co_await aio::run_concurrently(reactor, places_.size(), kPartitionsAtOnce,
-                                          [this](std::size_t i) { return add_earlier_records(i); }));
+    CO_TRY(co_await run_partition_tasks(reactor, places_.size(), bytes_of,
+                                        [this](std::size_t i) { return add_earlier_records(i); }));
   }
   co_await aio::run_blocking(reactor, [this] {
     add_offset_commits();
@@ -119,11 +123,11 @@ std::int64_t RestorePlan::mirrored_until_ms(std::span<const RestoredTopic> topic
 aio::Task<base::Result<ScanResult>> RestorePlan::scan(const Place& place, const PartitionEntry& entry,
                                                       PartitionScan::Options options) {
   const std::string folder = partition_folder(*place.topic->source, place.index);
-  CO_TRY_ASSIGN(const ChunkIndex chunks, co_await job_.bucket.read_index(folder, entry.index));
+  CO_TRY_ASSIGN(ChunkIndex chunks, co_await read_chunk_index(job_.bucket, folder, entry.index));
+  std::erase_if(chunks, [&](const Chunk& chunk) { return chunk.end_offset <= options.start_offset; });
   PartitionScan partition(options);
-  for (const Chunk& chunk : chunks) {
-    if (chunk.end_offset <= options.start_offset) continue;
-    CO_TRY_ASSIGN(const base::Bytes content, co_await job_.bucket.read(folder, chunk.object));
+  const auto add = [&](const Chunk& chunk, base::Result<base::Bytes> read) -> aio::Task<base::Result<>> {
+    CO_TRY_ASSIGN(const base::Bytes content, std::move(read));
     const base::Result<> added =
         co_await aio::run_blocking(job_.cluster.reactor(), [&] { return partition.add_chunk(content); });
     if (!added)
@@ -133,7 +137,9 @@ aio::Task<base::Result<ScanResult>> RestorePlan::scan(const Place& place, const 
                       added.error().what()));
     job_.progress.bytes_done =
         std::min(job_.progress.bytes_done + std::ssize(content), job_.progress.bytes_total);
-  }
+    co_return base::Result<>{};
+  };
+  CO_TRY(co_await read_chunks(job_.bucket, folder, chunks, add));
   if (options.commits_until_ms != INT64_MAX) transactions_->merge(partition.transactions());
   co_return partition.finish(entry.end_offset);
 }

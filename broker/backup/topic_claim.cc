@@ -57,7 +57,7 @@ aio::Task<base::Result<>> confirm_empty(JobContext& job, const RestoredTopic& to
     co_return topic_exists(job, topic, "has held records");
   };
   co_return co_await aio::run_concurrently(job.cluster.reactor(), topic.created->partitions.size(),
-                                           kPartitionsAtOnce, confirm);
+                                           kLocalPartitionsAtOnce, confirm);
 }
 
 // A read-only topic grows only to the count that its owner has announced.

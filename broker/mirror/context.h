@@ -8,6 +8,7 @@
 #include "base/aio/transport.h"
 #include "base/log.h"
 #include "base/random.h"
+#include "base/transfer/budget.h"
 #include "broker/mirror/config.h"
 #include "broker/peers/cluster_client.h"
 
@@ -33,6 +34,7 @@ struct BrokerContext {
   aio::Reactor& reactor;
   aio::Transport& sockets;  // These have no TLS or SASL of their own.
   base::Random& random;
+  transfer::Budget& budget;
   peers::BrokerLinks& links;
   replication::ReplicaManager& replicas;
   const MirrorConfig& config;

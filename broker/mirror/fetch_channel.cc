@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "base/aio/concurrently.h"
+#include "base/aio/sleep.h"
 #include "base/metrics.h"
+#include "broker/mirror/channel_planner.h"
 #include "broker/mirror/local_topic.h"
 #include "kafka/client/fetch_by_name.h"
 #include "kafka/messages/fetch_response.h"
@@ -23,6 +25,9 @@ constexpr std::int32_t kSlowSourceWaitMs = 5000;
 constexpr std::size_t kLocalReadsAtOnce = 4;
 // A topic without an ID could be recreated and filled during a longer pause.
 constexpr base::Duration kComparePause = base::seconds(10);
+constexpr base::Duration kBehindTime = base::seconds(3);
+// Checking fewer bytes takes less time than passing them to another thread.
+constexpr std::int64_t kBlockingPoolBytesMin = 256 << 10;
 
 base::Counter fetched_bytes("penstock_mirror_fetched_bytes_total",
                             "Record bytes that this broker has fetched from the sources of mirrors.");
@@ -37,8 +42,9 @@ LedPartitions with_need(LedPartitions partitions, Need need) {
   return partitions;
 }
 
+// A request without IDs has the local ones for SourceSession, and does not send them.
 kafka::FetchRequest source_fetch_request(const LedPartitions& partitions, std::int32_t bytes_max,
-                                         bool is_source_slow) {
+                                         bool is_source_slow, bool has_ids) {
   kafka::FetchRequest request;
   request.max_wait_ms = is_source_slow ? kSlowSourceWaitMs : kSourceFetchWaitMs;
   request.min_bytes = 1;
@@ -46,7 +52,8 @@ kafka::FetchRequest source_fetch_request(const LedPartitions& partitions, std::i
   for (const auto& led : partitions) {
     const std::string& name = led->partition.topic->name;
     if (request.topics.empty() || request.topics.back().topic != name)
-      request.topics.push_back({.topic = name, .topic_id = led->source_topic, .partitions = {}});
+      request.topics.push_back(
+          {.topic = name, .topic_id = has_ids ? led->source_topic : led->key().topic_id, .partitions = {}});
     auto& wanted = request.topics.back().partitions.emplace_back();
     wanted.partition = led->partition.index;
     wanted.current_leader_epoch = led->source.epoch;
@@ -54,6 +61,32 @@ kafka::FetchRequest source_fetch_request(const LedPartitions& partitions, std::i
     wanted.partition_max_bytes = led->has_disk_space ? bytes_max : 1;
   }
   return request;
+}
+
+std::vector<std::optional<FetchedPartition>> rows_of(const LedPartitions& partitions,
+                                                     const kafka::FetchResponse& response,
+                                                     bool has_only_changes, const FetchedPartition& times) {
+  // A response has either the names of its topics or their IDs.
+  std::map<std::tuple<std::string_view, base::Uuid, std::int32_t>, const kafka::FetchResponse::PartitionData*>
+      named;
+  for (const auto& topic : response.responses) {
+    for (const auto& row : topic.partitions) named[{topic.topic, topic.topic_id, row.partition_index}] = &row;
+  }
+  std::vector<std::optional<FetchedPartition>> rows(partitions.size());
+  for (std::size_t i = 0; i < partitions.size(); ++i) {
+    const LedPartition& led = *partitions[i];
+    auto found = named.find({led.partition.topic->name, base::Uuid{}, led.partition.index});
+    if (found == named.end()) found = named.find({"", led.source_topic, led.partition.index});
+    if (found == named.end() && !has_only_changes) continue;
+    FetchedPartition& row = rows[i].emplace(times);
+    row.has_disk_space = led.has_disk_space;
+    row.high_watermark = found == named.end() ? led.caught_up->high_watermark : found->second->high_watermark;
+    row.log_start = found == named.end() ? led.caught_up->log_start : found->second->log_start_offset;
+    if (found == named.end()) continue;
+    row.error = static_cast<kafka::ErrorCode>(found->second->error_code);
+    if (found->second->records) row.records = found->second->records->bytes;
+  }
+  return rows;
 }
 
 }  // namespace
@@ -78,35 +111,42 @@ void FetchChannel::log_error(LedPartition& led, std::string_view action, kafka::
 }
 
 void FetchChannel::fail(LedPartition& led) const {
-  led.copy.restart();
+  led.restart();
   led.source = {};
   back_off(led);
 }
 
-aio::Task<std::int64_t> FetchChannel::run_round(LedPartitions partitions, std::int32_t bytes_max) {
+aio::Task<FetchChannel::Round> FetchChannel::run_round(LedPartitions partitions, std::int32_t bytes_max) {
+  round_ = {};
   const SourceClient::Opened opened = co_await source_.connection(broker_, channel_);
-  base::Result<std::int64_t> bytes = 0;
+  round_.is_refused = !opened;
+  // The permanent channels take over its partitions, and report a source that is unreachable.
+  if (!opened && channel_ > kPermanentChannels) co_return round_;
+  base::Result<> fetched;
   if (opened) {
-    const bool is_new = std::exchange(connection_, *opened) != *opened;
-    if (is_new || context_.reactor.now() - responded_at_ > kComparePause) {
-      for (const auto& led : partitions) led->copy.restart();
+    connection_ = *opened;
+    for (const auto& led : partitions) {
+      if (std::exchange(led->connection, connection_).lock() != connection_ ||
+          context_.reactor.now() - led->responded_at > kComparePause)
+        led->restart();
     }
     co_await read_local_logs(with_need(partitions, Need::kLocalLog));
-    bytes = co_await fetch(with_need(partitions, Need::kFetch), bytes_max);
+    fetched = co_await fetch(with_need(partitions, Need::kFetch), bytes_max);
   } else {
-    bytes = base::fail(opened.error());
+    fetched = base::fail(opened.error());
   }
-  if (bytes) {
+  if (fetched) {
     last_error_.clear();
     co_await read_source_starts(with_need(partitions, Need::kSourceStart));
-    co_return *bytes;
+    co_return round_;
   }
   for (const auto& led : partitions) fail(*led);
-  if (bytes.error().code() == base::Errc::kShuttingDown) co_return 0;
+  if (fetched.error().code() == base::Errc::kShuttingDown) co_return round_;
+  round_.is_overloaded = opened && fetched.error().code() == base::Errc::kTimedOut;
   fetch_failures.add();
-  if (std::exchange(last_error_, bytes.error().what()) != bytes.error().what())
+  if (std::exchange(last_error_, fetched.error().what()) != fetched.error().what())
     logger.warn("Mirror {} failed to fetch from broker {} of its source: {}", mirror_, broker_, last_error_);
-  co_return 0;
+  co_return round_;
 }
 
 aio::Task<> FetchChannel::read_local_logs(const LedPartitions& partitions) {
@@ -122,34 +162,20 @@ aio::Task<> FetchChannel::read_local_logs(const LedPartitions& partitions) {
       });
 }
 
-aio::Task<base::Result<std::int64_t>> FetchChannel::fetch(LedPartitions partitions, std::int32_t bytes_max) {
-  if (partitions.empty()) co_return 0;
+aio::Task<base::Result<>> FetchChannel::fetch(LedPartitions partitions, std::int32_t bytes_max) {
+  if (partitions.empty()) co_return base::Result<>{};
   std::ranges::sort(partitions, {}, [](const auto& led) { return std::pair(led->served_at, led->key()); });
-  const bool has_ids =
-      std::ranges::none_of(partitions, [](const auto& led) { return led->source_topic.is_zero(); });
-  const std::int16_t highest =
-      has_ids ? kafka::FetchRequest::kHighestVersion : kafka::FetchByName::kHighestVersion;
-  const std::int64_t requested_ms = context_.reactor.wall_ms();
-  std::vector<LocalWrite> writes;
-  {
-    CO_TRY_ASSIGN(const auto response,
-                  co_await source_.call(
-                      connection_, source_fetch_request(partitions, bytes_max, is_source_slow_), highest));
-    CO_TRY(check_response(response.error_code));
-    responded_at_ = context_.reactor.now();
-    writes = take_response(partitions, response, requested_ms);
-  }
-  std::int64_t bytes = 0;
+  CO_TRY_ASSIGN(std::vector<LocalWrite> writes, co_await request_records(partitions, bytes_max));
   for (const LocalWrite& write : writes) {
-    bytes += write.step.discarded_bytes;
-    for (const base::Bytes& records : write.step.appends) bytes += std::ssize(records);
+    round_.bytes += write.step.discarded_bytes;
+    for (const base::Bytes& records : write.step.appends) round_.bytes += std::ssize(records);
   }
   co_await write_local_logs(context_, owner_, writes);
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     LedPartition& led = *partitions[i];
     const bool has_failed = writes[i].error != kafka::ErrorCode::kNone;
     if (has_failed) {
-      led.copy.restart();
+      led.restart();
       log_error(led, "append to", writes[i].error);
     }
     if (has_failed || writes[i].step.backs_off) {
@@ -159,55 +185,100 @@ aio::Task<base::Result<std::int64_t>> FetchChannel::fetch(LedPartitions partitio
       led.logged_error = kafka::ErrorCode::kNone;
     }
   }
-  co_return bytes;
+  co_return base::Result<>{};
 }
 
 // Returns a write for each partition, in their order.
-std::vector<LocalWrite> FetchChannel::take_response(const LedPartitions& partitions,
-                                                    const kafka::FetchResponse& response,
-                                                    std::int64_t requested_ms) {
-  // A response has either the names of its topics or their IDs.
-  std::map<std::tuple<std::string_view, base::Uuid, std::int32_t>, const kafka::FetchResponse::PartitionData*>
-      rows;
-  for (const auto& topic : response.responses) {
-    for (const auto& row : topic.partitions) rows[{topic.topic, topic.topic_id, row.partition_index}] = &row;
-  }
+aio::Task<base::Result<std::vector<LocalWrite>>> FetchChannel::request_records(
+    const LedPartitions& partitions, std::int32_t bytes_max) {
+  const bool has_ids =
+      std::ranges::none_of(partitions, [](const auto& led) { return led->source_topic.is_zero(); });
+  const std::int16_t highest =
+      has_ids ? kafka::FetchRequest::kHighestVersion : kafka::FetchByName::kHighestVersion;
+  // The session of a channel that closes would take one of the source's slots for minutes.
+  const bool uses_session =
+      channel_ <= kPermanentChannels &&
+      std::ranges::all_of(partitions, [](const auto& led) { return led->caught_up.has_value(); });
+  kafka::FetchRequest request = source_fetch_request(partitions, bytes_max, is_source_slow_, has_ids);
+  if (uses_session) session_.shorten(request);
+  const std::int64_t requested_ms = context_.reactor.wall_ms();
+  const auto response = co_await source_.call(connection_, std::move(request), highest);
+  if (!response && uses_session) session_.on_failure();
+  if (!response) co_return base::fail(response.error());
+  const auto outcome = uses_session ? session_.on_response(*response) : SourceSession::Outcome::kComplete;
+  if (outcome != SourceSession::Outcome::kLost) CO_TRY(check_response(response->error_code));
+  round_.is_overloaded = response->throttle_time_ms > 0;
+  const FetchedRows rows = rows_of(partitions, *response, outcome == SourceSession::Outcome::kChanges,
+                                   {.requested_ms = requested_ms, .received_ms = context_.reactor.wall_ms()});
+  std::vector<LocalWrite> writes = co_await prepare_writes(partitions, rows);
+  note_response(partitions, rows, writes);
+  co_return writes;
+}
+
+aio::Task<std::vector<LocalWrite>> FetchChannel::prepare_writes(const LedPartitions& partitions,
+                                                                const FetchedRows& rows) {
   std::vector<LocalWrite> writes;
-  bool has_priority = response.throttle_time_ms == 0;
-  bool is_behind = false;
-  for (const auto& led : partitions) {
-    LocalWrite& write = writes.emplace_back(led->key(), PartitionCopy::Step{});
-    auto found = rows.find({led->partition.topic->name, base::Uuid{}, led->partition.index});
-    if (found == rows.end()) found = rows.find({"", led->source_topic, led->partition.index});
-    if (found == rows.end()) continue;
-    const kafka::FetchResponse::PartitionData& row = *found->second;
-    const FetchedPartition fetched{.error = static_cast<kafka::ErrorCode>(row.error_code),
-                                   .high_watermark = row.high_watermark,
-                                   .log_start = row.log_start_offset,
-                                   .records = row.records ? row.records->bytes : base::ByteSpan(),
-                                   .requested_ms = requested_ms,
-                                   .received_ms = context_.reactor.wall_ms(),
-                                   .has_disk_space = led->has_disk_space};
-    fetched_bytes.add(fetched.records.size());
-    is_behind |= fetched.high_watermark > led->copy.fetch_offset();
-    write.step = led->copy.on_fetched(fetched);
-    if (row.error_code != 0 && fetched.error != kafka::ErrorCode::kOffsetOutOfRange) {
-      led->source = {};
-      log_error(*led, "fetch the source's", fetched.error);
+  // The fetcher keeps using the partitions meanwhile, so the other thread works on copies.
+  std::vector<std::pair<std::size_t, PartitionCopy>> with_records;
+  std::int64_t bytes = 0;
+  for (std::size_t i = 0; i < partitions.size(); ++i) {
+    LocalWrite& write = writes.emplace_back(partitions[i]->key(), PartitionCopy::Step{});
+    if (!rows[i]) continue;
+    bytes += std::ssize(rows[i]->records);
+    if (rows[i]->records.empty()) {
+      write.step = partitions[i]->copy.on_fetched(*rows[i]);
+    } else {
+      with_records.emplace_back(i, partitions[i]->copy);
+    }
+  }
+  round_.response_bytes = bytes;
+  fetched_bytes.add(static_cast<std::uint64_t>(bytes));
+  const auto take_records = [&] {
+    for (auto& [i, copy] : with_records) writes[i].step = copy.on_fetched(*rows[i]);
+    return true;
+  };
+  std::ignore = bytes < kBlockingPoolBytesMin ? take_records()
+                                              : co_await aio::run_blocking(context_.reactor, take_records);
+  for (auto& [i, copy] : with_records) {
+    partitions[i]->copy = std::move(copy);
+    partitions[i]->copy.set_rules(partitions[i]->rules);
+  }
+  co_return writes;
+}
+
+void FetchChannel::note_response(const LedPartitions& partitions, const FetchedRows& rows,
+                                 const std::vector<LocalWrite>& writes) {
+  const base::MonoTime now = context_.reactor.now();
+  bool has_priority = !round_.is_overloaded;
+  bool is_any_behind = false;
+  for (std::size_t i = 0; i < partitions.size(); ++i) {
+    LedPartition& led = *partitions[i];
+    led.responded_at = now;
+    if (!rows[i]) continue;
+    const FetchedPartition& row = *rows[i];
+    const PartitionCopy::Step& step = writes[i].step;
+    const bool is_behind = row.high_watermark > led.copy.fetch_offset();
+    is_any_behind |= is_behind;
+    if (is_behind && led.has_disk_space)
+      round_.has_new_backlog |= std::exchange(led.behind_until, now + kBehindTime) <= now;
+    led.caught_up.reset();
+    if (row.error == kafka::ErrorCode::kNone && !is_behind && !step.backs_off && led.copy.is_copying())
+      led.caught_up = {row.log_start, row.high_watermark};
+    if (row.error != kafka::ErrorCode::kNone && row.error != kafka::ErrorCode::kOffsetOutOfRange) {
+      led.source = {};
+      log_error(led, "fetch the source's", row.error);
     }
     // A partition that got only a part of a batch keeps its place, so that it soon gets the whole one.
     // So does one that has to confirm a gap.
-    if (std::ssize(fetched.records) > write.step.discarded_bytes &&
-        (has_priority || !write.step.appends.empty()))
-      led->served_at = responded_at_;
-    has_priority &= fetched.records.empty();
-    if (!write.step.is_unverified) continue;
+    if (std::ssize(row.records) > step.discarded_bytes && (has_priority || !step.appends.empty()))
+      led.served_at = now;
+    has_priority &= row.records.empty();
+    if (!step.is_unverified) continue;
     unverified.add();
     logger.info("Mirror {} continues partition {} unverified: the source has removed the last copied records",
-                mirror_, led->partition.name());
+                mirror_, led.partition.name());
   }
-  is_source_slow_ = is_behind && has_priority;
-  return writes;
+  is_source_slow_ = is_any_behind && has_priority;
 }
 
 aio::Task<> FetchChannel::read_source_starts(const LedPartitions& partitions) {

@@ -14,9 +14,9 @@ namespace {
 
 constexpr base::Duration kFetcherTick = base::milliseconds(250);
 constexpr base::Duration kChannelPause = base::milliseconds(50);
-constexpr std::int64_t kAllRequestsBytes = 12 << 20;
-constexpr std::int64_t kRequestBytesMin = 1 << 20;
-constexpr std::int64_t kRequestBytesMax = 4 << 20;
+// A channel holds the response, its checked batches and their appends.
+constexpr std::int64_t kCopiesOfResponse = 3;
+constexpr std::int64_t kMirrorWindowBytes = kCopiesOfResponse * (12 << 20);
 
 // A first copy that skips records equals one that has started later. Kafka Streams deletes the records of a
 // repartition topic only after it has processed them.
@@ -32,7 +32,8 @@ Fetcher::Fetcher(const BrokerContext& context, std::string mirror, Spec spec, So
       mirror_(std::move(mirror)),
       spec_(std::move(spec)),
       cluster_(context.reactor, context.links, kLocalTimeout, stopping_.token()),
-      source_(context, mirror_, std::move(source)) {}
+      source_(context, mirror_, std::move(source)),
+      window_(context.budget, kMirrorWindowBytes) {}
 
 void Fetcher::start() { aio::spawn(gate_, "mirror fetcher", run()); }
 
@@ -43,26 +44,13 @@ aio::Task<> Fetcher::stop() {
   co_await source_.stop();
 }
 
-Fetcher::ChannelId Fetcher::channel_of(const LedPartition& led) {
-  // Partitions are assigned to leaders in turn, so the lowest bit alone could give all the same channel.
-  constexpr std::uint64_t kMixer = 0x9e3779b97f4a7c15ULL;
-  return {led.source.broker, 1 + static_cast<int>((replication::stable_hash(led.key()) * kMixer) >> 63)};
-}
-
 aio::Task<> Fetcher::run() {
   do {
     follow_image();
     co_await stop_topics();
     if (!led_.empty()) co_await disk_.refresh();
     co_await find_source_leaders();
-    std::set<ChannelId> wanted;
-    for (const auto& [key, led] : led_) {
-      if (led->source.broker != kafka::kNoNode) wanted.insert(channel_of(*led));
-    }
-    for (const ChannelId& id : wanted) {
-      if (!gate_.is_closed() && channels_.insert(id).second)
-        aio::spawn(gate_, "mirror channel", run_channel(id));
-    }
+    plan_channels();
   } while (co_await cluster_.pause(kFetcherTick));
 }
 
@@ -85,6 +73,7 @@ void Fetcher::follow_image() {
       const auto known = before.find(key);
       const bool is_same = known != before.end() && known->second->leader_epoch == leader->epoch;
       led_[key] = is_same ? known->second : std::make_shared<LedPartition>(partition, leader->epoch);
+      led_[key]->rules = rules;
       led_[key]->copy.set_rules(rules);
     }
     return led_.size() == count;
@@ -131,9 +120,32 @@ aio::Task<> Fetcher::find_source_leaders() {
   }
 }
 
-std::int32_t Fetcher::request_bytes() const {
+void Fetcher::plan_channels() {
+  const base::MonoTime now = context_.reactor.now();
+  std::vector<LedPartition*> fetched;
+  std::vector<ChannelUser> users;
+  for (const auto& [key, led] : led_) {
+    if (led->source.broker == kafka::kNoNode || led->copy.need() == PartitionCopy::Need::kStop) continue;
+    fetched.push_back(led.get());
+    users.push_back({led->source.broker, now < led->behind_until, led->channel});
+  }
+  std::int64_t wanted = planner_.observe(users, now);
+  if (spec_.bytes_per_second > 0) wanted = std::min(wanted, spec_.bytes_per_second);
+  wanted = std::clamp<std::int64_t>(disk_.bytes_left(), 0, wanted);
+  const std::int64_t allowed =
+      window_.limit(wanted * kCopiesOfResponse, requested_bytes_ * kCopiesOfResponse);
+  planner_.assign(users, allowed / kCopiesOfResponse);
+  for (std::size_t i = 0; i < users.size(); ++i) {
+    fetched[i]->channel = users[i].channel;
+    const ChannelId id{users[i].broker, users[i].channel};
+    if (!gate_.is_closed() && channels_.insert(id).second)
+      aio::spawn(gate_, "mirror channel", run_channel(id));
+  }
+}
+
+std::int32_t Fetcher::request_bytes(kafka::NodeId broker) const {
   const std::int64_t channels = std::ssize(channels_);
-  std::int64_t bytes = std::clamp(kAllRequestsBytes / channels, kRequestBytesMin, kRequestBytesMax);
+  std::int64_t bytes = planner_.request_bytes(broker);
   if (spec_.bytes_per_second > 0)
     bytes = std::clamp<std::int64_t>(spec_.bytes_per_second / channels, 1, bytes);
   return static_cast<std::int32_t>(std::clamp<std::int64_t>(disk_.bytes_left() / channels, 1, bytes));
@@ -147,29 +159,49 @@ void Fetcher::throttle(std::int64_t bytes) {
 }
 
 aio::Task<> Fetcher::run_channel(ChannelId id) {
+  co_await aio::yield(context_.reactor);  // The plan is not complete yet.
   FetchChannel channel(context_, source_, mirror_, id.first, id.second);
-  for (bool is_used = true; is_used && !stopping_.is_cancelled();) {
+  while (!stopping_.is_cancelled()) {
     const base::MonoTime started = context_.reactor.now();
     LedPartitions ready;
-    is_used = false;
+    bool is_used = false;
     for (const auto& [key, led] : led_) {
-      if (channel_of(*led) != id || led->copy.need() == PartitionCopy::Need::kStop) continue;
+      if (ChannelId(led->source.broker, led->channel) != id || led->copy.need() == PartitionCopy::Need::kStop)
+        continue;
       is_used = true;
-      if (started >= led->not_before && started >= throttled_until_ && disk_.bytes_left() > 0)
+      if (!led->is_busy && started >= led->not_before && started >= throttled_until_ &&
+          disk_.bytes_left() > 0)
         ready.push_back(led);
     }
-    for (const auto& led : ready) {
-      led->is_busy = true;
-      led->has_disk_space = disk_.has_space(led->partition);
-    }
-    const std::int64_t bytes = ready.empty() ? 0 : co_await channel.run_round(ready, request_bytes());
-    for (const auto& led : ready) led->is_busy = false;
-    throttle(bytes);
-    disk_.spend(bytes);
-    if (bytes == 0)
+    if (!is_used) break;
+    if (ready.empty() || co_await run_round(channel, id, std::move(ready)) == 0)
       std::ignore = co_await aio::sleep_until(context_.reactor, started + kChannelPause, stopping_.token());
   }
+  if (id.second > kPermanentChannels) source_.disconnect(id.first, id.second);
   channels_.erase(id);
+}
+
+// Returns how many new bytes it has fetched.
+aio::Task<std::int64_t> Fetcher::run_round(FetchChannel& channel, ChannelId id, LedPartitions ready) {
+  for (const auto& led : ready) {
+    led->is_busy = true;
+    led->has_disk_space = disk_.has_space(led->partition);
+  }
+  const std::int32_t bytes_max = request_bytes(id.first);
+  requested_bytes_ += bytes_max;
+  const FetchChannel::Round round = co_await channel.run_round(ready, bytes_max);
+  requested_bytes_ -= bytes_max;
+  for (const auto& led : ready) led->is_busy = false;
+  throttle(round.bytes);
+  disk_.spend(round.bytes);
+  const base::MonoTime now = context_.reactor.now();
+  const std::int64_t window_bytes = window_.bytes();
+  if (round.bytes > 0) window_.on_transferred(round.bytes * kCopiesOfResponse, now);
+  if (round.is_overloaded) window_.on_overload(now);
+  if (round.response_bytes > bytes_max) planner_.on_large_batch(round.response_bytes, now);
+  if (round.is_refused) planner_.on_refused(id.first, id.second, now);
+  if (round.has_new_backlog || round.is_refused || window_.bytes() != window_bytes) plan_channels();
+  co_return round.bytes;
 }
 
 }  // namespace penstock::mirror

@@ -1,8 +1,8 @@
 // Copies the partitions of one mirror that this broker leads. It follows the leaderships on both sides, and
-// runs two FetchChannels for each broker of the source, so that one fetches while the other appends.
+// runs the FetchChannels that ChannelPlanner asks for.
 //
 // Threads: the reactor of the mirrors. Lifetime: stop() before destruction.
-// Bounds: All requests together ask for 12 MiB, but each for at least 1 MiB unless the mirror is throttled.
+// Bounds: The requests stay within a transfer::Window, but the source returns at least one batch for each.
 #pragma once
 
 #include <map>
@@ -11,6 +11,8 @@
 #include <string>
 #include <utility>
 
+#include "base/transfer/window.h"
+#include "broker/mirror/channel_planner.h"
 #include "broker/mirror/disk_budget.h"
 #include "broker/mirror/fetch_channel.h"
 #include "broker/mirror/local_topic.h"
@@ -27,14 +29,15 @@ class Fetcher {
 
  private:
   using ChannelId = std::pair<kafka::NodeId, int>;
-  static ChannelId channel_of(const LedPartition& led);
 
   aio::Task<> run();
   void follow_image();
   aio::Task<> find_source_leaders();
   aio::Task<> stop_topics();
+  void plan_channels();
   aio::Task<> run_channel(ChannelId id);
-  std::int32_t request_bytes() const;
+  aio::Task<std::int64_t> run_round(FetchChannel& channel, ChannelId id, LedPartitions ready);
+  std::int32_t request_bytes(kafka::NodeId broker) const;
   void throttle(std::int64_t bytes);
 
   const BrokerContext& context_;
@@ -47,7 +50,10 @@ class Fetcher {
   metadata::ImagePtr image_;
   LocalTopics topics_;  // These have a partition in `led_`.
   std::map<replication::PartitionKey, std::shared_ptr<LedPartition>> led_;
-  std::set<ChannelId> channels_;  // These are running.
+  transfer::Window window_;
+  ChannelPlanner planner_;
+  std::int64_t requested_bytes_ = 0;  // The running rounds have asked for this much.
+  std::set<ChannelId> channels_;      // These are running.
   base::MonoTime throttled_until_{};
   aio::Gate gate_;
 };

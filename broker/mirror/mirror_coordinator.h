@@ -20,6 +20,10 @@ class MirrorCoordinator {
   void start();
   aio::Task<> stop();
 
+  std::optional<SendBufferLimit> send_buffer_limit() const {
+    return sync_ ? sync_->send_buffer().limit() : std::nullopt;
+  }
+
  private:
   aio::Task<> follow_source();
   aio::Task<> follow_cluster();

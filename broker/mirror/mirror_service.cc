@@ -127,7 +127,8 @@ void MirrorService::publish_summaries() {
     summaries.push_back({name, state.lag_records(), state.lag_ms(context_.reactor.wall_ms()),
                          std::ssize(state.all_problems()),
                          mirror.definition.spec && mirror.definition.spec->paused,
-                         state.has_promoted_all() ? std::vector<account::Entry>() : state.account.gaps()});
+                         state.has_promoted_all() ? std::vector<account::Entry>() : state.account.gaps(),
+                         mirror.coordinator->send_buffer_limit()});
   }
   const std::lock_guard lock(mutex_);
   summaries_ = std::move(summaries);

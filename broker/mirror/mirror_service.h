@@ -24,6 +24,7 @@ struct MirrorSummary {
   std::int64_t problems = 0;
   bool is_paused = false;
   std::vector<account::Entry> gaps{};
+  std::optional<SendBufferLimit> send_buffer_limit{};
 };
 
 class MirrorService {

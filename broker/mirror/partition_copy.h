@@ -75,6 +75,8 @@ class PartitionCopy {
 
   Need need() const { return need_; }
   std::int64_t fetch_offset() const;
+  // Returns whether the next fetch only continues the copy, with nothing to compare or to check first.
+  bool is_copying() const { return need_ == Need::kFetch && mode_ == Mode::kCopy; }
   // REQUIRES: need() is kStop.
   const Problem& stop_reason() const { return stop_reason_; }
   void set_rules(const CopyRules& rules);

@@ -105,6 +105,13 @@ aio::Task<SourceClient::Opened> SourceClient::connection(kafka::NodeId broker, i
   co_return co_await connection_at(found->second, channel);
 }
 
+void SourceClient::disconnect(kafka::NodeId broker, int channel) {
+  const auto found = brokers_.find(broker);
+  if (found == brokers_.end()) return;
+  if (const auto link = links_.extract({found->second, channel}))
+    link.mapped()->close({base::Errc::kUnavailable, "the mirror no longer needs this connection"});
+}
+
 kafka::NodeId SourceClient::some_broker() const {
   for (const auto& [id, endpoint] : brokers_) {
     if (endpoint == responsive_) return id;

@@ -67,6 +67,8 @@ class SourceClient {
 
   // A broker responds in order, so each loop that may wait has its own channel. Channel 0 is for the rest.
   aio::Task<Opened> connection(kafka::NodeId broker, int channel = 0);
+  // REQUIRES: the channel has no call in progress.
+  void disconnect(kafka::NodeId broker, int channel);
   template <typename Request>
   aio::Task<base::Result<typename Request::Response>> call(std::shared_ptr<kafka::Connection> over,
                                                            Request request,

@@ -96,7 +96,9 @@ aio::Task<> SourceSync::sync(const SourceCluster& source) {
 
   const LocalTopics local = context_.local_topics();
   const std::int64_t time_ms = context_.broker.reactor.wall_ms();
-  const MirrorOffsets offsets = co_await read_offsets(context_, source_, source, local, has_cutover);
+  if (checks_configs) offsets_ = {};
+  offsets_ = co_await read_offsets(context_, source_, source, local, offsets_, has_cutover);
+  const MirrorOffsets& offsets = offsets_;
   report("SourceUnreachable",
          offsets.source_outcome ? base::Result<>()
                                 : base::fail(offsets.source_outcome.error().context(
@@ -167,8 +169,10 @@ aio::Task<> SourceSync::account_for_source(const SourceCluster& source, bool mea
   if (acl_outcome_) acls_.account_for(findings);
   if (measures_disks) co_await disk_.measure(source, first_copies);
   disk_.account_for(findings);
+  co_await send_buffer_.check();
   // Clients of release 0.3.0 show only the warnings.
   context_.state.warnings = topics_.warnings();
+  if (const auto limit = send_buffer_.limit()) context_.state.warnings.push_back(limit->warning);
   if (!context_.state.released_groups.empty())
     context_.state.warnings.push_back(fmt::format(
         "The offsets of groups that have run here are not copied: {}. Delete a "

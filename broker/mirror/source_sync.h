@@ -13,6 +13,7 @@
 #include "broker/mirror/disk_check.h"
 #include "broker/mirror/group_sync.h"
 #include "broker/mirror/lag_tracker.h"
+#include "broker/mirror/send_buffer_check.h"
 #include "broker/mirror/source_permissions.h"
 #include "broker/mirror/topic_sync.h"
 
@@ -28,12 +29,14 @@ class SourceSync {
         groups_(context),
         acls_(context, source),
         permissions_(context.spec, source),
-        disk_(context, source) {}
+        disk_(context, source),
+        send_buffer_(context, source) {}
 
   // Returns the problems of the whole mirror.
   aio::Task<std::vector<Problem>> run();
   const TopicProblems& topic_problems() const { return topics_.problems(); }
   const LagTracker& lag() const { return lag_; }
+  const SendBufferCheck& send_buffer() const { return send_buffer_; }
 
  private:
   aio::Task<> sync(const SourceCluster& source);
@@ -54,7 +57,9 @@ class SourceSync {
   AclSync acls_;
   SourcePermissions permissions_;
   DiskCheck disk_;
+  SendBufferCheck send_buffer_;
   std::map<std::size_t, Cutover> cutovers_;  // The key is the index of the rule.
+  MirrorOffsets offsets_;                    // These are from the last pass.
   std::int64_t passes_ = 0;
   base::Result<> acl_outcome_;
   bool has_synced_acls_ = false;

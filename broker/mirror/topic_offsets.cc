@@ -1,5 +1,6 @@
 #include "broker/mirror/topic_offsets.h"
 
+#include <algorithm>
 #include <tuple>
 
 #include "broker/peers/offset_queries.h"
@@ -14,8 +15,10 @@ aio::Task<> read_source_offsets(SourceClient& client, const SourceCluster& sourc
                                 OffsetField field) {
   std::vector<SourceOffsetQuery> queries;
   for (const auto& [name, partitions] : offsets.topics) {
-    for (std::size_t i = 0; i < partitions.size(); ++i)
-      queries.push_back({name, static_cast<std::int32_t>(i), source.topics.at(name).leaders[i]});
+    for (std::size_t i = 0; i < partitions.size(); ++i) {
+      if (partitions[i].*field < 0)
+        queries.push_back({name, static_cast<std::int32_t>(i), source.topics.at(name).leaders[i]});
+    }
   }
   const std::int64_t timestamp = field == &PartitionOffsets::source_start ? replication::kEarliestTimestamp
                                                                           : replication::kLatestTimestamp;
@@ -23,6 +26,20 @@ aio::Task<> read_source_offsets(SourceClient& client, const SourceCluster& sourc
   if (offsets.source_outcome) offsets.source_outcome = std::move(listed);
   for (const SourceOffsetQuery& query : queries)
     offsets.topics[query.topic][static_cast<std::size_t>(query.partition)].*field = query.offset;
+}
+
+void keep_source_starts(const MirrorOffsets& earlier, MirrorOffsets& offsets) {
+  const auto has_no_lag = [](const PartitionOffsets& at) {
+    return at.is_known() && at.local_end == at.source_end;
+  };
+  for (auto& [name, partitions] : offsets.topics) {
+    const auto found = earlier.topics.find(name);
+    if (found == earlier.topics.end() || found->second.size() != partitions.size() ||
+        !std::ranges::all_of(found->second, has_no_lag))
+      continue;
+    for (std::size_t i = 0; i < partitions.size(); ++i)
+      partitions[i].source_start = found->second[i].source_start;
+  }
 }
 
 aio::Task<> read_local_offsets(const MirrorContext& context, const LocalTopics& local, MirrorOffsets& offsets,
@@ -55,7 +72,7 @@ aio::Task<> read_local_offsets(const MirrorContext& context, const LocalTopics& 
 
 aio::Task<MirrorOffsets> read_offsets(const MirrorContext& context, SourceClient& client,
                                       const SourceCluster& source, const LocalTopics& local,
-                                      bool is_for_cutover) {
+                                      const MirrorOffsets& earlier, bool is_for_cutover) {
   MirrorOffsets offsets;
   for (const auto& [name, topic] : local) {
     const auto theirs = source.topics.find(name);
@@ -65,6 +82,7 @@ aio::Task<MirrorOffsets> read_offsets(const MirrorContext& context, SourceClient
     if (theirs->second.leaders.size() >= topic.topic->partitions.size())
       offsets.topics[name].resize(theirs->second.leaders.size());
   }
+  if (!is_for_cutover) keep_source_starts(earlier, offsets);
   co_await read_source_offsets(client, source, offsets, &PartitionOffsets::source_start);
   if (is_for_cutover) co_await read_source_offsets(client, source, offsets, &PartitionOffsets::source_stable);
   co_await read_source_offsets(client, source, offsets, &PartitionOffsets::source_end);

@@ -34,8 +34,10 @@ struct MirrorOffsets {
   base::Result<> source_outcome;               // This is the first error of a connection to the source.
 };
 
+// A topic that had no lag in `earlier` keeps its source's log starts from there, which saves the traffic of
+// reading them. An outdated start can only overstate the lag.
 aio::Task<MirrorOffsets> read_offsets(const MirrorContext& context, SourceClient& client,
                                       const SourceCluster& source, const LocalTopics& local,
-                                      bool is_for_cutover);
+                                      const MirrorOffsets& earlier, bool is_for_cutover);
 
 }  // namespace penstock::mirror

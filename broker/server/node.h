@@ -33,9 +33,10 @@ struct Node {
   ShareSubsystem shares{context, replication};
   MembershipSubsystem membership{context, {security, storage, replication, maintenance, transactions}};
   ObjectStorageSubsystem objects{context};
-  TieringSubsystem tiering{context, replication, membership, objects};
-  BackupSubsystem backups{context, replication, objects};
-  MirrorSubsystem mirrors{context, replication};
+  TransferSubsystem transfers{context};
+  TieringSubsystem tiering{context, replication, membership, objects, transfers};
+  BackupSubsystem backups{context, replication, objects, transfers};
+  MirrorSubsystem mirrors{context, replication, transfers};
   MetricsSubsystem metrics{context, replication};
   ListenerSubsystem listeners{context, security, requests, metrics};
   HealthSubsystem health{context, security, listeners};

@@ -11,6 +11,7 @@
 #include "base/aio/cancel.h"
 #include "base/objects/object_store.h"
 #include "base/random.h"
+#include "base/transfer/budget.h"
 #include "broker/remote/local_log.h"
 #include "broker/replication/disk_reads.h"
 #include "broker/replication/partition_set.h"
@@ -43,6 +44,7 @@ struct TieringContext {
   MetadataTopic& topic;
   metadata::ImageSource& images;
   base::Random& random;
+  transfer::Budget& budget;
   TieringLimits& limits;
   SyncClusterMetadata sync_cluster_metadata;
   // A request to the object store that has failed no longer takes effect after this time.

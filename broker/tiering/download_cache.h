@@ -66,9 +66,10 @@ class DownloadCache {
     co_return found;
   }
 
-  // Starts the download unless the key is cached or being downloaded.
+  // Starts the download unless the key is cached or being downloaded. It leaves half of the downloads to
+  // get().
   void prefetch(const Key& key, Download download) {
-    if (!contains(key)) start(key, std::move(download), {});
+    if (!contains(key) && waiters_.size() < kDownloadsMax / 2) start(key, std::move(download), {});
   }
   bool contains(const Key& key) const { return values_.contains(key) || waiters_.contains(key); }
   // Returns the greatest key up to `key` that is cached or being downloaded.

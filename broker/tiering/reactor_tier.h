@@ -24,7 +24,8 @@ class ReactorTier final : public replication::RemoteTier {
   // If `cache_owner` is not null, this reactor downloads through that one's cache instead of its own.
   ReactorTier(TieringContext& context, Limits limits, ReactorTier* cache_owner)
       : context_(context),
-        own_downloads_(context.reactor(), context.store, gate_, context.stopping, limits.cache_bytes),
+        own_downloads_(context.reactor(), context.store, gate_, context.stopping, limits.cache_bytes,
+                       context.budget),
         downloads_(context.reactor(), (cache_owner != nullptr ? cache_owner : this)->own_downloads_),
         reader_(context, downloads_),
         reads_(context, reader_, gate_, limits.reads_max, limits.read_bytes_max) {}

@@ -16,9 +16,14 @@ namespace {
 
 // With the default index.interval.bytes, an index entry is at most this far before its offset's batch.
 constexpr std::int64_t kIndexSlackBytes = 8 << 10;
-constexpr std::int64_t kNearEndBytes = 5 << 20;
-constexpr std::size_t kResumePositionsMax = 4096;
+constexpr std::size_t kFollowingSegmentsMax = 8;
+constexpr std::size_t kReadEndsMax = 4096;
 constexpr std::int64_t kSearchWindowBytes = 256 << 10;
+
+// Returns how much of what a consumer has recently read still counts after `age`.
+std::int64_t decayed_bytes(std::int64_t bytes, base::Duration age) {
+  return bytes * std::max<std::int64_t>(1000 - age / base::milliseconds(1), 0) / 1000;
+}
 
 // The bytes of a .log object that a scan needs next.
 struct ScanWindow {
@@ -64,10 +69,17 @@ base::Result<std::optional<RemoteReader::Range>> RemoteReader::locate(const Targ
   return Range{std::make_shared<const SegmentMetadata>(*range.segment), range.from, range.end};
 }
 
-// The read that needs the segment reports any error.
-void RemoteReader::prefetch_segment_at(const Target& target, Offset offset) const {
-  const auto range = locate(target, offset);
-  if (range && *range && (*range)->segment->start == offset) downloads_.prefetch_start((*range)->segment);
+// The read that needs a segment reports any error.
+std::vector<SegmentDownloads::Segment> RemoteReader::segments_from(const Target& target, Offset offset,
+                                                                   std::int64_t bytes) const {
+  std::vector<SegmentDownloads::Segment> segments;
+  while (bytes > 0 && segments.size() < kFollowingSegmentsMax) {
+    const auto range = locate(target, offset);
+    if (!range || !*range || (*range)->segment->start != offset) break;
+    bytes -= segments.emplace_back((*range)->segment)->size_bytes;
+    offset = (*range)->end;
+  }
+  return segments;
 }
 
 aio::Task<base::Result<storage::ReadResult>> RemoteReader::read(PartitionKey key,
@@ -107,21 +119,30 @@ aio::Task<base::Result<storage::ReadResult>> RemoteReader::read_range(Target tar
                     indexes->position_of(std::max(request.from - 1, segment.start)),
                     request.bytes_max + kIndexSlackBytes,
                     {segment.start, segment.end, true}};
-  if (const auto resumed = resume_positions_.extract({segment.id, request.from})) {
-    window.position = resumed.mapped();
-    window.offsets = {request.from, segment.end};
+  const base::MonoTime now = context_.reactor().now();
+  SegmentDownloads::Consumer consumer;
+  if (const auto previous = read_ends_.extract({target.key, request.from})) {
+    const ReadEnd& ended = previous.mapped();
+    consumer.recent_bytes = decayed_bytes(ended.recent_bytes, now - ended.time);
+    if (ended.segment == segment.id) {
+      window.position = ended.position;
+      window.offsets = {request.from, segment.end};
+    }
   }
   while (true) {
-    CO_TRY_ASSIGN(base::Bytes bytes,
-                  co_await downloads_.read(range.segment, window.position, window.end(), kNoDeadline, true));
-    if (segment.size_bytes - window.end() <= kNearEndBytes) prefetch_segment_at(target, range.end);
+    consumer.following =
+        segments_from(target, range.end, window.end() + consumer.ahead_bytes() - segment.size_bytes);
+    CO_TRY_ASSIGN(base::Bytes bytes, co_await downloads_.read(range.segment, window.position, window.end(),
+                                                              kNoDeadline, consumer));
     kafka::RecordsRef records = kafka::RecordsRef::shared(std::move(bytes));
     const auto selected = select_batches(records.bytes, request, window.bounds());
     if (!selected) co_return base::fail(in_segment(segment, selected.error()));
-    if (!selected->records.empty() && selected->end < segment.end) {
-      if (resume_positions_.size() >= kResumePositionsMax) resume_positions_.clear();
-      resume_positions_[{segment.id, selected->end}] =
-          window.position + (selected->records.data() - records.bytes.data()) + std::ssize(selected->records);
+    if (!selected->records.empty()) {
+      if (read_ends_.size() >= kReadEndsMax) read_ends_.clear();
+      const std::int64_t size = std::ssize(selected->records);
+      read_ends_[{target.key, selected->end}] = {
+          segment.id, window.position + (selected->records.data() - records.bytes.data()) + size, now,
+          consumer.recent_bytes + size};
     }
     records.bytes = selected->records;
     if (!selected->more) co_return storage::ReadResult{.records = std::move(records), .end = selected->end};
@@ -181,7 +202,7 @@ aio::Task<base::Result<std::optional<storage::TimestampOffset>>> RemoteReader::s
                     {segment.start, segment.end}};
   while (true) {
     CO_TRY_ASSIGN(const base::Bytes bytes,
-                  co_await downloads_.read(range.segment, window.position, window.end(), deadline, false));
+                  co_await downloads_.read(range.segment, window.position, window.end(), deadline));
     // The search decompresses batches.
     const auto search = [&] {
       return find_timestamp(bytes, timestamp_ms, range.from, range.end, window.bounds());

@@ -6,7 +6,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "broker/replication/remote_tier.h"
@@ -38,9 +40,20 @@ class RemoteReader {
     replication::LogStamp stamp;
   };
 
+  // This is where a read has ended. The index leads only to the batch before, which a consumer's next read
+  // would download and verify again.
+  struct ReadEnd {
+    base::Uuid segment;
+    std::int64_t position = 0;
+    base::MonoTime time{};
+    std::int64_t recent_bytes = 0;  // See SegmentDownloads::Consumer.
+  };
+
   // Returns nothing if the offset is local.
   base::Result<std::optional<Range>> locate(const Target& target, Offset offset) const;
-  void prefetch_segment_at(const Target& target, Offset offset) const;
+  // Returns the whole remote segments that start at `offset` and hold the next `bytes`.
+  std::vector<SegmentDownloads::Segment> segments_from(const Target& target, Offset offset,
+                                                       std::int64_t bytes) const;
   // The result has no records if the range has no batch before `request.end`.
   aio::Task<base::Result<storage::ReadResult>> read_range(Target target, Range range,
                                                           storage::ReadRequest request);
@@ -53,9 +66,7 @@ class RemoteReader {
 
   TieringContext& context_;
   const SharedDownloads& downloads_;
-  // This maps a segment and the offset at which a read ended to its position. The index leads only to the
-  // batch before, which a consumer's next read would download and verify again.
-  std::map<std::pair<base::Uuid, Offset>, std::int64_t> resume_positions_;
+  std::map<std::pair<PartitionKey, Offset>, ReadEnd> read_ends_;
 };
 
 }  // namespace penstock::remote

@@ -10,7 +10,9 @@ namespace penstock::remote {
 
 namespace {
 
-constexpr std::int64_t kPrefetchChunksMax = 6;
+constexpr std::int64_t kReadWindowBytes = 16 << 20;
+constexpr std::int64_t kAheadBytesMin = 6 << 20;
+constexpr std::size_t kReadSegmentsMax = 256;
 constexpr std::int64_t kRunChunksMax = 4;
 // The indexes of a larger segment could evict those of the segment that is still being read.
 constexpr std::int64_t kPrefetchedSegmentBytesMax = 128 << 20;
@@ -22,14 +24,26 @@ constexpr std::size_t kIndexesBytesMax = 512 << 20;
 
 std::size_t third_of_cache(std::size_t cache_bytes) { return std::max(cache_bytes, kCacheBytesMin) / 3; }
 
+std::int64_t chunks_in(std::int64_t bytes) {
+  return (bytes + SegmentDownloads::kChunkBytes - 1) / SegmentDownloads::kChunkBytes;
+}
+
 }  // namespace
 
+std::int64_t SegmentDownloads::Consumer::ahead_bytes() const {
+  return std::max(recent_bytes, kAheadBytesMin);
+}
+
 SegmentDownloads::SegmentDownloads(aio::Reactor& reactor, objects::ObjectStore& store, aio::Gate& gate,
-                                   aio::CancelToken stopping, std::size_t cache_bytes)
+                                   aio::CancelToken stopping, std::size_t cache_bytes,
+                                   transfer::Budget& budget)
     : reactor_(reactor),
       store_(store),
       stopping_(std::move(stopping)),
-      chunks_max_(static_cast<std::int64_t>(2 * third_of_cache(cache_bytes)) / kChunkBytes),
+      cached_bytes_max_(static_cast<std::int64_t>(2 * third_of_cache(cache_bytes))),
+      window_(budget, kReadWindowBytes),
+      ahead_(reactor, gate, stopping_, window_,
+             [this](const RunKey& key) { runs_.prefetch(key, [this, key] { return ahead_.take(key); }); }),
       runs_(reactor, gate, 2 * third_of_cache(cache_bytes)),
       indexes_(reactor, gate, third_of_cache(cache_bytes)) {}
 
@@ -59,7 +73,8 @@ aio::Task<base::Result<std::shared_ptr<const SegmentIndexes>>> SegmentDownloads:
 
 std::optional<SegmentDownloads::Run> SegmentDownloads::run_with(const Segment& segment,
                                                                 std::int64_t chunk) const {
-  const auto last = runs_.last_up_to({segment->id, {chunk, INT64_MAX}});
+  const std::pair key(segment->id, Run{chunk, INT64_MAX});
+  const auto last = std::max(runs_.last_up_to(key), ahead_.last_up_to(key));
   if (!last || last->first != segment->id || last->second.end <= chunk) return std::nullopt;
   return last->second;
 }
@@ -68,10 +83,6 @@ SegmentDownloads::Run SegmentDownloads::missing_run(const Segment& segment, Run 
   Run run{wanted.first, wanted.first};
   while (run.end < wanted.end && !run_with(segment, run.end)) ++run.end;
   return run;
-}
-
-std::int64_t SegmentDownloads::chunks_per_segment() const {
-  return chunks_max_ / 2 / std::max<std::int64_t>(std::ssize(read_at_), 1);
 }
 
 SegmentDownloads::Runs::Download SegmentDownloads::run_download(const Segment& segment, Run run) {
@@ -84,10 +95,12 @@ aio::Task<base::Result<SegmentDownloads::Runs::Downloaded>> SegmentDownloads::do
   const auto size =
       static_cast<std::size_t>(std::min<std::int64_t>(run.end * kChunkBytes, segment->size_bytes) - position);
   auto bytes = std::make_unique_for_overwrite<std::uint8_t[]>(size);
-  downloading_chunks_ += run.end - run.first;
   auto downloaded =
       co_await store_.read(object_name(*segment, ObjectKind::kLog), position, {bytes.get(), size}, stopping_);
-  downloading_chunks_ -= run.end - run.first;
+  const std::uint64_t attempts = store_.overloaded_attempts();
+  if (std::exchange(overloaded_attempts_, attempts) != attempts ||
+      (!downloaded && downloaded.error().is_transient()))
+    window_.on_overload(reactor_.now());
   CO_TRY(counted(std::move(downloaded)));
   downloaded_bytes.add(size);
   co_return Runs::Downloaded{std::move(bytes), std::max(size, kEntryBytes)};
@@ -99,8 +112,11 @@ aio::Task<base::Result<base::Bytes>> SegmentDownloads::read(Segment segment, std
   while (position < end) {
     const std::int64_t chunk = position / kChunkBytes;
     const Run run = run_with(segment, chunk).value_or(Run{chunk, chunk + 1});
-    CO_TRY_ASSIGN(const auto cached,
-                  co_await runs_.get({segment->id, run}, run_download(segment, run), deadline));
+    const auto take = [this, segment, run] {
+      return ahead_.contains({segment->id, run}) ? ahead_.take({segment->id, run})
+                                                 : download_run(segment, run);
+    };
+    CO_TRY_ASSIGN(const auto cached, co_await runs_.get({segment->id, run}, take, deadline));
     const std::int64_t size = std::min(end, run.end * kChunkBytes) - position;
     // A corrupt batch length must not reserve much more than has been downloaded.
     if (bytes.empty()) bytes.reserve(static_cast<std::size_t>(std::min(end - position, 4 * kChunkBytes)));
@@ -108,51 +124,65 @@ aio::Task<base::Result<base::Bytes>> SegmentDownloads::read(Segment segment, std
     bytes.insert(bytes.end(), first, first + size);
     position += size;
   }
+  window_.on_transferred(std::ssize(bytes), reactor_.now());
   co_return bytes;
 }
 
-// A chunk that is evicted before it is read is downloaded twice, so prefetching uses at most half of the
-// cache.
-void SegmentDownloads::prefetch(const Segment& segment, std::int64_t position, std::int64_t end) {
+// A run that is being read must stay in the cache until its end, so the cache also limits the size of runs.
+void SegmentDownloads::prefetch(const Segment& segment, std::int64_t position, std::int64_t end,
+                                const Consumer& consumer) {
   const base::MonoTime now = reactor_.now();
   std::erase_if(read_at_, [now](const auto& entry) { return now - entry.second > base::seconds(1); });
-  if (std::ssize(read_at_) < chunks_max_) read_at_[segment->id] = now;
-  const std::int64_t share = chunks_per_segment();
+  if (read_at_.size() < kReadSegmentsMax) read_at_[segment->id] = now;
+  const std::int64_t readers = std::ssize(read_at_);
   // Its reader moves on to the next segment, and must not count twice.
   if (end == segment->size_bytes) read_at_.erase(segment->id);
+  const std::int64_t share = window_.bytes() / readers;
+  if (consumer.ahead_bytes() > share) window_.on_full();
+  const std::int64_t run_chunks = std::clamp<std::int64_t>(
+      std::min(share, cached_bytes_max_ / readers) / 2 / kChunkBytes, 1, kRunChunksMax);
   const std::int64_t first = position / kChunkBytes;
-  const std::int64_t last = std::min({(end - 1) / kChunkBytes + kPrefetchChunksMax, first + share - 1,
-                                      (segment->size_bytes - std::int64_t{1}) / kChunkBytes});
-  const std::int64_t wanted = (end - 1) / kChunkBytes;
-  const std::int64_t run_chunks = std::clamp<std::int64_t>(share / 2, 1, kRunChunksMax);
-  for (std::int64_t chunk = first; chunk <= last && downloading_chunks_ < chunks_max_ / 2;) {
+  std::int64_t left = end + std::min(consumer.ahead_bytes(), share);
+  if (!prefetch_runs(segment, {first, std::max(left / kChunkBytes, chunks_in(end))}, chunks_in(end),
+                     run_chunks))
+    return;
+  left -= segment->size_bytes;
+  for (const Segment& next : consumer.following) {
+    if (left <= 0) return;
+    // Without this, a consumer waits for two requests in a row at the start of each segment.
+    if (next->size_bytes <= kPrefetchedSegmentBytesMax)
+      indexes_.prefetch(next->id, [this, next] { return download_indexes(next); });
+    if (!prefetch_runs(next, {0, chunks_in(left)}, 0, run_chunks)) return;
+    left -= next->size_bytes;
+  }
+}
+
+bool SegmentDownloads::prefetch_runs(const Segment& segment, Run wanted, std::int64_t needed_end,
+                                     std::int64_t run_chunks) {
+  const std::int64_t chunks = chunks_in(segment->size_bytes);
+  wanted.end = std::min(wanted.end, chunks);
+  for (std::int64_t chunk = wanted.first; chunk < wanted.end;) {
     if (const std::optional<Run> known = run_with(segment, chunk)) {
       chunk = known->end;
       continue;
     }
-    const Run run = missing_run(segment, {chunk, std::min(last + 1, chunk + run_chunks)});
+    const Run run = missing_run(segment, {chunk, std::min(wanted.end, chunk + run_chunks)});
     // A request costs the server far more than its bytes, so a short run waits until a later read extends it.
-    const bool may_grow =
-        run.end > last && run.end - chunk < run_chunks && run.end * kChunkBytes < segment->size_bytes;
-    if (may_grow && chunk > wanted) break;
-    runs_.prefetch({segment->id, run}, run_download(segment, run));
+    if (run.end == wanted.end && run.end < chunks && run.end - chunk < run_chunks && chunk >= needed_end)
+      break;
+    const RunKey key(segment->id, run);
+    if (!ahead_.start(key, (run.end - chunk) * kChunkBytes, run_download(segment, run))) {
+      if (chunk >= needed_end) return false;
+      runs_.prefetch(key, run_download(segment, run));
+    }
     chunk = run.end;
   }
-}
-
-// Without this, a consumer waits for three requests in a row at the start of each segment.
-void SegmentDownloads::prefetch_start(const Segment& segment) {
-  if (segment->size_bytes > kPrefetchedSegmentBytesMax || chunks_per_segment() < 2 * kRunChunksMax ||
-      downloading_chunks_ >= chunks_max_ / 2)
-    return;
-  indexes_.prefetch(segment->id, [this, segment] { return download_indexes(segment); });
-  const std::int64_t chunks = (segment->size_bytes + kChunkBytes - 1) / kChunkBytes;
-  const Run run = missing_run(segment, {0, std::min(chunks, kRunChunksMax)});
-  if (run.end > 0) runs_.prefetch({segment->id, run}, run_download(segment, run));
+  return true;
 }
 
 void SegmentDownloads::forget(const base::Uuid& segment) {
   runs_.forget({segment, {}}, {segment, {INT64_MAX, INT64_MAX}});
+  ahead_.forget({segment, {}}, {segment, {INT64_MAX, INT64_MAX}});
   indexes_.forget(segment, segment);
 }
 

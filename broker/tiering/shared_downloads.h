@@ -3,6 +3,7 @@
 // Threads: `here`. Lifetime: the downloads outlive both reactors' work.
 #pragma once
 
+#include <optional>
 #include <utility>
 
 #include "base/aio/cross_reactor.h"
@@ -25,17 +26,14 @@ class SharedDownloads {
     return aio::call_on(here_, downloads_.reactor(),
                         [this, segment = std::move(segment)] { return downloads_.indexes_object(segment); });
   }
-  // With `prefetches`, it also starts to download what a consumer would read next.
+  // With a consumer, it also starts to download what that would read next.
   auto read(Segment segment, std::int64_t position, std::int64_t end, base::MonoTime deadline,
-            bool prefetches) const {
-    return aio::call_on(here_, downloads_.reactor(), [=, this, segment = std::move(segment)] {
-      if (prefetches) downloads_.prefetch(segment, position, end);
-      return downloads_.read(segment, position, end, deadline);
-    });
-  }
-  void prefetch_start(Segment segment) const {
-    if (&here_ == &downloads_.reactor()) return downloads_.prefetch_start(segment);
-    downloads_.reactor().post([&downloads = downloads_, segment] { downloads.prefetch_start(segment); });
+            std::optional<SegmentDownloads::Consumer> consumer = {}) const {
+    return aio::call_on(here_, downloads_.reactor(),
+                        [=, this, segment = std::move(segment), consumer = std::move(consumer)] {
+                          if (consumer) downloads_.prefetch(segment, position, end, *consumer);
+                          return downloads_.read(segment, position, end, deadline);
+                        });
   }
   void forget(const base::Uuid& segment) const {
     if (&here_ == &downloads_.reactor()) return downloads_.forget(segment);

@@ -23,7 +23,7 @@ namespace {
 constexpr std::size_t kRemoteReadsMax = 32;
 constexpr std::size_t kRemoteReadsPerReactorMin = 1;
 constexpr std::size_t kRemoteReadsBytesMax = 64 << 20;
-// A smaller cache could not prefetch enough.
+// A smaller cache could not hold the runs that are being read.
 constexpr std::size_t kReactorCacheBytesMin = 12 << 20;
 // A shorter interval would occupy a core.
 constexpr base::Duration kTaskIntervalMin = base::milliseconds(10);
@@ -80,6 +80,7 @@ struct TieredStorage::Shard {
                 .topic = owner.topic_,
                 .images = parts.images,
                 .random = parts.random,
+                .budget = parts.budget,
                 .limits = owner.limits_,
                 .sync_cluster_metadata = parts.sync_cluster_metadata,
                 .store_settle_time = parts.store_settle_time,

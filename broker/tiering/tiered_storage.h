@@ -25,6 +25,7 @@ class TieredStorage {
     metadata::ImageSource& images;
     metadata::ControllerApi& controller;
     base::Random& random;
+    transfer::Budget& budget;
     MetadataLinks links;
     std::function<std::unique_ptr<objects::ObjectStore>(aio::Reactor&)> open_store;
     // See TieringContext for these two.

@@ -17,6 +17,13 @@ using objects::Fault;
 constexpr base::Duration kStoreRetryPause = base::seconds(1);
 // No object of a backup comes near this size, so a larger one is not read.
 constexpr std::int64_t kBackupObjectBytesMax = std::int64_t{1} << 31;
+constexpr std::int64_t kBucketWindowBytes = 24 << 20;
+// A small object counts as this much, so that the window also limits the number of requests.
+constexpr std::int64_t kReservedBytesMin = 1 << 20;
+
+std::int64_t reserved_bytes(std::int64_t object_bytes) {
+  return std::clamp(object_bytes, kReservedBytesMin, kBackupObjectBytesMax);
+}
 
 std::unexpected<base::Error> store_failed(const objects::StoreError& error) {
   return base::fail(error.fault() == Fault::kCancelled ? base::Errc::kCancelled : base::Errc::kIo,
@@ -37,10 +44,24 @@ std::string partition_folder(const TopicEntry& topic, std::size_t partition) {
 }
 
 Bucket::Bucket(aio::Reactor& reactor, objects::ObjectStore& store, Options options)
-    : reactor_(reactor), store_(store), options_(std::move(options)) {}
+    : reactor_(reactor),
+      store_(store),
+      options_(std::move(options)),
+      window_(options_.budget != nullptr ? *options_.budget : own_budget_, kBucketWindowBytes) {}
 
 Bucket Bucket::with_cancel(aio::CancelToken cancel) const {
-  return {reactor_, store_, {options_.prefix, options_.retry_for, std::move(cancel)}};
+  return {reactor_, store_, {options_.prefix, options_.retry_for, std::move(cancel), options_.budget}};
+}
+
+aio::Task<base::Result<transfer::Queue::Permit>> Bucket::reserve(std::int64_t object_bytes) {
+  const std::uint64_t given_up_before = given_up_calls_;
+  transfer::Queue::Permit permit = co_await transfers_.acquire(reserved_bytes(object_bytes));
+  if (given_up_calls_ != given_up_before) co_return store_failed(*last_given_up_);
+  co_return permit;
+}
+
+std::optional<transfer::Queue::Permit> Bucket::try_reserve(std::int64_t object_bytes) {
+  return transfers_.try_acquire(reserved_bytes(object_bytes));
 }
 
 std::string Bucket::full_key(std::string_view key) const {
@@ -48,7 +69,12 @@ std::string Bucket::full_key(std::string_view key) const {
 }
 
 aio::Task<bool> Bucket::should_retry(objects::StoreError error, base::MonoTime started) {
-  if (!error.is_transient() || reactor_.now() - started >= options_.retry_for) co_return false;
+  if (!error.is_transient()) co_return false;
+  if (reactor_.now() - started >= options_.retry_for) {
+    ++given_up_calls_;
+    last_given_up_ = std::move(error);
+    co_return false;
+  }
   co_return (co_await aio::sleep_for(reactor_, kStoreRetryPause, options_.cancel)).has_value();
 }
 
@@ -57,6 +83,10 @@ auto Bucket::with_retries(Call call) -> decltype(call()) {
   const base::MonoTime started = reactor_.now();
   while (true) {
     auto result = co_await call();
+    const std::uint64_t attempts = store_.overloaded_attempts();
+    if (std::exchange(overloaded_attempts_, attempts) != attempts ||
+        (!result && result.error().is_transient()))
+      window_.on_overload(reactor_.now());
     if (result || !co_await should_retry(result.error(), started)) co_return result;
   }
 }

@@ -12,6 +12,7 @@
 
 #include "base/aio/reactor.h"
 #include "base/objects/object_store.h"
+#include "base/transfer/queue.h"
 #include "kafka/backup/contents.h"
 #include "kafka/backup/history.h"
 
@@ -36,6 +37,7 @@ class Bucket {
     // A call that fails with a transient error is repeated for this long.
     base::Duration retry_for{};
     aio::CancelToken cancel{};
+    transfer::Budget* budget = nullptr;  // If it is null, the bucket has a budget of its own.
   };
 
   Bucket(aio::Reactor& reactor, objects::ObjectStore& store, Options options);
@@ -48,6 +50,12 @@ class Bucket {
   const aio::CancelToken& cancel() const { return options_.cancel; }
   // Returns the same folder, with calls that only `cancel` ends.
   Bucket with_cancel(aio::CancelToken cancel) const;
+
+  // Work that makes many requests at once holds a permit for each, until it no longer needs the object's
+  // bytes. See transfer::Queue. It fails if another call has given up meanwhile, so that not every waiter
+  // retries in turn.
+  aio::Task<base::Result<transfer::Queue::Permit>> reserve(std::int64_t object_bytes);
+  std::optional<transfer::Queue::Permit> try_reserve(std::int64_t object_bytes);
 
   aio::Task<base::Result<>> put(std::string key, base::ByteSpan content);
   // Returns nullopt only if the store proves that the object is absent.
@@ -83,6 +91,12 @@ class Bucket {
   objects::ObjectStore& store_;
   const Options options_;
   std::int64_t uploaded_bytes_ = 0;
+  transfer::Budget own_budget_;
+  transfer::Window window_;
+  transfer::Queue transfers_{reactor_, window_};
+  std::uint64_t overloaded_attempts_ = store_.overloaded_attempts();
+  std::uint64_t given_up_calls_ = 0;
+  std::optional<objects::StoreError> last_given_up_;
 };
 
 }  // namespace penstock::backup

@@ -7,8 +7,10 @@
 #include <fmt/format.h>
 
 #include "base/aio/concurrently.h"
+#include "kafka/backup/chunk_reader.h"
 #include "kafka/backup/keys.h"
 #include "kafka/backup/lock.h"
+#include "kafka/backup/partition_tasks.h"
 #include "kafka/backup/restore_hold.h"
 #include "kafka/backup/sweep.h"
 
@@ -81,14 +83,15 @@ aio::Task<base::Result<>> verify_partition(Verification& work, const TopicEntry&
   const std::string folder = partition_folder(topic, partition);
   const std::string name = fmt::format("partition {}-{}", topic.name, partition);
   const ObjectRef& listed = topic.partitions[partition].index;
-  const auto index = co_await work.bucket.read_index(folder, listed);
+  const auto index = co_await read_chunk_index(work.bucket, folder, listed);
   if (!index) co_return co_await mark_damaged(work, folder + listed.name, index.error().context(name));
-  for (const Chunk& chunk : *index) {
-    const auto content = co_await work.bucket.read(folder, chunk.object);
+  const auto check = [&](const Chunk& chunk, base::Result<base::Bytes> content) -> aio::Task<base::Result<>> {
     if (!content)
       CO_TRY(co_await mark_damaged(work, folder + chunk.object.name, content.error().context(name)));
     work.progress.bytes_done += chunk.object.size_bytes;
-  }
+    co_return base::Result<>{};
+  };
+  CO_TRY(co_await read_chunks(work.bucket, folder, *index, check));
   ++work.progress.partitions_done;
   co_return base::Result<>{};
 }
@@ -172,8 +175,12 @@ aio::Task<base::Result<Manifest>> verify_backup(Bucket& bucket, std::string name
   progress.partitions_total = std::ssize(places);
   progress.bytes_total = manifest.size_bytes;
   Verification work{bucket, progress};
-  CO_TRY(
-      co_await aio::run_concurrently(bucket.reactor(), places.size(), kPartitionsAtOnce, [&](std::size_t i) {
+  CO_TRY(co_await run_partition_tasks(
+      bucket.reactor(), places.size(),
+      [&](std::size_t i) {
+        return contents.topics[places[i].topic].partitions[places[i].partition].size_bytes;
+      },
+      [&](std::size_t i) {
         return verify_partition(work, contents.topics[places[i].topic], places[i].partition);
       }));
   if (work.damaged > 1) progress.warn(fmt::format("{} objects are missing or corrupt.", work.damaged));

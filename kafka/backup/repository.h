@@ -19,9 +19,6 @@
 
 namespace penstock::backup {
 
-// A job works on this many partitions at a time, and holds about one chunk for each.
-inline constexpr std::size_t kPartitionsAtOnce = 4;
-
 // The running work updates this, and others on the same reactor may read it.
 struct Progress {
   std::string step{};

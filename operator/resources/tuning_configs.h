@@ -37,6 +37,7 @@ inline constexpr auto kTuningConfigs = std::to_array<std::string_view>({
     "penstock.share.retry.backoff.ms",
     "penstock.stop.wait.max.ms",
     "penstock.tail.cache.bytes.max",
+    "penstock.transfer.memory.bytes",
     "penstock.unclean.recovery.timeout.ms",
 });
 // clang-format on

@@ -9,50 +9,43 @@ The programs come from PENSTOCK_BIN, and MirrorMaker from the Kafka release that
 """
 import argparse
 import contextlib
-import os
+import functools
 import pathlib
-import signal
-import statistics
-import sys
 import tempfile
+from collections.abc import Callable
 
-from suite import ROOT, BenchError, copiers, machine, page, stats
+from suite import Sample, copiers, machine, page, script, stats
 from suite.report import table
-from suite.results import RowResult
-from suite.session import QUIET_TIMEOUT_SECONDS, progress
 
 SECTION = "mirroring"
-DEFAULTS = {"pairs": 5, "megabytes": 300}  # These are also the least that the page accepts.
+DEFAULTS = {"pairs": 5, "megabytes": 300}
 WARM_UP_RUNS = 2
 MANY_PARTITIONS = 1000
 
 
-def compare_copies(options: argparse.Namespace, directory: pathlib.Path) -> list[list[str]]:
+def compare_copies(options: argparse.Namespace, directory: pathlib.Path) -> script.Lines:
     with contextlib.ExitStack() as stack:
         systems = {"mirror": copiers.Mirror(stack, directory / "mirror"), "MirrorMaker": copiers.MirrorMaker(stack, directory / "mm2")}
         for system in systems.values():
             for _ in range(WARM_UP_RUNS):
                 system.measure(options.megabytes)
-        result = RowResult({name: [] for name in systems})
-        for name in stats.interleaved(list(systems), options.pairs):
-            if not options.quick:
-                os.sync()
-                machine.wait_until_quiet(QUIET_TIMEOUT_SECONDS)
-            result.samples[name].append(systems[name].measure(options.megabytes))
-            progress(f"{name}: {result.samples[name][-1]}")
+        runs: dict[str, Callable[[], Sample]] = {name: functools.partial(each.measure, options.megabytes) for name, each in systems.items()}
+        result = script.interleave(options, runs)
     figures = {"megabytes_per_second": "MB/s", "cpu_seconds_per_gb": "CPU s/GB of the target, and of MirrorMaker's worker"}
-    return [[label, *(stats.number(statistics.median(result.values(name, key))) for name in systems), str(result.ratio(key, *systems))]
-            for key, label in figures.items()]
+    return [script.ratio_line(label, result, key) for key, label in figures.items()]
+
+
+def measure_memory(options: argparse.Namespace, directory: pathlib.Path) -> script.Lines:
+    added = [copiers.added_memory_mb(directory, MANY_PARTITIONS, options.megabytes) for _ in range(options.pairs)]
+    return [[f"MB of memory that a mirror of {MANY_PARTITIONS:,} partitions adds", stats.spread(added), "", ""]]
+
+
+ROWS = {"copy": compare_copies, "memory": measure_memory}
 
 
 def run(options: argparse.Namespace) -> None:
-    if options.page:
-        page.check_markers(options.page, [SECTION])
-    options.directory.mkdir(parents=True, exist_ok=True)
-    with tempfile.TemporaryDirectory(prefix="data-", dir=options.directory) as name:
-        lines = compare_copies(options, pathlib.Path(name))
-        added = [copiers.added_memory_mb(pathlib.Path(name), MANY_PARTITIONS, options.megabytes) for _ in range(options.pairs)]
-    lines.append([f"MB of memory that a mirror of {MANY_PARTITIONS:,} partitions adds", stats.spread(added), "", ""])
+    with tempfile.TemporaryDirectory(prefix="data-", dir=options.directory) as directory:
+        lines = [line for name in options.rows for line in ROWS[name](options, pathlib.Path(directory))]
     text = (f"Measured on {machine.describe(options.directory)}.\nEach figure is the median of {options.pairs} interleaved runs with "
             f"{options.megabytes:,} MB. A ratio is the geometric mean over the pairs, with its range.\n\n"
             + table(["Figure", "Mirror", "MirrorMaker 2", "Ratio"], lines))
@@ -61,28 +54,5 @@ def run(options: argparse.Namespace) -> None:
         page.write_sections(options.page, {SECTION: text})
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    add = parser.add_argument
-    add("--pairs", type=int, default=DEFAULTS["pairs"], help="Runs of each system (default %(default)s).")
-    add("--megabytes", type=int, default=DEFAULTS["megabytes"], help="Data of one run (default %(default)s).")
-    add("--directory", type=pathlib.Path, default=ROOT / "build/bench", help="Holds the data (default build/bench).")
-    add("--page", type=pathlib.Path, help=f"Write the section {SECTION} of this page. It needs the default sizes.")
-    add("--quick", action="store_true", help="Accept a busy machine.")
-    options = parser.parse_args()
-    if min(options.pairs, options.megabytes) < 1:
-        parser.error("--pairs and --megabytes must be positive")
-    if options.page and (options.quick or any(getattr(options, name) < least for name, least in DEFAULTS.items())):
-        parser.error("--page needs a quiet machine, and at least the default --pairs and --megabytes")
-    options.directory = options.directory.resolve()
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # The servers must be stopped, and their data removed.
-    try:
-        run(options)
-    except (BenchError, OSError) as error:
-        sys.exit(str(error))
-    except KeyboardInterrupt:
-        sys.exit("Interrupted.")
-
-
 if __name__ == "__main__":
-    main()
+    script.main(__doc__, SECTION, list(ROWS), DEFAULTS, megabytes_min=1, run=run)

@@ -10,24 +10,21 @@ The programs come from PENSTOCK_BIN, and minio from PATH.
 import argparse
 import contextlib
 import functools
-import os
 import pathlib
-import signal
 import statistics
-import sys
 import tempfile
 from collections.abc import Callable, Sequence
 
-from suite import ROOT, BenchError, Sample, machine, page, stats, tiered
+from suite import BenchError, Sample, machine, page, script, stats, tiered
 from suite.report import table
 from suite.results import RowResult
-from suite.session import QUIET_TIMEOUT_SECONDS, progress
+from suite.script import Lines, medians, ratio_line
+from suite.session import progress
 
 SECTION = "object-storage"
-DEFAULTS = {"pairs": 5, "megabytes": 600}  # These are also the least that the page accepts.
+DEFAULTS = {"pairs": 5, "megabytes": 600}
 SEGMENTS = 20  # The data of a run fills this many segments.
 MEGABYTES_MIN = 60  # A segment must hold at least two batches.
-Lines = list[list[str]]
 
 
 class Benchmark:
@@ -38,16 +35,6 @@ class Benchmark:
         self.megabytes = options.megabytes
         self.segment_bytes = options.megabytes * 1_000_000 // SEGMENTS
 
-    def interleave(self, runs: dict[str, Callable[[], Sample]]) -> RowResult:
-        result = RowResult({name: [] for name in runs})
-        for name in stats.interleaved(list(runs), self.options.pairs):
-            if not self.options.quick:
-                os.sync()
-                machine.wait_until_quiet(QUIET_TIMEOUT_SECONDS)
-            result.samples[name].append(runs[name]())
-            progress(f"{name}: " + ", ".join(f"{key} {stats.number(value)}" for key, value in result.samples[name][-1].items()))
-        return result
-
     def read(self) -> Lines:
         with tiered.brokers(self.directory, self.bucket) as system:
             system.create_topic("1", self.segment_bytes, is_tiered=True)
@@ -56,8 +43,8 @@ class Benchmark:
             tiered.seal(system)
             keys = [key for key in self.bucket.keys(system.prefix) if key.endswith(".log")]
             self.bucket.download(keys)  # Both readers find the objects in MinIO's page cache.
-            result = self.interleave({"consumer": lambda: tiered.measure_remote_read(system),
-                                      "download": lambda: self.bucket.download(keys)})
+            result = script.interleave(self.options, {"consumer": lambda: tiered.measure_remote_read(system),
+                                                      "download": lambda: self.bucket.download(keys)})
         return [ratio_line("Remote read in MB/s: one consumer, and a plain download", result, "megabytes_per_second")]
 
     def upload(self) -> Lines:
@@ -65,7 +52,7 @@ class Benchmark:
             with tiered.brokers(self.directory, bucket) as system:
                 return tiered.measure_produce(system, self.megabytes, self.segment_bytes)
 
-        result = self.interleave({"tiered": lambda: run(self.bucket), "untiered": lambda: run(None)})
+        result = script.interleave(self.options, {"tiered": lambda: run(self.bucket), "untiered": lambda: run(None)})
         added = [a - b for a, b in zip(result.values("tiered", "memory_mb"), result.values("untiered", "memory_mb"), strict=True)]
         return [ratio_line("Broker CPU s/GB produced: with uploads, and without", result, "cpu_seconds_per_gb"),
                 ["Peak anonymous memory in MB: tiered, and untiered", *medians(result, "memory_mb"), f"Adds {stats.spread(added)}"]]
@@ -80,14 +67,14 @@ class Benchmark:
                 tiered.seal(system)
                 system.produce(max(self.segment_bytes // 2_000_000, 1), batch_records=24)
                 runs[name] = functools.partial(tiered.measure_replacement, system)
-            result = self.interleave(runs)
+            result = script.interleave(self.options, runs)
         sizes = f"{self.megabytes:,} MB of remote data, and {self.megabytes // 10:,} MB"
         return [ratio_line(f"Seconds to replace a broker: {sizes}", result, "seconds"),
                 ["MB that the new broker copies, in the same two cases", *medians(result, "copied_mb"), ""]]
 
     def backup(self) -> Lines:
-        result = self.interleave({"backup": lambda: tiered.measure_backups(self.directory, self.bucket, self.megabytes,
-                                                                           self.segment_bytes)})
+        measure = functools.partial(tiered.measure_backups, self.directory, self.bucket, self.megabytes, self.segment_bytes)
+        result = script.interleave(self.options, {"backup": measure})
         if any(result.values("backup", "second_data_objects")):
             raise BenchError("The second backup of an idle cluster uploaded records again.")
 
@@ -104,9 +91,9 @@ class Benchmark:
         with tiered.brokers(self.directory, self.bucket, has_tiering=False) as source:
             tiered.take_small_and_large_backup(source, self.megabytes, self.segment_bytes)
             restore = functools.partial(tiered.measure_restore, self.directory, self.bucket, source)
-            result = self.interleave({"large": lambda: restore("RestoreTopics", "large", topics=tiered.TOPIC),
-                                      "small": lambda: restore("RestoreTopics", "small", topics=tiered.TOPIC),
-                                      "whole": lambda: restore("Restore", "small")})
+            result = script.interleave(self.options, {"large": lambda: restore("RestoreTopics", "large", topics=tiered.TOPIC),
+                                                      "small": lambda: restore("RestoreTopics", "small", topics=tiered.TOPIC),
+                                                      "whole": lambda: restore("Restore", "small")})
 
         def compare(label: str, *names: str) -> list[str]:
             return ratio_line(label, RowResult({name: result.samples[name] for name in names}), "seconds")
@@ -121,14 +108,6 @@ ROWS = {"read": Benchmark.read, "upload": Benchmark.upload, "replace": Benchmark
         "topic": Benchmark.topic}
 
 
-def medians(result: RowResult, key: str) -> list[str]:
-    return [stats.number(statistics.median(result.values(name, key))) for name in result.samples]
-
-
-def ratio_line(label: str, result: RowResult, key: str) -> list[str]:
-    return [label, *medians(result, key), str(result.ratio(key, *result.samples))]
-
-
 def section_text(options: argparse.Namespace, lines: Sequence[Sequence[str]]) -> str:
     return (f"Measured on {machine.describe(options.directory)}.\nEach row has {options.pairs} interleaved runs with "
             f"{options.megabytes:,} MB in {SEGMENTS} segments. A figure is the median. A ratio is the first divided by the\n"
@@ -136,32 +115,7 @@ def section_text(options: argparse.Namespace, lines: Sequence[Sequence[str]]) ->
             + table(["Figure", "First", "Second", "Ratio"], lines))
 
 
-def parse_arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    add = parser.add_argument
-    add("--rows", default=",".join(ROWS), help="Comma-separated rows (default %(default)s).")
-    add("--pairs", type=int, default=DEFAULTS["pairs"], help="Runs of each side of a row (default %(default)s).")
-    add("--megabytes", type=int, default=DEFAULTS["megabytes"], help="Data of one run (default %(default)s).")
-    add("--directory", type=pathlib.Path, default=ROOT / "build/bench", help="Holds the data (default build/bench).")
-    add("--page", type=pathlib.Path, help=f"Write the section {SECTION} of this page. It needs every row and the default sizes.")
-    add("--quick", action="store_true", help="Accept a busy machine.")
-    options = parser.parse_args()
-    options.rows = options.rows.split(",")
-    if unknown := set(options.rows) - set(ROWS):
-        parser.error(f"unknown rows: {', '.join(sorted(unknown))}")
-    if options.pairs < 1 or options.megabytes < MEGABYTES_MIN:
-        parser.error(f"--pairs must be positive, and --megabytes at least {MEGABYTES_MIN}")
-    is_reduced = set(options.rows) != set(ROWS) or any(getattr(options, name) < least for name, least in DEFAULTS.items())
-    if options.page and (options.quick or is_reduced):
-        parser.error("--page needs a quiet machine, every row, and at least the default --pairs and --megabytes")
-    options.directory = options.directory.resolve()
-    return options
-
-
 def run(options: argparse.Namespace) -> None:
-    if options.page:
-        page.check_markers(options.page, [SECTION])
-    options.directory.mkdir(parents=True, exist_ok=True)
     lines: Lines = []
     with tempfile.TemporaryDirectory(prefix="data-", dir=options.directory) as directory:
         bucket = tiered.Bucket(pathlib.Path(directory))
@@ -178,15 +132,5 @@ def run(options: argparse.Namespace) -> None:
         progress(f"wrote {options.page}")
 
 
-def main() -> None:
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # The servers must be stopped, and their data removed.
-    try:
-        run(parse_arguments())
-    except (BenchError, OSError) as error:
-        sys.exit(str(error))
-    except KeyboardInterrupt:
-        sys.exit("Interrupted.")
-
-
 if __name__ == "__main__":
-    main()
+    script.main(__doc__, SECTION, list(ROWS), DEFAULTS, MEGABYTES_MIN, run)

@@ -2,12 +2,13 @@
 import datetime
 import http.server
 import threading
-import unittest
 import urllib.parse
+from collections.abc import Callable
 from xml.etree import ElementTree
 from xml.sax.saxutils import escape
 
-Response = tuple[int, bytes, dict[str, str]]
+Response = tuple[int, bytes | memoryview, dict[str, str]]
+AddCleanup = Callable[[Callable[[], None]], object]
 EXPIRING_RULE = ("<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/><NoncurrentVersionExpiration><NoncurrentDays>7"
                  "</NoncurrentDays></NoncurrentVersionExpiration></Rule></LifecycleConfiguration>")
 
@@ -25,11 +26,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         url = urllib.parse.urlsplit(self.path)
         key = urllib.parse.unquote(url.path).removeprefix("/kafka").removeprefix("/")
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        with self.server.lock:
-            if key:
-                status, content, headers = self.server.call_object(self.command, key, body, self.headers.get("Range"))
-            else:
-                status, content, headers = self.server.call_bucket(dict(urllib.parse.parse_qsl(url.query, keep_blank_values=True)), body)
+        query = dict(urllib.parse.parse_qsl(url.query, keep_blank_values=True))
+        status, content, headers = self.server.call(self.command, key, query, body, self.headers.get("Range"))
         self.send_response(status)
         for name, value in {"Content-Length": str(len(content)), **headers}.items():
             self.send_header(name, value)
@@ -44,8 +42,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 class FakeS3(http.server.ThreadingHTTPServer):
     """Every listing alternates between an empty page and a page with one key."""
+    request_queue_size = 256
 
-    def __init__(self, test: unittest.TestCase) -> None:
+    def __init__(self, add_cleanup: AddCleanup) -> None:
         super().__init__(("127.0.0.1", 0), Handler)
         self.endpoint = f"http://127.0.0.1:{self.server_port}"
         self.lock = threading.Lock()
@@ -54,8 +53,8 @@ class FakeS3(http.server.ThreadingHTTPServer):
         self.version_id: str | None = None
         self.lifecycle = error(404, "NoSuchLifecycleConfiguration")
         threading.Thread(target=self.serve_forever, args=(0.01,)).start()
-        test.addCleanup(self.server_close)
-        test.addCleanup(self.shutdown)
+        add_cleanup(self.server_close)
+        add_cleanup(self.shutdown)
 
     def properties(self) -> dict[str, str]:
         """Returns the configs that select this bucket."""
@@ -64,6 +63,10 @@ class FakeS3(http.server.ThreadingHTTPServer):
 
     def handle_error(self, request: object, client_address: object) -> None:
         """A broker that stops resets its connections, so the default would print each of those."""
+
+    def call(self, method: str, key: str, query: dict[str, str], body: bytes, byte_range: str | None) -> Response:
+        with self.lock:
+            return self.call_object(method, key, body, byte_range) if key else self.call_bucket(query, body)
 
     def call_object(self, method: str, key: str, body: bytes, byte_range: str | None) -> Response:
         if method != "GET" and self.is_write_once and key in self.objects:
@@ -80,7 +83,7 @@ class FakeS3(http.server.ThreadingHTTPServer):
         if not byte_range:
             return 200, content, {}
         first, last = map(int, byte_range.removeprefix("bytes=").split("-"))
-        return 206, content[first:last + 1], {"Content-Range": f"bytes {first}-{last}/{len(content)}"}
+        return 206, memoryview(content)[first:last + 1], {"Content-Range": f"bytes {first}-{last}/{len(content)}"}
 
     def call_bucket(self, query: dict[str, str], body: bytes) -> Response:
         if "lifecycle" in query:

@@ -39,7 +39,7 @@ class ObjectStorage(Ward):
         self.expect("ObjectStorageFails", "cluster", "UploadsBehind", "BackupsFail")
 
     def test_versioned_bucket_has_no_lifecycle_rule(self):
-        bucket = FakeS3(self)
+        bucket = FakeS3(self.addCleanup)
         bucket.version_id = "3HL4kqtJ"
         self.start(1, bucket.properties())
         self.wait_metric("penstock_object_storage_lifecycle_rule_missing", lambda value: value == 1)

@@ -128,6 +128,7 @@ aio::Task<StoreResult<>> Client::call(Request request, aio::CancelToken cancel) 
       co_return std::unexpected(attempts == 1 ? error
                                               : error.context(fmt::format("failed {} times", attempts)));
     }
+    if (error.is_transient()) ++overloaded_attempts_;
     if (!co_await aio::sleep_for(environment_.reactor, retry_delay(settings_, environment_.random, attempts),
                                  cancel))
       co_return store_failure(Fault::kCancelled, "cancelled");

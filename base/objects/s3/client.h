@@ -64,6 +64,7 @@ class Client {
   Client(Environment environment, S3Settings settings);
 
   const S3Settings& settings() const { return settings_; }
+  std::uint64_t overloaded_attempts() const { return overloaded_attempts_; }
 
   // Every request must be safe to repeat. Transient faults and corrupt transfers are retried up to the
   // configured number of attempts. Rejected credentials are retried once if the source has other ones. Each
@@ -89,6 +90,7 @@ class Client {
   const S3Settings settings_;
   net::HttpPool pool_;
   CredentialCache credentials_;
+  std::uint64_t overloaded_attempts_ = 0;
 };
 
 }  // namespace penstock::objects::s3

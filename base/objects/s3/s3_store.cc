@@ -66,6 +66,7 @@ class S3Store final : public ObjectStore {
   std::string location() const override {
     return fmt::format("s3://{}/{}", client_.settings().bucket, prefix_);
   }
+  std::uint64_t overloaded_attempts() const override { return client_.overloaded_attempts(); }
 
  private:
   aio::Task<StoreResult<PutReceipt>> do_put(const std::string& key, UploadSource& source,

@@ -5,6 +5,7 @@
 
 #include "broker/maintenance/cleaner_config.h"
 #include "broker/replication/config.h"
+#include "broker/server/config/transfer_config.h"
 #include "broker/tiering/config.h"
 
 namespace penstock::server {
@@ -18,6 +19,7 @@ void fit_caches_to_memory(std::size_t memory_bytes, base::Properties& properties
   limit(replication.tail_cache_bytes_max, 16);
   limit(replication.index_cache_bytes_max, 16);
   limit(remote::TieredStorageConfig().cache_bytes, 16);
+  limit(TransferConfig().memory_bytes, 8);
   limit(replication::CleanerConfig().map_bytes_max, 8);
 }
 

@@ -57,6 +57,7 @@ base::Result<> BackupSubsystem::open() {
       .reactor = lane,
       .configs = *node().services.config,
       .random = node().environment->random(),
+      .budget = transfers_.budget(),
       .backup_links = *backup_links_,
       .restore_links = *restore_links_,
       .own_store = objects_.open_store(factory, lane),

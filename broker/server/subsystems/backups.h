@@ -10,13 +10,18 @@
 #include "broker/server/subsystems/object_storage.h"
 #include "broker/server/subsystems/replication.h"
 #include "broker/server/subsystems/tiering_store_check.h"
+#include "broker/server/subsystems/transfers.h"
 
 namespace penstock::server {
 
 class BackupSubsystem final : public Subsystem {
  public:
-  BackupSubsystem(NodeContext& context, ReplicationSubsystem& replication, ObjectStorageSubsystem& objects)
-      : Subsystem(context, Role::kBroker, {&config_}), replication_(replication), objects_(objects) {}
+  BackupSubsystem(NodeContext& context, ReplicationSubsystem& replication, ObjectStorageSubsystem& objects,
+                  TransferSubsystem& transfers)
+      : Subsystem(context, Role::kBroker, {&config_}),
+        replication_(replication),
+        objects_(objects),
+        transfers_(transfers) {}
 
   base::Result<> open() override;
   void add_routes(AdminRoutes& routes) override;
@@ -36,6 +41,7 @@ class BackupSubsystem final : public Subsystem {
 
   ReplicationSubsystem& replication_;
   ObjectStorageSubsystem& objects_;
+  TransferSubsystem& transfers_;
   backup::BackupConfig config_;
   handlers::BackupGuards guards_;
   std::unique_ptr<peers::BrokerLinks> backup_links_;

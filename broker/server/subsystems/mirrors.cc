@@ -20,14 +20,19 @@ const base::Family mirror_problems(
     "Problems of a mirror and its topics, which `penstock mirror status` lists.");
 const base::Family mirror_paused(base::Family::kGauge, "penstock_mirror_paused", "mirror",
                                  "1 while a mirror is paused.");
+const base::Family mirror_partition_limit(
+    base::Family::kGauge, "penstock_mirror_partition_limit_bytes_per_second", "mirror",
+    "The rate to which the source's socket.send.buffer.bytes limits each partition. It is reported only "
+    "while that is low and the mirror is behind.");
 const base::Family mirror_gaps(
     base::Family::kGauge, "penstock_mirror_gap", "mirror,item,state",
     "1 for each item that is Missing or Unknown in a mirror's account. A planned cutover waits for these.");
 
 }  // namespace
 
-MirrorSubsystem::MirrorSubsystem(NodeContext& context, ReplicationSubsystem& replication)
-    : Subsystem(context, Role::kBroker, {&config_}), replication_(replication) {}
+MirrorSubsystem::MirrorSubsystem(NodeContext& context, ReplicationSubsystem& replication,
+                                 TransferSubsystem& transfers)
+    : Subsystem(context, Role::kBroker, {&config_}), replication_(replication), transfers_(transfers) {}
 
 MirrorSubsystem::~MirrorSubsystem() = default;
 
@@ -44,6 +49,7 @@ void MirrorSubsystem::after_image(const metadata::MetadataImage& image) {
       mirror::BrokerContext{.reactor = lane(),
                             .sockets = *sockets_,
                             .random = node().environment->random(),
+                            .budget = transfers_.budget(),
                             .links = *links_,
                             .replicas = *node().services.replicas,
                             .config = config_,
@@ -69,6 +75,10 @@ void MirrorSubsystem::write_metrics(base::Exposition& out) const {
     out.add(mirror_lag_seconds, static_cast<double>(mirror.lag_ms) / 1000, {mirror.name});
   for (const auto& mirror : mirrors) out.add_count(mirror_problems, mirror.problems, {mirror.name});
   for (const auto& mirror : mirrors) out.add_count(mirror_paused, mirror.is_paused ? 1 : 0, {mirror.name});
+  for (const auto& mirror : mirrors) {
+    if (mirror.send_buffer_limit)
+      out.add_count(mirror_partition_limit, mirror.send_buffer_limit->bytes_per_second, {mirror.name});
+  }
   for (const auto& mirror : mirrors) {
     std::set<std::string> listed;
     for (const account::Entry& gap : mirror.gaps) {

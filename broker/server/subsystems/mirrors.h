@@ -5,6 +5,7 @@
 
 #include "broker/mirror/config.h"
 #include "broker/server/subsystems/replication.h"
+#include "broker/server/subsystems/transfers.h"
 
 namespace penstock::mirror {
 class MirrorService;
@@ -14,7 +15,7 @@ namespace penstock::server {
 
 class MirrorSubsystem final : public Subsystem {
  public:
-  MirrorSubsystem(NodeContext& context, ReplicationSubsystem& replication);
+  MirrorSubsystem(NodeContext& context, ReplicationSubsystem& replication, TransferSubsystem& transfers);
   ~MirrorSubsystem() override;
 
   base::Result<> open() override { return {}; }
@@ -28,6 +29,7 @@ class MirrorSubsystem final : public Subsystem {
   aio::Task<> stop_service();
 
   ReplicationSubsystem& replication_;
+  TransferSubsystem& transfers_;
   mirror::MirrorConfig config_;
   bool may_run_ = false;
   std::unique_ptr<peers::BrokerLinks> links_;

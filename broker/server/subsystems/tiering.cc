@@ -41,6 +41,7 @@ base::Result<> TieringSubsystem::open() {
       .images = node().metadata->images(),
       .controller = node().metadata->controller(),
       .random = node().environment->random(),
+      .budget = transfers_.budget(),
       .links = {*read_links_, *write_links_},
       .open_store = [this](aio::Reactor& lane) { return objects_.open_store(objects_.factory(), lane); },
       .store_settle_time = 2 * base::Duration(base::milliseconds(objects_.config().timeout_ms())),

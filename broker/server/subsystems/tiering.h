@@ -5,6 +5,7 @@
 
 #include "broker/server/subsystems/membership.h"
 #include "broker/server/subsystems/object_storage.h"
+#include "broker/server/subsystems/transfers.h"
 #include "broker/tiering/tiered_storage.h"
 
 namespace penstock::server {
@@ -12,11 +13,12 @@ namespace penstock::server {
 class TieringSubsystem final : public Subsystem {
  public:
   TieringSubsystem(NodeContext& context, ReplicationSubsystem& replication, MembershipSubsystem& membership,
-                   ObjectStorageSubsystem& objects)
+                   ObjectStorageSubsystem& objects, TransferSubsystem& transfers)
       : Subsystem(context, Role::kBroker, {&config_}),
         replication_(replication),
         membership_(membership),
-        objects_(objects) {}
+        objects_(objects),
+        transfers_(transfers) {}
 
   base::Result<> validate() override;
   base::Result<> open() override;
@@ -32,6 +34,7 @@ class TieringSubsystem final : public Subsystem {
   ReplicationSubsystem& replication_;
   MembershipSubsystem& membership_;
   ObjectStorageSubsystem& objects_;
+  TransferSubsystem& transfers_;
   remote::TieredStorageConfig config_;
   std::unique_ptr<peers::BrokerLinks> read_links_;
   std::unique_ptr<peers::BrokerLinks> write_links_;

@@ -15,6 +15,8 @@ void read_mirror_sample(const base::MetricSample& sample, MirrorsMetrics& mirror
     mirror.lag_ms = static_cast<std::int64_t>(sample.value * 1000);
   if (sample.name == "penstock_mirror_problems") mirror.problems = count;
   if (sample.name == "penstock_mirror_paused") mirror.is_paused = count > 0;
+  if (sample.name == "penstock_mirror_partition_limit_bytes_per_second")
+    mirror.partition_limit_bytes_per_second = count;
 }
 
 }  // namespace penstock::diagnosis

@@ -16,6 +16,8 @@ struct MirrorMetrics {
   std::int64_t lag_ms = 0;
   std::int64_t problems = 0;
   bool is_paused = false;
+  std::int64_t partition_limit_bytes_per_second =
+      0;  // It is zero unless the source's send buffer is a limit.
 };
 using MirrorsMetrics = std::map<std::string, MirrorMetrics>;
 

@@ -1,4 +1,5 @@
 // The rules for mirrors.
+#include "base/quantity_words.h"
 #include "operator/doctor/rules/rules.h"
 
 namespace penstock::diagnosis {
@@ -20,6 +21,11 @@ void check_mirror(Case& found, const std::string& name, const MirrorMetrics& mir
   if (fails) finding.evidence.push_back("It reports " + counted(mirror.problems, "problem"));
   finding.evidence.push_back(fmt::format("It is {} behind, and lacked {} at its last contact with the source",
                                          span_text(mirror.lag_ms), counted(mirror.lag_records, "record")));
+  if (mirror.partition_limit_bytes_per_second > 0)
+    finding.evidence.push_back(
+        fmt::format("With its socket.send.buffer.bytes, the source may send only {}/s of each partition. The "
+                    "value -1 lifts that limit",
+                    base::bytes_text(mirror.partition_limit_bytes_per_second)));
   finding.remedies = {{"Read the lag and the problem of each topic",
                        found.ask("penstock mirror status " + shell_word(name))}};
 }

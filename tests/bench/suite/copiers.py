@@ -1,4 +1,4 @@
-"""Copies a topic between two brokers with a mirror or with MirrorMaker 2, for tests/bench/mirroring.py."""
+"""Copies a topic between two brokers with a mirror or with MirrorMaker 2, for tests/bench/mirroring.py and distance.py."""
 import abc
 import contextlib
 import os
@@ -26,7 +26,7 @@ new.bootstrap.servers={target}
 old->new.enabled=true
 old->new.topics={topic}
 replication.policy.class=org.apache.kafka.connect.mirror.IdentityReplicationPolicy
-tasks.max=2
+tasks.max={tasks}
 new.producer.batch.size=262144
 new.producer.linger.ms=5
 sync.topic.acls.enabled=false
@@ -50,16 +50,16 @@ def produce(broker: Brokers, megabytes: int) -> None:
 
 
 def create_mirror(source: Brokers, target: Brokers) -> None:
-    penstock.run([penstock.BIN / "penstock", "mirror", "create", "old", "--source", source.first.bootstrap,
+    penstock.run([penstock.BIN / "penstock", "mirror", "create", "old", "--source", source.advertised_address,
                   "--bootstrap-server", target.first.bootstrap])
 
 
 class Copier(abc.ABC):
-    """Has a source and a target of its own. `stack` stops its processes."""
+    """Has a target of its own, and a source unless it gets one. `stack` stops its processes."""
 
-    def __init__(self, stack: contextlib.ExitStack, directory: pathlib.Path) -> None:
-        self.source = start_broker(stack, directory / "source", Cluster, PARTITIONS)
-        self.target = start_broker(stack, directory / "target", OtherCluster, PARTITIONS)
+    def __init__(self, stack: contextlib.ExitStack, directory: pathlib.Path, source: Brokers | None = None, tasks: int = 2) -> None:
+        self.source, self.tasks = source or start_broker(stack, directory / "source", Cluster, PARTITIONS), tasks
+        self.target = start_broker(stack, directory / "target", OtherCluster, len(self.source.offsets().split()))
         self.pids = [self.target.first.process.pid]
         self.start(stack, directory)
         produce(self.source, 1)
@@ -69,13 +69,13 @@ class Copier(abc.ABC):
     def start(self, stack: contextlib.ExitStack, directory: pathlib.Path) -> None:
         """Starts copying. The process that copies must be the last one in `pids`."""
 
-    def measure(self, megabytes: int) -> Sample:
+    def measure(self, megabytes: int, while_copying: contextlib.AbstractContextManager[None] | None = None) -> Sample:
         """Freezes the process that copies while the source gets a backlog."""
         os.kill(self.pids[-1], signal.SIGSTOP)
         size = self.source.local_bytes()
         produce(self.source, megabytes)
         size, ends = self.source.local_bytes() - size, self.source.offsets()
-        with machine.backed_free_memory(2 * size):
+        with machine.backed_free_memory(2 * size), while_copying or contextlib.nullcontext():
             began, cpu = time.monotonic(), sum(map(machine.cpu_seconds, self.pids))
             os.kill(self.pids[-1], signal.SIGCONT)
             while self.target.offsets() != ends:
@@ -94,7 +94,8 @@ class Mirror(Copier):
 class MirrorMaker(Copier):
     def start(self, stack: contextlib.ExitStack, directory: pathlib.Path) -> None:
         config = directory / "mm2.properties"
-        config.write_text(MIRROR_MAKER.format(source=self.source.first.bootstrap, target=self.target.first.bootstrap, topic=TOPIC))
+        config.write_text(MIRROR_MAKER.format(source=self.source.advertised_address, target=self.target.first.bootstrap, topic=TOPIC,
+                                              tasks=self.tasks))
         with open(directory / "mm2.log", "wb") as log:
             worker = subprocess.Popen(["java", *JVM, "-cp", f"{penstock.KAFKA_LIBS_PREVIOUS}/*",
                                        "org.apache.kafka.connect.mirror.MirrorMaker", str(config)], stdout=log, stderr=log)

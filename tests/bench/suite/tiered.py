@@ -14,7 +14,7 @@ import time
 import urllib.parse
 import urllib.request
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, Protocol
 
 import minio
 import penstock
@@ -54,6 +54,16 @@ def signed_headers(server: minio.Minio, path: str) -> dict[str, str]:
     return headers | {"authorization": f"AWS4-HMAC-SHA256 {credential}, SignedHeaders={names}, Signature={key.hex()}"}
 
 
+class Store(Protocol):
+    """A bucket in which each cluster has its own prefix."""
+
+    def properties(self) -> dict[str, str]: ...
+
+    def new_prefix(self) -> str: ...
+
+    def remove(self, prefix: str) -> None: ...
+
+
 class Bucket:
     """Runs MinIO with its data in `directory`."""
 
@@ -67,6 +77,12 @@ class Bucket:
     def new_prefix(self) -> str:
         self.prefixes += 1
         return f"cluster-{self.prefixes}"
+
+    def properties(self) -> dict[str, str]:
+        return dict(self.server.properties())
+
+    def remove(self, prefix: str) -> None:
+        shutil.rmtree(self.root / prefix, ignore_errors=True)
 
     def keys(self, prefix: str) -> list[str]:
         """MinIO keeps each object in a folder of its name."""
@@ -94,6 +110,10 @@ class Brokers:
     def __init__(self, cluster: Cluster, prefix: str) -> None:
         self.cluster, self.prefix, self.first = cluster, prefix, cluster.nodes[1]
 
+    @property
+    def advertised_address(self) -> str:
+        return str(self.first.bootstrap)
+
     def tool(self, name: str, *arguments: object) -> str:
         return str(penstock.run([penstock.BIN / name, "--bootstrap-server", self.first.bootstrap, *arguments]).stdout)
 
@@ -107,9 +127,9 @@ class Brokers:
         if is_tiered:
             wait(lambda: self.metric("penstock_remote_metadata_partitions_loading") == 0, "the remote log metadata is loaded")
 
-    def load(self, arguments: str) -> Sample:
-        done = penstock.run([BENCH_PROGRAMS / "bench-load", "--port", self.first.port, "--topic", TOPIC, *arguments.split()],
-                            timeout=WAIT_SECONDS, check=False)
+    def load(self, arguments: str, topic: str = TOPIC) -> Sample:
+        done = penstock.run([BENCH_PROGRAMS / "bench-load", "--host", self.first.host, "--port", self.first.port, "--topic", topic,
+                             *arguments.split()], timeout=WAIT_SECONDS, check=False)
         if done.returncode != 0:
             raise BenchError(f"bench-load failed: {done.stderr}\nThe broker's log:\n{self.first.log_tail()}")
         return dict(json.loads(done.stdout))
@@ -149,19 +169,21 @@ class Brokers:
 
 
 @contextlib.contextmanager
-def brokers(directory: pathlib.Path, bucket: Bucket | None, nodes: int = 1, has_tiering: bool = True) -> Iterator[Brokers]:
+def brokers(directory: pathlib.Path, bucket: Store | None, nodes: int = 1, has_tiering: bool = True,
+            launcher: tuple[str, ...] = ()) -> Iterator[Brokers]:
     """Removes the cluster's data and objects at the end, which bounds the disk space."""
     prefix = bucket.new_prefix() if bucket else ""
     tiering = {**TIERING, "rlmm.config.remote.log.metadata.topic.replication.factor": str(nodes)} if has_tiering else {}
-    store = {**bucket.server.properties(), "penstock.object.store.prefix": prefix, **tiering} if bucket else {}
+    store = {**bucket.properties(), "penstock.object.store.prefix": prefix, **tiering} if bucket else {}
     with tempfile.TemporaryDirectory(prefix="data-", dir=directory) as data:
         cluster = Cluster(data, {node: "broker" if node > 1 else "broker,controller" for node in range(1, nodes + 1)}, SETTINGS | store)
+        cluster.nodes[1].launcher = launcher
         try:
             yield Brokers(cluster.start(), prefix)
         finally:
             cluster.kill()
             if bucket:
-                shutil.rmtree(bucket.root / prefix, ignore_errors=True)
+                bucket.remove(prefix)
 
 
 @contextlib.contextmanager

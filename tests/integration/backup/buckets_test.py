@@ -17,7 +17,7 @@ from penstock import BIN, Broker, kcat, metrics, wait_until  # noqa: E402
 class BucketsTest(unittest.TestCase):
     def setUp(self):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="penstock-test-")))
-        self.bucket = FakeS3(self)
+        self.bucket = FakeS3(self.addCleanup)
         self.environment = {"HOME": str(self.directory)} | {name: value for name, value in os.environ.items() if "SAN_OPTIONS" in name}
 
     def start(self):

@@ -159,7 +159,7 @@ class Buckets(StoreTest):
         self.assertEqual(store.call("put", "a", "x")[0], "ok")
 
     def test_the_check_reads_past_empty_pages(self):
-        bucket = FakeS3(self)
+        bucket = FakeS3(self.addCleanup)
         store = self.open(bucket.endpoint)
         bucket.is_write_once = True
         for _ in range(3):
@@ -170,7 +170,7 @@ class Buckets(StoreTest):
         self.assertEqual(bucket.objects, {})
 
     def test_versioning_and_its_lifecycle_rule_are_detected(self):
-        bucket = FakeS3(self)
+        bucket = FakeS3(self.addCleanup)
         store = self.open(bucket.endpoint)
         for bucket.version_id, expected in [(None, ""), ("null", ""), ("3HL4kqtJ", "versioned")]:
             self.assertEqual(store.call("check"), ("ok", expected))

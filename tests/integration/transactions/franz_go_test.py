@@ -3,6 +3,7 @@
 records while their clients are disturbed. Brokers stay alive, because these tests fail on a connection that is refused for half a
 second. tests/faults kills them under the same client."""
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -37,7 +38,9 @@ class FranzGoTest(unittest.TestCase):
         test = subprocess.run([*TEST, *arguments], cwd=MODULE, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               text=True, check=False)
         print(*(line for line in test.stdout.splitlines() if line.lstrip().startswith(("--- FAIL", "--- SKIP"))), sep="\n")
-        self.assertEqual(test.returncode, 0, test.stdout[-5000:])
+        # Tests run in parallel, so the message of one that fails is rarely at the end.
+        failures = re.findall(r"(?:.*\n){,5} *--- FAIL.*", test.stdout)
+        self.assertEqual(test.returncode, 0, "\n".join(failures)[:5000] + test.stdout[-2000:])
 
 
 if __name__ == "__main__":

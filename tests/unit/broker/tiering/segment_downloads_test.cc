@@ -18,10 +18,11 @@ class SegmentDownloadsTest : public ::testing::Test {
  protected:
   SegmentDownloadsTest() {
     bucket_.inject = [this](testing::StoreOperation, const std::string&) {
-      return testing::StoreInjection{.delay = base::milliseconds(20), .fault = fault_};
+      peak_bytes_ = std::max(peak_bytes_, budget_.claimed_bytes());
+      return testing::StoreInjection{.delay = base::milliseconds(100), .fault = fault_};
     };
   }
-  ~SegmentDownloadsTest() override { calls_.scheduler.run_for(base::seconds(10)); }
+  ~SegmentDownloadsTest() override { calls_.scheduler.run_for(base::seconds(20)); }
 
   SegmentDownloads::Segment add_segment() {
     SegmentMetadata segment{};
@@ -36,7 +37,7 @@ class SegmentDownloadsTest : public ::testing::Test {
 
   aio::Task<base::Result<base::Bytes>> consume(SegmentDownloads::Segment segment, std::int64_t position,
                                                std::int64_t end) {
-    downloads_.prefetch(segment, position, end);
+    downloads_.prefetch(segment, position, end, consumer_);
     co_return co_await downloads_.read(segment, position, end, base::MonoTime::max());
   }
 
@@ -53,7 +54,10 @@ class SegmentDownloadsTest : public ::testing::Test {
   testing::MemoryBucket bucket_;
   testing::MemoryStore store_{calls_.reactor, bucket_};
   aio::Gate gate_;
-  SegmentDownloads downloads_{calls_.reactor, store_, gate_, {}, 24 << 20};
+  transfer::Budget budget_{32 << 20};
+  SegmentDownloads downloads_{calls_.reactor, store_, gate_, {}, 24 << 20, budget_};
+  SegmentDownloads::Consumer consumer_;
+  std::int64_t peak_bytes_ = 0;
   std::optional<objects::Fault> fault_;
 };
 
@@ -75,10 +79,40 @@ TEST_F(SegmentDownloadsTest, ConsumersOfSeveralSegmentsDoNotEvictEachOthersRuns)
 
 TEST_F(SegmentDownloadsTest, TheStartOfTheNextSegmentIsReadWithoutAWait) {
   const auto segment = add_segment();
-  calls_.reactor.post([&] { downloads_.prefetch_start(segment); });
+  consumer_.following = {add_segment()};
+  ASSERT_TRUE(reads(segment, kSegmentBytes - 1000));
   calls_.scheduler.run_for(base::seconds(1));
   fault_ = objects::Fault::kUnavailable;
-  EXPECT_TRUE(reads(segment, 0));
+  EXPECT_TRUE(reads(std::exchange(consumer_.following, {}).front(), 0));
+}
+
+TEST_F(SegmentDownloadsTest, AFastConsumerGrowsTheWindowUpToTheBudgetAndDownloadsEachByteOnce) {
+  consumer_ = {.recent_bytes = 1 << 30, .following = {add_segment(), add_segment()}};
+  while (!consumer_.following.empty()) {
+    const auto segment = consumer_.following.front();
+    consumer_.following.erase(consumer_.following.begin());
+    for (std::int64_t position = 0; position < kSegmentBytes; position += kReadBytes)
+      ASSERT_TRUE(reads(segment, position));
+  }
+  EXPECT_GT(peak_bytes_, 24 << 20);
+  EXPECT_LE(peak_bytes_, budget_.bytes());
+  EXPECT_EQ(bucket_.downloaded_bytes, 2 * kSegmentBytes);
+}
+
+TEST_F(SegmentDownloadsTest, AConsumerThatReadsOnceDownloadsLittleAndItsMemoryIsReleased) {
+  ASSERT_TRUE(reads(add_segment(), 3'500'000));
+  calls_.scheduler.run_for(base::seconds(20));
+  EXPECT_LE(bucket_.downloaded_bytes, 8 << 20);
+  EXPECT_EQ(budget_.claimed_bytes(), 0);
+}
+
+TEST_F(SegmentDownloadsTest, ASlowConsumerDownloadsEachByteOnce) {
+  const auto segment = add_segment();
+  for (std::int64_t position = 0; position < kSegmentBytes; position += kReadBytes) {
+    ASSERT_TRUE(reads(segment, position));
+    calls_.scheduler.run_for(base::seconds(15));
+  }
+  EXPECT_EQ(bucket_.downloaded_bytes, kSegmentBytes);
 }
 
 TEST_F(SegmentDownloadsTest, ReadsAtAnyPositionSurviveFailuresAndEvictions) {

@@ -12,7 +12,8 @@ TEST(CacheSizes, ShrinkWithTheMemoryUnlessTheyAreSet) {
   EXPECT_EQ(properties, (base::Properties{{"log.cleaner.dedupe.buffer.size", "8388608"},
                                           {"penstock.index.cache.bytes.max", "4194304"},
                                           {"penstock.remote.cache.bytes", "9"},
-                                          {"penstock.tail.cache.bytes.max", "4194304"}}));
+                                          {"penstock.tail.cache.bytes.max", "4194304"},
+                                          {"penstock.transfer.memory.bytes", "8388608"}}));
 }
 
 TEST(CacheSizes, KeepTheirDefaultsFromOneGibibyte) {

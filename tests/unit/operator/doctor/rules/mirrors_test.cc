@@ -27,6 +27,20 @@ TEST(DoctorMirrors, ReportsProblemsAndLongLags) {
                                     {"mirror paused", {"MirrorBehind", Severity::kNote}}}));
 }
 
+TEST(DoctorMirrors, NamesTheSendBufferThatLimitsAMirror) {
+  Facts facts;
+  facts.is_reached = true;
+  facts.brokers[1] = {
+      .contact = {"b:9092", Contact::kAnswers},
+      .heard_ago_ms = 100,
+      .gauges = read_gauges("penstock_mirror_lag_seconds{mirror=\"far\"} 301\n"
+                            "penstock_mirror_partition_limit_bytes_per_second{mirror=\"far\"} 2340000\n",
+                            0, 0)};
+  const auto findings = diagnose(facts, facts).findings;
+  ASSERT_EQ(findings.size(), 1U);
+  EXPECT_TRUE(findings.front().evidence.back().contains("socket.send.buffer.bytes"));
+}
+
 TEST(DoctorAccounts, ReportsGapsAndARestoreThatHasStopped) {
   const auto reasons = [](const std::string& metrics) {
     Facts facts;

@@ -1,0 +1,148 @@
+#!/usr/bin/env python3
+"""Measures mirrors, backups, tiered reads and replication at a distance, and prints a Markdown section.
+
+    ninja -C build/release penstock penstock-broker bench-load
+    sudo tests/bench/distance.py --page docs/benchmarks.md      Measure every row, and write the page's section.
+    sudo tests/bench/distance.py --quick --pairs 1 --megabytes 100 --rows kafka
+
+It runs in its own network namespace. The programs come from PENSTOCK_BIN, and Kafka from the releases that scripts/test has downloaded.
+"""
+import argparse
+import contextlib
+import functools
+import pathlib
+import statistics
+import tempfile
+from collections.abc import Callable
+
+from suite import Sample, copiers, distant, machine, page, script, stats, tiered
+from suite.distant import REGION_MS, ZONE_MS
+from suite.link import Link
+from suite.report import table
+from suite.results import RowResult
+from suite.script import Lines, ratio_line
+
+import isolation  # isort: skip
+
+SECTION = "distance"
+DEFAULTS = {"pairs": 3, "megabytes": 1000}
+PARTITIONS, MANY_PARTITIONS = 24, 1000
+SEGMENT_BYTES = 100_000_000
+MEMORY_LIMIT_BYTES = 512 << 20
+RATE = "megabytes_per_second"
+
+
+class Benchmark:
+    """Each row returns lines with a figure, two measured values and their comparison. `stack` stops the row's servers."""
+
+    def __init__(self, options: argparse.Namespace, directory: pathlib.Path, link: Link, stack: contextlib.ExitStack) -> None:
+        self.options, self.directory, self.link, self.stack = options, directory, link, stack
+        self.megabytes = options.megabytes
+        self.bucket = distant.MemoryBucket(stack)
+
+    def copier(self, kind: type[copiers.Copier], is_kafka: bool, megabytes: int) -> Callable[[], Sample]:
+        directory = self.directory / kind.__name__
+        source = distant.start_distant(self.stack, directory / "source", PARTITIONS, is_kafka=is_kafka)
+        copier = kind(self.stack, directory, source, tasks=PARTITIONS)
+        copier.measure(megabytes)  # This warms up the JVMs.
+        return lambda: copier.measure(megabytes, self.link.delayed(REGION_MS))
+
+    def kafka(self) -> Lines:
+        result = script.interleave(self.options, {"mirror": self.copier(copiers.Mirror, True, self.megabytes // 3),
+                                                  "MirrorMaker": self.copier(copiers.MirrorMaker, True, self.megabytes // 3)})
+        return [ratio_line(f"MB/s from a default Kafka, {PARTITIONS} partitions: a mirror, and MirrorMaker 2", result, RATE)]
+
+    def penstock(self) -> Lines:
+        def stream() -> Sample:
+            with self.link.delayed(REGION_MS):
+                return {RATE: self.link.stream_megabytes_per_second()}
+
+        result = script.interleave(self.options, {"mirror": self.copier(copiers.Mirror, False, self.megabytes), "TCP": stream})
+        return [ratio_line(f"MB/s from Penstock, {PARTITIONS} partitions: a mirror, and one plain TCP stream", result, RATE)]
+
+    def idle(self) -> Lines:
+        rate = distant.idle_kilobytes_per_second(self.directory, self.link, MANY_PARTITIONS)
+        return [[f"kB/s of {MANY_PARTITIONS:,} idle mirrored partitions, in both directions", stats.number(rate), "", ""]]
+
+    def with_and_without_delay(self, run: Callable[[bool], Sample]) -> RowResult:
+        return script.interleave(self.options, {"distant": functools.partial(run, True), "near": functools.partial(run, False)})
+
+    def tiered_broker(self, launcher: tuple[str, ...] = ()) -> tiered.Brokers:
+        system = self.stack.enter_context(tiered.brokers(self.directory, self.bucket, launcher=launcher))
+        system.create_topic("1", SEGMENT_BYTES, is_tiered=True)
+        system.produce(self.megabytes)
+        tiered.seal(system)
+        return system
+
+    def read(self) -> Lines:
+        def run(is_delayed: bool) -> Sample:
+            with self.bucket.delayed(is_delayed):
+                return {RATE: tiered.measure_remote_read(system)[RATE]}
+
+        system = self.tiered_broker()
+        return [ratio_line("Tiered read of one partition in MB/s: distant bucket, and no delay", self.with_and_without_delay(run), RATE)]
+
+    def back_up(self, partitions: int, megabytes: int) -> RowResult:
+        source = self.stack.enter_context(tiered.brokers(self.directory, self.bucket, has_tiering=False))
+        source.tool("kafka-topics.sh", "--create", "--topic", tiered.TOPIC, "--partitions", partitions)
+        copiers.produce(source, megabytes)
+        return self.with_and_without_delay(functools.partial(distant.measure_backup, self.directory, self.bucket, source))
+
+    def backup(self) -> Lines:
+        result = self.back_up(3, self.megabytes)
+        return [ratio_line(f"{job} in MB/s: distant bucket, and no delay", result, f"{job.lower()}_{RATE}")
+                for job in ("Backup", "Restore")]
+
+    def small(self) -> Lines:
+        result = self.back_up(MANY_PARTITIONS, 64)
+        return [ratio_line(f"{job} of {MANY_PARTITIONS:,} small partitions in seconds: distant bucket, and no delay", result,
+                           f"{job.lower()}_seconds") for job in ("Backup", "Restore")]
+
+    def zones(self) -> Lines:
+        def run(round_trip_ms: int) -> Sample:
+            with self.link.delayed(round_trip_ms):
+                return {"p50_ms": system.load(distant.PROBE)["ack_p50_ms"]}
+
+        system = distant.start_distant(self.stack, self.directory, 6, nodes=3)
+        result = self.with_and_without_delay(lambda is_delayed: run(ZONE_MS if is_delayed else 0))
+        return [[f"p50 of an ack in ms, with three replicas: zones {ZONE_MS} ms apart, and no delay",
+                 *script.medians(result, "p50_ms"), f"The minimum is {2 * ZONE_MS}"]]
+
+    def together(self) -> Lines:
+        source = distant.start_distant(self.stack, self.directory / "source", PARTITIONS, topic="mirrored")
+        target = self.tiered_broker(self.stack.enter_context(distant.memory_limit(MEMORY_LIMIT_BYTES)))
+        target.tool("kafka-topics.sh", "--create", "--topic", "probe", "--partitions", 2)
+        copiers.create_mirror(source, target)
+        measure = functools.partial(distant.measure_all_at_once, self.link, self.bucket, source, target, self.megabytes // 3)
+        result = script.interleave(self.options, {"all": measure})
+        p99 = [stats.number(statistics.median(result.values("all", key))) for key in ("p99_ms", "p99_alone_ms")]
+        return [[f"A producer's p99 in ms, with {MEMORY_LIMIT_BYTES >> 20} MiB: beside a mirror, a backup and a tiered read, and alone",
+                 *p99, ""], ["Peak anonymous memory of that broker in MB", stats.number(max(result.values("all", "memory_mb"))), "", ""]]
+
+
+ROWS = {row.__name__: row for row in (Benchmark.kafka, Benchmark.penstock, Benchmark.idle, Benchmark.read, Benchmark.backup,
+                                      Benchmark.small, Benchmark.zones, Benchmark.together)}
+
+
+def section_text(options: argparse.Namespace, lines: Lines) -> str:
+    return (f"Measured on {machine.describe(options.directory)}.\nA figure is the median of {options.pairs} interleaved runs with "
+            f"{options.megabytes:,} MB, or a third of that from Kafka. A ratio is the first divided by the\n"
+            "second: the geometric mean over the pairs, with the range in parentheses.\n\n"
+            + table(["Figure", "First", "Second", "Ratio"], lines))
+
+
+def run(options: argparse.Namespace) -> None:
+    isolation.enter_network_namespace(as_root=True)
+    lines: Lines = []
+    with contextlib.ExitStack() as outer:
+        link = Link(outer)
+        outer.callback(lambda: lines and print(section_text(options, lines)))  # A row that fails does not discard the earlier ones.
+        for name in options.rows:
+            with tempfile.TemporaryDirectory(prefix="data-", dir=options.directory) as directory, contextlib.ExitStack() as stack:
+                lines += ROWS[name](Benchmark(options, pathlib.Path(directory), link, stack))
+    if options.page:
+        page.write_sections(options.page, {SECTION: section_text(options, lines)})
+
+
+if __name__ == "__main__":
+    script.main(__doc__, SECTION, list(ROWS), DEFAULTS, megabytes_min=150, run=run)

@@ -1,0 +1,71 @@
+"""The options, the runs and the table lines of a benchmark that writes one section of docs/benchmarks.md."""
+import argparse
+import os
+import pathlib
+import signal
+import statistics
+import sys
+from collections.abc import Callable
+
+from . import ROOT, BenchError, Sample, machine, page, stats
+from .results import RowResult
+from .session import QUIET_TIMEOUT_SECONDS, progress
+
+Lines = list[list[str]]
+
+
+def interleave(options: argparse.Namespace, runs: dict[str, Callable[[], Sample]]) -> RowResult:
+    result = RowResult({name: [] for name in runs})
+    for name in stats.interleaved(list(runs), options.pairs):
+        if not options.quick:
+            os.sync()
+            machine.wait_until_quiet(QUIET_TIMEOUT_SECONDS)
+        result.samples[name].append(runs[name]())
+        progress(f"{name}: " + ", ".join(f"{key} {stats.number(value)}" for key, value in result.samples[name][-1].items()))
+    return result
+
+
+def medians(result: RowResult, key: str) -> list[str]:
+    return [stats.number(statistics.median(result.values(name, key))) for name in result.samples]
+
+
+def ratio_line(label: str, result: RowResult, key: str) -> list[str]:
+    return [label, *medians(result, key), str(result.ratio(key, *result.samples))]
+
+
+def parse_arguments(description: str, section: str, rows: list[str], defaults: dict[str, int], megabytes_min: int) -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
+    add = parser.add_argument
+    add("--rows", default=",".join(rows), help="Comma-separated rows (default %(default)s).")
+    add("--pairs", type=int, default=defaults["pairs"], help="Runs of each side of a row (default %(default)s).")
+    add("--megabytes", type=int, default=defaults["megabytes"], help="Data of one run (default %(default)s).")
+    add("--directory", type=pathlib.Path, default=ROOT / "build/bench", help="Holds the data (default build/bench).")
+    add("--page", type=pathlib.Path, help=f"Write the section {section} of this page. It needs every row and the default sizes.")
+    add("--quick", action="store_true", help="Accept a busy machine.")
+    options = parser.parse_args()
+    options.rows = options.rows.split(",")
+    if unknown := set(options.rows) - set(rows):
+        parser.error(f"unknown rows: {', '.join(sorted(unknown))}")
+    if options.pairs < 1 or options.megabytes < megabytes_min:
+        parser.error(f"--pairs must be positive, and --megabytes at least {megabytes_min}")
+    is_reduced = set(options.rows) != set(rows) or any(getattr(options, name) < least for name, least in defaults.items())
+    if options.page and (options.quick or is_reduced):
+        parser.error("--page needs a quiet machine, every row, and at least the default --pairs and --megabytes")
+    options.directory = options.directory.resolve()
+    return options
+
+
+def main(description: str, section: str, rows: list[str], defaults: dict[str, int], megabytes_min: int,
+         run: Callable[[argparse.Namespace], None]) -> None:
+    """`defaults` has the pairs and the megabytes, which are also the least that the page accepts."""
+    options = parse_arguments(description, section, rows, defaults, megabytes_min)
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # The servers must be stopped, and their data removed.
+    try:
+        if options.page:
+            page.check_markers(options.page, [section])
+        options.directory.mkdir(parents=True, exist_ok=True)
+        run(options)
+    except (BenchError, OSError) as error:
+        sys.exit(str(error))
+    except KeyboardInterrupt:
+        sys.exit("Interrupted.")

@@ -1,0 +1,99 @@
+#!/usr/bin/env python3
+"""The connections and the fetch sessions that a mirror has to its source."""
+import sys
+import threading
+import unittest
+
+sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
+from cluster import Cluster
+from liar import Liar
+from mirror_sites import SMALL, WAIT_SECONDS, MirrorTest, ck, replicated, results
+from penstock import metrics, wait_until
+
+PARTITIONS = 8
+# The coordinator and the fetcher each have one for metadata, and two fetch.
+IDLE_CONNECTIONS = 4
+FETCH_SESSION_ID_NOT_FOUND = 70
+
+
+class CountingProxy(Liar):
+    """It closes new connections beyond `connections_max`, as Kafka does with max.connections.per.ip."""
+    connections_max = 1000
+    refused = 0
+
+    def __init__(self, broker, lies):
+        self.connections = set()
+        super().__init__(broker, lies)
+
+    def verify_request(self, request, client_address):
+        if len(self.connections) >= self.connections_max:
+            self.refused += 1
+            return False
+        self.connections.add(request)
+        return True
+
+    def handle_error(self, request, client_address):
+        """The brokers are killed at the end, so the default would print each broken connection."""
+
+    def shutdown_request(self, request):
+        self.connections.discard(request)
+        super().shutdown_request(request)
+
+
+class ConnectionsTest(MirrorTest):
+    def setUp(self):
+        super().setUp()
+        cluster = Cluster(self.directory / "source", {1: "broker,controller"}, {**SMALL, **replicated(1)})
+        self.source = self.start(cluster)
+        self.is_slow, self.empty_responses, self.loses_session = False, 0, threading.Event()
+        self.proxy = self.enterContext(CountingProxy(cluster.nodes[1], {"Fetch": self.on_fetch}))
+        self.start_standby()
+        self.source.create("orders", PARTITIONS)
+
+    def on_fetch(self, response):
+        if not response["Responses"]:
+            self.empty_responses += 1
+        for partition in (partition for topic in response["Responses"] for partition in topic["Partitions"] if self.is_slow):
+            partition["Records"] = b""
+        if self.loses_session.is_set() and response["SessionId"] and response["Responses"]:
+            self.loses_session.clear()
+            response.update(ErrorCode=FETCH_SESSION_ID_NOT_FOUND, SessionId=0, Responses=[])
+
+    def create_with_backlog(self):
+        self.is_slow = True
+        for partition in range(PARTITIONS):
+            self.source.write("orders", 20, partition)
+        self.mirror("create", "old", "--source", self.proxy.bootstrap, status=None)
+
+    def assert_copied(self):
+        self.is_slow = False
+        for partition in range(PARTITIONS):
+            self.wait_copied(self.source, "orders", partition)
+        self.assertEqual(self.standby.read("orders"), self.source.read("orders"))
+        self.assertEqual(metrics(self.standby_cluster.nodes[1])["penstock_mirror_fetch_failures_total"], 0)
+
+    def test_a_backlog_opens_connections_that_close_afterwards(self):
+        self.create_with_backlog()
+        wait_until(lambda: len(self.proxy.connections) == 2 + PARTITIONS, WAIT_SECONDS, "each partition has a connection")
+        self.assert_copied()
+        wait_until(lambda: len(self.proxy.connections) == IDLE_CONNECTIONS, WAIT_SECONDS, "the connections are closed")
+
+    def test_a_source_that_limits_connections_causes_no_failure(self):
+        self.proxy.connections_max = IDLE_CONNECTIONS + 1
+        self.create_with_backlog()
+        wait_until(lambda: self.proxy.refused, WAIT_SECONDS, "a connection is refused")
+        self.assert_copied()
+
+    def test_idle_partitions_are_left_out_and_still_follow_the_source(self):
+        self.mirror("create", "old", "--source", self.proxy.bootstrap)
+        wait_until(lambda: self.empty_responses >= 4, WAIT_SECONDS, "responses leave out the partitions")
+        self.loses_session.set()
+        self.source.write("orders", 5, 3)
+        self.assert_copied()
+        self.assertFalse(self.loses_session.is_set())
+        results(self.source.admin.delete_records([ck.TopicPartition("orders", 3, 2)]))
+        self.assert_copied()
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -11,10 +11,12 @@ namespace {
 // A round lasts until a whole window has been transferred, and at least this long.
 constexpr base::Duration kRoundMin = base::milliseconds(100);
 constexpr double kGrowthMin = 1.2;
+// A probe must beat the best recent round, or chance alone would make the window grow.
+constexpr double kBestRateKeptPerRound = 0.98;
 // New connections need several round trips to reach their speed.
 constexpr int kProbeRounds = 3;
-constexpr base::Duration kPauseAfterProbe = base::seconds(5);
-constexpr base::Duration kPauseAfterOverload = base::seconds(1);
+// The window does not grow for this long after a probe has failed, or after an overload.
+constexpr base::Duration kGrowthPause = base::seconds(1);
 // Requests that were in flight together fail together, and count as one overload.
 constexpr base::Duration kOverloadSpacing = base::milliseconds(500);
 constexpr base::Duration kIdleTime = base::seconds(10);
@@ -36,8 +38,7 @@ std::int64_t Window::limit(std::int64_t wanted_bytes, std::int64_t used_bytes) {
 void Window::on_transferred(std::int64_t bytes, base::MonoTime now) {
   if (now - std::exchange(transferred_at_, now) > kIdleTime && round_) {
     bytes_ = std::min(bytes_, initial_bytes_);
-    round_.reset();
-    probe_.reset();
+    forget_rates();
   }
   if (!round_) {
     round_ = Round{now};
@@ -51,23 +52,29 @@ void Window::on_transferred(std::int64_t bytes, base::MonoTime now) {
 }
 
 void Window::end_round(double rate, base::MonoTime now) {
+  best_rate_ = std::max(rate, best_rate_ * kBestRateKeptPerRound);
   if (probe_ && rate >= probe_->previous_rate * kGrowthMin) {
     probe_.reset();
   } else if (probe_ && ++probe_->rounds >= kProbeRounds) {
     bytes_ = probe_->previous_bytes;
-    may_grow_at_ = now + kPauseAfterProbe;
+    may_grow_at_ = now + kGrowthPause;
     probe_.reset();
   }
   if (!std::exchange(is_full_, false) || probe_ || now < may_grow_at_ || bytes_ == bytes_max_) return;
-  probe_ = Probe{bytes_, rate};
+  probe_ = Probe{bytes_, best_rate_};
   bytes_ += std::min(bytes_, bytes_max_ - bytes_);
 }
 
 void Window::on_overload(base::MonoTime now) {
-  may_grow_at_ = std::max(may_grow_at_, now + kPauseAfterOverload);
+  may_grow_at_ = now + kGrowthPause;
   if (now < may_shrink_at_) return;
   may_shrink_at_ = now + kOverloadSpacing;
   bytes_ = std::max(bytes_ / 2, kBytesMin);
+  forget_rates();
+}
+
+void Window::forget_rates() {
+  best_rate_ = 0;
   round_.reset();
   probe_.reset();
 }

@@ -46,12 +46,14 @@ class Window {
   };
 
   void end_round(double rate, base::MonoTime now);
+  void forget_rates();
 
   Budget::Claim claim_;
   const std::int64_t bytes_max_;
   const std::int64_t initial_bytes_;
   std::int64_t bytes_;
   bool is_full_ = false;  // The window was the limit during this round.
+  double best_rate_ = 0;  // This is the highest throughput of a recent round.
   std::optional<Round> round_;
   std::optional<Probe> probe_;
   base::MonoTime transferred_at_{};

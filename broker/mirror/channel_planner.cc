@@ -10,10 +10,8 @@ namespace {
 
 // A further channel is opened only if every request can still ask for this much.
 constexpr std::int64_t kChannelBytes = 512 << 10;
-constexpr std::int64_t kRequestBytesMin = 64 << 10;
 constexpr std::int64_t kRequestBytesMax = 4 << 20;
-// A channel of a broker without a backlog asks for the first size, but all of them share the second.
-constexpr std::int64_t kIdleRequestBytes = 1 << 20;
+// The channels of all brokers without a backlog share this much.
 constexpr std::int64_t kIdleChannelsBytes = 4 << 20;
 constexpr base::Duration kLargeBatchTime = base::seconds(60);
 // A mirror that needs all its channels to keep up must not close them as soon as it has caught up.
@@ -23,7 +21,7 @@ constexpr base::Duration kConnectionLimitTime = base::seconds(15);
 constexpr int kSpareConnections = 2;
 
 std::int64_t idle_channels_bytes(std::int64_t channels) {
-  return std::min(channels * kIdleRequestBytes, kIdleChannelsBytes);
+  return std::min(channels * kChannelBytes, kIdleChannelsBytes);
 }
 
 std::int64_t bytes_per_request(std::int64_t bytes, std::int64_t channels) {

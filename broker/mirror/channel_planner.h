@@ -19,6 +19,7 @@ namespace penstock::mirror {
 // These stay open, so that one fetches while the other appends. Channels are numbered from 1.
 inline constexpr int kPermanentChannels = 2;
 inline constexpr int kChannelsPerBrokerMax = 32;
+inline constexpr std::int64_t kRequestBytesMin = 64 << 10;
 
 struct ChannelUser {
   kafka::NodeId broker = kafka::kNoNode;

@@ -132,9 +132,9 @@ void Fetcher::plan_channels() {
   std::int64_t wanted = planner_.observe(users, now);
   if (spec_.bytes_per_second > 0) wanted = std::min(wanted, spec_.bytes_per_second);
   wanted = std::clamp<std::int64_t>(disk_.bytes_left(), 0, wanted);
-  const std::int64_t allowed =
-      window_.limit(wanted * kCopiesOfResponse, requested_bytes_ * kCopiesOfResponse);
-  planner_.assign(users, allowed / kCopiesOfResponse);
+  allowed_bytes_ =
+      window_.limit(wanted * kCopiesOfResponse, requested_bytes_ * kCopiesOfResponse) / kCopiesOfResponse;
+  planner_.assign(users, allowed_bytes_);
   for (std::size_t i = 0; i < users.size(); ++i) {
     fetched[i]->channel = users[i].channel;
     const ChannelId id{users[i].broker, users[i].channel};
@@ -145,7 +145,9 @@ void Fetcher::plan_channels() {
 
 std::int32_t Fetcher::request_bytes(kafka::NodeId broker) const {
   const std::int64_t channels = std::ssize(channels_);
-  std::int64_t bytes = planner_.request_bytes(broker);
+  // Larger requests of an earlier plan may still be in flight.
+  std::int64_t bytes = std::clamp(allowed_bytes_ - requested_bytes_, kRequestBytesMin,
+                                  std::max(planner_.request_bytes(broker), kRequestBytesMin));
   if (spec_.bytes_per_second > 0)
     bytes = std::clamp<std::int64_t>(spec_.bytes_per_second / channels, 1, bytes);
   return static_cast<std::int32_t>(std::clamp<std::int64_t>(disk_.bytes_left() / channels, 1, bytes));

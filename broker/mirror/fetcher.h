@@ -52,6 +52,7 @@ class Fetcher {
   std::map<replication::PartitionKey, std::shared_ptr<LedPartition>> led_;
   transfer::Window window_;
   ChannelPlanner planner_;
+  std::int64_t allowed_bytes_ = 0;    // All requests together may ask for this much.
   std::int64_t requested_bytes_ = 0;  // The running rounds have asked for this much.
   std::set<ChannelId> channels_;      // These are running.
   base::MonoTime throttled_until_{};

@@ -10,8 +10,9 @@ namespace penstock::remote {
 
 namespace {
 
-constexpr std::int64_t kReadWindowBytes = 16 << 20;
+constexpr std::int64_t kReadWindowBytes = 32 << 20;
 constexpr std::int64_t kAheadBytesMin = 6 << 20;
+constexpr std::int64_t kRequestTimesAhead = 10;
 constexpr std::size_t kReadSegmentsMax = 256;
 constexpr std::int64_t kRunChunksMax = 4;
 // The indexes of a larger segment could evict those of the segment that is still being read.
@@ -95,6 +96,7 @@ aio::Task<base::Result<SegmentDownloads::Runs::Downloaded>> SegmentDownloads::do
   const auto size =
       static_cast<std::size_t>(std::min<std::int64_t>(run.end * kChunkBytes, segment->size_bytes) - position);
   auto bytes = std::make_unique_for_overwrite<std::uint8_t[]>(size);
+  const base::MonoTime started = reactor_.now();
   auto downloaded =
       co_await store_.read(object_name(*segment, ObjectKind::kLog), position, {bytes.get(), size}, stopping_);
   const std::uint64_t attempts = store_.overloaded_attempts();
@@ -103,6 +105,7 @@ aio::Task<base::Result<SegmentDownloads::Runs::Downloaded>> SegmentDownloads::do
     window_.on_overload(reactor_.now());
   CO_TRY(counted(std::move(downloaded)));
   downloaded_bytes.add(size);
+  request_time_ = std::min(reactor_.now() - started, request_time_ * 9 / 8 + base::microseconds(100));
   co_return Runs::Downloaded{std::move(bytes), std::max(size, kEntryBytes)};
 }
 
@@ -138,11 +141,14 @@ void SegmentDownloads::prefetch(const Segment& segment, std::int64_t position, s
   // Its reader moves on to the next segment, and must not count twice.
   if (end == segment->size_bytes) read_at_.erase(segment->id);
   const std::int64_t share = window_.bytes() / readers;
-  if (consumer.ahead_bytes() > share) window_.on_full();
+  const std::int64_t ahead_us =
+      std::min<std::int64_t>(kRequestTimesAhead * (request_time_ / base::microseconds(1)), 1'000'000);
+  const std::int64_t ahead = std::max(consumer.recent_bytes * ahead_us / 1'000'000, kAheadBytesMin);
+  if (ahead > share) window_.on_full();
   const std::int64_t run_chunks = std::clamp<std::int64_t>(
       std::min(share, cached_bytes_max_ / readers) / 2 / kChunkBytes, 1, kRunChunksMax);
   const std::int64_t first = position / kChunkBytes;
-  std::int64_t left = end + std::min(consumer.ahead_bytes(), share);
+  std::int64_t left = end + std::min(ahead, share);
   if (!prefetch_runs(segment, {first, std::max(left / kChunkBytes, chunks_in(end))}, chunks_in(end),
                      run_chunks))
     return;

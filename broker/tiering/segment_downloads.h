@@ -1,6 +1,6 @@
 // Downloads the indexes and the records of remote segments through bounded caches. Records come in runs of
-// aligned chunks. The runs behind a consumer's read are prefetched as far as it has read in the last second,
-// and as far as its share of the window allows.
+// aligned chunks. The runs behind a consumer's read are prefetched as far as it reads in the time of ten
+// requests, but at most in a second, and as far as its share of the window allows.
 //
 // Threads:  One reactor.
 // Lifetime: The gate is closed before destruction.
@@ -31,7 +31,7 @@ class SegmentDownloads {
     std::int64_t recent_bytes = 0;     // It has read about this much in the last second.
     std::vector<Segment> following{};  // It reads these next, from their starts.
 
-    // Returns how far behind its read the download should be.
+    // Returns how far beyond its read the downloads may reach.
     std::int64_t ahead_bytes() const;
   };
 
@@ -82,6 +82,7 @@ class SegmentDownloads {
   const std::int64_t cached_bytes_max_;
   transfer::Window window_;
   std::uint64_t overloaded_attempts_ = 0;
+  base::Duration request_time_ = base::seconds(1);  // This follows the fastest recent downloads.
   ReadAhead<RunKey, Runs::Downloaded> ahead_;
   Runs runs_;
   Indexes indexes_;

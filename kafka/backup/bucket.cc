@@ -17,7 +17,7 @@ using objects::Fault;
 constexpr base::Duration kStoreRetryPause = base::seconds(1);
 // No object of a backup comes near this size, so a larger one is not read.
 constexpr std::int64_t kBackupObjectBytesMax = std::int64_t{1} << 31;
-constexpr std::int64_t kBucketWindowBytes = 24 << 20;
+constexpr std::int64_t kBucketWindowBytes = 32 << 20;
 // A small object counts as this much, so that the window also limits the number of requests.
 constexpr std::int64_t kReservedBytesMin = 1 << 20;
 

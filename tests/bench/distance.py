@@ -15,11 +15,12 @@ import statistics
 import tempfile
 from collections.abc import Callable
 
-from suite import Sample, copiers, distant, machine, page, script, stats, tiered
+from suite import BenchError, Sample, copiers, distant, machine, page, script, stats, tiered
 from suite.distant import REGION_MS, ZONE_MS
 from suite.link import Link
 from suite.report import table
 from suite.results import RowResult
+from suite.rows import BATCHES
 from suite.script import Lines, ratio_line
 
 import isolation  # isort: skip
@@ -35,33 +36,32 @@ RATE = "megabytes_per_second"
 class Benchmark:
     """Each row returns lines with a figure, two measured values and their comparison. `stack` stops the row's servers."""
 
-    def __init__(self, options: argparse.Namespace, directory: pathlib.Path, link: Link, stack: contextlib.ExitStack) -> None:
-        self.options, self.directory, self.link, self.stack = options, directory, link, stack
+    def __init__(self, options: argparse.Namespace, directory: pathlib.Path, stack: contextlib.ExitStack) -> None:
+        self.options, self.directory, self.stack = options, directory, stack
         self.megabytes = options.megabytes
         self.bucket = distant.MemoryBucket(stack)
 
     def copier(self, kind: type[copiers.Copier], is_kafka: bool, megabytes: int) -> Callable[[], Sample]:
         directory = self.directory / kind.__name__
-        source = distant.start_distant(self.stack, directory / "source", PARTITIONS, is_kafka=is_kafka)
+        source = distant.start_source(self.stack, directory / "source", PARTITIONS, is_kafka=is_kafka)
         copier = kind(self.stack, directory, source, tasks=PARTITIONS)
         copier.measure(megabytes)  # This warms up the JVMs.
-        return lambda: copier.measure(megabytes, self.link.delayed(REGION_MS))
+        return functools.partial(copier.measure, megabytes)
 
     def kafka(self) -> Lines:
+        Link(self.stack, REGION_MS)
         result = script.interleave(self.options, {"mirror": self.copier(copiers.Mirror, True, self.megabytes // 3),
                                                   "MirrorMaker": self.copier(copiers.MirrorMaker, True, self.megabytes // 3)})
         return [ratio_line(f"MB/s from a default Kafka, {PARTITIONS} partitions: a mirror, and MirrorMaker 2", result, RATE)]
 
     def penstock(self) -> Lines:
-        def stream() -> Sample:
-            with self.link.delayed(REGION_MS):
-                return {RATE: self.link.stream_megabytes_per_second()}
-
-        result = script.interleave(self.options, {"mirror": self.copier(copiers.Mirror, False, self.megabytes), "TCP": stream})
+        link = Link(self.stack, REGION_MS)
+        result = script.interleave(self.options, {"mirror": self.copier(copiers.Mirror, False, self.megabytes),
+                                                  "TCP": lambda: {RATE: link.stream_megabytes_per_second()}})
         return [ratio_line(f"MB/s from Penstock, {PARTITIONS} partitions: a mirror, and one plain TCP stream", result, RATE)]
 
     def idle(self) -> Lines:
-        rate = distant.idle_kilobytes_per_second(self.directory, self.link, MANY_PARTITIONS)
+        rate = distant.idle_kilobytes_per_second(self.stack, self.directory, MANY_PARTITIONS)
         return [[f"kB/s of {MANY_PARTITIONS:,} idle mirrored partitions, in both directions", stats.number(rate), "", ""]]
 
     def with_and_without_delay(self, run: Callable[[bool], Sample]) -> RowResult:
@@ -85,7 +85,10 @@ class Benchmark:
     def back_up(self, partitions: int, megabytes: int) -> RowResult:
         source = self.stack.enter_context(tiered.brokers(self.directory, self.bucket, has_tiering=False))
         source.tool("kafka-topics.sh", "--create", "--topic", tiered.TOPIC, "--partitions", partitions)
-        copiers.produce(source, megabytes)
+        # A single producer that moves on after each batch fills all partitions.
+        source.load(f"{BATCHES} --producers 1 --sticky-bytes 0 --ramp-seconds 0 --seconds 600 --megabytes {megabytes}")
+        if any(line.endswith(":0") for line in source.offsets().split()):
+            raise BenchError("A partition is empty.")
         return self.with_and_without_delay(functools.partial(distant.measure_backup, self.directory, self.bucket, source))
 
     def backup(self) -> Lines:
@@ -99,21 +102,19 @@ class Benchmark:
                            f"{job.lower()}_seconds") for job in ("Backup", "Restore")]
 
     def zones(self) -> Lines:
-        def run(round_trip_ms: int) -> Sample:
-            with self.link.delayed(round_trip_ms):
-                return {"p50_ms": system.load(distant.PROBE)["ack_p50_ms"]}
-
-        system = distant.start_distant(self.stack, self.directory, 6, nodes=3)
-        result = self.with_and_without_delay(lambda is_delayed: run(ZONE_MS if is_delayed else 0))
-        return [[f"p50 of an ack in ms, with three replicas: zones {ZONE_MS} ms apart, and no delay",
-                 *script.medians(result, "p50_ms"), f"The minimum is {2 * ZONE_MS}"]]
+        Link(self.stack, ZONE_MS)
+        system = distant.start_zones(self.stack, self.directory)
+        result = script.interleave(self.options, {"zones": lambda: {"p50_ms": system.load(distant.PROBE)["ack_p50_ms"]}})
+        return [[f"Median ack in ms, with three replicas in zones {ZONE_MS} ms apart: measured, and the minimum",
+                 *script.medians(result, "p50_ms"), str(2 * ZONE_MS), ""]]
 
     def together(self) -> Lines:
-        source = distant.start_distant(self.stack, self.directory / "source", PARTITIONS, topic="mirrored")
+        Link(self.stack, REGION_MS)
+        source = distant.start_source(self.stack, self.directory / "source", PARTITIONS, topic="mirrored")
         target = self.tiered_broker(self.stack.enter_context(distant.memory_limit(MEMORY_LIMIT_BYTES)))
         target.tool("kafka-topics.sh", "--create", "--topic", "probe", "--partitions", 2)
         copiers.create_mirror(source, target)
-        measure = functools.partial(distant.measure_all_at_once, self.link, self.bucket, source, target, self.megabytes // 3)
+        measure = functools.partial(distant.measure_all_at_once, self.bucket, source, target, self.megabytes // 3)
         result = script.interleave(self.options, {"all": measure})
         p99 = [stats.number(statistics.median(result.values("all", key))) for key in ("p99_ms", "p99_alone_ms")]
         return [[f"A producer's p99 in ms, with {MEMORY_LIMIT_BYTES >> 20} MiB: beside a mirror, a backup and a tiered read, and alone",
@@ -125,8 +126,9 @@ ROWS = {row.__name__: row for row in (Benchmark.kafka, Benchmark.penstock, Bench
 
 
 def section_text(options: argparse.Namespace, lines: Lines) -> str:
-    return (f"Measured on {machine.describe(options.directory)}.\nA figure is the median of {options.pairs} interleaved runs with "
-            f"{options.megabytes:,} MB, or a third of that from Kafka. A ratio is the first divided by the\n"
+    control = pathlib.Path("/proc/sys/net/ipv4/tcp_congestion_control").read_text().strip()
+    return (f"Measured on {machine.describe(options.directory)}, with TCP's {control}.\nA figure is the median of {options.pairs} "
+            f"interleaved runs with {options.megabytes:,} MB, or a third of that from Kafka. A ratio is the first divided by the\n"
             "second: the geometric mean over the pairs, with the range in parentheses.\n\n"
             + table(["Figure", "First", "Second", "Ratio"], lines))
 
@@ -134,12 +136,13 @@ def section_text(options: argparse.Namespace, lines: Lines) -> str:
 def run(options: argparse.Namespace) -> None:
     isolation.enter_network_namespace(as_root=True)
     lines: Lines = []
-    with contextlib.ExitStack() as outer:
-        link = Link(outer)
-        outer.callback(lambda: lines and print(section_text(options, lines)))  # A row that fails does not discard the earlier ones.
+    try:
         for name in options.rows:
             with tempfile.TemporaryDirectory(prefix="data-", dir=options.directory) as directory, contextlib.ExitStack() as stack:
-                lines += ROWS[name](Benchmark(options, pathlib.Path(directory), link, stack))
+                lines += ROWS[name](Benchmark(options, pathlib.Path(directory), stack))
+    finally:
+        if lines:  # A row that fails does not discard the earlier ones.
+            print(section_text(options, lines))
     if options.page:
         page.write_sections(options.page, {SECTION: section_text(options, lines)})
 

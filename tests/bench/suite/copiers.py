@@ -69,13 +69,13 @@ class Copier(abc.ABC):
     def start(self, stack: contextlib.ExitStack, directory: pathlib.Path) -> None:
         """Starts copying. The process that copies must be the last one in `pids`."""
 
-    def measure(self, megabytes: int, while_copying: contextlib.AbstractContextManager[None] | None = None) -> Sample:
+    def measure(self, megabytes: int) -> Sample:
         """Freezes the process that copies while the source gets a backlog."""
         os.kill(self.pids[-1], signal.SIGSTOP)
         size = self.source.local_bytes()
         produce(self.source, megabytes)
         size, ends = self.source.local_bytes() - size, self.source.offsets()
-        with machine.backed_free_memory(2 * size), while_copying or contextlib.nullcontext():
+        with machine.backed_free_memory(2 * size):
             began, cpu = time.monotonic(), sum(map(machine.cpu_seconds, self.pids))
             os.kill(self.pids[-1], signal.SIGCONT)
             while self.target.offsets() != ends:

@@ -8,10 +8,12 @@ import time
 from collections.abc import Iterator
 
 import penstock
+from cluster import Cluster
 from distant_s3 import DistantS3
 from other_cluster import OtherCluster
+from ports import free_port
 
-from . import BenchError, Sample, copiers, tiered
+from . import BenchError, Sample, copiers, machine, tiered
 from .link import FAR, NEAR, Link
 from .rows import BATCHES
 from .systems import JVM
@@ -29,26 +31,38 @@ class OtherSource(OtherCluster):
     cluster_id = "q1Sh-9_ISia_zwGINzRvyQ"
 
 
-class DistantBrokers(Brokers):
-    """Its clients and its followers reach it through the link."""
+class DistantSource(Brokers):
+    """Copiers reach it through the link. The benchmark fills it through another listener."""
 
     @property
     def advertised_address(self) -> str:
-        return f"{FAR}:{self.first.port}"
+        return str(self.first.properties["advertised.listeners"].rpartition("//")[2])
 
 
-def start_distant(stack: contextlib.ExitStack, directory: pathlib.Path, partitions: int, nodes: int = 1, is_kafka: bool = False,
-                  topic: str = TOPIC) -> DistantBrokers:
-    ids = range(1, nodes + 1)
-    cluster = OtherSource(directory, dict.fromkeys(ids, "broker,controller"), copiers.SINGLE, of_kafka=ids if is_kafka else (),
-                          hosts=dict.fromkeys(ids, NEAR))
+def start_source(stack: contextlib.ExitStack, directory: pathlib.Path, partitions: int, is_kafka: bool = False,
+                 topic: str = TOPIC) -> DistantSource:
+    protocols = {"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,DISTANT:PLAINTEXT"}
+    cluster = OtherSource(directory, {1: "broker,controller"}, copiers.SINGLE | protocols, of_kafka=[1] if is_kafka else [])
+    stack.callback(cluster.kill)
+    node, port = cluster.nodes[1], free_port()
+    node.properties["listeners"] += f",DISTANT://{NEAR}:{port}"
+    node.properties["advertised.listeners"] = f"PLAINTEXT://{node.bootstrap},DISTANT://{FAR}:{port}"
+    node.write_config()
+    node.jvm = (*JVM, "-Dorg.slf4j.simpleLogger.log.kafka.server.KafkaRaftServer=info")
+    source = DistantSource(cluster.start(), "")
+    source.tool("kafka-topics.sh", "--create", "--topic", topic, "--partitions", partitions)
+    return source
+
+
+def start_zones(stack: contextlib.ExitStack, directory: pathlib.Path) -> Brokers:
+    """Starts three brokers that their clients and their followers reach through the link."""
+    cluster = Cluster(directory, dict.fromkeys((1, 2, 3), "broker,controller"), tiered.SETTINGS, hosts=dict.fromkeys((1, 2, 3), NEAR))
     stack.callback(cluster.kill)
     for node in cluster.nodes.values():
         node.properties["advertised.listeners"] = f"PLAINTEXT://{FAR}:{node.port}"
         node.write_config()
-        node.jvm = (*JVM, "-Dorg.slf4j.simpleLogger.log.kafka.server.KafkaRaftServer=info")
-    brokers = DistantBrokers(cluster.start(), "")
-    brokers.tool("kafka-topics.sh", "--create", "--topic", topic, "--partitions", partitions, "--replication-factor", nodes)
+    brokers = Brokers(cluster.start(), "")
+    brokers.tool("kafka-topics.sh", "--create", "--topic", TOPIC, "--partitions", 6, "--replication-factor", 3)
     return brokers
 
 
@@ -78,18 +92,17 @@ class MemoryBucket:
             self.server.delay = before
 
 
-def idle_kilobytes_per_second(directory: pathlib.Path, link: Link, partitions: int) -> float:
-    with contextlib.ExitStack() as stack:
-        source = start_distant(stack, directory / "source", partitions)
-        copiers.Mirror(stack, directory, source)
-        with link.delayed(REGION_MS):
-            before = link.carried_bytes()
-            time.sleep(IDLE_SECONDS)
-            return (link.carried_bytes() - before) / IDLE_SECONDS / 1e3
+def idle_kilobytes_per_second(stack: contextlib.ExitStack, directory: pathlib.Path, partitions: int) -> float:
+    link = Link(stack, REGION_MS)
+    copiers.Mirror(stack, directory, start_source(stack, directory / "source", partitions))
+    before = link.carried_bytes()
+    time.sleep(IDLE_SECONDS)
+    return (link.carried_bytes() - before) / IDLE_SECONDS / 1e3
 
 
 def measure_backup(directory: pathlib.Path, bucket: MemoryBucket, source: Brokers, is_delayed: bool) -> Sample:
-    with tiered.brokers(directory, bucket, has_tiering=False) as target, bucket.delayed(is_delayed):
+    free_memory = machine.backed_free_memory(3 * source.local_bytes())
+    with tiered.brokers(directory, bucket, has_tiering=False) as target, bucket.delayed(is_delayed), free_memory:
         backup, backup_seconds = source.job("Create", "whole")
         _, restore_seconds = target.job("Restore", "whole", prefix=f"{source.prefix}/")
         if target.offsets() != source.offsets():
@@ -113,7 +126,7 @@ def memory_limit(size_bytes: int) -> Iterator[tuple[str, ...]]:
         group.rmdir()
 
 
-def measure_all_at_once(link: Link, bucket: MemoryBucket, source: Brokers, target: Brokers, megabytes: int) -> Sample:
+def measure_all_at_once(bucket: MemoryBucket, source: Brokers, target: Brokers, megabytes: int) -> Sample:
     """The target has the tiered TOPIC and the topic `probe`, and mirrors the source's topic `mirrored`."""
     def mirror(verb: str) -> None:
         penstock.run([penstock.BIN / "penstock", "mirror", verb, "old", "--bootstrap-server", target.first.bootstrap])
@@ -126,8 +139,7 @@ def measure_all_at_once(link: Link, bucket: MemoryBucket, source: Brokers, targe
     source.load(f"{BATCHES} --ramp-seconds 0 --seconds 600 --megabytes {megabytes}", "mirrored")
     ends = source.tool("kafka-get-offsets.sh", "--topic", "mirrored")
     alone = target.load(PROBE, "probe")
-    with (link.delayed(REGION_MS), bucket.delayed(), tiered.peak_memory(target.first.process.pid) as memory,
-          concurrent.futures.ThreadPoolExecutor() as pool):
+    with bucket.delayed(), tiered.peak_memory(target.first.process.pid) as memory, concurrent.futures.ThreadPoolExecutor() as pool:
         running = [pool.submit(copy), pool.submit(target.consume), pool.submit(target.job, "Create", "whole")]
         beside = target.load(PROBE, "probe")
         for work in running:

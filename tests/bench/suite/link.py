@@ -15,8 +15,6 @@ import struct
 import subprocess
 import threading
 import time
-from collections.abc import Iterator
-from typing import Any
 
 DEVICE, NEAR, FAR = "distance", "10.214.0.1", "10.214.0.2"
 TUNSETIFF, TUNSETOFFLOAD = 0x400454CA, 0x400454D0
@@ -28,7 +26,7 @@ READS_PER_TURN = 16
 STREAM_RAMP_SECONDS, STREAM_SECONDS = 1.5, 2
 
 
-def pass_packets(device: int, delay_seconds: Any) -> None:
+def pass_packets(device: int, delay_seconds: float) -> None:
     """TCP's windows bound the queue."""
     queue: collections.deque[tuple[float, bytearray]] = collections.deque()
     while True:
@@ -38,36 +36,25 @@ def pass_packets(device: int, delay_seconds: Any) -> None:
                 packet = bytearray(os.read(device, READ_BYTES))
                 if packet[IP_HEADER] >> 4 == 4:
                     packet[SOURCE], packet[DESTINATION] = packet[DESTINATION], packet[SOURCE]
-                    queue.append((time.monotonic() + delay_seconds.value, packet))
+                    queue.append((time.monotonic() + delay_seconds, packet))
         while queue and queue[0][0] <= time.monotonic():
             os.write(device, queue.popleft()[1])
 
 
 class Link:
-    """It has no delay except inside delayed(). `stack` removes it."""
+    """`stack` removes it. Its delay is constant, because TCP remembers the shortest round trip of a connection."""
 
-    def __init__(self, stack: contextlib.ExitStack) -> None:
+    def __init__(self, stack: contextlib.ExitStack, round_trip_ms: float) -> None:
         device = os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK)
         stack.callback(os.close, device)
         fcntl.ioctl(device, TUNSETIFF, struct.pack("16sH22x", DEVICE.encode(), TUN_WITH_OFFLOAD_HEADER))
         fcntl.ioctl(device, TUNSETOFFLOAD, CHECKSUM_AND_TCP_OFFLOAD)
         subprocess.run(["ip", "addr", "add", f"{NEAR}/24", "dev", DEVICE], check=True)
         subprocess.run(["ip", "link", "set", DEVICE, "txqueuelen", "20000", "up"], check=True)
-        # A new connection must not start with what earlier ones have learned at another delay.
-        pathlib.Path("/proc/sys/net/ipv4/tcp_no_metrics_save").write_text("1")
-        self.delay_seconds = multiprocessing.RawValue("d", 0)
-        process = multiprocessing.get_context("fork").Process(target=pass_packets, args=(device, self.delay_seconds), daemon=True)
+        process = multiprocessing.get_context("fork").Process(target=pass_packets, args=(device, round_trip_ms / 2000), daemon=True)
         process.start()
         stack.callback(process.join)
         stack.callback(process.kill)
-
-    @contextlib.contextmanager
-    def delayed(self, round_trip_ms: float) -> Iterator[None]:
-        before, self.delay_seconds.value = self.delay_seconds.value, round_trip_ms / 2000
-        try:
-            yield
-        finally:
-            self.delay_seconds.value = before
 
     def carried_bytes(self) -> int:
         """Counts both directions, with the IP headers."""

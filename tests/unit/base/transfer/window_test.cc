@@ -30,10 +30,15 @@ class TransferWindow : public ::testing::Test {
 };
 
 TEST_F(TransferWindow, GrowsWhileTheThroughputGrows) {
-  run(20, 32 * kMiB);
-  EXPECT_EQ(window.bytes(), 32 * kMiB);
+  run(5, 32 * kMiB);
+  EXPECT_GE(window.bytes(), 32 * kMiB);
   run(1000, 32 * kMiB);
   EXPECT_EQ(peak, 64 * kMiB);
+}
+
+TEST_F(TransferWindow, DoesNotMistakeAnUnevenThroughputForGrowth) {
+  for (int i = 0; i < 1000; ++i) run(1, i % 5 < 2 ? 4 * kMiB : 3 * kMiB);
+  EXPECT_LE(peak, 8 * kMiB);
 }
 
 TEST_F(TransferWindow, FollowsALinkThatBecomesFaster) {

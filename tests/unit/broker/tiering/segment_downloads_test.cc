@@ -54,7 +54,7 @@ class SegmentDownloadsTest : public ::testing::Test {
   testing::MemoryBucket bucket_;
   testing::MemoryStore store_{calls_.reactor, bucket_};
   aio::Gate gate_;
-  transfer::Budget budget_{32 << 20};
+  transfer::Budget budget_{48 << 20};
   SegmentDownloads downloads_{calls_.reactor, store_, gate_, {}, 24 << 20, budget_};
   SegmentDownloads::Consumer consumer_;
   std::int64_t peak_bytes_ = 0;
@@ -87,16 +87,16 @@ TEST_F(SegmentDownloadsTest, TheStartOfTheNextSegmentIsReadWithoutAWait) {
 }
 
 TEST_F(SegmentDownloadsTest, AFastConsumerGrowsTheWindowUpToTheBudgetAndDownloadsEachByteOnce) {
-  consumer_ = {.recent_bytes = 1 << 30, .following = {add_segment(), add_segment()}};
+  consumer_ = {.recent_bytes = 1 << 30, .following = {add_segment(), add_segment(), add_segment()}};
   while (!consumer_.following.empty()) {
     const auto segment = consumer_.following.front();
     consumer_.following.erase(consumer_.following.begin());
     for (std::int64_t position = 0; position < kSegmentBytes; position += kReadBytes)
       ASSERT_TRUE(reads(segment, position));
   }
-  EXPECT_GT(peak_bytes_, 24 << 20);
+  EXPECT_GT(peak_bytes_, 36 << 20);
   EXPECT_LE(peak_bytes_, budget_.bytes());
-  EXPECT_EQ(bucket_.downloaded_bytes, 2 * kSegmentBytes);
+  EXPECT_EQ(bucket_.downloaded_bytes, 3 * kSegmentBytes);
 }
 
 TEST_F(SegmentDownloadsTest, AConsumerThatReadsOnceDownloadsLittleAndItsMemoryIsReleased) {

@@ -97,8 +97,8 @@ TEST_F(ChunkReader, WaitingPartitionsDoNotRetryAgainAfterAnOutage) {
   const auto small = [](std::size_t) { return 0; };
   EXPECT_FALSE(
       calls.wait(run_partition_tasks(calls.reactor, 200, small, [this](std::size_t) { return read(1); })));
-  // The 24 that fit the window try once each second for a minute.
-  EXPECT_LE(memory.calls[testing::StoreOperation::kGet], 24 * 60);
+  // The 32 that fit the window try once each second for a minute.
+  EXPECT_LE(memory.calls[testing::StoreOperation::kGet], 32 * 60);
 }
 
 TEST_F(ChunkReader, NoFurtherPartitionStartsAfterAFailure) {

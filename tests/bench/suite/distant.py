@@ -22,7 +22,8 @@ from .tiered import TOPIC, Brokers, wait
 REGION_MS, ZONE_MS = 70, 2
 FIRST_BYTE_SECONDS, REQUEST_BYTES_PER_SECOND = 0.05, 85e6
 # This covers one check of the source's configs, and six of its offsets.
-IDLE_SECONDS = 30
+IDLE_SECONDS, RAMP_SECONDS = 30, 5
+IDLE_MEMORY_BYTES = 3 << 20
 PROBE = "--producers 12 --record-bytes 1024 --rate 500 --ramp-seconds 0.3 --seconds 2"
 
 
@@ -94,7 +95,9 @@ class MemoryBucket:
 
 def idle_kilobytes_per_second(stack: contextlib.ExitStack, directory: pathlib.Path, partitions: int) -> float:
     link = Link(stack, REGION_MS)
-    copiers.Mirror(stack, directory, start_source(stack, directory / "source", partitions))
+    mirror = copiers.Mirror(stack, directory, start_source(stack, directory / "source", partitions))
+    wait(lambda: mirror.target.metric("penstock_transfer_memory_bytes") <= IDLE_MEMORY_BYTES, "the mirror has only two connections")
+    time.sleep(RAMP_SECONDS)  # The fetch sessions take over the partitions of the closed connections.
     before = link.carried_bytes()
     time.sleep(IDLE_SECONDS)
     return (link.carried_bytes() - before) / IDLE_SECONDS / 1e3

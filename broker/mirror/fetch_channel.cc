@@ -80,9 +80,13 @@ std::vector<std::optional<FetchedPartition>> rows_of(const LedPartitions& partit
     if (found == named.end() && !has_only_changes) continue;
     FetchedPartition& row = rows[i].emplace(times);
     row.has_disk_space = led.has_disk_space;
-    row.high_watermark = found == named.end() ? led.caught_up->high_watermark : found->second->high_watermark;
-    row.log_start = found == named.end() ? led.caught_up->log_start : found->second->log_start_offset;
-    if (found == named.end()) continue;
+    if (found == named.end()) {
+      row.high_watermark = led.caught_up->high_watermark;
+      row.log_start = led.caught_up->log_start;
+      continue;
+    }
+    row.high_watermark = found->second->high_watermark;
+    row.log_start = found->second->log_start_offset;
     row.error = static_cast<kafka::ErrorCode>(found->second->error_code);
     if (found->second->records) row.records = found->second->records->bytes;
   }

@@ -3,7 +3,7 @@
 
     ninja -C build/release penstock penstock-broker bench-load
     sudo tests/bench/distance.py --page docs/benchmarks.md      Measure every row, and write the page's section.
-    sudo tests/bench/distance.py --quick --pairs 1 --megabytes 100 --rows kafka
+    sudo tests/bench/distance.py --quick --pairs 1 --megabytes 150 --rows kafka
 
 It runs in its own network namespace. The programs come from PENSTOCK_BIN, and Kafka from the releases that scripts/test has downloaded.
 """

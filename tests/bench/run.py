@@ -12,6 +12,7 @@ The clients come from PENSTOCK_BIN, and Kafka's jars from PENSTOCK_KAFKA_LIBS.
 """
 import argparse
 import hashlib
+import itertools
 import pathlib
 import resource
 import shutil
@@ -112,9 +113,9 @@ def measure_rows(options: argparse.Namespace, session: Session, results: Results
     def is_due(name: str) -> bool:
         return name in options.rows and (options.again or not is_measured(results, name, options.systems))
 
-    for replicas in (1, 3):
-        rows = [row for row in ROWS if row.replicas == replicas and is_due(row.name)]
-        with session.start(options.systems if rows else [], replicas, any(row.tls for row in rows)) as systems:
+    for (replicas, is_secured), of_cluster in itertools.groupby(ROWS, lambda row: (row.replicas, row.is_secured)):
+        rows = [row for row in of_cluster if is_due(row.name)]
+        with session.start(options.systems if rows else [], replicas, any(row.tls for row in rows), is_secured) as systems:
             for system in filter(lambda system: system.pids, systems):
                 progress(f"{system.name} listens on {system.bootstrap}, with process IDs {','.join(map(str, system.pids))}")
             for row in rows:

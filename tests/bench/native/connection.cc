@@ -21,13 +21,18 @@ constexpr std::size_t kFrameBytesMax = 128 << 20;
 constexpr std::size_t kInputBytesMin = 128 << 10;
 constexpr std::size_t kSizeBytes = 4;
 
-SSL_CTX* tls_context(const SSL_METHOD* method) {
+SSL_CTX* tls_context(const SSL_METHOD* method, const std::string& key_and_certificate_file) {
   SSL_CTX* context = SSL_CTX_new(method);
   SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
   SSL_CTX_set_ciphersuites(context, "TLS_AES_256_GCM_SHA384");
   SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
   SSL_CTX_set_read_ahead(context, 1);
   SSL_CTX_set_default_read_buffer_len(context, kInputBytesMin);
+  if (key_and_certificate_file.empty()) return context;
+  if (SSL_CTX_use_certificate_chain_file(context, key_and_certificate_file.c_str()) != 1 ||
+      SSL_CTX_use_PrivateKey_file(context, key_and_certificate_file.c_str(), SSL_FILETYPE_PEM) != 1) {
+    fail("Failed to load a key and a certificate from " + key_and_certificate_file);
+  }
   return context;
 }
 
@@ -63,9 +68,9 @@ void EventLoop::run_once(std::int64_t deadline_ns) const {
   for (int i = 0; i < count; ++i) (*static_cast<Handler*>(events[i].data.ptr))(events[i].events);
 }
 
-TlsContext tls_client_context(const std::string& ca_file) {
+TlsContext tls_client_context(const std::string& ca_file, const std::string& key_and_certificate_file) {
   if (ca_file.empty()) return nullptr;
-  SSL_CTX* context = tls_context(TLS_client_method());
+  SSL_CTX* context = tls_context(TLS_client_method(), key_and_certificate_file);
   if (SSL_CTX_load_verify_file(context, ca_file.c_str()) != 1) fail("Failed to load a CA from " + ca_file);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   return {context, SSL_CTX_free};
@@ -73,11 +78,7 @@ TlsContext tls_client_context(const std::string& ca_file) {
 
 TlsContext tls_server_context(const std::string& key_and_certificate_file) {
   if (key_and_certificate_file.empty()) return nullptr;
-  SSL_CTX* context = tls_context(TLS_server_method());
-  if (SSL_CTX_use_certificate_chain_file(context, key_and_certificate_file.c_str()) != 1 ||
-      SSL_CTX_use_PrivateKey_file(context, key_and_certificate_file.c_str(), SSL_FILETYPE_PEM) != 1) {
-    fail("Failed to load a key and a certificate from " + key_and_certificate_file);
-  }
+  SSL_CTX* context = tls_context(TLS_server_method(), key_and_certificate_file);
   return {context, SSL_CTX_free};
 }
 

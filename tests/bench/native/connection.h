@@ -36,7 +36,7 @@ class EventLoop {
 using TlsContext = std::shared_ptr<SSL_CTX>;
 
 // An empty file name gives a null context. Both sides use TLS 1.3 with the cipher suite that Java prefers.
-TlsContext tls_client_context(const std::string& ca_file);
+TlsContext tls_client_context(const std::string& ca_file, const std::string& key_and_certificate_file);
 TlsContext tls_server_context(const std::string& key_and_certificate_file);
 
 // Returns a connected socket. It retries for ten seconds while the IPv4 address refuses connections.

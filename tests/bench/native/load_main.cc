@@ -20,6 +20,7 @@ constexpr Option kLoadOptions[] = {
     {"--host", "127.0.0.1", "IPv4 address of a broker."},
     {"--port", "9092", "Port of that broker."},
     {"--tls-ca", "", "Use TLS, and trust the CA in this PEM file."},
+    {"--tls-pem", "", "With --tls-ca, authenticate with the key and certificate in this file."},
     {"--topic", "bench", "An existing topic that no other client writes to."},
     {"--producers", "1", "Producers, each with one connection. They are spread over the leaders."},
     {"--record-bytes", "100", "Size of a record's value."},
@@ -92,7 +93,7 @@ class Load {
         window_seconds_(options.decimal("--seconds", 0.001, 600)),
         window_bytes_(std::int64_t{options.integer("--megabytes", 1)} * 1'000'000),
         pids_(options.integers("--pids")),
-        tls_(tls_client_context(options.text("--tls-ca"))),
+        tls_(tls_client_context(options.text("--tls-ca"), options.text("--tls-pem"))),
         topic_(loop_, {options.text("--host"), options.integer("--port", 1, 65535)}, tls_.get(),
                options.text("--topic")),
         tally_{.expected_offsets = topic_.end_offsets()} {

@@ -39,6 +39,7 @@ class Row:
     partitions: int = 6
     fsync: bool = False
     tls: bool = False
+    is_secured: bool = False  # Nodes and clients use mutual TLS, and ACLs are on. It needs `tls`.
     kind: Kind = Kind.LOAD
     why_no_floor: str = ""
 
@@ -48,15 +49,17 @@ BATCHES = "--producers 6 --record-bytes 1024 --batch-records 15 --in-flight 5"
 LARGE = "--producers 3 --record-bytes 1024 --batch-records 968 --in-flight 5"
 TAIL = "--producers 6 --record-bytes 1024 --in-flight 5 --rate 1000 --consumers 1"
 ONLY_BENCH_LOAD = "The floor serves only `bench-load`. The row with 16 KiB batches has similar traffic, and a floor."
+NO_NODE_TLS = "The floor has no TLS between nodes."
 
-# Rows at full speed come first, because they warm a JVM sooner. Transactions come last, because their internal topic adds
-# 50 partitions to the fetch sessions of later rows.
+# Consecutive rows share a cluster if they can. In each cluster, rows at full speed come first, because they warm a JVM sooner.
+# Transactions come last, because their internal topic adds 50 partitions to the fetch sessions of later rows.
 ROWS = (
     Row("small", "One broker, 64 producers, one 100 B record per request", SMALL, PER_REQUEST),
     Row("large", "One broker, 1 MB batches", LARGE, PER_BYTE),
     Row("lz4", "One broker, 16 KiB batches with lz4", f"{BATCHES} --lz4 1", PER_BYTE,
         why_no_floor="Most of the work is decompression for validation, which the floor does not do."),
     Row("fsync", "One broker, 64 producers, fsync before each ack", SMALL, PER_REQUEST, fsync=True),
+    Row("fsync-16", "One broker, 16 producers, fsync before each ack", f"{SMALL} --producers 16", PER_REQUEST, fsync=True),
     Row("tls", "One broker, TLS, 16 KiB batches and one consumer", f"{BATCHES} --consumers 1", PER_BYTE, tls=True),
     Row("backlog", "One broker, four consumers of a backlog in the page cache", "--producers 0 --consumers 4 --record-bytes 1024",
         PER_BYTE, kind=Kind.BACKLOG),
@@ -76,6 +79,10 @@ ROWS = (
     Row("end-to-end-3", "Three replicas, one consumer, 1,000 requests/s", TAIL, (CPU_PER_REQUEST, *END_TO_END), replicas=3),
     Row("transactions-3", "Three replicas, transactions of ten requests", "--producers 12 --record-bytes 1024 --transaction-requests 10",
         (*PER_REQUEST, *COMMIT), replicas=3, why_no_floor="The floor has no transaction coordinator."),
+    Row("small-tls-3", "Three replicas with TLS and ACLs, 64 producers, one 100 B record per request", SMALL, PER_REQUEST, replicas=3,
+        tls=True, is_secured=True, why_no_floor=NO_NODE_TLS),
+    Row("large-tls-3", "Three replicas with TLS and ACLs, 1 MB batches", LARGE, PER_BYTE, replicas=3, tls=True, is_secured=True,
+        why_no_floor=NO_NODE_TLS),
 )
 ROW_BY_NAME = {row.name: row for row in ROWS}
 MEMORY = "memory"  # This row has its own procedure and table.

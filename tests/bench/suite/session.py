@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 
 from . import BenchError, Sample, machine, memory, stats
 from .results import RowResult
+from .secured import SecuredBrokers
 from .systems import FLOOR, KAFKA, Brokers, Floor, System
 from .workload import Workload
 
@@ -30,13 +31,17 @@ class Session:
     needs_quiet: bool
 
     @contextlib.contextmanager
-    def start(self, names: Sequence[str], nodes: int, has_tls: bool) -> Iterator[list[System]]:
+    def start(self, names: Sequence[str], nodes: int, has_tls: bool, is_secured: bool = False) -> Iterator[list[System]]:
         """Systems stay up between rows. They are not suspended, because their sessions and leases would expire."""
         with tempfile.TemporaryDirectory(prefix="data-", dir=self.directory) as data, contextlib.ExitStack() as stack:
             systems: list[System] = []
             for name in names:
-                arguments = (name, pathlib.Path(data) / name, nodes, has_tls)
-                systems.append(Floor(*arguments) if name == FLOOR else Brokers(*arguments, None if name == KAFKA else self.programs[name]))
+                arguments = (name, pathlib.Path(data) / name, nodes)
+                if name == FLOOR:
+                    systems.append(Floor(*arguments, has_tls))
+                else:
+                    programs = None if name == KAFKA else self.programs[name]
+                    systems.append(SecuredBrokers(*arguments, programs) if is_secured else Brokers(*arguments, has_tls, programs))
                 stack.callback(systems[-1].stop)
                 systems[-1].start()
             yield systems

@@ -74,6 +74,10 @@ class System(abc.ABC):
     def delete_topic(self, topic: str) -> None:
         """Returns when its files are gone, so that their removal disturbs no other run."""
 
+    def client_arguments(self, row: Row) -> list[object]:
+        """Returns the arguments with which bench-load connects."""
+        return ["--port", self.tls_port, "--tls-ca", self.ca.certificate] if row.tls and self.ca else ["--port", self.ports[0]]
+
     def log_files(self, topic: str) -> list[pathlib.Path]:
         return list(self.directory.glob(f"data-*/{topic}-*/*.log"))
 

@@ -71,8 +71,7 @@ class Workload:
         return str(done.stdout)
 
     def load(self, system: System, topic: str, arguments: str, is_measured: bool = False) -> Sample:
-        address = ["--port", system.tls_port, "--tls-ca", system.ca.certificate] if self.row.tls and system.ca else []
-        command = [BENCH_PROGRAMS / "bench-load", *(address or ["--port", system.ports[0]]), "--topic", topic,
+        command = [BENCH_PROGRAMS / "bench-load", *system.client_arguments(self.row), "--topic", topic,
                    "--pids", ",".join(map(str, system.pids)), *arguments.split()]
         return dict(json.loads(self.client(system, command, is_measured)))
 

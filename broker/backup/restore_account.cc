@@ -28,8 +28,9 @@ std::int64_t expected_replicas(const JobContext& job, const RestoredTopic& topic
 aio::Task<> account_for_disk_space(JobContext& job, std::int64_t needed, std::vector<TopicPtr> reclaimed) {
   const auto space = co_await peers::read_total_disk_space(job.cluster, std::move(reclaimed));
   const std::int64_t available = space ? space->free_bytes + space->used_bytes : 0;
+  const account::State checked = available >= needed ? account::State::kIncluded : account::State::kMissing;
   job.progress.record(
-      !space || available >= needed ? account::State::kIncluded : account::State::kMissing, "DiskSpace",
+      space ? checked : account::State::kOmitted, "DiskSpace",
       fmt::format("All replicas need {}, without tiered topics, and the brokers {}.",
                   base::bytes_text(needed),
                   space ? "have " + base::bytes_text(available) : "do not report their free space"));

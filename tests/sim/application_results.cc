@@ -61,6 +61,9 @@ Judgement judge_results(const ApplicationLogs& logs, const ApplicationInputs& in
   Judgement judgement;
   std::set<std::string> gaps;
   for (const nlohmann::json& entry : account) {
+    // Simulated brokers do not report their free space.
+    if (entry["state"] == "Included" && entry["message"].get<std::string>().contains("do not report"))
+      judgement.violations.push_back("the account includes what it has not checked: " + entry.dump());
     if (entry["state"] == "Included" || entry["state"] == "Omitted") continue;
     const auto item = entry["item"].get<std::string>();
     gaps.insert(item);

@@ -38,6 +38,8 @@ ApplicationSite::ApplicationSite(std::uint64_t seed)
     if (has_skewed_brokers)
       host->set_clock({.ahead_ms = static_cast<std::int64_t>(random.below(2001)) - 1000});
   }
+  is_distant = seed % 5 >= 2;
+  if (is_distant) site.bucket.inject = testing::distant_store(random);
   create_topics();
   applications_.start();
   has_compacted_offsets = random.below(4) == 0;
@@ -91,6 +93,7 @@ std::pair<BackupSite&, nlohmann::json> ApplicationSite::restore_elsewhere(const 
   BackupSite& target =
       *std::make_unique<BackupSite>(seed_ + 1, "target", base::Properties(), site.wall_ms() - start_ms_)
            .release();
+  if (is_distant) target.bucket.inject = testing::distant_store(target.cluster.random());
   const std::string folder = request["prefix"].get<std::string>() + "/backups/";
   for (const auto& [key, object] : site.bucket.objects) {
     if (key.starts_with(folder)) target.bucket.objects[key] = object;

@@ -1,5 +1,5 @@
 // A cluster on which the applications of applications.h run through faults. The seed chooses which of
-// tiering, retention, scaling and skewed clocks it has.
+// tiering, retention, scaling, skewed clocks and distance it has.
 //
 // Threads: one. Lifetime: never freed, because tasks that it has posted still refer to it.
 #pragma once
@@ -30,6 +30,7 @@ class ApplicationSite {
   bool has_skewed_brokers = false;
   bool has_quick_compaction = false;  // Otherwise the table keeps its old values.
   bool has_compacted_offsets = false;
+  bool is_distant = false;  // Buckets and other clusters are in other regions.
 
  private:
   void create_topics();

@@ -98,6 +98,7 @@ void BackupSite::kill_some() {
 }
 
 void BackupSite::inject_fault() {
+  const testing::MemoryBucket::Injector usual = bucket.inject;
   const std::uint64_t kind = cluster.random().below(5);
   faults_injected += kind < 2 ? 1 : 0;
   if (kind == 0) {
@@ -108,7 +109,7 @@ void BackupSite::inject_fault() {
     kill_some();
   }
   cluster.run_for(cluster.some_time(base::seconds(5)));
-  bucket.inject = testing::random_store_faults(cluster.random(), 0);
+  bucket.inject = usual;
   settle();
 }
 

@@ -144,6 +144,13 @@ void MirrorSite::cut_from_source(const Host* only) {
   }
 }
 
+void MirrorSite::move_to_other_region() {
+  for (auto& ours : hosts_) {
+    for (auto& theirs : source_.cluster.hosts)
+      source_.cluster.network.set_distant(ours->name(), theirs->name());
+  }
+}
+
 void MirrorSite::apply(const mirror::Spec& spec) {
   const auto set = [this](std::string_view prefix, std::string value) {
     source_.run(change_config(client, metadata::ResourceType::kBroker, "", std::string(prefix) + "old",

@@ -31,6 +31,7 @@ class MirrorSite {
   void kill_some();
   // Cuts the links to one broker of the source, or to all of them.
   void cut_from_source(const Host* only = nullptr);
+  void move_to_other_region();
   Host& some_host() { return *hosts_.at(static_cast<std::size_t>(client.any_broker() - kFirstNode)); }
   void apply(const mirror::Spec& spec);
 

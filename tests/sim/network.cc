@@ -11,8 +11,13 @@
 
 namespace penstock::sim {
 
+namespace {
+constexpr std::uint64_t kDistantStallOneIn = 400;
+constexpr std::uint64_t kDistantResetOneIn = 400;
+}  // namespace
+
 void End::send(base::Bytes bytes) {
-  last_due = std::max(last_due, network.scheduler_.now() + network.delay());
+  last_due = std::max(last_due, network.scheduler_.now() + network.delay_from(*this));
   out_bytes += bytes.size();
   // The queue belongs to the simulated network. A stopped client keeps it, which is no leak of the broker.
   const testing::HeapOwner not_the_broker(0);
@@ -271,6 +276,12 @@ base::Duration SimNetwork::delay() {
          base::Duration(static_cast<std::int64_t>(scheduler_.random().below(spread)));
 }
 
+base::Duration SimNetwork::delay_from(const End& end) {
+  if (!is_distant(end)) return delay();
+  base::Random& random = scheduler_.random();
+  return base::milliseconds(15 + random.below(random.below(kDistantStallOneIn) == 0 ? 8000 : 40));
+}
+
 std::shared_ptr<End> SimNetwork::make_end(const std::string& host, aio::SimReactor& reactor) {
   std::erase_if(ends_, [](const auto& end) { return end.expired(); });
   auto end = std::make_shared<End>(*this, host, reactor);
@@ -293,7 +304,8 @@ void SimNetwork::pump(const std::shared_ptr<End>& end) {
       wire_.call_at(piece.due, [this, end] { pump(end); });
       return;
     }
-    if (!piece.bytes.empty() && reset_one_in_ > 0 && scheduler_.random().below(reset_one_in_) == 0) {
+    const std::uint64_t reset_one_in = is_distant(*end) ? kDistantResetOneIn : reset_one_in_;
+    if (!piece.bytes.empty() && reset_one_in > 0 && scheduler_.random().below(reset_one_in) == 0) {
       lose(*end);
       end->reset();
       return;

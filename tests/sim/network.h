@@ -85,6 +85,12 @@ class SimNetwork {
   // One in so many pieces loses its connection; 0: none.
   void set_reset_one_in(std::uint64_t pieces) { reset_one_in_ = pieces; }
 
+  // Puts the two hosts into different regions. Their connections then have a round trip of about 70 ms,
+  // overtake each other, and now and then stall for seconds or are reset. heal() does not end that.
+  void set_distant(const std::string& one, const std::string& other) {
+    distant_.insert({{one, other}, {other, one}});
+  }
+
   // Of the connections that are lost with something under way, every other one loses nothing of it: it
   // arrives by up to so much later. 0: none.
   void set_late_max(base::Duration late_max) { late_max_ = late_max; }
@@ -123,6 +129,8 @@ class SimNetwork {
   friend class SimTransport;
 
   std::shared_ptr<End> make_end(const std::string& host, aio::SimReactor& reactor);
+  bool is_distant(const End& end) const { return end.peer && distant_.contains({end.host, end.peer->host}); }
+  base::Duration delay_from(const End& end);
   void pump(const std::shared_ptr<End>& end);
   // The end is over; its peer hears of that now or later.
   void lose(End& end);
@@ -136,6 +144,7 @@ class SimNetwork {
   std::uint64_t late_count_ = 0;
   std::set<std::pair<std::string, std::string>> cuts_;
   std::set<std::pair<std::string, std::string>> rejects_;
+  std::set<std::pair<std::string, std::string>> distant_;
   std::set<std::string> unreachable_;
   std::set<std::string> dark_;  // Hosts without power.
   std::map<std::pair<std::string, std::uint16_t>, SimAcceptor*> acceptors_;

@@ -20,6 +20,7 @@ class MirrorOutcomes {
   explicit MirrorOutcomes(std::uint64_t seed) : seed_(seed), source_(seed) {}
 
   Outcome run() {
+    if (source_.is_distant) standby_.move_to_other_region();
     // The first copy of "rows" starts at its retention limit.
     source_.run_through_fault();
     standby_.apply(spec_);

@@ -38,6 +38,7 @@ struct StoreInjection {
   // If set, a put or a delete that fails takes effect nevertheless. Zero models a lost response. A longer
   // time models a request that reaches the server after the call has returned.
   std::optional<base::Duration> takes_effect_after{};
+  bool was_throttled = false;  // The back end has retried the call after a 503 SlowDown.
 };
 
 struct MemoryBucket {
@@ -71,6 +72,17 @@ inline MemoryBucket::Injector random_store_faults(base::Random& random, std::uin
   };
 }
 
+// Lets every call succeed, as a busy bucket in another region does. Responses overtake each other, one call
+// in ten is retried after a 503 SlowDown, and one in a hundred stalls. `random` outlives the injector.
+inline MemoryBucket::Injector distant_store(base::Random& random) {
+  return [&random](StoreOperation, const std::string&) -> StoreInjection {
+    const std::uint64_t kind = random.below(100);
+    const bool was_throttled = kind < 10;
+    const std::uint64_t delay_ms_max = kind == 99 ? 8000 : was_throttled ? 600 : 100;
+    return {.delay = base::milliseconds(50 + random.below(delay_ms_max)), .was_throttled = was_throttled};
+  };
+}
+
 class MemoryStore final : public objects::ObjectStore {
  public:
   // `prefix` is empty or ends with a slash.
@@ -78,6 +90,7 @@ class MemoryStore final : public objects::ObjectStore {
       : ObjectStore(reactor), bucket_(bucket), prefix_(std::move(prefix)) {}
 
   std::string location() const override { return "memory://" + prefix_; }
+  std::uint64_t overloaded_attempts() const override { return overloaded_attempts_; }
 
  private:
   template <typename T = void>
@@ -91,6 +104,7 @@ class MemoryStore final : public objects::ObjectStore {
         bucket_.inject ? bucket_.inject(operation, prefix_ + key) : StoreInjection{};
     if (!co_await aio::sleep_for(reactor_, injection.delay, cancel))
       co_return objects::store_failure(objects::Fault::kCancelled, "cancelled");
+    if (injection.was_throttled) ++overloaded_attempts_;
     if (write && (!injection.fault || injection.takes_effect_after == base::Duration::zero())) {
       write();
     } else if (write && injection.takes_effect_after) {
@@ -186,6 +200,7 @@ class MemoryStore final : public objects::ObjectStore {
 
   MemoryBucket& bucket_;
   const std::string prefix_;
+  std::uint64_t overloaded_attempts_ = 0;
 };
 
 }  // namespace penstock::testing

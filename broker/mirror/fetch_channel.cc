@@ -257,13 +257,15 @@ void FetchChannel::note_response(const LedPartitions& partitions, const FetchedR
   bool is_any_behind = false;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     LedPartition& led = *partitions[i];
-    led.responded_at = now;
+    // A throttled response leaves the partition out, so a topic without an ID may have been recreated.
+    if (rows[i] || !led.source_topic.is_zero()) led.responded_at = now;
     if (!rows[i]) continue;
     const FetchedPartition& row = *rows[i];
     const PartitionCopy::Step& step = writes[i].step;
     const bool is_behind = row.high_watermark > led.copy.fetch_offset();
     is_any_behind |= is_behind;
-    if (is_behind && led.has_disk_space)
+    // A partition that only waits to compare its last records needs no further connection.
+    if (is_behind && row.high_watermark > led.copy.local_end() && led.has_disk_space)
       round_.has_new_backlog |= std::exchange(led.behind_until, now + kBehindTime) <= now;
     led.caught_up.reset();
     if (row.error == kafka::ErrorCode::kNone && !is_behind && !step.backs_off && led.copy.is_copying())

@@ -75,6 +75,7 @@ class PartitionCopy {
 
   Need need() const { return need_; }
   std::int64_t fetch_offset() const;
+  std::int64_t local_end() const { return local_.end; }
   // Returns whether the next fetch only continues the copy, with nothing to compare or to check first.
   bool is_copying() const { return need_ == Need::kFetch && mode_ == Mode::kCopy; }
   // REQUIRES: need() is kStop.

@@ -18,9 +18,9 @@ std::string stall_message(std::size_t partition, const PartitionOffsets& at) {
     return fmt::format("the offsets of partition {} are unknown. Check its leader in {}", partition,
                        at.local_end < 0 && at.source_end >= 0 ? "this cluster" : "the source");
   return fmt::format(
-      "partition {} makes no progress at offset {}. Check the source's disks, remote storage and quotas, the "
-      "mirror's rate limit, and the in-sync replicas here. If compaction has removed the source's last "
-      "records, produce one record to that partition of the source",
+      "partition {} makes no progress at offset {}. Check the source's disks, remote storage, quotas and "
+      "connection limits, the mirror's rate limit, and the in-sync replicas here. If compaction has removed "
+      "the source's last records, produce one record to that partition of the source",
       partition, at.local_end);
 }
 

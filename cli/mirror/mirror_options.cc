@@ -71,6 +71,8 @@ base::Result<mirror::Spec> apply_spec_options(mirror::Spec spec, const Options& 
     const auto bytes = resources::parse_size_bytes(*rate);
     if (!bytes || *bytes < 0 || *bytes > 1e15)
       return refuse("--bytes-per-second must be a size such as 50Mi, or 0 for no limit");
+    if (*bytes == 1 && rate->ends_with('m'))
+      return refuse("--bytes-per-second: the suffix m means thousandths of a byte; use M or Mi, as in 50Mi");
     spec.bytes_per_second = static_cast<std::int64_t>(*bytes);
   }
   TRY(mirror::validate_spec(spec));

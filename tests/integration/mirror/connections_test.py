@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """The connections and the fetch sessions that a mirror has to its source."""
+import socket
 import sys
 import threading
 import unittest
@@ -32,6 +33,10 @@ class CountingProxy(Liar):
         self.connections.add(request)
         return True
 
+    def disconnect_all(self):
+        for connection in list(self.connections):
+            connection.shutdown(socket.SHUT_RDWR)
+
     def handle_error(self, request, client_address):
         """The brokers are killed at the end, so the default would print each broken connection."""
 
@@ -46,11 +51,19 @@ class ConnectionsTest(MirrorTest):
         cluster = Cluster(self.directory / "source", {1: "broker,controller"}, {**SMALL, **replicated(1)})
         self.source = self.start(cluster)
         self.is_slow, self.empty_responses, self.loses_session = False, 0, threading.Event()
-        self.proxy = self.enterContext(CountingProxy(cluster.nodes[1], {"Fetch": self.on_fetch}))
+        self.has_topic_ids, self.is_throttled, self.responses_with_records = True, False, 0
+        self.proxy = self.enterContext(CountingProxy(cluster.nodes[1], {"Fetch": self.on_fetch, "Metadata": self.on_metadata}))
         self.start_standby()
         self.source.create("orders", PARTITIONS)
 
+    def on_metadata(self, response):
+        for topic in [] if self.has_topic_ids else response["Topics"]:
+            topic["TopicId"] = bytes(16)
+
     def on_fetch(self, response):
+        self.responses_with_records += any(partition["Records"] for topic in response["Responses"] for partition in topic["Partitions"])
+        if self.is_throttled:
+            response.update(ThrottleTimeMs=1, Responses=[])
         if not response["Responses"]:
             self.empty_responses += 1
         for partition in (partition for topic in response["Responses"] for partition in topic["Partitions"] if self.is_slow):
@@ -77,6 +90,24 @@ class ConnectionsTest(MirrorTest):
         wait_until(lambda: len(self.proxy.connections) == 2 + PARTITIONS, WAIT_SECONDS, "each partition has a connection")
         self.assert_copied()
         wait_until(lambda: len(self.proxy.connections) == IDLE_CONNECTIONS, WAIT_SECONDS, "the connections are closed")
+
+        # On new connections, each partition fetches its last records again. That is not a backlog.
+        self.is_slow, self.responses_with_records = True, 0
+        self.proxy.disconnect_all()
+        wait_until(lambda: self.responses_with_records >= 2 * PARTITIONS, WAIT_SECONDS, "the mirror compares its copies")
+        self.assertLessEqual(len(self.proxy.connections), IDLE_CONNECTIONS)
+
+    def test_a_topic_without_an_id_is_compared_again_after_long_throttling(self):
+        self.has_topic_ids = False
+        self.source.write("orders", 20)
+        self.mirror("create", "old", "--source", self.proxy.bootstrap)
+        self.assert_copied()
+        wait_until(lambda: len(self.proxy.connections) == IDLE_CONNECTIONS and self.empty_responses >= 4, WAIT_SECONDS, "it is idle")
+        self.is_throttled, self.responses_with_records = True, 0
+        wait_until(lambda: self.responses_with_records, WAIT_SECONDS, "the mirror fetches the last copied records")
+        self.is_throttled = False
+        self.source.write("orders", 5)
+        self.assert_copied()
 
     def test_a_source_that_limits_connections_causes_no_failure(self):
         self.proxy.connections_max = IDLE_CONNECTIONS + 1

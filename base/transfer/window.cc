@@ -13,6 +13,9 @@ constexpr base::Duration kRoundMin = base::milliseconds(100);
 constexpr double kGrowthMin = 1.2;
 // A probe must beat the best recent round, or chance alone would make the window grow.
 constexpr double kBestRateKeptPerRound = 0.98;
+// Two rounds in a row below this share of the best rate replace it. A longer delay needs a larger window, but
+// no probe could beat the rounds before it.
+constexpr double kDropShare = 0.5;
 // New connections need several round trips to reach their speed.
 constexpr int kProbeRounds = 3;
 // The window does not grow for this long after a probe has failed, or after an overload.
@@ -52,7 +55,9 @@ void Window::on_transferred(std::int64_t bytes, base::MonoTime now) {
 }
 
 void Window::end_round(double rate, base::MonoTime now) {
-  best_rate_ = std::max(rate, best_rate_ * kBestRateKeptPerRound);
+  const double recent_rate = std::max(rate, std::exchange(last_rate_, rate));
+  best_rate_ = recent_rate < best_rate_ * kDropShare ? recent_rate
+                                                     : std::max(rate, best_rate_ * kBestRateKeptPerRound);
   if (probe_ && rate >= probe_->previous_rate * kGrowthMin) {
     probe_.reset();
   } else if (probe_ && ++probe_->rounds >= kProbeRounds) {
@@ -74,7 +79,7 @@ void Window::on_overload(base::MonoTime now) {
 }
 
 void Window::forget_rates() {
-  best_rate_ = 0;
+  best_rate_ = last_rate_ = 0;
   round_.reset();
   probe_.reset();
 }

@@ -54,6 +54,7 @@ class Window {
   std::int64_t bytes_;
   bool is_full_ = false;  // The window was the limit during this round.
   double best_rate_ = 0;  // This is the highest throughput of a recent round.
+  double last_rate_ = 0;
   std::optional<Round> round_;
   std::optional<Probe> probe_;
   base::MonoTime transferred_at_{};

@@ -97,15 +97,20 @@ aio::Task<base::Result<SegmentDownloads::Runs::Downloaded>> SegmentDownloads::do
       static_cast<std::size_t>(std::min<std::int64_t>(run.end * kChunkBytes, segment->size_bytes) - position);
   auto bytes = std::make_unique_for_overwrite<std::uint8_t[]>(size);
   const base::MonoTime started = reactor_.now();
+  const bool is_first_in_flight = running_downloads_++ == 0;
   auto downloaded =
       co_await store_.read(object_name(*segment, ObjectKind::kLog), position, {bytes.get(), size}, stopping_);
+  --running_downloads_;
   const std::uint64_t attempts = store_.overloaded_attempts();
   if (std::exchange(overloaded_attempts_, attempts) != attempts ||
       (!downloaded && downloaded.error().is_transient()))
     window_.on_overload(reactor_.now());
   CO_TRY(counted(std::move(downloaded)));
   downloaded_bytes.add(size);
-  request_time_ = std::min(reactor_.now() - started, request_time_ * 9 / 8 + base::microseconds(100));
+  // A download that started behind others may have waited for them, so it raises the estimate only a little.
+  const base::Duration elapsed = reactor_.now() - started;
+  request_time_ =
+      is_first_in_flight ? elapsed : std::min(elapsed, request_time_ * 9 / 8 + base::microseconds(100));
   co_return Runs::Downloaded{std::move(bytes), std::max(size, kEntryBytes)};
 }
 

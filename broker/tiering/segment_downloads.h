@@ -82,6 +82,7 @@ class SegmentDownloads {
   const std::int64_t cached_bytes_max_;
   transfer::Window window_;
   std::uint64_t overloaded_attempts_ = 0;
+  std::size_t running_downloads_ = 0;
   base::Duration request_time_ = base::seconds(1);  // This follows the fastest recent downloads.
   ReadAhead<RunKey, Runs::Downloaded> ahead_;
   Runs runs_;

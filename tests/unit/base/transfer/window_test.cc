@@ -46,6 +46,13 @@ TEST_F(TransferWindow, FollowsALinkThatBecomesFaster) {
   EXPECT_EQ(run(100, INT64_MAX), budget.bytes());
 }
 
+TEST_F(TransferWindow, GrowsSoonAfterTheDelayHasRisen) {
+  for (int i = 0; i < 100; ++i)
+    window.on_transferred(window.limit(3 * kMiB, 0), now += base::milliseconds(2));
+  ASSERT_EQ(window.bytes(), 4 * kMiB);
+  EXPECT_EQ(run(25, INT64_MAX), budget.bytes());
+}
+
 TEST_F(TransferWindow, DoesNotGrowUnlessItIsTheLimit) {
   run(100, INT64_MAX, 3 * kMiB);
   EXPECT_EQ(window.bytes(), 4 * kMiB);

@@ -19,7 +19,7 @@ class SegmentDownloadsTest : public ::testing::Test {
   SegmentDownloadsTest() {
     bucket_.inject = [this](testing::StoreOperation, const std::string&) {
       peak_bytes_ = std::max(peak_bytes_, budget_.claimed_bytes());
-      return testing::StoreInjection{.delay = base::milliseconds(100), .fault = fault_};
+      return testing::StoreInjection{.delay = delay_, .fault = fault_};
     };
   }
   ~SegmentDownloadsTest() override { calls_.scheduler.run_for(base::seconds(20)); }
@@ -57,6 +57,7 @@ class SegmentDownloadsTest : public ::testing::Test {
   transfer::Budget budget_{48 << 20};
   SegmentDownloads downloads_{calls_.reactor, store_, gate_, {}, 24 << 20, budget_};
   SegmentDownloads::Consumer consumer_;
+  base::Duration delay_ = base::milliseconds(100);
   std::int64_t peak_bytes_ = 0;
   std::optional<objects::Fault> fault_;
 };
@@ -97,6 +98,18 @@ TEST_F(SegmentDownloadsTest, AFastConsumerGrowsTheWindowUpToTheBudgetAndDownload
   EXPECT_GT(peak_bytes_, 36 << 20);
   EXPECT_LE(peak_bytes_, budget_.bytes());
   EXPECT_EQ(bucket_.downloaded_bytes, 3 * kSegmentBytes);
+}
+
+TEST_F(SegmentDownloadsTest, OneSlowRequestShowsThatTheBucketHasBecomeSlower) {
+  delay_ = base::milliseconds(1);
+  ASSERT_TRUE(reads(add_segment(), 0));
+  calls_.scheduler.run_for(base::seconds(20));
+  delay_ = base::milliseconds(100);
+  consumer_.recent_bytes = 30 << 20;
+  const auto segment = add_segment();
+  ASSERT_TRUE(reads(segment, 0));
+  ASSERT_TRUE(reads(segment, kReadBytes));
+  EXPECT_GT(peak_bytes_, 20 << 20);
 }
 
 TEST_F(SegmentDownloadsTest, AConsumerThatReadsOnceDownloadsLittleAndItsMemoryIsReleased) {

@@ -16,6 +16,15 @@
 
 namespace penstock::kafka {
 
+namespace {
+
+// SSL_get_error() needs an empty error queue. Clearing it visits every slot, even if it is empty.
+void clear_stale_errors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
+}
+
+}  // namespace
+
 // OpenSSL's way to the bytes of an engine.
 struct EngineBio {
   static int read(BIO* bio, char* to, int size) {
@@ -107,7 +116,9 @@ base::Result<bool> TlsEngine::handshake(base::ByteSpan& input) {
 }
 
 base::Result<std::size_t> TlsEngine::read(base::ByteSpan& input, std::span<std::uint8_t> into) {
-  ERR_clear_error();
+  // OpenSSL would allocate a buffer, only to find that it has nothing to read.
+  if (input.empty() && SSL_has_pending(ssl_) == 0) return std::size_t{0};
+  clear_stale_errors();
   in_ = input;
   std::size_t count = 0;
   const int result = SSL_read_ex(ssl_, into.data(), into.size(), &count);
@@ -123,7 +134,7 @@ bool TlsEngine::has_pending() const { return SSL_pending(ssl_) > 0; }
 
 base::Result<> TlsEngine::write(base::ByteSpan bytes) {
   if (bytes.empty()) return {};
-  ERR_clear_error();
+  clear_stale_errors();
   std::size_t count = 0;
   const int result = SSL_write_ex(ssl_, bytes.data(), bytes.size(), &count);
   if (result == 1) return {};

@@ -196,13 +196,19 @@ int open_with_spares(const std::string& path, int flags) {
   }
 }
 
+// Updating the access time would write an inode for each file that a start reads. Only the file's owner may
+// turn that off.
+int open_without_access_time(const std::string& path, int flags) {
+  const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC | O_NOATIME, 0644);
+  return descriptor < 0 && errno == EPERM ? ::open(path.c_str(), flags | O_CLOEXEC, 0644) : descriptor;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<File>> PosixDisk::open(const std::string& path, OpenMode mode) {
   // Other modes are for files that stay open.
-  const int descriptor = mode == OpenMode::kTruncate
-                             ? open_with_spares(path, open_flags(mode))
-                             : ::open(path.c_str(), open_flags(mode) | O_CLOEXEC, 0644);
+  const int descriptor = mode == OpenMode::kTruncate ? open_with_spares(path, open_flags(mode))
+                                                     : open_without_access_time(path, open_flags(mode));
   if (descriptor < 0) return fail_at("open", path);
   return std::make_unique<PosixFile>(descriptor, path);
 }

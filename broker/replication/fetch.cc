@@ -275,7 +275,12 @@ using kafka::ErrorCode;
 struct Signal {
   std::int64_t bytes = 0;
   std::optional<aio::Completion<bool>> waiter;
+  std::vector<bool> changed_parts;
 
+  void part_changed(std::size_t part, std::int64_t more) {
+    changed_parts[part] = true;
+    changed(more);
+  }
   void changed(std::int64_t more) {
     bytes = std::min(bytes + more, kMustAnswerBytes);
     if (waiter) waiter->set(true);
@@ -295,7 +300,17 @@ class Gather {
   aio::Task<> read(bool is_armed) {
     signal_->bytes = 0;
     if (plan_.idle) add(plan_.take_woken());
-    co_await scatter(home_, parts_, [this, is_armed](Part& part) { return read_part(part, is_armed); });
+    // A consumer that waits for its first byte is woken by any readable record, so the other parts have none.
+    // A follower also needs their latest high watermarks, and its quota refills without any change.
+    const bool reads_all = !is_armed || plan_.bytes_min > 1 || is_follower_;
+    std::vector<DuePart> due;
+    due.reserve(parts_.size());
+    for (std::size_t i = 0; i < parts_.size(); ++i) {
+      if (reads_all || !parts_[i].items.empty() || signal_->changed_parts[i])
+        due.push_back({parts_[i].reactor, i});
+    }
+    signal_->changed_parts.assign(parts_.size(), false);
+    co_await scatter(home_, due, [this, is_armed](DuePart& part) { return read_part(part.index, is_armed); });
     merge();
   }
 
@@ -342,16 +357,27 @@ class Gather {
     std::vector<FetchItem> items;        // The share has not got these yet.
     std::vector<std::size_t> positions;  // Of the items, in the plan.
     std::shared_ptr<FetchShare> share;
-    std::vector<FetchOutcome> outcomes;
+    std::vector<FetchOutcome> outcomes;  // These are not merged yet.
+  };
+  struct DuePart {
+    aio::Reactor* reactor = nullptr;
+    std::size_t index = 0;
   };
 
   void add(std::vector<FetchItem> items) {
     std::size_t position = outcomes_.size();
     outcomes_.resize(position + items.size());
+    const std::size_t items_per_part = items.size() / replicas_.reactor_count() + 1;
+    parts_.reserve(std::min(items.size(), replicas_.reactor_count()));
     for (FetchItem& item : items) {
       PartitionSet* set = &replicas_.set_of(item.key);
       auto part = std::ranges::find(parts_, set, &Part::set);
-      if (part == parts_.end()) part = parts_.insert(part, Part{.reactor = &set->reactor(), .set = set});
+      if (part == parts_.end()) {
+        part = parts_.insert(part, Part{.reactor = &set->reactor(), .set = set});
+        part->items.reserve(items_per_part);
+        part->positions.reserve(items_per_part);
+      }
+      is_follower_ |= item.request.isolation == Isolation::kLogEnd;
       part->items.push_back(std::move(item));
       part->positions.push_back(position++);
     }
@@ -368,12 +394,13 @@ class Gather {
   }
 
   // On the part's reactor.
-  aio::Task<bool> read_part(Part& part, bool is_armed) {
+  aio::Task<bool> read_part(std::size_t index, bool is_armed) {
+    Part& part = parts_[index];
     if (!part.share) {
-      auto announce = [&home = home_, signal = signal_,
+      auto announce = [&home = home_, signal = signal_, index,
                        is_at_home = part.reactor == &home_](std::int64_t bytes) {
-        if (is_at_home) return signal->changed(bytes);
-        home.post([signal, bytes] { signal->changed(bytes); });
+        if (is_at_home) return signal->part_changed(index, bytes);
+        home.post([signal, index, bytes] { signal->part_changed(index, bytes); });
       };
       part.share =
           std::make_shared<FetchShare>(*part.set, std::exchange(part.items, {}), std::move(announce));
@@ -385,9 +412,10 @@ class Gather {
 
   void merge() {
     for (Part& part : parts_) {
-      for (std::size_t i = 0; i < part.positions.size(); ++i) {
+      for (std::size_t i = 0; i < part.outcomes.size(); ++i) {
         outcomes_[part.positions[i]] = std::move(part.outcomes[i]);
       }
+      part.outcomes.clear();
     }
     bytes_ = 0;
     must_answer_ = false;
@@ -413,6 +441,7 @@ class Gather {
   std::vector<FetchOutcome> outcomes_;
   std::int64_t bytes_ = 0;
   bool must_answer_ = false;
+  bool is_follower_ = false;
 };
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/aio/sleep.h"
+#include "broker/replication/batches.h"
 #include "broker/replication/logger.h"
 #include "broker/replication/replica_manager.h"
 #include "broker/replication/shard.h"
@@ -26,8 +27,15 @@ std::string text_of(const std::optional<base::Uuid>& topic_id) {
 }  // namespace
 
 aio::Task<base::Result<>> ReplicaManager::scan(aio::Reactor& home) {
-  auto look = [this] { return logs_.partitions(); };
-  CO_TRY_ASSIGN(const auto found, co_await aio::run_blocking(home, std::move(look)));
+  auto look = [this] { return logs_.list_partitions(); };
+  CO_TRY_ASSIGN(auto found, co_await aio::run_blocking(home, std::move(look)));
+  const auto inspect = [&](std::span<storage::PartitionDirectory> batch) -> aio::Task<base::Result<>> {
+    co_return co_await aio::run_blocking(home, [&]() -> base::Result<> {
+      for (storage::PartitionDirectory& directory : batch) TRY(logs_.inspect(directory));
+      return {};
+    });
+  };
+  CO_TRY(co_await run_in_batches(home, std::span(found), kStartupOpenersMax, inspect));
   for (const storage::PartitionDirectory& directory : found) {
     on_disk_[directory.partition] = {.topic_id = directory.topic_id};
   }

@@ -7,10 +7,11 @@
 #include <fmt/format.h>
 
 #include "base/aio/backoff.h"
+#include "base/aio/cross_reactor.h"
 #include "base/aio/sleep.h"
 #include "base/open_files.h"
+#include "broker/replication/batches.h"
 #include "broker/replication/logger.h"
-#include "broker/replication/scatter.h"
 #include "broker/replication/shard.h"
 #include "broker/storage/active_file.h"
 #include "broker/storage/segment_cache.h"
@@ -51,6 +52,22 @@ void assume_role(Partition& partition, const LocalReplica& replica, kafka::NodeI
   partition.follow(replica);
 }
 
+storage::TopicPartition log_name_of(const LocalReplica& replica) {
+  return {.topic = replica.topic, .partition = replica.key.partition};
+}
+
+// Blocks. The log's file is closed again if file descriptors are scarce.
+base::Result<std::unique_ptr<storage::Log>> open_log_of(storage::LogDirectory& logs,
+                                                        const LocalReplica& replica,
+                                                        storage::LogOptions options) {
+  const std::shared_ptr<storage::ActiveFiles> files = options.active_files;
+  TRY_ASSIGN(auto opened, logs.open_log(log_name_of(replica), std::move(options)));
+  if (!files->are_scarce()) return opened;
+  TRY(opened->flush());
+  opened->rest();
+  return opened;
+}
+
 void report_recovery(const std::string& name, const storage::RecoveryReport& report) {
   if (report.reason.empty()) return;
   logger.warn("Log recovery of partition {} discarded {} bytes, starting in {} at position {}: {}{}", name,
@@ -81,12 +98,12 @@ void report_new_leaders(std::vector<NewLeader> leaders) {
 
 }  // namespace
 
-struct ReplicaManager::HostQueue {
-  std::vector<LocalChanges::Hosted> hosted;
-  std::size_t next = 0;
-  internal::Countdown workers;
-  bool is_present = true;  // The settings do not come from an image of the past.
-  std::vector<NewLeader> new_leaders{};
+// Holds one replica of a metadata change while it is opened and given its role.
+struct ReplicaManager::Assignment {
+  const LocalChanges::Hosted& hosted;
+  std::unique_ptr<Partition> created{};  // Its reactor does not have it yet.
+  bool is_done = false;                  // It has its role, or its log could not be opened.
+  std::optional<NewLeader> new_leader{};
 };
 
 ReplicaManager::ReplicaManager(kafka::NodeId self, const ReplicationConfig& config,
@@ -236,15 +253,17 @@ aio::Task<> ReplicaManager::host_all(aio::Reactor& home, std::vector<LocalChange
   }
   if (hosted.empty()) co_return;
   co_await create_logs(home, hosted);
-  const std::size_t workers = std::min(hosted.size(), kOpenersMax);
-  HostQueue queue{
-      .hosted = std::move(hosted), .workers = {.left = workers, .done = {}}, .is_present = may_create};
-  for (std::size_t i = 0; i < workers; ++i) aio::start_detached(host_from(home, queue));
-  co_await queue.workers.done.wait();
-  report_new_leaders(std::move(queue.new_leaders));
+  std::vector<NewLeader> new_leaders;
+  // After a crash, the adjacent logs of one busy topic can hold most of the records to recover.
+  const bool may_recover = !is_present_known_ && !logs_.was_clean();
+  co_await run_in_batches(
+      home, std::span(hosted), is_present_known_ ? kOpenersMax : kStartupOpenersMax,
+      [&](auto batch) { return host(home, batch, may_create, new_leaders); },
+      may_recover ? 1 : kBatchItemsMax);
+  report_new_leaders(std::move(new_leaders));
 }
 
-// Creates the directories of many new replicas together. open_log() creates whichever are still missing.
+// Creates the directories of many new replicas together. prepare_log() creates whichever are still missing.
 aio::Task<> ReplicaManager::create_logs(aio::Reactor& home, const std::vector<LocalChanges::Hosted>& hosted) {
   // A batch may flush the whole file system, which must cost less than the flushes that it saves.
   constexpr std::size_t kBatchMin = 512;
@@ -253,7 +272,7 @@ aio::Task<> ReplicaManager::create_logs(aio::Reactor& home, const std::vector<Lo
   for (auto next = hosted.begin(); next != hosted.end();) {
     storage::LogDirectory::NewLogs batch;
     for (; next != hosted.end() && batch.size() < kBatchMax; ++next) {
-      storage::TopicPartition name{.topic = next->replica.topic, .partition = next->replica.key.partition};
+      storage::TopicPartition name = log_name_of(next->replica);
       if (!on_disk_.contains(name)) batch.emplace_back(std::move(name), next->replica.key.topic_id);
     }
     if (batch.size() < kBatchMin) co_return;
@@ -266,67 +285,107 @@ aio::Task<> ReplicaManager::create_logs(aio::Reactor& home, const std::vector<Lo
   }
 }
 
-aio::Task<> ReplicaManager::host_from(aio::Reactor& home, HostQueue& queue) {
-  while (queue.next < queue.hosted.size()) {
-    const std::size_t mine = queue.next++;
-    co_await host(home, std::move(queue.hosted[mine]), queue);
+aio::Task<> ReplicaManager::host(aio::Reactor& home, std::span<const LocalChanges::Hosted> batch,
+                                 bool is_present, std::vector<NewLeader>& new_leaders) {
+  std::vector<Assignment> assignments;
+  assignments.reserve(batch.size());
+  for (const LocalChanges::Hosted& hosted : batch) assignments.push_back({hosted});
+  co_await open_logs(home, assignments, is_present);
+  std::map<std::size_t, std::vector<Assignment*>> by_owner;
+  for (Assignment& assignment : assignments) {
+    if (!assignment.is_done) by_owner[owner(assignment.hosted.replica.key)].push_back(&assignment);
   }
-  if (--queue.workers.left == 0) queue.workers.done.set(true);
+  for (const auto& [index, owned] : by_owner) {
+    co_await aio::run_on(home, *shards_[index]->reactor, [&] {
+      for (Assignment* assignment : owned) assignment->is_done = install(*assignment, is_present);
+      return true;
+    });
+  }
+  for (Assignment& assignment : assignments) {
+    const PartitionKey& key = assignment.hosted.replica.key;
+    Shard& shard = shard_of(key);
+    const auto finish = [&] { return shard.set.finish_truncation(key); };
+    while (!assignment.is_done && co_await aio::call_on(home, *shard.reactor, finish))
+      assignment.is_done =
+          co_await aio::run_on(home, *shard.reactor, [&] { return install(assignment, is_present); });
+    if (assignment.new_leader) new_leaders.push_back(std::move(*assignment.new_leader));
+  }
 }
 
-aio::Task<> ReplicaManager::host(aio::Reactor& home, LocalChanges::Hosted hosted, HostQueue& queue) {
-  const PartitionKey key = hosted.replica.key;
-  Shard& shard = shard_of(key);
-  const storage::TopicPartition name{.topic = hosted.replica.topic, .partition = key.partition};
-  std::unique_ptr<Partition> created;
-  if (!hosted_.contains(key)) {
-    auto opened = co_await open_log(home, hosted, queue.is_present);
-    // Of those that are tried again, each is named once.
-    const bool may_pass = !opened && opened.error().code() == base::Errc::kLimitExceeded;
-    const bool is_known = may_pass && !without_room_.insert_or_assign(key, hosted).second;
-    if (!may_pass) without_room_.erase(key);
-    if (!opened) {
-      if (!is_known)
-        logger.error("Partition {} is offline on this broker because its log could not be opened: {}",
-                     name.to_string(), opened.error().what());
-      unopened_.insert(key);
-      fail(opened.error());
-      co_return;
-    }
-    unopened_.erase(key);
-    report_recovery(name.to_string(), (*opened)->recovery());
-    created = std::make_unique<Partition>(key, name.to_string(), self_, std::move(*opened),
-                                          hosted.settings.partition);
-    hosted_.emplace(key, name);
-  }
-  std::optional<NewLeader> new_leader;
-  auto install = [&] {
-    if (created) shard.set.add(std::move(created));
-    Partition* partition = shard.set.find(key);
-    if (partition == nullptr) return true;
-    if (queue.is_present && !hosted.settings.log.is_tiered) partition->forget_remote_offsets();
-    // A leader appends at once, which a truncated log must not do before that is saved.
-    if (hosted.replica.leader == self_ && partition->is_truncation_unsaved()) return false;
-    const bool was_leader = partition->role() == Role::kLeader;
-    const kafka::LeaderEpoch epoch_before = partition->leader_epoch();
-    assume_role(*partition, hosted.replica, self_, shard.reactor->now());
-    if (partition->role() == Role::kLeader && (!was_leader || partition->leader_epoch() != epoch_before))
-      new_leader = NewLeader{partition->name(), partition->leader_epoch(), partition->log_end_offset()};
-    if (shard.fetchers) shard.fetchers->update(*partition, name.topic);
-    shard.set.start_background_work(*partition);
-    return true;
+bool ReplicaManager::install(Assignment& assignment, bool is_present) {
+  const LocalChanges::Hosted& hosted = assignment.hosted;
+  Shard& shard = shard_of(hosted.replica.key);
+  if (assignment.created) shard.set.add(std::move(assignment.created));
+  Partition* partition = shard.set.find(hosted.replica.key);
+  if (partition == nullptr) return true;
+  if (is_present && !hosted.settings.log.is_tiered) partition->forget_remote_offsets();
+  // A leader appends at once, which a truncated log must not do before that is saved.
+  if (hosted.replica.leader == self_ && partition->is_truncation_unsaved()) return false;
+  const bool was_leader = partition->role() == Role::kLeader;
+  const kafka::LeaderEpoch epoch_before = partition->leader_epoch();
+  assume_role(*partition, hosted.replica, self_, shard.reactor->now());
+  if (partition->role() == Role::kLeader && (!was_leader || partition->leader_epoch() != epoch_before))
+    assignment.new_leader =
+        NewLeader{partition->name(), partition->leader_epoch(), partition->log_end_offset()};
+  if (shard.fetchers) shard.fetchers->update(*partition, hosted.replica.topic);
+  shard.set.start_background_work(*partition);
+  return true;
+}
+
+aio::Task<> ReplicaManager::open_logs(aio::Reactor& home, std::vector<Assignment>& batch, bool is_present) {
+  struct Opening {
+    Assignment& assignment;
+    base::Result<storage::LogOptions> options;
+    base::Result<std::unique_ptr<storage::Log>> log{};
   };
-  while (!co_await aio::run_on(home, *shard.reactor, install)) {
-    auto finish = [&shard, &key] { return shard.set.finish_truncation(key); };
-    if (!co_await aio::call_on(home, *shard.reactor, finish)) co_return;
+  std::vector<Opening> openings;
+  for (Assignment& assignment : batch) {
+    if (hosted_.contains(assignment.hosted.replica.key)) continue;
+    auto options = co_await prepare_log(home, assignment.hosted, is_present);
+    openings.push_back({assignment, std::move(options)});
   }
-  if (new_leader) queue.new_leaders.push_back(std::move(*new_leader));
+  if (openings.empty()) co_return;
+  co_await aio::run_blocking(home, [&] {
+    for (auto& [assignment, options, log] : openings) {
+      log = options ? open_log_of(logs_, assignment.hosted.replica, std::move(*options))
+                    : base::fail(options.error());
+    }
+    return true;
+  });
+  for (auto& [assignment, options, log] : openings) {
+    const LocalChanges::Hosted& hosted = assignment.hosted;
+    if (!log) {
+      note_unopened(hosted, log.error());
+      assignment.is_done = true;
+      continue;
+    }
+    const PartitionKey& key = hosted.replica.key;
+    without_room_.erase(key);
+    unopened_.erase(key);
+    const std::string name = hosted_.emplace(key, log_name_of(hosted.replica)).first->second.to_string();
+    report_recovery(name, (*log)->recovery());
+    assignment.created =
+        std::make_unique<Partition>(key, name, self_, std::move(*log), hosted.settings.partition);
+  }
 }
 
-aio::Task<base::Result<std::unique_ptr<storage::Log>>> ReplicaManager::open_log(
-    aio::Reactor& home, const LocalChanges::Hosted& hosted, bool is_present) {
-  const storage::TopicPartition name{.topic = hosted.replica.topic,
-                                     .partition = hosted.replica.key.partition};
+void ReplicaManager::note_unopened(const LocalChanges::Hosted& hosted, const base::Error& error) {
+  const PartitionKey& key = hosted.replica.key;
+  // Of those that are tried again, each is named once.
+  const bool may_pass = error.code() == base::Errc::kLimitExceeded;
+  const bool is_known = may_pass && !without_room_.insert_or_assign(key, hosted).second;
+  if (!may_pass) without_room_.erase(key);
+  if (!is_known)
+    logger.error("Partition {} is offline on this broker because its log could not be opened: {}",
+                 log_name_of(hosted.replica).to_string(), error.what());
+  unopened_.insert(key);
+  fail(error);
+}
+
+aio::Task<base::Result<storage::LogOptions>> ReplicaManager::prepare_log(aio::Reactor& home,
+                                                                         const LocalChanges::Hosted& hosted,
+                                                                         bool is_present) {
+  const storage::TopicPartition name = log_name_of(hosted.replica);
   const base::Uuid topic_id = hosted.replica.key.topic_id;
   storage::LogOptions options;
   options.config = hosted.settings.log;
@@ -351,7 +410,7 @@ aio::Task<base::Result<std::unique_ptr<storage::Log>>> ReplicaManager::open_log(
   }
   if (!on_disk_.contains(name)) {
     // With the last of it gone the broker could not even start again, and no replica of the topic's either.
-    auto create = [&, logs = hosted_.size()]() -> base::Result<> {
+    auto create = [&, logs = on_disk_.size()]() -> base::Result<> {
       if (has_room_(logs)) return logs_.create_log(name, topic_id);
       return base::fail(base::Errc::kLimitExceeded, "not enough free disk space to create another log");
     };
@@ -359,14 +418,7 @@ aio::Task<base::Result<std::unique_ptr<storage::Log>>> ReplicaManager::open_log(
     // Also when it cannot be opened now.
     on_disk_[name] = {.topic_id = topic_id};
   }
-  auto open = [&, files = options.active_files]() -> base::Result<std::unique_ptr<storage::Log>> {
-    TRY_ASSIGN(auto opened, logs_.open_log(name, std::move(options)));
-    if (!files->are_scarce()) return opened;
-    TRY(opened->flush());
-    opened->rest();
-    return opened;
-  };
-  co_return co_await aio::run_blocking(home, std::move(open));
+  co_return options;
 }
 
 // In pieces, so that many topics hold up neither this reactor nor those of the partitions.

@@ -14,6 +14,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -86,6 +87,8 @@ struct ReplicaLinks {
   std::vector<aio::Transport*> transports;  // One per reactor, in their order.
   ControllerLink controller;                // Called on `home`.
 };
+
+struct NewLeader;
 
 class ReplicaManager {
  public:
@@ -194,15 +197,21 @@ class ReplicaManager {
   using OffsetList = std::vector<std::pair<storage::TopicPartition, storage::PartitionOffsets>>;
 
   Shard& shard_of(const PartitionKey& key) { return *shards_[owner(key)]; }
-  // Opening, one worker of several over the same list.
-  struct HostQueue;
+  // A broker that is starting serves no requests, so it can use most of the default blocking pool.
+  static constexpr std::size_t kStartupOpenersMax = 8;
+  struct Assignment;
   aio::Task<> host_all(aio::Reactor& home, std::vector<LocalChanges::Hosted> hosted, bool may_create);
   aio::Task<> create_logs(aio::Reactor& home, const std::vector<LocalChanges::Hosted>& hosted);
-  aio::Task<> host_from(aio::Reactor& home, HostQueue& queue);
-  aio::Task<> host(aio::Reactor& home, LocalChanges::Hosted hosted, HostQueue& queue);
-  aio::Task<base::Result<std::unique_ptr<storage::Log>>> open_log(aio::Reactor& home,
-                                                                  const LocalChanges::Hosted& hosted,
-                                                                  bool is_present);
+  aio::Task<> host(aio::Reactor& home, std::span<const LocalChanges::Hosted> batch, bool is_present,
+                   std::vector<NewLeader>& new_leaders);
+  aio::Task<> open_logs(aio::Reactor& home, std::vector<Assignment>& batch, bool is_present);
+  // Ensures that the replica has its own directory, and returns the options to open it with.
+  aio::Task<base::Result<storage::LogOptions>> prepare_log(aio::Reactor& home,
+                                                           const LocalChanges::Hosted& hosted,
+                                                           bool is_present);
+  void note_unopened(const LocalChanges::Hosted& hosted, const base::Error& error);
+  // Runs on the partition's reactor. Returns false if a truncation must be saved first.
+  bool install(Assignment& assignment, bool is_present);
   aio::Task<> add_those_without_room(aio::Reactor& home, LocalChanges& changes);
   aio::Task<> try_again(aio::Reactor& home);
   // What lies on disk (replica_leftovers.cc). A log that is not wanted gives up its name; `successor` is the

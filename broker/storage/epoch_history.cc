@@ -13,9 +13,10 @@ constexpr std::string_view kFile = "leader-epoch-checkpoint";
 
 base::Result<bool> EpochHistory::load() {
   const std::string name = fmt::format("{}/{}", files_->directory, kFile);
-  if (!files_->disk.exists(name)) return true;
-  TRY_ASSIGN(const base::Bytes content, base::read_file(files_->disk, name, kSideFileBytesMax));
-  auto decoded = LeaderEpochCache::decode(base::as_text(content));
+  const auto content = base::read_file(files_->disk, name, kSideFileBytesMax);
+  if (!content && content.error().code() == base::Errc::kNotFound) return true;
+  if (!content) return base::fail(content.error());
+  auto decoded = LeaderEpochCache::decode(base::as_text(*content));
   if (!decoded && decoded.error().code() == base::Errc::kUnsupported)
     return base::fail(unsupported_file(name, decoded.error()));
   if (!decoded) {

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <nlohmann/json.hpp>
 #include <set>
@@ -141,6 +142,12 @@ base::Result<std::unique_ptr<LogDirectory>> LogDirectory::open(base::Disk& disk,
 }
 
 base::Result<std::vector<PartitionDirectory>> LogDirectory::partitions() {
+  TRY_ASSIGN(std::vector<PartitionDirectory> found, list_partitions());
+  for (PartitionDirectory& directory : found) TRY(inspect(directory));
+  return found;
+}
+
+base::Result<std::vector<PartitionDirectory>> LogDirectory::list_partitions() {
   TRY_ASSIGN(const auto entries, disk_.list(path_));
   std::vector<PartitionDirectory> found;
   const auto strays_now = std::ranges::count_if(entries, is_stray);
@@ -155,46 +162,53 @@ base::Result<std::vector<PartitionDirectory>> LogDirectory::partitions() {
     if (!must_be_partition(entry)) continue;
     auto partition = parse_partition_name(name);
     if (!partition) return base::fail(partition.error().context(path_));
-    PartitionDirectory directory{.partition = std::move(*partition), .topic_id = std::nullopt};
-    const std::string metadata = fmt::format("{}/{}/{}", path_, name, kPartitionMetadataFile);
-    if (disk_.exists(metadata)) {
-      TRY_ASSIGN(const base::Bytes content, base::read_file(disk_, metadata, 4096));
-      const auto id = parse_partition_metadata(base::as_text(content));
-      if (id) directory.topic_id = *id;
-      if (!id) logger.error("Failed to read the topic ID from {}: {}", metadata, id.error().what());
-    }
-    if (!directory.topic_id) previous_broker_epoch_ = kafka::kNoBrokerEpoch;
-    found.push_back(std::move(directory));
+    found.push_back({.partition = std::move(*partition), .topic_id = std::nullopt});
   }
-  TRY(find_lost_logs(found));
+  // Directories that were created together lie close together on the disk.
+  std::ranges::sort(found, {}, &PartitionDirectory::partition);
+  const std::lock_guard lock(checkpoint_mutex_);
+  for (const auto& [partition, offsets] : saved_) {
+    if (std::ranges::binary_search(found, partition, {}, &PartitionDirectory::partition)) continue;
+    // After a crash, the checkpoints may still name a deleted log. That is harmless: the next replica of that
+    // name either follows or leads a new topic, and both clear the mark.
+    if (offsets.high_watermark > offsets.log_start_offset) lost_.insert(partition);
+    if (offsets.recovery_point > Offset{0}) note_lost_records(partition);
+  }
   return found;
 }
 
-// After a clean shutdown the controller assumes that every replica still has all of its records.
-base::Result<> LogDirectory::find_lost_logs(const std::vector<PartitionDirectory>& found) {
-  std::map<TopicPartition, bool> has_topic_id;
-  for (const PartitionDirectory& directory : found)
-    has_topic_id[directory.partition] = directory.topic_id.has_value();
-  const std::lock_guard lock(checkpoint_mutex_);
-  for (const auto& [partition, offsets] : saved_) {
-    const auto directory = has_topic_id.find(partition);
-    const bool is_missing = directory == has_topic_id.end();
-    // After a crash, the checkpoints may still name a deleted log. That is harmless: the next replica of that
-    // name either follows or leads a new topic, and both clear the mark.
-    if ((is_missing || !directory->second) && offsets.high_watermark > offsets.log_start_offset)
-      lost_.insert(partition);
-    if (previous_broker_epoch_ == kafka::kNoBrokerEpoch || offsets.recovery_point == Offset{0}) continue;
-    const std::string name = path_ + "/" + partition.to_string();
-    bool is_short = is_missing;
-    if (!is_missing) {
-      TRY_ASSIGN(is_short, ends_before(disk_, name, offsets.recovery_point));
-    }
-    if (!is_short) continue;
-    logger.error(
-        "Log {} lost records after the last clean shutdown; registering as after an unclean shutdown", name);
-    previous_broker_epoch_ = kafka::kNoBrokerEpoch;
+base::Result<> LogDirectory::inspect(PartitionDirectory& directory) {
+  const std::string name = path_ + "/" + directory.partition.to_string();
+  const std::string metadata = fmt::format("{}/{}", name, kPartitionMetadataFile);
+  const auto content = base::read_file(disk_, metadata, 4096);
+  if (!content && content.error().code() != Errc::kNotFound) return base::fail(content.error());
+  if (content) {
+    const auto id = parse_partition_metadata(base::as_text(*content));
+    if (id) directory.topic_id = *id;
+    if (!id) logger.error("Failed to read the topic ID from {}: {}", metadata, id.error().what());
   }
+  std::unique_lock lock(checkpoint_mutex_);
+  const auto saved = saved_.find(directory.partition);
+  const PartitionOffsets offsets = saved == saved_.end() ? PartitionOffsets() : saved->second;
+  if (!directory.topic_id) {
+    previous_broker_epoch_ = kafka::kNoBrokerEpoch;
+    if (offsets.high_watermark > offsets.log_start_offset) lost_.insert(directory.partition);
+  }
+  if (previous_broker_epoch_ == kafka::kNoBrokerEpoch || offsets.recovery_point == Offset{0}) return {};
+  lock.unlock();
+  TRY_ASSIGN(const bool is_short, ends_before(disk_, name, offsets.recovery_point));
+  if (!is_short) return {};
+  lock.lock();
+  note_lost_records(directory.partition);
   return {};
+}
+
+// After a clean shutdown the controller assumes that every replica still has all of its records.
+void LogDirectory::note_lost_records(const TopicPartition& partition) {
+  if (std::exchange(previous_broker_epoch_, kafka::kNoBrokerEpoch) == kafka::kNoBrokerEpoch) return;
+  logger.error(
+      "Log {}/{} lost records after the last clean shutdown; registering as after an unclean shutdown", path_,
+      partition.to_string());
 }
 
 base::Result<std::vector<BackgroundJob>> LogDirectory::deleted_leftovers() {

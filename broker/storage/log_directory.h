@@ -85,6 +85,10 @@ class LogDirectory {
   // deletion or creation are listed apart by deleted_leftovers(). ERRORS: kCorrupt (a directory name that is
   // no partition), kIo.
   base::Result<std::vector<PartitionDirectory>> partitions();
+  // These are the two steps of partitions(), for a caller that inspects the directories on several threads.
+  // inspect() reads the topic ID, and checks that the log still reaches its recovery point.
+  base::Result<std::vector<PartitionDirectory>> list_partitions();
+  base::Result<> inspect(PartitionDirectory& directory);
   // Removal of directories whose deletion did not finish.
   base::Result<std::vector<BackgroundJob>> deleted_leftovers();
 
@@ -129,7 +133,8 @@ class LogDirectory {
   // Those whose directories are no longer there. `here`: some that are, for sure.
   void forget_gone(const std::map<TopicPartition, PartitionOffsets>& here);
   base::Result<> write_checkpoints();
-  base::Result<> find_lost_logs(const std::vector<PartitionDirectory>& found);
+  // REQUIRES: checkpoint_mutex_ is held.
+  void note_lost_records(const TopicPartition& partition);
   // "<topic>-<n>.<id><suffix>", or the next such name that is free.
   std::string name_aside(const TopicPartition& partition, const base::Uuid& id,
                          std::string_view suffix) const;

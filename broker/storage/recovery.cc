@@ -99,6 +99,7 @@ base::Result<> LogState::load_file_names() {
   for (const auto& entry : entries) {
     std::string_view name = entry.name;
     const std::string full = options.directory + "/" + entry.name;
+    listing.has_manifest |= name == kManifestFile;
     if (entry.is_directory || name == kManifestFile) continue;
     if (name.ends_with(kDeletedSuffix) || name.ends_with(".tmp")) {
       TRY(files->disk.remove(full));

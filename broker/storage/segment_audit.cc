@@ -232,7 +232,7 @@ SegmentList make_segments(const std::shared_ptr<LogFiles>& files, const SegmentL
 
 base::Result<SegmentList> audit_segments(const std::shared_ptr<LogFiles>& files, SegmentListing& listing,
                                          const AuditOptions& options) {
-  TRY(files->manifest.load());
+  if (listing.has_manifest) TRY(files->manifest.load());
   TRY(restore_missing_segments(*files, listing, options.has_other_replicas));
   SegmentList segments = make_segments(files, listing);
   if (files->is_gapless && files->manifest.entries().empty() && options.replayed_from > Offset{0})

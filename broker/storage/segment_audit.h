@@ -20,6 +20,7 @@
 namespace penstock::storage {
 
 struct SegmentListing {
+  bool has_manifest = false;
   // The size of each .log file, by base offset.
   std::map<Offset, std::int64_t> sizes;
   // The names of all index files.

@@ -273,6 +273,7 @@ class Fetch {
     readable_.reset();  // The targets may have moved.
     std::vector<replication::FetchItem> items;
     items.reserve(results_.size() - first);
+    positions_.reserve(results_.size());
     for (std::size_t i = first; i < results_.size(); ++i) {
       const FetchTarget& target = session_.targets[i];
       if (const ErrorCode error = check(target, items); error != ErrorCode::kNone) {

@@ -40,8 +40,10 @@ bool names_what_no_topic_is(const FetchRequest& request) {
 }
 
 // Whether the request may name a partition twice. Almost always a no, at the cost of sorting numbers.
-bool may_repeat(const FetchRequest& request) {
+bool may_repeat(const FetchRequest& request, std::size_t count) {
+  if (count < 2) return false;
   std::vector<std::size_t> hashes;
+  hashes.reserve(count);
   for (const FetchRequest::FetchTopic& topic : request.topics) {
     const std::size_t name = std::hash<std::string>()(topic.topic) ^ std::hash<base::Uuid>()(topic.topic_id);
     for (const FetchRequest::FetchPartition& partition : topic.partitions) {
@@ -68,8 +70,11 @@ void keep_last_word(std::vector<FetchTarget>& targets) {
 }
 
 std::vector<FetchTarget> targets_of(FetchRequest& request) {
-  const bool must_check = may_repeat(request);
+  std::size_t count = 0;
+  for (const FetchRequest::FetchTopic& topic : request.topics) count += topic.partitions.size();
+  const bool must_check = may_repeat(request, count);
   std::vector<FetchTarget> targets;
+  targets.reserve(count);
   for (FetchRequest::FetchTopic& topic : request.topics) {
     for (const FetchRequest::FetchPartition& partition : topic.partitions) {
       targets.push_back({.topic = topic.topic, .topic_id = topic.topic_id, .partition = partition});

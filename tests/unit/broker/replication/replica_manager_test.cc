@@ -1,5 +1,7 @@
 #include "broker/replication/replica_manager.h"
 
+#include <numeric>
+
 #include <gtest/gtest.h>
 
 #include "broker/replication/visit.h"
@@ -65,6 +67,20 @@ TEST_P(ReplicaManagerTest, LongPollIsWokenByAProduceElsewhere) {
   ASSERT_TRUE(poll.is_done());
   EXPECT_EQ(poll.value()[0].read.records.size(), 0U);
   EXPECT_GT(poll.value()[1].read.records.size(), 0U);
+}
+
+TEST_P(ReplicaManagerTest, ALongPollReportsTheOffsetsOfReactorsThatDidNotChange) {
+  host(4);
+  produce({0, 1, 2, 3});
+  Running<std::vector<FetchOutcome>> poll(home_, start_fetch(fetch_from({0, 1, 2, 3}, seconds(60), 1, 2)));
+  scheduler_.run_for(seconds(1));
+  produce({2});
+  ASSERT_TRUE(poll.is_done());
+  for (std::size_t i = 0; i < 4; ++i) {
+    const ReadOutcome& read = poll.value()[i].read;
+    EXPECT_EQ(read.high_watermark, Offset(i == 2 ? 4 : 2));
+    EXPECT_EQ(read.records.size() > 0, i == 2);
+  }
 }
 
 TEST_P(ReplicaManagerTest, LongPollEndsAtItsDeadlineWithWhatThereIs) {
@@ -211,6 +227,24 @@ TEST_P(ReplicaManagerTest, EverythingIsThereAfterACleanRestart) {
     EXPECT_GT(outcome.read.records.size(), 0U);
   }
   EXPECT_EQ(produce({1})[0].base_offset, Offset(2));
+}
+
+TEST_P(ReplicaManagerTest, AFaultyLogIsFoundAmongManyAndDoesNotAffectItsBatch) {
+  constexpr std::int32_t kCount = 199;
+  std::vector<std::int32_t> all(kCount);
+  std::iota(all.begin(), all.end(), 0);
+  host(kCount);
+  produce(all);
+  close();
+  ASSERT_TRUE(disk_.open(kDataDirectory + "/orders-100/strange.log", base::OpenMode::kCreateNew));
+  ASSERT_TRUE(disk_.open(kDataDirectory + "/orders-198/00000000000000000000.log", base::OpenMode::kTruncate));
+  open();
+  EXPECT_EQ(logs_->previous_broker_epoch(), kafka::kNoBrokerEpoch);
+  host(kCount);
+  EXPECT_EQ(manager_->unopened_count(), 1U);
+  const std::vector<AppendOutcome> outcomes = produce(all);
+  EXPECT_EQ(outcomes[100].error, ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(std::ranges::count(outcomes, Offset(2), &AppendOutcome::base_offset), kCount - 2);
 }
 
 TEST_P(ReplicaManagerTest, AStopWithALogThatNobodyOpenedIsNotClean) {

@@ -11,7 +11,7 @@ import uuid
 from penstock import (BIN, CLUSTER_ID, KAFKA_LIBS, KAFKA_LIBS_PREVIOUS, Broker, free_port, java, metrics,
                       quick_jvm, run, wait_until)
 
-READY_SECONDS = 60
+READY_SECONDS = 180  # On a busy machine, Kafka can take more than a minute to start.
 OLD_RELEASE = "4.3"  # Of KAFKA_LIBS_PREVIOUS.
 
 
@@ -75,7 +75,7 @@ class Node(Broker):
                        check=True, capture_output=True)
 
     def wait_ready(self):
-        wait_until(self.is_ready, READY_SECONDS, f"node {self.node_id} ready; its log:\n{self.log_tail()}")
+        wait_until(self.is_ready, READY_SECONDS, lambda: f"node {self.node_id} ready; its log:\n{self.log_tail()}")
 
     def is_active_controller(self):
         """Whether its own metrics say that it leads the metadata quorum."""

@@ -31,14 +31,14 @@ MEMORY_SCALE = 4 if os.environ.get("PENSTOCK_SANITIZE") else 1
 
 
 def wait_until(condition, seconds, what):
-    """Polls until `condition` returns something true, and returns it."""
+    """Polls until `condition` returns something true, and returns it. `what` may be a function, which is called after the timeout."""
     deadline = time.monotonic() + seconds
     while time.monotonic() < deadline:
         value = condition()
         if value:
             return value
         time.sleep(0.02)
-    raise AssertionError(f"not within {seconds} s: {what}")
+    raise AssertionError(f"not within {seconds} s: {what() if callable(what) else what}")
 
 
 class Broker:
@@ -88,7 +88,7 @@ class Broker:
         return self
 
     def wait_ready(self):
-        wait_until(self.is_ready, READY_SECONDS, f"broker ready; its log:\n{self.log_tail()}")
+        wait_until(self.is_ready, READY_SECONDS, lambda: f"broker ready; its log:\n{self.log_tail()}")
 
     def check_running(self):
         if self.process.poll() is not None:

@@ -78,11 +78,11 @@ class OperatorTest(KubeTest):
 
     def two_replicas(self):
         first = Operator(self, "first", "--leader-elect")
-        wait_until(first.leads, PATIENCE, f"the first leads: {first.log()}")
+        wait_until(first.leads, PATIENCE, lambda: f"the first leads: {first.log()}")
         second = Operator(self, "second", "--leader-elect")
-        wait_until(second.is_ready, PATIENCE, f"the second is ready: {second.log()}")
+        wait_until(second.is_ready, PATIENCE, lambda: f"the second is ready: {second.log()}")
         self.put_topic()
-        wait_until(lambda: first.passes() > 0, PATIENCE, f"the first works: {first.log()}")
+        wait_until(lambda: first.passes() > 0, PATIENCE, lambda: f"the first works: {first.log()}")
         self.assertFalse(second.leads())
         self.assertEqual((second.passes(), second.writes()), (0, 0))
         return first, second
@@ -96,11 +96,11 @@ class OperatorTest(KubeTest):
         self.assertEqual(first.process.wait(timeout=30), 0, first.log())
         before = second.proxy.count(".*", LEASE)
         self.assertIn("Released leader lease", first.log())
-        wait_until(second.leads, PATIENCE, f"the second leads: {second.log()}")
+        wait_until(second.leads, PATIENCE, lambda: f"the second leads: {second.log()}")
         # The second acquires the lease on its first read after the release. Waiting for it to expire would take several reads.
         methods = [request.method for request in second.proxy.find(".*", LEASE)]
         self.assertLessEqual(methods.index("PATCH"), before + 1, methods)
-        wait_until(lambda: second.passes() > 0, PATIENCE, f"the second works: {second.log()}")
+        wait_until(lambda: second.passes() > 0, PATIENCE, lambda: f"the second works: {second.log()}")
         self.assertEqual(self.server("GET", LEASE)["spec"]["leaseTransitions"], 1)
         second.process.send_signal(signal.SIGTERM)
         self.assertEqual(second.process.wait(timeout=30), 0, second.log())
@@ -110,7 +110,7 @@ class OperatorTest(KubeTest):
         first, second = self.two_replicas()
         first.proxy.set_silent(True)
         self.assertEqual(first.process.wait(timeout=60), 1, first.log())
-        wait_until(second.leads, PATIENCE, f"the second leads: {second.log()}")
+        wait_until(second.leads, PATIENCE, lambda: f"the second leads: {second.log()}")
         ended = re.search(r"^(\S+) error operator: Leader election lost: .* exiting$", first.log(), re.M)[1]
         began = re.findall(r"^(\S+) info  election: Leader election: the current leader is ", second.log(), re.M)[-1]
         self.assertLess(ended, began)
@@ -118,7 +118,7 @@ class OperatorTest(KubeTest):
     def test_a_leader_that_slept_too_long_writes_nothing(self):
         first, second = self.two_replicas()
         first.process.send_signal(signal.SIGSTOP)
-        wait_until(second.leads, 60, f"the second leads: {second.log()}")
+        wait_until(second.leads, 60, lambda: f"the second leads: {second.log()}")
         before = first.writes()
         self.put_topic(name="u")
         first.process.send_signal(signal.SIGCONT)

@@ -101,7 +101,7 @@ class PenstockSourceTest(MirrorTest):
         self.source.transaction("orders", "unfinished", None)
         self.create()
         self.wait_copied(self.source, "orders")
-        self.assertIn("use M or Mi", self.mirror("update", "old", "--bytes-per-second", "50m", status=2))
+        self.assertIn("use M or Mi", self.mirror("update", "old", "--bytes-per-second", "50m", status=1))
         self.mirror("update", "old", "--bytes-per-second", "1")
         for _ in range(3):
             self.source.write("orders", 10)

@@ -84,7 +84,7 @@ function(penstock_test name)
   if(in_background AND NOT PENSTOCK_SANITIZE)
     set(launcher sh -c [[exec nice -n "${PENSTOCK_TEST_NICE:-15}" "$@"]] nice)
     # On a busy machine, such a test may not get much CPU time until the other tests have finished.
-    math(EXPR arg_TIMEOUT "${arg_TIMEOUT} + 1800")
+    math(EXPR arg_TIMEOUT "${arg_TIMEOUT} + 5400")
   elseif(in_background)
     # With ASan, the cluster reconciler's tests take about half an hour of CPU time.
     math(EXPR arg_TIMEOUT "${arg_TIMEOUT} * 3")

@@ -163,6 +163,9 @@ int run(const Arguments& arguments, const sigset_t& signals) {
         credentials.error().what());
     return 1;
   }
+  // cpprestsdk parses the system's CA bundle for each connection, on the reactor, although only the cluster's
+  // CA is trusted. On a busy node, that delay fails the liveness probe. No other connection uses the bundle.
+  if (!credentials->ca_pem.empty()) ::setenv("SSL_CERT_FILE", "/dev/null", 1);
   log.info("Using Kubernetes API server {}", credentials->server);
   if (credentials->skip_tls_verify)
     log.warn("TLS certificate verification of the API server is disabled (insecure-skip-tls-verify)");

@@ -11,6 +11,7 @@ import warnings
 
 from harness import Client, kubeconfig
 from faulty_proxy import Answer, FaultyProxy
+from penstock import BIN, wait_until
 
 GET = {"kind": "ConfigMap", "ns": "default", "name": "a"}
 FAST = ("--attempts", "1", "--call-timeout-ms", "10000")
@@ -99,6 +100,17 @@ class TlsTest(unittest.TestCase):
         self.client("--kubeconfig", config, env=env).ok("get", **GET)
         config.write_text(kubeconfig(url, {"certificate-authority-data": data(self.other.pem)}))
         self.assert_refused(self.client("--kubeconfig", config, env=env))
+
+    def test_the_operator_does_not_read_the_systems_roots_if_it_has_a_ca(self):
+        context, handshakes = server_context(self.server), []
+        context.sni_callback = lambda *_: handshakes.append(True)
+        config, roots = self.home / "config", self.home / "roots"
+        config.write_text(kubeconfig(f"https://127.0.0.1:{self.serve(context).port}", {"certificate-authority": "one.crt"}))
+        os.mkfifo(roots)  # Opening it would block the operator.
+        operator = self.enterContext(subprocess.Popen([BIN / "penstock-operator", "--kubeconfig", config, "--health", ""],
+                                                      env={**os.environ, "SSL_CERT_FILE": str(roots)}, stderr=subprocess.DEVNULL))
+        self.addCleanup(operator.kill)
+        wait_until(lambda: handshakes, 60, "the operator connects")
 
     def test_the_name_in_the_certificate_must_be_the_servers(self):
         proxy = self.serve(server_context(self.authority.issue("elsewhere", "DNS:elsewhere.test,IP:127.0.0.2")))

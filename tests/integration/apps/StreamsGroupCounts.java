@@ -6,6 +6,7 @@ import org.apache.kafka.streams.CloseOptions;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.StreamsConfig;
+import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.state.Stores;
 
@@ -28,6 +29,15 @@ public class StreamsGroupCounts {
         return line.toString();
     }
 
+    /** The Java consumer has a race: its network thread can start to validate a position after a leader change while
+     *  poll() advances that position. Replace the stream thread after that error, and stop after any other. */
+    private static StreamThreadExceptionResponse onFailure(Throwable error) {
+        boolean isClientRace = error.getCause() instanceof IllegalStateException cause
+            && "Cannot set a new position without a valid current position".equals(cause.getMessage());
+        if (isClientRace) return StreamThreadExceptionResponse.REPLACE_THREAD;
+        return StreamThreadExceptionResponse.SHUTDOWN_CLIENT;
+    }
+
     public static void main(String[] arguments) {
         Properties config = new Properties();
         config.put(StreamsConfig.APPLICATION_ID_CONFIG, "words");
@@ -46,6 +56,7 @@ public class StreamsGroupCounts {
             .count(Materialized.<String, Long>as(Stores.inMemoryKeyValueStore("counts")).withCachingDisabled())
             .toStream().mapValues(count -> count.toString()).to("counts");
         KafkaStreams streams = new KafkaStreams(builder.build(), config);
+        streams.setUncaughtExceptionHandler(StreamsGroupCounts::onFailure);
         streams.start();
         Scanner input = new Scanner(System.in);
         while (input.hasNextLine()) {

@@ -138,14 +138,31 @@ spec:
                         maxLength: 253
                         default: password
                         description: Key in the Secret that contains the password.
+                      index:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        description: Position of the password, starting at 0, if the key contains a comma-separated list, as client-passwords of Bitnami's chart does.
+                  mechanisms:
+                    type: array
+                    description: SASL mechanisms that the user's clients are configured with. The password always works with all of them, and the Secret names the first. If the list has a SCRAM mechanism, a new password replaces the previous one immediately. The list does not forbid other mechanisms that a listener offers.
+                    minItems: 1
+                    maxItems: 3
+                    items:
+                      type: string
+                      maxLength: 16
+                      enum: [PLAIN, SCRAM-SHA-256, SCRAM-SHA-512]
+                      description: A SASL mechanism.
                   rotationOverlap:
                     type: string
                     maxLength: 20
                     pattern: ^([0-9]{1,6}[hms]){1,3}$
-                    description: How long the previous password stays valid after a rotation. Defaults to 24h. Successive passwords alternate between SCRAM-SHA-512 and SCRAM-SHA-256, so clients must also read sasl.mechanism from the Secret.
+                    description: How long the previous password stays valid after a rotation. Defaults to 24h. Unless mechanisms is set, successive passwords alternate between SCRAM-SHA-512 and SCRAM-SHA-256, so clients must also read sasl.mechanism from the Secret.
                 x-kubernetes-validations:
                 - rule: "self.type == 'ScramSha512' || (!has(self.passwordSecretRef) && !has(self.rotationOverlap))"
                   message: passwordSecretRef and rotationOverlap require type ScramSha512
+                - rule: "!has(self.mechanisms) || (self.type == 'ScramSha512' && (!has(self.rotationOverlap) || self.mechanisms.all(m, m == 'PLAIN')))"
+                  message: mechanisms requires type ScramSha512, and can be combined with rotationOverlap only if it lists PLAIN alone
               authorization:
                 type: object
                 description: Permissions of the user. They are enforced only if the KafkaCluster sets spec.authorization.

@@ -572,7 +572,7 @@ spec:
                 x-kubernetes-list-map-keys: [name]
                 items:
                   type: object
-                  description: A group of nodes with the same role and storage.
+                  description: A group of nodes with the same role, storage, resources and placement.
                   required: [name, roles]
                   properties:
                     name:
@@ -627,6 +627,50 @@ spec:
                             type: string
                             maxLength: 4096
                             description: The value of the annotation.
+                    resources:
+                      type: object
+                      description: CPU and memory requests and limits of the pool's nodes. They replace spec.resources. Changing them restarts only this pool.
+                      properties:
+                        requests:
+                          type: object
+                          description: Resource requests, such as cpu and memory.
+                          maxProperties: 16
+                          additionalProperties:
+                            x-kubernetes-int-or-string: true
+                            maxLength: 32
+                            description: A quantity, such as 500m or 1Gi.
+                        limits:
+                          type: object
+                          description: Resource limits, such as cpu and memory.
+                          maxProperties: 16
+                          additionalProperties:
+                            x-kubernetes-int-or-string: true
+                            maxLength: 32
+                            description: A quantity, such as 500m or 1Gi.
+                    podTemplate:
+                      type: object
+                      description: A partial PodTemplateSpec that is merged into the pool's pods after spec.podTemplate. Changing it restarts only this pool.
+                      properties:
+                        metadata:
+                          type: object
+                          description: Additional labels and annotations for the pods.
+                          properties:
+                            labels:
+                              type: object
+                              description: Additional pod labels. The prefixes penstock.dev/ and app.kubernetes.io/ are reserved for the operator.
+                              additionalProperties:
+                                type: string
+                                description: The value of the label.
+                            annotations:
+                              type: object
+                              description: Additional pod annotations. The prefix penstock.dev/ is reserved for the operator.
+                              additionalProperties:
+                                type: string
+                                description: The value of the annotation.
+                        spec:
+                          type: object
+                          description: A partial PodSpec, with fields such as nodeSelector, tolerations and affinity. It is merged in the same way as spec.podTemplate.spec.
+                          x-kubernetes-preserve-unknown-fields: true
                 x-kubernetes-validations:
                 - rule: 'self.all(p, ''Broker'' in p.roles || (has(p.replicas) && p.replicas in [0, 1, 3, 5]))'
                   message: a controller pool must set replicas to 1, 3 or 5, or to 0 to remove the pool
@@ -784,9 +828,9 @@ spec:
                     type:
                       type: string
                       maxLength: 16
-                      enum: [Internal, NodePort, LoadBalancer, TLSRoute]
+                      enum: [Internal, NodePort, LoadBalancer, TLSRoute, Route, ClusterIP]
                       default: Internal
-                      description: How the listener is exposed. Internal serves clients inside the Kubernetes cluster. NodePort and LoadBalancer create a Service of that type for bootstrap and for each broker. TLSRoute exposes all brokers through one Gateway address and routes by SNI hostname.
+                      description: How the listener is exposed. Internal serves clients inside the Kubernetes cluster. NodePort, LoadBalancer and ClusterIP create a Service of that type for bootstrap and for each broker. Use ClusterIP behind your own proxy or Ingress. Route creates OpenShift Routes with TLS passthrough. TLSRoute exposes all brokers through one Gateway address and routes by SNI hostname.
                     tls:
                       type: object
                       description: Enables TLS and names the source of the listener's certificate. With an empty object, the operator issues one from the clients CA. Brokers load a renewed certificate without a restart.
@@ -826,7 +870,7 @@ spec:
                       type: array
                       description: Authentication methods that the listener accepts. A client can use any one of them. If omitted, every client has the principal User:ANONYMOUS.
                       minItems: 1
-                      maxItems: 3
+                      maxItems: 4
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys: [type]
                       items:
@@ -837,26 +881,112 @@ spec:
                           type:
                             type: string
                             maxLength: 16
-                            enum: [ScramSha512, MutualTLS, OAuthBearer]
-                            description: ScramSha512 accepts passwords over SASL SCRAM-SHA-512 and SCRAM-SHA-256. MutualTLS accepts client certificates signed by the clients CA. OAuthBearer accepts signed JWTs over SASL OAUTHBEARER.
+                            enum: [ScramSha512, MutualTLS, OAuthBearer, Plain]
+                            description: ScramSha512 accepts passwords over SASL SCRAM-SHA-512 and SCRAM-SHA-256. Plain accepts the same passwords over SASL PLAIN. MutualTLS accepts client certificates signed by the clients CA. OAuthBearer accepts signed JWTs over SASL OAUTHBEARER.
                           issuer:
                             type: string
                             minLength: 1
                             maxLength: 1024
                             pattern: '^[^\s]+$'
-                            description: Expected issuer (iss claim) of tokens. Required for OAuthBearer.
+                            description: Expected issuer (iss claim) of tokens. Required for OAuthBearer, unless checkIssuer is false.
                           audience:
                             type: string
                             minLength: 1
                             maxLength: 1024
                             pattern: '^[^\s,]+$'
-                            description: Expected audience (aud claim) of tokens. Required for OAuthBearer.
+                            description: Expected audience (aud claim) of tokens. Required for OAuthBearer, unless checkAudience is false.
                           jwksUri:
                             type: string
                             minLength: 1
                             maxLength: 1024
                             pattern: '^https?://[^\s]+$'
                             description: URL of the JWKS with the public keys that verify tokens. Required for OAuthBearer.
+                          checkIssuer:
+                            type: boolean
+                            description: Set it to false, instead of setting issuer, to accept any issuer whose tokens the JWKS verifies.
+                          checkAudience:
+                            type: boolean
+                            description: Set it to false, instead of setting audience, to accept tokens that were issued for any service.
+                          checkAccessTokenType:
+                            type: boolean
+                            description: If true, the typ claim, or else the token_type claim, must be Bearer. This rejects the ID tokens of Keycloak.
+                          userNameClaim:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                            pattern: '^([^\s\[][^\s]*|(\[(''[^''\]\n\r]+''|[^''\]\s]+)\][.]?)+)$'
+                            description: Claim that contains the user name. Defaults to sub. Write a nested claim as ['user'].['name'].
+                          userNamePrefix:
+                            type: string
+                            minLength: 1
+                            maxLength: 128
+                            pattern: '^[^\s]+$'
+                            description: Prefix for user names from userNameClaim.
+                          fallbackUserNameClaim:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                            pattern: '^([^\s\[][^\s]*|(\[(''[^''\]\n\r]+''|[^''\]\s]+)\][.]?)+)$'
+                            description: Claim that contains the user name if the token lacks userNameClaim, such as client_id.
+                          fallbackUserNamePrefix:
+                            type: string
+                            minLength: 1
+                            maxLength: 128
+                            pattern: '^[^\s]+$'
+                            description: Prefix for user names from fallbackUserNameClaim.
+                          requiredClaims:
+                            type: array
+                            description: Further conditions, all of which a token must meet.
+                            minItems: 1
+                            maxItems: 16
+                            items:
+                              type: object
+                              description: A claim that the token must have.
+                              required: [claim]
+                              properties:
+                                claim:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 256
+                                  pattern: '^([^\s\[][^\s]*|(\[(''[^''\]\n\r]+''|[^''\]\s]+)\][.]?)+)$'
+                                  description: Name of the claim. Write a nested claim as ['realm_access'].['roles'].
+                                values:
+                                  type: array
+                                  description: The claim, or one of its elements, must equal one of these values. If omitted, any value except null is accepted.
+                                  minItems: 1
+                                  maxItems: 20
+                                  items:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 256
+                                    description: An accepted value. Write numbers and booleans as strings.
+                          jwksRefreshSeconds:
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            description: Interval between fetches of the JWKS. Defaults to 3600.
+                          maxSecondsWithoutReauthentication:
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            description: Maximum lifetime of an OAUTHBEARER session. If omitted, a session lasts until its token expires.
+                          caSecretRef:
+                            type: object
+                            description: Secret with the CA certificates to trust for jwksUri instead of the system's. Brokers load changes without a restart.
+                            required: [name]
+                            properties:
+                              name:
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                                description: Name of the Secret, in the namespace of the KafkaCluster.
+                              key:
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                pattern: '^[-._a-zA-Z0-9]+$'
+                                description: Key that contains the certificates in PEM format. Defaults to ca.crt.
                     allowInsecure:
                       type: boolean
                       description: If true, a listener that is reachable from outside Kubernetes can omit tls or authentication. Internal listeners do not need it.
@@ -871,7 +1001,7 @@ spec:
                         x-kubernetes-preserve-unknown-fields: true
                     bootstrap:
                       type: object
-                      description: Bootstrap address of an external listener.
+                      description: Bootstrap address of the listener. Type Internal accepts only alternativeNames.
                       properties:
                         host:
                           type: string
@@ -884,21 +1014,142 @@ spec:
                           format: int32
                           minimum: 1
                           maximum: 65535
-                          description: Node port of the bootstrap Service, for type NodePort. If omitted, Kubernetes assigns one.
+                          description: Node port of the bootstrap Service, for types NodePort and LoadBalancer. If omitted, Kubernetes assigns one.
+                        advertisedPort:
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 65535
+                          description: Port that clients use to bootstrap, as reported in the status and in KafkaUser Secrets. It overrides the listener's advertisedPort.
+                        alternativeNames:
+                          type: array
+                          description: Additional DNS names and IP addresses for the listener's certificate.
+                          maxItems: 100
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            pattern: '^(([*][.])?[a-z0-9]([-a-z0-9.]*[a-z0-9])?|[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]+)$'
+                            description: A DNS name, which can start with a wildcard, or an IP address.
+                        loadBalancerIP:
+                          type: string
+                          minLength: 1
+                          maxLength: 45
+                          pattern: '^([0-9]{1,3}([.][0-9]{1,3}){3}|[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]+)$'
+                          description: IP address to request for the bootstrap load balancer, for type LoadBalancer. Some providers use an annotation instead.
+                        annotations:
+                          type: object
+                          description: Annotations for the bootstrap Service or route. They override the listener's.
+                          maxProperties: 50
+                          additionalProperties:
+                            type: string
+                            maxLength: 4096
+                            description: The value of the annotation.
+                        labels:
+                          type: object
+                          description: Labels for the bootstrap Service or route. They override the listener's.
+                          maxProperties: 50
+                          additionalProperties:
+                            type: string
+                            maxLength: 63
+                            pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                            description: The value of the label.
+                    brokers:
+                      type: array
+                      description: Settings for single brokers of an external listener. An entry for a broker that does not exist has no effect. Changing an advertised address restarts the brokers.
+                      maxItems: 500
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys: [id]
+                      items:
+                        type: object
+                        description: Settings for one broker.
+                        required: [id]
+                        properties:
+                          id:
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            description: Node ID of the broker, as in status.brokers.
+                          host:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                            description: Hostname of the broker's route, for types Route and TLSRoute. It overrides hostTemplate.
+                          advertisedHost:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            pattern: '^([a-z0-9]([-a-z0-9.]*[a-z0-9])?|[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]+)$'
+                            description: DNS name or IP address that the broker advertises. It overrides advertisedHostTemplate, and is added to the listener's certificate.
+                          advertisedPort:
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            maximum: 65535
+                            description: Port that the broker advertises. It overrides the listener's advertisedPort.
+                          nodePort:
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            maximum: 65535
+                            description: Node port of the broker's Service, for types NodePort and LoadBalancer. If omitted, Kubernetes assigns one.
+                          loadBalancerIP:
+                            type: string
+                            minLength: 1
+                            maxLength: 45
+                            pattern: '^([0-9]{1,3}([.][0-9]{1,3}){3}|[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]+)$'
+                            description: IP address to request for the broker's load balancer, for type LoadBalancer. Some providers use an annotation instead.
+                          annotations:
+                            type: object
+                            description: Annotations for the broker's Service or route. They override the listener's.
+                            maxProperties: 50
+                            additionalProperties:
+                              type: string
+                              maxLength: 4096
+                              description: The value of the annotation.
+                          labels:
+                            type: object
+                            description: Labels for the broker's Service or route. They override the listener's.
+                            maxProperties: 50
+                            additionalProperties:
+                              type: string
+                              maxLength: 63
+                              pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                              description: The value of the label.
                     advertisedHostTemplate:
                       type: string
                       minLength: 1
                       maxLength: 253
                       pattern: '^[-a-z0-9.]*[{]nodeId[}][-a-z0-9.]*$'
-                      description: Template for each broker's advertised hostname, such as n{nodeId}.example.com, for types NodePort and LoadBalancer. If omitted, a broker advertises the address of its Kubernetes node or load balancer.
+                      description: Template for each broker's advertised hostname, such as n{nodeId}.example.com, for an external listener. If omitted, a broker advertises the address of its Kubernetes node, load balancer, route or Service.
                     annotations:
                       type: object
-                      description: Annotations for the listener's Services, or for its TLSRoutes if the type is TLSRoute.
+                      description: Annotations for the listener's Services, or for its routes if the type is Route or TLSRoute.
                       maxProperties: 50
                       additionalProperties:
                         type: string
                         maxLength: 4096
                         description: The value of the annotation.
+                    labels:
+                      type: object
+                      description: Labels for the listener's Services, or for its routes if the type is Route or TLSRoute. The prefix penstock.dev/ is reserved, and the operator's own labels take precedence.
+                      maxProperties: 50
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                        description: The value of the label.
+                    loadBalancerClass:
+                      type: string
+                      minLength: 1
+                      maxLength: 317
+                      pattern: '^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'
+                      description: Class of the load balancers, for type LoadBalancer. It cannot be changed after brokers advertise the listener.
+                    externalTrafficPolicy:
+                      type: string
+                      enum: [Cluster, Local]
+                      description: External traffic policy of the Services, for types NodePort and LoadBalancer. Local preserves the client's IP address. Defaults to Cluster.
                     loadBalancerSourceRanges:
                       type: array
                       description: Client CIDR ranges that the load balancers accept, for type LoadBalancer.
@@ -940,34 +1191,40 @@ spec:
                       minLength: 1
                       maxLength: 253
                       pattern: '^[-a-z0-9.]*[{]nodeId[}][-a-z0-9.]*$'
-                      description: Template for each broker's hostname at the Gateway, such as b{nodeId}.kafka.example.com. Required for type TLSRoute.
+                      description: Template for the hostname of each broker's route, such as b{nodeId}.kafka.example.com. Type TLSRoute requires it, unless brokers has a host for every broker. If type Route omits it, OpenShift generates the hostnames.
                     advertisedPort:
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 65535
-                      description: Port of the Gateway that brokers advertise, for type TLSRoute. Defaults to 443.
+                      description: Port that the brokers of an external listener advertise. Defaults to 443 for routes, to the node port for type NodePort, and otherwise to the listener's port.
                 x-kubernetes-validations:
                 - rule: 'self.all(l, l.type == ''Internal'' || (has(l.tls) && has(l.authentication)) || (has(l.allowInsecure) && l.allowInsecure))'
                   message: a listener that is not of type Internal requires tls and authentication, because it is reachable from outside Kubernetes; to expose it without them, set allowInsecure to true
-                - rule: 'self.all(l, has(l.tls) || (l.type != ''TLSRoute'' && (!has(l.authentication) || l.authentication.all(a, a.type != ''MutualTLS''))))'
-                  message: type TLSRoute and MutualTLS authentication require tls
+                - rule: 'self.all(l, has(l.tls) || (l.type != ''TLSRoute'' && l.type != ''Route'' && (!has(l.authentication) || l.authentication.all(a, a.type != ''MutualTLS''))))'
+                  message: type Route, type TLSRoute and MutualTLS authentication require tls
                 - rule: 'self.all(l, !(l.port in [9091, 9404, 9644]) && self.exists_one(o, o.port == l.port))'
                   message: each listener must have a unique port; 9091, 9404 and 9644 are reserved
                 - rule: 'self.all(l, !(l.name in [''plaintext'', ''controller'', ''replication'', ''loopback'']) || (l.port == 9092 && l.type == ''Internal'' && !has(l.tls) && !has(l.authentication)))'
                   message: the listener names plaintext, controller, replication and loopback are reserved
                 - rule: 'self.all(l, !has(l.tls) || !has(l.tls.certificateRef) || !has(l.tls.issuerRef))'
                   message: tls.certificateRef and tls.issuerRef are mutually exclusive
-                - rule: 'self.all(l, !has(l.authentication) || l.authentication.all(a, [has(a.issuer), has(a.audience), has(a.jwksUri)].all(h, h == (a.type == ''OAuthBearer''))))'
-                  message: OAuthBearer requires issuer, audience and jwksUri; other authentication types must not set them
-                - rule: 'self.all(l, l.type == ''TLSRoute'' ? has(l.parentRefs) && has(l.hostTemplate) && has(l.bootstrap) && has(l.bootstrap.host) : !has(l.parentRefs) && !has(l.hostTemplate) && !has(l.advertisedPort))'
-                  message: type TLSRoute requires parentRefs, hostTemplate and bootstrap.host; other types must not set parentRefs, hostTemplate or advertisedPort
-                - rule: 'self.all(l, l.type != ''Internal'' || (!has(l.bootstrap) && !has(l.annotations)))'
-                  message: type Internal must not set bootstrap or annotations
-                - rule: 'self.all(l, (l.type == ''NodePort'' || !has(l.bootstrap) || !has(l.bootstrap.nodePort)) && (l.type == ''LoadBalancer'' || !has(l.loadBalancerSourceRanges)) && (l.type in [''NodePort'', ''LoadBalancer''] || !has(l.advertisedHostTemplate)))'
-                  message: bootstrap.nodePort requires type NodePort, loadBalancerSourceRanges requires type LoadBalancer, and advertisedHostTemplate requires one of these two types
-                - rule: 'self.all(l, l.type != ''NodePort'' || !has(l.tls) || !has(l.tls.issuerRef) || has(l.advertisedHostTemplate))'
-                  message: type NodePort with issuerRef requires advertisedHostTemplate, because the certificate is requested before the brokers' node addresses are known
+                - rule: 'self.all(l, !has(l.authentication) || l.authentication.all(a, a.type == ''OAuthBearer'' ? has(a.jwksUri) && has(a.issuer) == (!has(a.checkIssuer) || a.checkIssuer) && has(a.audience) == (!has(a.checkAudience) || a.checkAudience) : !(has(a.issuer) || has(a.audience) || has(a.jwksUri) || has(a.checkIssuer) || has(a.checkAudience) || has(a.checkAccessTokenType) || has(a.userNameClaim) || has(a.userNamePrefix) || has(a.fallbackUserNameClaim) || has(a.fallbackUserNamePrefix) || has(a.requiredClaims) || has(a.jwksRefreshSeconds) || has(a.maxSecondsWithoutReauthentication) || has(a.caSecretRef))))'
+                  message: OAuthBearer requires issuer, audience and jwksUri; other authentication types must not set them or any other OAuth field. To skip a check, replace issuer or audience with checkIssuer or checkAudience set to false
+                - rule: 'self.all(l, !has(l.authentication) || l.authentication.all(a, !has(a.fallbackUserNamePrefix) || has(a.fallbackUserNameClaim)))'
+                  message: fallbackUserNamePrefix requires fallbackUserNameClaim
+                - rule: 'self.all(l, l.type == ''TLSRoute'' ? has(l.parentRefs) && (has(l.hostTemplate) || has(l.brokers)) && has(l.bootstrap) && has(l.bootstrap.host) : !has(l.parentRefs))'
+                  message: type TLSRoute requires parentRefs, bootstrap.host, and hostTemplate or brokers; other types must not set parentRefs
+                - rule: 'self.all(l, l.type in [''Route'', ''TLSRoute''] || (!has(l.hostTemplate) && (!has(l.brokers) || l.brokers.all(b, !has(b.host)))))'
+                  message: hostTemplate and brokers.host require type Route or TLSRoute; for other types, use advertisedHostTemplate or brokers.advertisedHost
+                - rule: 'self.all(l, l.type != ''Internal'' || !(has(l.annotations) || has(l.labels) || has(l.brokers) || has(l.advertisedHostTemplate) || has(l.advertisedPort) || (has(l.bootstrap) && (has(l.bootstrap.host) || has(l.bootstrap.advertisedPort) || has(l.bootstrap.annotations) || has(l.bootstrap.labels)))))'
+                  message: type Internal must not set bootstrap, annotations, labels, brokers, advertisedHostTemplate or advertisedPort; it accepts only bootstrap.alternativeNames
+                - rule: 'self.all(l, l.type in [''NodePort'', ''LoadBalancer''] || (!has(l.externalTrafficPolicy) && (!has(l.bootstrap) || !has(l.bootstrap.nodePort)) && (!has(l.brokers) || l.brokers.all(b, !has(b.nodePort)))))'
+                  message: nodePort and externalTrafficPolicy require type NodePort or LoadBalancer
+                - rule: 'self.all(l, l.type == ''LoadBalancer'' || (!has(l.loadBalancerSourceRanges) && !has(l.loadBalancerClass) && (!has(l.bootstrap) || !has(l.bootstrap.loadBalancerIP)) && (!has(l.brokers) || l.brokers.all(b, !has(b.loadBalancerIP)))))'
+                  message: loadBalancerSourceRanges, loadBalancerClass and loadBalancerIP require type LoadBalancer
+                - rule: 'self.all(l, l.type != ''NodePort'' || !has(l.tls) || !has(l.tls.issuerRef) || has(l.advertisedHostTemplate) || (has(l.brokers) && l.brokers.exists(b, has(b.advertisedHost))))'
+                  message: type NodePort with issuerRef requires advertisedHostTemplate or brokers.advertisedHost, because the certificate is requested before the brokers' node addresses are known
               authorization:
                 type: object
                 description: Enables authorization, so that clients can do only what an ACL allows. Clients of a listener without authentication have the principal User:ANONYMOUS.
@@ -3129,14 +3386,31 @@ spec:
                         maxLength: 253
                         default: password
                         description: Key in the Secret that contains the password.
+                      index:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        description: Position of the password, starting at 0, if the key contains a comma-separated list, as client-passwords of Bitnami's chart does.
+                  mechanisms:
+                    type: array
+                    description: SASL mechanisms that the user's clients are configured with. The password always works with all of them, and the Secret names the first. If the list has a SCRAM mechanism, a new password replaces the previous one immediately. The list does not forbid other mechanisms that a listener offers.
+                    minItems: 1
+                    maxItems: 3
+                    items:
+                      type: string
+                      maxLength: 16
+                      enum: [PLAIN, SCRAM-SHA-256, SCRAM-SHA-512]
+                      description: A SASL mechanism.
                   rotationOverlap:
                     type: string
                     maxLength: 20
                     pattern: ^([0-9]{1,6}[hms]){1,3}$
-                    description: How long the previous password stays valid after a rotation. Defaults to 24h. Successive passwords alternate between SCRAM-SHA-512 and SCRAM-SHA-256, so clients must also read sasl.mechanism from the Secret.
+                    description: How long the previous password stays valid after a rotation. Defaults to 24h. Unless mechanisms is set, successive passwords alternate between SCRAM-SHA-512 and SCRAM-SHA-256, so clients must also read sasl.mechanism from the Secret.
                 x-kubernetes-validations:
                 - rule: "self.type == 'ScramSha512' || (!has(self.passwordSecretRef) && !has(self.rotationOverlap))"
                   message: passwordSecretRef and rotationOverlap require type ScramSha512
+                - rule: "!has(self.mechanisms) || (self.type == 'ScramSha512' && (!has(self.rotationOverlap) || self.mechanisms.all(m, m == 'PLAIN')))"
+                  message: mechanisms requires type ScramSha512, and can be combined with rotationOverlap only if it lists PLAIN alone
               authorization:
                 type: object
                 description: Permissions of the user. They are enforced only if the KafkaCluster sets spec.authorization.

@@ -16,7 +16,8 @@ namespace penstock::resources {
 namespace {
 
 // In the order of their enums.
-constexpr auto kTypes = std::to_array<std::string_view>({"Internal", "NodePort", "LoadBalancer", "TLSRoute"});
+constexpr auto kTypes = std::to_array<std::string_view>(
+    {"Internal", "NodePort", "LoadBalancer", "TLSRoute", "Route", "ClusterIP"});
 constexpr auto kPhases = std::to_array<std::string_view>({"off", "plain", "accept", "dial", "require"});
 constexpr int kGatewayPort = 443;
 
@@ -34,7 +35,8 @@ Listener read_listener(const std::string& cluster_name, const Json& item) {
   listener.has_tls = item.contains("tls");
   for (const Json& one : kube::list_at(item, "/authentication")) {
     listener.authentication.push_back(one["type"]);
-    if (one["type"] == "OAuthBearer") listener.oauth = {one["issuer"], one["audience"], one["jwksUri"]};
+    if (one["type"] == "OAuthBearer")
+      listener.oauth = {kube::text_at(one, "/issuer"), kube::text_at(one, "/audience"), one["jwksUri"]};
   }
   listener.issuer_json = json_at(item, "/tls/issuerRef");
   listener.secret = listener.issuer_json.empty() ? kube::text_at(item, "/tls/certificateRef/name")

@@ -18,6 +18,19 @@ bool each(const Json& self, const Json&) {
   return std::ranges::all_of(self, holds);
 }
 
+bool has_any_field(const Json& object, std::initializer_list<std::string_view> paths) {
+  return std::ranges::any_of(paths, [&](std::string_view path) { return has_field(object, path); });
+}
+
+bool has_broker_field(const Json& listener, std::string_view path) {
+  return std::ranges::any_of(kube::list_at(listener, "/brokers"),
+                             [&](const Json& broker) { return has_field(broker, path); });
+}
+
+bool is_route_type(const Json& listener) {
+  return listener["type"] == "Route" || listener["type"] == "TLSRoute";
+}
+
 bool is_secure_if_external(const Json& listener) {
   return listener["type"] == "Internal" ||
          (listener.contains("tls") && listener.contains("authentication")) ||
@@ -27,7 +40,7 @@ bool is_secure_if_external(const Json& listener) {
 bool has_tls_where_needed(const Json& listener) {
   const auto is_mutual_tls = [](const Json& one) { return one["type"] == "MutualTLS"; };
   return listener.contains("tls") ||
-         (listener["type"] != "TLSRoute" &&
+         (!is_route_type(listener) &&
           std::ranges::none_of(kube::list_at(listener, "/authentication"), is_mutual_tls));
 }
 
@@ -45,35 +58,52 @@ bool has_one_certificate(const Json& listener) {
 
 bool has_whole_oauth(const Json& listener) {
   return std::ranges::all_of(kube::list_at(listener, "/authentication"), [](const Json& one) {
-    return one.count("issuer") + one.count("audience") + one.count("jwksUri") ==
-           (one["type"] == "OAuthBearer" ? 3 : 0);
+    if (one["type"] != "OAuthBearer") return one.size() == 1;
+    return one.contains("jwksUri") && one.contains("issuer") == kube::flag_at(one, "/checkIssuer", true) &&
+           one.contains("audience") == kube::flag_at(one, "/checkAudience", true);
+  });
+}
+
+bool has_claim_for_prefix(const Json& listener) {
+  return std::ranges::all_of(kube::list_at(listener, "/authentication"), [](const Json& one) {
+    return !one.contains("fallbackUserNamePrefix") || one.contains("fallbackUserNameClaim");
   });
 }
 
 bool has_whole_route(const Json& listener) {
-  if (listener["type"] == "TLSRoute")
-    return has_field(listener, "/parentRefs") && has_field(listener, "/hostTemplate") &&
-           has_field(listener, "/bootstrap/host");
-  return !has_field(listener, "/parentRefs") && !has_field(listener, "/hostTemplate") &&
-         !has_field(listener, "/advertisedPort");
+  if (listener["type"] != "TLSRoute") return !has_field(listener, "/parentRefs");
+  return has_field(listener, "/parentRefs") && has_any_field(listener, {"/hostTemplate", "/brokers"}) &&
+         has_field(listener, "/bootstrap/host");
+}
+
+bool has_route_for_hosts(const Json& listener) {
+  return is_route_type(listener) ||
+         (!has_field(listener, "/hostTemplate") && !has_broker_field(listener, "/host"));
 }
 
 bool has_nothing_for_outside(const Json& listener) {
   return listener["type"] != "Internal" ||
-         (!has_field(listener, "/bootstrap") && !has_field(listener, "/annotations"));
+         !has_any_field(listener, {"/annotations", "/labels", "/brokers", "/advertisedHostTemplate",
+                                   "/advertisedPort", "/bootstrap/host", "/bootstrap/advertisedPort",
+                                   "/bootstrap/annotations", "/bootstrap/labels"});
 }
 
-bool has_fields_of_its_type(const Json& listener) {
-  const bool is_port = listener["type"] == "NodePort";
-  const bool is_balancer = listener["type"] == "LoadBalancer";
-  return (is_port || !has_field(listener, "/bootstrap/nodePort")) &&
-         (is_balancer || !has_field(listener, "/loadBalancerSourceRanges")) &&
-         (is_port || is_balancer || !has_field(listener, "/advertisedHostTemplate"));
+bool has_type_for_node_ports(const Json& listener) {
+  return listener["type"] == "NodePort" || listener["type"] == "LoadBalancer" ||
+         (!has_any_field(listener, {"/externalTrafficPolicy", "/bootstrap/nodePort"}) &&
+          !has_broker_field(listener, "/nodePort"));
+}
+
+bool has_type_for_load_balancers(const Json& listener) {
+  return listener["type"] == "LoadBalancer" ||
+         (!has_any_field(listener,
+                         {"/loadBalancerSourceRanges", "/loadBalancerClass", "/bootstrap/loadBalancerIP"}) &&
+          !has_broker_field(listener, "/loadBalancerIP"));
 }
 
 bool has_names_to_order(const Json& listener) {
   return listener["type"] != "NodePort" || !has_field(listener, "/tls/issuerRef") ||
-         has_field(listener, "/advertisedHostTemplate");
+         has_field(listener, "/advertisedHostTemplate") || has_broker_field(listener, "/advertisedHost");
 }
 
 bool have_own_ports(const Json& self, const Json&) {
@@ -111,9 +141,9 @@ constexpr auto kSecurityRules = std::to_array<Rule>({
      "outside Kubernetes; to expose it without them, set allowInsecure to true",
      false, each<is_secure_if_external>},
     {kSecuredKind, "spec.listeners",
-     "self.all(l, has(l.tls) || (l.type != 'TLSRoute' && (!has(l.authentication) || l.authentication.all(a, "
-     "a.type != 'MutualTLS'))))",
-     "type TLSRoute and MutualTLS authentication require tls", false, each<has_tls_where_needed>},
+     "self.all(l, has(l.tls) || (l.type != 'TLSRoute' && l.type != 'Route' && (!has(l.authentication) || "
+     "l.authentication.all(a, a.type != 'MutualTLS'))))",
+     "type Route, type TLSRoute and MutualTLS authentication require tls", false, each<has_tls_where_needed>},
     {kSecuredKind, "spec.listeners",
      "self.all(l, !(l.port in [9091, 9404, 9644]) && self.exists_one(o, o.port == l.port))",
      "each listener must have a unique port; 9091, 9404 and 9644 are reserved", false, have_own_ports},
@@ -126,31 +156,57 @@ constexpr auto kSecurityRules = std::to_array<Rule>({
      "self.all(l, !has(l.tls) || !has(l.tls.certificateRef) || !has(l.tls.issuerRef))",
      "tls.certificateRef and tls.issuerRef are mutually exclusive", false, each<has_one_certificate>},
     {kSecuredKind, "spec.listeners",
-     "self.all(l, !has(l.authentication) || l.authentication.all(a, [has(a.issuer), has(a.audience), "
-     "has(a.jwksUri)].all(h, h == (a.type == 'OAuthBearer'))))",
-     "OAuthBearer requires issuer, audience and jwksUri; other authentication types must not set them", false,
-     each<has_whole_oauth>},
+     "self.all(l, !has(l.authentication) || l.authentication.all(a, a.type == 'OAuthBearer' ? has(a.jwksUri) "
+     "&& has(a.issuer) == (!has(a.checkIssuer) || a.checkIssuer) && has(a.audience) == "
+     "(!has(a.checkAudience) || a.checkAudience) : !(has(a.issuer) || has(a.audience) || has(a.jwksUri) || "
+     "has(a.checkIssuer) || has(a.checkAudience) || has(a.checkAccessTokenType) || has(a.userNameClaim) || "
+     "has(a.userNamePrefix) || has(a.fallbackUserNameClaim) || has(a.fallbackUserNamePrefix) || "
+     "has(a.requiredClaims) || has(a.jwksRefreshSeconds) || has(a.maxSecondsWithoutReauthentication) || "
+     "has(a.caSecretRef))))",
+     "OAuthBearer requires issuer, audience and jwksUri; other authentication types must not set them or any "
+     "other OAuth field. To skip a check, replace issuer or audience with checkIssuer or checkAudience set "
+     "to false",
+     false, each<has_whole_oauth>},
     {kSecuredKind, "spec.listeners",
-     "self.all(l, l.type == 'TLSRoute' ? has(l.parentRefs) && has(l.hostTemplate) && has(l.bootstrap) && "
-     "has(l.bootstrap.host) : !has(l.parentRefs) && !has(l.hostTemplate) && !has(l.advertisedPort))",
-     "type TLSRoute requires parentRefs, hostTemplate and bootstrap.host; other types must not set "
-     "parentRefs, hostTemplate or advertisedPort",
+     "self.all(l, !has(l.authentication) || l.authentication.all(a, !has(a.fallbackUserNamePrefix) || "
+     "has(a.fallbackUserNameClaim)))",
+     "fallbackUserNamePrefix requires fallbackUserNameClaim", false, each<has_claim_for_prefix>},
+    {kSecuredKind, "spec.listeners",
+     "self.all(l, l.type == 'TLSRoute' ? has(l.parentRefs) && (has(l.hostTemplate) || has(l.brokers)) && "
+     "has(l.bootstrap) && has(l.bootstrap.host) : !has(l.parentRefs))",
+     "type TLSRoute requires parentRefs, bootstrap.host, and hostTemplate or brokers; other types must not "
+     "set parentRefs",
      false, each<has_whole_route>},
     {kSecuredKind, "spec.listeners",
-     "self.all(l, l.type != 'Internal' || (!has(l.bootstrap) && !has(l.annotations)))",
-     "type Internal must not set bootstrap or annotations", false, each<has_nothing_for_outside>},
+     "self.all(l, l.type in ['Route', 'TLSRoute'] || (!has(l.hostTemplate) && (!has(l.brokers) || "
+     "l.brokers.all(b, !has(b.host)))))",
+     "hostTemplate and brokers.host require type Route or TLSRoute; for other types, use "
+     "advertisedHostTemplate or brokers.advertisedHost",
+     false, each<has_route_for_hosts>},
     {kSecuredKind, "spec.listeners",
-     "self.all(l, (l.type == 'NodePort' || !has(l.bootstrap) || !has(l.bootstrap.nodePort)) && (l.type == "
-     "'LoadBalancer' || !has(l.loadBalancerSourceRanges)) && (l.type in ['NodePort', 'LoadBalancer'] || "
-     "!has(l.advertisedHostTemplate)))",
-     "bootstrap.nodePort requires type NodePort, loadBalancerSourceRanges requires type LoadBalancer, and "
-     "advertisedHostTemplate requires one of these two types",
-     false, each<has_fields_of_its_type>},
+     "self.all(l, l.type != 'Internal' || !(has(l.annotations) || has(l.labels) || has(l.brokers) || "
+     "has(l.advertisedHostTemplate) || has(l.advertisedPort) || (has(l.bootstrap) && (has(l.bootstrap.host) "
+     "|| has(l.bootstrap.advertisedPort) || has(l.bootstrap.annotations) || has(l.bootstrap.labels)))))",
+     "type Internal must not set bootstrap, annotations, labels, brokers, advertisedHostTemplate or "
+     "advertisedPort; it accepts only bootstrap.alternativeNames",
+     false, each<has_nothing_for_outside>},
+    {kSecuredKind, "spec.listeners",
+     "self.all(l, l.type in ['NodePort', 'LoadBalancer'] || (!has(l.externalTrafficPolicy) && "
+     "(!has(l.bootstrap) || !has(l.bootstrap.nodePort)) && (!has(l.brokers) || l.brokers.all(b, "
+     "!has(b.nodePort)))))",
+     "nodePort and externalTrafficPolicy require type NodePort or LoadBalancer", false,
+     each<has_type_for_node_ports>},
+    {kSecuredKind, "spec.listeners",
+     "self.all(l, l.type == 'LoadBalancer' || (!has(l.loadBalancerSourceRanges) && !has(l.loadBalancerClass) "
+     "&& (!has(l.bootstrap) || !has(l.bootstrap.loadBalancerIP)) && (!has(l.brokers) || l.brokers.all(b, "
+     "!has(b.loadBalancerIP)))))",
+     "loadBalancerSourceRanges, loadBalancerClass and loadBalancerIP require type LoadBalancer", false,
+     each<has_type_for_load_balancers>},
     {kSecuredKind, "spec.listeners",
      "self.all(l, l.type != 'NodePort' || !has(l.tls) || !has(l.tls.issuerRef) || "
-     "has(l.advertisedHostTemplate))",
-     "type NodePort with issuerRef requires advertisedHostTemplate, because the certificate is requested "
-     "before the brokers' node addresses are known",
+     "has(l.advertisedHostTemplate) || (has(l.brokers) && l.brokers.exists(b, has(b.advertisedHost))))",
+     "type NodePort with issuerRef requires advertisedHostTemplate or brokers.advertisedHost, because the "
+     "certificate is requested before the brokers' node addresses are known",
      false, each<has_names_to_order>},
     {kSecuredKind, "spec.certificates",
      "duration(self.duration) <= duration('87600h') && duration(self.renewBefore) >= duration('10m') && "

@@ -50,6 +50,18 @@ constexpr auto kUserRules = std::to_array<Rule>({
        return kube::text_at(self, "/authentication/type") != "External" || !self.contains("secret");
      }},
     {kUser, "spec.authentication",
+     "!has(self.mechanisms) || (self.type == 'ScramSha512' && (!has(self.rotationOverlap) || "
+     "self.mechanisms.all(m, m == 'PLAIN')))",
+     "mechanisms requires type ScramSha512, and can be combined with rotationOverlap only if it lists PLAIN "
+     "alone",
+     false,
+     [](const Json& self, const Json&) {
+       if (!self.contains("mechanisms")) return true;
+       const auto is_plain = [](const Json& name) { return name == "PLAIN"; };
+       return self["type"] == "ScramSha512" &&
+              (!self.contains("rotationOverlap") || std::ranges::all_of(self["mechanisms"], is_plain));
+     }},
+    {kUser, "spec.authentication",
      "self.type == 'ScramSha512' || (!has(self.passwordSecretRef) && !has(self.rotationOverlap))",
      "passwordSecretRef and rotationOverlap require type ScramSha512", false,
      [](const Json& self, const Json&) {

@@ -647,6 +647,9 @@ spec:
                             x-kubernetes-int-or-string: true
                             maxLength: 32
                             description: A quantity, such as 500m or 1Gi.
+                    inheritPodTemplate:
+                      type: boolean
+                      description: If false, spec.podTemplate does not apply to this pool. Defaults to true.
                     podTemplate:
                       type: object
                       description: A partial PodTemplateSpec that is merged into the pool's pods after spec.podTemplate. Changing it restarts only this pool.
@@ -801,6 +804,14 @@ spec:
                           x-kubernetes-int-or-string: true
                           maxLength: 32
                           description: A quantity, such as 500m or 1Gi.
+              serviceAccountAnnotations:
+                type: object
+                maxProperties: 20
+                description: Annotations of the brokers' ServiceAccount, such as eks.amazonaws.com/role-arn for a mirror from Amazon MSK. Those of objectStorage.serviceAccountAnnotations take precedence. A change triggers a rolling restart.
+                additionalProperties:
+                  type: string
+                  maxLength: 2048
+                  description: Value of the annotation.
               listeners:
                 type: array
                 description: Client listeners. If omitted, the cluster has one plaintext listener on port 9092. To keep that listener when you add others, list it with only a name and port 9092. Setting listeners, authorization or certificates enables mutual TLS between the nodes.
@@ -1145,7 +1156,10 @@ spec:
                       minLength: 1
                       maxLength: 317
                       pattern: '^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'
-                      description: Class of the load balancers, for type LoadBalancer. It cannot be changed after brokers advertise the listener.
+                      description: Class of the load balancers, for type LoadBalancer. It cannot be changed after the load balancers are provisioned and advertised.
+                    allocateLoadBalancerNodePorts:
+                      type: boolean
+                      description: If false, the Services get no node ports, for type LoadBalancer. Use it if the load balancers send traffic directly to pods.
                     externalTrafficPolicy:
                       type: string
                       enum: [Cluster, Local]
@@ -1221,8 +1235,8 @@ spec:
                   message: type Internal must not set bootstrap, annotations, labels, brokers, advertisedHostTemplate or advertisedPort; it accepts only bootstrap.alternativeNames
                 - rule: 'self.all(l, l.type in [''NodePort'', ''LoadBalancer''] || (!has(l.externalTrafficPolicy) && (!has(l.bootstrap) || !has(l.bootstrap.nodePort)) && (!has(l.brokers) || l.brokers.all(b, !has(b.nodePort)))))'
                   message: nodePort and externalTrafficPolicy require type NodePort or LoadBalancer
-                - rule: 'self.all(l, l.type == ''LoadBalancer'' || (!has(l.loadBalancerSourceRanges) && !has(l.loadBalancerClass) && (!has(l.bootstrap) || !has(l.bootstrap.loadBalancerIP)) && (!has(l.brokers) || l.brokers.all(b, !has(b.loadBalancerIP)))))'
-                  message: loadBalancerSourceRanges, loadBalancerClass and loadBalancerIP require type LoadBalancer
+                - rule: 'self.all(l, l.type == ''LoadBalancer'' || (!has(l.loadBalancerSourceRanges) && !has(l.loadBalancerClass) && !has(l.allocateLoadBalancerNodePorts) && (!has(l.bootstrap) || !has(l.bootstrap.loadBalancerIP)) && (!has(l.brokers) || l.brokers.all(b, !has(b.loadBalancerIP)))))'
+                  message: loadBalancerSourceRanges, loadBalancerClass, allocateLoadBalancerNodePorts and loadBalancerIP require type LoadBalancer
                 - rule: 'self.all(l, l.type != ''NodePort'' || !has(l.tls) || !has(l.tls.issuerRef) || has(l.advertisedHostTemplate) || (has(l.brokers) && l.brokers.exists(b, has(b.advertisedHost))))'
                   message: type NodePort with issuerRef requires advertisedHostTemplate or brokers.advertisedHost, because the certificate is requested before the brokers' node addresses are known
               authorization:

@@ -44,7 +44,7 @@ constexpr auto kClusterFields = std::to_array<FieldEffect>({
     // A volume that the operator replaces is already lost.
     {"lostBrokers/policy lostBrokers/after"},
     {"voters version image topicDefaults/* resources/* podTemplate/* state nodeTLS", kRestart},
-    {"pools/resources/* pools/podTemplate/*", kRestart},
+    {"pools/resources/* pools/podTemplate/* pools/inheritPodTemplate serviceAccountAnnotations", kRestart},
     {"listeners/* authorization/* certificates/* objectStorage/* backups/objectStorage/*", kRestart},
     {"replicas pools/name pools/roles pools/replicas rack/topologyKey balancing/*", kMove},
     {"config", kLoss},

@@ -96,8 +96,8 @@ bool has_type_for_node_ports(const Json& listener) {
 
 bool has_type_for_load_balancers(const Json& listener) {
   return listener["type"] == "LoadBalancer" ||
-         (!has_any_field(listener,
-                         {"/loadBalancerSourceRanges", "/loadBalancerClass", "/bootstrap/loadBalancerIP"}) &&
+         (!has_any_field(listener, {"/loadBalancerSourceRanges", "/loadBalancerClass",
+                                    "/allocateLoadBalancerNodePorts", "/bootstrap/loadBalancerIP"}) &&
           !has_broker_field(listener, "/loadBalancerIP"));
 }
 
@@ -198,10 +198,12 @@ constexpr auto kSecurityRules = std::to_array<Rule>({
      each<has_type_for_node_ports>},
     {kSecuredKind, "spec.listeners",
      "self.all(l, l.type == 'LoadBalancer' || (!has(l.loadBalancerSourceRanges) && !has(l.loadBalancerClass) "
+     "&& !has(l.allocateLoadBalancerNodePorts) "
      "&& (!has(l.bootstrap) || !has(l.bootstrap.loadBalancerIP)) && (!has(l.brokers) || l.brokers.all(b, "
      "!has(b.loadBalancerIP)))))",
-     "loadBalancerSourceRanges, loadBalancerClass and loadBalancerIP require type LoadBalancer", false,
-     each<has_type_for_load_balancers>},
+     "loadBalancerSourceRanges, loadBalancerClass, allocateLoadBalancerNodePorts and loadBalancerIP require "
+     "type LoadBalancer",
+     false, each<has_type_for_load_balancers>},
     {kSecuredKind, "spec.listeners",
      "self.all(l, l.type != 'NodePort' || !has(l.tls) || !has(l.tls.issuerRef) || "
      "has(l.advertisedHostTemplate) || (has(l.brokers) && l.brokers.exists(b, has(b.advertisedHost))))",

@@ -7,46 +7,16 @@
 #include <string>
 #include <variant>
 
-#include "base/clock.h"
 #include "base/config.h"
+#include "base/identity/aws_source.h"
+#include "base/identity/variables.h"
 #include "base/net/http_client.h"
 #include "base/net/proxy_settings.h"
+#include "base/rest/retry_policy.h"
 #include "base/secret.h"
 #include "base/tuning_key.h"
 
 namespace penstock::objects {
-
-struct AccessKey {
-  std::string id;
-  base::Secret secret;
-  base::Secret session_token{};
-};
-
-// The directory has the files AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN, as a
-// mounted Kubernetes Secret does.
-struct KeyFiles {
-  std::string directory;
-};
-
-struct WebIdentity {
-  net::HttpUrl sts_endpoint;
-  std::string role_arn;
-  std::string session_name;
-  std::string token_file;
-};
-
-struct PodIdentity {
-  net::HttpUrl url;
-  std::string token_file;
-};
-
-// EKS adds the variables of both identities when it creates a pod, unless its webhook is down. A broker must
-// start without them, so only the calls to the store fail.
-struct MissingIdentity {
-  std::string variable;
-};
-
-using CredentialSource = std::variant<AccessKey, KeyFiles, WebIdentity, PodIdentity, MissingIdentity>;
 
 struct S3Settings {
   net::HttpUrl endpoint;
@@ -58,14 +28,12 @@ struct S3Settings {
   std::string region;
   bool is_path_style = true;
   std::string ca_file;  // If it is empty, the system's CAs are trusted.
-  CredentialSource credentials;
+  identity::AwsSource credentials;
   bool uses_md5 = false;
   // These are the values of the server-side encryption headers. An empty value is not sent.
   std::string encryption;
   std::string kms_key_id;
-  base::Duration timeout{};
-  int attempts_max = 1;
-  base::Duration backoff{};
+  rest::RetryPolicy retries;
 };
 
 struct DirectorySettings {
@@ -178,15 +146,9 @@ struct StoreConfig final : base::ConfigSection {
       kReadOnly, "The longest wait before the first retry. It doubles with each retry, up to 20 seconds."};
 };
 
-// `environment` is the result of aws_environment(). Only the credentials of the selected source are read.
-// ERRORS: kInvalidArgument naming the config or the variable.
+// `environment` is the result of identity::cloud_variables(). Only the credentials of the selected source are
+// read. ERRORS: kInvalidArgument naming the config or the variable.
 base::Result<StoreSettings> parse_store_settings(const StoreConfig& config,
                                                  const base::Properties& environment);
-
-// Returns the AWS_* variables, the proxy variables and HOME of this process.
-base::Properties aws_environment();
-
-// Returns whether every part of the key can be sent in an HTTP header.
-bool is_well_formed(const AccessKey& key);
 
 }  // namespace penstock::objects

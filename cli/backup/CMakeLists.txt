@@ -1,5 +1,6 @@
 penstock_module(cli/backup
-                DEPS base base/aio base/net base/objects base/objects/s3 kafka/account kafka/backup kafka/client kafka/objects kafka/tls
+                DEPS base base/aio base/net base/objects base/identity base/rest kafka/account kafka/backup kafka/client
+                     kafka/objects kafka/tls
                      operator/admin operator/doctor/rules operator/kube operator/kube/object operator/pki operator/resources
                 LIBS nlohmann_json::nlohmann_json fmt::fmt)
 penstock_precompile(cli/backup <cmake/json_templates.h> <fmt/format.h>)

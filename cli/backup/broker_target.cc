@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/disk.h"
-#include "base/objects/s3/signature.h"
+#include "base/rest/query.h"
 #include "base/text.h"
 #include "kafka/client/secure_transport.h"
 #include "kafka/tls/context.h"
@@ -105,7 +105,7 @@ class BrokerTarget final : public BackupTarget {
         following_(following) {}
 
   Task<Result<Json>> list(std::string prefix) override {
-    const std::string query = prefix.empty() ? "" : "?" + objects::s3::encode_query({{"prefix", prefix}});
+    const std::string query = prefix.empty() ? "" : "?" + rest::encode_query({{"prefix", prefix}});
     CO_TRY_ASSIGN(const Json response, co_await call("/v1/backups" + query, std::nullopt, kListTimeout));
     if (!kube::value_at(response, "/backups").is_array())
       co_return fail(Errc::kCorrupt, "the response of " + address_.url.authority + " has no list of backups");
@@ -114,9 +114,8 @@ class BrokerTarget final : public BackupTarget {
 
   Task<Result<Json>> describe(DescribeRequest request) override {
     std::vector<std::string> query;
-    if (!request.prefix.empty()) query.push_back(objects::s3::encode_query({{"prefix", request.prefix}}));
-    for (const std::string& topic : request.topics)
-      query.push_back(objects::s3::encode_query({{"topic", topic}}));
+    if (!request.prefix.empty()) query.push_back(rest::encode_query({{"prefix", request.prefix}}));
+    for (const std::string& topic : request.topics) query.push_back(rest::encode_query({{"topic", topic}}));
     return call(fmt::format("/v1/backup-contents/{}{}{}", request.name, query.empty() ? "" : "?",
                             fmt::join(query, "&")),
                 std::nullopt, kDescribeTimeout);

@@ -5,6 +5,7 @@
 
 #include "base/aio/gate.h"
 #include "base/aio/sleep.h"
+#include "base/identity/aws_profile.h"
 #include "kafka/backup/description.h"
 #include "kafka/backup/repository.h"
 #include "kafka/objects/store_factory.h"
@@ -23,11 +24,9 @@ std::string first_variable(const base::Properties& environment, std::initializer
   return {};
 }
 
-// The order is that of the AWS SDKs.
 base::Result<std::string> credential_source(const base::Properties& environment) {
-  if (!first_variable(environment, {"AWS_ACCESS_KEY_ID"}).empty()) return "environment";
-  if (!first_variable(environment, {"AWS_WEB_IDENTITY_TOKEN_FILE"}).empty()) return "web-identity";
-  if (!first_variable(environment, {"AWS_CONTAINER_CREDENTIALS_FULL_URI"}).empty()) return "pod-identity";
+  if (const std::string_view name = identity::aws_source_name(environment); !name.empty())
+    return std::string(name);
   return base::fail(base::Errc::kInvalidArgument,
                     "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to access the bucket");
 }
@@ -158,6 +157,12 @@ class StoreTarget final : public BackupTarget {
 };
 
 }  // namespace
+
+base::Result<base::Properties> store_variables(const StoreOptions& options) {
+  if (!options.location.starts_with(kS3Scheme)) return identity::cloud_variables();
+  base::PosixDisk disk;
+  return identity::with_aws_profile(identity::cloud_variables(), disk);
+}
 
 base::Result<objects::StoreSettings> store_settings_of(const StoreOptions& options,
                                                        const base::Properties& environment) {

@@ -20,6 +20,10 @@ struct StoreOptions {
   std::string addressing{};
 };
 
+// Returns the variables of this process, and for S3 those of the AWS profile. ERRORS: those of reading the
+// profile.
+base::Result<base::Properties> store_variables(const StoreOptions& options);
+
 // `environment` holds the AWS_* variables, which give the credentials and the default endpoint and region.
 // ERRORS: kInvalidArgument.
 base::Result<objects::StoreSettings> store_settings_of(const StoreOptions& options,

@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "base/objects/aws_profile.h"
 #include "cli/backup/broker_target.h"
 #include "cli/backup/pod_target.h"
 #include "cli/backup/store_target.h"
@@ -108,10 +107,7 @@ aio::Task<base::Result<backups::BackupTarget*>> BackupSession::target(std::size_
   } else if (options_.has("store")) {
     const backups::StoreOptions store{value("store"),   value("endpoint"), value("region"),
                                       value("ca-file"), value("checksum"), value("addressing")};
-    base::Properties environment = objects::aws_environment();
-    if (base::PosixDisk disk; store.location.starts_with("s3://")) {
-      CO_TRY_ASSIGN(environment, objects::with_aws_profile(std::move(environment), disk));
-    }
+    CO_TRY_ASSIGN(const base::Properties environment, backups::store_variables(store));
     CO_TRY_ASSIGN(auto settings, backups::store_settings_of(store, environment));
     CO_TRY_ASSIGN(target_, backups::open_store_target(runtime_, std::move(settings), following_));
   } else {

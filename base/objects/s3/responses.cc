@@ -1,32 +1,25 @@
 #include "base/objects/s3/responses.h"
 
 #include <algorithm>
-#include <ctime>
 #include <string>
 
 #include <re2/re2.h>
 
-#include "base/objects/s3/xml.h"
+#include "base/rest/timestamps.h"
+#include "base/rest/xml.h"
 #include "base/text.h"
 
 namespace penstock::objects::s3 {
 
 namespace {
 
-std::optional<std::int64_t> parse_utc_time(const std::string& text, const char* format, const RE2& rest) {
-  std::tm time{};
-  const char* end = ::strptime(text.c_str(), format, &time);
-  if (end == nullptr || !RE2::FullMatch(end, rest)) return std::nullopt;
-  return std::int64_t{::timegm(&time)} * 1000;
-}
-
 std::unexpected<StoreError> invalid_listing(const std::string& why) {
   return store_failure(Fault::kCorrupt, "invalid ListObjectsV2 response: " + why);
 }
 
 // A filter by tag or by size leaves objects out. Some servers also write the conditions that are not set.
-bool selects_whole_prefix(const XmlElement& filter, std::string_view store_prefix) {
-  return std::ranges::all_of(filter.children, [&](const XmlElement& condition) {
+bool selects_whole_prefix(const rest::XmlElement& filter, std::string_view store_prefix) {
+  return std::ranges::all_of(filter.children, [&](const rest::XmlElement& condition) {
     if (condition.name == "Prefix") return store_prefix.starts_with(condition.text);
     if (!condition.children.empty()) return selects_whole_prefix(condition, store_prefix);
     return base::trim(condition.text).empty() ||
@@ -34,8 +27,8 @@ bool selects_whole_prefix(const XmlElement& filter, std::string_view store_prefi
   });
 }
 
-bool expires_whole_prefix(const XmlElement& rule, std::string_view store_prefix) {
-  const XmlElement& expiration = rule["NoncurrentVersionExpiration"];
+bool expires_whole_prefix(const rest::XmlElement& rule, std::string_view store_prefix) {
+  const rest::XmlElement& expiration = rule["NoncurrentVersionExpiration"];
   // Keys are not reused, so a rule that retains even the newest noncurrent version deletes nothing.
   const std::string& retained = expiration["NewerNoncurrentVersions"].text;
   return rule["Status"].text == "Enabled" && !expiration["NoncurrentDays"].text.empty() &&
@@ -45,29 +38,10 @@ bool expires_whole_prefix(const XmlElement& rule, std::string_view store_prefix)
 
 }  // namespace
 
-std::optional<ContentRange> parse_content_range(std::string_view text) {
-  static const RE2 kRange(R"(bytes (\d+)-(\d+)/(\d+))");
-  ContentRange range;
-  const bool is_valid =
-      RE2::FullMatch(std::string(text), kRange, &range.first, &range.last, &range.object_bytes) &&
-      range.first <= range.last && range.last < range.object_bytes;
-  return is_valid ? std::optional(range) : std::nullopt;
-}
-
-std::optional<std::int64_t> parse_iso_time(const std::string& text) {
-  static const RE2 kRest(R"((\.\d+)?(Z|\+00:00))");
-  return parse_utc_time(text, "%Y-%m-%dT%H:%M:%S", kRest);
-}
-
-std::optional<std::int64_t> parse_http_time(const std::string& text) {
-  static const RE2 kRest(" GMT");
-  return parse_utc_time(text, "%a, %d %b %Y %H:%M:%S", kRest);
-}
-
 StoreResult<ListPage> parse_list_page(std::string_view body, std::string_view store_prefix,
                                       const ListRequest& request) {
   static const RE2 kSize(R"((\d+))");
-  const auto root = parse_xml(body);
+  const auto root = rest::parse_xml(body);
   if (!root || root->name != "ListBucketResult") return invalid_listing("it is not a ListBucketResult");
   ListPage page;
   const std::string& is_truncated = (*root)["IsTruncated"].text;
@@ -79,7 +53,7 @@ StoreResult<ListPage> parse_list_page(std::string_view body, std::string_view st
     return invalid_listing("IsTruncated is missing");
   }
   const std::string requested = std::string(store_prefix) + request.prefix;
-  for (const XmlElement& entry : root->children) {
+  for (const rest::XmlElement& entry : root->children) {
     const bool is_object = entry.name == "Contents";
     if (!is_object && entry.name != "CommonPrefixes") continue;
     const std::string& name = entry[is_object ? "Key" : "Prefix"].text;
@@ -92,7 +66,7 @@ StoreResult<ListPage> parse_list_page(std::string_view body, std::string_view st
       continue;
     }
     std::int64_t size_bytes = 0;
-    const auto modified_ms = parse_iso_time(entry["LastModified"].text);
+    const auto modified_ms = rest::parse_iso_time(entry["LastModified"].text);
     if (!modified_ms || !RE2::FullMatch(entry["Size"].text, kSize, &size_bytes))
       return invalid_listing("an object has no valid Size or LastModified");
     if (validate_key(key)) page.objects.push_back({std::move(key), size_bytes, *modified_ms});
@@ -103,11 +77,11 @@ StoreResult<ListPage> parse_list_page(std::string_view body, std::string_view st
 }
 
 StoreResult<bool> has_noncurrent_expiration(std::string_view body, std::string_view store_prefix) {
-  const auto root = parse_xml(body);
+  const auto root = rest::parse_xml(body);
   if (!root || !root->name.ends_with("LifecycleConfiguration"))
     return store_failure(Fault::kCorrupt, "the response is not a LifecycleConfiguration");
   return std::ranges::any_of(
-      root->children, [&](const XmlElement& rule) { return expires_whole_prefix(rule, store_prefix); });
+      root->children, [&](const rest::XmlElement& rule) { return expires_whole_prefix(rule, store_prefix); });
 }
 
 }  // namespace penstock::objects::s3

@@ -5,12 +5,13 @@
 #include <string>
 
 #include "base/objects/object_store.h"
-#include "base/objects/s3/environment.h"
 #include "base/objects/settings.h"
+#include "base/rest/environment.h"
 
 namespace penstock::objects::s3 {
 
 // `prefix` is empty or ends with a slash. No connection is opened before the first call.
-std::unique_ptr<ObjectStore> make_s3_store(Environment environment, S3Settings settings, std::string prefix);
+std::unique_ptr<ObjectStore> make_s3_store(rest::Environment environment, S3Settings settings,
+                                           std::string prefix);
 
 }  // namespace penstock::objects::s3

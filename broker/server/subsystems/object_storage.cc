@@ -5,14 +5,14 @@
 namespace penstock::server {
 
 base::Result<> ObjectStorageSubsystem::open() {
-  TRY_ASSIGN(auto backup_settings, backup_config_.settings(config_, objects::aws_environment()));
+  TRY_ASSIGN(auto backup_settings, backup_config_.settings(config_, identity::cloud_variables()));
   if (backup_settings) {
     auto factory = kafka::StoreFactory::create(std::move(*backup_settings), node().environment->disk());
     if (!factory) return base::fail(factory.error().context("config penstock.backup.object.store.ca.file"));
     backup_factory_ = std::make_unique<kafka::StoreFactory>(std::move(*factory));
   }
   if (!config_.is_configured()) return {};
-  TRY_ASSIGN(auto settings, objects::parse_store_settings(config_, objects::aws_environment()));
+  TRY_ASSIGN(auto settings, objects::parse_store_settings(config_, identity::cloud_variables()));
   TRY_ASSIGN(auto factory, kafka::StoreFactory::create(std::move(settings), node().environment->disk()));
   factory_ = std::make_unique<kafka::StoreFactory>(std::move(factory));
   return {};

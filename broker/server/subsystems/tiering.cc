@@ -23,7 +23,7 @@ base::Result<> TieringSubsystem::validate() {
                       "config remote.log.storage.system.enable: needs penstock.object.store.bucket or "
                       "penstock.object.store.directory, because Penstock loads no storage plugin");
   }
-  TRY(objects::parse_store_settings(objects_.config(), objects::aws_environment()));
+  TRY(objects::parse_store_settings(objects_.config(), identity::cloud_variables()));
   return {};
 }
 

@@ -9,6 +9,7 @@ from mock_server import STORED, MockServer, error, reply
 from store_tool import StoreTest, minio
 
 import libraries
+from isolation import isolate
 
 sys.path.insert(0, str(libraries.of_python("botocore")))
 from botocore.auth import S3SigV4Auth
@@ -17,6 +18,10 @@ from botocore.credentials import Credentials
 
 ROLE = "arn:aws:iam::123456789012:role/kafka"
 EXPIRATION = "2999-01-01T00:00:00Z"
+
+
+def setUpModule():
+    isolate()
 
 
 def temporary_key(number):

@@ -15,7 +15,12 @@ from mock_server import HANG, STORED, MockServer, error, reply
 from store_tool import StoreTest
 
 import secure
+from isolation import isolate
 from fake_s3 import EXPIRING_RULE, FakeS3
+
+
+def setUpModule():
+    isolate()
 
 
 class Tunnel(http.server.BaseHTTPRequestHandler):

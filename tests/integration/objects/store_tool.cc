@@ -121,7 +121,7 @@ base::Result<int> run_tool(const Names& arguments) {
   TRY_ASSIGN(const base::Properties properties, base::parse_properties(base::as_text(file)));
   StoreConfig config;
   TRY(config.load(properties));
-  TRY_ASSIGN(tool_settings, parse_store_settings(config, aws_environment()));
+  TRY_ASSIGN(tool_settings, parse_store_settings(config, identity::cloud_variables()));
   if (arguments.size() > 1) return RUN_ALL_TESTS();
   StoreHost host;
   TRY_ASSIGN(const auto store, open_store(host, tool_settings));

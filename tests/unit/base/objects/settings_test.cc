@@ -43,7 +43,7 @@ TEST(StoreSettings, KnowsTheDomainOfEveryAwsPartition) {
     const S3Settings settings = s3_of({{"region", region}, {"credentials", "web-identity"}},
                                       {{"AWS_ROLE_ARN", "r"}, {"AWS_WEB_IDENTITY_TOKEN_FILE", "/t"}});
     EXPECT_EQ(settings.endpoint.host, fmt::format("s3.{}.{}", region, domain));
-    EXPECT_EQ(std::get<WebIdentity>(settings.credentials).sts_endpoint.host,
+    EXPECT_EQ(std::get<identity::WebIdentity>(settings.credentials).sts_endpoint.host,
               fmt::format("sts.{}.{}", region, domain));
   }
 }
@@ -53,7 +53,7 @@ TEST(StoreSettings, TheTokenGoesToAwsOnlyIfNoStsEndpointIsSet) {
   base::Properties environment = {
       {"AWS_ROLE_ARN", "r"}, {"AWS_WEB_IDENTITY_TOKEN_FILE", "/t"}, {"AWS_ENDPOINT_URL", "all.test"}};
   const auto host = [&] {
-    return std::get<WebIdentity>(s3_of(configs, environment).credentials).sts_endpoint.host;
+    return std::get<identity::WebIdentity>(s3_of(configs, environment).credentials).sts_endpoint.host;
   };
   EXPECT_TRUE(parse(configs, environment).error().what().contains("AWS_ENDPOINT_URL"));
   environment["AWS_ENDPOINT_URL"] = "https://all.test";
@@ -106,17 +106,20 @@ TEST(StoreSettings, NamesTheWrongConfigWithoutItsValue) {
 
 TEST(StoreSettings, UsesOnlyTheSelectedCredentialSource) {
   const base::Properties keys = {{"AWS_ACCESS_KEY_ID", "other"}, {"AWS_SECRET_ACCESS_KEY", "s\n"}};
-  EXPECT_EQ(std::get<AccessKey>(s3_of({}, keys).credentials).id, "id");
-  EXPECT_EQ(std::get<AccessKey>(s3_of({{"credentials", "environment"}}, keys).credentials).secret.text, "s");
+  EXPECT_EQ(std::get<identity::AccessKey>(s3_of({}, keys).credentials).id, "id");
+  EXPECT_EQ(
+      std::get<identity::AccessKey>(s3_of({{"credentials", "environment"}}, keys).credentials).secret.text,
+      "s");
   EXPECT_TRUE(parse({{"credentials", "environment"}}).error().what().ends_with("AWS_ACCESS_KEY_ID"));
   const auto missing = [&](const char* source) {
-    return std::get<MissingIdentity>(s3_of({{"credentials", source}}, keys).credentials).variable;
+    return std::get<identity::MissingIdentity>(s3_of({{"credentials", source}}, keys).credentials).variable;
   };
   EXPECT_EQ(missing("web-identity"), "AWS_ROLE_ARN");
   EXPECT_EQ(missing("pod-identity"), "AWS_CONTAINER_CREDENTIALS_FULL_URI");
   const S3Settings web = s3_of({{"credentials", "web-identity"}},
                                {{"AWS_ROLE_ARN", "r"}, {"AWS_WEB_IDENTITY_TOKEN_FILE", "/t"}});
-  EXPECT_EQ(std::get<WebIdentity>(web.credentials).sts_endpoint.host, "sts.eu-west-1.amazonaws.com");
+  EXPECT_EQ(std::get<identity::WebIdentity>(web.credentials).sts_endpoint.host,
+            "sts.eu-west-1.amazonaws.com");
 }
 
 TEST(StoreSettings, SendsThePodTokenToAnotherHostOnlyWithTls) {

@@ -29,7 +29,7 @@ TEST(BackupStoreConfig, SharesOnlyThePrefix) {
   const auto& bucket = std::get<objects::S3Settings>(settings->backend);
   EXPECT_EQ(bucket.bucket, "backups");
   EXPECT_EQ(bucket.region, "us-east-1");
-  EXPECT_EQ(std::get<objects::AccessKey>(bucket.credentials).secret.text, "secret");
+  EXPECT_EQ(std::get<identity::AccessKey>(bucket.credentials).secret.text, "secret");
 }
 
 TEST(BackupStoreConfig, NamesItsOwnConfigsInErrors) {

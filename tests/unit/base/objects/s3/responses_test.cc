@@ -2,8 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "base/objects/http/content_range.h"
 #include "base/objects/s3/errors.h"
-#include "base/objects/s3/xml.h"
+#include "base/rest/xml.h"
 #include "base/text.h"
 
 namespace penstock::objects::s3::responses_test {
@@ -67,20 +68,20 @@ TEST(S3Xml, RejectsDeepNestingAndDtds) {
   for (const char* level : {"<a>", "<a><!-- </a> -->", "<a b='</a>'>", "<a b='/>'>", "<a><![CDATA[</a>]]>"}) {
     std::string text;
     for (int depth = 0; depth < 100'000; ++depth) text += level;
-    EXPECT_FALSE(parse_xml(text)) << level;
+    EXPECT_FALSE(rest::parse_xml(text)) << level;
   }
-  EXPECT_FALSE(parse_xml("<!DOCTYPE a [<!ENTITY b 'c'>]><a>&b;</a>"));
-  EXPECT_EQ(parse_xml("<a>" + escape_xml(" <&> ") + "</a>").value().text, " <&> ");
+  EXPECT_FALSE(rest::parse_xml("<!DOCTYPE a [<!ENTITY b 'c'>]><a>&b;</a>"));
+  EXPECT_EQ(rest::parse_xml("<a>" + rest::escape_xml(" <&> ") + "</a>").value().text, " <&> ");
 }
 
 TEST(S3ContentRange, AcceptsOnlyConsistentRanges) {
-  EXPECT_EQ(parse_content_range("bytes 2-4/5").value().object_bytes, 5);
+  EXPECT_EQ(http::parse_content_range("bytes 2-4/5").value().object_bytes, 5);
   for (const char* text : {"", "bytes 2-4/*", "bytes 4-2/5", "bytes 2-5/5", "bytes 0-1/99999999999999999999"})
-    EXPECT_FALSE(parse_content_range(text)) << text;
+    EXPECT_FALSE(http::parse_content_range(text)) << text;
 }
 
 TEST(S3Errors, MapsResponsesToFaults) {
-  const std::pair<ErrorResponse, Fault> cases[] = {
+  const std::pair<rest::ErrorResponse, Fault> cases[] = {
       {{404, "NoSuchKey"}, Fault::kNotFound},
       {{403, "NoSuchKey"}, Fault::kDenied},
       {{404}, Fault::kWrongBucket},
@@ -102,9 +103,10 @@ TEST(S3Errors, MapsResponsesToFaults) {
 }
 
 TEST(S3Errors, MasksSecretsAndBoundsTheServersText) {
-  EXPECT_EQ(describe_response({400, "Bad", "abc, and\n23456789ab%2F"}, {"abc", "", "0123456789ab/cd"}),
+  EXPECT_EQ(rest::describe_response({400, "Bad", "abc, and\n23456789ab%2F"}, {"abc", "", "0123456789ab/cd"}),
             "HTTP 400 Bad: ***, and **********%2F");
-  const std::string cut = describe_response({400, "", std::string(395, '.') + "0123456789"}, {"0123456789"});
+  const std::string cut =
+      rest::describe_response({400, "", std::string(395, '.') + "0123456789"}, {"0123456789"});
   EXPECT_TRUE(cut.ends_with(".***")) << cut;
 }
 

@@ -62,13 +62,27 @@ class ReleaseTest(unittest.TestCase):
         self.assertEqual(self.in_image("tar cf - etc/passwd | tar -xmf - -C /tmp; sleep 0; cat /tmp/etc/passwd | grep -c ^penstock"), "1\n")
         self.assertIn("-z", self.in_image("nc -h 2>&1"))
 
+    def test_image_has_what_bitnamis_chart_and_debeziums_files_run(self):
+        printed = self.in_image(r"""
+            . /opt/bitnami/scripts/libos.sh
+            . /opt/bitnami/scripts/libkafka.sh
+            KAFKA_CONF_FILE=/tmp/chart.properties
+            printf 'node.id = 1\\\n2\npassword="placeholder-0"' >$KAFKA_CONF_FILE
+            kafka_server_conf_set node.id "$(echo kafka-controller-10 | rev | cut -d- -f1 | rev)"
+            replace_in_file $KAFKA_CONF_FILE 'placeholder-[0-9]' 'a/b|c'
+            for program in /bin/{pgrep,wait-for-port,cub} /{entrypoint,run,docker-entrypoint}.sh /kafka/bin/kafka-topics.sh; do
+              retry_while "test -x $program" 1
+            done
+            retry_while false 2 0 || cat $KAFKA_CONF_FILE""")
+        self.assertEqual(printed, 'password="a/b|c"\nnode.id=10\n')
+
     def test_wrappers_of_health_checks_run_the_nc_and_the_shell_on_the_path(self):
         for wrapper in ("timeout 30", "env", "echo | xargs"):
             self.assertIn("OpenBSD", self.in_image(f"{wrapper} nc -h 2>&1"))
             self.assertRegex(self.in_image(f"{wrapper} sh -c 'echo $BASH_VERSION'"), r"^\d")
 
     def test_any_user_can_write_to_the_data_directories_of_the_image(self):
-        for path in ("var/lib/penstock", "var/lib/kafka/data", "tmp/kafka-logs", "tmp/kraft-combined-logs", "bitnami/kafka"):
+        for path in ("var/lib/penstock", "var/lib/kafka/data", "tmp/kafka-logs", "tmp/kraft-combined-logs", "bitnami/kafka", "kafka/data"):
             self.assertEqual((self.image_root / path).stat().st_mode & 0o7777, 0o1777, path)
 
     def test_manifests_name_the_released_image(self):

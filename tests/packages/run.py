@@ -213,7 +213,7 @@ class ImageTest(ContainerTest):
 
 
 class OtherImagesTest(ContainerTest):
-    """The image in the place of apache/kafka, confluentinc/cp-kafka and bitnami/kafka."""
+    """The image in the place of apache/kafka, confluentinc/cp-kafka, bitnami/kafka and debezium/kafka."""
 
     @classmethod
     def setUpClass(cls):
@@ -242,7 +242,7 @@ class OtherImagesTest(ContainerTest):
 
     def test_compose_files_run_with_only_the_image_name_changed(self):
         names = sorted(path.stem for path in compose_files.DIRECTORY.glob("*.yaml"))
-        self.assertEqual(len(names), 6)
+        self.assertEqual(len(names), 7)
         for name in names:
             with self.subTest(name):
                 try:
@@ -271,6 +271,13 @@ class OtherImagesTest(ContainerTest):
         self.assertIn('"PLAINTEXT://localhost:9092"', self.shell(container, "zookeeper-shell zk:2181 get /brokers/ids/1").stdout)
         self.assertIn("does not exist", self.shell(container, "! zookeeper-shell zk:2181 get /brokers/ids/2").stderr)
         self.assertIn("no metadata in ZooKeeper", self.shell(container, "! zookeeper-shell zk:2181 ls /brokers/topics").stderr)
+
+    def test_a_command_keeps_the_cluster_id_in_a_file_on_the_volume_and_cub_waits(self):
+        command = ("cd /var/lib/kafka/data; test -s id.txt || kafka-storage random-uuid >id.txt; "
+                   "CLUSTER_ID=$(<id.txt) exec /etc/confluent/docker/run")
+        container = self.start("--volume=with-id:/var/lib/kafka/data", "localhost/penstock:swapped", "bash", "-c", command)
+        self.shell(container, "cub kafka-ready -b localhost:9092 1 120; kafka-topics --create --topic jobs")
+        self.shell(container, "cd /var/lib/kafka/data; grep -Ff id.txt meta.properties")
 
     def test_a_volume_of_another_user_is_reported_and_then_used(self):
         options = ["--volume=of-appuser:/var/lib/kafka/data", "localhost/penstock:swapped"]

@@ -9,7 +9,8 @@ from penstock import BIN, wait_until
 from ports import free_port
 
 # The settings of sanitizers must reach the broker, and the developer's own Kafka variables must not.
-INHERITED = {name: value for name, value in os.environ.items() if not re.match("KAFKA_|CLUSTER_ID|.*JAVA", name)}
+INHERITED = {name: value for name, value in os.environ.items()
+             if not re.match("KAFKA_|CLUSTER_ID|.*JAVA|NODE_|BROKER_ID|ZOOKEEPER_|ADVERTISED_|HOST_NAME|PORT$", name)}
 
 
 class ZooKeeperModeBroker:

@@ -49,4 +49,16 @@ base::Result<> check_no_unused_config_file(const Host& host, const std::string& 
   return {};
 }
 
+std::string find_config_file_of_other_image(const Host& host, bool has_mode) {
+  std::vector<std::string> directories = {"/kafka/config", "/kafka/config/kraft"};
+  if (!has_mode) directories.insert(directories.end(), {"/etc/kafka", "/opt/kafka/config/kraft"});
+  for (const std::string& directory : directories) {
+    for (const char* name : {"server", "broker", "controller"}) {
+      std::string path = fmt::format("{}/{}.properties", directory, name);
+      if (host.is_regular_file(path)) return path;
+    }
+  }
+  return "";
+}
+
 }  // namespace penstock::server::env

@@ -15,4 +15,8 @@ namespace penstock::server::env {
 // exist beside it. ERRORS: kConflict naming the unused file; those of reading and parsing it.
 base::Result<> check_no_unused_config_file(const Host& host, const std::string& used_file, bool is_bitnami);
 
+// Returns a mounted config file of debezium/kafka, or an empty string. If no variable selects a mode, it also
+// looks at the paths of Kafka's own sample files, which smaller images start with.
+std::string find_config_file_of_other_image(const Host& host, bool has_mode);
+
 }  // namespace penstock::server::env

@@ -36,6 +36,18 @@ base::Result<std::vector<std::string>> list_if_present(const Host& host, const s
   return names;
 }
 
+bool is_decimal(std::string_view text) {
+  return !text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos;
+}
+
+// These files show that a node has run in the directory, or that it is the directory of a partition.
+bool is_kafka_file_name(std::string_view name) {
+  constexpr std::size_t kOffsetDigits = 20;
+  return name.starts_with(".kafka_") || name.starts_with("meta.properties") ||
+         name.ends_with("-checkpoint") || name == "partition.metadata" || name == "quorum-state" ||
+         (name.size() > kOffsetDigits && is_decimal(name.substr(0, kOffsetDigits)));
+}
+
 // Returns the name of an entry that shows that the directory is in use, or an empty string. File systems and
 // version control leave hidden entries, and formatting writes a few files before meta.properties.
 base::Result<std::string> find_content(const Host& host, const std::string& directory) {
@@ -49,16 +61,13 @@ base::Result<std::string> find_content(const Host& host, const std::string& dire
       };
       if (std::ranges::all_of(files, is_bootstrap)) continue;
     }
+    if (!is_kafka_file_name(name) && host.is_regular_file(fmt::format("{}/{}", directory, name))) continue;
     const bool is_hidden = name.starts_with('.') && !name.starts_with(".kafka_");
     if (!is_hidden && name != "lost+found" && name != "meta.properties.tmp" &&
         !name.starts_with("bootstrap.checkpoint"))
       return name;
   }
   return "";
-}
-
-bool is_at_or_below(std::string_view path, std::string_view parent) {
-  return path.starts_with(parent) && (path.size() == parent.size() || path[parent.size()] == '/');
 }
 
 // The image declares volumes, so some paths are mounts even if the user mounted nothing. Container engines
@@ -108,25 +117,57 @@ std::string find_hidden_volume(std::string_view directory, const std::vector<Mou
   return is_covered && deepest.size() < kDeclaredVolume.size() ? deepest : "";
 }
 
-}  // namespace
-
-base::Result<std::string> choose_data_directory(const Host& host, const std::string& log_dir, Style style) {
-  if (!log_dir.empty()) {
-    TRY_ASSIGN(const std::string content, find_content(host, log_dir));
-    if (!content.empty()) return log_dir;
-  }
+// Returns the only one of the directories that holds data, or an empty string.
+base::Result<std::string> find_data(const Host& host, const std::vector<std::string>& directories,
+                                    Style style) {
   std::string with_data;
-  for (const DefaultDirectory& directory : kDefaultDirectories) {
-    TRY_ASSIGN(const std::string content, find_content(host, std::string(directory.path)));
+  for (const std::string& directory : directories) {
+    TRY_ASSIGN(const std::string content, find_content(host, directory));
     if (content.empty()) continue;
     if (!with_data.empty()) {
       return base::fail(
           base::Errc::kConflict,
           fmt::format("Both {} and {} hold data. Set {} to the one that this node should use.", with_data,
-                      directory.path, style == Style::kBitnami ? "KAFKA_CFG_LOG_DIRS" : "KAFKA_LOG_DIRS"));
+                      directory, style == Style::kBitnami ? "KAFKA_CFG_LOG_DIRS" : "KAFKA_LOG_DIRS"));
     }
-    with_data = directory.path;
+    with_data = directory;
   }
+  return with_data;
+}
+
+// Several nodes may share the volume, so a node that knows its ID ignores the subdirectories of the others.
+base::Result<std::string> find_debezium_data(const Host& host, const std::string& node_id, Style style) {
+  TRY_ASSIGN(const auto names, list_if_present(host, kDebeziumVolume));
+  std::vector<std::string> directories;
+  for (const std::string& name : names) {
+    if (name == "meta.properties") directories.emplace_back(kDebeziumVolume);
+    if (!is_decimal(name)) continue;
+    const std::string directory = fmt::format("{}/{}", kDebeziumVolume, name);
+    const auto meta = read_properties_file(host, directory + "/meta.properties").value_or(std::nullopt);
+    if (!is_decimal(node_id) || name == node_id || (meta && configured_node_id(*meta) == node_id))
+      directories.push_back(directory);
+  }
+  return find_data(host, directories, style);
+}
+
+}  // namespace
+
+bool is_at_or_below(std::string_view path, std::string_view parent) {
+  return path.starts_with(parent) && (path.size() == parent.size() || path[parent.size()] == '/');
+}
+
+base::Result<std::string> choose_data_directory(const Host& host, const std::string& log_dir, Style style,
+                                                const std::string& node_id) {
+  if (!log_dir.empty()) {
+    TRY_ASSIGN(const std::string content, find_content(host, log_dir));
+    if (!content.empty()) return log_dir;
+  }
+  std::vector<std::string> defaults(kDefaultDirectories.size());
+  std::ranges::transform(kDefaultDirectories, defaults.begin(), &DefaultDirectory::path);
+  TRY_ASSIGN(std::string with_data, find_data(host, defaults, style));
+  if (!with_data.empty()) return with_data;
+  // Release 0.3.0 did not look here, so the data that it wrote elsewhere is newer.
+  TRY_ASSIGN(with_data, find_debezium_data(host, node_id, style));
   if (!with_data.empty()) return with_data;
   if (!log_dir.empty()) return log_dir;
   const std::vector<Mount> mounts = read_mounts(host);
@@ -134,6 +175,9 @@ base::Result<std::string> choose_data_directory(const Host& host, const std::str
                                          ? kDefaultDirectories.back()
                                          : kDefaultDirectories.at(style == Style::kBitnami ? 1 : 0);
   if (is_on_volume(of_style, mounts)) return std::string(of_style.path);
+  std::string of_debezium =
+      fmt::format("{}/{}", kDebeziumVolume, is_decimal(node_id) ? node_id : kDebeziumNodeId);
+  if (is_on_volume({.path = of_debezium, .volume = kDebeziumVolume}, mounts)) return of_debezium;
   for (const DefaultDirectory& directory : kDefaultDirectories) {
     if (is_on_volume(directory, mounts)) return std::string(directory.path);
   }
@@ -148,9 +192,16 @@ base::Result<> check_no_wurstmeister_data(const Host& host) {
   return {};
 }
 
+std::vector<std::string> user_mount_points(const Host& host) {
+  std::vector<std::string> paths;
+  for (const Mount& mount : read_mounts(host)) {
+    if (!mount.is_anonymous) paths.push_back(mount.path);
+  }
+  return paths;
+}
+
 bool is_mount_point(const Host& host, std::string_view path) {
-  return std::ranges::any_of(read_mounts(host),
-                             [&](const Mount& mount) { return !mount.is_anonymous && mount.path == path; });
+  return std::ranges::count(user_mount_points(host), path) > 0;
 }
 
 base::Result<> check_no_hidden_volume(const Host& host, const base::Properties& properties) {
@@ -198,6 +249,10 @@ base::Result<std::optional<Identity>> read_identity(const Host& host, const std:
       host.read_file(fmt::format("{}/{}/quorum-state", directory, kMetadataLog)).value_or("");
   identity.is_only_static_voter =
       state.contains(fmt::format(R"("currentVoters":[{{"voterId":{}}}])", identity.node_id));
+  TRY_ASSIGN(const auto names, list_if_present(host, directory));
+  identity.has_partitions = std::ranges::any_of(names, [](std::string_view name) {
+    return name != kMetadataLog && name.contains('-') && is_decimal(name.substr(name.rfind('-') + 1));
+  });
   return identity;
 }
 

@@ -67,6 +67,11 @@ base::Result<std::vector<std::string>> list_host_directory(const std::string& pa
   return names;
 }
 
+bool is_regular_host_file(const std::string& path) {
+  struct stat status{};
+  return ::stat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode);
+}
+
 using Addresses = std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)>;
 
 Addresses resolve_name(const std::string& name, int flags) {
@@ -85,17 +90,30 @@ std::string address_text(const sockaddr* address) {
   return text.data();
 }
 
-bool resolves_to_this_host(const std::string& name) {
+std::vector<std::string> interface_addresses() {
   ifaddrs* first = nullptr;
-  if (::getifaddrs(&first) != 0) return false;
+  if (::getifaddrs(&first) != 0) return {};
   const std::unique_ptr<ifaddrs, decltype(&::freeifaddrs)> interfaces(first, &::freeifaddrs);
+  std::vector<std::string> addresses;
+  for (const ifaddrs* own = first; own != nullptr; own = own->ifa_next) {
+    if (const std::string text = address_text(own->ifa_addr); !text.empty()) addresses.push_back(text);
+  }
+  return addresses;
+}
+
+std::string first_own_address() {
+  for (const std::string& address : interface_addresses()) {
+    if (!address.contains(':') && !address.starts_with("127.")) return address;
+  }
+  return "localhost";
+}
+
+bool resolves_to_this_host(const std::string& name) {
+  const std::vector<std::string> own = interface_addresses();
   const Addresses addresses = resolve_name(name, 0);
   for (const addrinfo* found = addresses.get(); found != nullptr; found = found->ai_next) {
     const std::string text = address_text(found->ai_addr);
-    if (text.starts_with("127.")) return true;
-    for (const ifaddrs* own = first; own != nullptr; own = own->ifa_next) {
-      if (!text.empty() && text == address_text(own->ifa_addr)) return true;
-    }
+    if (text.starts_with("127.") || std::ranges::count(own, text) > 0) return true;
   }
   return false;
 }
@@ -116,6 +134,8 @@ Host this_host() {
   Host host{.variables = {},
             .read_file = read_host_file,
             .list_directory = list_host_directory,
+            .is_regular_file = is_regular_host_file,
+            .own_address = first_own_address,
             .is_own_name = resolves_to_this_host,
             .qualified_name = qualified_host_name,
             .random_cluster_id = base::Uuid::random(random).to_string()};

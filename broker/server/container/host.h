@@ -19,6 +19,10 @@ struct Host {
   std::function<base::Result<std::string>(const std::string& path)> read_file;
   // Returns the names in a directory. ERRORS: kNotFound only if the path does not exist.
   std::function<base::Result<std::vector<std::string>>(const std::string& path)> list_directory;
+  // Returns false if the path cannot be examined.
+  std::function<bool(const std::string& path)> is_regular_file;
+  // Returns the first IPv4 address that is not a loopback address, or "localhost".
+  std::function<std::string()> own_address;
   // Returns whether a host name resolves to an address of this host.
   std::function<bool(const std::string& name)> is_own_name;
   // Returns the fully qualified name of this host, or nothing if it has none besides its host name.

@@ -13,6 +13,8 @@
 #include "broker/server/container/config_files.h"
 #include "broker/server/container/data_directory.h"
 #include "broker/server/container/styles.h"
+#include "broker/server/container/unprefixed_settings.h"
+#include "broker/server/container/unused_volumes.h"
 #include "broker/server/container/variables.h"
 
 namespace penstock::server::env {
@@ -21,9 +23,6 @@ namespace {
 constexpr const char* kImageConfigFile = "/etc/penstock/server.properties";
 // Nodes of one cluster must agree without CLUSTER_ID, also with nodes that run apache/kafka.
 constexpr const char* kApacheClusterId = "5L6g3nShT-eMCtK--X86sw";
-constexpr const char* kSingleNodeClusterId = "rCn_1SRmRfGByF9FXFZoVA";
-constexpr const char* kVotersKey = "controller.quorum.voters";
-constexpr const char* kBootstrapKey = "controller.quorum.bootstrap.servers";
 
 std::string log_level_of(const std::string& log4j_level) {
   const std::string level = base::to_lower(base::trim_config_value(log4j_level));
@@ -46,18 +45,26 @@ class Translator {
     TRY(check_no_unused_config_file(host_, style_.config_file, is_bitnami_));
     TRY(read_image_config());
     TRY(adjust(properties()));
-    const bool is_single_node = get("process.roles").empty();
-    read_initial_topics(is_single_node);
-    if (is_single_node && !get("zookeeper.connect").empty()) TRY(convert_zookeeper_mode());
-    if (is_single_node) TRY(check_can_default());
+    const bool lacks_roles = get("process.roles").empty();
+    read_unprefixed();
     TRY(read_directories());
-    if (is_single_node) add_single_node_defaults();
+    if (is_in_image_ && style_.config_file.empty()) TRY(check_config_file_of_other_image());
+    TRY(apply_unprefixed());
+    const bool is_single_node = lacks_roles && is_self_sufficient(properties());
+    read_initial_topics(is_single_node);
+    if (lacks_roles && !get("zookeeper.connect").empty() && !has_unprefixed_quorum())
+      TRY(convert_zookeeper_mode());
+    if (get("process.roles").empty()) TRY(check_can_default());
+    if (is_single_node && !identity_) TRY(check_is_the_voter());
+    if (lacks_roles || has_unprefixed()) add_node_defaults();
     add_quorum_defaults();
     qualify_advertised_hosts();
-    if (needs_format_ && style_.may_format) TRY(plan_format(is_single_node));
+    if (needs_format_ && style_.may_format) TRY(plan_format(lacks_roles || has_unprefixed()));
     out_.summary = fmt::format("Configured from {}{}{}; the data directory is {}", style_.config_file,
                                style_.config_file.empty() ? "" : " and ",
                                is_bitnami_ ? "KAFKA_CFG_* variables" : "KAFKA_* variables", get("log.dirs"));
+    if (has_unprefixed())
+      out_.summary += fmt::format("; also read {}", fmt::join(unprefixed_.variables(), ", "));
     out_.properties = std::move(style_.properties);
     return std::move(out_);
   }
@@ -71,7 +78,11 @@ class Translator {
   std::string variable_for(const std::string& key) const {
     return (is_bitnami_ ? "KAFKA_CFG_" : "KAFKA_") + base::replace_all(base::to_upper(key), ".", "_");
   }
-  std::string node_id() const { return get(get("node.id").empty() ? "broker.id" : "node.id"); }
+  std::string node_id() const { return configured_node_id(style_.properties); }
+  bool has_unprefixed() const { return !unprefixed_.variables().empty(); }
+  bool has_unprefixed_quorum() const {
+    return has_unprefixed() && !configured_quorum(style_.properties).empty();
+  }
 
   base::Result<> read_style() {
     if (is_bitnami_) TRY(read_bitnami_file_variables(host_, variables_));
@@ -107,7 +118,8 @@ class Translator {
     TRY_ASSIGN(const auto file, read_properties_file(host_, kImageConfigFile));
     if (!file) return {};
     earlier_directory_ = value_of(*file, file->contains("log.dirs") ? "log.dirs" : "log.dir");
-    if (*file == image_config()) return {};
+    is_in_image_ = *file == image_config();
+    if (is_in_image_) return {};
     if (is_superseded) {
       const std::string source =
           style_.config_file.empty() ? variable_for("process.roles") : style_.config_file;
@@ -131,10 +143,65 @@ class Translator {
     return {};
   }
 
+  // A config that is complete without these variables may be written for an image that ignores them.
+  void read_unprefixed() {
+    unprefixed_ = read_unprefixed_settings(host_, properties());
+    const bool is_complete =
+        !get("process.roles").empty() && !node_id().empty() && !get("controller.listener.names").empty();
+    if (!is_complete && style_.config_file.empty()) {
+      for (std::string& warning : unprefixed_variable_warnings(host_))
+        out_.warnings.push_back(std::move(warning));
+    } else if (has_unprefixed()) {
+      ignore_unprefixed("the node is configured without them");
+    }
+  }
+
+  void ignore_unprefixed(const std::string& reason) {
+    out_.warnings.push_back(fmt::format("Ignoring the variables {}, because {}",
+                                        fmt::join(unprefixed_.variables(), ", "), reason));
+    unprefixed_ = {};
+  }
+
+  base::Result<> apply_unprefixed() {
+    if (identity_ && was_formatted_without(unprefixed_, properties(), *identity_)) {
+      ignore_unprefixed(
+          fmt::format("{} was formatted without them, as node {} of a single-node cluster. This node keeps "
+                      "its data and stays a separate cluster. To apply them, copy the topics that you need, "
+                      "then start it on an empty volume.",
+                      get("log.dirs"), identity_->node_id));
+    }
+    if (!has_unprefixed()) return {};
+    if (style_.cluster_id.empty()) style_.cluster_id = variables_.get("CLUSTER_ID");
+    TRY(apply_node_settings(unprefixed_, identity_, properties()));
+    apply_listener_settings(host_, unprefixed_, properties());
+    if (unprefixed_.zookeeper && get("listeners").empty()) add_default_listeners();
+    return {};
+  }
+
+  base::Result<> check_config_file_of_other_image() {
+    const bool has_mode = !get("process.roles").empty() || !get("zookeeper.connect").empty();
+    const std::string file = find_config_file_of_other_image(host_, has_mode);
+    if (file.empty()) return {};
+    const std::string problem = fmt::format(
+        "{} is not read, including its retention and security configs. Set the configs that you need as "
+        "variables, such as {}, then remove the file.",
+        file, variable_for("log.retention.hours"));
+    // A node that release 0.3.0 has run without the file keeps running.
+    if (!identity_ || (!is_directory_configured_ && is_at_or_below(get("log.dirs"), kDebeziumVolume)))
+      return base::fail(base::Errc::kConflict, "Refusing to start: " + problem);
+    out_.warnings.push_back(problem);
+    return {};
+  }
+
   // The images for KRaft mode ignore the variable, so it must not start to create topics in their clusters.
   void read_initial_topics(bool is_single_node) {
     if (is_single_node) {
+      if (topics_text_.empty()) topics_text_ = unprefixed_.topics.value;
       out_.topics = parse_initial_topics(topics_text_, topics_separator_, out_.warnings);
+    } else if (unprefixed_.topics) {
+      out_.warnings.emplace_back(
+          "Ignoring CREATE_TOPICS, which applies only to a single broker. Create the topics with "
+          "kafka-topics.sh.");
     } else if (!topics_text_.empty()) {
       out_.warnings.emplace_back(
           "Ignoring KAFKA_CREATE_TOPICS, as Kafka's images do, because process.roles is set");
@@ -143,6 +210,8 @@ class Translator {
 
   base::Result<> convert_zookeeper_mode() {
     const auto name_of = [this](const std::string& key) {
+      if (key == "zookeeper.connect" && unprefixed_.zookeeper) return unprefixed_.zookeeper.variable;
+      if (key == "broker.id" && unprefixed_.node_id) return unprefixed_.node_id.variable;
       if (style_.config_file.empty()) return variable_for(key);
       return fmt::format("config {}", key);
     };
@@ -169,6 +238,24 @@ class Translator {
     return {};
   }
 
+  // A node without an ID takes that of the only voter. If every container did, each would be its own cluster.
+  base::Result<> check_is_the_voter() const {
+    const std::vector<Endpoint> voters = split_endpoints(base::replace_all(get(kVotersKey), "@", "://"));
+    if (!node_id().empty() || voters.empty()) return {};
+    const Endpoint& voter = voters.front();
+    // The name of a Kubernetes Service does not resolve to the pod's address.
+    const std::vector<Endpoint> own = split_endpoints(get("listeners") + "," + get("advertised.listeners"));
+    if (voter.host == "0.0.0.0" || std::ranges::count(own, voter.host, &Endpoint::host) > 0 ||
+        host_.is_own_name(voter.host))
+      return {};
+    return base::fail(base::Errc::kInvalidArgument,
+                      fmt::format("variable {0}: must be set, because the voter {1} in {2} is not this host, "
+                                  "and this node would become a separate cluster. If it is that voter, set "
+                                  "{0}={3}. Otherwise set another ID and {4}=broker.",
+                                  variable_for("node.id"), voter.host, variable_for(kVotersKey), voter.name,
+                                  variable_for("process.roles")));
+  }
+
   // Earlier images ignored all variables, so one that was left over must not lead away from their data.
   base::Result<> check_no_earlier_data() const {
     if (earlier_directory_.empty()) return {};
@@ -182,16 +269,27 @@ class Translator {
                     get("log.dirs"), earlier_directory_, variable_for("log.dirs")));
   }
 
+  // Returns an empty string if the node takes its ID from the data that it finds.
+  std::string expected_node_id() const {
+    if (unprefixed_.node_id) return unprefixed_.node_id.value;
+    const std::string voters = get(kVotersKey);
+    if (!node_id().empty() || voters.empty()) return node_id();
+    return voters.contains(',') ? kDebeziumNodeId : voters.substr(0, voters.find('@'));
+  }
+
   base::Result<> read_directories() {
     // apache/kafka and cp-kafka declare the same volume, so only other images can have left data beneath it.
     const bool may_have_hidden_data = is_bitnami_ || style_.config_file == kImageConfigFile;
     if (may_have_hidden_data) TRY(check_no_hidden_volume(host_, properties()));
+    is_directory_configured_ = !get("log.dirs").empty() || !get("log.dir").empty();
     if (get("log.dirs").empty()) {
-      if (out_.zookeeper) TRY(check_no_wurstmeister_data(host_));
+      if (get("process.roles").empty() && !get("zookeeper.connect").empty())
+        TRY(check_no_wurstmeister_data(host_));
       const Style style = is_bitnami_                    ? Style::kBitnami
                           : get("process.roles").empty() ? Style::kNone
                                                          : Style::kApache;
-      TRY_ASSIGN(properties()["log.dirs"], choose_data_directory(host_, get("log.dir"), style));
+      TRY_ASSIGN(properties()["log.dirs"],
+                 choose_data_directory(host_, get("log.dir"), style, expected_node_id()));
     }
     out_.directories =
         base::split_config_list(base::distinct_config_list(get("log.dirs") + "," + get("metadata.log.dir")));
@@ -201,6 +299,14 @@ class Translator {
       if (!found && directory == out_.directories.front()) needs_format_ = true;
     }
     if (!identity_) TRY(check_no_earlier_data());
+    if (is_in_image_) {
+      const DirectoryChoice choice{.directories = out_.directories,
+                                   .variable = variable_for("log.dirs"),
+                                   .is_configured = is_directory_configured_,
+                                   .is_new = !identity_};
+      TRY_ASSIGN(const auto warnings, check_unused_volumes(host_, choice));
+      out_.warnings.insert(out_.warnings.end(), warnings.begin(), warnings.end());
+    }
     if (const auto visible = check_no_hidden_volume(host_, properties()); !visible)
       out_.warnings.push_back(visible.error().what());
     if (identity_ && !style_.cluster_id.empty() && style_.cluster_id != identity_->cluster_id) {
@@ -219,7 +325,9 @@ class Translator {
     const bool has_host_port =
         mapped_protocol("PLAINTEXT").value_or("PLAINTEXT") == "PLAINTEXT" || mapped_protocol("HOST");
     properties()["listeners"] = has_host_port ? "PLAINTEXT://:9092,HOST://:9094" : "PLAINTEXT://:9092";
-    add("advertised.listeners", fmt::format("PLAINTEXT://{}:9092{}", is_named_kafka ? "kafka" : "localhost",
+    // Debezium's image advertises the container's address.
+    const std::string other_name = has_unprefixed() ? host_.own_address() : "localhost";
+    add("advertised.listeners", fmt::format("PLAINTEXT://{}:9092{}", is_named_kafka ? "kafka" : other_name,
                                             has_host_port ? ",HOST://localhost:9092" : ""));
     if (has_host_port) add_protocol("HOST");
   }
@@ -239,21 +347,41 @@ class Translator {
     if (!mapped_protocol(listener)) properties()[key] = fmt::format("{},{}:PLAINTEXT", get(key), listener);
   }
 
-  void add_single_node_defaults() {
-    properties()["process.roles"] = "broker,controller";
+  // Other nodes must reach the controller, but its plaintext port must not bypass a single broker's security.
+  std::string default_controller_host() const {
+    const auto is_plaintext = [&](const Endpoint& listener) {
+      return mapped_protocol(listener.name).value_or(listener.name) == "PLAINTEXT";
+    };
+    const std::string quorum = configured_quorum(style_.properties);
+    const bool may_have_peers =
+        has_unprefixed_quorum() && !quorum.contains("localhost:") && !quorum.contains("127.0.0.1:");
+    const bool is_open =
+        !is_self_sufficient(style_.properties) ||
+        (may_have_peers && std::ranges::all_of(split_endpoints(get("listeners")), is_plaintext));
+    if (!is_open) return "localhost";
+    return unprefixed_.host ? unprefixed_.host.value : "0.0.0.0";
+  }
+
+  void add_node_defaults() {
+    add("process.roles", "broker,controller");
     const std::vector<std::string> voter = base::split_words(get(kVotersKey), "@");
     if (node_id().empty())
       properties()["node.id"] = identity_ ? identity_->node_id : voter.empty() ? "0" : voter.front();
     add("controller.listener.names", "CONTROLLER");
     add("group.initial.rebalance.delay.ms", "0");
-    if (get("listeners").empty()) add_default_listeners();
+    if (get("listeners").empty() && get("process.roles").contains("broker")) add_default_listeners();
     const std::vector<Endpoint> listeners = split_endpoints(get("listeners"));
     const std::string name = base::to_upper(get("controller.listener.names"));
-    if (std::ranges::count(listeners, name, &Endpoint::name) == 0) {
+    if (has_unprefixed()) add_protocol(name);
+    if (get("process.roles").contains("controller") &&
+        std::ranges::count(listeners, name, &Endpoint::name) == 0) {
       int port = 9093;
       while (std::ranges::count(listeners, std::to_string(port), &Endpoint::port) > 0)
         port = std::max(port + 1, 29093);
-      properties()["listeners"] = fmt::format("{},{}://localhost:{}", get("listeners"), name, port);
+      properties()["listeners"] =
+          fmt::format("{}{}{}://{}:{}", get("listeners"), get("listeners").empty() ? "" : ",", name,
+                      default_controller_host(),
+                      unprefixed_.controller_port ? unprefixed_.controller_port.value : std::to_string(port));
       add_protocol(name);
     }
     if (identity_ && identity_->is_only_static_voter)
@@ -343,7 +471,7 @@ class Translator {
                     variable_for("controller.quorum.auto.join.enable")));
   }
 
-  base::Result<> plan_format(bool is_single_node) {
+  base::Result<> plan_format(bool uses_defaults) {
     std::string id = identity_ ? identity_->cluster_id : style_.cluster_id;
     if (id.empty() && is_bitnami_) id = get("cluster.id");
     if (id.empty() && is_bitnami_) {
@@ -357,7 +485,7 @@ class Translator {
     }
     if (id.empty() && out_.zookeeper) id = host_.random_cluster_id;
     if (id.empty())
-      id = is_single_node || style_.config_file == kImageConfigFile ? kSingleNodeClusterId : kApacheClusterId;
+      id = uses_defaults || style_.config_file == kImageConfigFile ? kSingleNodeClusterId : kApacheClusterId;
     TRY_ASSIGN(out_.format_arguments, quorum_arguments());
     out_.format_arguments.push_back("--cluster-id=" + id);
     for (const std::string& user : style_.scram_users) out_.format_arguments.push_back("--add-scram=" + user);
@@ -368,6 +496,11 @@ class Translator {
   Variables variables_;
   bool is_bitnami_;
   StyleConfig style_;
+  // These are empty unless they apply.
+  UnprefixedSettings unprefixed_;
+  // Outside the image, mounts and config files may belong to other installations.
+  bool is_in_image_ = false;
+  bool is_directory_configured_ = false;
   std::string initial_controllers_;
   std::string topics_text_;
   std::string topics_separator_;

@@ -1,5 +1,6 @@
 // `penstock-broker --from-environment`: configures a node from the variables and mounted files that the
-// images apache/kafka, confluentinc/cp-kafka and bitnami/kafka read. docs/start/docker.md lists them.
+// images apache/kafka, confluentinc/cp-kafka, bitnami/kafka and debezium/kafka read. docs/start/docker.md
+// lists them.
 //
 // Threads: a pure function of the Host.
 #pragma once

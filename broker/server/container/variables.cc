@@ -13,10 +13,11 @@ namespace penstock::server::env {
 namespace {
 
 // In the order in which the JVM reads them: the last definition of a system property wins.
-constexpr std::array<std::string_view, 12> kJvmOptionVariables = {
+constexpr std::array<std::string_view, 14> kJvmOptionVariables = {
     "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "KAFKA_HEAP_OPTS",  "KAFKA_JVM_PERFORMANCE_OPTS",
     "KAFKA_GC_LOG_OPTS", "KAFKA_JMX_OPTS",   "KAFKA_LOG4J_OPTS", "KAFKA_OPTS",
-    "EXTRA_ARGS",        "_JAVA_OPTIONS",    "JMX_PORT",         "KAFKA_TOOLS_LOG4J_LOGLEVEL"};
+    "EXTRA_ARGS",        "_JAVA_OPTIONS",    "JMX_PORT",         "KAFKA_TOOLS_LOG4J_LOGLEVEL",
+    "HEAP_OPTS",         "JMXPORT"};
 
 // Returns "KAFKA_UI" for KAFKA_UI_SERVICE_HOST or KAFKA_UI_PORT=tcp://10.0.0.1:8080, and otherwise nothing.
 std::string_view linked_service(std::string_view name, std::string_view value) {
@@ -136,6 +137,10 @@ bool file_exists(const Host& host, const std::string& path) {
 std::string value_of(const base::Properties& properties, std::string_view key) {
   const auto found = properties.find(key);
   return found == properties.end() ? "" : std::string(base::trim_config_value(found->second));
+}
+
+std::string configured_node_id(const base::Properties& properties) {
+  return value_of(properties, value_of(properties, "node.id").empty() ? "broker.id" : "node.id");
 }
 
 std::vector<Endpoint> split_endpoints(std::string_view list) {

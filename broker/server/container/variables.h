@@ -61,6 +61,12 @@ bool file_exists(const Host& host, const std::string& path);
 // Returns the trimmed value, or an empty string if the key is not set.
 std::string value_of(const base::Properties& properties, std::string_view key);
 
+// Returns node.id, or else broker.id, or else an empty string.
+std::string configured_node_id(const base::Properties& properties);
+
+inline constexpr const char* kVotersKey = "controller.quorum.voters";
+inline constexpr const char* kBootstrapKey = "controller.quorum.bootstrap.servers";
+
 // An entry of `listeners` or `advertised.listeners`.
 struct Endpoint {
   std::string name;

@@ -89,7 +89,7 @@ base::Error several_brokers_error(const std::string& evidence) {
                       "of several, because {}. Penstock runs only in KRaft mode, so each broker would become "
                       "a separate cluster. For several brokers, set process.roles and "
                       "controller.quorum.voters on each. If this is the only broker, remove "
-                      "zookeeper.connect (KAFKA_ZOOKEEPER_CONNECT) or the cause above.",
+                      "zookeeper.connect (KAFKA_ZOOKEEPER_CONNECT or its equivalent) or the cause above.",
                       evidence)};
 }
 

@@ -3,6 +3,7 @@
 
 Only addresses and the data directory are adapted. tests/packages runs the same files unchanged in containers.
 """
+import os
 import pathlib
 import re
 import socket
@@ -10,6 +11,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "support"))
 from compose_files import RECORDS, Client, read_services, sasl
@@ -19,10 +21,16 @@ from ports import free_port
 from zookeeper_mode import INHERITED
 
 COMMAND = [BIN / "penstock-broker", "--from-environment"]
+IMAGE_SCRIPTS = pathlib.Path(__file__).resolve().parents[3] / "packaging/image"
 
 
 def setUpModule():
     use_default_ports()
+
+
+def script(name, *arguments):
+    """Runs one of the image's scripts on this host."""
+    return run(["env", f"PATH={BIN}:{os.environ['PATH']}", IMAGE_SCRIPTS / name, *arguments], timeout=180, check=False)
 
 
 class Project:
@@ -111,6 +119,58 @@ class EnvironmentTest(unittest.TestCase):
 
     def test_bitnami_cluster(self):
         self.serve("bitnami-cluster", 3)
+
+    def test_debezium_nodes_form_one_cluster_for_which_cub_waits(self):
+        project = self.project("debezium-cluster")
+        project.services["a1"]["environment"]["CONTROLLER_PORT"] = project.address("a1", "9093").split(":")[1]
+        project.start()
+        cub = ["confluent/cub", "kafka-ready", "-b", project.address("a2", "9092")]
+        waited = script(*cub, 2, 120)
+        self.assertEqual(waited.returncode, 0, waited.stderr + project.log())
+        project.wait_ready()
+        self.assertEqual([len(partition["replicas"]) for partition in project.client.produce()], [2] * 3)
+        self.assertEqual(project.client.consume(), RECORDS)
+        self.assertEqual(script(*cub, 3, 1).returncode, 1)
+        self.assertIn("-b is required", script("confluent/cub", "kafka-ready", "-z", "localhost", 1, 1).stderr)
+
+    def test_a_node_that_was_formatted_without_its_debezium_variables_keeps_its_records(self):
+        project = self.project("debezium-cluster", KAFKA_DEFAULT_REPLICATION_FACTOR="1", NODE_ID="", NODE_ROLE="")
+        del project.services["a2"]
+        project.start()
+        project.wait_ready()
+        project.client.produce()
+        project.processes[0].terminate()
+        self.assertEqual(project.processes.pop().wait(60), 0)
+        project.services["a1"]["environment"].update(NODE_ID="2", NODE_ROLE="broker")
+        project.start()
+        project.wait_ready(starts=2)
+        self.assertEqual(project.client.consume(), RECORDS)
+        self.assertIn("Ignoring the variables NODE_ID, NODE_ROLE", project.log())
+
+    def test_a_volume_with_an_unrelated_file_is_formatted(self):
+        project = self.project("apache-single")
+        unrelated = project.directory / "broker/id.txt"
+        unrelated.parent.mkdir()
+        unrelated.write_text("kept")
+        project.start()
+        project.wait_ready()
+        self.assertEqual(unrelated.read_text(), "kept")
+
+    def test_probes_and_scrapers_find_the_broker_only_while_it_runs(self):
+        project = self.project("apache-single", KAFKA_PENSTOCK_MONITOR_LISTENER="0.0.0.0:9404")
+        project.start()
+        pid, port = str(project.processes[0].pid), project.address("broker", "9404").split(":")[1]
+        wait = ["bitnami/wait-for-port", "--host=127.0.0.1", port]
+        self.assertEqual(script(*wait, "--state=inuse", "--timeout=120").returncode, 0)
+        project.wait_ready()
+        self.assertIn(pid, script("pgrep", "-f", "kafka").stdout.split())
+        self.assertEqual(script("pgrep", "-f", f"absent-{project.directory.name}").returncode, 1)
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=60) as response:
+            self.assertIn(b"penstock_", response.read())
+        project.kill()
+        self.assertNotIn(pid, script("pgrep", "-f", "kafka").stdout.split())
+        self.assertEqual(script(*wait, "-t", 0).returncode, 1)
+        self.assertEqual(script(*wait, "-s", "free").returncode, 0)
 
     def test_brokers_authenticate_with_a_single_controller_by_scram(self):
         project = self.project("bitnami-cluster", KAFKA_CFG_CONTROLLER_QUORUM_VOTERS="0@kafka-0:9093",

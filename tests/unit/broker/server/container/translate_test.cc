@@ -2,7 +2,6 @@
 
 #include <fstream>
 #include <iterator>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,97 +9,13 @@
 #include <gtest/gtest.h>
 
 #include "tests/support/source_dir.h"
+#include "tests/unit/broker/server/container/from_environment.h"
 
 namespace penstock::server::env::translate_test {
 namespace {
 
-using Strings = std::vector<std::string>;
-using Map = base::Properties;
-
 constexpr const char* kVoters = "1@k1:9093,2@k2:9093,3@k3:9093";
 constexpr const char* kInitial = "1@k1:9093:Dg9TiDiZQZuY_vXSy0QxtQ,2@k2:9093:B_OiZQ0qSTGm16MmWX35nA";
-
-class FromEnvironment : public ::testing::Test {
- protected:
-  void set(const Map& more) {
-    for (const auto& [name, value] : more) variables[name] = value;
-  }
-  void use_style(const std::string& prefix) {
-    set({{prefix + "NODE_ID", "1"},
-         {prefix + "PROCESS_ROLES", "broker,controller"},
-         {prefix + "CONTROLLER_LISTENER_NAMES", "CONTROLLER"},
-         {prefix + "CONTROLLER_QUORUM_VOTERS", "1@k1:9093"},
-         {prefix + "LISTENERS", "PLAINTEXT://:9092,CONTROLLER://:9093"}});
-  }
-  void use_apache() { use_style("KAFKA_"); }
-  void use_bitnami() { use_style("KAFKA_CFG_"); }
-  void add_data(const std::string& directory) {
-    files[directory + "/meta.properties"] = "version=1\nnode.id=1\ncluster.id=OLD\n";
-  }
-  void mount(const std::string& path, const std::string& volume = "project_data") {
-    files["/proc/self/mountinfo"] +=
-        "36 35 98:0 /volumes/" + volume + "/_data " + path + " rw,noatime - ext4 /dev/root rw\n";
-  }
-
-  base::Result<Translation> run() const {
-    const auto missing = [](const std::string& path) { return base::fail(base::Errc::kNotFound, path); };
-    const auto read = [&](const std::string& path) -> base::Result<std::string> {
-      if (path == unreadable)
-        return base::fail(base::Errc::kPermissionDenied, "no permission to use " + path);
-      if (!files.contains(path)) return missing(path);
-      return files.at(path);
-    };
-    const auto list = [&](const std::string& path) -> base::Result<Strings> {
-      if (path == unreadable)
-        return base::fail(base::Errc::kPermissionDenied, "no permission to use " + path);
-      std::set<std::string> names;
-      for (const auto& [file, content] : files) {
-        const std::size_t begin = path.size() + 1;
-        if (file.starts_with(path + "/")) names.insert(file.substr(begin, file.find('/', begin) - begin));
-      }
-      if (names.empty()) return missing(path);
-      return Strings(names.begin(), names.end());
-    };
-    const Host host{.variables = variables,
-                    .read_file = read,
-                    .list_directory = list,
-                    .is_own_name = [&](const std::string& name) { return own_names.contains(name); },
-                    .qualified_name = [&] { return qualified_name; },
-                    .random_cluster_id = "RANDOM"};
-    return translate(host, [&](Map& properties) -> base::Result<> {
-      for (const auto& [key, value] : overrides) properties[key] = value;
-      return {};
-    });
-  }
-  Translation result() const {
-    auto translation = run();
-    EXPECT_TRUE(translation) << translation.error().what();
-    return translation.value_or(Translation());
-  }
-  std::string config(const std::string& key) const {
-    const Map properties = result().properties;
-    return properties.contains(key) ? properties.at(key) : "(unset)";
-  }
-  std::string error() const {
-    const auto translation = run();
-    return translation ? "(no error)" : translation.error().what();
-  }
-  std::string warnings() const {
-    std::string all;
-    for (const std::string& warning : result().warnings) all += warning + "\n";
-    return all;
-  }
-
-  Map variables;
-  Map files;
-  Map overrides;
-  std::set<std::string> own_names = {"localhost"};
-  std::string qualified_name;
-  std::string unreadable;
-};
-
-#define EXPECT_HAS(text, part) EXPECT_PRED_FORMAT2(::testing::IsSubstring, part, text)
-#define EXPECT_LACKS(text, part) EXPECT_PRED_FORMAT2(::testing::IsNotSubstring, part, text)
 
 TEST_F(FromEnvironment, WithoutVariablesKeepsThePortsPathAndClusterIdOfEarlierImages) {
   for (const char* key : {"process.roles", "node.id", "listeners", "log.dirs",
@@ -679,16 +594,18 @@ TEST_F(FromEnvironment, LogDirYieldsToDataInConfluentsDirectory) {
   EXPECT_EQ(config("log.dirs"), "/data");
 }
 
-TEST_F(FromEnvironment, OnlyAnEmptyDirectoryIsFormatted) {
+TEST_F(FromEnvironment, OnlyADirectoryWithoutKafkaDataIsFormatted) {
   const std::string data = "/var/lib/kafka/data/";
-  for (const char* name : {"lost+found/x", ".gitkeep", ".lock", "bootstrap.checkpoint", "meta.properties.tmp",
-                           "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint"})
+  for (const char* name :
+       {"lost+found/x", ".gitkeep", "id.txt", "start.log", ".lock", "bootstrap.checkpoint",
+        "meta.properties.tmp", "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint"})
     files[data + name] = "";
   mount("/var/lib/kafka/data");
   EXPECT_EQ(result().format_arguments.at(0), "--standalone");
   for (const char* name :
        {"orders-0/00000000000000000000.log", "__cluster_metadata-0/00000000000000000000.log",
-        ".kafka_cleanshutdown", "data/meta.properties"}) {
+        ".kafka_cleanshutdown", "data/meta.properties", "meta.properties.bak",
+        "replication-offset-checkpoint", "00000000000000000000.log"}) {
     files[data + name] = "";
     EXPECT_HAS(error(), "Refusing to format /var/lib/kafka/data");
     files.erase(data + name);

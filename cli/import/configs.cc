@@ -1,3 +1,5 @@
+#include "cli/import/configs.h"
+
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -5,12 +7,11 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "cli/import/translators.h"
 #include "kafka/config/config_checks.h"
 #include "operator/kube/object/object.h"
 #include "operator/resources/rules.h"
 
-namespace penstock::strimzi {
+namespace penstock::importer {
 namespace {
 
 // These configs are not carried over. A unit test compares the rows with docs/reference/configs.md.
@@ -34,7 +35,7 @@ constexpr DroppedConfigs kDroppedBrokerConfigs[] = {
      "and authenticated encryption.",
      "Check that this meets your requirements."},
     {"config.providers config.providers.", Severity::kWarning,
-     "Strimzi's config providers are not available.", "Write the values into spec.config."},
+     "The old cluster's config providers are not available.", "Write the values into spec.config."},
     {"cordoned.log.dirs group.share.dlq.manager.class.name group.share.persister.class.name "
      "transaction.two.phase.commit.enable delegation.token. group.streams.topology.description.plugin.class",
      Severity::kWarning, "The broker does not support this feature.", "Check whether you depend on it."},
@@ -46,7 +47,8 @@ constexpr DroppedConfigs kDroppedBrokerConfigs[] = {
      "remote.log.manager.fetch.quota. remote.log.manager.follower. remote.log.manager.task.retry. "
      "remote.log.manager.thread. rlmm.config. rsm.config. follower.fetch.last.tiered.offset.enable",
      Severity::kNote, "Tiered storage is built in, and does not use this config.", kNoAction},
-    {"broker.rack", Severity::kNote, "Strimzi ignores this config.", "For rack awareness, set spec.rack."},
+    {"broker.rack", Severity::kNote, "A broker's rack comes from a label of its Kubernetes node.",
+     "For rack awareness, set spec.rack."},
     {"log.message.timestamp.difference.max.ms", Severity::kWarning, kKafka4Removed,
      "Set log.message.timestamp.before.max.ms and log.message.timestamp.after.max.ms."},
     {"metric.reporters metrics. kafka.metrics. telemetry.max.bytes cruise.control.", Severity::kNote,
@@ -149,9 +151,9 @@ std::optional<std::string_view> operator_rejection(const std::string& key, const
 }
 
 // Kafka's defaults are 1, and the operator's are higher, so the result states them to keep the behavior.
-Json translate_topic_defaults(const Field& configs, std::int64_t brokers) {
-  const Field factor_field = configs["default.replication.factor"];
-  const Field min_isr_field = configs["min.insync.replicas"];
+Json translate_topic_defaults(const Fields& configs, const Field& parent, std::int64_t brokers) {
+  const Field factor_field = field_in(configs, "default.replication.factor", parent);
+  const Field min_isr_field = field_in(configs, "min.insync.replicas", parent);
   std::int64_t factor = config_count(factor_field).value_or(1);
   std::int64_t min_isr = config_count(min_isr_field).value_or(1);
   if (factor > brokers) {
@@ -179,7 +181,8 @@ Json translate_topic_defaults(const Field& configs, std::int64_t brokers) {
         "To make acks=all wait for two replicas, remove spec.topicDefaults.minInSyncReplicas.");
   }
   Json defaults = {{"replicationFactor", factor}, {"minInSyncReplicas", min_isr}};
-  if (const auto partitions = config_count(configs["num.partitions"])) defaults["partitions"] = *partitions;
+  if (const auto partitions = config_count(field_in(configs, "num.partitions", parent)))
+    defaults["partitions"] = *partitions;
   return defaults;
 }
 
@@ -203,9 +206,19 @@ std::optional<std::int64_t> config_count(const Field& field) {
   return std::nullopt;
 }
 
-void translate_broker_configs(const Field& configs, std::int64_t brokers, Json& spec) {
-  spec["topicDefaults"] = translate_topic_defaults(configs, brokers);
-  for (const auto& [key, field] : configs.members()) {
+std::string config_string(const Field& field) { return field ? config_text(config_value(field)) : ""; }
+
+bool is_acl_authorizer(std::string_view class_name) {
+  return class_name == "org.apache.kafka.metadata.authorizer.StandardAuthorizer" ||
+         class_name == "kafka.security.authorizer.AclAuthorizer" ||
+         class_name == "kafka.security.auth.SimpleAclAuthorizer";
+}
+
+void translate_broker_configs(Target& target, const Fields& configs, const Field& parent, Json& spec) {
+  const std::int64_t brokers = target.brokers;
+  spec["topicDefaults"] = translate_topic_defaults(configs, parent, brokers);
+  target.default_replication_factor = kube::number_at(spec, "/topicDefaults/replicationFactor", 0);
+  for (const auto& [key, field] : configs) {
     if (key == "num.partitions" || key == "default.replication.factor" || key == "min.insync.replicas")
       continue;
     if (drop_unsupported(key, field, kDroppedBrokerConfigs, kafka::is_kafka_broker_config(key),
@@ -230,7 +243,15 @@ void translate_broker_configs(const Field& configs, std::int64_t brokers, Json& 
   }
 }
 
-void translate_topic_configs(const Migration& migration, const Field& configs, Json& spec) {
+void set_replication_factor(const Target& target, const Field& field, std::int64_t factor, Json& spec) {
+  spec["replicationFactor"] = factor;
+  if (target.brokers == 0 || factor <= target.brokers) return;
+  spec["replicationFactor"] = target.brokers;
+  field.report(Severity::kWarning, "The value exceeds the number of brokers, and is lowered to it.",
+               "To keep the value, add brokers and raise spec.replicationFactor.");
+}
+
+void translate_topic_configs(const Target& target, const Field& configs, Json& spec) {
   for (const auto& [key, field] : configs.members()) {
     if (key != "min.insync.replicas") {
       const kafka::KafkaConfig* config = kafka::find_kafka_topic_config(key);
@@ -239,7 +260,7 @@ void translate_topic_configs(const Migration& migration, const Field& configs, J
         continue;
       Json value = checked_value(config, field, config_value(field));
       const bool is_tiered = key == "remote.storage.enable" && base::to_lower(config_text(value)) == "true";
-      if (is_tiered && migration.kafka != nullptr) {
+      if (is_tiered && target.brokers > 0) {
         field.report(Severity::kWarning,
                      "The new cluster has no object storage, so the topic keeps all its records on the "
                      "brokers' volumes.",
@@ -254,7 +275,7 @@ void translate_topic_configs(const Migration& migration, const Field& configs, J
     } else if (const auto min_isr = config_count(field)) {
       const std::int64_t factor = kube::number_at(
           spec, "/replicationFactor",
-          migration.default_replication_factor > 0 ? migration.default_replication_factor : *min_isr);
+          target.default_replication_factor > 0 ? target.default_replication_factor : *min_isr);
       spec["minInSyncReplicas"] = std::min(*min_isr, factor);
       if (*min_isr > factor) {
         field.report(Severity::kWarning, "The value exceeds the topic's replicas, and is lowered to them.",
@@ -264,4 +285,4 @@ void translate_topic_configs(const Migration& migration, const Field& configs, J
   }
 }
 
-}  // namespace penstock::strimzi
+}  // namespace penstock::importer

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-namespace penstock::strimzi {
+namespace penstock::importer {
 namespace {
 
 const char* severity_name(Severity severity) {
@@ -70,4 +70,4 @@ int exit_status(std::span<const Finding> findings) {
   return kStatuses.at(static_cast<std::size_t>(worst));
 }
 
-}  // namespace penstock::strimzi
+}  // namespace penstock::importer

@@ -10,7 +10,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-namespace penstock::strimzi {
+namespace penstock::importer {
 
 enum class Severity : std::uint8_t {
   kError,     // The input cannot be translated, so the import returns no resources.
@@ -39,4 +39,4 @@ nlohmann::json findings_json(std::span<const Finding> findings);
 // Returns 1 for an error, else 3 for a security finding, else 2 for a warning, else 0.
 int exit_status(std::span<const Finding> findings);
 
-}  // namespace penstock::strimzi
+}  // namespace penstock::importer

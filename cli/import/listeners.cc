@@ -1,163 +1,188 @@
+#include "cli/import/listeners.h"
+
 #include <algorithm>
 
 #include <fmt/format.h>
 
-#include "cli/import/translators.h"
+#include "base/text.h"
+#include "cli/import/configs.h"
+#include "cli/import/results.h"
 #include "operator/kube/object/object.h"
 
-namespace penstock::strimzi {
+namespace penstock::importer {
 namespace {
 
-// Returns null if the broker cannot enforce what the listener required.
-Json translate_oauth(const Field& oauth) {
-  if (oauth["customClaimCheck"] || !oauth["jwksEndpointUri"] || !oauth["validIssuerUri"]) return {};
-  const bool checks_audience = oauth["checkAudience"].flag().value_or(false);
-  Json method = {{"type", "OAuthBearer"},
-                 {"issuer", oauth["validIssuerUri"].text().value_or("")},
-                 {"jwksUri", oauth["jwksEndpointUri"].text().value_or("")},
-                 {"audience", oauth["clientId"].text().value_or("kafka")}};
-  if (!checks_audience) {
-    oauth["checkAudience"].report(Severity::kWarning, "The broker always checks the audience of a token.",
-                                  "Set the listener's audience to the aud claim of your tokens.");
+bool mentions_any(const std::string& text, std::initializer_list<std::string_view> words) {
+  const std::string lower = base::to_lower(text);
+  return std::ranges::any_of(words, [&lower](std::string_view word) { return lower.contains(word); });
+}
+
+// Such an annotation claims a DNS name, an IP address or a load balancer for one Service.
+bool claims_an_address(const std::string& key) {
+  return mentions_any(key, {"external-dns", "hostname", "balancer-name", "pip-name", "dns-label", "eip-alloc",
+                            "loadbalancerips", "/ips", "-ipv4", "-ipv6", "ip-addresses"});
+}
+
+// A key moves to the listener if all brokers have it, or if it may be what keeps a load balancer private.
+void share_service_keys(const Field& origin, const std::string& group, Json& result) {
+  std::vector<Json*> services = {&result["bootstrap"]};
+  for (Json& broker : result["brokers"]) services.push_back(&broker);
+  std::map<std::string, std::vector<std::string>> values;
+  for (const Json* service : services) {
+    for (const auto& [key, value] : kube::text_map(kube::object_at(*service, "/" + group)))
+      values[key].push_back(value);
   }
-  oauth["type"].report(
-      Severity::kSecurity,
-      "The broker checks a token's signature, issuer, audience and lifetime, but not its type. "
-      "The principal is the sub claim.",
-      "Check that no other token has this audience, and that ACLs and super users name the sub claim.");
-  return method;
-}
-
-// Returns false if the listener must be omitted, because it would accept more clients than before.
-bool add_authentication(const Field& authentication, Json& result) {
-  if (!authentication) return true;
-  const auto type = authentication["type"].required().choice({{"tls", "MutualTLS"},
-                                                              {"scram-sha-512", "ScramSha512"},
-                                                              {"oauth", "OAuthBearer"},
-                                                              {"custom", "Custom"}});
-  if (!type || type == "Custom") return false;
-  Json method = type == "OAuthBearer" ? translate_oauth(authentication) : Json{{"type", *type}};
-  if (method.is_null()) return false;
-  result["authentication"].push_back(std::move(method));
-  return true;
-}
-
-void add_tls(const Migration& migration, const Field& listener, Json& result) {
-  if (!listener["tls"].required().flag().value_or(false)) return;
-  result["tls"] = Json::object();
-  const Field certificate = listener["configuration"]["brokerCertChainAndKey"];
-  if (!certificate) return;
-  result["tls"]["certificateRef"]["name"] = certificate["secretName"].required().text().value_or("");
-  certificate.report(
-      Severity::kWarning, "The new brokers have other hostnames than those in this certificate.",
-      "Add the new hostnames to the certificate, or let cert-manager issue one with tls.issuerRef.");
-  if (migration.changes_namespace())
-    certificate["secretName"].report(
-        Severity::kWarning, "The operator reads this Secret from its cluster's namespace.", kCopySecret);
-  for (const auto& [field, key] : {std::pair("certificate", "tls.crt"), std::pair("key", "tls.key")}) {
-    if (certificate[field].text() != key) {
-      certificate[field].report(Severity::kWarning,
-                                fmt::format("The operator reads the key {} of the Secret.", key),
-                                "Add that key to the Secret.");
+  for (const auto& [key, all] : values) {
+    if (claims_an_address(key) || std::ranges::count(all, all.front()) != std::ssize(all)) continue;
+    const bool is_on_bootstrap = kube::object_at(*services.front(), "/" + group).contains(key);
+    const bool is_on_all_brokers = all.size() == services.size() ||
+                                   (!is_on_bootstrap && all.size() > 1 && all.size() + 1 == services.size());
+    if (!is_on_all_brokers &&
+        !mentions_any(key + "=" + all.front(),
+                      {"internal", "private", "intranet", "address-pool", "subnet", "source-range"}))
+      continue;
+    result[group][key] = all.front();
+    if (all.size() < services.size())
+      origin.report(Severity::kNote,
+                    fmt::format("The key {} now applies to all Services of the listener.", key), kNoAction);
+    for (Json* service : services) {
+      if (!service->contains(group)) continue;
+      (*service)[group].erase(key);
+      if ((*service)[group].empty()) service->erase(group);
     }
   }
 }
 
+}  // namespace
+
+std::string listener_name_for(const Field& origin, std::string name, std::int64_t port) {
+  static constexpr std::string_view kReserved[] = {"plaintext", "controller", "replication", "loopback"};
+  constexpr std::size_t kNameMax = 11;
+  const bool is_valid = is_dns_label(name) && !name.contains('-') && name.size() <= kNameMax &&
+                        name.find_first_of("0123456789") != 0;
+  if (is_valid && std::ranges::find(kReserved, name) == std::end(kReserved)) return name;
+  name = fmt::format("port{}", port);
+  origin.report(
+      Severity::kNote,
+      fmt::format("The listener is named {}, because its name is reserved or not valid here.", name),
+      kNoAction);
+  return name;
+}
+
+void add_method(const char* type, Json& result) {
+  Json& methods = result["authentication"];
+  Json method = {{"type", type}};
+  if (std::find(methods.begin(), methods.end(), method) == methods.end())
+    methods.push_back(std::move(method));
+}
+
+Json translate_kafka_oauth(const Field& jwks, const Field& issuer, const Field& audiences,
+                           const Field& claim) {
+  for (const Field* field : {&jwks, &issuer, &audiences, &claim}) field->drop_placeholder();
+  if (!config_string(jwks).starts_with("http")) return {};
+  Json method = {{"type", "OAuthBearer"}, {"jwksUri", config_string(jwks)}};
+  method.update(issuer ? Json{{"issuer", config_string(issuer)}} : Json{{"checkIssuer", false}});
+  const std::vector<std::string> names = base::split_list(config_string(audiences));
+  method.update(names.size() == 1 ? Json{{"audience", names.front()}} : Json{{"checkAudience", false}});
+  if (names.size() > 1) method["requiredClaims"].push_back({{"claim", "aud"}, {"values", names}});
+  if (names.empty())
+    audiences.report(Severity::kSecurity,
+                     "No audience is set, so the listener accepts tokens for every audience.",
+                     "Replace checkAudience with audience in the result.");
+  if (claim) method["userNameClaim"] = config_string(claim);
+  return method;
+}
+
 // A peer with only a podSelector refers to the namespace of the policy, which a new namespace would change.
-void add_peers(const Migration& migration, const Field& peers, Json& result) {
+void add_peers(const Target& target, const Field& peers, Json& result) {
   for (const Field& field : peers.items()) {
     Json peer = field.take();
-    if (migration.changes_namespace() && peer.contains("podSelector") &&
-        !peer.contains("namespaceSelector")) {
-      if (migration.old_namespace.empty()) {
+    if (target.changes_namespace() && peer.contains("podSelector") && !peer.contains("namespaceSelector")) {
+      if (target.old_namespace.empty()) {
         field.report(Severity::kSecurity,
                      "This peer now selects pods in the new namespace instead of the old one.",
                      "Name the old namespace with --namespace, and import again.");
       } else {
-        peer["namespaceSelector"]["matchLabels"]["kubernetes.io/metadata.name"] = migration.old_namespace;
+        peer["namespaceSelector"]["matchLabels"]["kubernetes.io/metadata.name"] = target.old_namespace;
       }
     }
     result["networkPolicyPeers"].push_back(std::move(peer));
   }
 }
 
-// Strimzi opens a listener without peers to everyone. Penstock does that only if it has authentication.
-void keep_reachable(const Field& listener, Json& result) {
+void keep_reachable(const Field& origin, Json& result) {
   if (result.contains("networkPolicyPeers") || result.contains("authentication")) return;
   Json everyone;
   everyone["namespaceSelector"] = Json::object();
   result["networkPolicyPeers"].push_back(std::move(everyone));
-  listener["networkPolicyPeers"].report(
-      Severity::kNote, "As under Strimzi, the pods of all namespaces can connect without authentication.",
-      "To allow only the cluster's namespace, remove the listener's networkPolicyPeers.");
+  origin.report(Severity::kNote, "As before, the pods of all namespaces can connect without authentication.",
+                "To allow only the cluster's namespace, remove the listener's networkPolicyPeers.");
 }
 
-// A reference without a namespace means that of the route, which a new namespace would change.
-void keep_gateways(const Migration& migration, const Field& listener, Json& result) {
-  if (!migration.changes_namespace() || !result.contains("parentRefs")) return;
-  for (Json& parent : result["parentRefs"]) {
-    if (!migration.old_namespace.empty()) parent.emplace("namespace", migration.old_namespace);
+bool keeps_address(const Target& target, const Field& address) {
+  if (!address) return false;
+  if (target.options.keeps_addresses) {
+    address.drop(Severity::kWarning,
+                 "The new cluster keeps this address, so it must not run while the old cluster uses it.",
+                 "To run both clusters, import with --addresses new.");
+  } else {
+    address.drop(
+        Severity::kWarning, "The old cluster still uses this address, so the new one gets another.",
+        "Read the new addresses from status.listeners. To keep the old ones, import with --addresses keep.");
   }
-  listener["configuration"]["parentRefs"].report(
-      Severity::kWarning, "The new TLSRoutes are in another namespace than Strimzi's.",
-      "Check that each reference names its Gateway's namespace, and that the Gateway allows the new one.");
+  return target.options.keeps_addresses;
 }
 
-std::string listener_name_for(const Field& field, std::int64_t port) {
-  static constexpr std::string_view kReserved[] = {"plaintext", "controller", "replication", "loopback"};
-  std::string name = field.required().text().value_or("unnamed");
-  const bool starts_with_digit = name.find_first_of("0123456789") == 0;
-  if (!starts_with_digit && std::ranges::find(kReserved, name) == std::end(kReserved)) return name;
-  name = fmt::format("port{}", port);
-  field.report(
-      Severity::kNote,
-      fmt::format("The listener is named {}, because its name is reserved or starts with a digit.", name),
-      kNoAction);
-  return name;
+void copy_address(const Target& target, const Field& address, const char* key, Json& service) {
+  if (!keeps_address(target, address)) return;
+  // Hostnames must be in lowercase, but the placeholder of a template must not.
+  const std::string text = kube::text_at(address.peek(), "");
+  service[key] = text.empty() || text.contains('{') ? address.peek() : Json(base::to_lower(text));
 }
 
-// Returns the templates of external Services: that of the bootstrap Service, and those of the brokers'.
-std::vector<Field> service_templates(const Migration& migration, const Field& kafka) {
-  std::vector<Field> templates = {kafka["template"]["externalBootstrapService"],
-                                  kafka["template"]["perPodService"]};
-  for (Source* pool : migration.pools) templates.push_back(pool->spec()["template"]["perPodService"]);
-  return templates;
-}
-
-}  // namespace
-
-Json translate_listeners(const Migration& migration, const Field& kafka) {
-  const std::vector<Field> templates = service_templates(migration, kafka);
-  Json listeners = Json::array();
-  for (const Field& listener : kafka["listeners"].items()) {
-    Json result = Json::object();
-    if (!add_authentication(listener["authentication"], result)) {
-      listener.drop(
-          Severity::kSecurity,
-          "The listener is omitted, because the broker cannot enforce its authentication. There are no "
-          "custom login modules, token introspection or custom claim checks.",
-          "Add a listener with ScramSha512, MutualTLS, or OAuthBearer with a JWKS.");
-      continue;
-    }
-    const std::int64_t port = listener["port"].required().integer().value_or(0);
-    result["port"] = port;
-    result["name"] = listener_name_for(listener["name"], port);
-    add_tls(migration, listener, result);
-    add_peers(migration, listener["networkPolicyPeers"], result);
-    translate_exposure(listener, templates, result);
-    keep_gateways(migration, listener, result);
-    if (listener["type"].peek() == "internal") keep_reachable(listener, result);
-    listeners.push_back(std::move(result));
+void copy_service_annotations(const Target& target, const Field& annotations, Json& service) {
+  for (const auto& [key, field] : annotations.members()) {
+    const std::string value = field.text().value_or("");
+    if (!claims_an_address(key) || keeps_address(target, field)) service["annotations"][key] = value;
   }
-  // Without spec.listeners, a KafkaCluster has a plaintext listener.
-  if (kafka["listeners"].peek().empty()) {
-    kafka["listeners"].report(Severity::kError, "The cluster has no listeners.", "Add one to the input.");
-  } else if (listeners.empty() && kafka["listeners"].peek().is_array()) {
-    kafka["listeners"].report(
-        Severity::kError, "The cluster has no listener that can be translated.",
-        "Add a listener with the authentication type tls or scram-sha-512 to the input.");
-  }
-  return listeners;
 }
 
-}  // namespace penstock::strimzi
+void finish_external_listener(const Field& origin, Json& result) {
+  for (const char* group : {"annotations", "labels"}) share_service_keys(origin, group, result);
+  Json brokers = Json::array();
+  for (Json& broker : result["brokers"]) {
+    if (broker.size() > 1) brokers.push_back(std::move(broker));
+  }
+  result["brokers"] = std::move(brokers);
+  for (const char* key : {"bootstrap", "brokers"}) {
+    if (result[key].empty()) result.erase(key);
+  }
+  if (result.contains("tls") && result.contains("authentication")) return;
+  result["allowInsecure"] = true;
+  origin.report(Severity::kSecurity,
+                "As before, this listener can be reachable from outside Kubernetes without TLS or without "
+                "authentication, so the result sets allowInsecure.",
+                "Add tls and authentication, unless the network protects the listener.");
+}
+
+Json mirror_of(const Target& target, const Field& origin, const std::string& listener,
+               const std::string& service, std::int64_t port, bool needs_secret) {
+  Json mirror = empty_resource("KafkaMirror", target.old_name, target.ns);
+  mirror["spec"]["clusterRef"]["name"] = target.name;
+  Json& source = mirror["spec"]["source"];
+  const std::string domain = target.old_namespace.empty() ? "" : "." + target.old_namespace + ".svc";
+  source["bootstrapServers"] = fmt::format("{}{}:{}", service, domain, port);
+  if (domain.empty() && target.changes_namespace())
+    origin.report(Severity::kWarning, "The mirror's address lacks the old cluster's namespace.",
+                  "Pass it with --namespace.");
+  if (!needs_secret) return mirror;
+  const std::string secret = target.old_name + "-mirror-source";
+  source["secretRef"]["name"] = secret;
+  origin.report(
+      Severity::kWarning,
+      fmt::format("The mirror uses the listener {}, so it needs the Secret {}.", listener, secret),
+      "Create it with a client.properties for that listener, and label it penstock.dev/mirror-source=true.");
+  return mirror;
+}
+
+}  // namespace penstock::importer

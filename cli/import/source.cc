@@ -6,12 +6,7 @@
 
 #include "operator/kube/object/object.h"
 
-namespace penstock::strimzi {
-namespace {
-
-constexpr std::string_view kCorrectInput = "Correct the input, and import it again.";
-
-}  // namespace
+namespace penstock::importer {
 
 Field::Field(Source& source, const Json* value, std::string path)
     : source_(&source), value_(value), path_(std::move(path)) {}
@@ -73,6 +68,17 @@ const Json& Field::peek() const {
   return value_ == nullptr ? kAbsent : *value_;
 }
 
+Field Field::with_value(Json value) const {
+  if (value.is_null()) return {*source_, nullptr, path_};
+  return {*source_, &source_->derived_.emplace_back(path_, std::move(value)).second, path_};
+}
+
+Field Field::unless_empty() const {
+  if (!peek().empty() && peek() != "") return *this;
+  take();
+  return with_value(nullptr);
+}
+
 const Json& Field::take() const {
   if (value_ != nullptr) source_->consumed_.insert(value_);
   return peek();
@@ -125,6 +131,16 @@ void Field::drop(Severity severity, std::string_view reason, std::string_view ac
   report(severity, reason, action);
 }
 
+Fields fields_of(const Field& mapping) {
+  const auto members = mapping.members();
+  return {members.begin(), members.end()};
+}
+
+Field field_in(const Fields& fields, const std::string& key, const Field& parent) {
+  const auto found = fields.find(key);
+  return found == fields.end() ? parent.with_value(nullptr)[key] : found->second;
+}
+
 Source::Source(const Input& input, const std::string& default_namespace, std::vector<Finding>& findings)
     : input_(input),
       findings_(findings),
@@ -137,6 +153,7 @@ Source::Source(const Input& input, const std::string& default_namespace, std::ve
 std::vector<Field> Source::unconsumed() {
   std::vector<Field> found;
   collect_unconsumed(root(), found);
+  for (const auto& [path, value] : derived_) collect_unconsumed({*this, &value, path}, found);
   return found;
 }
 
@@ -152,4 +169,4 @@ void Source::collect_unconsumed(const Field& field, std::vector<Field>& found) {
   }
 }
 
-}  // namespace penstock::strimzi
+}  // namespace penstock::importer

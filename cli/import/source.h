@@ -1,7 +1,7 @@
 // A Source is one input resource, and records which of its fields the translators have consumed.
 //
 // Translators read a resource only through Field. Whatever they neither consume nor drop remains in
-// Source::unconsumed(), so that a field that Strimzi adds later is reported too.
+// Source::unconsumed(), so that a field that a later version adds is reported too.
 //
 // Lifetime: the input and the list of findings outlive the Source, and the Source outlives its Fields.
 // Errors: reading a field as the wrong type adds an error finding and returns nothing.
@@ -9,7 +9,9 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <initializer_list>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -17,18 +19,22 @@
 #include <utility>
 #include <vector>
 
-#include "cli/import/strimzi.h"
+#include "cli/import/translation.h"
 
-namespace penstock::strimzi {
+namespace penstock::importer {
 
 using Json = nlohmann::json;
+
+inline constexpr std::string_view kNoAction = "No action is needed.";
+inline constexpr std::string_view kCorrectInput = "Correct the input, and import it again.";
+inline constexpr std::string_view kCopySecret = "Copy it to the new namespace before you apply the result.";
 
 class Source;
 
 // A position in a resource, which may be absent. The members of an absent field are absent too.
 class Field {
  public:
-  // Each choice pairs Strimzi's spelling of a value with Penstock's.
+  // Each choice pairs the input's spelling of a value with Penstock's.
   using Choices = std::initializer_list<std::pair<std::string_view, std::string_view>>;
 
   Field(Source& source, const Json* value, std::string path);
@@ -44,6 +50,11 @@ class Field {
   Field required() const;
   // Returns the value without consuming it, or null.
   const Json& peek() const;
+  // Returns a field at the same path with another value, such as a default or the parsed form of a string.
+  // Whatever remains unconsumed of that value is reported too.
+  Field with_value(Json value) const;
+  // Returns an absent field instead of an empty string, list or mapping, which it consumes.
+  Field unless_empty() const;
 
   // These functions consume the field, so the caller must carry the value over or report it.
   const Json& take() const;
@@ -67,6 +78,12 @@ class Field {
   const Json* value_;
   std::string path_;
 };
+
+using Fields = std::map<std::string, Field>;
+
+Fields fields_of(const Field& mapping);
+// Returns the entry, or else an absent field below `parent`.
+Field field_in(const Fields& fields, const std::string& key, const Field& parent);
 
 class Source {
  public:
@@ -94,9 +111,10 @@ class Source {
   std::string kind_;
   std::string ns_;
   std::string name_;
+  std::deque<std::pair<std::string, Json>> derived_;  // These are the paths and values of with_value().
   std::set<const Json*> consumed_;
   std::set<const Json*> opened_;
   std::set<const Json*> mistyped_;
 };
 
-}  // namespace penstock::strimzi
+}  // namespace penstock::importer

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`penstock import strimzi` reads each kind of file input, and `penstock up` runs its result."""
+"""`penstock import` reads each kind of file input, and `penstock up` runs its result."""
 import base64
 import json
 import os
@@ -105,6 +105,34 @@ class ImportTest(unittest.TestCase):
             self.penstock("produce", *client, "--command-property", round_robin, stdin="a\nb\n")
             consumed = self.penstock("consume", *client, "--from-beginning", "--max-messages", str(2 * number))
             self.assertCountEqual(consumed.stdout.split(), ["a", "b"] * number)
+
+    def test_bitnamis_clients_keep_their_passwords_and_mechanisms(self) -> None:
+        values = {"kafka": {"controller": {"replicaCount": 1},
+                            "sasl": {"client": {"users": ["a", "Web_Shop"], "passwords": "first,s3cret"}},
+                            "provisioning": {"enabled": True, "topics": [{"name": "New_Orders", "partitions": 2}]}}}
+        imported = self.penstock("import", "bitnami", "-f", "-", "--release", "shop", "--chart-version", "29.3.14", "--name", "main",
+                                 status=2, stdin=yaml.safe_dump(values))
+        self.assertNotIn("s3cret", imported.stdout + imported.stderr)
+        secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "shop-kafka-user-passwords"},
+                  "data": {"client-passwords": base64.b64encode(b"first,s3cret").decode()}}
+        manifests = self.directory / "penstock.yaml"
+        manifests.write_text(f"{imported.stdout}---\n{yaml.safe_dump(secret)}")
+        self.addCleanup(self.penstock, "down")
+        self.penstock("up", "--detach", "--manifests", manifests)
+        mechanisms = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"]
+        for mechanism in mechanisms:
+            kcat = ("kcat", "-b", "localhost:9092", "-t", "New_Orders", "-Xsecurity.protocol=SASL_PLAINTEXT",
+                    f"-Xsasl.mechanism={mechanism}", "-Xsasl.username=Web_Shop", "-Xsasl.password=s3cret")
+            wait_until(lambda: "partition 1" in run([*kcat, "-L"], check=False).stdout, 60, f"the user authenticates with {mechanism}")
+            run([*kcat, "-P"], f"{mechanism}\n")
+        self.assertCountEqual(run([*kcat, "-C", "-e", "-q"]).stdout.split(), mechanisms)
+
+    def test_a_mirrored_cluster_does_not_lose_its_addresses_to_the_new_one(self) -> None:
+        values = "externalAccess: {enabled: true, service: {loadBalancerIPs: [192.0.2.1]}}"
+        for options, is_kept in (([], True), (["--mirror"], False), (["--addresses", "new"], False),
+                                 (["--mirror", "--addresses", "keep"], True)):
+            done = self.penstock("import", "bitnami", "-f", "-", *options, status=3, stdin=values)
+            self.assertEqual("192.0.2.1" in done.stdout, is_kept, options)
 
     def test_the_dry_run_refuses_what_the_import_refuses(self):
         cause = "Invalid value 7d for configuration retention.ms"

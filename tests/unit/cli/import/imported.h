@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "cli/import/strimzi.h"
+#include "cli/import/strimzi/strimzi.h"
 #include "operator/kube/object/object.h"
 
-namespace penstock::strimzi::test {
+namespace penstock::importer::test {
 
 using Json = nlohmann::json;
 
@@ -51,14 +51,13 @@ inline std::string cluster(const std::string& settings = kPlain,
 class Imported {
  public:
   explicit Imported(const std::string& text, const ImportOptions& options = {.new_name = "new"}) {
-    auto documents = resources::parse_manifest(text);
-    EXPECT_TRUE(documents) << documents.error().what() << "\n" << text;
     std::vector<Input> inputs;
-    if (documents) {
-      for (auto& document : *documents) inputs.push_back({"in.yaml", std::move(document)});
-    }
-    result = translate(inputs, options);
+    std::vector<Finding> findings;
+    const auto read = strimzi::read_manifests("in.yaml", text, inputs, findings);
+    EXPECT_TRUE(read) << read.error().what() << "\n" << text;
+    result = strimzi::translate(inputs, options, findings);
   }
+  explicit Imported(Translation translation) : result(std::move(translation)) {}
 
   int status() const { return exit_status(result.findings); }
   std::string report() const { return findings_text(result.findings); }
@@ -82,4 +81,4 @@ class Imported {
   Translation result;
 };
 
-}  // namespace penstock::strimzi::test
+}  // namespace penstock::importer::test

@@ -1,6 +1,6 @@
 #include "tests/unit/cli/import/imported.h"
 
-namespace penstock::strimzi::test {
+namespace penstock::importer::test {
 namespace {
 
 Imported with_mirror(const std::string& settings) {
@@ -29,4 +29,4 @@ TEST(ImportMirror, NeedsAnInternalListener) {
 }
 
 }  // namespace
-}  // namespace penstock::strimzi::test
+}  // namespace penstock::importer::test

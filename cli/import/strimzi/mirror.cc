@@ -1,10 +1,10 @@
 // Builds the KafkaMirror that copies a Strimzi cluster into its replacement.
 #include <fmt/format.h>
 
-#include "cli/import/translators.h"
+#include "cli/import/strimzi/translators.h"
 #include "operator/kube/object/object.h"
 
-namespace penstock::strimzi {
+namespace penstock::importer::strimzi {
 namespace {
 
 // Returns how much a client needs in order to use the listener, or -1 if a mirror cannot use it.
@@ -45,24 +45,9 @@ Json translate_mirror(const Migration& migration) {
   const std::string service = kube::text_at(*listener, "/type") == "internal"
                                   ? "bootstrap"
                                   : kube::text_at(*listener, "/name") + "-bootstrap";
-  const std::string domain = migration.old_namespace.empty() ? "" : "." + migration.old_namespace + ".svc";
-  Json source = {{"bootstrapServers", fmt::format("{}-kafka-{}{}:{}", migration.old_name, service, domain,
-                                                  kube::number_at(*listener, "/port", 9092))}};
-  if (listener_effort(*listener) > 0) {
-    const std::string secret = migration.old_name + "-mirror-source";
-    source["secretRef"] = {{"name", secret}};
-    listeners.report(Severity::kWarning,
-                     fmt::format("The mirror uses the listener {}, so it needs the Secret {}.",
-                                 kube::text_at(*listener, "/name"), secret),
-                     "Create it with a client.properties for that listener, and label it "
-                     "penstock.dev/mirror-source=true.");
-  }
-  Json metadata = {{"name", migration.old_name}};
-  if (!migration.ns.empty()) metadata["namespace"] = migration.ns;
-  return {{"apiVersion", "penstock.dev/v1alpha1"},
-          {"kind", "KafkaMirror"},
-          {"metadata", std::move(metadata)},
-          {"spec", {{"clusterRef", {{"name", migration.name}}}, {"source", std::move(source)}}}};
+  return mirror_of(migration, listeners, kube::text_at(*listener, "/name"),
+                   fmt::format("{}-kafka-{}", migration.old_name, service),
+                   kube::number_at(*listener, "/port", 9092), listener_effort(*listener) > 0);
 }
 
-}  // namespace penstock::strimzi
+}  // namespace penstock::importer::strimzi

@@ -1,6 +1,6 @@
 #include "tests/unit/cli/import/imported.h"
 
-namespace penstock::strimzi::test {
+namespace penstock::importer::test {
 namespace {
 
 const std::string kFirstListener = "spec.kafka.listeners[0]";
@@ -50,15 +50,69 @@ TEST(ImportListeners, TranslatesOAuthWithAJwks) {
       with_listener("type: internal, tls: true, authentication: {type: oauth, validIssuerUri: i, "
                     "jwksEndpointUri: 'https://k', checkAudience: true, clientId: a, userNameClaim: email}"));
   EXPECT_EQ(one.spec("/listeners/0/authentication"),
-            yaml("[{type: OAuthBearer, issuer: i, jwksUri: 'https://k', audience: a}]"));
-  EXPECT_TRUE(one.has(Severity::kSecurity, kFirstListener + ".authentication.userNameClaim"));
+            yaml("[{type: OAuthBearer, issuer: i, jwksUri: 'https://k', audience: a, userNameClaim: email, "
+                 "checkAccessTokenType: true, jwksRefreshSeconds: 300}]"));
+  EXPECT_EQ(one.status(), 0) << one.report();
+}
+
+TEST(ImportListeners, TranslatesCustomOAuthAndPlain) {
+  const Imported one(cluster(R"(listeners: [{name: a, port: 9093, type: internal, tls: true,
+  authentication: {type: custom, sasl: true, listenerConfig: {sasl.enabled.mechanisms: 'OAUTHBEARER,PLAIN',
+    connections.max.reauth.ms: 60000, oauthbearer.sasl.server.callback.handler.class:
+      io.strimzi.kafka.oauth.server.JaasServerOauthValidatorCallbackHandler,
+    plain.sasl.jaas.config: 'org.apache.kafka.common.security.plain.PlainLoginModule required user_a="s3cret";',
+    oauthbearer.sasl.jaas.config: 'a.OAuthBearerLoginModule required oauth.valid.issuer.uri="i"
+      oauth.jwks.endpoint.uri="https://k" oauth.username.claim="name" oauth.check.access.token.type="false"
+      oauth.client.secret="s3cret" oauth.ssl.truststore.type="PEM" oauth.ssl.truststore.location="/mnt/c/x.crt";'}}}],
+  template: {pod: {volumes: [{name: v, secret: {secretName: idp}}]},
+    kafkaContainer: {volumeMounts: [{name: v, mountPath: /mnt/c}]}})"));
+  EXPECT_EQ(one.spec("/listeners/0/authentication"),
+            yaml("[{type: OAuthBearer, issuer: i, jwksUri: 'https://k', checkAudience: false, userNameClaim: "
+                 "name, jwksRefreshSeconds: 300, maxSecondsWithoutReauthentication: 60, caSecretRef: {name: "
+                 "idp, key: x.crt}}, {type: Plain}]"));
+  EXPECT_TRUE(one.report().contains("oauth.client.secret"));
+  EXPECT_FALSE(one.report().contains("s3cret"));
+}
+
+TEST(ImportListeners, AClaimCheckIsEnforcedOrItsListenerIsOmitted) {
+  const auto with = [](const std::string& filter) {
+    return Imported(
+        with_listener("type: internal, tls: true, authentication: {type: oauth, validIssuerUri: i, "
+                      "jwksEndpointUri: 'https://k', customClaimCheck: \"" +
+                      filter + "\"}"));
+  };
+  EXPECT_EQ(with("@.a && 'x' in @.b.['c d'] && (@.e == 1 || @.e in ['2', '3'])")
+                .spec("/listeners/0/authentication/0/requiredClaims"),
+            yaml(R"([{claim: "['a']"}, {claim: "['b'].['c d']", values: [x]},
+                     {claim: "['e']", values: ['1', '2', '3']}])"));
+  for (const char* filter : {"@.a != 'x'", "@.a == 1 || @.b == 1", "@.a == 1 || @.a == 2 && @.b", "!@.a",
+                             "@.a == 1.5", "@.a[0]", "@..a", "@.a == 'x", "(@.a", "@.a == ''"})
+    EXPECT_EQ(with(filter).spec("/listeners/0/name"), "two") << filter;
+}
+
+TEST(ImportListeners, OverridesFollowTheirBrokersToTheNewIds) {
+  const std::string input = kafka("listeners: [{name: a, port: 9094, type: loadbalancer, " + kScram +
+                                  ", configuration: {advertisedHostTemplate: 'k{nodeId}.example.com', "
+                                  "advertisedPortTemplate: '9000 + 2 * {nodeId}', brokers: [{broker: 7, "
+                                  "loadBalancerIP: 10.0.0.7, annotations: {a: b}}, {broker: 1}]}}]") +
+                            pool("b", "broker, controller", 1) + "status: {nodeIds: [4]}\n" +
+                            member("KafkaNodePool", "a", "roles: [broker], replicas: 1, " + kClaim,
+                                   "namespace: kafka, annotations: {strimzi.io/next-node-ids: '[4, 7-9]'}");
+  const Imported kept(input);
+  EXPECT_EQ(
+      kept.spec("/listeners/0/brokers"),
+      yaml("[{id: 1000, advertisedHost: k7.example.com, advertisedPort: 9014, loadBalancerIP: 10.0.0.7, "
+           "annotations: {a: b}}, {id: 0, advertisedHost: k4.example.com, advertisedPort: 9008}]"));
+  EXPECT_TRUE(kept.has(Severity::kWarning, kFirstListener + ".configuration.brokers[1]"));
+  EXPECT_EQ(Imported(input, {.keeps_addresses = false}).spec("/listeners/0/brokers"),
+            yaml("[{id: 1000, annotations: {a: b}}]"));
 }
 
 TEST(ImportListeners, ReportsAnInsecureExternalListener) {
   const Imported one(
       with_listener("type: nodeport, tls: true, configuration: {bootstrap: {nodePort: 32100}}"));
-  EXPECT_EQ(one.spec("/listeners/0"),
-            yaml("{name: one, port: 9094, type: NodePort, tls: {}, allowInsecure: true}"));
+  EXPECT_EQ(one.spec("/listeners/0"), yaml("{name: one, port: 9094, type: NodePort, tls: {}, bootstrap: "
+                                           "{nodePort: 32100}, allowInsecure: true}"));
   EXPECT_TRUE(one.has(Severity::kSecurity, kFirstListener));
   EXPECT_TRUE(one.has(Severity::kWarning, kFirstListener + ".configuration.bootstrap.nodePort"));
 }
@@ -73,19 +127,19 @@ TEST(ImportListeners, APrivateLoadBalancerStaysPrivate) {
       "bootstrap: {annotations: {external-dns.alpha.kubernetes.io/hostname: kafka.example.com}}");
   EXPECT_EQ(one.spec("/listeners/0/annotations"), yaml("{lb/internal: 'true'}"));
   EXPECT_EQ(one.spec("/listeners/0/loadBalancerSourceRanges"), yaml("[10.0.0.0/8]"));
-  for (const char* configuration :
-       {"class: private", "bootstrap: {annotations: {a: b}}, brokers: [{annotations: {a: c}}]"}) {
-    const Imported internal = with(configuration);
-    EXPECT_EQ(internal.spec("/listeners/0/type"), nullptr) << configuration;
-    EXPECT_TRUE(internal.has(Severity::kWarning, kFirstListener + ".type"));
-  }
+  EXPECT_EQ(with("class: private").spec("/listeners/0/loadBalancerClass"), "private");
+  const Imported differing =
+      with("bootstrap: {annotations: {a: b}}, brokers: [{broker: 1, annotations: {a: c}}]");
+  EXPECT_EQ(differing.spec("/listeners/0/bootstrap"), yaml("{annotations: {a: b}}"));
+  EXPECT_EQ(differing.spec("/listeners/0/brokers"), yaml("[{id: 1, annotations: {a: c}}]"));
+  EXPECT_EQ(with("brokers: [{broker: 9, annotations: {lb/internal: 'true'}}]").status(), 3);
   const Imported templated(
       cluster("listeners: [{name: one, port: 9094, type: loadbalancer, " + kScram +
               "}], template: {perPodService: {metadata: {annotations: {lb/internal: 'true'}}}}"));
   EXPECT_EQ(templated.spec("/listeners/0/annotations"), yaml("{lb/internal: 'true'}"));
 }
 
-TEST(ImportListeners, TranslatesTlsRoutesButNotIngresses) {
+TEST(ImportListeners, TranslatesRoutesAndIngresses) {
   const std::string hosts =
       ", configuration: {hostTemplate: 'b{nodeId}.example.com', bootstrap: {host: example.com}, "
       "parentRefs: [{name: edge, kind: Gateway}], brokerCertChainAndKey: {secretName: s, "
@@ -99,8 +153,13 @@ TEST(ImportListeners, TranslatesTlsRoutesButNotIngresses) {
   const Imported moved(with_listener("type: tlsroute, " + kScram + hosts), {.new_namespace = "other"});
   EXPECT_EQ(moved.spec("/listeners/0/parentRefs"), yaml("[{name: edge, namespace: kafka}]"));
   const Imported ingress(with_listener("type: ingress, " + kScram + hosts));
-  EXPECT_EQ(ingress.spec("/listeners/0/type"), nullptr);
-  EXPECT_TRUE(ingress.has(Severity::kWarning, kFirstListener + ".configuration.hostTemplate"));
+  EXPECT_EQ(ingress.spec("/listeners/0/type"), "ClusterIP");
+  EXPECT_EQ(ingress.spec("/listeners/0/brokers/2"),
+            yaml("{id: 2, advertisedHost: b2.example.com, advertisedPort: 443}"));
+  EXPECT_TRUE(ingress.has(Severity::kWarning, kFirstListener + ".type"));
+  const Imported openshift(with_listener("type: route, " + kScram + hosts));
+  EXPECT_EQ(openshift.spec("/listeners/0/type"), "Route");
+  EXPECT_EQ(openshift.spec("/listeners/0/hostTemplate"), "b{nodeId}.example.com");
 }
 
 TEST(ImportListeners, PeersKeepSelectingTheOldNamespace) {
@@ -157,7 +216,7 @@ TEST(ImportUsers, TranslatesCredentialsAclsAndQuotas) {
   EXPECT_EQ(
       one.at("KafkaUser", "/spec"),
       yaml("{clusterRef: {name: new}, authentication: {type: ScramSha512, passwordSecretRef: {name: mine, "
-           "key: pw}}, "
+           "key: pw}, mechanisms: [SCRAM-SHA-512]}, "
            "secret: {name: api-penstock, labels: {team: a}}, quotas: {producerByteRate: 1024, "
            "controllerMutationRate: 2}, "
            "authorization: {acls: [{resource: {type: Topic, name: a, patternType: Prefixed}, operations: "
@@ -180,6 +239,14 @@ TEST(ImportUsers, KeepsThePrincipalAndCreatesNoCredentialsThatStrimziDidNot) {
             yaml("{clusterRef: {name: old}, authentication: {type: External}, userName: CN=api}"));
   EXPECT_EQ(Imported(cluster(kPlain, "") + member("KafkaUser", "api", "")).status(), 3)
       << "It has no User Operator.";
+}
+
+TEST(ImportUsers, CanKeepAGeneratedPassword) {
+  const Imported one(secured_cluster() + member("KafkaUser", "api", "authentication: {type: scram-sha-512}"),
+                     {.new_namespace = "other", .keeps_passwords = true});
+  EXPECT_EQ(one.at("KafkaUser", "/spec/authentication/passwordSecretRef"),
+            yaml("{name: api, key: password}"));
+  EXPECT_EQ(one.at("KafkaUser", "/spec/secret/name"), "api-penstock");
 }
 
 TEST(ImportUsers, ReportsAclsThatTheClusterDoesNotEnforce) {
@@ -205,4 +272,4 @@ TEST(ImportUsers, AnAclIsNeverWidened) {
 }
 
 }  // namespace
-}  // namespace penstock::strimzi::test
+}  // namespace penstock::importer::test

@@ -2,7 +2,7 @@
 
 #include "tests/unit/cli/import/imported.h"
 
-namespace penstock::strimzi::test {
+namespace penstock::importer::test {
 namespace {
 
 std::string rich_input() {
@@ -32,11 +32,11 @@ void for_each_value(const std::function<bool(Json&)>& change,
   ASSERT_TRUE(documents);
   std::vector<Input> inputs;
   for (const auto& document : *documents) inputs.push_back({"", document});
-  ASSERT_FALSE(translate(inputs, {}).resources.empty());
+  ASSERT_FALSE(strimzi::translate(inputs, {}).resources.empty());
   for (const Input& input : inputs) {
     const std::function<void(Json&)> visit = [&](Json& value) {
       const Json before = value;
-      if (change(value)) check(translate(inputs, {}), *input.document.object);
+      if (change(value)) check(strimzi::translate(inputs, {}), *input.document.object);
       value = before;
       if (!value.is_structured()) return;
       for (Json& child : value) visit(child);
@@ -64,6 +64,24 @@ TEST(Import, AValueOfAnyTypeGivesResourcesOrAnError) {
                      EXPECT_EQ(result.resources.empty(), exit_status(result.findings) == 1) << input.dump();
                    });
   }
+}
+
+TEST(Import, OnlyAFlawInAnImportedDocumentRefusesTheImport) {
+  for (const std::string flaw : {"a: 1\na: 2\n", "a: [\n\n", "metadata:\n  labels: {a: 1}\n"}) {
+    const Imported one("kind: PrometheusRule\n" + flaw + cluster(kPlain + ", novelty: 1"));
+    EXPECT_EQ(one.spec("/replicas"), 3);
+    EXPECT_TRUE(one.report().contains("warning: input (in.yaml, line 1)")) << one.report();
+    EXPECT_TRUE(one.report().contains("novelty (in.yaml, line 8)")) << one.report();
+    for (const char* type :
+         {"kind: KafkaUser\n", "kind: Secret\nkind: 'KafkaTopic'\n", "apiVersion: kafka.strimzi.io/v1\n"}) {
+      std::vector<Input> inputs;
+      std::vector<Finding> findings;
+      EXPECT_FALSE(strimzi::read_manifests("", type + flaw + cluster(), inputs, findings)) << type << flaw;
+    }
+  }
+  const std::string other =
+      "---\n{apiVersion: kafka.strimzi.io/v1alpha1, kind: Kafka, metadata: {name: other}}";
+  EXPECT_EQ(Imported(cluster() + other, {.cluster = "old", .new_name = "new"}).status(), 0);
 }
 
 TEST(Import, DropsWhatTheServerAndDeploymentToolsAdded) {
@@ -146,4 +164,4 @@ TEST(Import, FindingsNameTheirPlaceAndShareTheirExplanation) {
 }
 
 }  // namespace
-}  // namespace penstock::strimzi::test
+}  // namespace penstock::importer::test

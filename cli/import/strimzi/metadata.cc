@@ -1,19 +1,8 @@
-#include <algorithm>
-
-#include "cli/import/translators.h"
+#include "cli/import/strimzi/translators.h"
 #include "operator/kube/object/object.h"
 
-namespace penstock::strimzi {
+namespace penstock::importer::strimzi {
 namespace {
-
-// A deployment tool would prune or refuse a new resource that carries the keys of an existing release.
-bool is_tracking_key(std::string_view key) {
-  static constexpr std::string_view kPrefixes[] = {
-      "app.kubernetes.io/instance",  "app.kubernetes.io/managed-by",     "applyset.kubernetes.io/",
-      "argocd.argoproj.io/instance", "argocd.argoproj.io/tracking-id",   "helm.sh/chart",
-      "helm.toolkit.fluxcd.io/name", "kustomize.toolkit.fluxcd.io/name", "meta.helm.sh/"};
-  return std::ranges::any_of(kPrefixes, [key](std::string_view prefix) { return key.starts_with(prefix); });
-}
 
 // These keys record state or select a mode that the translators derive from the resources themselves.
 bool is_bookkeeping_key(std::string_view key) {
@@ -36,10 +25,8 @@ void consume_identity(Source& source) {
 
 Json new_resource(Source& source, const char* kind, const std::string& name, const std::string& ns) {
   consume_identity(source);
-  Json resource = {{"apiVersion", "penstock.dev/v1alpha1"}, {"kind", kind}, {"spec", Json::object()}};
+  Json resource = empty_resource(kind, name, ns);
   Json& metadata = resource["metadata"];
-  metadata["name"] = name;
-  if (!ns.empty()) metadata["namespace"] = ns;
   for (const char* group : {"labels", "annotations"}) {
     for (const auto& [key, value] : source.root()["metadata"][group].members()) {
       if (is_bookkeeping_key(key)) {
@@ -66,18 +53,6 @@ Json new_member(const Migration& migration, Source& source) {
   return resource;
 }
 
-void copy_template_keys(const Field& metadata, const char* group, Json& result) {
-  for (const auto& [key, value] : metadata[group].members()) {
-    if (key.starts_with("strimzi.io/") || key.starts_with("penstock.dev/") ||
-        key.starts_with("app.kubernetes.io/") || is_tracking_key(key)) {
-      value.drop(Severity::kWarning, "This key is reserved for an operator or a deployment tool.",
-                 "Update the selectors that use it to the label penstock.dev/cluster.");
-    } else {
-      result[group][key] = value.text().value_or("");
-    }
-  }
-}
-
 void consume_pool_metadata(Source& pool) {
   consume_identity(pool);
   for (const char* group : {"labels", "annotations"}) {
@@ -92,4 +67,4 @@ void consume_pool_metadata(Source& pool) {
   }
 }
 
-}  // namespace penstock::strimzi
+}  // namespace penstock::importer::strimzi

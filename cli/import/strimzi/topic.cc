@@ -1,8 +1,8 @@
-#include "cli/import/translators.h"
+#include "cli/import/strimzi/translators.h"
 
 #include "kafka/system_topics.h"
 
-namespace penstock::strimzi {
+namespace penstock::importer::strimzi {
 namespace {
 
 // Early Topic Operators created a KafkaTopic for every topic in the cluster, including these.
@@ -25,15 +25,8 @@ Json translate_topic(const Migration& migration, Source& topic) {
   Json& spec = result["spec"];
   if (name != topic.name()) spec["topicName"] = name;
   if (const auto partitions = source["partitions"].integer()) spec["partitions"] = *partitions;
-  if (const auto replicas = source["replicas"].integer()) {
-    spec["replicationFactor"] = *replicas;
-    if (migration.brokers > 0 && *replicas > migration.brokers) {
-      spec["replicationFactor"] = migration.brokers;
-      source["replicas"].report(Severity::kWarning,
-                                "The value exceeds the number of brokers, and is lowered to it.",
-                                "To keep the value, add brokers and raise spec.replicationFactor.");
-    }
-  }
+  if (const auto replicas = source["replicas"].integer())
+    set_replication_factor(migration, source["replicas"], *replicas, spec);
   translate_topic_configs(migration, source["config"], spec);
   const Field annotations = topic.root()["metadata"]["annotations"];
   for (const auto& [key, value] :
@@ -48,4 +41,4 @@ Json translate_topic(const Migration& migration, Source& topic) {
   return result;
 }
 
-}  // namespace penstock::strimzi
+}  // namespace penstock::importer::strimzi

@@ -2,10 +2,10 @@
 #include <optional>
 
 #include "base/text.h"
-#include "cli/import/translators.h"
+#include "cli/import/strimzi/translators.h"
 #include "operator/kube/object/object.h"
 
-namespace penstock::strimzi {
+namespace penstock::importer::strimzi {
 namespace {
 
 constexpr std::int64_t kBalancingBytesPerSecondMin = 1024;
@@ -84,4 +84,4 @@ void translate_balancing(const Field& cruise_control, Json& spec) {
   }
 }
 
-}  // namespace penstock::strimzi
+}  // namespace penstock::importer::strimzi

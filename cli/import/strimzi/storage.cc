@@ -3,10 +3,10 @@
 
 #include <fmt/format.h>
 
-#include "cli/import/translators.h"
+#include "cli/import/strimzi/translators.h"
 #include "operator/resources/quantity.h"
 
-namespace penstock::strimzi {
+namespace penstock::importer::strimzi {
 namespace {
 
 constexpr const char* kEphemeralSize = "10Gi";
@@ -84,22 +84,4 @@ Volume translate_storage(const Field& storage) {
   return volume;
 }
 
-void translate_claim_template(const Field& claim, Json& storage) {
-  for (const char* group : {"labels", "annotations"}) copy_template_keys(claim["metadata"], group, storage);
-  if (!storage.contains("annotations")) return;
-  for (const auto& [key, value] : claim["metadata"]["annotations"].members()) {
-    if (key == "argocd.argoproj.io/sync-options") {
-      value.report(Severity::kNote, "The operator sets this annotation itself.", kNoAction);
-    } else if (key.starts_with("pv.kubernetes.io/") || key.starts_with("volume.kubernetes.io/") ||
-               key.starts_with("volume.beta.kubernetes.io/")) {
-      value.report(Severity::kWarning, "This annotation is reserved for Kubernetes.",
-                   "To choose a storage class, set spec.storage.storageClassName.");
-    } else {
-      continue;
-    }
-    storage["annotations"].erase(key);
-  }
-  if (storage["annotations"].empty()) storage.erase("annotations");
-}
-
-}  // namespace penstock::strimzi
+}  // namespace penstock::importer::strimzi

@@ -1,4 +1,4 @@
-#include "cli/import/strimzi.h"
+#include "cli/import/strimzi/strimzi.h"
 
 #include <algorithm>
 #include <deque>
@@ -8,15 +8,11 @@
 
 #include <fmt/format.h>
 
-#include "cli/import/translators.h"
+#include "cli/import/strimzi/translators.h"
 #include "operator/kube/object/object.h"
-#include "operator/resources/spec_checks.h"
-#include "operator/resources/validation.h"
 
-namespace penstock::strimzi {
+namespace penstock::importer::strimzi {
 namespace {
-
-constexpr std::string_view kImportedKinds[] = {"Kafka", "KafkaNodePool", "KafkaTopic", "KafkaUser"};
 
 // The schemas of topics and users did not change between their versions.
 bool is_supported_version(const Source& source, const std::string& version) {
@@ -27,43 +23,31 @@ bool is_supported_version(const Source& source, const std::string& version) {
   return is("v1") || is("v1beta2") || (is_member && (is("v1beta1") || is("v1alpha1")));
 }
 
-bool is_dns_label(std::string_view name) {
-  constexpr std::size_t kLabelMax = 63;
-  return name.size() <= kLabelMax && !name.starts_with('-') && !name.ends_with('-') &&
-         name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string_view::npos;
-}
-
-// Sorting by kind, namespace and name puts clusters first, and makes the order of the input irrelevant.
-using Key = std::tuple<std::string, std::string, std::string>;
-
 class Importer {
  public:
-  explicit Importer(const ImportOptions& options) : options_(options) {}
+  Importer(const ImportOptions& options, std::vector<Finding> findings)
+      : options_(options), findings_(std::move(findings)) {}
 
   Translation run(std::span<const Input> inputs) {
     for (const Input& input : inputs)
       accept(sources_.emplace_back(input, options_.default_namespace, findings_));
     for (const auto& [key, source] : accepted_) assign(*source);
-    if (!options_.cluster.empty())
-      std::erase_if(migrations_, [this](const Migration& one) { return one.old_name != options_.cluster; });
     check_selection();
     for (Migration& migration : migrations_) translate_migration(migration);
     add_general_notes();
-    Translation result;
-    for (const Severity severity :
-         {Severity::kError, Severity::kSecurity, Severity::kWarning, Severity::kNote}) {
-      std::ranges::copy_if(findings_, std::back_inserter(result.findings),
-                           [severity](const Finding& one) { return one.severity == severity; });
-    }
-    if (exit_status(findings_) == 1) return result;
-    for (auto& [key, resource] : produced_) result.resources.push_back(std::move(resource));
-    return result;
+    return results_.finish();
   }
 
  private:
   void add_finding(Severity severity, const char* kind, std::string reason, std::string action) {
     findings_.push_back(
         {.severity = severity, .kind = kind, .reason = std::move(reason), .action = std::move(action)});
+  }
+
+  bool is_of_other_cluster(const Source& source) const {
+    const std::string name =
+        source.kind() == "Kafka" ? source.name() : kube::label_of(source.object(), kStrimziClusterLabel);
+    return !options_.cluster.empty() && !name.empty() && name != options_.cluster;
   }
 
   void accept(Source& source) {
@@ -73,6 +57,8 @@ class Importer {
     if (is_of_other_operator ||
         std::ranges::find(kImportedKinds, source.kind()) == std::end(kImportedKinds)) {
       report_other_kind(source);
+    } else if (is_of_other_cluster(source)) {
+      return;
     } else if (!is_supported_version(source, version)) {
       if (source.kind() == "Kafka") unreadable_clusters_.insert(source.name());
       root["apiVersion"].report(Severity::kError,
@@ -82,15 +68,14 @@ class Importer {
       root["metadata"]["name"].report(Severity::kError, "The resource has no name.", "Add one.");
     } else if (kube::is_being_deleted(source.object())) {
       root.report(Severity::kWarning, "The resource is being deleted, so it is omitted.", kNoAction);
-    } else if (!accepted_.emplace(Key(source.kind(), source.ns(), source.name()), &source).second) {
+    } else if (!accepted_.emplace(ResourceKey(source.kind(), source.ns(), source.name()), &source).second) {
       root.report(Severity::kError, "The input defines this resource more than once.",
                   "Import one of the definitions.");
     }
   }
 
   Migration& add_migration(const std::string& name, const std::string& ns) {
-    return migrations_.emplace_back(Migration{name, ns, options_.new_name.empty() ? name : options_.new_name,
-                                              options_.new_namespace.empty() ? ns : options_.new_namespace});
+    return migrations_.emplace_back(Migration{target_for(name, ns, options_)});
   }
 
   // A cluster in the same namespace takes precedence over one that watches the namespace. A file without a
@@ -152,11 +137,7 @@ class Importer {
                   "at a time.");
       migrations_.clear();
     }
-    if (!is_dns_label(options_.new_namespace) || !is_dns_label(options_.default_namespace)) {
-      add_finding(Severity::kError, "",
-                  "The name of a namespace has at most 63 lowercase letters, digits and dashes.",
-                  "Correct --namespace or --to-namespace.");
-    }
+    results_.check_namespaces(options_);
   }
 
   void translate_migration(Migration& migration) {
@@ -220,36 +201,18 @@ class Importer {
   }
 
   void add_result(Source& source, const Json& resource, std::size_t first_finding) {
-    if (resource.is_null() || exit_status(std::span(findings_).subspan(first_finding)) == 1) return;
-    const std::string kind = kube::text_at(resource, "/kind");
-    std::vector<resources::FieldError> errors = resources::check_spec(resource).errors;
-    Json pruned = resource;
-    for (std::string& path : resources::normalize(pruned))
-      errors.push_back({std::move(path), "unknown field"});
-    if (!produced_.emplace(Key(kind, kube::namespace_of(resource), kube::name_of(resource)), resource).second)
-      errors.push_back({"", "a resource from another namespace has the same name"});
-    for (const resources::FieldError& error : errors) {
-      source.root().report(Severity::kError,
-                           fmt::format("The translated {} is invalid: {}.", kind, error.to_string()),
-                           kind == "KafkaCluster" && error.path == "metadata.name"
-                               ? "Choose another name with --name."
-                               : "Correct the corresponding setting in the input, and import it again.");
-    }
+    if (exit_status(std::span(findings_).subspan(first_finding)) != 1) results_.add(source.root(), resource);
   }
 
   void add_general_notes() {
-    const auto has = [this](const char* kind) {
-      return std::ranges::any_of(produced_,
-                                 [kind](const auto& one) { return std::get<0>(one.first) == kind; });
-    };
-    if (has("KafkaTopic")) {
+    if (results_.has("KafkaTopic")) {
       add_finding(
           Severity::kNote, "KafkaTopic",
           "Deleting a KafkaTopic keeps the topic, and configs that the resource does not list are kept too.",
           "For Strimzi's behavior, set deletionPolicy to Delete and configPolicy to Exclusive.");
     }
-    if (has("KafkaTopic") || has("KafkaUser")) {
-      add_finding(Severity::kNote, has("KafkaTopic") ? "KafkaTopic" : "KafkaUser",
+    if (results_.has("KafkaTopic") || results_.has("KafkaUser")) {
+      add_finding(Severity::kNote, results_.has("KafkaTopic") ? "KafkaTopic" : "KafkaUser",
                   "Both operators define kafkatopic and kafkauser, so kubectl may choose Strimzi's resource. "
                   "Deleting that one deletes the old topic or user.",
                   "Use the short names ktp and kus for Penstock's resources.");
@@ -261,8 +224,8 @@ class Importer {
   std::deque<Source> sources_;
   std::vector<Migration> migrations_;
   std::set<std::string> unreadable_clusters_;  // These Kafka resources have an unsupported apiVersion.
-  std::map<Key, Source*> accepted_;
-  std::map<Key, Json> produced_;
+  std::map<ResourceKey, Source*> accepted_;
+  Results results_{findings_};
 };
 
 }  // namespace
@@ -274,8 +237,9 @@ bool Migration::is_watched(const Source& source) const {
   return source.kind() != "KafkaNodePool" && kube::text_at(kafka->object(), path) == source.ns();
 }
 
-Translation translate(std::span<const Input> inputs, const ImportOptions& options) {
-  return Importer(options).run(inputs);
+Translation translate(std::span<const Input> inputs, const ImportOptions& options,
+                      std::vector<Finding> findings) {
+  return Importer(options, std::move(findings)).run(inputs);
 }
 
 std::vector<std::string> watched_namespaces(const nlohmann::json& kafka) {
@@ -287,4 +251,4 @@ std::vector<std::string> watched_namespaces(const nlohmann::json& kafka) {
   return namespaces;
 }
 
-}  // namespace penstock::strimzi
+}  // namespace penstock::importer::strimzi

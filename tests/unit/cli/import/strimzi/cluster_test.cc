@@ -1,6 +1,6 @@
 #include "tests/unit/cli/import/imported.h"
 
-namespace penstock::strimzi::test {
+namespace penstock::importer::test {
 namespace {
 
 TEST(ImportCluster, TranslatesASingleNode) {
@@ -22,16 +22,21 @@ TEST(ImportCluster, TranslatesASingleNode) {
           "{name: tls, port: 9093, tls: {}, networkPolicyPeers: [{namespaceSelector: {}}]}]}"));
 }
 
-TEST(ImportCluster, TheLargestBrokerPoolBecomesTheDefaultBrokers) {
+TEST(ImportCluster, TheLargestBrokerPoolFollowsSpecReplicas) {
   const Imported one(kafka() + pool("controllers-of-zone-a", "controller", 3) + pool("archive", "broker", 2) +
                      pool("main", "broker", 4, "storage: {type: persistent-claim, size: 1Ti, class: fast}") +
                      pool("empty", "broker", 0));
   EXPECT_EQ(one.spec("/replicas"), 4);
-  EXPECT_EQ(one.spec("/storage"), yaml("{size: 1Ti, storageClassName: fast}"));
+  EXPECT_EQ(one.spec("/storage"), yaml("{size: 5Gi}")) << "The other pools must not inherit the class.";
   EXPECT_EQ(one.spec("/pools"),
-            yaml("[{name: controllers, roles: [Controller], replicas: 3, storage: {size: 5Gi}}, "
-                 "{name: archive, roles: [Broker], replicas: 2, storage: {size: 5Gi}}]"));
-  EXPECT_TRUE(one.has(Severity::kWarning, "spec.storage")) << "The pools inherit the class.";
+            yaml("[{name: controllers, roles: [Controller], replicas: 3, storage: {size: 5Gi}}, {name: main, "
+                 "roles: [Broker], storage: {size: 1Ti, storageClassName: fast}}, {name: archive, roles: "
+                 "[Broker], replicas: 2, storage: {size: 5Gi}}]"));
+  const Imported dual(
+      kafka() + pool("a", "broker", 1) +
+      pool("b", "broker, controller", 3, "storage: {type: persistent-claim, size: 1Ti, class: fast}"));
+  EXPECT_EQ(dual.spec("/storage"), yaml("{size: 1Ti, storageClassName: fast}"));
+  EXPECT_TRUE(dual.has(Severity::kWarning, "spec.storage")) << "The pool inherits the class.";
 }
 
 TEST(ImportCluster, TruncatedPoolNamesStayDistinct) {
@@ -97,7 +102,7 @@ TEST(ImportCluster, MergesVolumesAndDeletesThemOnlyIfAllWereDeleted) {
       with("{type: persistent-claim, size: much}").has(Severity::kError, "spec.storage.volumes[0].size"));
 }
 
-TEST(ImportCluster, APoolsSettingsOverrideTheClustersAndApplyToAllNodes) {
+TEST(ImportCluster, EachPoolKeepsItsResourcesAndTemplate) {
   const Imported one(
       kafka(kPlain + ", template: {pod: {priorityClassName: low}}") +
       pool("b", "broker", 3,
@@ -105,8 +110,54 @@ TEST(ImportCluster, APoolsSettingsOverrideTheClustersAndApplyToAllNodes) {
       pool("c", "controller", 3, kClaim + ", resources: {requests: {cpu: 1}}"));
   EXPECT_EQ(one.spec("/resources"), yaml("{requests: {cpu: 2}}"));
   EXPECT_EQ(one.spec("/podTemplate"), yaml("{spec: {priorityClassName: high}}"));
-  EXPECT_TRUE(one.has(Severity::kWarning, "spec.resources"));
-  EXPECT_TRUE(one.has(Severity::kWarning, "spec.template.pod"));
+  EXPECT_EQ(one.spec("/pools/0"),
+            yaml("{name: c, roles: [Controller], replicas: 3, storage: {size: 5Gi}, resources: {requests: "
+                 "{cpu: 1}}, inheritPodTemplate: false, podTemplate: {spec: {priorityClassName: low}}}"));
+  EXPECT_EQ(one.status(), 0) << one.report();
+  const Imported bare(
+      kafka() + pool("c", "controller", 3) +
+      pool("b", "broker", 3,
+           kClaim + ", resources: {requests: {cpu: 64}}, template: {pod: {tolerations: [{key: big}]}}"));
+  EXPECT_EQ(bare.spec("/pools/0"), yaml("{name: c, roles: [Controller], replicas: 3, storage: {size: 5Gi}, "
+                                        "resources: {}, inheritPodTemplate: false}"));
+}
+
+TEST(ImportCluster, SelectorsMatchThePoolsThatReplaceTheSelectedPods) {
+  const auto selector = [](const std::string& labels) {
+    return Imported(kafka(kPlain +
+                          ", template: {pod: {topologySpreadConstraints: [{topologyKey: z, labelSelector: "
+                          "{matchLabels: {" +
+                          labels + "}}}]}}") +
+                    pool("a", "broker", 3) + pool("b", "broker", 2) + pool("c", "controller", 3))
+        .spec("/podTemplate/spec/topologySpreadConstraints/0/labelSelector");
+  };
+  const std::string ours = "{matchLabels: {penstock.dev/cluster: new, app.kubernetes.io/component: ";
+  EXPECT_EQ(selector("strimzi.io/controller-role: 'true', team: x"), yaml(ours + "controller, team: x}}"));
+  EXPECT_EQ(
+      selector("strimzi.io/pool-name: a"),
+      yaml(ours + "broker}, matchExpressions: [{key: penstock.dev/pool, operator: NotIn, values: [b]}]}"));
+  EXPECT_EQ(selector("strimzi.io/controller-name: old-b"),
+            yaml(ours + "broker}, matchExpressions: [{key: penstock.dev/pool, operator: In, values: [b]}]}"));
+  EXPECT_EQ(selector("app.kubernetes.io/name: kafka")["matchExpressions"][0]["values"],
+            yaml("[broker, controller]"));
+  const std::string other = "strimzi.io/kind: Kafka, strimzi.io/cluster: other";
+  EXPECT_EQ(selector(other), yaml("{matchLabels: {" + other + "}}"));
+}
+
+TEST(ImportCluster, MergedControllerPoolsKeepAllTheirZones) {
+  std::string input = kafka() + pool("d", "broker", 3);
+  for (const std::string zone : {"a", "b", "c"})
+    input += pool(
+        zone, "controller", 1,
+        kClaim +
+            ", template: {pod: {affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: "
+            "{nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: In, values: [" +
+            zone + "]}]}]}}}}}");
+  EXPECT_EQ(Imported(input)
+                .spec("/pools/0/podTemplate/spec/affinity/nodeAffinity")
+                .front()["nodeSelectorTerms"]
+                .size(),
+            3U);
 }
 
 TEST(ImportCluster, TranslatesTemplates) {
@@ -130,7 +181,7 @@ TEST(ImportCluster, TranslatesTemplates) {
                  "topologySpreadConstraints: [{topologyKey: zone, labelSelector: {matchLabels: "
                  "{penstock.dev/cluster: new, app.kubernetes.io/component: broker}}}], "
                  "affinity: {podAntiAffinity: {required: [{labelSelector: {matchLabels: "
-                 "{penstock.dev/cluster: new}}}, "
+                 "{penstock.dev/cluster: new, app.kubernetes.io/component: broker}}}, "
                  "{labelSelector: {matchLabels: {strimzi.io/name: old-zookeeper}}}]}}}}"));
   for (const char* path :
        {"pod.affinity", "pod.volumes", "pod.metadata.labels.strimzi.io/kind", "kafkaContainer.env[0]"})
@@ -186,4 +237,4 @@ TEST(ImportCluster, ReportsNamesThatCollideWithStrimzis) {
 }
 
 }  // namespace
-}  // namespace penstock::strimzi::test
+}  // namespace penstock::importer::test

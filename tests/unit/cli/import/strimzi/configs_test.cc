@@ -5,7 +5,7 @@
 #include "tests/support/source_dir.h"
 #include "tests/unit/cli/import/imported.h"
 
-namespace penstock::strimzi::test {
+namespace penstock::importer::test {
 namespace {
 
 Imported with_configs(const std::string& configs) {
@@ -159,4 +159,4 @@ TEST(ImportTopics, SuspendsUnmanagedTopicsAndOmitsInternalOnes) {
 }
 
 }  // namespace
-}  // namespace penstock::strimzi::test
+}  // namespace penstock::importer::test

@@ -1,9 +1,9 @@
 #include <algorithm>
 
-#include "cli/import/translators.h"
+#include "cli/import/strimzi/translators.h"
 #include "operator/kube/object/object.h"
 
-namespace penstock::strimzi {
+namespace penstock::importer::strimzi {
 namespace {
 
 struct Explanation {
@@ -69,13 +69,9 @@ constexpr Explanation kFields[] = {
     {".maxConnections", Severity::kSecurity, kNoConnectionLimit, "Set max.connections in spec.config."},
     {".maxConnectionCreationRate", Severity::kSecurity, kNoConnectionLimit,
      "Set max.connection.creation.rate in spec.config."},
-    {".loadBalancerIP", Severity::kWarning, kNewAddresses, kReadAddresses},
     {".externalIPs", Severity::kWarning, kNewAddresses, kReadAddresses},
-    {".nodePort", Severity::kWarning,
-     "A node port belongs to one Service in the Kubernetes cluster, so the new Services get other ports.",
-     kReadAddresses},
-    {".advertisedHost", Severity::kWarning, "Brokers have no individual advertised hostnames.",
-     "For an external listener, set advertisedHostTemplate, such as b{nodeId}.example.com."},
+    {"configuration.brokers", Severity::kWarning, "An Internal listener has no settings for single brokers.",
+     "To advertise other addresses, use the type ClusterIP."},
     {".useServiceDnsDomain", Severity::kWarning,
      "The operator, not a listener, decides whether hostnames include the cluster domain.",
      "If clients need fully qualified names, set clusterDomain in the operator's chart, or "
@@ -153,4 +149,4 @@ void report_other_kind(Source& source) {
   }
 }
 
-}  // namespace penstock::strimzi
+}  // namespace penstock::importer::strimzi

@@ -1,32 +1,41 @@
 #include <algorithm>
 #include <cmath>
 
-#include "cli/import/translators.h"
+#include "cli/import/strimzi/translators.h"
 #include "operator/kube/object/object.h"
 #include "operator/resources/spec_checks.h"
 
-namespace penstock::strimzi {
+namespace penstock::importer::strimzi {
 namespace {
 
 constexpr const char* kSecretSuffix = "-penstock";
 
-void add_password(const Field& authentication, bool is_moved, Json& spec) {
-  const Field password = authentication["password"];
-  if (!password) {
+void add_password(const Migration& migration, Source& user, bool is_moved, Json& spec) {
+  const Field authentication = user.spec()["authentication"];
+  Field reference = authentication["password"]["valueFrom"]["secretKeyRef"];
+  if (!authentication["password"]) {
+    if (!migration.options.keeps_passwords) {
+      authentication["type"].report(
+          Severity::kNote,
+          "The operator generates a new password. The keys password and sasl.jaas.config keep their names.",
+          "To keep the old password, import with --keep-passwords.");
+      return;
+    }
+    const std::string prefix =
+        migration.kafka == nullptr
+            ? ""
+            : kube::text_at(migration.kafka->object(), "/spec/entityOperator/userOperator/secretPrefix");
+    reference =
+        reference.with_value({{"name", kube::text_at(user.object(), "/status/secret", prefix + user.name())},
+                              {"key", "password"}});
     authentication["type"].report(
-        Severity::kNote,
-        "The operator generates a new password. The keys password and sasl.jaas.config keep their names.",
-        "To keep the old password, copy it into a Secret of your own, and set "
-        "authentication.passwordSecretRef.");
-    return;
+        Severity::kWarning,
+        "The password comes from Strimzi's Secret, which is deleted with Strimzi's KafkaUser.",
+        "Before you delete that user, copy the password into your own Secret, and change passwordSecretRef.");
   }
-  const Field reference = password["valueFrom"]["secretKeyRef"];
   for (const char* key : {"name", "key"})
     spec["authentication"]["passwordSecretRef"][key] = reference[key].required().text().value_or("");
   reference["optional"].drop(Severity::kNote, "The Secret with the password is always required.", kNoAction);
-  password.report(Severity::kNote,
-                  "Each change of this password switches between SCRAM-SHA-512 and SCRAM-SHA-256.",
-                  "Let clients read sasl.mechanism from the user's Secret.");
   if (is_moved)
     reference["name"].report(Severity::kWarning, "The operator reads this Secret from the user's namespace.",
                              kCopySecret);
@@ -42,7 +51,9 @@ void add_credentials(const Migration& migration, Source& user, bool is_moved, Js
                .value_or(type);
   }
   // A Secret holds the address of a listener, so the operator would wait for one that accepts the user.
-  if (type != "External" && migration.brokers > 0 && !migration.authentication_types.contains(type)) {
+  const bool is_accepted = migration.authentication_types.contains(type) ||
+                           (type == "ScramSha512" && migration.authentication_types.contains("Plain"));
+  if (type != "External" && migration.brokers > 0 && !is_accepted) {
     spec["authentication"]["type"] = "External";
     if (type == "MutualTLS") spec["userName"] = "CN=" + user.name();
     authentication.drop(
@@ -55,12 +66,15 @@ void add_credentials(const Migration& migration, Source& user, bool is_moved, Js
   }
   spec["authentication"]["type"] = type;
   if (type == "ScramSha512") {
-    add_password(authentication, is_moved, spec);
+    add_password(migration, user, is_moved, spec);
+    // Strimzi's clients are configured with this mechanism, so a new password must not change it.
+    if (migration.brokers == 0 || migration.authentication_types.contains(type))
+      spec["authentication"]["mechanisms"].push_back("SCRAM-SHA-512");
   } else if (type == "MutualTLS") {
     type_field.report(Severity::kNote,
-                      "The user gets a new certificate in the keys tls.crt and tls.key, instead of user.crt, "
-                      "user.key and user.p12. The key ca.crt holds the listener's CA.",
-                      "Mount the new Secret. Java clients can use its client.properties.");
+                      "The user gets a new certificate, in the same keys user.crt, user.key and user.p12. "
+                      "The key ca.crt holds the listener's CA.",
+                      "Mount the new Secret.");
   } else if (authentication) {
     spec["userName"] = "CN=" + user.name();
     type_field.report(
@@ -69,8 +83,8 @@ void add_credentials(const Migration& migration, Source& user, bool is_moved, Js
   }
   if (type == "External") return;
   Json secret = Json::object();
-  copy_template_keys(user.spec()["template"]["secret"]["metadata"], "labels", secret);
-  if (!is_moved) {
+  copy_template_keys(user.spec()["template"]["secret"]["metadata"]["labels"], "labels", secret);
+  if (!is_moved || kube::text_at(spec, "/authentication/passwordSecretRef/name") == user.name()) {
     secret["name"] = user.name() + kSecretSuffix;
     user.root()["metadata"]["name"].report(
         Severity::kNote,
@@ -180,4 +194,4 @@ Json translate_user(const Migration& migration, Source& user) {
   return result;
 }
 
-}  // namespace penstock::strimzi
+}  // namespace penstock::importer::strimzi

@@ -4,23 +4,18 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "cli/import/translators.h"
+#include "cli/import/strimzi/translators.h"
 #include "operator/kube/object/object.h"
 #include "operator/resources/security.h"
 
-namespace penstock::strimzi {
+namespace penstock::importer::strimzi {
 namespace {
-
-constexpr const char* kAllowEveryone = "allow.everyone.if.no.acl.found";
 
 // Returns whether the authorizer is one of Kafka's, which decide by ACLs.
 bool uses_kafka_acls(const Field& authorization) {
   const auto type = authorization["type"].required().text();
   if (type != "custom") return type == "simple";
-  const auto name = authorization["authorizerClass"].text();
-  if (name != "org.apache.kafka.metadata.authorizer.StandardAuthorizer" &&
-      name != "kafka.security.authorizer.AclAuthorizer")
-    return false;
+  if (!is_acl_authorizer(authorization["authorizerClass"].text().value_or(""))) return false;
   authorization["supportsAdminApi"].take();
   return true;
 }
@@ -188,8 +183,14 @@ Json translate_cluster(Migration& migration) {
                                         "{}-kafka-bootstrap, and TLS listeners have a new CA.",
                                         migration.name, migration.old_name),
                             "Give the clients the addresses and the caCertificate in status.listeners.");
-  if (migration.brokers > 0) translate_broker_configs(kafka["config"], migration.brokers, spec);
-  migration.default_replication_factor = kube::number_at(spec, "/topicDefaults/replicationFactor", 0);
+  Fields configs = fields_of(kafka["config"]);
+  if (const Field builder = kafka["config"]["principal.builder.class"];
+      builder.peek() == kOAuthPrincipalBuilder) {
+    builder.drop(Severity::kNote, "The broker derives principals from tokens without this plugin.",
+                 kNoAction);
+    configs.erase("principal.builder.class");
+  }
+  if (migration.brokers > 0) translate_broker_configs(migration, configs, kafka["config"], spec);
   add_authorization(kafka, spec);
   add_certificates(kafka_spec, spec);
   add_rack(kafka["rack"], spec);
@@ -198,4 +199,4 @@ Json translate_cluster(Migration& migration) {
   return cluster;
 }
 
-}  // namespace penstock::strimzi
+}  // namespace penstock::importer::strimzi

@@ -57,7 +57,7 @@ class StrimziTest(NamespaceTest):
                     self.fail(f"{kind}: {self.get(kind, item['metadata']['name']).get('status')}\n{self.kubectl('get', 'pods').stdout}")
 
     def secret(self, name):
-        return {key: base64.b64decode(value).decode() for key, value in self.get("secret", name)["data"].items()}
+        return {key: base64.b64decode(value).decode(errors="replace") for key, value in self.get("secret", name)["data"].items()}
 
     def tool(self, name, port, properties, arguments, **options):
         command = (f"/opt/kafka/bin/kafka-{name}.sh --bootstrap-server main-bootstrap.{self.namespace}.svc:{port} "

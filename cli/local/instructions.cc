@@ -74,10 +74,11 @@ std::string listener_properties(const LocalSnapshot& snapshot, int port) {
   const kube::Json& types = kube::list_at(listener, "/authentication");
   const bool has_tls = kube::flag_at(listener, "/tls");
   const bool has_scram = std::find(types.begin(), types.end(), "ScramSha512") != types.end();
+  const bool has_sasl = has_scram || std::find(types.begin(), types.end(), "Plain") != types.end();
   std::string text = fmt::format("bootstrap.servers=localhost:{}\n", port);
-  if (has_tls || has_scram)
-    text += "security.protocol=" + resources::security_protocol(has_tls, has_scram) + "\n";
-  if (has_scram) text += "sasl.mechanism=SCRAM-SHA-512\n";
+  if (has_tls || has_sasl)
+    text += "security.protocol=" + resources::security_protocol(has_tls, has_sasl) + "\n";
+  if (has_sasl) text += has_scram ? "sasl.mechanism=SCRAM-SHA-512\n" : "sasl.mechanism=PLAIN\n";
   if (const std::string trusted = kube::text_at(listener, "/caCertificate"); !trusted.empty())
     text +=
         "ssl.truststore.type=PEM\nssl.truststore.certificates=" + base::replace_all(trusted, "\n", "\\n") +

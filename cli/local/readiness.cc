@@ -102,7 +102,7 @@ bool is_from_manifests(const Json& object) {
 
 bool has_tls_route(const Json& cluster) {
   return std::ranges::any_of(kube::list_at(cluster, "/spec/listeners"), [](const Json& listener) {
-    return kube::text_at(listener, "/type") == "TLSRoute";
+    return kube::text_at(listener, "/type") == "TLSRoute" || kube::text_at(listener, "/type") == "Route";
   });
 }
 
@@ -140,7 +140,7 @@ struct Assessment {
     if (pods == 0 && status.reason == "Refused" && is_from_manifests(cluster) && has_tls_route(cluster)) {
       state.errors.push_back(status.description);
       state.errors.emplace_back(
-          "A local cluster has no Gateway. Change the TLSRoute listener to another type.");
+          "A local cluster has no Gateway or router. Change the Route or TLSRoute listener to another type.");
     }
     if (status.is_stalled) {
       const bool is_fatal = pods == 0 && is_from_manifests(cluster);

@@ -6,6 +6,8 @@
 #include "operator/resources/changes.h"
 #include "operator/resources/controller_port.h"
 #include "operator/resources/lineage.h"
+#include "operator/resources/listener_checks.h"
+#include "operator/resources/listener_objects.h"
 #include "operator/resources/object_storage_pods.h"
 #include "operator/resources/pod_template.h"
 #include "operator/resources/restore.h"
@@ -60,6 +62,11 @@ class ClusterPlanner {
   void add_steps() {
     std::string conflict = find_controller_port_conflict(after_.cluster.security, identity_.controller_port);
     if (!conflict.empty()) return steps_.push_back({Effect::kRefusal, std::move(conflict)});
+    std::set<std::int32_t> ids;
+    for (const resources::Node& node : requested_brokers()) ids.insert(node.id);
+    if (const auto fault = resources::find_listener_fault(after_.cluster.security.listeners, ids))
+      return steps_.push_back({Effect::kRefusal, fault->to_string()});
+    add_listener_changes();
     add_storage_change();
     add_live_config();
     add_restarts();
@@ -96,6 +103,49 @@ class ClusterPlanner {
 
   resources::BrokerConfig config_of(const Json& pod_spec) const {
     return resources::read_broker_config(find_named(live_.config_maps, resources::mounted_config(pod_spec)));
+  }
+
+  // This leaves out new pools, whose node IDs are not assigned yet.
+  std::vector<resources::Node> requested_brokers() const {
+    std::vector<resources::Node> nodes;
+    for (const resources::PoolPlan& pool : after_.plan.pools) {
+      if (!pool.has_brokers || (!pool.pool.empty() && pool.first == 0)) continue;
+      for (auto& node : nodes_between(after_.cluster.meta, identity_.node_id_base, pool, 0, pool.replicas))
+        nodes.push_back(std::move(node));
+    }
+    return nodes;
+  }
+
+  // Setting the address that a broker already has changes nothing.
+  bool changes_address(const resources::Listener& before, const resources::Listener& after,
+                       const resources::Node& node) const {
+    const auto live = resources::recorded_address(
+        find_named(live_.config_maps, resources::addresses_name(after_.cluster)), node.pod, after.name);
+    if (!live) return false;
+    const auto host_of = [](const resources::EndpointSettings& one) {
+      return one.advertised_host.empty() ? one.load_balancer_ip : one.advertised_host;
+    };
+    const resources::EndpointSettings from = before.settings_of(node.id);
+    const resources::EndpointSettings to = after.settings_of(node.id);
+    // A Service keeps a node port that is no longer set.
+    const std::int32_t port = to.advertised_port == 0 ? from.node_port : to.advertised_port;
+    return (host_of(to) != host_of(from) && host_of(to) != live->host) ||
+           (port != from.advertised_port && port != live->port);
+  }
+
+  void add_listener_changes() {
+    const auto& former = before_.cluster.security.listeners;
+    for (const resources::Listener& after : after_.cluster.security.listeners) {
+      const auto before = std::ranges::find(former, after.name, &resources::Listener::name);
+      if (before == former.end() || !after.is_external()) continue;
+      if (before->is_external() && before->load_balancer_class != after.load_balancer_class)
+        steps_.push_back(
+            {Effect::kUnknown,
+             "the loadBalancerClass of listener " + after.name +
+                 " changes, which the operator refuses if it has load balancers of another class"});
+      for (const resources::Node& node : requested_brokers())
+        has_new_addresses_ = has_new_addresses_ || changes_address(*before, after, node);
+    }
   }
 
   void add_storage_change() {
@@ -163,6 +213,8 @@ class ClusterPlanner {
     const auto restarts =
         resources::next_restarts(after_.cluster.restarted_at, live_pool(after_.cluster, node.pool).restarts);
     if (resources::is_restart_due(restarts.last, pod)) names.emplace_back("a requested restart");
+    if (has_new_addresses_ && after_.plan.at(node.pool).has_brokers)
+      names.emplace_back("a change to the advertised addresses");
     const Json before = before_.pod_template(node.pool, identity_);
     const Json after = after_.pod_template(node.pool, identity_);
     if (before == after) return names;
@@ -203,6 +255,7 @@ class ClusterPlanner {
   Steps& steps_;
   resources::ClusterIdentity identity_;
   Made before_, after_;
+  bool has_new_addresses_ = false;
   base::Properties wanted_;
   resources::Configs set_live_;  // On the brokers while they run.
 };

@@ -49,9 +49,10 @@ Json console_arguments(const KafkaCluster& cluster, const Json& spec, const Cons
   if (route.listener.is_open_plaintext()) return args;
   const bool has_logins = !route.listener.authentication.empty();
   add("--command-property", "security.protocol=" + security_protocol(route.listener.has_tls, has_logins));
-  const bool has_passwords = route.listener.takes("ScramSha512");
-  if (has_logins)
-    add("--command-property", has_passwords ? "sasl.mechanism=SCRAM-SHA-512" : "sasl.mechanism=OAUTHBEARER");
+  const bool has_passwords = route.listener.takes_passwords();
+  const char* by_password =
+      route.listener.takes("ScramSha512") ? "sasl.mechanism=SCRAM-SHA-512" : "sasl.mechanism=PLAIN";
+  if (has_logins) add("--command-property", has_passwords ? by_password : "sasl.mechanism=OAUTHBEARER");
   if (has_passwords && route.listener.takes("OAuthBearer")) args.push_back("--allow-tokens");
   if (route.trusted.empty()) return args;
   // Here and not in a file: it is read once, so another authority must bring another pod.
@@ -122,7 +123,7 @@ Json console_container(const KafkaCluster& cluster, Json args, const BuildOption
 
 bool suits_console(const Listener& listener) {
   return !listener.is_external() &&
-         (listener.authentication.empty() || listener.takes("ScramSha512") || listener.takes("OAuthBearer"));
+         (listener.authentication.empty() || listener.takes_passwords() || listener.takes("OAuthBearer"));
 }
 
 std::string console_name(const KafkaCluster& cluster) { return cluster.meta.name + "-console"; }

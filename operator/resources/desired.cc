@@ -237,6 +237,8 @@ Json build_service_account(const KafkaCluster& cluster, const BuildOptions& opti
   object["automountServiceAccountToken"] = false;
   if (const auto& storage = cluster.object_storage; storage && !storage->service_account_annotations.empty())
     object["metadata"]["annotations"] = storage->service_account_annotations;
+  for (const auto& [name, value] : cluster.service_account_annotations)
+    object["metadata"]["annotations"].emplace(name, value);
   for (const std::string& secret : options.pull_secrets)
     object["imagePullSecrets"].push_back({{"name", secret}});
   return sealed(std::move(object));

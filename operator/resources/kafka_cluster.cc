@@ -42,6 +42,9 @@ Pool read_pool(const Json& spec, const Json& item) {
   const Json& own = kube::object_at(item, "/storage");
   read_storage(own, pool);
   if (own.contains("size")) pool.storage_field = "spec.pools." + pool.name + ".storage";
+  if (item.contains("resources")) pool.resources_json = item["resources"].dump();
+  if (item.contains("podTemplate")) pool.pod_template_json = item["podTemplate"].dump();
+  pool.inherits_pod_template = kube::flag_at(item, "/inheritPodTemplate", true);
   return pool;
 }
 
@@ -94,6 +97,7 @@ base::Result<KafkaCluster> KafkaCluster::parse(const Json& object) {
   pods.erase("resources");
   if (!pods.empty()) cluster.pod_template_json = pods.dump();
   cluster.undelete_window_ms = parse_duration_ms(kube::text_at(spec, "/undeleteWindow")).value_or(0);
+  cluster.service_account_annotations = kube::text_map(kube::object_at(spec, "/serviceAccountAnnotations"));
   cluster.balancing = read_balancing(spec);
   cluster.rack_topology_key = kube::text_at(spec, "/rack/topologyKey");
   cluster.lost_brokers.is_replaced = kube::text_at(spec, "/lostBrokers/policy") == "Replace";

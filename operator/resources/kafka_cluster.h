@@ -43,6 +43,7 @@ struct KafkaCluster {
   std::string pod_template_json;                 // What is to be different in the pods, or empty.
   std::int64_t undelete_window_ms = 0;           // How long a deleted topic can be taken back.
   std::string rack_topology_key;  // The label of nodes that has the rack; empty: there are none.
+  std::map<std::string, std::string> service_account_annotations;
   LostBrokers lost_brokers;
   std::optional<bool> reverts_rollouts;  // This is spec.rollout.onFailure, if it is set.
   Balancing balancing;

@@ -66,6 +66,13 @@ Result<KafkaUser> KafkaUser::parse(const Json& object) {
   user.identity = asked_identity(object);
   user.password_secret = text_at(spec, "/authentication/passwordSecretRef/name");
   user.password_key = text_at(spec, "/authentication/passwordSecretRef/key");
+  user.password_index = kube::int_at(spec, "/authentication/passwordSecretRef/index");
+  for (const Json& name : kube::list_at(spec, "/authentication/mechanisms")) {
+    const auto scram = kafka::scram_mechanism(text_at(name, ""));
+    if (scram) user.fixed_mechanisms.push_back(*scram);
+    if (!scram) user.lists_plain = true;
+  }
+  user.prefers_plain = text_at(spec, "/authentication/mechanisms/0") == "PLAIN";
   user.rotation = kube::annotation_of(object, kRotateAnnotation);
   TRY_ASSIGN(user.overlap_ms,
              parse_duration_ms(text_at(spec, "/authentication/rotationOverlap", kDefaultOverlap)));

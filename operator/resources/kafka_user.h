@@ -6,7 +6,9 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "kafka/client/access.h"
 #include "operator/resources/kafka_topic.h"
@@ -20,6 +22,11 @@ struct KafkaUser {
   UserIdentity identity;
   std::string password_secret;  // Empty: the operator makes the password.
   std::string password_key;
+  std::optional<std::int32_t> password_index;  // If it is set, the key holds a comma-separated list.
+  // The password always works with these. If there are none, rotations alternate between the mechanisms.
+  std::vector<kafka::ScramMechanism> fixed_mechanisms;
+  bool lists_plain = false;
+  bool prefers_plain = false;
   std::string rotation;  // What kRotateAnnotation says.
   std::int64_t overlap_ms = 0;
   kafka::AclBindings acls;

@@ -125,6 +125,24 @@ std::optional<ListenerProblem> check_route(const Json& route) {
   return first;
 }
 
+// Each router shard reports separately, and one that admits the Route is enough.
+std::optional<ListenerProblem> check_openshift_route(const Json& route) {
+  const std::string name = kube::name_of(route);
+  ListenerProblem problem{"RoutePending", fmt::format("No router has admitted Route {}. Check that an "
+                                                      "IngressController selects its labels and namespace.",
+                                                      name)};
+  for (const Json& ingress : kube::list_at(route, "/status/ingress")) {
+    const Json& admitted = current_condition(kube::list_at(ingress, "/conditions"), "Admitted", route);
+    if (has_status(admitted, "True")) return std::nullopt;
+    if (!has_status(admitted, "False")) continue;
+    problem = {"RouteRefused",
+               fmt::format("Route {} was not admitted by router {}: {}", name,
+                           kube::text_at(ingress, "/routerName"), quote_condition(admitted)),
+               true};
+  }
+  return problem;
+}
+
 std::optional<ListenerProblem> check_load_balancer(const Json& service) {
   const std::string name = kube::name_of(service);
   const Json& ingresses = kube::list_at(service, "/status/loadBalancer/ingress");

@@ -1,4 +1,4 @@
-// Reads what other controllers report about the objects of a listener: TLSRoutes, LoadBalancer Services and
+// Reads what other controllers report about the objects of a listener: routes, LoadBalancer Services and
 // cert-manager Certificates. That the API server accepted such an object does not mean that it works.
 //
 // Threads: pure functions. Bounds: a message quotes at most 500 bytes from another controller.
@@ -23,6 +23,7 @@ struct ListenerProblem {
 
 // Each returns nothing if the object is healthy.
 std::optional<ListenerProblem> check_route(const kube::Json& route);
+std::optional<ListenerProblem> check_openshift_route(const kube::Json& route);
 std::optional<ListenerProblem> check_load_balancer(const kube::Json& service);
 std::optional<ListenerProblem> check_certificate(const kube::Json& certificate, std::int64_t wall_ms);
 

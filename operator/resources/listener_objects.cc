@@ -6,6 +6,7 @@
 
 #include "base/base64.h"
 #include "base/config.h"
+#include "base/text.h"
 #include "operator/resources/build_json.h"
 #include "operator/resources/pod_security.h"
 
@@ -14,13 +15,13 @@ namespace {
 
 using Type = Listener::Type;
 
-// As the resource says it; empty where it does not.
-std::string named_host(const Entrance& entrance) {
-  if (!entrance.node) return entrance.listener.bootstrap_host;
-  constexpr std::string_view kNodeId = "{nodeId}";
-  std::string host = entrance.listener.host_template;
-  if (!host.empty()) host.replace(host.find(kNodeId), kNodeId.size(), std::to_string(entrance.node->id));
-  return host;
+// These record what the spec requested, because the API server fills in both fields if they are unset.
+constexpr const char* kRequestedHostAnnotation = "penstock.dev/requested-host";
+constexpr const char* kRequestedClassAnnotation = "penstock.dev/requested-class";
+
+void add_endpoint_metadata(const EndpointSettings& settings, Json& object) {
+  object["metadata"]["annotations"] = settings.annotations;
+  for (const auto& [name, value] : settings.labels) object["metadata"]["labels"].emplace(name, value);
 }
 
 std::string bracketed(const std::string& host) { return host.contains(':') ? "[" + host + "]" : host; }
@@ -37,20 +38,31 @@ std::string entrance_name(const KafkaCluster& cluster, const Entrance& entrance)
 Json build_entrance_service(const KafkaCluster& cluster, const Entrance& entrance) {
   const Listener& listener = entrance.listener;
   Json port = service_port(port_name(listener), listener.port);
-  if (!entrance.node && listener.bootstrap_node_port) port["nodePort"] = *listener.bootstrap_node_port;
+  const EndpointSettings settings = entrance.settings();
+  if (settings.node_port != 0) port["nodePort"] = settings.node_port;
   Json object = service_of(cluster, entrance_name(cluster, entrance), Json::array({port}));
   object["metadata"]["labels"][kListenerTypeLabel] = listener.type_name();
   object["metadata"]["labels"][kListenerLabel] = listener.name;
   Json& spec = object["spec"];
-  if (listener.type != Type::kTlsRoute) {
+  if (!listener.has_routes()) {
     spec["type"] = listener.type_name();
-    object["metadata"]["annotations"] = listener.annotations;
+    add_endpoint_metadata(settings, object);
   }
+  if (!listener.load_balancer_class.empty()) {
+    spec["loadBalancerClass"] = listener.load_balancer_class;
+    object["metadata"]["annotations"][kRequestedClassAnnotation] = listener.load_balancer_class;
+  }
+  if (!settings.load_balancer_ip.empty()) spec["loadBalancerIP"] = settings.load_balancer_ip;
+  if (listener.allocates_node_ports) spec["allocateLoadBalancerNodePorts"] = *listener.allocates_node_ports;
+  if (!listener.external_traffic_policy.empty())
+    spec["externalTrafficPolicy"] = listener.external_traffic_policy;
   if (!listener.source_ranges.empty()) spec["loadBalancerSourceRanges"] = listener.source_ranges;
   // No pod has this value.
   if (entrance.is_closed) spec["selector"][kComponentLabel] = "closed-until-restart";
   if (entrance.node) {
     spec["selector"]["statefulset.kubernetes.io/pod-name"] = entrance.node->pod;
+    if (listener.brokers.contains(entrance.node->id))
+      object["metadata"]["annotations"][kBrokerSettingsAnnotation] = "true";
     // A broker leads partitions before it is ready, and while it stops.
     spec["publishNotReadyAddresses"] = true;
   }
@@ -59,32 +71,73 @@ Json build_entrance_service(const KafkaCluster& cluster, const Entrance& entranc
 
 Json build_route(const KafkaCluster& cluster, const Entrance& entrance, const Json& service) {
   const std::string name = kube::name_of(service);
-  Json object = object_of(cluster, "", "TLSRoute", name, kBrokerComponent);
+  Json object = object_of(cluster, "", entrance.listener.type == Type::kRoute ? "Route" : "TLSRoute", name,
+                          kBrokerComponent);
   const Json owner = {{"apiVersion", "v1"},
                       {"kind", "Service"},
                       {"name", name},
                       {"uid", kube::uid_of(service)},
                       {"controller", true}};
   object["metadata"]["ownerReferences"] = Json::array({owner});
-  object["metadata"]["annotations"] = entrance.listener.annotations;
+  const EndpointSettings settings = entrance.settings();
+  add_endpoint_metadata(settings, object);
+  if (entrance.listener.type == Type::kRoute) {
+    // A generated host contains the namespace, so a restored copy must not keep it.
+    object["metadata"]["annotations"][kRequestedHostAnnotation] = cluster.meta.ns + "/" + settings.route_host;
+    object["spec"] = {{"to", {{"kind", "Service"}, {"name", name}}},
+                      {"port", {{"targetPort", entrance.listener.port}}},
+                      {"tls", {{"termination", "passthrough"}}}};
+    if (!settings.route_host.empty()) object["spec"]["host"] = settings.route_host;
+    return sealed(std::move(object));
+  }
   const Json backend = {{"name", name}, {"port", entrance.listener.port}};
   object["spec"] = {{"parentRefs", Json::parse(entrance.listener.parents_json)},
-                    {"hostnames", Json::array({named_host(entrance)})},
+                    {"hostnames", Json::array({settings.route_host})},
                     {"rules", Json::array({Json{{"backendRefs", Json::array({backend})}}})}};
   return sealed(std::move(object));
 }
 
-std::optional<Address> address_of(const Entrance& entrance, const Json& service) {
-  const Listener& listener = entrance.listener;
-  std::string host = named_host(entrance);
-  if (listener.type == Type::kTlsRoute) return Address{host, listener.advertised_port};
-  if (listener.type == Type::kNodePort) {
-    const auto port = kube::int_at(service, "/spec/ports/0/nodePort");
-    return port ? std::optional(Address{host, *port}) : std::nullopt;
+bool needs_new_host(const Json& wanted, const Json& live) {
+  const std::string host = kube::text_at(wanted, "/spec/host");
+  if (!host.empty()) return host != kube::text_at(live, "/spec/host");
+  const std::string requested = kube::annotation_of(live, kRequestedHostAnnotation);
+  return !requested.empty() && requested != kube::annotation_of(wanted, kRequestedHostAnnotation);
+}
+
+bool needs_new_class(const Listener& listener, const Json& service) {
+  return listener.load_balancer_class != kube::text_at(service, "/spec/loadBalancerClass") &&
+         listener.load_balancer_class != kube::annotation_of(service, kRequestedClassAnnotation);
+}
+
+std::optional<Address> address_of(const KafkaCluster& cluster, const Entrance& entrance, const Json& service,
+                                  const Json& route) {
+  const Type type = entrance.listener.type;
+  const EndpointSettings settings = entrance.settings();
+  Address address{settings.advertised_host, settings.advertised_port};
+  if (type == Type::kNodePort) {
+    if (address.port == 0) address.port = kube::int_at(service, "/spec/ports/0/nodePort").value_or(0);
+    return address.port == 0 ? std::nullopt : std::optional(address);
   }
-  const Json& ingress = kube::value_at(service, "/status/loadBalancer/ingress/0");
-  if (host.empty()) host = kube::text_at(ingress, "/hostname", kube::text_at(ingress, "/ip"));
-  return host.empty() ? std::nullopt : std::optional(Address{host, listener.port});
+  if (!address.host.empty()) return address;
+  if (type == Type::kClusterIp) {
+    address.host = entrance_name(cluster, entrance) + "." + cluster.meta.ns + cluster.service_suffix;
+  } else if (type == Type::kRoute) {
+    address.host = kube::text_at(route, "/spec/host");
+    if (address.host.empty()) address.host = kube::text_at(route, "/status/ingress/0/host");
+  } else {
+    const Json& ingress = kube::value_at(service, "/status/loadBalancer/ingress/0");
+    address.host = kube::text_at(ingress, "/hostname", kube::text_at(ingress, "/ip"));
+  }
+  return address.host.empty() ? std::nullopt : std::optional(address);
+}
+
+std::optional<Address> recorded_address(const Json& config_map, const std::string& pod,
+                                        const std::string& listener) {
+  auto entries = base::parse_properties(kube::member_text(kube::value_at(config_map, "/data"), pod));
+  if (!entries) return std::nullopt;
+  const auto port = base::ConfigValue<std::int32_t>::parse("port", (*entries)[listener + ".port"], {});
+  if (!port) return std::nullopt;
+  return Address{std::string(base::trim((*entries)[listener + ".host"], "[]")), *port};
 }
 
 std::string addresses_name(const KafkaCluster& cluster) { return cluster.meta.name + "-addresses"; }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "kafka/sasl/handlers.h"
 #include "operator/resources/listener_objects.h"
 
 namespace penstock::resources {
@@ -22,6 +23,7 @@ std::vector<std::string> mechanisms_of(const Listener& listener) {
   // Both: a user's next password is of the other one, so that two hold for a while.
   if (listener.takes("ScramSha512")) mechanisms = {"SCRAM-SHA-512", "SCRAM-SHA-256"};
   if (listener.takes("OAuthBearer")) mechanisms.emplace_back("OAUTHBEARER");
+  if (listener.takes("Plain")) mechanisms.emplace_back("PLAIN");
   return mechanisms;
 }
 
@@ -52,6 +54,45 @@ class Pod {
   Json& broker_;
 };
 
+void add_oauth(const Listener& listener, Pod& pod) {
+  static constexpr std::pair<const char*, const char*> kConfigs[] = {
+      {"jwksUri", "sasl.oauthbearer.jwks.endpoint.url"},
+      {"issuer", "sasl.oauthbearer.expected.issuer"},
+      {"audience", "sasl.oauthbearer.expected.audience"},
+      {"userNameClaim", "sasl.oauthbearer.sub.claim.name"},
+      {"userNamePrefix", "penstock.oauthbearer.username.prefix"},
+      {"fallbackUserNameClaim", "penstock.oauthbearer.fallback.username.claim"},
+      {"fallbackUserNamePrefix", "penstock.oauthbearer.fallback.username.prefix"},
+      {"checkAccessTokenType", "penstock.oauthbearer.check.type"},
+      {"requiredClaims", "penstock.oauthbearer.required.claims"}};
+  const Json oauth = Json::parse(listener.oauth_json);
+  const auto set = [&](const char* key, const std::string& value) {
+    pod.set("listener.name." + listener.name + "." + key, literal(value));
+  };
+  bool has_claim_rules = kube::text_at(oauth, "/userNameClaim").starts_with('[');
+  for (const auto& [field, key] : kConfigs) {
+    if (!oauth.contains(field) || oauth[field] == false) continue;
+    set(key, kube::member_text(oauth, field, oauth[field].dump()));
+    has_claim_rules = has_claim_rules || std::string_view(key).starts_with("penstock.");
+  }
+  if (has_claim_rules) set("oauthbearer.sasl.server.callback.handler.class", kafka::kClaimRulesHandler);
+  if (!kube::flag_at(oauth, "/checkIssuer", true)) set("sasl.oauthbearer.allow.unverified.issuer", "true");
+  if (!kube::flag_at(oauth, "/checkAudience", true))
+    set("sasl.oauthbearer.allow.unverified.audience", "true");
+  if (const std::int64_t seconds = kube::number_at(oauth, "/jwksRefreshSeconds", 0))
+    set("sasl.oauthbearer.jwks.endpoint.refresh.ms", std::to_string(seconds * 1000));
+  if (const std::int64_t seconds = kube::number_at(oauth, "/maxSecondsWithoutReauthentication", 0))
+    set("oauthbearer.connections.max.reauth.ms", std::to_string(seconds * 1000));
+  if (!oauth.contains("caSecretRef")) return;
+  // The Secret may also hold the issuer's private key, so only the certificates are mounted.
+  Json secret = {{"secretName", kube::text_at(oauth, "/caSecretRef/name")}, {"defaultMode", 0440}};
+  secret["items"][0] = {{"key", kube::text_at(oauth, "/caSecretRef/key", "ca.crt")}, {"path", "ca.crt"}};
+  set("oauthbearer.sasl.jaas.config",
+      fmt::format("org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required "
+                  R"(ssl.truststore.type="PEM" ssl.truststore.location="{}/ca.crt";)",
+                  pod.mount("oauth-" + listener.name, {{"secret", secret}})));
+}
+
 // `own`: where the keys from the clients' CA are.
 void add_listener(const Listener& listener, const std::string& own, Pod& pod) {
   const auto set = [&](const char* key, const std::string& value) {
@@ -72,11 +113,9 @@ void add_listener(const Listener& listener, const std::string& own, Pod& pod) {
     set("ssl.client.auth", mechanisms.empty() ? "required" : "requested");
     if (!mechanisms.empty()) set("penstock.sasl.or.certificate", "true");
   }
-  if (listener.takes("OAuthBearer")) {
-    set("sasl.oauthbearer.jwks.endpoint.url", literal(listener.oauth.jwks_uri));
-    set("sasl.oauthbearer.expected.issuer", literal(listener.oauth.issuer));
-    set("sasl.oauthbearer.expected.audience", literal(listener.oauth.audience));
-  }
+  if (listener.takes("Plain"))
+    set("plain.sasl.server.callback.handler.class", kafka::kScramCredentialsHandler);
+  if (listener.takes("OAuthBearer")) add_oauth(listener, pod);
 }
 
 void add_listeners(const KafkaCluster& cluster, const std::vector<Listener>& listeners, Pod& pod) {

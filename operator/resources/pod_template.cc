@@ -41,8 +41,7 @@ constexpr auto kOfBroker = std::to_array<Row>({{kDirective, kNotHere},
                                                {"startupProbe", kOurs},
                                                {"livenessProbe", kOurs},
                                                {"readinessProbe", kOurs},
-                                               {"image", "use spec.image"},
-                                               {"resources", "use spec.resources"}});
+                                               {"image", "use spec.image"}});
 constexpr auto kVolumes = std::to_array<std::string_view>({"data", "config", "first-start", "admin"});
 constexpr auto kDirectories =
     std::to_array<std::string_view>({"/var/lib/penstock", "/etc/penstock", "/etc/penstock-first-start",
@@ -75,11 +74,13 @@ bool overlap(std::string_view a, std::string_view b) {
 
 class Checker {
  public:
+  explicit Checker(std::string owner) : owner_(std::move(owner)) {}
+
   std::vector<FieldError> run(const Json& addition) {
     for (const char* group : {"labels", "annotations"}) check_names(addition, group);
     const Json& spec = kube::value_at(addition, "/spec");
     if (!spec.is_object()) return std::move(errors_);
-    const std::string path = "spec.podTemplate.spec";
+    const std::string path = owner_ + ".podTemplate.spec";
     refuse_null(spec, path);
     if (!errors_.empty()) return std::move(errors_);
     refuse(kOfPod, spec, path);
@@ -147,6 +148,7 @@ class Checker {
       return;
     }
     refuse(kOfBroker, container, path);
+    if (container.contains("resources")) add(path + ".resources", "use " + owner_ + ".resources");
     for (const Json& variable : items(container, "env", path)) {
       const std::string one = kube::text_at(variable, "/name");
       if (one.starts_with("PENSTOCK_") || one == "POD_NAME" || one == "POD_NAMESPACE" || one == "POD_IP")
@@ -164,23 +166,29 @@ class Checker {
     for (const auto& [name, value] : kube::object_at(addition, "/metadata/" + group).items()) {
       const bool is_ours = name == kDirective || name.starts_with("penstock.dev/") ||
                            (group == "labels" && name.starts_with("app.kubernetes.io/"));
-      if (is_ours) add("spec.podTemplate.metadata." + group + "." + name, std::string(kOurs));
+      if (is_ours) add(owner_ + ".podTemplate.metadata." + group + "." + name, std::string(kOurs));
     }
   }
 
+  const std::string owner_;
   std::vector<FieldError> errors_;
 };
 
 void merge(const Json& addition, Json& into);
 
-void merge_list(const Json& addition, const std::string& key, Json& into) {
+void merge_list(const Json& addition, const std::string& key, bool is_atomic, Json& into) {
   const std::size_t own = into.size();
   for (const Json& item : addition) {
     const std::string value = kube::member_text(item, key);
     const auto end = into.begin() + static_cast<std::ptrdiff_t>(own);
     const auto found = std::find_if(
         into.begin(), end, [&](const Json& other) { return kube::member_text(other, key) == value; });
-    if (found != end) {
+    // The API server reports an item of the wrong type.
+    if (!item.is_object()) {
+      into.push_back(item);
+    } else if (found != end && found->is_object()) {
+      // A variable or a volume has exactly one source, so a pool's replaces that of spec.podTemplate.
+      if (is_atomic) *found = Json::object();
       merge(item, *found);
     } else {
       merge(item, into.emplace_back(Json::object()));
@@ -198,8 +206,8 @@ void merge(const Json& addition, Json& into) {
       Json& child = into[name];
       if (!child.is_object() || kube::member_text(value, kDirective) == kReplace) child = Json::object();
       merge(value, child);
-    } else if (value.is_array() && !key.empty() && into.contains(name)) {
-      merge_list(value, key, into[name]);
+    } else if (value.is_array() && !key.empty() && into.contains(name) && into[name].is_array()) {
+      merge_list(value, key, name == "env" || name == "volumes", into[name]);
     } else {
       into[name] = value;
     }
@@ -221,16 +229,18 @@ const Json& main_container(const Json& pod) {
   return containers.size() == 1 ? containers.front() : kNoContainer;
 }
 
-std::vector<FieldError> check_pod_template(const Json& addition) { return Checker().run(addition); }
+std::vector<FieldError> check_pod_template(const Json& addition, const std::string& owner) {
+  return Checker(owner).run(addition);
+}
 
 void merge_pod_template(const Json& addition, Json& pod_template) { merge(addition, pod_template); }
 
-std::string explain_refusal(const std::string& message) {
+std::string explain_refusal(const std::string& message, const std::string& owner) {
   const std::size_t field = message.find("spec.template.");
-  if (field == std::string::npos) return "spec.podTemplate: rejected by the API server: " + message;
+  if (field == std::string::npos) return owner + ".podTemplate: rejected by the API server: " + message;
   std::string text = message.substr(field);
   if (field > 0 && message[field - 1] == '[' && text.ends_with(']')) text.pop_back();
-  text = base::replace_all(text, "spec.template.", "spec.podTemplate.");
+  text = base::replace_all(text, "spec.template.", owner + ".podTemplate.");
   return base::replace_all(text, "field not declared in schema", "unknown field. Check the spelling.");
 }
 

@@ -1,4 +1,4 @@
-// What a KafkaCluster's spec.podTemplate changes of the brokers' pods.
+// What a KafkaCluster's spec.podTemplate, or a pool's, changes of the nodes' pods.
 //
 // It is a part of a PodTemplateSpec and is merged as Kubernetes merges patches: objects field by field,
 // things with a name by their name, other lists as a whole; an object with `$patch: replace` takes the place
@@ -24,14 +24,14 @@ inline constexpr const char* kDefaultContainerAnnotation = "kubectl.kubernetes.i
 // wherever sidecars were injected. It is an empty object if there is none.
 const Json& main_container(const Json& pod);
 
-// What spec.podTemplate must leave alone, and what is no template at all. Paths begin with
-// "spec.podTemplate".
-std::vector<FieldError> check_pod_template(const Json& addition);
+// Returns the fields that are malformed or that the operator manages. `owner` is the path of the object that
+// has the podTemplate, such as "spec".
+std::vector<FieldError> check_pod_template(const Json& addition, const std::string& owner);
 
 // REQUIRES: `addition` has no errors. The broker's container stays the first.
 void merge_pod_template(const Json& addition, Json& pod_template);
 
 // What Kubernetes says of a StatefulSet that it refuses, in terms of the KafkaCluster it was made from.
-std::string explain_refusal(const std::string& message);
+std::string explain_refusal(const std::string& message, const std::string& owner = "spec");
 
 }  // namespace penstock::resources

@@ -30,6 +30,9 @@ struct Pool {
   std::string volume_size;
   std::optional<std::string> storage_class_name;
   std::string storage_field = "spec.storage";  // Where its volumes' size is asked for.
+  std::string resources_json{};                // If it is not empty, it replaces the cluster's.
+  std::string pod_template_json{};             // It is merged after the cluster's.
+  bool inherits_pod_template = true;
 };
 
 struct Node {

@@ -1,5 +1,7 @@
 #include "operator/resources/security.h"
 
+#include <arpa/inet.h>
+
 #include <algorithm>
 #include <array>
 
@@ -26,6 +28,25 @@ std::string json_at(const Json& object, std::string_view path) {
   return value.is_null() ? "" : value.dump();
 }
 
+// An IPv6 address has many spellings, and is compared as text with those in a certificate.
+std::string canonical_host(const std::string& host) {
+  in6_addr address{};
+  if (::inet_pton(AF_INET6, host.c_str(), &address) != 1) return host;
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  return ::inet_ntop(AF_INET6, &address, text.data(), text.size());
+}
+
+EndpointSettings read_endpoint(const Json& item, const char* route_host_path,
+                               const char* advertised_host_path) {
+  return {.route_host = kube::text_at(item, route_host_path),
+          .advertised_host = canonical_host(kube::text_at(item, advertised_host_path)),
+          .advertised_port = kube::int_at(item, "/advertisedPort").value_or(0),
+          .node_port = kube::int_at(item, "/nodePort").value_or(0),
+          .load_balancer_ip = canonical_host(kube::text_at(item, "/loadBalancerIP")),
+          .annotations = kube::text_map(kube::object_at(item, "/annotations")),
+          .labels = kube::text_map(kube::object_at(item, "/labels"))};
+}
+
 Listener read_listener(const std::string& cluster_name, const Json& item) {
   Listener listener;
   listener.name = item["name"];
@@ -35,18 +56,21 @@ Listener read_listener(const std::string& cluster_name, const Json& item) {
   listener.has_tls = item.contains("tls");
   for (const Json& one : kube::list_at(item, "/authentication")) {
     listener.authentication.push_back(one["type"]);
-    if (one["type"] == "OAuthBearer")
-      listener.oauth = {kube::text_at(one, "/issuer"), kube::text_at(one, "/audience"), one["jwksUri"]};
+    if (one["type"] == "OAuthBearer") listener.oauth_json = one.dump();
   }
   listener.issuer_json = json_at(item, "/tls/issuerRef");
   listener.secret = listener.issuer_json.empty() ? kube::text_at(item, "/tls/certificateRef/name")
                                                  : issued_name(cluster_name, listener.name);
-  listener.bootstrap_host = kube::text_at(item, "/bootstrap/host");
-  listener.bootstrap_node_port = kube::int_at(item, "/bootstrap/nodePort");
-  listener.host_template =
-      kube::text_at(item, "/hostTemplate", kube::text_at(item, "/advertisedHostTemplate"));
-  listener.advertised_port = kube::int_at(item, "/advertisedPort").value_or(kGatewayPort);
-  listener.annotations = kube::text_map(kube::object_at(item, "/annotations"));
+  listener.defaults = read_endpoint(item, "/hostTemplate", "/advertisedHostTemplate");
+  listener.bootstrap = read_endpoint(kube::object_at(item, "/bootstrap"), "/host", "/host");
+  for (const Json& broker : kube::list_at(item, "/brokers"))
+    listener.brokers[broker["id"].get<std::int32_t>()] = read_endpoint(broker, "/host", "/advertisedHost");
+  for (const Json& name : kube::list_at(item, "/bootstrap/alternativeNames"))
+    listener.alternative_names.push_back(canonical_host(name));
+  listener.load_balancer_class = kube::text_at(item, "/loadBalancerClass");
+  listener.external_traffic_policy = kube::text_at(item, "/externalTrafficPolicy");
+  if (item.contains("allocateLoadBalancerNodePorts"))
+    listener.allocates_node_ports = kube::flag_at(item, "/allocateLoadBalancerNodePorts");
   for (const Json& range : kube::list_at(item, "/loadBalancerSourceRanges"))
     listener.source_ranges.push_back(range);
   listener.peers_json = json_at(item, "/networkPolicyPeers");
@@ -62,6 +86,29 @@ const Json& broker_of(const Json& pod) {
 }
 
 }  // namespace
+
+EndpointSettings Listener::settings_of(std::optional<std::int32_t> node_id) const {
+  EndpointSettings own = bootstrap;
+  if (node_id) {
+    own = brokers.contains(*node_id) ? brokers.at(*node_id) : EndpointSettings();
+    const std::string id = std::to_string(*node_id);
+    if (own.route_host.empty()) own.route_host = base::replace_all(defaults.route_host, "{nodeId}", id);
+    if (own.advertised_host.empty())
+      own.advertised_host = base::replace_all(defaults.advertised_host, "{nodeId}", id);
+  }
+  if (own.advertised_host.empty()) own.advertised_host = own.route_host;
+  if (own.advertised_port == 0) own.advertised_port = defaults.advertised_port;
+  if (own.advertised_port == 0 && has_routes()) own.advertised_port = kGatewayPort;
+  if (own.advertised_port == 0) own.advertised_port = type == Type::kNodePort ? own.node_port : port;
+  own.annotations.insert(defaults.annotations.begin(), defaults.annotations.end());
+  own.labels.insert(defaults.labels.begin(), defaults.labels.end());
+  return own;
+}
+
+bool Listener::is_at_host_address() const {
+  return type == Type::kNodePort && defaults.advertised_host.empty() &&
+         std::ranges::all_of(brokers, [](const auto& entry) { return entry.second.advertised_host.empty(); });
+}
 
 bool Listener::takes(std::string_view authentication_type) const {
   return std::ranges::find(authentication, authentication_type) != authentication.end();

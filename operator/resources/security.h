@@ -19,26 +19,36 @@ namespace penstock::resources {
 inline constexpr int kReplicationPort = 9091;
 inline constexpr int kMonitorPort = 9404;
 
+// The settings of one broker, or of the bootstrap address, in an external listener. Empty values and 0 are
+// unset.
+struct EndpointSettings {
+  std::string route_host;
+  std::string advertised_host;
+  std::int32_t advertised_port = 0;
+  std::int32_t node_port = 0;
+  std::string load_balancer_ip;
+  std::map<std::string, std::string> annotations;
+  std::map<std::string, std::string> labels;
+};
+
 struct Listener {
-  enum class Type { kInternal, kNodePort, kLoadBalancer, kTlsRoute };
+  enum class Type { kInternal, kNodePort, kLoadBalancer, kTlsRoute, kRoute, kClusterIp };
 
   std::string name;
   std::int32_t port = 0;
   Type type = Type::kInternal;
   bool has_tls = false;
   std::vector<std::string> authentication;  // The types, as the resource names them.
-  struct {
-    std::string issuer;
-    std::string audience;
-    std::string jwks_uri;
-  } oauth;
+  std::string oauth_json;                   // This is the OAuthBearer entry of the resource, or empty.
   // Of a certificate that is not of the clients' CA: the user's, or what cert-manager fills. Else empty.
   std::string secret;
-  std::string bootstrap_host;
-  std::optional<std::int32_t> bootstrap_node_port;
-  std::string host_template;         // With {nodeId}; empty: where Kubernetes has put the broker.
-  std::int32_t advertised_port = 0;  // Of a route.
-  std::map<std::string, std::string> annotations;
+  EndpointSettings defaults;  // Its hosts are templates with {nodeId}.
+  EndpointSettings bootstrap;
+  std::map<std::int32_t, EndpointSettings> brokers;  // The key is the node ID.
+  std::vector<std::string> alternative_names;
+  std::string load_balancer_class;
+  std::string external_traffic_policy;
+  std::optional<bool> allocates_node_ports;
   std::vector<std::string> source_ranges;
   // Handed on to Kubernetes as they are; empty where they are not given.
   std::string issuer_json;
@@ -46,14 +56,19 @@ struct Listener {
   std::string parents_json;
 
   bool is_external() const { return type != Type::kInternal; }
+  bool has_routes() const { return type == Type::kTlsRoute || type == Type::kRoute; }
+  // Returns the settings of a broker, or of the bootstrap address, with the defaults applied. The advertised
+  // host and port stay unset only if Kubernetes determines them.
+  EndpointSettings settings_of(std::optional<std::int32_t> node_id) const;
   // Clients find each broker at the address of the machine that it runs on.
-  bool is_at_host_address() const { return type == Type::kNodePort && host_template.empty(); }
+  bool is_at_host_address() const;
   bool authenticates() const { return !authentication.empty(); }
   // Returns whether clients inside Kubernetes connect to it without any configuration.
   bool is_open_plaintext() const { return !is_external() && !has_tls && !authenticates(); }
   // Returns whether it is "the plain listener", which a cluster without spec.listeners has too.
   bool is_plain() const;
   bool takes(std::string_view authentication_type) const;
+  bool takes_passwords() const { return takes("ScramSha512") || takes("Plain"); }
   std::string type_name() const;
   // As the brokers call it. The plain one keeps its name, by which clients go from broker to broker.
   std::string kafka_name() const;

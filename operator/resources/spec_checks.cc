@@ -10,6 +10,7 @@
 #include "operator/resources/cron.h"
 #include "operator/resources/kafka_mirror.h"
 #include "operator/resources/kafka_topic.h"
+#include "operator/resources/listener_checks.h"
 #include "operator/resources/object_storage_pods.h"
 #include "operator/resources/quantity.h"
 #include "operator/resources/restore.h"
@@ -20,16 +21,17 @@ namespace penstock::resources {
 namespace {
 
 // Kubernetes accepts any limit, and the container then fails to start without naming the cause.
-std::optional<FieldError> find_unusable_memory_limit(const KafkaCluster& cluster) {
+std::optional<FieldError> find_unusable_memory_limit(const std::string& resources_json,
+                                                     const std::string& owner) {
   constexpr double kLimitBytesMin = 16 << 20;
-  if (cluster.resources_json.empty()) return {};
-  const Json limit = kube::value_at(Json::parse(cluster.resources_json), "/limits/memory");
+  if (resources_json.empty()) return {};
+  const Json limit = kube::value_at(Json::parse(resources_json), "/limits/memory");
   const std::string text = limit.is_string() ? limit.get<std::string>() : limit.dump();
   const auto bytes = parse_quantity(text);
   // Kubernetes treats 0 as no limit.
   if (!bytes || *bytes == 0 || *bytes >= kLimitBytesMin) return {};
   return FieldError{
-      "spec.resources.limits.memory",
+      owner + ".resources.limits.memory",
       text + " is less than the 16Mi that a broker needs to start. " +
           (text.ends_with('m') ? "The suffix m means thousandths of a byte; use Mi for mebibytes."
                                : "Use a value such as 512Mi.")};
@@ -138,7 +140,10 @@ std::optional<FieldError> find_unknown_limited_config(const Json& cluster) {
 std::optional<FieldError> find_cluster_fault(const KafkaCluster& cluster) {
   if (std::string overlap = find_prefix_overlap(cluster); !overlap.empty())
     return FieldError{"", std::move(overlap)};
-  return find_unusable_memory_limit(cluster);
+  if (auto fault = find_listener_fault(cluster.security.listeners)) return fault;
+  for (const Pool& pool : cluster.pools)
+    if (auto fault = find_unusable_memory_limit(pool.resources_json, "spec.pools." + pool.name)) return fault;
+  return find_unusable_memory_limit(cluster.resources_json, "spec");
 }
 
 std::optional<FieldError> check_broker_config_name(const std::string& name) {

@@ -184,7 +184,9 @@ Json container(const Input& in) {
         {"capabilities", {{"drop", Json::array({"ALL"})}}}}},
   };
   if (!cluster.image_pull_policy.empty()) json["imagePullPolicy"] = cluster.image_pull_policy;
-  if (!cluster.resources_json.empty()) json["resources"] = Json::parse(cluster.resources_json);
+  const std::string& resources =
+      in.pool.resources_json.empty() ? cluster.resources_json : in.pool.resources_json;
+  if (!resources.empty()) json["resources"] = Json::parse(resources);
   return json;
 }
 
@@ -254,8 +256,14 @@ Json pod_template(const Input& in) {
                    {"secret", {{"secretName", admin_secret_name(cluster)}, {"defaultMode", 0440}}}}})}}}};
   add_security(cluster, in.pool, in.plan, json);
   if (in.pool.has_brokers) add_object_storage(cluster, json);
+  // Admission webhooks apply these annotations only to new pods.
+  if (in.pool.has_brokers && !cluster.service_account_annotations.empty())
+    json["metadata"]["annotations"]["penstock.dev/service-account"] =
+        content_hash(Json(cluster.service_account_annotations).dump());
   apply_default_ids(in.identity.pod_defaults, json);
-  if (!cluster.pod_template_json.empty()) merge_pod_template(Json::parse(cluster.pod_template_json), json);
+  if (in.pool.inherits_pod_template && !cluster.pod_template_json.empty())
+    merge_pod_template(Json::parse(cluster.pod_template_json), json);
+  if (!in.pool.pod_template_json.empty()) merge_pod_template(Json::parse(in.pool.pod_template_json), json);
   apply_default_requests(in.identity.pod_defaults, json);
   json["metadata"]["annotations"][kPodRevisionAnnotation] = content_hash(json.dump());
   // Prometheus sees each port of a pod by itself, and could not tell that "admin" now asks for a certificate.

@@ -1,5 +1,6 @@
 #include "operator/resources/user_secret.h"
 
+#include <algorithm>
 #include <sstream>
 
 #include <nlohmann/json.hpp>
@@ -24,6 +25,8 @@ constexpr std::pair<const char*, std::string Credentials::*> kEntries[] = {
     {".rotation", &Credentials::rotation}};
 constexpr const char* kRotatedEntry = ".rotated-at";
 constexpr const char* kMechanismEntry = "sasl.mechanism";
+// With PLAIN, this names the SCRAM credential that holds the password.
+constexpr const char* kStoredMechanismEntry = ".scram-mechanism";
 // The labels that the resource asked for, which go when it does no more.
 constexpr const char* kLabelsAnnotation = "penstock.dev/labels";
 
@@ -37,16 +40,23 @@ std::string escaped_among(std::string_view text, std::string_view special) {
   return out;
 }
 
+bool uses_plain(const KafkaUser& user, const Json& listener) {
+  return user.identity.has_password() && accepts_authentication(listener, "Plain") &&
+         (user.prefers_plain || !accepts_authentication(listener, "ScramSha512"));
+}
+
 // Those that are both an entry and a property.
 Entries settings_of(const KafkaUser& user, const Json& listener, const Credentials& credentials) {
   const bool has_tls = kube::flag_at(listener, "/tls", true);
   Entries settings = {{"bootstrap.servers", kube::text_at(listener, "/bootstrapServers")},
                       {"security.protocol", security_protocol(has_tls, user.identity.has_password())}};
   if (!user.identity.has_password()) return settings;
-  settings[kMechanismEntry] = kafka::scram_name(credentials.mechanism);
-  settings["sasl.jaas.config"] =
-      "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"" + user.identity.name +
-      "\" password=\"" + escaped_among(credentials.password, "\\\"") + "\";";
+  const bool is_plain = uses_plain(user, listener);
+  const std::string login_module = is_plain ? "plain.PlainLoginModule" : "scram.ScramLoginModule";
+  settings[kMechanismEntry] = is_plain ? "PLAIN" : kafka::scram_name(credentials.mechanism);
+  settings["sasl.jaas.config"] = "org.apache.kafka.common.security." + login_module +
+                                 " required username=\"" + user.identity.name + "\" password=\"" +
+                                 escaped_among(credentials.password, "\\\"") + "\";";
   return settings;
 }
 
@@ -77,6 +87,7 @@ Entries entries_of(const KafkaUser& user, const Json& listener, const Credential
   entries["ca.crt"] = trusted;
   if (user.identity.has_password()) entries["username"] = user.identity.name;
   for (const auto& [name, member] : kEntries) entries[name] = credentials.*member;
+  if (uses_plain(user, listener)) entries[kStoredMechanismEntry] = kafka::scram_name(credentials.mechanism);
   if (credentials.rotated_ms) entries[kRotatedEntry] = kube::rfc3339(*credentials.rotated_ms);
   // As Spring, Quarkus and those who come from Strimzi call them.
   static constexpr std::pair<const char*, const char*> kOtherNames[] = {
@@ -85,12 +96,23 @@ Entries entries_of(const KafkaUser& user, const Json& listener, const Credential
       {"securityProtocol", "security.protocol"},
       {"saslMechanism", kMechanismEntry},
       {"user", "username"},
+      {"user.crt", "tls.crt"},
+      {"user.key", "tls.key"},
       {"ssl.truststore.crt", "ca.crt"}};
   for (const auto& [other, name] : kOtherNames) entries[other] = entries[name];
   return entries;
 }
 
 }  // namespace
+
+bool accepts_authentication(const Json& listener, const std::string& type) {
+  const Json& types = kube::list_at(listener, "/authentication");
+  return std::find(types.begin(), types.end(), type) != types.end();
+}
+
+std::string client_mechanism(const Json& secret) {
+  return base::decode_base64(kube::member_text(kube::value_at(secret, "/data"), kMechanismEntry));
+}
 
 Credentials read_credentials(const Json* secret) {
   Credentials credentials;
@@ -99,7 +121,8 @@ Credentials read_credentials(const Json* secret) {
     return base::decode_base64(kube::member_text(kube::value_at(*secret, "/data"), name));
   };
   for (const auto& [name, member] : kEntries) credentials.*member = entry(name);
-  credentials.mechanism = kafka::scram_mechanism(entry(kMechanismEntry)).value_or(credentials.mechanism);
+  for (const char* name : {kMechanismEntry, kStoredMechanismEntry})
+    credentials.mechanism = kafka::scram_mechanism(entry(name)).value_or(credentials.mechanism);
   credentials.rotated_ms = kube::parse_rfc3339(entry(kRotatedEntry));
   return credentials;
 }

@@ -31,6 +31,10 @@ struct Credentials {
   }
 };
 
+// Returns whether a row of the cluster's status.listeners has this authentication type.
+bool accepts_authentication(const Json& listener, const std::string& type);
+// Returns the SASL mechanism that the Secret tells clients to use.
+std::string client_mechanism(const Json& secret);
 // `secret` may be null.
 Credentials read_credentials(const Json* secret);
 // `listener`: a row of the cluster's status.listeners.

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "operator/kube/object/object.h"
 #include "operator/resources/crds.h"
 #include "operator/resources/pod_template.h"
 #include "operator/resources/quantity.h"
@@ -45,8 +46,7 @@ void check_name(const Json& object, std::vector<FieldError>& errors) {
 }
 
 // What the API server would find only when the StatefulSet is applied.
-void check_resources(const Json& object, const std::string& where, std::vector<FieldError>& errors) {
-  const Json* resources = at(&object, where);
+void check_resources(const Json* resources, const std::string& where, std::vector<FieldError>& errors) {
   if (!resources || !resources->is_object()) return;
   std::map<std::string, double> limits;
   // Limits first, which requests are compared with.
@@ -68,6 +68,13 @@ void check_resources(const Json& object, const std::string& where, std::vector<F
       }
     }
   }
+}
+
+// `owner` is the spec or a pool.
+void check_pod_settings(const Json& owner, const std::string& path, std::vector<FieldError>& errors) {
+  check_resources(at(&owner, "resources"), path + ".resources", errors);
+  if (const Json* pods = at(&owner, "podTemplate"))
+    for (FieldError& error : check_pod_template(*pods, path)) errors.push_back(std::move(error));
 }
 
 // The schema leaves the values without a type: YAML's true, 0.5 and 24 are as good as text.
@@ -123,11 +130,11 @@ std::vector<FieldError> validate(const Json& object, const Json* old) {
   check_config(object, errors);
   check_image(object, errors);
   if (errors.empty()) {
-    check_resources(object, "spec.resources", errors);
-    check_resources(object, "spec.console.resources", errors);
-    check_resources(object, "spec.podTemplate.resources", errors);
-    if (const Json* pods = at(&object, "spec.podTemplate"))
-      for (FieldError& error : check_pod_template(*pods)) errors.push_back(std::move(error));
+    for (const char* path : {"spec.console.resources", "spec.podTemplate.resources"})
+      check_resources(at(&object, path), path, errors);
+    check_pod_settings(kube::object_at(object, "/spec"), "spec", errors);
+    for (const Json& pool : kube::list_at(object, "/spec/pools"))
+      check_pod_settings(pool, "spec.pools." + string_at(pool, "name"), errors);
   }
   // As in an API server, rules are asked only of what the schema accepts.
   if (!errors.empty()) return errors;

@@ -2,10 +2,13 @@
 // in its place; and the next is in Kafka before clients are told of it, so that there is no gap.
 //
 // Kafka keeps one password for each mechanism. So the next has the other one, and both hold for a while.
+// A user with fixed mechanisms has no spare one, so its new password replaces the previous one at once.
 #include <algorithm>
+#include <set>
 
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/pki/secrets.h"
 #include "operator/user/user_context.h"
@@ -38,6 +41,15 @@ aio::Task<Result<std::string>> given_password(const UserContext& context) {
                          "Secret " + user.password_secret +
                              " is managed by the operator and cannot be used as a password source");
   std::string password = pki::entry_of(secret, user.password_key);
+  if (user.password_index) {
+    const auto items = base::split(password, ',');
+    const auto index = static_cast<std::size_t>(*user.password_index);
+    if (index >= items.size())
+      co_return base::fail(Errc::kInvalidArgument,
+                           "key " + user.password_key + " of Secret " + user.password_secret +
+                               " has no comma-separated item at index " + std::to_string(index));
+    password = std::string(items[index]);
+  }
   // Of other characters clients do not agree how a file has them; librdkafka drops a leading blank.
   const bool is_plain = std::ranges::all_of(password, [](char c) { return c >= ' ' && c <= '~'; });
   if (is_plain && !password.empty() && password[0] != ' ' && password.size() <= kPasswordBytesMax)
@@ -52,15 +64,28 @@ std::string given_or_new(UserContext& context, const std::string& given) {
   return given.empty() ? kafka::scram_nonce(context.deps.random) : given;
 }
 
+// Returns the mechanisms for which Kafka stores the current password.
+std::set<ScramMechanism> current_mechanisms(const UserContext& context, const Credentials& held) {
+  std::set<ScramMechanism> all(context.user.fixed_mechanisms.begin(), context.user.fixed_mechanisms.end());
+  all.insert(held.mechanism);
+  return all;
+}
+
 std::string digest_of(const UserContext& context, const Credentials& held) {
-  return pki::sha256_hex(context.user.meta.uid + user_key(*context.object) +
-                         std::string(kafka::scram_name(held.mechanism)) + held.password);
+  std::string text = context.user.meta.uid + user_key(*context.object);
+  for (const ScramMechanism mechanism : current_mechanisms(context, held))
+    text += kafka::scram_name(mechanism);
+  return pki::sha256_hex(text + held.password);
 }
 
 aio::Task<Result<>> set_password(UserContext& context, Credentials& held) {
-  const kafka::PasswordChanges change = {
-      {held.mechanism, kafka::NewPassword{held.password, kafka::scram_nonce(context.deps.random)}}};
-  CO_TRY(co_await context.admin->access().alter_passwords(context.identity.name, change));
+  // Kafka accepts only one change for a user in each request.
+  const std::set<ScramMechanism> mechanisms = current_mechanisms(context, held);
+  for (const ScramMechanism mechanism : mechanisms) {
+    const kafka::PasswordChanges change = {
+        {mechanism, kafka::NewPassword{held.password, kafka::scram_nonce(context.deps.random)}}};
+    CO_TRY(co_await context.admin->access().alter_passwords(context.identity.name, change));
+  }
   held.digest = digest_of(context, held);
   co_return Result<>();
 }
@@ -69,11 +94,18 @@ aio::Task<Result<>> set_password(UserContext& context, Credentials& held) {
 aio::Task<Result<>> put_right(UserContext& context, Credentials& held) {
   CO_TRY_ASSIGN(auto found, co_await context.admin->access().describe_passwords(context.identity.name));
   const kafka::ScramPasswords& live = found[context.identity.name];
-  if (!live.contains(held.mechanism) || held.digest != digest_of(context, held))
+  if (!context.user.fixed_mechanisms.empty()) {
+    held.mechanism = context.user.fixed_mechanisms.front();
+    held.rotated_ms.reset();
+  }
+  const std::set<ScramMechanism> current = current_mechanisms(context, held);
+  if (!std::ranges::all_of(current, [&live](ScramMechanism one) { return live.contains(one); }) ||
+      held.digest != digest_of(context, held))
     CO_TRY(co_await set_password(context, held));
   if (held.rotated_ms && context.wall_ms < *held.rotated_ms + context.user.overlap_ms) co_return Result<>();
   const ScramMechanism other = other_than(held.mechanism);
-  if (held.rotated_ms || live.contains(other)) CO_TRY(co_await remove_password(context, other));
+  if (held.rotated_ms || (live.contains(other) && !current.contains(other)))
+    CO_TRY(co_await remove_password(context, other));
   held.rotated_ms.reset();
   co_return Result<>();
 }
@@ -94,14 +126,16 @@ StepResult rotate(UserContext& context, Credentials held, std::string given) {
   CO_TRY(co_await write_user_secret(context, held));
   if (!held.next_password.empty()) {
     held.password = std::exchange(held.next_password, {});
-    held.mechanism = other_than(held.mechanism);
-    held.rotated_ms = context.wall_ms;
+    if (context.user.fixed_mechanisms.empty()) {
+      held.mechanism = other_than(held.mechanism);
+      held.rotated_ms = context.wall_ms;
+    }
     if (const auto set = co_await set_password(context, held); !set) co_return after_asking(context, set);
     CO_TRY(co_await write_user_secret(context, held));
     outcome.findings.push_back({Severity::kNote, "PasswordRotated",
                                 "Rotated the password in Secret " + context.user.secret_name +
                                     "; the new password uses " +
-                                    std::string(kafka::scram_name(held.mechanism))});
+                                    resources::client_mechanism(*context.secret)});
   }
   if (held.rotated_ms)
     outcome.look_again = base::milliseconds(*held.rotated_ms + context.user.overlap_ms - context.wall_ms + 1);
@@ -119,8 +153,9 @@ StepResult reconcile_password(UserContext& context) {
   if (given && held.password.empty()) {
     // Where the Secret was deleted, the mechanism stays: with a given password clients notice nothing.
     const auto before = kafka::scram_mechanism(kube::text_at(*context.object, "/status/saslMechanism"));
+    const auto& fixed = context.user.fixed_mechanisms;
     held = {.password = given_or_new(context, *given),
-            .mechanism = before.value_or(ScramMechanism::kSha512),
+            .mechanism = fixed.empty() ? before.value_or(ScramMechanism::kSha512) : fixed.front(),
             .rotation = context.user.rotation};
     CO_TRY(co_await write_user_secret(context, held));
   }

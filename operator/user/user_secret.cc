@@ -3,8 +3,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/base64.h"
 #include "operator/controller/logger.h"
 #include "operator/controller/ownership.h"
+#include "operator/pki/key_stores.h"
 #include "operator/pki/secrets.h"
 #include "operator/resources/desired.h"
 #include "operator/user/user_context.h"
@@ -25,27 +27,39 @@ resources::ClientDefaults client_defaults_of(const UserContext& context) {
       context.deps.store.config_maps.find(context.cluster_ref.ns, resources::identity_name(cluster)));
 }
 
+// Returns the authentication types of listeners that the user's clients can use, with the preferred one
+// first.
+std::vector<std::string> usable_types(const UserContext& context) {
+  const resources::KafkaUser& user = context.user;
+  const std::string& own = context.identity.authentication;
+  const bool lists_scram = !user.fixed_mechanisms.empty();
+  if (!context.identity.has_password() || (lists_scram && !user.lists_plain)) return {own};
+  if (!user.prefers_plain) return {own, "Plain"};
+  if (lists_scram) return {"Plain", own};
+  return {"Plain"};
+}
+
 }  // namespace
 
 StepResult choose_listener(UserContext& context) {
   if (!context.identity.has_password() && !context.identity.has_certificate()) co_return StepOutcome::stop();
-  const std::string& type = context.identity.authentication;
+  const std::vector<std::string> types = usable_types(context);
   // Internal listeners come first, then those with TLS.
   const auto rank = [](const Json& row) {
     return std::pair(kube::text_at(row, "/type") == "Internal", kube::flag_at(row, "/tls"));
   };
-  for (const Json& row : kube::list_at(context.cluster(), "/status/listeners")) {
-    const Json& types = kube::list_at(row, "/authentication");
-    if (std::find(types.begin(), types.end(), type) == types.end() ||
-        kube::text_at(row, "/bootstrapServers").empty())
-      continue;
-    if (!context.listener || rank(row) > rank(*context.listener))
-      context.listener = std::make_shared<const Json>(row);
+  for (const std::string& type : types) {
+    for (const Json& row : kube::list_at(context.cluster(), "/status/listeners")) {
+      if (!resources::accepts_authentication(row, type) || kube::text_at(row, "/bootstrapServers").empty())
+        continue;
+      if (!context.listener || rank(row) > rank(*context.listener))
+        context.listener = std::make_shared<const Json>(row);
+    }
+    if (context.listener) co_return StepOutcome::go_on();
   }
-  if (context.listener) co_return StepOutcome::go_on();
-  co_return StepOutcome::stop().with(
-      waiting("NoListener", "No listener of KafkaCluster " + context.cluster_ref.key() + " accepts " + type +
-                                " authentication. Check spec.listeners of the KafkaCluster."));
+  co_return StepOutcome::stop().with(waiting(
+      "NoListener", "No listener of KafkaCluster " + context.cluster_ref.key() + " accepts " + types.front() +
+                        " authentication. Check spec.listeners of the KafkaCluster."));
 }
 
 StepResult find_user_secret(UserContext& context) {
@@ -78,6 +92,16 @@ StepResult find_user_secret(UserContext& context) {
 aio::Task<Result<>> write_user_secret(UserContext& context, resources::Credentials credentials) {
   const auto& user = context.user;
   Json body = resources::build_user_secret(user, *context.listener, credentials, client_defaults_of(context));
+  const pki::Entries live = context.secret ? pki::entries_of(*context.secret) : pki::Entries();
+  // Binary entries stop pods that use envFrom, so an existing Secret gets them only on request.
+  const bool has_stores_by_default =
+      context.identity.has_certificate() &&
+      (!context.secret || live.contains("user.password") || live.contains("user.p12"));
+  if (kube::flag_at(*context.object, "/spec/secret/pkcs12", has_stores_by_default)) {
+    CO_TRY_ASSIGN(const pki::Entries stores,
+                  pki::key_stores_for(pki::entries_of(body), live, context.identity.name));
+    for (const auto& [name, value] : stores) body["data"][name] = base::encode_base64(value);
+  }
   if (context.secret) body = resources::user_secret_patch(*context.secret, body);
   if (body.empty()) co_return Result<>();
   log.info("{} Secret {}/{}", context.secret ? "Updating" : "Creating", user.meta.ns, user.secret_name);

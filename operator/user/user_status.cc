@@ -16,7 +16,7 @@ Json user_status(const UserContext& context) {
     status["binding"]["name"] = context.user.secret_name;
     for (const char* field : {"saslMechanism", "formerPasswordUntil", "certificateNotAfter"})
       status.erase(field);
-    if (!held.password.empty()) status["saslMechanism"] = kafka::scram_name(held.mechanism);
+    if (!held.password.empty()) status["saslMechanism"] = resources::client_mechanism(*context.secret);
     if (held.rotated_ms)
       status["formerPasswordUntil"] = kube::rfc3339(*held.rotated_ms + context.user.overlap_ms);
     if (!held.certificate.empty())

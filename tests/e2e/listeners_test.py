@@ -50,6 +50,21 @@ ROUTED = """\
     bootstrap: {host: bootstrap.kafka.test}
     hostTemplate: "b{nodeId}.kafka.test"
 """
+POOLED = """\
+  pools: [{name: quorum, roles: [Controller], replicas: 1}]
+  listeners:
+  - {name: plain, port: 9092}
+  - {name: sasl, port: 9094, type: ClusterIP, tls: {}, authentication: [{type: Plain}], brokers: [{id: 0, labels: {a: b}}]}
+  authorization: {type: Simple}
+"""
+OPENSHIFT = """\
+  listeners:
+  - {name: out, port: 9094, type: Route, tls: {}, allowInsecure: true, bootstrap: {host: kafka.test}, brokers: [{id: 0, host: %s}]}
+"""
+
+
+def user_settings(secret):
+    return {key: base64.b64decode(value).decode() for key, value in secret["data"].items() if not key.endswith(".p12")}
 
 
 def minimal_crd(group, kind):
@@ -120,7 +135,7 @@ class ClientTest(ListenerTest):
         for name, kind, protocol, port in (("password", "ScramSha512", "SASL_PLAINTEXT", 9092), ("key", "MutualTLS", "SSL", 9093)):
             self.apply(USER % (name, kind))
             self.wait_ready("kafkauser", name)
-            secret = {key: base64.b64decode(value).decode() for key, value in self.get("secret", name)["data"].items()}
+            secret = user_settings(self.get("secret", name))
             self.assertEqual(secret["security.protocol"], protocol)
             self.assertEqual(secret["bootstrap.servers"], f"demo-bootstrap.{self.namespace}.svc:{port}")
             self.assertEqual(self.round_trip(secret, name), name)
@@ -132,13 +147,28 @@ class ClientTest(ListenerTest):
         self.assertIn("'User:ANONYMOUS' is Denied", self.kubectl("logs", "demo-0").stdout)
         self.wait_condition("ConsoleReady", "Serving")
 
+    def test_plain_works_through_a_service_for_each_broker_and_a_pool_restarts_alone(self):
+        self.start_cluster(manifest=ONE_BROKER + POOLED)
+        self.apply(USER % ("app", "ScramSha512"))
+        self.wait_ready("kafkauser", "app")
+        secret = user_settings(self.get("secret", "app"))
+        self.assertEqual(secret["sasl.mechanism"], "PLAIN")
+        self.assertEqual(self.round_trip(secret, "one"), "one")
+        self.assertEqual(self.get("service", "demo-sasl-0")["metadata"]["labels"]["a"], "b")
+        uid = self.get("pod", "demo-0")["metadata"]["uid"]
+        self.patch("kafkacluster", "demo", {"pools": [
+            {"name": "quorum", "roles": ["Controller"], "replicas": 1, "resources": {"limits": {"memory": "300Mi"}}}]})
+        wait_until(lambda: "300Mi" in json.dumps(self.get("pod", "demo-quorum-1000")), 110, "the controller has its new limit")
+        self.wait_ready("kafkacluster", "demo")
+        self.assertEqual(self.get("pod", "demo-0")["metadata"]["uid"], uid)
+
 
 class HealthTest(ListenerTest):
-    """The test plays the Gateway's controller and cert-manager."""
+    """The test plays the Gateway's controller, OpenShift's router and cert-manager."""
 
     def setUp(self):
         super().setUp()
-        for group, kind in (("gateway.networking.k8s.io", "TLSRoute"), ("cert-manager.io", "Certificate")):
+        for group, kind in (("gateway.networking.k8s.io", "TLSRoute"), ("cert-manager.io", "Certificate"), ("route.openshift.io", "Route")):
             crd = minimal_crd(group, kind)
             name = crd["metadata"]["name"]
             if kubectl("get", "crd", name, "--ignore-not-found").stdout:
@@ -187,6 +217,17 @@ class HealthTest(ListenerTest):
         self.wait_ready("kafkacluster", "demo")
         self.assertIn("failed to renew", self.wait_condition("Degraded", "CertificateIssuanceFailed"))
         self.assertEqual(self.uids(), pods)
+
+    def test_openshift_routes_are_recreated_for_a_new_host(self):
+        admitted = {"status": {"ingress": [{"conditions": [{"type": "Admitted", "status": "True"}]}]}}
+        for host in ("first.test", "second.test"):
+            self.apply(ONE_BROKER + OPENSHIFT % host)
+            self.wait_condition("Ready", "RoutePending")
+            self.assertEqual(self.get("route", "demo-out-0")["spec"]["host"], host)
+            for name in ("demo-out-bootstrap", "demo-out-0"):
+                self.kubectl("patch", "route", name, "--subresource=status", "--type=merge", "-p", json.dumps(admitted))
+            self.wait_ready("kafkacluster", "demo")
+            self.assertEqual(self.get("configmap", "demo-addresses")["data"]["demo-0"], f"out.host={host}\nout.port=443\n")
 
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@
 
 #include "base/config.h"
 #include "base/secret.h"
+#include "kafka/sasl/handlers.h"
 
 namespace penstock::security {
 
@@ -55,10 +56,13 @@ struct LoginConfig final : base::ConfigSection {
       "sasl.server.callback.handler.class",
       "",
       {.one_of = {"", "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler",
-                  "org.apache.kafka.common.security.plain.internals.PlainServerCallbackHandler"}},
+                  "org.apache.kafka.common.security.plain.internals.PlainServerCallbackHandler",
+                  kafka::kScramCredentialsHandler, kafka::kClaimRulesHandler}},
       kAtStart,
-      "Accepts only Kafka's own handlers for OAUTHBEARER and PLAIN, whose behavior is built in. Custom "
-      "classes are not loaded."};
+      "Accepts Kafka's own handlers for OAUTHBEARER and PLAIN, whose behavior is built in. With "
+      "penstock.ScramCredentials, PLAIN also accepts the passwords of SCRAM users. penstock.ClaimRules only "
+      "stops releases that would ignore the penstock.oauthbearer configs from starting. Custom classes are "
+      "not loaded."};
   Key<std::int32_t> frame_bytes_max{
       this,     "sasl.server.max.receive.size",
       524'288,  {.min = 1},
@@ -113,9 +117,33 @@ struct LoginConfig final : base::ConfigSection {
       this,     "sasl.oauthbearer.clock.skew.seconds",
       30,       {.min = 0},
       kAtStart, "The allowed clock skew between the token issuer and the broker."};
-  Key<std::string> user_claim{this,     "sasl.oauthbearer.sub.claim.name",
-                              "sub",    {},
-                              kAtStart, "The token claim that contains the user name."};
+  Key<std::string> user_claim{
+      this,     "sasl.oauthbearer.sub.claim.name",
+      "sub",    {},
+      kAtStart, "The token claim that contains the user name. Write a nested claim as ['a'].['b']."};
+  Key<std::string> user_prefix{this,     "penstock.oauthbearer.username.prefix",
+                               "",       {},
+                               kAtStart, "The prefix for user names from sasl.oauthbearer.sub.claim.name."};
+  Key<std::string> fallback_claim{
+      this,
+      "penstock.oauthbearer.fallback.username.claim",
+      "",
+      {},
+      kAtStart,
+      "The claim that contains the user name if a token lacks the claim in sasl.oauthbearer.sub.claim.name."};
+  Key<std::string> fallback_prefix{this,     "penstock.oauthbearer.fallback.username.prefix",     "", {},
+                                   kAtStart, "The prefix for user names from the fallback claim."};
+  Key<bool> checks_token_type{
+      this,     "penstock.oauthbearer.check.type",
+      false,    {},
+      kAtStart, "Whether a token's typ claim, or else its token_type claim, must be Bearer."};
+  Key<std::string> required_claims{this,
+                                   "penstock.oauthbearer.required.claims",
+                                   "",
+                                   {},
+                                   kAtStart,
+                                   "The claims that a token must have, as a JSON list of objects with a "
+                                   "claim and an optional list of accepted values."};
 };
 
 }  // namespace penstock::security

@@ -8,6 +8,7 @@
 #include <fmt/core.h>
 
 #include "base/base64.h"
+#include "broker/security/login/scram_passwords.h"
 
 namespace penstock::security {
 
@@ -130,6 +131,26 @@ SaslExchange plain_exchange(const base::Properties& options) {
     const bool is_known = found != options.end();
     if (!kafka::is_same_secret(fields[2], is_known ? std::string_view(found->second) : ""))
       return refuse("PLAIN", user, is_known ? "invalid password" : "unknown user");
+    if (!fields[0].empty() && fields[0] != user) return refuse_as_another(user);
+    return {.outcome = kDone, .user = user};
+  };
+}
+
+SaslExchange plain_exchange(const base::Properties& options, ScramPasswords& passwords) {
+  return [&options, &passwords, attempt = std::shared_ptr<ScramPasswords::Attempt>()](
+             std::string_view message) mutable -> SaslStep {
+    SaslStep configured = plain_exchange(options)(message);
+    const std::string user = configured.user;
+    if (configured.outcome == kDone || user.empty() || message.size() > kScramBytesMax) return configured;
+    const auto fields = sasl_fields(message, '\0');
+    if (!attempt) {
+      attempt = std::make_shared<ScramPasswords::Attempt>(passwords.begin(user, fields[2]));
+      if (!attempt->match)
+        return {.outcome = kGoesOn, .user = user, .slow_work = [attempt] { attempt->verify(); }};
+    }
+    if (options.contains("user_" + user)) return configured;
+    if (const auto accepted = passwords.finish(*attempt); !accepted)
+      return refuse("PLAIN", user, accepted.error().what());
     if (!fields[0].empty() && fields[0] != user) return refuse_as_another(user);
     return {.outcome = kDone, .user = user};
   };

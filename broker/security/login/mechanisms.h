@@ -24,6 +24,8 @@ struct SaslStep {
   std::string user;                        // Who it is when done; before, who it says it is.
   std::string why;                         // For our log alone: why it is refused, or will be.
   std::optional<std::int64_t> expires_ms;  // Of what it has shown, since 1970.
+  // If this is set, run it off the reactor, and then pass the same message to the exchange again.
+  std::function<void()> slow_work{};
 };
 
 // One login. Not called again once it is done or refused.
@@ -37,6 +39,10 @@ struct ScramUsers {
   std::string secret;  // What the salts of users that do not exist are made of.
 };
 SaslExchange scram_exchange(kafka::ScramMechanism mechanism, const ScramUsers& users, std::string nonce);
+
+class ScramPasswords;
+// This also accepts the SCRAM password of any user that `options` does not define.
+SaslExchange plain_exchange(const base::Properties& options, ScramPasswords& passwords);
 
 SaslExchange bearer_exchange(std::function<base::Result<TokenHolder>(std::string_view token)> check);
 

@@ -194,8 +194,7 @@ base::Result<TokenHolder> check_claims(const Json& claims, const TokenRules& rul
   };
   if (!rules.audiences.empty() && std::ranges::none_of(rules.audiences, is_named))
     return refuse_token("does not have an expected audience (sasl.oauthbearer.expected.audience)");
-  std::string user = text_at(claims, rules.user_claim);
-  if (user.empty()) return refuse_token("lacks the claim " + rules.user_claim);
+  TRY_ASSIGN(std::string user, accepted_user(claims, rules.claims));
   return TokenHolder{std::move(user), *end_ms + rules.clock_skew_ms};
 }
 

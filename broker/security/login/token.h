@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "broker/security/login/claims.h"
 
 struct evp_pkey_st;
 
@@ -39,7 +40,7 @@ base::Result<TokenKeySet> parse_token_keys(std::string_view json);
 struct TokenRules {
   std::string issuer;                  // Empty: any.
   std::vector<std::string> audiences;  // Empty: any.
-  std::string user_claim = "sub";
+  ClaimRules claims{};
   std::int64_t clock_skew_ms = 0;
 };
 

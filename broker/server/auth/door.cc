@@ -80,8 +80,11 @@ base::Result<Door::Mechanism> make_mechanism(const std::string& listener, const 
   TRY_ASSIGN(kafka::JaasOptions jaas,
              server_jaas_options(listener, name, properties, !name.starts_with("SCRAM")));
   mechanism.options = std::move(jaas.options);
+  mechanism.uses_scram_credentials =
+      name == "PLAIN" && config.handler_class() == kafka::kScramCredentialsHandler;
   const auto is_user = [](const auto& option) { return option.first.starts_with("user_"); };
-  if (name == "PLAIN" && std::ranges::none_of(mechanism.options, is_user)) {
+  if (name == "PLAIN" && !mechanism.uses_scram_credentials &&
+      std::ranges::none_of(mechanism.options, is_user)) {
     const std::string problem =
         fmt::format("{}: PLAIN needs at least one user, defined as user_NAME=\"password\"", jaas.source);
     if (config.mechanisms().size() == 1) return fail(Errc::kInvalidArgument, problem);
@@ -174,7 +177,7 @@ bool is_key_of_door(const std::string& listener, std::string_view key) {
     if (!key.starts_with(prefix)) continue;
     const base::ConfigKey* found = login.find(key.substr(prefix.size()));
     return found == &login.jaas || found == &login.reauth_ms || found == &login.handler_class ||
-           (found != nullptr && found->name().starts_with("sasl.oauthbearer."));
+           (found != nullptr && found->name().contains(".oauthbearer."));
   }
   const std::string prefix = prefix_of(listener);
   if (!key.starts_with(prefix)) return false;

@@ -21,6 +21,7 @@ struct Door {
   struct Mechanism {
     base::Properties options;  // Of sasl.jaas.config or the JAAS file.
     std::int64_t reauth_ms = 0;
+    bool uses_scram_credentials = false;  // Only PLAIN sets this.
     std::unique_ptr<TokenIssuer> issuer;  // Of OAUTHBEARER.
   };
 

@@ -32,6 +32,24 @@ constexpr std::size_t kNameShownMax = 200;
 constexpr std::int64_t kLifetimeMsMax =
     std::int64_t{10} * 365 * 24 * 3600 * 1000;  // Clocks count nanoseconds.
 
+constexpr int kPendingPasswordChecksMax = 1000;
+
+// Awaiting this runs `work` on a worker thread, and then resumes on `reactor`.
+struct OnWorkers {
+  const Doorkeeper::Workers& workers;
+  aio::Reactor& reactor;
+  const std::function<void()>& work;
+
+  bool await_ready() const noexcept { return false; }
+  void await_suspend(std::coroutine_handle<> self) const {
+    workers([this, self] {
+      work();
+      reactor.post([self] { self.resume(); });
+    });
+  }
+  void await_resume() const noexcept {}
+};
+
 // A stranger's words must not make lines of their own.
 std::string shown(std::string_view name) { return quoted_name(name.substr(0, kNameShownMax)); }
 
@@ -121,9 +139,10 @@ aio::Task<net::Response> Doorkeeper::log_in(net::Session& session, aio::Reactor&
   } else if (!session.exchange) {
     response = shake_hands(session, reactor, frame.bytes);
   } else if (session.is_exchange_bare) {
-    response = bare(step(session, reactor, frame.bytes));
+    const auto done = co_await step(session, reactor, frame.bytes);
+    response = bare(done.value_or(security::SaslStep()));
   } else {
-    response = authenticate(session, reactor, frame.bytes);
+    response = co_await authenticate(session, reactor, frame.bytes);
   }
   if (!response.must_close) co_return response;
   logins_refused.add();
@@ -164,21 +183,26 @@ net::Response Doorkeeper::shake_hands(net::Session& session, aio::Reactor& react
   } else if (TokenIssuer* issuer = mechanism->second.issuer.get()) {
     session.exchange = security::bearer_exchange(
         [issuer, &reactor](std::string_view token) { return issuer->check(token, reactor.wall_ms()); });
+  } else if (mechanism->second.uses_scram_credentials) {
+    session.exchange = security::plain_exchange(mechanism->second.options, passwords_);
   } else {
     session.exchange = security::plain_exchange(mechanism->second.options);
   }
   return answer(asked->first, response);
 }
 
-net::Response Doorkeeper::authenticate(net::Session& session, aio::Reactor& reactor, base::ByteSpan frame) {
+aio::Task<net::Response> Doorkeeper::authenticate(net::Session& session, aio::Reactor& reactor,
+                                                  base::ByteSpan frame) {
   if (const auto again = read_as<kafka::SaslHandshakeRequest>(frame)) {
     tell(session, "unexpected second SaslHandshake request during authentication");
-    return answer(again->first,
-                  kafka::SaslHandshakeResponse{.error_code = kafka::to_wire(ErrorCode::kIllegalSaslState)});
+    co_return answer(again->first, kafka::SaslHandshakeResponse{
+                                       .error_code = kafka::to_wire(ErrorCode::kIllegalSaslState)});
   }
   const auto asked = read_as<kafka::SaslAuthenticateRequest>(frame);
-  if (!asked) return turn_away(session, "expected a SaslAuthenticate request after the SASL handshake");
-  const security::SaslStep done = step(session, reactor, asked->second.auth_bytes);
+  if (!asked) co_return turn_away(session, "expected a SaslAuthenticate request after the SASL handshake");
+  const auto stepped = co_await step(session, reactor, asked->second.auth_bytes);
+  if (!stepped) co_return net::Response{.must_close = true};
+  const security::SaslStep& done = *stepped;
   kafka::SaslAuthenticateResponse response;
   if (done.outcome == Outcome::kRefused) {
     response.error_code = kafka::to_wire(ErrorCode::kSaslAuthenticationFailed);
@@ -190,11 +214,28 @@ net::Response Doorkeeper::authenticate(net::Session& session, aio::Reactor& reac
     response.session_lifetime_ms = std::max<std::int64_t>(
         std::chrono::ceil<base::milliseconds>(*session.expires - reactor.now()).count(), 1);
   }
-  return answer(asked->first, response);
+  co_return answer(asked->first, response);
 }
 
-security::SaslStep Doorkeeper::step(net::Session& session, aio::Reactor& reactor, base::ByteSpan message) {
+aio::Task<std::optional<security::SaslStep>> Doorkeeper::step(net::Session& session, aio::Reactor& reactor,
+                                                              base::ByteSpan message) {
   security::SaslStep done = session.exchange(base::as_text(message));
+  if (done.slow_work) {
+    const bool is_admitted = ++pending_checks_ <= kPendingPasswordChecksMax;
+    const OnWorkers check{workers_, reactor, done.slow_work};
+    if (is_admitted) co_await check;
+    --pending_checks_;
+    if (!is_admitted) {
+      tell(session, fmt::format("{} PLAIN password checks are already pending", kPendingPasswordChecksMax));
+      co_return std::nullopt;
+    }
+    done = session.exchange(base::as_text(message));
+  }
+  co_return apply_step(session, reactor, std::move(done));
+}
+
+security::SaslStep Doorkeeper::apply_step(net::Session& session, aio::Reactor& reactor,
+                                          security::SaslStep done) {
   const std::string principal = "User:" + done.user;
   if (done.outcome == Outcome::kDone && session.has_been_served && session.principal != principal) {
     done.outcome = Outcome::kRefused;

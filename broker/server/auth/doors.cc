@@ -186,7 +186,12 @@ net::RequestSink& Doors::guard(net::ListenerOptions& options, net::RequestSink& 
   }
   if (options.tls || !door.mechanisms.empty()) options.limits.strangers_memory = strangers_memory_;
   options.limits.stranger_frame_bytes_max = door.config.frame_bytes_max();
-  return *keepers_.emplace_back(std::make_unique<Doorkeeper>(door, users_, environment_->random(), router));
+  const auto plain = door.mechanisms.find("PLAIN");
+  Doorkeeper::Workers workers;
+  if (plain != door.mechanisms.end() && plain->second.uses_scram_credentials)
+    workers = environment_->workers();
+  return *keepers_.emplace_back(
+      std::make_unique<Doorkeeper>(door, users_, environment_->random(), router, std::move(workers)));
 }
 
 std::unique_ptr<aio::Transport> Doors::transport(aio::Reactor& reactor, To to) {

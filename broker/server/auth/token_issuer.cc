@@ -34,8 +34,18 @@ base::Result<std::unique_ptr<TokenIssuer>> TokenIssuer::make(const security::Log
     return missing(config.issuer, "otherwise tokens from any issuer would be accepted");
   if (config.audiences().empty() && !config.any_audience())
     return missing(config.audiences, "otherwise tokens issued for other services would be accepted");
+  auto required = security::parse_required_claims(config.required_claims());
+  if (!required)
+    return base::fail(required.error().context(fmt::format("config {}", config.required_claims.name())));
   auto issuer = std::make_unique<TokenIssuer>();
-  issuer->rules_ = {config.issuer(), config.audiences(), config.user_claim(),
+  issuer->rules_ = {config.issuer(),
+                    config.audiences(),
+                    {.user_claim = config.user_claim(),
+                     .user_prefix = config.user_prefix(),
+                     .fallback_claim = config.fallback_claim(),
+                     .fallback_prefix = config.fallback_prefix(),
+                     .checks_token_type = config.checks_token_type(),
+                     .required = std::move(*required)},
                     std::int64_t{1000} * config.clock_skew_seconds()};
   issuer->refresh_every_ = base::saturating_ms(config.jwks_refresh_ms());
   if (url.starts_with("file:/")) {

@@ -42,6 +42,13 @@
 - apiGroups: [gateway.networking.k8s.io]
   resources: [tlsroutes]
   verbs: [get, create, patch]
+# Listeners of type Route on OpenShift. The operator recreates a Route to change its host. Setting a host requires custom-host.
+- apiGroups: [route.openshift.io]
+  resources: [routes]
+  verbs: [get, create, patch, delete]
+- apiGroups: [route.openshift.io]
+  resources: [routes/custom-host]
+  verbs: [create]
 # Certificates for listeners that set tls.issuerRef.
 - apiGroups: [cert-manager.io]
   resources: [certificates]

@@ -81,12 +81,15 @@ StepResult reconcile_stateful_sets(ClusterContext& context) {
     }
     const auto applied = co_await apply_if_needed(context.deps, kube::kStatefulSetKind, std::move(set));
     if (applied) continue;
-    const bool is_template = !context.cluster.pod_template_json.empty();
-    if (!is_template || applied.error().code() != base::Errc::kInvalidArgument)
+    const bool inherits = pool.inherits_pod_template && !context.cluster.pod_template_json.empty();
+    const bool has_own = !pool.pod_template_json.empty();
+    if (!(inherits || has_own) || applied.error().code() != base::Errc::kInvalidArgument)
       co_return base::fail(applied.error());
     // Kubernetes alone knows all that a pod may have.
-    co_return StepOutcome::fail(applied.error(),
-                                blocked("InvalidSpec", resources::explain_refusal(applied.error().what())));
+    std::string message =
+        resources::explain_refusal(applied.error().what(), has_own ? "spec.pools." + pool.name : "spec");
+    if (inherits && has_own) message += " (The pool also inherits spec.podTemplate.)";
+    co_return StepOutcome::fail(applied.error(), blocked("InvalidSpec", std::move(message)));
   }
   co_return outcome;
 }

@@ -100,7 +100,7 @@ aio::Task<Result<>> keep_console_keys(ClusterContext& context, StepOutcome& outc
 // How well people can log in there.
 int console_rank(const resources::Listener& listener) {
   if (!listener.authenticates()) return 0;
-  return (listener.takes("ScramSha512") ? 3 : 1) + (listener.has_tls ? 1 : 0);
+  return (listener.takes_passwords() ? 3 : 1) + (listener.has_tls ? 1 : 0);
 }
 
 kube::Condition console_condition(const ClusterContext& context) {
@@ -177,9 +177,10 @@ aio::Task<Result<>> keep_console(ClusterContext& context, StepOutcome& outcome) 
       co_return base::fail(Errc::kInvalidArgument,
                            "the console cannot run because a pool is named console, and their StatefulSets "
                            "would have the same name");
-    co_return base::fail(Errc::kInvalidArgument,
-                         "the console requires a listener of type Internal with ScramSha512, OAuthBearer or "
-                         "no authentication");
+    co_return base::fail(
+        Errc::kInvalidArgument,
+        "the console requires a listener of type Internal with ScramSha512, Plain, OAuthBearer or "
+        "no authentication");
   }
   const resources::ConsoleRoute route{*listener, trusted_by_console(context, listener->name)};
   Deps& deps = context.deps;

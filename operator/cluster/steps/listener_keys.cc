@@ -8,6 +8,7 @@
 #include "operator/controller/ownership.h"
 #include "operator/resources/diff.h"
 #include "operator/resources/listener_objects.h"
+#include "operator/resources/pod_template.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -33,6 +34,19 @@ std::set<std::string> local_hosts(const ClusterContext& context) {
   return hosts;
 }
 
+// Returns whether a broker may still advertise an earlier address, which it read when it started.
+bool has_former_addresses(const ClusterContext& context) {
+  return std::ranges::any_of(context.pods(), [&context](const Json* pod) {
+    const std::string arguments = kube::list_at(resources::main_container(*pod), "/args").dump();
+    const auto loses_host = [&arguments](const resources::Listener& listener) {
+      return listener.is_at_host_address() && arguments.contains("{" + listener.name + ".host}");
+    };
+    return arguments.contains("--addresses") &&
+           (resources::address_changes(*pod) != context.plan.address_changes ||
+            std::ranges::any_of(context.cluster.security.listeners, loses_host));
+  });
+}
+
 // One certificate for all listeners that have none of their own.
 aio::Task<Result<>> keep_own(ClusterContext& context, StepOutcome& outcome) {
   CO_TRY_ASSIGN(const pki::Authority authority, co_await find_clients_authority(context, outcome));
@@ -46,7 +60,8 @@ aio::Task<Result<>> keep_own(ClusterContext& context, StepOutcome& outcome) {
                 co_await read_keys(context, resources::listener_keys_name(context.cluster.meta.name)));
   // Not all that is served is known then.
   const auto shown = secret.entries.find(pki::kCertificateEntry);
-  if (shown != secret.entries.end() && (context.security.lacks || !former_ports(context).empty()))
+  if (shown != secret.entries.end() &&
+      (context.security.lacks || !former_ports(context).empty() || has_former_addresses(context)))
     hosts.merge(pki::describe(shown->second).value_or(pki::Description{}).hosts);
   auto entries = pki::renew_listener_keys(secret.entries, authority, hosts, terms_of(context, "brokers"));
   if (!entries)
@@ -117,17 +132,22 @@ std::string find_unnamed(const ClusterContext& context, const ServedListener& se
 }
 
 aio::Task<Result<>> look_at_given(ClusterContext& context, ServedListener& served, StepOutcome& outcome) {
-  std::optional<resources::ListenerProblem> problem;
-  if (!served.listener.issuer_json.empty()) {
-    CO_TRY_ASSIGN(const Json certificate, co_await order(context, served));
-    problem = resources::check_certificate(certificate, context.wall_ms);
-    if (problem) note_problem(context, *problem, outcome);
-  }
   const std::string& name = served.listener.secret;
   const auto secret = co_await context.deps.kube.get(kube::kSecretKind, context.cluster.meta.ns, name);
   if (!secret && secret.error().code() != Errc::kNotFound) co_return base::fail(secret.error());
   const auto told =
       secret ? pki::check_pair(pki::pair_of(*secret)) : base::fail(Errc::kNotFound, "not found");
+  const bool is_issued = !served.listener.issuer_json.empty();
+  const bool is_reissued =
+      is_issued && told && served.listener.is_external() && has_former_addresses(context);
+  std::optional<resources::ListenerProblem> problem;
+  if (is_issued) {
+    ServedListener ordered = served;
+    if (is_reissued) ordered.hosts.insert(told->hosts.begin(), told->hosts.end());
+    CO_TRY_ASSIGN(const Json certificate, co_await order(context, ordered));
+    problem = resources::check_certificate(certificate, context.wall_ms);
+    if (problem) note_problem(context, *problem, outcome);
+  }
   if (!told) {
     context.security.lacks =
         progressing("Listener " + served.listener.name + " is waiting for a valid certificate in Secret " +
@@ -140,7 +160,13 @@ aio::Task<Result<>> look_at_given(ClusterContext& context, ServedListener& serve
     }
     co_return Result<>();
   }
-  if (const std::string host = find_unnamed(context, served, told->hosts); !host.empty()) {
+  const std::string host = find_unnamed(context, served, told->hosts);
+  if (!host.empty() && is_reissued) {
+    context.security.lacks = problem && problem->is_failure
+                                 ? waiting(problem->reason, problem->message)
+                                 : progressing("Waiting for cert-manager to add " + host +
+                                               " to the certificate in Secret " + name);
+  } else if (!host.empty()) {
     outcome.findings.push_back({Severity::kDegraded, "CertificateLacksName",
                                 "Clients of listener " + served.listener.name +
                                     " will fail hostname verification for " + host +
@@ -154,6 +180,22 @@ aio::Task<Result<>> look_at_given(ClusterContext& context, ServedListener& serve
   co_return Result<>();
 }
 
+// A broker cannot start without the CA of its token issuer.
+aio::Task<Result<>> check_issuer_ca(ClusterContext& context, const resources::Listener& listener) {
+  if (listener.oauth_json.empty()) co_return Result<>();
+  const Json oauth = Json::parse(listener.oauth_json);
+  const std::string name = kube::text_at(oauth, "/caSecretRef/name");
+  if (name.empty()) co_return Result<>();
+  const std::string key = kube::text_at(oauth, "/caSecretRef/key", pki::kTrustedEntry);
+  const auto secret = co_await context.deps.kube.get(kube::kSecretKind, context.cluster.meta.ns, name);
+  if (!secret && secret.error().code() != Errc::kNotFound) co_return base::fail(secret.error());
+  if (!secret || pki::split(pki::entry_of(*secret, key)).empty())
+    context.security.lacks = progressing("Listener " + listener.name +
+                                         " is waiting for the token issuer's CA: a PEM certificate in key " +
+                                         key + " of Secret " + name);
+  co_return Result<>();
+}
+
 }  // namespace
 
 StepResult reconcile_listener_keys(ClusterContext& context) {
@@ -162,6 +204,7 @@ StepResult reconcile_listener_keys(ClusterContext& context) {
   const bool has_addresses = !state.lacks;
   if (context.cluster.security.is_asked) note_lack(context, co_await keep_own(context, outcome));
   for (ServedListener& served : state.listeners) {
+    if (has_addresses) note_lack(context, co_await check_issuer_ca(context, served.listener));
     if (has_addresses && !served.listener.secret.empty())
       note_lack(context, co_await look_at_given(context, served, outcome));
   }

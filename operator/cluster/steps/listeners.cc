@@ -3,9 +3,12 @@
 
 #include <nlohmann/json.hpp>
 
+#include "operator/cluster/balancing.h"
 #include "operator/cluster/former_listeners.h"
 #include "operator/cluster/key_secrets.h"
 #include "operator/controller/ownership.h"
+#include "operator/resources/diff.h"
+#include "operator/resources/listener_checks.h"
 #include "operator/resources/listener_objects.h"
 
 namespace penstock::reconcile {
@@ -35,16 +38,51 @@ std::vector<Entrance> entrances_of(const ClusterContext& context, const Listener
   return entrances;
 }
 
+const Json& live_service_of(const ClusterContext& context, const Entrance& entrance) {
+  return context.deps.store.services.find(context.cluster.meta.ns, entrance_name(context.cluster, entrance));
+}
+
+// One commit usually scales down and removes the brokers' entries. They still serve clients until their
+// partitions have moved, so they keep their Services and addresses.
+std::optional<resources::Address> address_while_leaving(const ClusterContext& context,
+                                                        const Entrance& entrance) {
+  if (!entrance.node || entrance.listener.brokers.contains(entrance.node->id)) return std::nullopt;
+  const bool had_entry =
+      !kube::annotation_of(live_service_of(context, entrance), resources::kBrokerSettingsAnnotation).empty();
+  if (!had_entry || requested_brokers(context).contains(entrance.node->id)) return std::nullopt;
+  auto address = resources::recorded_address(
+      context.deps.store.config_maps.find(context.cluster.meta.ns, addresses_name(context.cluster)),
+      entrance.node->pod, entrance.listener.name);
+  if (address && address->host.empty() && !entrance.listener.is_at_host_address()) return std::nullopt;
+  return address;
+}
+
+std::optional<Finding> find_invalid_address(const ClusterContext& context, const Listener& listener) {
+  std::set<std::int32_t> ids;
+  for (const Entrance& entrance : entrances_of(context, listener))
+    if (entrance.node && !address_while_leaving(context, entrance)) ids.insert(entrance.node->id);
+  const auto fault = resources::find_listener_fault({listener}, ids);
+  return fault ? std::optional(blocked("InvalidSpec", fault->to_string())) : std::nullopt;
+}
+
 // Its Services would change under the clients of brokers that have not restarted.
 std::optional<Finding> find_changed(const ClusterContext& context, const Listener& listener) {
-  const Json& live = context.deps.store.services.find(
-      context.cluster.meta.ns, entrance_name(context.cluster, {listener, std::nullopt}));
+  const Json& live = live_service_of(context, {listener, std::nullopt});
   const bool is_same = kube::label_of(live, resources::kListenerTypeLabel) == listener.type_name() &&
                        kube::int_at(live, "/spec/ports/0/port") == listener.port;
-  if (!live.is_object() || is_same || !advertised_outside(context).contains(listener.name))
+  // A class that provisioned nothing, such as a misspelled one, can be corrected.
+  const auto loses_load_balancer = [&](const Entrance& entrance) {
+    const Json& service = live_service_of(context, entrance);
+    return needs_new_class(listener, service) &&
+           !kube::list_at(service, "/status/loadBalancer/ingress").empty();
+  };
+  const bool keeps_type = !live.is_object() || is_same;
+  if ((keeps_type && std::ranges::none_of(entrances_of(context, listener), loses_load_balancer)) ||
+      !advertised_outside(context).contains(listener.name))
     return std::nullopt;
   return blocked("InvalidSpec", "spec.listeners." + listener.name +
-                                    ": the type and port of an external listener cannot be changed. Add a "
+                                    (keeps_type ? ": the loadBalancerClass" : ": the type and port") +
+                                    " of an external listener cannot be changed. Add a "
                                     "listener with a different name instead.");
 }
 
@@ -56,7 +94,8 @@ aio::Task<Result<>> close_others(ClusterContext& context, const std::vector<List
   for (const Listener& listener : listeners) {
     if (!find_changed(context, listener)) kept.erase(listener.name);
     for (const Entrance& entrance : entrances_of(context, listener))
-      types[entrance_name(context.cluster, entrance)] = listener.type_name();
+      if (!needs_new_class(listener, live_service_of(context, entrance)))
+        types[entrance_name(context.cluster, entrance)] = listener.type_name();
   }
   std::vector<Json> others;
   for (const Json* one :
@@ -89,6 +128,28 @@ aio::Task<Result<Json>> apply_route(ClusterContext& context, Json route) {
                        "the TLSRoute CRD is not installed. Install the Gateway API CRDs.");
 }
 
+// Changing a Route's host needs a permission that project administrators cannot grant, and clearing it has no
+// effect. The Route is therefore recreated.
+aio::Task<Result<Json>> apply_openshift_route(ClusterContext& context, Json route) {
+  static constexpr kube::Kind kRoutes{"route.openshift.io", "v1", "Route", "routes"};
+  route["apiVersion"] = kRoutes.api_version();
+  const std::string& ns = context.cluster.meta.ns;
+  auto live = co_await context.deps.kube.get(kRoutes, ns, kube::name_of(route));
+  if (!live && live.error().code() != Errc::kNotFound) co_return live;
+  if (live) CO_TRY(check_owner(kRoutes, route, *live));
+  if (live && resources::is_covered(route, *live)) co_return live;
+  if (live && resources::needs_new_host(route, *live)) {
+    CO_TRY(co_await check_is_as_asked(context.deps, *context.object));
+    CO_TRY(
+        co_await context.deps.kube.remove(kRoutes, ns, kube::name_of(route), {.uid = kube::uid_of(*live)}));
+  }
+  live = co_await apply_unwatched(context.deps, kRoutes, std::move(route));
+  if (live || live.error().code() != Errc::kNotFound) co_return live;
+  co_return base::fail(Errc::kInvalidArgument,
+                       "type Route requires OpenShift, but the API route.openshift.io/v1 does not exist. Use "
+                       "another listener type.");
+}
+
 ServedListener within(const ClusterContext& context, const Listener& listener) {
   const auto names =
       resources::service_hosts(context.cluster, resources::bootstrap_service_name(context.cluster));
@@ -116,7 +177,7 @@ bool is_everywhere(const ClusterContext& context, const Listener& listener) {
 
 struct Opened {
   resources::Addresses addresses;
-  std::string pending;  // A Service that has no address yet.
+  std::string pending;  // This names a Service or Route that has no address yet.
   // One problem stands for all, because the routes or load balancers of all brokers usually fail alike.
   std::optional<resources::ListenerProblem> problem;
 
@@ -124,6 +185,30 @@ struct Opened {
     if (found && (!problem || (found->is_failure && !problem->is_failure))) problem = std::move(found);
   }
 };
+
+// Applies the Service and its route. Returns nothing while they have no address.
+aio::Task<Result<std::optional<resources::Address>>> expose(ClusterContext& context, const Entrance& entrance,
+                                                            Opened& opened) {
+  if (auto kept = address_while_leaving(context, entrance)) co_return kept;
+  const Listener::Type type = entrance.listener.type;
+  CO_TRY(co_await apply_if_needed(context.deps, kube::kServiceKind,
+                                  build_entrance_service(context.cluster, entrance)));
+  const Json service = live_service_of(context, entrance);
+  if (!service.is_object()) co_return std::optional<resources::Address>();
+  Json route;
+  if (type == Listener::Type::kTlsRoute) {
+    CO_TRY_ASSIGN(route, co_await apply_route(context, build_route(context.cluster, entrance, service)));
+    opened.note(resources::check_route(route));
+  } else if (type == Listener::Type::kRoute) {
+    CO_TRY_ASSIGN(route,
+                  co_await apply_openshift_route(context, build_route(context.cluster, entrance, service)));
+    opened.note(resources::check_openshift_route(route));
+  }
+  auto address = address_of(context.cluster, entrance, service, route);
+  // With hostnames in the spec, the address is known before the load balancer exists.
+  if (address && type == Listener::Type::kLoadBalancer) opened.note(resources::check_load_balancer(service));
+  co_return address;
+}
 
 aio::Task<Result<ServedListener>> open(ClusterContext& context, const Listener& listener, Opened& opened) {
   if (!listener.is_external()) co_return within(context, listener);
@@ -134,21 +219,14 @@ aio::Task<Result<ServedListener>> open(ClusterContext& context, const Listener& 
   for (Entrance& entrance : entrances_of(context, listener)) {
     entrance.is_closed = is_closed;
     const std::string name = entrance_name(context.cluster, entrance);
-    CO_TRY(co_await apply_if_needed(context.deps, kube::kServiceKind,
-                                    build_entrance_service(context.cluster, entrance)));
-    const Json service = context.deps.store.services.find(context.cluster.meta.ns, name);
-    const auto address = address_of(entrance, service);
-    if (!service.is_object() || !address) {
-      opened.pending = name;
+    CO_TRY_ASSIGN(const auto address, co_await expose(context, entrance, opened));
+    if (!address) {
+      opened.pending = (listener.type == Listener::Type::kRoute ? "Route " : "Service ") + name;
       continue;
     }
-    if (listener.type == Listener::Type::kTlsRoute) {
-      CO_TRY_ASSIGN(const Json route,
-                    co_await apply_route(context, build_route(context.cluster, entrance, service)));
-      opened.note(resources::check_route(route));
-    }
-    // With hostnames in the spec, the address is known before the load balancer exists.
-    if (listener.type == Listener::Type::kLoadBalancer) opened.note(resources::check_load_balancer(service));
+    if (listener.type == Listener::Type::kClusterIp && !entrance.node && listener.secret.empty())
+      for (std::string& host : resources::service_hosts(context.cluster, name))
+        served.hosts.insert(std::move(host));
     (entrance.node ? opened.addresses[entrance.node->pod][listener.name] : bootstrap) = *address;
     served.hosts.insert(address->host);
   }
@@ -168,8 +246,10 @@ StepResult reconcile_listeners(ClusterContext& context) {
   note_lack(context, co_await close_others(context, listeners));
   Opened opened;
   for (const Listener& listener : listeners) {
-    if (auto changed = find_changed(context, listener)) {
-      lacks = std::move(changed);
+    auto invalid = find_changed(context, listener);
+    if (!invalid) invalid = find_invalid_address(context, listener);
+    if (invalid) {
+      lacks = std::move(invalid);
       continue;
     }
     auto served = co_await open(context, listener, opened);
@@ -177,14 +257,14 @@ StepResult reconcile_listeners(ClusterContext& context) {
       note_lack(context, base::fail(served.error().context("Failed to set up listener " + listener.name)));
       continue;
     }
+    served->hosts.insert(listener.alternative_names.begin(), listener.alternative_names.end());
     served->is_everywhere = is_everywhere(context, listener);
     context.security.listeners.push_back(std::move(*served));
   }
   StepOutcome outcome = StepOutcome::go_on();
   if (opened.problem) note_problem(context, *opened.problem, outcome);
   if (!lacks && !opened.pending.empty())
-    lacks = progressing("Waiting for Service " + opened.pending +
-                        " to be assigned an external address or node port");
+    lacks = progressing("Waiting for " + opened.pending + " to be assigned an external address or node port");
   if (lacks || opened.addresses.empty()) co_return outcome;
   const Json& live =
       context.deps.store.config_maps.find(context.cluster.meta.ns, addresses_name(context.cluster));

@@ -35,7 +35,9 @@ std::string why_waiting(const Json& status) {
       kube::text_at(status, "/state/terminated/reason") == "OOMKilled" ||
       (reason == "CrashLoopBackOff" && kube::text_at(status, "/lastState/terminated/reason") == "OOMKilled");
   if (was_oom_killed)
-    return name + " was OOMKilled because it exceeded its memory limit. Raise that limit in spec.resources";
+    return name +
+           " was OOMKilled because it exceeded its memory limit. Raise that limit in spec.resources, or in "
+           "the pool's resources if it has its own";
   if (reason == "CrashLoopBackOff") {
     const std::int64_t code = kube::number_at(status, "/lastState/terminated/exitCode", 0);
     return name + " is in CrashLoopBackOff with exit code " + std::to_string(code) +

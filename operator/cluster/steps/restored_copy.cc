@@ -17,6 +17,7 @@
 #include "operator/pki/secrets.h"
 #include "operator/resources/diff.h"
 #include "operator/resources/first_start.h"
+#include "operator/resources/listener_checks.h"
 #include "operator/resources/listener_objects.h"
 #include "operator/resources/user_grant.h"
 
@@ -192,10 +193,12 @@ std::optional<Finding> find_shared_host(const ClusterContext& context) {
     if (!other) continue;
     for (const resources::Listener& own : context.cluster.security.listeners) {
       // A node port is unique in a Kubernetes cluster, whichever host it is reached at.
-      if (own.type == resources::Listener::Type::kNodePort) continue;
+      const auto has_own_port = [](const auto& entry) { return entry.second.advertised_port != 0; };
+      if (own.type == resources::Listener::Type::kNodePort && own.defaults.advertised_port == 0 &&
+          std::ranges::none_of(own.brokers, has_own_port))
+        continue;
       const auto has_same_host = [&own](const resources::Listener& theirs) {
-        return (!own.host_template.empty() && own.host_template == theirs.host_template) ||
-               (!own.bootstrap_host.empty() && own.bootstrap_host == theirs.bootstrap_host);
+        return resources::share_a_host(own, theirs);
       };
       if (std::ranges::none_of(other->security.listeners, has_same_host)) continue;
       return blocked(

@@ -19,7 +19,8 @@ void check_pod(Case& found, std::int32_t id, const ResourceFacts::Pod& pod) {
     Finding& finding = found.add("OutOfMemory", Severity::kWarning, broker_name(id),
                                  fmt::format("Broker {} ran out of memory (OOMKilled)", id));
     finding.evidence = {"Pod " + pod.name + " is not ready" + pod.state};
-    finding.remedies = {{"Raise spec.resources.limits.memory", found.kubectl("edit " + cluster)}};
+    finding.remedies = {
+        {"Raise spec.resources.limits.memory, or the pool's own limit", found.kubectl("edit " + cluster)}};
   }
 }
 

@@ -23,6 +23,8 @@ constexpr const char* kBackups = R"({"objectStorage":{"bucket":"one","region":"e
 constexpr const char* kRestoring =
     R"({"objectStorage":{"bucket":"one","region":"eu-west-1","podIdentity":true},
     "restoreFrom":{"backup":"a","prefix":"a/"}})";
+constexpr const char* kPool = R"({"podTemplate":{"spec":{"nodeSelector":{"a":"b"}}},
+    "pools":[{"name":"a","roles":["Broker"],"replicas":1}]})";
 constexpr const char* kTls = R"({"listeners":[{"name":"tls","port":9094,"tls":{},
     "authentication":[{"type":"ScramSha512"}]}]})";
 
@@ -55,6 +57,19 @@ const std::map<std::string_view, Sample> kSamples = {
     {"topicDefaults/*", {R"({"topicDefaults":{"partitions":9}})"}},
     {"resources/*", {R"({"resources":{"limits":{"memory":"2Gi"}}})"}},
     {"podTemplate/*", {R"({"podTemplate":{"spec":{"nodeSelector":{"a":"b"}}}})"}},
+    {"pools/resources/*",
+     {R"({"pools":[{"name":"a","roles":["Broker"],"replicas":1,
+      "resources":{"limits":{"cpu":1}}}]})",
+      kPool}},
+    {"pools/podTemplate/*",
+     {R"({"pools":[{"name":"a","roles":["Broker"],"replicas":1,
+      "podTemplate":{"spec":{"nodeSelector":{"a":"c"}}}}]})",
+      kPool}},
+    {"pools/inheritPodTemplate",
+     {R"({"pools":[{"name":"a","roles":["Broker"],"replicas":1,
+      "inheritPodTemplate":false}]})",
+      kPool}},
+    {"serviceAccountAnnotations", {R"({"serviceAccountAnnotations":{"a":"b"}})"}},
     {"state", {R"({"state":"Hibernated"})"}},
     {"nodeTLS", {R"({"nodeTLS":"Required"})"}},
     {"listeners/*", {kTls}},

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "base/base64.h"
+#include "operator/resources/diff.h"
 #include "tests/unit/operator/world/secure_world.h"
 
 namespace penstock::reconcile::listeners_test {
@@ -68,7 +69,7 @@ TEST(Listeners, NoBrokerRestartsUntilLoadBalancersHaveAddresses) {
 
   set(world, kube::kServiceKind, "demo-out-1", kHost, "other");
   world.come_to_rest();
-  EXPECT_EQ(hosts_of(world), (std::set<std::string>{"lb-bootstrap", "lb-0", "other", "lb-2"}));
+  EXPECT_EQ(hosts_of(world), (std::set<std::string>{"lb-bootstrap", "lb-0", "lb-1", "other", "lb-2"}));
   EXPECT_EQ(world.restarts(), 6);
   world.change(R"({"listeners":null})");
   EXPECT_EQ(world.kube.all(kube::kServiceKind).size(), 2u);
@@ -200,6 +201,130 @@ TEST(Listeners, AGivenAuthoritySignsAndItsEndIsTold) {
   world.change(R"({"certificates":{"caSecretRef":{"name":"demo-nodes-ca"}}})");
   EXPECT_TRUE(world.message("Ready").contains("every client certificate would authenticate as a broker"));
   EXPECT_EQ(world.status("/certificates/clientsCASecret"), "given");
+}
+
+Json service_named(const World& world, const std::string& end) {
+  return world.kube.find(kube::kServiceKind, "kafka", "demo-out-" + end);
+}
+
+// Applies a merge patch to the only listener.
+void patch_listener(SecureWorld& world, const char* patch) {
+  Json spec = world.cluster()["spec"];
+  spec["listeners"][0].merge_patch(Json::parse(patch));
+  world.change(spec.dump().c_str());
+}
+
+TEST(Listeners, EachBrokerHasItsOwnAddressAndMetadata) {
+  SecureWorld world(with(R"({"type":"LoadBalancer","loadBalancerClass":"typo",
+      "advertisedHostTemplate":"k{nodeId}.test","annotations":{"a":"all","b":"all"},"labels":{"c":"all"},
+      "externalTrafficPolicy":"Local","allocateLoadBalancerNodePorts":false,
+      "bootstrap":{"host":"kafka.test","advertisedPort":443,"alternativeNames":["old.test"]},
+      "brokers":[{"id":1,"advertisedHost":"2001:db8:0::01","advertisedPort":19094,
+      "loadBalancerIP":"192.0.2.1","nodePort":31001,"annotations":{"a":"own"}}]})")
+                        .c_str());
+  world.come_to_rest();
+  const std::string uid = kube::uid_of(service_named(world, "1"));
+  patch_listener(world, R"({"loadBalancerClass":"internal","labels":{"c":"new"}})");
+  const Json service = service_named(world, "1");
+  EXPECT_NE(kube::uid_of(service), uid);
+  EXPECT_TRUE(resources::is_covered(Json::parse(R"({
+      "metadata":{"annotations":{"a":"own","b":"all"},"labels":{"c":"new"}},
+      "spec":{"loadBalancerClass":"internal","loadBalancerIP":"192.0.2.1","externalTrafficPolicy":"Local",
+      "allocateLoadBalancerNodePorts":false,"ports":[{"nodePort":31001}]}})"),
+                                    service))
+      << service;
+  EXPECT_EQ(kube::annotation_of(service_named(world, "0"), "a"), "all");
+  EXPECT_EQ(addresses_of(world)["demo-1"], "out.host=[2001:db8::1]\nout.port=19094\n");
+  EXPECT_EQ(world.status("/bootstrapServers"), "kafka.test:443");
+  EXPECT_EQ(hosts_of(world),
+            (std::set<std::string>{"kafka.test", "old.test", "k0.test", "2001:db8::1", "k2.test"}));
+
+  set(world, kube::kServiceKind, "demo-out-1", "/status/loadBalancer/ingress/0/ip", "192.0.2.1");
+  patch_listener(world, R"({"loadBalancerClass":null})");
+  EXPECT_TRUE(world.message("Ready").contains("loadBalancerClass of an external listener cannot"));
+  EXPECT_EQ(kube::uid_of(service_named(world, "1")), kube::uid_of(service));
+  patch_listener(world,
+                 R"({"loadBalancerClass":"internal","brokers":[{"id":1,"advertisedHost":"k0.test"}]})");
+  EXPECT_TRUE(world.message("Ready").contains("is used by both broker 0 and broker 1"));
+  EXPECT_EQ(world.restarts(), 0);
+}
+
+TEST(Listeners, ALeavingBrokerKeepsItsAddressAndANewOneNeedsAHost) {
+  Json spec = Json::parse(with(R"({"type":"NodePort","bootstrap":{"nodePort":31100}})"));
+  Json& brokers = spec["listeners"][0]["brokers"];
+  for (int id = 0; id < 4; ++id)
+    brokers.push_back({{"id", id}, {"advertisedHost", "proxy.test"}, {"nodePort", 31000 + id}});
+  spec["replicas"] = 4;
+  SecureWorld world(spec.dump().c_str());
+  world.add_topic("wide", R"({"clusterRef":{"name":"demo"},"partitions":1,"replicationFactor":4})");
+  world.come_to_rest();
+  world.change(R"({"replicas":5})");
+  EXPECT_TRUE(world.message("Ready").contains("broker 4 has no advertisedHost")) << world.message("Ready");
+  brokers.erase(3);
+  spec["replicas"] = 3;
+  world.change(spec.dump().c_str());
+  EXPECT_TRUE(world.message("Ready").contains("wide")) << world.message("Ready");
+  EXPECT_EQ(addresses_of(world)["demo-3"], "out.host=proxy.test\nout.port=31003\n");
+  world.edit(kube::kKafkaTopicKind, "wide", R"({"replicationFactor":3})");
+  for (int i = 0; i < 5; ++i) world.come_to_rest();
+  EXPECT_TRUE(service_named(world, "3").is_null()) << world.message("Ready");
+  EXPECT_EQ(world.restarts(), 0);
+}
+
+TEST(Listeners, BrokersRestartForNewNamesOnlyAfterCertManagerHasIssuedThem) {
+  SecureWorld world(with(R"({"type":"ClusterIP","tls":{"issuerRef":{"name":"public"}}})").c_str());
+  const auto ordered = [&world] {
+    return world.kube.find(kCertificateKind, "kafka", "demo-out-issued")["spec"]["dnsNames"]
+        .get<std::set<std::string>>();
+  };
+  const auto issue = [&] {
+    const pki::Request request{
+        .common_name = "kafka", .hosts = ordered(), .now_ms = world.now_ms, .duration_ms = kDayMs};
+    give_secret(world, "demo-out-issued",
+                *pki::issue(*pki::make_authority("ca", world.now_ms, kDayMs), request));
+    world.come_to_rest();
+  };
+  world.come_to_rest();
+  issue();
+  patch_listener(world, R"({"advertisedHostTemplate":"k{nodeId}.test"})");
+  EXPECT_TRUE(ordered().contains("demo-out-1.kafka.svc") && ordered().contains("k1.test"));
+  EXPECT_EQ(world.restarts(), 0);
+  issue();
+  EXPECT_EQ(world.restarts(), 3);
+  EXPECT_FALSE(ordered().contains("demo-out-1.kafka.svc"));
+}
+
+TEST(Listeners, OpenShiftRoutesGiveTheAddressesAndTheStatus) {
+  static constexpr kube::Kind kRoutes{"route.openshift.io", "v1", "Route", "routes"};
+  SecureWorld world(with(R"({"type":"Route","labels":{"shard":"public"}})").c_str());
+  const auto route = [&world] { return world.kube.find(kRoutes, "kafka", "demo-out-1"); };
+  const auto admit = [&world](const char* status) {
+    for (Json one : world.kube.all(kRoutes)) {
+      one["spec"].emplace("host", kube::name_of(one) + ".apps.test");
+      one["status"]["ingress"][0]["conditions"][0] = {
+          {"type", "Admitted"}, {"status", status}, {"reason", "HostAlreadyClaimed"}};
+      world.kube.put(kRoutes, one);
+    }
+    world.come_to_rest();
+  };
+  world.come_to_rest();
+  EXPECT_TRUE(world.kube.all(kube::kPodKind).empty());
+  EXPECT_EQ(kube::text_at(route(), "/spec/tls/termination"), "passthrough");
+  EXPECT_EQ(kube::label_of(route(), "shard"), "public");
+  admit("False");
+  EXPECT_TRUE(world.message("Ready").contains("HostAlreadyClaimed")) << world.message("Ready");
+  admit("True");
+  EXPECT_TRUE(world.is_ready()) << world.message("Ready");
+  EXPECT_EQ(world.status("/bootstrapServers"), "demo-out-bootstrap.apps.test:443");
+  for (const auto& [patch, host] : {std::pair(R"({"brokers":[{"id":1,"host":"one.test"}]})", "one.test"),
+                                    std::pair(R"({"brokers":null})", "demo-out-1.apps.test")}) {
+    const std::string uid = kube::uid_of(route());
+    patch_listener(world, patch);
+    admit("True");
+    EXPECT_NE(kube::uid_of(route()), uid);
+    EXPECT_EQ(addresses_of(world)["demo-1"], "out.host=" + std::string(host) + "\nout.port=443\n");
+    EXPECT_TRUE(hosts_of(world).contains(host));
+  }
 }
 
 }  // namespace

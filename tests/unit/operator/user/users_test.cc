@@ -484,5 +484,68 @@ TEST_F(Users, KeepTheirAclsUnderATighterLimitButGetNoMore) {
   EXPECT_EQ(kafka.acls.size(), 1U);
 }
 
+TEST_F(Users, FixedMechanismsAllFollowThePasswordWhereverTheOperatorIsKilled) {
+  kill_at_every_write(
+      [&] {
+        give("given", "other,first");
+        apply(R"({"authentication":{"type":"ScramSha512","passwordSecretRef":{"name":"given","index":1},
+            "mechanisms":["PLAIN","SCRAM-SHA-256","SCRAM-SHA-512"]}})");
+        give("given", "other,second");
+      },
+      [] {},
+      [&] {
+        EXPECT_EQ(secret()["sasl.mechanism"], "SCRAM-SHA-256");
+        give("given", "other");
+        EXPECT_EQ(apply(), "NoPassword");
+        EXPECT_EQ(kafka.passwords.size(), 2U);
+        for (const auto& entry : kafka.passwords) EXPECT_EQ(entry.second, "second");
+        remove();
+      });
+}
+
+TEST_F(Users, PlainNeedsItsListenerAndRotatesWithOverlap) {
+  EXPECT_EQ(apply(R"({"authentication":{"type":"ScramSha512","mechanisms":["PLAIN"]}})"), "NoListener");
+  world.change(R"({"listeners":[{"name":"sasl","port":9092,"authentication":[{"type":"Plain"}]}]})");
+  const std::string first = secret()["password"];
+  ask_rotation("1");
+  EXPECT_EQ(apply(), "Synced");
+  EXPECT_EQ(secret()["sasl.mechanism"], "PLAIN");
+  EXPECT_EQ(kafka.passwords.at({"shop.api", kafka::ScramMechanism::kSha512}), first);
+  world.now_ms += kDayMs;
+  apply();
+  ASSERT_EQ(kafka.passwords.size(), 1U);
+  EXPECT_EQ(kafka.passwords.begin()->second, secret()["password"]);
+}
+
+TEST_F(Users, KeyStoresChangeOnlyWithTheirContents) {
+  apply(R"({"authentication":{"type":"MutualTLS"}})");
+  const pki::Entries first = secret();
+  const int writes = world.kube.writes();
+  world.restart();
+  world.pass();
+  EXPECT_EQ(world.kube.writes(), writes);
+  ask_rotation("1");
+  apply();
+  for (const char* key : {"user.p12", "user.crt", "user.key"}) EXPECT_NE(secret().at(key), first.at(key));
+  for (const char* key : {"user.password", "ca.p12", "ca.password"})
+    EXPECT_EQ(secret().at(key), first.at(key));
+  Json edited = world.kube.find(kSecretKind, "shop", "api");
+  edited["data"].erase("ca.p12");
+  world.kube.put(kSecretKind, edited);
+  apply();
+  EXPECT_FALSE(secret()["ca.p12"].empty());
+  apply(R"({"secret":{"pkcs12":false}})");
+  // The Secret is now like that of an earlier release.
+  apply(R"({"secret":null})");
+  EXPECT_FALSE(secret().contains("user.p12") || secret().contains("ca.p12"));
+}
+
+TEST_F(Users, WithAPasswordGetATrustStoreOnlyOnRequest) {
+  apply();
+  EXPECT_FALSE(secret().contains("ca.p12"));
+  apply(R"({"secret":{"pkcs12":true}})");
+  EXPECT_TRUE(secret().contains("ca.p12") && secret().contains("ca.password"));
+}
+
 }  // namespace
 }  // namespace penstock::reconcile::users_test

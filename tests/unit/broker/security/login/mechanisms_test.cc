@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/base64.h"
+#include "broker/security/login/scram_passwords.h"
 #include "kafka/sasl/login.h"
 
 namespace penstock::security::mechanisms_test {
@@ -70,6 +71,38 @@ TEST(Plain, OnlyItsOwnPasswordLetsAUserIn) {
   for (const std::string& bad :
        {""s, "\0a\0righ"s, "\0a\0right\0"s, "b\0a\0right"s, "\0b\0"s, "\0c\0"s, "\0c\0right"s})
     EXPECT_EQ(plain_exchange(options)(bad).outcome, kRefused) << bad;
+}
+
+TEST_F(ScramTest, PlainCachesOnlyAcceptedPasswordsOfCurrentCredentials) {
+  ScramUsers current = users;
+  ScramPasswords passwords(current);
+  base::Properties options;
+  // Returns the outcome, and whether a key was derived.
+  const auto attempt = [&](const std::string& message) {
+    const SaslExchange server = plain_exchange(options, passwords);
+    const SaslStep first = server(message);
+    if (!first.slow_work) return std::pair(first.outcome, false);
+    first.slow_work();
+    return std::pair(server(message).outcome, true);
+  };
+  const std::string right = "\0a,b\0right"s;
+  EXPECT_EQ(attempt(right), std::pair(kDone, true));
+  EXPECT_EQ(attempt(right), std::pair(kDone, false));
+  EXPECT_EQ(attempt("admin" + right).first, kRefused);
+  EXPECT_EQ(attempt("\0a,b\0wrong"s), std::pair(kRefused, true));
+  EXPECT_EQ(attempt("\0unknown\0right"s), std::pair(kRefused, true));
+  EXPECT_EQ(attempt("\0a,b"s), std::pair(kRefused, false));
+  options["user_a,b"] = "jaas";
+  EXPECT_EQ(attempt(right).first, kRefused);
+  EXPECT_EQ(attempt("\0a,b\0jaas"s).first, kDone);
+  options.clear();
+  const ScramPasswords::Attempt pending = passwords.begin("a,b", "right");
+  current.find = [this](const std::string&, kafka::ScramMechanism) {
+    return std::optional(
+        kafka::make_credential(kSha, kafka::salt_password(kSha, "new", salt, 4096), salt, 4096));
+  };
+  EXPECT_FALSE(passwords.finish(pending));
+  EXPECT_EQ(attempt(right).first, kRefused);
 }
 
 }  // namespace

@@ -22,5 +22,12 @@ TEST(TokenKeys, AreReportedAsTruncatedOnlyIfAUsableKeyIsDropped) {
   EXPECT_EQ(parsed.keys.size(), kTokenKeysMax);
 }
 
+TEST(RequiredClaims, AMistypedRuleIsAnError) {
+  EXPECT_EQ(parse_required_claims(R"([{"claim":"a"},{"claim":"b","values":["c"]}])").value().size(), 2U);
+  for (const char* text : {"roles", "{}", "[1]", R"([{"claim":"a","value":["b"]}])",
+                           R"([{"claim":"a","values":[]}])", R"([{"claim":"a","values":[1]}])"})
+    EXPECT_FALSE(parse_required_claims(text)) << text;
+}
+
 }  // namespace
 }  // namespace penstock::security::token_test

@@ -52,7 +52,7 @@ foreach(folder ${entries})
 endforeach()
 
 penstock_module(cli FOLDERS ${cli_folders} SOURCES ${cli_sources}
-                DEPS ${cli_modules} operator/resources operator/kube operator/kube/object kafka/client kafka/config kafka/sasl kafka/tls
+                DEPS ${cli_modules} operator/resources operator/kube operator/kube/object kafka/client kafka/config kafka/login kafka/sasl kafka/tls
                      kafka base/aio base operator/doctor/rules operator/doctor/collect operator/kube/document
                      operator/admin operator/rebalance operator/rebalance/planner kafka/account kafka/backup kafka/groups kafka/mirror
                      base/objects operator/api

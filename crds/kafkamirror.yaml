@@ -92,7 +92,7 @@ spec:
                     description: Comma-separated list of HOST:PORT.
                   secretRef:
                     type: object
-                    description: Secret with the key client.properties. A key store or trust store that it names is read from the key with that file's name.
+                    description: Secret with the key client.properties, which sets TLS and a password, OAuth or Amazon MSK's IAM. A key store or trust store that it names is read from the key with that file's name.
                     required: [name]
                     properties:
                       name:

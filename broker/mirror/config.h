@@ -4,6 +4,8 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <vector>
 
 #include "base/config.h"
 #include "base/tuning_key.h"
@@ -32,6 +34,28 @@ struct MirrorConfig final : base::ConfigSection {
       {.min = 1},
       base::Update::kReadOnly,
       "How long a mirrored partition may be behind without progress before its topic reports CopyStalled."};
+  base::TuningKey<std::vector<std::string>> oauth_allowed_urls{
+      this,
+      "penstock.mirror.oauth.allowed.urls",
+      {},
+      {},
+      base::Update::kReadOnly,
+      "The exact URLs of the OAuth token endpoints that mirrors may call."};
+  base::TuningKey<std::vector<std::string>> aws_allowed_hosts{
+      this,
+      "penstock.mirror.aws.allowed.hosts",
+      {},
+      {},
+      base::Update::kReadOnly,
+      "The host names of the MSK brokers to which mirrors may authenticate with this broker's AWS identity. "
+      "In a name, * matches any text."};
+  base::TuningKey<std::string> aws_credentials{
+      this,
+      "penstock.mirror.aws.credentials",
+      "web-identity",
+      {.one_of = {"web-identity", "pod-identity", "environment"}},
+      base::Update::kReadOnly,
+      "The source of this broker's AWS identity for mirrors. No other source is tried if it fails."};
 };
 
 }  // namespace penstock::mirror

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "base/identity/variables.h"
+#include "broker/mirror/token_policy.h"
 #include "kafka/mirror_configs.h"
 
 namespace penstock::mirror {
@@ -25,7 +27,8 @@ std::map<std::string, StoredDefinition> stored_definitions(const metadata::Metad
   return definitions;
 }
 
-Definition parse_definition(const std::string& name, const StoredDefinition& stored) {
+Definition parse_definition(const std::string& name, const StoredDefinition& stored,
+                            const MirrorConfig& config) {
   Definition definition{.name = name, .revision = spec_revision(stored.spec)};
   const auto parse = [&]() -> base::Result<> {
     if (stored.is_over_limit)
@@ -35,7 +38,9 @@ Definition parse_definition(const std::string& name, const StoredDefinition& sto
     TRY_ASSIGN(definition.spec, parse_spec(stored.spec));
     if (definition.spec->paused && definition.spec->dry_run_of.empty()) return {};
     if (stored.source.empty()) return base::fail(base::Errc::kInvalidArgument, "it has no source");
-    TRY_ASSIGN(definition.source, parse_source_settings(stored.source));
+    TRY_ASSIGN(SourceSettings source, parse_source_settings(stored.source));
+    TRY_ASSIGN(source.security.tokens, allowed_token_provider(source, config, identity::cloud_variables()));
+    definition.source = std::move(source);
     return {};
   };
   if (const base::Result<> parsed = parse(); !parsed) definition.error = parsed.error().what();

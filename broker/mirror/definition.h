@@ -1,6 +1,6 @@
 // Reads the definitions of mirrors from the cluster's metadata.
 //
-// Threads: pure functions. parse_definition() may read the machine's CA certificates.
+// Threads: pure functions. parse_definition() may read the machine's CA certificates and the environment.
 #pragma once
 
 #include <map>
@@ -8,6 +8,7 @@
 #include <string>
 
 #include "broker/metadata/image.h"
+#include "broker/mirror/config.h"
 #include "kafka/mirror/source_settings.h"
 #include "kafka/mirror/spec.h"
 
@@ -34,6 +35,7 @@ struct Definition {
 };
 
 // A mirror whose source is missing or invalid still has its spec, so that it can fail over.
-Definition parse_definition(const std::string& name, const StoredDefinition& stored);
+Definition parse_definition(const std::string& name, const StoredDefinition& stored,
+                            const MirrorConfig& config);
 
 }  // namespace penstock::mirror

@@ -64,8 +64,9 @@ aio::Task<> MirrorService::follow_definitions() {
   }
   for (const auto& entry : stored) {
     if (mirrors_.contains(entry.first)) continue;
-    Definition definition = co_await aio::run_blocking(
-        context_.reactor, [&entry] { return parse_definition(entry.first, entry.second); });
+    Definition definition = co_await aio::run_blocking(context_.reactor, [this, &entry] {
+      return parse_definition(entry.first, entry.second, context_.config);
+    });
     Mirror& mirror = mirrors_.emplace(entry.first, Mirror{entry.second, std::move(definition)}).first->second;
     if (!mirror.definition.source || mirror.definition.is_dry_run()) continue;
     mirror.fetcher =

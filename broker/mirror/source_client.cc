@@ -77,10 +77,12 @@ SourceClient::SourceClient(const BrokerContext& context, const std::string& mirr
       client_id_("penstock-mirror-" + mirror),
       bootstrap_(std::move(settings.bootstrap)),
       transport_(context.reactor, context.sockets, context.random,
-                 [security = std::move(settings.security)](const std::string&) { return security; }) {}
+                 [security = std::move(settings.security)](const std::string&) { return security; }),
+      renewer_(context.reactor, transport_, gate_, kSourceConnectTimeout) {}
 
 void SourceClient::close() {
   is_closed_ = true;
+  renewer_.close();
   for (const auto& [key, link] : std::exchange(links_, {})) link->close(source_closed());
 }
 
@@ -93,7 +95,7 @@ aio::Task<SourceClient::Opened> SourceClient::connection_at(kafka::Endpoint endp
   if (is_closed_) co_return base::fail(source_closed());
   std::shared_ptr<kafka::Link>& link = links_[{endpoint, channel}];
   if (!link)
-    link = std::make_shared<kafka::Link>(reactor_, transport_, gate_, endpoint,
+    link = std::make_shared<kafka::Link>(reactor_, renewer_, gate_, endpoint,
                                          kafka::ConnectionOptions{.client_id = client_id_});
   co_return co_await link->connection(reactor_.now() + kSourceConnectTimeout);
 }

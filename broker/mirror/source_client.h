@@ -1,8 +1,8 @@
 // The connections of one mirror to its source. It sends only requests that read.
 //
 // Threads: one reactor. Lifetime: stop() before destruction.
-// Bounds: Each call makes one attempt. There is one connection for each broker and channel.
-// Errors: kPermissionDenied means that TLS or SASL has failed.
+// Bounds: Each call makes one attempt. There is one connection for each broker and channel, and a second one
+// while its SASL session is renewed. Errors: kPermissionDenied means that TLS or SASL has failed.
 #pragma once
 
 #include <cstdint>
@@ -15,6 +15,7 @@
 
 #include "broker/mirror/context.h"
 #include "kafka/client/link.h"
+#include "kafka/client/session_renewer.h"
 #include "kafka/error_codes.h"
 #include "kafka/mirror/source_settings.h"
 
@@ -100,6 +101,7 @@ class SourceClient {
   std::size_t rotation_ = 0;
   bool is_closed_ = false;
   aio::Gate gate_;
+  kafka::SessionRenewer renewer_;
 };
 
 }  // namespace penstock::mirror

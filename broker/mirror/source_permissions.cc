@@ -33,7 +33,7 @@ std::vector<std::string> probe_names(const Selection& selection) {
 }  // namespace
 
 aio::Task<base::Result<SourcePermissions::Hidden>> SourcePermissions::probe() const {
-  CO_TRY_ASSIGN(const auto connection, co_await source_.connection(source_.some_broker()));
+  CO_TRY_ASSIGN(auto connection, co_await source_.connection(source_.some_broker()));
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   request.include_cluster_authorized_operations = true;
@@ -51,6 +51,8 @@ aio::Task<base::Result<SourcePermissions::Hidden>> SourcePermissions::probe() co
     // A broker checks the permission before it checks that it is the coordinator.
     kafka::OffsetFetchRequest fetch;
     fetch.group_id = name;
+    // The SASL session may not last for all probes.
+    CO_TRY_ASSIGN(connection, co_await source_.connection(source_.some_broker()));
     CO_TRY_ASSIGN(const auto fetched,
                   co_await source_.call(connection, std::move(fetch), kProbeOffsetFetchVersion));
     hidden.has_groups |= fetched.error_code == kafka::to_wire(kafka::ErrorCode::kGroupAuthorizationFailed);

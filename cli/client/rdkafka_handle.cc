@@ -11,6 +11,7 @@
 #include "cli/client/client_error.h"
 #include "cli/client/detour.h"
 #include "cli/client/rdkafka_settings.h"
+#include "cli/client/rdkafka_tokens.h"
 #include "cli/framework/interrupt.h"
 
 namespace penstock::cli {
@@ -126,9 +127,11 @@ Result<> await_topic_metadata(rd_kafka_t* producer, const std::string& topic, in
 
 Result<KafkaHandle> RdKafkaConfig::make(rd_kafka_type_t type) {
   char text[kErrorTextBytes];
+  configure_token_refresh(conf_.get());
   KafkaHandle handle(rd_kafka_new(type, conf_.get(), text, sizeof text));
   if (!handle) return fail(Errc::kInvalidArgument, text);
   (void)conf_.release();  // It belongs to the handle now.
+  TRY(start_token_refresh(handle.get()));
   return handle;
 }
 

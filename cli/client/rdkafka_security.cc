@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "cli/client/rdkafka_handle.h"
+#include "cli/client/rdkafka_tokens.h"
 #include "cli/client/session.h"
 #include "kafka/messages/metadata_request.h"
 #include "kafka/messages/metadata_response.h"
@@ -80,7 +81,11 @@ Result<Properties> secured_for_rdkafka(Properties properties, const std::string&
     TRY_ASSIGN(Properties tls, tls_properties(security, javas));
     properties.merge(tls);
   }
-  if (security.login) {
+  if (security.tokens) {
+    TRY_ASSIGN(const auto endpoints, kafka::parse_endpoints(bootstrap));
+    use_tokens_in_rdkafka(security, endpoints.front().host);
+    properties["sasl.mechanisms"] = security.login->mechanism;
+  } else if (security.login) {
     if (security.login->password.text.starts_with(' '))
       return base::fail(base::Errc::kUnsupported,
                         "sasl.jaas.config: this tool does not support a password that starts with a space");

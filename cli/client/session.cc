@@ -13,6 +13,7 @@
 #include "cli/client/detour.h"
 #include "cli/client/rdkafka_handle.h"
 #include "cli/client/socket_session.h"
+#include "kafka/login/tool_security.h"
 #include "operator/kube/http_client.h"
 
 namespace penstock::cli {
@@ -79,7 +80,9 @@ void take_admin_timeouts(base::Properties& properties, AdminOptions& client) {
 
 base::Result<kafka::ClientSecurity> take_security(base::Properties& properties) {
   base::PosixDisk disk;
-  auto security = kafka::client_security(properties, disk);
+  auto security = kafka::tool_security(properties, disk);
+  if (kafka::uses_tokens(properties))
+    std::erase_if(properties, [](const auto& one) { return kafka::is_token_property(one.first); });
   if (security && security->tls) std::ranges::for_each(security->tls->warnings(), report_client_error);
   const kafka::SslConfig ssl;
   std::erase_if(properties, [&ssl](const auto& one) { return ssl.find(one.first) != nullptr; });

@@ -52,7 +52,7 @@ Result<> read_console_client(const Options& options, console::Settings& settings
   TRY_ASSIGN(auto properties, properties_of(options, {"command-config"}, {"command-property"}));
   AdminOptions& client = settings.client;
   TRY_ASSIGN(client.bootstrap, bootstrap_of(options, properties));
-  const bool has_login = properties.contains("sasl.jaas.config");
+  bool has_login = properties.contains("sasl.jaas.config");
   const bool has_key =
       properties.contains("ssl.keystore.location") || properties.contains("ssl.keystore.key");
   // There is no sasl.jaas.config with a token, so the rest is checked as that of a login by password.
@@ -63,6 +63,8 @@ Result<> read_console_client(const Options& options, console::Settings& settings
   // A line in the place of each person's, so that the rest is read and checked as any client's.
   properties.try_emplace("sasl.jaas.config", R"(Login required username="-" password="-";)");
   TRY_ASSIGN(client.security, take_security(properties));
+  // A token provider authenticates as this process, whatever password a user enters.
+  if (client.security.tokens) has_login = true;
   settings.has_logins = client.security.login && !has_login;
   settings.takes_passwords = settings.has_logins && !is_by_token;
   settings.takes_tokens = settings.has_logins && (is_by_token || options.has("allow-tokens"));

@@ -11,6 +11,7 @@
 #include "cli/framework/words.h"
 #include "cli/mirror/mirror_options.h"
 #include "cli/mirror/mirror_status.h"
+#include "kafka/login/tool_security.h"
 #include "kafka/messages/describe_configs_request.h"
 #include "kafka/messages/describe_configs_response.h"
 #include "kafka/messages/metadata_request.h"
@@ -181,8 +182,11 @@ aio::Task<base::Result<Answer>> verify_mirror(Asked asked) {
   // The cluster never returns the source's credentials.
   const std::string plain =
       nlohmann::json{{"bootstrap.servers", status.spec ? status.spec->source : ""}}.dump();
-  CO_TRY_ASSIGN(const mirror::SourceSettings settings,
+  CO_TRY_ASSIGN(mirror::SourceSettings settings,
                 mirror::parse_source_settings(given ? given->settings : plain));
+  if (settings.token_options) {
+    CO_TRY_ASSIGN(settings.security.tokens, kafka::tool_token_provider(*settings.token_options));
+  }
   // The source is not behind this command's port forwards.
   aio::AsioTransport sockets(dynamic_cast<aio::AsioReactor&>(asked.reactor));
   base::SystemRandom random;

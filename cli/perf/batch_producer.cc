@@ -245,6 +245,10 @@ base::MonoTime BatchSender::start_requests() {
       const bool is_needed =
           accumulator_.needs_producer_id() || accumulator_.due(id) != base::MonoTime::max();
       if (is_needed && !broker.is_connecting) aio::spawn(gate_, "connect", connect(broker));
+    } else if (broker.connection->is_expiring()) {
+      // Batches must arrive in order, so the next connection opens after the last response.
+      broker.connection->retire();
+      if (!broker.connection->is_open()) next = now();
     } else {
       if (accumulator_.needs_producer_id() && now() >= init_not_before_)
         aio::spawn(gate_, "producer ID", init_producer_id(broker.connection));
@@ -434,13 +438,14 @@ struct BatchRun {
 // The references are the caller's, which blocks until this ends.
 aio::Task<int> run_batch_sender(BatchRun& run, aio::Reactor& reactor, aio::Transport& sockets,
                                 base::Random& random) {
-  kafka::SecureTransport secure(reactor, sockets, random,
+  // The counter is below TLS and SASL, because it would hide the lifetime of a session from its connection.
+  const auto counted = aio::count_bytes(sockets, producer_incoming_bytes, producer_outgoing_bytes);
+  kafka::SecureTransport secure(reactor, *counted, random,
                                 [&run](const std::string&) { return run.admin.security; });
-  const auto transport = aio::count_bytes(secure, producer_incoming_bytes, producer_outgoing_bytes);
   const kafka::AdminClientOptions& admin_options = run.admin;
-  kafka::AdminClient admin(reactor, *transport, random, admin_options);
+  kafka::AdminClient admin(reactor, secure, random, admin_options);
   base::SeededRandom partitioner(random.next());
-  BatchSender sender({reactor, *transport, partitioner, admin, run.load, run.options, run.meter, run.totals});
+  BatchSender sender({reactor, secure, partitioner, admin, run.load, run.options, run.meter, run.totals});
   run.result = co_await sender.run();
   co_return 0;
 }

@@ -32,12 +32,22 @@ class GateHold {
   const bool is_inside_;
 };
 
+// AdminClient::stop() does not know a connection that was retired during a call, so the call closes it.
+inline aio::CancelToken::Registration close_if_retired(const aio::CancelToken& stopping,
+                                                       const std::shared_ptr<Connection>& connection) {
+  return stopping.on_cancel([connection] {
+    if (connection->is_expiring())
+      connection->close({base::Errc::kShuttingDown, "the Kafka client is shutting down"});
+  });
+}
+
 template <typename Where, typename Request>
 aio::Task<base::Result<typename Request::Response>> AdminClient::try_once(Where where, Request request,
                                                                           base::MonoTime deadline) {
   auto connection = co_await connection_to(where, deadline);
   if (!connection) co_return base::fail(std::move(connection).error());
   const base::MonoTime until = std::min(deadline, reactor_.now() + options_.request_timeout);
+  const auto on_stop = close_if_retired(stopping_.token(), *connection);
   auto response = co_await (*connection)->call(std::move(request), until);
   // After silence the next try takes a new connection.
   if (!response && response.error().code() == base::Errc::kTimedOut) (*connection)->close(response.error());

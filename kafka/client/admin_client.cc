@@ -89,7 +89,11 @@ Task<Result<>> AdminClient::back_off(std::uint32_t tries, base::MonoTime deadlin
 
 Task<ConnectionResult> AdminClient::connection_at(Endpoint endpoint, base::MonoTime deadline) {
   if (stopping_.is_cancelled()) co_return fail(Errc::kShuttingDown, "the Kafka client is shutting down");
-  std::erase_if(connections_, [](const auto& entry) { return !entry.second->is_open(); });
+  std::erase_if(connections_, [](const auto& entry) {
+    const bool is_expiring = entry.second->is_expiring();
+    if (is_expiring) entry.second->retire();
+    return is_expiring || !entry.second->is_open();
+  });
   if (const auto found = connections_.find(endpoint); found != connections_.end()) co_return found->second;
   ConnectionOptions options;
   options.client_id = options_.client_id;
@@ -113,7 +117,7 @@ Task<ConnectionResult> AdminClient::connection_at(Endpoint endpoint, base::MonoT
 
 Task<ConnectionResult> AdminClient::any_connection(base::MonoTime deadline) {
   for (const auto& [endpoint, connection] : connections_) {
-    if (connection->is_open()) co_return connection;
+    if (connection->is_open() && !connection->is_expiring()) co_return connection;
   }
   std::vector<Endpoint> candidates;
   for (std::size_t i = 0; i < options_.bootstrap.size(); ++i) {

@@ -59,6 +59,7 @@ Task<Result<std::shared_ptr<Connection>>> AdminClient::connection_to(Coordinator
           .has_value();
   if (has_list) request.coordinator_keys = {where.key};
   if (!has_list) request.key = where.key;
+  const auto on_stop = close_if_retired(stopping_.token(), connection);
   auto response = co_await connection->call(std::move(request),
                                             std::min(deadline, reactor_.now() + options_.request_timeout));
   if (!response && response.error().code() == Errc::kTimedOut) connection->close(response.error());

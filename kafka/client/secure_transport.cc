@@ -32,6 +32,8 @@ constexpr std::size_t kReadBytes = 64 << 10;
 constexpr std::size_t kWriteBytesMax = 256 << 10;
 constexpr std::uint32_t kLoginAnswerBytesMax = 64 << 10;
 constexpr std::int64_t kLifetimeMaxMs = 365LL * 86'400'000;
+// MSK's smallest brokers accept four new connections per second.
+constexpr std::uint64_t kThrottledDelayMs = 250;
 constexpr std::int16_t kLoginVersion = 1;  // Of both requests; Kafka has it since 2.2.
 
 class TlsStream final : public aio::Stream {
@@ -122,7 +124,7 @@ Task<Result<typename Request::Response>> ask(aio::Stream& stream, Request reques
 
 // Returns the lifetime of the session in milliseconds, or zero if it does not expire.
 Task<Result<std::int64_t>> log_in(aio::Reactor& reactor, aio::Stream& stream, SaslLogin login,
-                                  std::string nonce) {
+                                  std::string nonce, TokenSource* tokens) {
   CO_TRY_ASSIGN(const auto offer, co_await ask(stream, SaslHandshakeRequest{.mechanism = login.mechanism}));
   if (offer.error_code == to_wire(ErrorCode::kIllegalSaslState))
     co_return fail(Errc::kPermissionDenied, "the listener does not use SASL; check security.protocol");
@@ -131,14 +133,20 @@ Task<Result<std::int64_t>> log_in(aio::Reactor& reactor, aio::Stream& stream, Sa
                    fmt::format("SASL mechanism {} is not enabled on the listener; enabled mechanisms are {}",
                                login.mechanism, fmt::join(offer.mechanisms, ", ")));
   }
-  SaslClient client(std::move(login), std::move(nonce));
+  SaslClient client(login, std::move(nonce));
+  std::string challenge;  // In OAUTHBEARER, this has the reason for a rejection.
   std::int64_t lifetime_ms = 0;
   for (std::optional<std::string> message = client.first(); message;) {
     SaslAuthenticateRequest request;
     request.auth_bytes.assign(message->begin(), message->end());
     CO_TRY_ASSIGN(const auto heard, co_await ask(stream, std::move(request)));
-    if (heard.error_code != 0)
-      co_return fail(Errc::kPermissionDenied, heard.error_message.value_or("Authentication failed"));
+    if (heard.error_code != 0) {
+      std::string reason = heard.error_message.value_or("Authentication failed");
+      if (tokens == nullptr) co_return fail(Errc::kPermissionDenied, reason);
+      if (!reason.contains(challenge)) reason += " " + challenge;
+      co_return fail(tokens->on_rejected(login.password, reason));
+    }
+    challenge = base::as_text(heard.auth_bytes);
     lifetime_ms = heard.session_lifetime_ms;
     if (heard.auth_bytes.empty()) {
       CO_TRY_ASSIGN(message, client.next({}));  // Nothing to work on: no vote waits for the pool.
@@ -150,14 +158,17 @@ Task<Result<std::int64_t>> log_in(aio::Reactor& reactor, aio::Stream& stream, Sa
   co_return lifetime_ms;
 }
 
+std::string security_property(const base::Properties& properties, std::string_view name,
+                              std::string_view otherwise) {
+  const auto found = properties.find(name);
+  return std::string(found == properties.end() ? otherwise : base::trim_end(found->second, " \t"));
+}
+
 }  // namespace
 
-Result<ClientSecurity> client_security(const base::Properties& properties, base::Disk& disk) {
-  const auto value = [&](std::string_view name, std::string otherwise) {
-    const auto found = properties.find(name);
-    return found == properties.end() ? otherwise : std::string(base::trim_end(found->second, " \t"));
-  };
-  const std::string protocol = base::to_upper(value("security.protocol", "PLAINTEXT"));
+Result<ClientSecurity> client_tls(const base::Properties& properties, base::Disk& disk) {
+  const std::string protocol =
+      base::to_upper(security_property(properties, "security.protocol", "PLAINTEXT"));
   TRY(base::ConfigValue<std::string>::parse("security.protocol", protocol,
                                             {.one_of = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}}));
   ClientSecurity security;
@@ -168,11 +179,19 @@ Result<ClientSecurity> client_security(const base::Properties& properties, base:
     TRY_ASSIGN(security.tls, TlsContext::for_client(config, files));
     security.checks_host = !config.host_check().empty();
   }
-  if (protocol.starts_with("SASL")) {
-    const std::string mechanism = value("sasl.mechanism", "GSSAPI");
+  return security;
+}
+
+Result<ClientSecurity> client_security(const base::Properties& properties, base::Disk& disk) {
+  TRY_ASSIGN(ClientSecurity security, client_tls(properties, disk));
+  if (base::to_upper(security_property(properties, "security.protocol", "")).starts_with("SASL")) {
+    const std::string mechanism = security_property(properties, "sasl.mechanism", "GSSAPI");
     if (const auto supported = check_client_mechanism(mechanism); !supported)
-      return fail(supported.error().context("config sasl.mechanism"));
-    TRY_ASSIGN(JaasOptions jaas, client_jaas_options(mechanism, value("sasl.jaas.config", "")));
+      return fail(Errc::kUnsupported,
+                  fmt::format("config sasl.mechanism: {} with a password, or {} or {} with a token",
+                              supported.error().what(), kOAuthBearerMechanism, kMskIamMechanism));
+    TRY_ASSIGN(JaasOptions jaas,
+               client_jaas_options(mechanism, security_property(properties, "sasl.jaas.config", "")));
     TRY_ASSIGN(security.login, sasl_login(mechanism, std::move(jaas)));
   }
   return security;
@@ -180,7 +199,25 @@ Result<ClientSecurity> client_security(const base::Properties& properties, base:
 
 Task<Result<std::unique_ptr<aio::Stream>>> SecureTransport::connect(std::string host, std::uint16_t port,
                                                                     base::MonoTime deadline) {
-  const ClientSecurity security = choose_(host);
+  ClientSecurity security = choose_(host);
+  if (!security.tokens) co_return co_await open(security, host, port, deadline);
+  if (!tokens_) tokens_ = security.tokens(reactor_, inner_, random_);
+  const base::Duration timeout = deadline - reactor_.now();
+  CO_TRY_ASSIGN(BearerToken token, co_await tokens_->get(host));
+  security.login->password = std::move(token.value);
+  deadline = reactor_.now() + timeout;
+  while (true) {
+    auto stream = co_await open(security, host, port, deadline);
+    if (stream || stream.error().code() != Errc::kLimitExceeded) co_return stream;
+    const base::Duration delay = base::milliseconds(kThrottledDelayMs + random_.below(3 * kThrottledDelayMs));
+    if (reactor_.now() + 2 * delay >= deadline) co_return fail(Errc::kUnavailable, stream.error().what());
+    CO_TRY(co_await aio::sleep_for(reactor_, delay));
+  }
+}
+
+Task<Result<std::unique_ptr<aio::Stream>>> SecureTransport::open(const ClientSecurity& security,
+                                                                 const std::string& host, std::uint16_t port,
+                                                                 base::MonoTime deadline) {
   CO_TRY_ASSIGN(std::unique_ptr<aio::Stream> stream, co_await inner_.connect(host, port, deadline));
   if (!security.tls && !security.login) co_return stream;
   bool is_late = false;
@@ -197,7 +234,8 @@ Task<Result<std::unique_ptr<aio::Stream>>> SecureTransport::connect(std::string 
   }
   if (done && security.login) {
     const base::MonoTime started = reactor_.now();
-    const auto lifetime_ms = co_await log_in(reactor_, *stream, *security.login, scram_nonce(random_));
+    const auto lifetime_ms =
+        co_await log_in(reactor_, *stream, *security.login, scram_nonce(random_), tokens_.get());
     if (!lifetime_ms) done = fail(lifetime_ms.error());
     // The last quarter is for the requests that are in flight.
     if (lifetime_ms && *lifetime_ms > 0)

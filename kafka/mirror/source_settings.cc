@@ -38,6 +38,14 @@ constexpr auto kLibrdkafkaNames = std::to_array<std::pair<const char*, const cha
     {"ssl.key.pem", "ssl.keystore.key"},
 });
 
+base::Properties verbatim_properties(const base::Properties& client) {
+  base::Properties kept;
+  for (const std::string_view name : kVerbatimProperties) {
+    if (const auto found = client.find(name); found != client.end()) kept.insert(*found);
+  }
+  return kept;
+}
+
 base::Result<> embed_stores(const base::Properties& client, const StoreReader& read_store,
                             base::Properties& settings) {
   kafka::SslConfig config;
@@ -105,10 +113,41 @@ base::Properties with_java_names(base::Properties client) {
   return client;
 }
 
+base::Result<> check_no_files(const base::Properties& properties) {
+  for (const auto& [name, value] : properties) {
+    if (name.ends_with(".location") || name == kafka::kAwsProfile)
+      return base::fail(base::Errc::kInvalidArgument,
+                        (name == "oauth.access.token.location" ? "a token file" : name) +
+                            " is not allowed, because brokers read no files for a mirror");
+  }
+  return {};
+}
+
+base::Result<> embed_token_options(const base::Properties& client, const StoreReader& read_store,
+                                   base::Properties& settings) {
+  TRY_ASSIGN(const kafka::TokenOptions options, kafka::token_options_of(client));
+  settings.erase("sasl.jaas.config");
+  for (const auto& [name, value] : options.values) {
+    if (!name.starts_with("oauth.ssl.")) settings[name] = value;
+  }
+  if (options.under("oauth.ssl.").empty()) return {};
+  const base::Properties endpoint = options.under(kafka::kOAuthPrefix);
+  base::Properties tls = verbatim_properties(endpoint);
+  if (const auto embedded = embed_stores(endpoint, read_store, tls); !embedded)
+    return base::fail(embedded.error().context("the TLS settings of the OAuth token endpoint"));
+  for (const auto& [name, value] : tls) settings[kafka::kOAuthPrefix + name] = value;
+  return {};
+}
+
 }  // namespace
 
 base::Result<base::Properties> with_jaas_file_login(base::Properties client) {
   client = with_java_names(std::move(client));
+  if (kafka::uses_tokens(client)) {
+    TRY_ASSIGN(kafka::TokenOptions options, kafka::own_token_options_of(client));
+    client.merge(options.values);
+    return client;
+  }
   const std::string mechanism = property_of(client, "sasl.mechanism");
   if (!lacks_sasl_login(client) || !kafka::check_client_mechanism(mechanism)) return client;
   TRY_ASSIGN(kafka::JaasOptions options, kafka::client_jaas_options(mechanism, ""));
@@ -120,10 +159,8 @@ base::Result<base::Properties> with_jaas_file_login(base::Properties client) {
 base::Result<std::string> source_settings_text(const base::Properties& properties,
                                                const StoreReader& read_store) {
   const base::Properties client = with_java_names(properties);
-  base::Properties settings;
-  for (const std::string_view name : kVerbatimProperties) {
-    if (const auto found = client.find(name); found != client.end()) settings.insert(*found);
-  }
+  base::Properties settings = verbatim_properties(client);
+  if (kafka::uses_tokens(client)) TRY(embed_token_options(client, read_store, settings));
   const auto protocol = settings.find("security.protocol");
   if (protocol != settings.end() && base::to_upper(protocol->second).contains("SSL"))
     TRY(embed_stores(client, read_store, settings));
@@ -141,11 +178,7 @@ base::Result<std::string> source_settings_text(const base::Properties& propertie
 
 base::Result<SourceSettings> parse_source_settings(std::string_view text) {
   TRY_ASSIGN(base::Properties properties, parse_json_as<base::Properties>(text));
-  for (const auto& [name, value] : properties) {
-    if (name.ends_with(".location"))
-      return base::fail(base::Errc::kInvalidArgument,
-                        name + " is not allowed, because brokers read no files for a mirror");
-  }
+  TRY(check_no_files(properties));
   // Without it, client_security() would take the login of this process from its JAAS file.
   if (lacks_sasl_login(properties) &&
       kafka::check_client_mechanism(property_of(properties, "sasl.mechanism")))
@@ -156,7 +189,16 @@ base::Result<SourceSettings> parse_source_settings(std::string_view text) {
   if (!bootstrap) return base::fail(bootstrap.error().context("the source's bootstrap.servers"));
   settings.bootstrap = std::move(*bootstrap);
   base::PosixDisk unused;
-  TRY_ASSIGN(settings.security, kafka::client_security(properties, unused));
+  if (kafka::uses_tokens(properties)) {
+    TRY_ASSIGN(settings.token_options, kafka::token_options_of(properties));
+    TRY(check_no_files(settings.token_options->values));
+    TRY_ASSIGN(settings.security, kafka::token_security(properties, *settings.token_options, unused));
+  } else {
+    TRY_ASSIGN(settings.security, kafka::client_security(properties, unused));
+  }
+  settings.has_custom_tls = !settings.security.checks_host ||
+                            properties.contains("ssl.truststore.certificates") ||
+                            properties.contains("ssl.cipher.suites");
   return settings;
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,12 +13,16 @@
 #include "base/config.h"
 #include "kafka/client/endpoint.h"
 #include "kafka/client/secure_transport.h"
+#include "kafka/login/token_options.h"
 
 namespace penstock::mirror {
 
 struct SourceSettings {
   std::vector<kafka::Endpoint> bootstrap;
   kafka::ClientSecurity security;
+  // If these are set, the caller decides which identity they may use, and sets security.tokens.
+  std::optional<kafka::TokenOptions> token_options{};
+  bool has_custom_tls = false;  // The settings change how the source's certificate is verified.
 };
 
 // Returns the content of a key store or a trust store.

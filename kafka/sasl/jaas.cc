@@ -308,7 +308,8 @@ base::Properties jaas_options_for(const std::vector<JaasModule>& section, std::s
   constexpr std::string_view kPlain = "org.apache.kafka.common.security.plain.PlainLoginModule";
   constexpr std::string_view kScram = "org.apache.kafka.common.security.scram.ScramLoginModule";
   constexpr std::string_view kOAuth = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule";
-  const std::string_view own = mechanism == "PLAIN" ? kPlain : mechanism == "OAUTHBEARER" ? kOAuth : kScram;
+  std::string_view own = mechanism == "PLAIN" ? kPlain : mechanism == "OAUTHBEARER" ? kOAuth : kScram;
+  if (mechanism == "AWS_MSK_IAM") own = "software.amazon.msk.auth.iam.IAMLoginModule";
   base::Properties options;
   for (const JaasModule& entry : section) {
     const bool has_credentials = entry.name == kPlain || entry.name == kScram;

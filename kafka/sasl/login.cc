@@ -18,7 +18,6 @@ using base::fail;
 namespace {
 
 constexpr std::string_view kNoBinding = "n,,";
-constexpr std::string_view kOAuthBearer = "OAUTHBEARER";
 
 }  // namespace
 
@@ -50,15 +49,18 @@ SaslClient::SaslClient(SaslLogin login, std::string nonce)
     : login_(std::move(login)), nonce_(std::move(nonce)) {}
 
 std::string SaslClient::first() const {
-  if (login_.mechanism == kOAuthBearer)
-    return fmt::format("{}\1auth=Bearer {}\1\1", kNoBinding, login_.password.text);
+  if (login_.mechanism == kOAuthBearerMechanism) {
+    std::string message = fmt::format("{}\1auth=Bearer {}\1", kNoBinding, login_.password.text);
+    for (const auto& [name, value] : login_.extensions) message += fmt::format("{}={}\1", name, value);
+    return message + '\1';
+  }
   if (!scram_mechanism(login_.mechanism)) return '\0' + login_.user + '\0' + login_.password.text;
   return fmt::format("{}n={},r={}", kNoBinding, to_sasl_name(login_.user), nonce_);
 }
 
 base::Result<std::optional<std::string>> SaslClient::next(std::string_view heard) {
   // Whatever the server says is a refusal; it ends the login when it has been answered.
-  if (login_.mechanism == kOAuthBearer && !(heard.empty() && awaited_.empty())) {
+  if (login_.mechanism == kOAuthBearerMechanism && !(heard.empty() && awaited_.empty())) {
     if (std::exchange(awaited_, "its refusal").empty()) return "\1";
     return fail(Errc::kPermissionDenied, "OAUTHBEARER authentication failed: the server rejected the token");
   }

@@ -15,10 +15,15 @@
 
 namespace penstock::kafka {
 
+inline constexpr std::string_view kOAuthBearerMechanism = "OAUTHBEARER";
+// This is only a value of sasl.mechanism. On the wire, the client uses OAUTHBEARER, which MSK also accepts.
+inline constexpr std::string_view kMskIamMechanism = "AWS_MSK_IAM";
+
 struct SaslLogin {
   std::string mechanism;  // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512; OAUTHBEARER, whose token is the password.
   std::string user;
   base::Secret password;
+  base::Properties extensions{};  // Only OAUTHBEARER sends these (KIP-342).
 };
 
 // ERRORS: kUnsupported unless the mechanism authenticates with a username and a password.

@@ -3,7 +3,7 @@ import re
 import sys
 from pathlib import Path
 
-DEFINITION = re.compile(r'TuningKey<[^>]+>\s+\w+\{\s*this,\s*"([\w.]+)"')
+DEFINITION = re.compile(r'TuningKey<[^>]+>+\s+\w+\{\s*this,\s*"([\w.]+)"')
 CRD = "crds/kafkacluster.yaml"
 MANUAL = "docs/operations/configure.md"
 HEADER = """\

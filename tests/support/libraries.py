@@ -5,7 +5,8 @@ import pathlib
 import subprocess
 import sys
 
-VERSIONS = {"botocore": "1.43.11", "confluent-kafka": "2.16.2", "kafka-python": "2.3.3", "kafkajs": "2.2.4"}
+VERSIONS = {"botocore": "1.43.11", "confluent-kafka": "2.16.2", "kafka-python": "2.3.3", "kafkajs": "2.2.4",
+            "aws-msk-iam-sasl-signer-python": "1.0.2"}
 BUILD = pathlib.Path(__file__).resolve().parents[2] / "build"
 
 
@@ -23,9 +24,9 @@ def installed(name, *command):
     return folder
 
 
-def of_python(name):
+def of_python(name, *options):
     """What PYTHONPATH is to name."""
-    return installed(name, sys.executable, "-m", "pip", "install", f"{name}=={VERSIONS[name]}", "--target")
+    return installed(name, sys.executable, "-m", "pip", "install", *options, f"{name}=={VERSIONS[name]}", "--target")
 
 
 def kafkajs():

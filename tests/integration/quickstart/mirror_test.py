@@ -10,11 +10,12 @@ import secure
 from backup_test import RECORDS, RESOURCES, BackupResources
 from local_cluster import READY_SECONDS
 from penstock import BIN, kcat, run, wait_until
+from token_issuer import CLIENT_SECRET, TokenIssuer, isolate_from_clouds
 
 MIRROR = RESOURCES + "/kafkamirrors/old"
 
 
-class KafkaMirrorTest(BackupResources):
+class MirrorResources(BackupResources):
     changes = (("  replicas: 3\n", "  replicas: 1\n"), ("replicationFactor: 3", "replicationFactor: 1"),
                ("minInSyncReplicas: 2", "minInSyncReplicas: 1"))
 
@@ -24,6 +25,37 @@ class KafkaMirrorTest(BackupResources):
         self.write(self.manifests / f"{kind}-{name}.yaml",
                    json.dumps({"apiVersion": version, "kind": kind, "metadata": metadata, **fields}))
 
+
+class OAuthMirrorTest(MirrorResources):
+    issuer_port = 8443  # The test has its own network namespace.
+    allowed = f"    penstock.mirror.oauth.allowed.urls: https://127.0.0.1:{issuer_port}/token\n"
+    changes = (*MirrorResources.changes, ("10Gi\n  config:\n", "10Gi\n  config:\n" + allowed))
+
+    @classmethod
+    def setUpClass(cls):
+        isolate_from_clouds()
+
+    def test_the_issuers_reason_is_reported_until_the_secret_is_corrected(self):
+        (self.home / "source").mkdir()
+        source = secure.SecureBroker(self.home / "source").start()
+        self.addCleanup(source.kill)
+        issuer = self.enterContext(TokenIssuer(source, self.issuer_port))
+        kcat(source, "-P", "-t", "orders", input_text="\n".join(RECORDS))
+        spec = {"clusterRef": {"name": "demo"},
+                "source": {"bootstrapServers": f"127.0.0.1:{source.ports['SASL']}", "secretRef": {"name": "old-client"}}}
+        for secret, reason, message in (("canary-wrong", "AuthenticationFailed", "HTTP 401 invalid_client: No match"),
+                                        (CLIENT_SECRET, "Mirroring", "follow the source")):
+            keys = {"client.properties": "".join(f"{name}={value}\n" for name, value in issuer.properties(clientSecret=secret).items()),
+                    "ca.crt": source.authority.certificate.read_text()}
+            self.apply("Secret", "old-client", stringData=keys, metadata={"labels": {"penstock.dev/mirror-source": "true"}})
+            self.apply("KafkaMirror", "old", spec=spec)
+            status = json.dumps(self.wait_for(MIRROR, "Ready", reason)["status"])
+            self.assertIn(message, status)
+            self.assertNotIn("canary", status + self.logs())
+        self.assertEqual(kcat(self, "-C", "-t", "orders", "-e", "-q").stdout.split(), RECORDS)
+
+
+class KafkaMirrorTest(MirrorResources):
     def test_a_failing_mirror_is_shown_and_pruned(self):
         def penstock(*words):
             return run([BIN / "penstock", *words, "--kubeconfig", self.home / "kubeconfig"], check=False)

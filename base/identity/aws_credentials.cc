@@ -72,7 +72,10 @@ aio::Task<base::Result<Credentials>> call_pod_identity_agent(const rest::Environ
                                                              const PodIdentity& identity,
                                                              base::Duration timeout,
                                                              aio::CancelToken cancel) {
-  CO_TRY_ASSIGN(const std::string token, co_await read_token(environment, identity.token_file));
+  std::string token = identity.token.text;
+  if (!identity.token_file.empty()) {
+    CO_TRY_ASSIGN(token, co_await read_token(environment, identity.token_file));
+  }
   net::HttpClientRequest request{.headers =
                                      fmt::format("Authorization: {}\r\nAccept: application/json\r\n", token)};
   CO_TRY_ASSIGN(const auto response, co_await call_credential_service(environment, identity.url,

@@ -11,10 +11,10 @@
 namespace penstock::identity {
 
 // Returns `environment` with the profile's credentials, region, endpoints and CA bundle as AWS_* variables.
-// Variables that are already set take precedence. Without AWS_PROFILE, the profile "default" is read if it
-// exists and the environment has no credentials.
-// ERRORS: those of reading; kInvalidArgument if the profile is absent or invalid; kUnsupported if it gets its
-// credentials through SSO, a process or another role. No error quotes the files.
+// Variables that are already set take precedence. Without AWS_PROFILE or AWS_DEFAULT_PROFILE, the profile
+// "default" is read if it exists. ERRORS: those of reading; kInvalidArgument if the profile is absent or
+// invalid; kUnsupported if it gets its credentials through SSO, a process or another role. No error quotes
+// the files.
 base::Result<base::Properties> with_aws_profile(base::Properties environment, base::Disk& disk);
 
 }  // namespace penstock::identity

@@ -38,6 +38,8 @@ base::Result<AwsSource> access_key_of(const base::Properties& variables) {
       return base::fail(base::Errc::kInvalidArgument, fmt::format("set the environment variable {}", name));
   }
   key.session_token.text = variable_or_empty(variables, "AWS_SESSION_TOKEN");
+  if (key.session_token.text.empty())
+    key.session_token.text = variable_or_empty(variables, "AWS_SECURITY_TOKEN");
   if (is_well_formed(key)) return key;
   return base::fail(base::Errc::kInvalidArgument,
                     "the access key ID or the session token has an invalid character");
@@ -63,7 +65,10 @@ base::Result<AwsSource> pod_identity_of(const base::Properties& variables) {
   constexpr std::string_view kTokenVariable = "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE";
   const std::string text = variable_or_empty(variables, kUrlVariable);
   std::string token_file = variable_or_empty(variables, kTokenVariable);
-  if (text.empty() || token_file.empty())
+  base::Secret token{variable_or_empty(variables, "AWS_CONTAINER_AUTHORIZATION_TOKEN")};
+  if (token_file.empty() && token.text.find_first_of("\r\n") != std::string::npos)
+    return base::fail(base::Errc::kInvalidArgument, "AWS_CONTAINER_AUTHORIZATION_TOKEN must be one line");
+  if (text.empty() || (token_file.empty() && token.text.empty()))
     return MissingIdentity{std::string(text.empty() ? kUrlVariable : kTokenVariable)};
   auto url = net::parse_http_url(text);
   if (!url || (!url->is_tls && !RE2::FullMatch(url->host, kLocalHost))) {
@@ -72,7 +77,7 @@ base::Result<AwsSource> pod_identity_of(const base::Properties& variables) {
                                   "Identity Agent",
                                   kUrlVariable));
   }
-  return PodIdentity{std::move(*url), std::move(token_file)};
+  return PodIdentity{std::move(*url), std::move(token_file), std::move(token)};
 }
 
 // The order is that of the AWS SDKs. If a variable were ignored, a private issuer's token would go to AWS.

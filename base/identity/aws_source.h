@@ -30,6 +30,7 @@ struct WebIdentity {
 struct PodIdentity {
   net::HttpUrl url;
   std::string token_file;
+  base::Secret token{};  // It is used if there is no file.
 };
 
 // EKS adds the variables of both identities when it creates a pod, unless its webhook is down. A broker must

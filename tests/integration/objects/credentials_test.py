@@ -154,6 +154,13 @@ class Signing(StoreTest):
         self.assertEqual([(request.target, request.headers["Authorization"]) for request in self.service.requests],
                          [("/v1/credentials", f"canary.token+{number}") for number in (1, 2)])
 
+    def test_a_container_token_in_a_variable(self):
+        self.service.script(agent_reply(1))
+        self.s3.script(STORED)
+        variables = {"AWS_CONTAINER_CREDENTIALS_FULL_URI": self.service.endpoint, "AWS_CONTAINER_AUTHORIZATION_TOKEN": "Basic canary"}
+        self.assertEqual(self.open(self.s3.endpoint, variables, credentials="pod-identity").call("put", "a", "x")[0], "ok")
+        self.assertEqual(self.service.requests[0].headers["Authorization"], "Basic canary")
+
     def test_a_missing_identity_fails_only_the_calls(self):
         for source, variable in (("web-identity", "AWS_ROLE_ARN"), ("pod-identity", "AWS_CONTAINER_CREDENTIALS_FULL_URI")):
             store = self.open(self.s3.endpoint, credentials=source, sts_endpoint=self.service.endpoint)

@@ -54,11 +54,17 @@ TEST_F(AwsProfile, CombinesBothFiles) {
             (base::Properties{{"AWS_CA_BUNDLE", "/ca"}}));
 }
 
-TEST_F(AwsProfile, TheDefaultIsReadOnlyWithoutOtherCredentials) {
+TEST_F(AwsProfile, TheDefaultAlsoAppliesToCredentialsFromTheEnvironment) {
   EXPECT_TRUE(added({}).value().empty());
   write("other", "[default]\nrole_arn = r\nweb_identity_token_file = /t\n");
   EXPECT_EQ(added({{"AWS_CONFIG_FILE", "~/.aws/other"}}).value(),
             (base::Properties{{"AWS_ROLE_ARN", "r"}, {"AWS_WEB_IDENTITY_TOKEN_FILE", "/t"}}));
+  write("config", "[default]\nendpoint_url = http://s3.test\n");
+  for (const char* name :
+       {"AWS_ACCESS_KEY_ID", "AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_CREDENTIALS_FULL_URI"})
+    EXPECT_EQ(added({{name, "x"}}).value(), (base::Properties{{"AWS_ENDPOINT_URL", "http://s3.test"}}))
+        << name;
+  EXPECT_TRUE(added({{"AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "True"}}).value().empty());
   write("config", "invalid");
   for (const char* name :
        {"AWS_ACCESS_KEY_ID", "AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_CREDENTIALS_FULL_URI"})
@@ -74,6 +80,8 @@ TEST_F(AwsProfile, NeverFallsBackToAnotherIdentity) {
         {"[profile shop]\nrole_arn = r\naws_access_key_id = a\naws_secret_access_key = canary\n",
          "another role"},
         {"[profile shop]\naws_secret_access_key = canary\n", "must have both"},
+        {"[profile shop]\ncredential_process = p\naws_access_key_id = a\naws_secret_access_key = canary\n",
+         "a process"},
         {"[profile shop]\nservices = absent\n", "[services absent]"},
         {"[profile shop]\ncanary\n", "line 2 of"}}) {
     write("config", text);

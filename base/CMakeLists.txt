@@ -16,3 +16,4 @@ penstock_module(base/objects FOLDERS http DEPS base/identity base/rest base/net 
 penstock_unit_tests(base/objects DEPS tests/support)
 penstock_module(base/objects/s3 DEPS base/objects base/identity base/rest base/net base/aio base LIBS PkgConfig::RE2)
 penstock_unit_tests(base/objects/s3)
+penstock_module(base/objects/azure DEPS base/objects base/identity base/rest base/net base/aio base LIBS PkgConfig::RE2)

@@ -4,26 +4,16 @@
 #include <ctime>
 
 #include <fmt/format.h>
-#include <openssl/hmac.h>
 #include <openssl/sha.h>
 
 #include "base/assert.h"
+#include "base/identity/hmac.h"
 
 namespace penstock::identity {
 
 namespace {
 
-using Sha256Digest = std::array<std::uint8_t, SHA256_DIGEST_LENGTH>;
-
 std::string hex_of(const Sha256Digest& digest) { return fmt::format("{:02x}", fmt::join(digest, "")); }
-
-Sha256Digest hmac_sha256(base::ByteSpan key, std::string_view text) {
-  Sha256Digest digest;
-  const auto* done = HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), base::as_bytes(text).data(),
-                          text.size(), digest.data(), nullptr);
-  BASE_ASSERT(done != nullptr, "OpenSSL provides HMAC-SHA256");
-  return digest;
-}
 
 std::string signing_time(std::int64_t wall_ms) {
   const std::time_t seconds = wall_ms / 1000;

@@ -8,7 +8,9 @@
 #include "base/aio/sleep.h"
 #include "base/json_depth.h"
 #include "base/net/http_pool.h"
+#include "base/net/url.h"
 #include "base/text.h"
+#include "base/text_decoding.h"
 
 namespace penstock::identity {
 
@@ -26,7 +28,8 @@ std::unexpected<base::Error> network_failure(const base::Error& error) {
 base::Result<std::string> read_credential_file(base::Disk& disk, const std::string& path) {
   const auto content = base::read_file(disk, path, kCredentialBytesMax);
   if (!content) return base::fail(base::Errc::kPermissionDenied, content.error().what());
-  const std::string_view text = base::trim(base::as_text(*content));
+  const std::string decoded = base::decode_by_byte_order_mark(base::as_text(*content));
+  const std::string_view text = base::trim(decoded);
   if (text.empty() || std::ranges::any_of(text, [](char c) { return c < ' ' || c > '~'; }))
     return base::fail(base::Errc::kPermissionDenied, path + " must contain one line of printable ASCII");
   return std::string(text);
@@ -72,6 +75,12 @@ std::unexpected<base::Error> credential_failure(const rest::ErrorResponse& error
   if (error.status >= 500 || error.code == "IDPCommunicationError") code = base::Errc::kUnavailable;
   if (error.status == 429 || error.code == "Throttling") code = base::Errc::kLimitExceeded;
   return base::fail(code, rest::describe_response(error, secrets));
+}
+
+base::Result<> check_token_recipient(const net::HttpUrl& url) {
+  if (url.is_tls || net::is_loopback(url.host)) return {};
+  return base::fail(base::Errc::kPermissionDenied,
+                    "a token is not sent to " + url.authority + " without TLS; use an https URL");
 }
 
 rest::Fields json_fields(const std::string& body) {

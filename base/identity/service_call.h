@@ -22,6 +22,9 @@ base::Result<std::string> read_credential_file(base::Disk& disk, const std::stri
 aio::Task<base::Result<std::string>> read_token(const rest::Environment& environment,
                                                 const std::string& path);
 
+// Fails unless the server has TLS or is on loopback, because anyone who reads a bearer token can use it.
+base::Result<> check_token_recipient(const net::HttpUrl& url);
+
 // Makes one attempt, follows no redirect, and returns a response of any status.
 aio::Task<base::Result<net::HttpClientResponse>> call_credential_service(const rest::Environment& environment,
                                                                          net::HttpUrl url,

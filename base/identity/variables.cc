@@ -12,8 +12,9 @@ base::Properties cloud_variables() {
     const std::string_view text = *entry;
     const std::size_t equals = text.find('=');
     const std::string_view name = text.substr(0, equals);
-    const bool is_used =
-        name.starts_with("AWS_") || name == "HOME" || base::to_upper(name).ends_with("_PROXY");
+    const bool is_used = name.starts_with("AWS_") || name.starts_with("AZURE_") ||
+                         name == kGoogleTokenVariable || name == kGoogleMetadataVariable || name == "HOME" ||
+                         base::to_upper(name).ends_with("_PROXY");
     if (is_used && equals != text.npos) variables.emplace(name, text.substr(equals + 1));
   }
   return variables;

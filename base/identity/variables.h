@@ -10,7 +10,10 @@
 
 namespace penstock::identity {
 
-// Returns the AWS_* variables, the proxy variables and HOME of this process.
+inline constexpr char kGoogleTokenVariable[] = "CLOUDSDK_AUTH_ACCESS_TOKEN";
+inline constexpr char kGoogleMetadataVariable[] = "GCE_METADATA_HOST";
+
+// Returns the AWS_* and AZURE_* variables, those above, the proxy variables and HOME of this process.
 base::Properties cloud_variables();
 
 // Removes the whitespace around the value.

@@ -3,6 +3,7 @@
 // Threads: values.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <string>
 #include <variant>
@@ -18,22 +19,43 @@
 
 namespace penstock::objects {
 
-struct S3Settings {
+inline constexpr std::array<std::string_view, 3> kProviders = {"s3", "azure", "gcs"};
+
+// Azure calls a bucket a container.
+struct BucketSettings {
   net::HttpUrl endpoint;
   // This is the endpoint's path, percent-decoded. It is empty or starts with a slash, and never ends with
   // one.
   std::string endpoint_path;
   net::ProxySettings proxies;
   std::string bucket;
+  std::string ca_file;  // If it is empty, the system's CAs are trusted.
+  rest::RetryPolicy retries;
+};
+
+struct S3Settings : BucketSettings {
   std::string region;
   bool is_path_style = true;
-  std::string ca_file;  // If it is empty, the system's CAs are trusted.
   identity::AwsSource credentials;
   bool uses_md5 = false;
   // These are the values of the server-side encryption headers. An empty value is not sent.
   std::string encryption;
   std::string kms_key_id;
-  rest::RetryPolicy retries;
+  // Google Cloud Storage has a dialect of this API. With one of the other two fields, it gets bearer tokens,
+  // and `credentials` is unused.
+  bool is_gcs = false;
+  base::Secret access_token;
+  std::string metadata_host;
+};
+
+struct AzureSettings : BucketSettings {
+  enum class Source { kEnvironment, kFiles, kWorkloadIdentity };
+
+  std::string account;
+  Source source = Source::kEnvironment;
+  std::string credentials_directory;
+  // They are checked at each use, because a broker must start even if a webhook has failed to set them.
+  base::Properties variables;
 };
 
 struct DirectorySettings {
@@ -42,7 +64,10 @@ struct DirectorySettings {
 
 struct StoreSettings {
   std::string prefix;  // It is empty or ends with a slash.
-  std::variant<DirectorySettings, S3Settings> backend;
+  std::variant<DirectorySettings, S3Settings, AzureSettings> backend;
+
+  // Returns null for a directory.
+  const BucketSettings* bucket() const;
 };
 
 struct StoreConfig final : base::ConfigSection {
@@ -53,8 +78,18 @@ struct StoreConfig final : base::ConfigSection {
   // Returns whether a bucket or a directory is set.
   bool is_configured() const { return !bucket().empty() || !directory().empty(); }
 
-  Key<std::string> bucket{this,      "penstock.object.store.bucket", "", {},
-                          kReadOnly, "The name of the S3 bucket."};
+  Key<std::string> bucket{this,      "penstock.object.store.bucket",
+                          "",        {},
+                          kReadOnly, "The name of the bucket, or of the Azure container."};
+  Key<std::string> provider{this,
+                            "penstock.object.store.provider",
+                            "s3",
+                            {.one_of = std::vector<std::string>(kProviders.begin(), kProviders.end())},
+                            kReadOnly,
+                            "The service that holds the bucket: S3 or a compatible server, Azure Blob "
+                            "Storage, or Google Cloud Storage."};
+  Key<std::string> storage_account{this,      "penstock.object.store.storage.account", "", {},
+                                   kReadOnly, "The name of the Azure storage account."};
   Key<std::string> directory{
       this,      "penstock.object.store.directory",
       "",        {},
@@ -62,13 +97,13 @@ struct StoreConfig final : base::ConfigSection {
   Key<std::string> prefix{this,      "penstock.object.store.prefix",
                           "",        {},
                           kReadOnly, "The folder in the bucket or directory that holds all objects."};
-  Key<std::string> endpoint{
-      this,
-      "penstock.object.store.endpoint",
-      "",
-      {},
-      kReadOnly,
-      "The URL of the S3 server, which may have a path. The default is the AWS endpoint of the region."};
+  Key<std::string> endpoint{this,
+                            "penstock.object.store.endpoint",
+                            "",
+                            {},
+                            kReadOnly,
+                            "The URL of the server, which may have a path. The default is the provider's "
+                            "public endpoint for the region or the storage account."};
   Key<std::string> region{
       this,
       "penstock.object.store.region",
@@ -89,9 +124,12 @@ struct StoreConfig final : base::ConfigSection {
       "",        {},
       kReadOnly, "A PEM file with the CA certificates to trust instead of the system's."};
   Key<std::string> credentials{
-      this,      "penstock.object.store.credentials",
-      "static",  {.one_of = {"static", "environment", "files", "web-identity", "pod-identity"}},
-      kReadOnly, "The source of the credentials. No other source is tried if it fails."};
+      this,
+      "penstock.object.store.credentials",
+      "static",
+      {.one_of = {"static", "environment", "files", "web-identity", "pod-identity", "workload-identity"}},
+      kReadOnly,
+      "The source of the credentials. No other source is tried if it fails."};
   Key<std::string> access_key_id{this,      "penstock.object.store.access.key.id",      "", {},
                                  kReadOnly, "The access key ID for static credentials."};
   Key<base::Secret> secret_access_key{this,      "penstock.object.store.secret.access.key",      {}, {},
@@ -103,7 +141,8 @@ struct StoreConfig final : base::ConfigSection {
       {},
       kReadOnly,
       "For credentials from files, the directory that contains AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and "
-      "optionally AWS_SESSION_TOKEN. The files are reread every minute."};
+      "optionally AWS_SESSION_TOKEN, or for Azure either AZURE_STORAGE_SAS_TOKEN or AZURE_STORAGE_KEY. The "
+      "files are reread every minute."};
   Key<std::string> sts_endpoint{this,
                                 "penstock.object.store.sts.endpoint",
                                 "",

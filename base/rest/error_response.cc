@@ -33,7 +33,8 @@ ErrorResponse parse_error_response(int status, std::string_view body) {
   if (const auto root = parse_xml(body)) {
     // STS wraps the element in an ErrorResponse.
     const XmlElement& error = root->name == "Error" ? *root : (*root)["Error"];
-    response = {status, error["Code"].text, error["Message"].text, error["Region"].text};
+    response = {status, error["Code"].text, error["Message"].text, error["Region"].text,
+                error["Details"].text + error["AuthenticationErrorDetail"].text};
   }
   return response;
 }

@@ -13,7 +13,8 @@ struct ErrorResponse {
   int status = 0;  // It is 200 for a key that failed in a batch delete.
   std::string code{};
   std::string message{};
-  std::string region{};  // This is the bucket's region, if the server reports it.
+  std::string region{};   // This is the bucket's region, if the server reports it.
+  std::string details{};  // Azure and Google Cloud give the cause here, and a general text as the message.
 };
 
 // A body that is not an XML Error element leaves the code and the message empty.

@@ -1,5 +1,6 @@
 #include "base/rest/timestamps.h"
 
+#include <array>
 #include <ctime>
 
 #include <re2/re2.h>
@@ -25,6 +26,14 @@ std::optional<std::int64_t> parse_iso_time(const std::string& text) {
 std::optional<std::int64_t> parse_http_time(const std::string& text) {
   static const RE2 kRest(" GMT");
   return parse_utc_time(text, "%a, %d %b %Y %H:%M:%S", kRest);
+}
+
+std::string format_http_time(std::int64_t wall_ms) {
+  const std::time_t seconds = wall_ms / 1000;
+  std::tm time{};
+  ::gmtime_r(&seconds, &time);
+  std::array<char, 64> text{};
+  return {text.data(), std::strftime(text.data(), text.size(), "%a, %d %b %Y %H:%M:%S GMT", &time)};
 }
 
 }  // namespace penstock::rest

@@ -14,4 +14,6 @@ namespace penstock::rest {
 std::optional<std::int64_t> parse_iso_time(const std::string& text);
 std::optional<std::int64_t> parse_http_time(const std::string& text);
 
+std::string format_http_time(std::int64_t wall_ms);
+
 }  // namespace penstock::rest

@@ -14,6 +14,8 @@ namespace penstock::cli::backups {
 namespace {
 
 constexpr std::string_view kS3Scheme = "s3://";
+constexpr std::string_view kAzureScheme = "azure://";
+constexpr std::string_view kGcsScheme = "gs://";
 constexpr base::Duration kReportInterval = base::milliseconds(500);
 
 std::string first_variable(const base::Properties& environment, std::initializer_list<const char*> names) {
@@ -32,8 +34,7 @@ base::Result<std::string> credential_source(const base::Properties& environment)
 }
 
 // The names lack the prefix "penstock.object.store.".
-base::Result<base::Properties> bucket_configs(const StoreOptions& options,
-                                              const base::Properties& environment) {
+base::Result<base::Properties> s3_configs(const StoreOptions& options, const base::Properties& environment) {
   const std::string path = options.location.substr(kS3Scheme.size());
   const std::size_t slash = path.find('/');
   const auto or_variable = [&](const std::string& given, std::initializer_list<const char*> names) {
@@ -56,9 +57,61 @@ base::Result<base::Properties> bucket_configs(const StoreOptions& options,
   return configs;
 }
 
+// Removes the first name and its slash from the path, and returns the name.
+std::string take_name(std::string& path) {
+  std::string name = path.substr(0, path.find('/'));
+  path.erase(0, name.size() + 1);
+  return name;
+}
+
+base::Result<std::string> azure_source(const base::Properties& environment) {
+  if (!first_variable(environment, {"AZURE_STORAGE_SAS_TOKEN", "AZURE_STORAGE_KEY"}).empty())
+    return "environment";
+  if (!first_variable(environment, {"AZURE_FEDERATED_TOKEN_FILE"}).empty()) return "workload-identity";
+  return base::fail(base::Errc::kInvalidArgument,
+                    "set AZURE_STORAGE_SAS_TOKEN or AZURE_STORAGE_KEY to access the container");
+}
+
+// The IDs of Google's HMAC keys start with GOOG, so a key for AWS is never presented to Google.
+base::Result<std::string> gcs_source(const base::Properties& environment) {
+  if (!first_variable(environment, {identity::kGoogleTokenVariable}).empty() ||
+      first_variable(environment, {"AWS_ACCESS_KEY_ID"}).starts_with("GOOG"))
+    return "environment";
+  if (!first_variable(environment, {identity::kGoogleMetadataVariable}).empty()) return "workload-identity";
+  return base::fail(
+      base::Errc::kInvalidArgument,
+      "to access the bucket, run: export CLOUDSDK_AUTH_ACCESS_TOKEN=$(gcloud auth print-access-token). In a "
+      "pod on GKE, set GCE_METADATA_HOST=metadata.google.internal instead");
+}
+
+base::Result<base::Properties> azure_or_gcs_configs(const StoreOptions& options,
+                                                    const base::Properties& environment) {
+  if (!(options.region + options.checksum + options.addressing).empty())
+    return base::fail(base::Errc::kInvalidArgument,
+                      "--region, --addressing and --checksum require --store s3://BUCKET/PREFIX");
+  // A SAS would otherwise become part of the prefix, which messages show.
+  if (options.location.contains('?'))
+    return base::fail(base::Errc::kInvalidArgument, "--store must not have a query");
+  const bool is_azure = options.location.starts_with(kAzureScheme);
+  std::string path = options.location.substr((is_azure ? kAzureScheme : kGcsScheme).size());
+  base::Properties configs = {
+      {"provider", is_azure ? "azure" : "gcs"}, {"endpoint", options.endpoint}, {"ca.file", options.ca_file}};
+  if (is_azure) configs["storage.account"] = take_name(path);
+  configs["bucket"] = take_name(path);
+  configs["prefix"] = path;
+  if (configs["bucket"].empty())
+    return base::fail(base::Errc::kInvalidArgument, is_azure
+                                                        ? "--store must be azure://ACCOUNT/CONTAINER/PREFIX"
+                                                        : "--store names no bucket");
+  TRY_ASSIGN(configs["credentials"], is_azure ? azure_source(environment) : gcs_source(environment));
+  return configs;
+}
+
 base::Result<base::Properties> directory_configs(const StoreOptions& options) {
   if (options.location.contains("://"))
-    return base::fail(base::Errc::kInvalidArgument, "--store must be s3://BUCKET/PREFIX or a directory");
+    return base::fail(base::Errc::kInvalidArgument,
+                      "--store must be s3://BUCKET/PREFIX, azure://ACCOUNT/CONTAINER/PREFIX, "
+                      "gs://BUCKET/PREFIX or a directory");
   if (!(options.endpoint + options.region + options.ca_file + options.checksum + options.addressing)
            .empty()) {
     return base::fail(base::Errc::kInvalidArgument,
@@ -70,6 +123,14 @@ base::Result<base::Properties> directory_configs(const StoreOptions& options) {
   if (error)
     return base::fail(base::Errc::kInvalidArgument, "--store " + options.location + ": " + error.message());
   return base::Properties{{"directory", path.string()}};
+}
+
+base::Result<base::Properties> store_configs(const StoreOptions& options,
+                                             const base::Properties& environment) {
+  if (options.location.starts_with(kS3Scheme)) return s3_configs(options, environment);
+  if (options.location.starts_with(kAzureScheme) || options.location.starts_with(kGcsScheme))
+    return azure_or_gcs_configs(options, environment);
+  return directory_configs(options);
 }
 
 // The reasons are those of the admin API.
@@ -166,9 +227,7 @@ base::Result<base::Properties> store_variables(const StoreOptions& options) {
 
 base::Result<objects::StoreSettings> store_settings_of(const StoreOptions& options,
                                                        const base::Properties& environment) {
-  const bool is_bucket = options.location.starts_with(kS3Scheme);
-  TRY_ASSIGN(const auto configs,
-             is_bucket ? bucket_configs(options, environment) : directory_configs(options));
+  TRY_ASSIGN(const auto configs, store_configs(options, environment));
   base::Properties properties;
   for (const auto& [name, value] : configs)
     if (!value.empty()) properties["penstock.object.store." + name] = value;

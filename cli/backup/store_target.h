@@ -12,7 +12,7 @@ namespace penstock::cli::backups {
 
 // Each field is the value of an option, and all but the location may be empty.
 struct StoreOptions {
-  std::string location{};  // It is "s3://BUCKET/PREFIX", or the path of a directory including the prefix.
+  std::string location{};  // It is the URL of a bucket or the path of a directory, with the prefix.
   std::string endpoint{};
   std::string region{};
   std::string ca_file{};
@@ -24,8 +24,8 @@ struct StoreOptions {
 // profile.
 base::Result<base::Properties> store_variables(const StoreOptions& options);
 
-// `environment` holds the AWS_* variables, which give the credentials and the default endpoint and region.
-// ERRORS: kInvalidArgument.
+// `environment` is the result of store_variables(). It gives the credentials and the default endpoint and
+// region. ERRORS: kInvalidArgument.
 base::Result<objects::StoreSettings> store_settings_of(const StoreOptions& options,
                                                        const base::Properties& environment);
 

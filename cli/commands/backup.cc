@@ -44,15 +44,14 @@ constexpr OptionSpec kTokenFile = {"token-file", "FILE", "File with the admin po
 constexpr OptionSpec kTlsDirectory = {"tls-dir", "DIRECTORY",
                                       "The broker's penstock.nodes.tls.dir, if its admin port uses TLS."};
 constexpr OptionSpec kStore = {"store", "LOCATION",
-                               "Use s3://BUCKET/PREFIX or DIRECTORY/PREFIX directly, without a cluster."};
-constexpr OptionSpec kEndpoint = {"endpoint", "URL",
-                                  "S3 server of --store (default: $AWS_ENDPOINT_URL, then AWS)."};
+                               "Use a bucket (s3://, azure://, gs://) or a directory, without a cluster."};
+constexpr OptionSpec kEndpoint = {
+    "endpoint", "URL", "Server of --store (default: $AWS_ENDPOINT_URL for S3, then the provider's)."};
 constexpr OptionSpec kRegion = {"region", "REGION", "Region of --store (default: $AWS_REGION)."};
 constexpr OptionSpec kAddressing = {
     "addressing", "auto|path|virtual-host",
     "Whether the bucket of --store is in the path or the host name (default auto)."};
-constexpr OptionSpec kCaFile = {"ca-file", "FILE",
-                                "CA certificates of the S3 server (default: the system's)."};
+constexpr OptionSpec kCaFile = {"ca-file", "FILE", "CA certificates for --store (default: the system's)."};
 constexpr OptionSpec kChecksum = {"checksum", "crc32c|md5",
                                   "Checksum for writes to --store (default crc32c)."};
 constexpr OptionSpec kOtherPrefix = {"prefix", "PREFIX",
@@ -529,7 +528,10 @@ constexpr Verb kVerbs[] = {
      "Ctrl-C stops waiting, but does not cancel the backup.",
      kCreateOptions, run_create},
     {"list", "", "List the backups in the object store, oldest first.",
-     "--store reads its credentials from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from AWS_PROFILE.",
+     "--store takes DIRECTORY/PREFIX, or one of these locations with its credentials:\n"
+     "  s3://BUCKET/PREFIX                AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE\n"
+     "  azure://ACCOUNT/CONTAINER/PREFIX  AZURE_STORAGE_SAS_TOKEN or AZURE_STORAGE_KEY\n"
+     "  gs://BUCKET/PREFIX                CLOUDSDK_AUTH_ACCESS_TOKEN",
      kListOptions, run_list},
     {"describe", "NAME", "Show a backup's topics, offsets, time ranges, sizes and groups.",
      "The times are the timestamps of each partition's first and last record. The command reads only the "

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/net/proxy_transport.h"
+#include "base/objects/azure/azure_store.h"
 #include "base/objects/directory_store.h"
 #include "base/objects/s3/s3_store.h"
 #include "kafka/client/secure_transport.h"
@@ -29,10 +30,10 @@ struct HttpsTransports {
 
 base::Result<StoreFactory> StoreFactory::create(objects::StoreSettings settings, base::Disk& disk) {
   StoreFactory factory(std::move(settings));
-  const auto* s3 = std::get_if<objects::S3Settings>(&factory.settings_.backend);
-  if (s3 == nullptr) return factory;
+  const objects::BucketSettings* bucket = factory.settings_.bucket();
+  if (bucket == nullptr) return factory;
   SslConfig config;
-  TRY(config.load({{"ssl.truststore.type", "PEM"}, {"ssl.truststore.location", s3->ca_file}}));
+  TRY(config.load({{"ssl.truststore.type", "PEM"}, {"ssl.truststore.location", bucket->ca_file}}));
   const auto files = TlsContext::read_files(config, disk);
   auto tls = files ? TlsContext::for_client(config, *files) : base::fail(files.error());
   if (!tls) return base::fail(tls.error().context("load the CA file of the object store"));
@@ -51,10 +52,13 @@ std::unique_ptr<objects::ObjectStore> StoreFactory::open(aio::Reactor& reactor, 
   if (directory() != nullptr)
     return objects::make_directory_store(reactor, disk, random, directory()->path, settings_.prefix);
   const auto choose = [tls = tls_](const std::string&) { return ClientSecurity{.tls = tls}; };
-  const auto& s3 = std::get<objects::S3Settings>(settings_.backend);
-  const auto https = std::make_shared<HttpsTransports>(reactor, transport, random, choose, s3.proxies);
+  const auto https =
+      std::make_shared<HttpsTransports>(reactor, transport, random, choose, settings_.bucket()->proxies);
   std::shared_ptr<aio::Transport> secure(https, &https->to_server);
-  return objects::s3::make_s3_store({reactor, transport, std::move(secure), disk, random}, s3,
+  const rest::Environment environment{reactor, transport, std::move(secure), disk, random};
+  if (const auto* azure = std::get_if<objects::AzureSettings>(&settings_.backend))
+    return objects::azure::make_azure_store(environment, *azure, settings_.prefix);
+  return objects::s3::make_s3_store(environment, std::get<objects::S3Settings>(settings_.backend),
                                     settings_.prefix);
 }
 

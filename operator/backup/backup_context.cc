@@ -35,7 +35,10 @@ bool uses_requested_store(const BackupContext& context, const BackupBroker& brok
   const auto wanted = resources::read_backup_storage(kube::read_meta(context.cluster),
                                                      kube::object_at(context.cluster, "/spec"));
   if (!wanted || !broker.has_backup_store) return !wanted && !broker.has_backup_store;
-  return broker.location.starts_with(wanted->bucket.empty() ? "/" : "s3://" + wanted->bucket + "/");
+  return broker.location.starts_with(
+      wanted->bucket.empty()
+          ? "/"
+          : resources::bucket_url(wanted->provider, wanted->storage_account, wanted->bucket));
 }
 
 }  // namespace

@@ -53,8 +53,33 @@ bool has_bucket_or_directory(const Json& self, const Json&) {
   return self.contains("bucket") != self.contains("directory");
 }
 
+std::string provider_in(const Json& storage) { return kube::text_at(storage, "/provider", "S3"); }
+
+bool has_account_only_for_azure(const Json& self, const Json&) {
+  return self.contains("storageAccount") == (provider_in(self) == "Azure");
+}
+
+bool has_s3_fields_only_for_s3(const Json& self, const Json&) {
+  return provider_in(self) == "S3" ||
+         std::ranges::none_of(std::array{"region", "addressing", "checksum", "encryption", "stsEndpoint"},
+                              [&](const char* field) { return self.contains(field); });
+}
+
+bool has_azure_credentials(const Json& self, const Json&) {
+  return !self.contains("storageAccount") || self.contains("credentialsSecretRef") ||
+         kube::object_at(self, "/serviceAccountAnnotations").contains("azure.workload.identity/client-id");
+}
+
+bool shares_credentials_within_provider(const Json& spec, const Json&) {
+  const Json& storage = kube::object_at(spec, "/backups/objectStorage");
+  return !spec.contains("objectStorage") || !storage.contains("bucket") ||
+         storage.contains("credentialsSecretRef") ||
+         provider_in(storage) == provider_in(spec["objectStorage"]);
+}
+
 bool has_region_or_endpoint(const Json& self, const Json&) {
-  return !self.contains("bucket") || self.contains("region") || self.contains("endpoint");
+  return !self.contains("bucket") || self.contains("region") || self.contains("endpoint") ||
+         provider_in(self) != "S3";
 }
 
 bool is_kms_key_allowed(const Json& self, const Json&) {
@@ -76,7 +101,9 @@ bool is_same_restore(const Json& self, const Json& old_self) {
 constexpr auto kBackupRules = std::to_array<Rule>({
     {"KafkaCluster", "spec.objectStorage", "has(self.bucket) != has(self.directory)",
      "set exactly one of bucket and directory", false, has_bucket_or_directory},
-    {"KafkaCluster", "spec.objectStorage", "!has(self.bucket) || has(self.region) || has(self.endpoint)",
+    {"KafkaCluster", "spec.objectStorage",
+     "!has(self.bucket) || has(self.region) || has(self.endpoint) || (has(self.provider) && self.provider != "
+     "'S3')",
      "a bucket needs region, or endpoint if it is not in AWS", false, has_region_or_endpoint},
     {"KafkaCluster", "spec.objectStorage",
      "!has(self.bucket) || [has(self.credentialsSecretRef), has(self.serviceAccountAnnotations) && "
@@ -88,7 +115,8 @@ constexpr auto kBackupRules = std::to_array<Rule>({
     {"KafkaCluster", "spec.objectStorage",
      "!has(self.directory) || !(has(self.endpoint) || has(self.region) || has(self.credentialsSecretRef) || "
      "has(self.serviceAccountAnnotations) || has(self.podIdentity) || has(self.caSecretRef) || "
-     "has(self.stsEndpoint) || has(self.addressing) || has(self.checksum) || has(self.encryption))",
+     "has(self.stsEndpoint) || has(self.addressing) || has(self.checksum) || has(self.encryption) || "
+     "has(self.provider) || has(self.storageAccount))",
      "directory can be combined only with prefix", false,
      [](const Json& self, const Json&) {
        return !self.contains("directory") || self.size() == 1 + self.count("prefix") + self.count("bucket");
@@ -137,12 +165,13 @@ constexpr auto kBackupRules = std::to_array<Rule>({
     {"KafkaCluster", "spec.backups.objectStorage", "has(self.bucket) != has(self.directory)",
      "set exactly one of bucket and directory", false, has_bucket_or_directory},
     {"KafkaCluster", "spec.backups.objectStorage",
-     "!has(self.bucket) || has(self.region) || has(self.endpoint)",
+     "!has(self.bucket) || has(self.region) || has(self.endpoint) || (has(self.provider) && self.provider != "
+     "'S3')",
      "a bucket needs region, or endpoint if it is not in AWS", false, has_region_or_endpoint},
     {"KafkaCluster", "spec.backups.objectStorage",
      "!has(self.directory) || !(has(self.endpoint) || has(self.region) || "
      "has(self.credentialsSecretRef) || has(self.caSecretRef) || has(self.addressing) || "
-     "has(self.checksum) || has(self.encryption))",
+     "has(self.checksum) || has(self.encryption) || has(self.provider) || has(self.storageAccount))",
      "directory cannot be combined with other fields", false,
      [](const Json& self, const Json&) {
        return !self.contains("directory") || self.size() == 1 + self.count("bucket");
@@ -164,6 +193,34 @@ constexpr auto kBackupRules = std::to_array<Rule>({
      "|| (has(self.objectStorage) && has(self.objectStorage.bucket))",
      "backups.objectStorage needs credentialsSecretRef, because objectStorage has no credentials to share",
      false, has_backup_credentials},
+    {"KafkaCluster", "spec.objectStorage",
+     "has(self.storageAccount) == (has(self.provider) && self.provider == 'Azure')",
+     "set both storageAccount and provider: Azure, or neither", false, has_account_only_for_azure},
+    {"KafkaCluster", "spec.objectStorage",
+     "!has(self.provider) || self.provider == 'S3' || !(has(self.region) || has(self.addressing) || "
+     "has(self.checksum) || has(self.encryption) || has(self.stsEndpoint))",
+     "region, addressing, checksum, encryption and stsEndpoint apply only to the provider S3", false,
+     has_s3_fields_only_for_s3},
+    {"KafkaCluster", "spec.objectStorage",
+     "!has(self.storageAccount) || has(self.credentialsSecretRef) || (has(self.serviceAccountAnnotations) && "
+     "'azure.workload.identity/client-id' in self.serviceAccountAnnotations)",
+     "Azure needs credentialsSecretRef, or azure.workload.identity/client-id in serviceAccountAnnotations",
+     false, has_azure_credentials},
+    {"KafkaCluster", "spec.backups.objectStorage",
+     "has(self.storageAccount) == (has(self.provider) && self.provider == 'Azure')",
+     "set both storageAccount and provider: Azure, or neither", false, has_account_only_for_azure},
+    {"KafkaCluster", "spec.backups.objectStorage",
+     "!has(self.provider) || self.provider == 'S3' || !(has(self.region) || has(self.addressing) || "
+     "has(self.checksum) || has(self.encryption))",
+     "region, addressing, checksum and encryption apply only to the provider S3", false,
+     has_s3_fields_only_for_s3},
+    {"KafkaCluster", "spec",
+     "!has(self.objectStorage) || !has(self.backups) || !has(self.backups.objectStorage) || "
+     "!has(self.backups.objectStorage.bucket) || has(self.backups.objectStorage.credentialsSecretRef) || "
+     "(has(self.objectStorage.provider) ? self.objectStorage.provider : 'S3') == "
+     "(has(self.backups.objectStorage.provider) ? self.backups.objectStorage.provider : 'S3')",
+     "backups.objectStorage needs credentialsSecretRef, because its provider is not that of objectStorage",
+     false, shares_credentials_within_provider},
     {"KafkaBackup", "spec", "self.clusterRef == oldSelf.clusterRef",
      "clusterRef cannot be changed; create a new KafkaBackup instead", true,
      [](const Json& self, const Json& old_self) {

@@ -2,6 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
+
 namespace penstock::resources {
 namespace {
 
@@ -14,10 +16,13 @@ std::optional<ObjectStorage> read_store_field(const kube::ObjectMeta& cluster, c
   if (!storage.is_object()) return std::nullopt;
   std::string endpoint = kube::text_at(storage, "/endpoint");
   if (endpoint.ends_with('/')) endpoint.pop_back();
+  const std::string provider = kube::text_at(storage, "/provider");
   return ObjectStorage{
       .bucket = kube::text_at(storage, "/bucket"),
       .claim_name = kube::text_at(storage, "/directory/claimName"),
       .prefix = as_folder(kube::text_at(storage, "/prefix", cluster.key())),
+      .provider = provider == "S3" ? "" : base::to_lower(provider),
+      .storage_account = kube::text_at(storage, "/storageAccount"),
       .endpoint = std::move(endpoint),
       .region = kube::text_at(storage, "/region"),
       .addressing = kube::text_at(storage, "/addressing"),
@@ -66,6 +71,12 @@ std::optional<RestoreSource> read_restore_source(const kube::Json& spec) {
   return RestoreSource{.backup = kube::text_at(source, "/backup"),
                        .prefix = as_folder(kube::text_at(source, "/prefix")),
                        .suspends_retention = kube::flag_at(source, "/suspendRetention")};
+}
+
+std::string bucket_url(const std::string& provider, const std::string& storage_account,
+                       const std::string& bucket) {
+  if (provider == "azure") return "azure://" + storage_account + "/" + bucket + "/";
+  return (provider == "gcs" ? "gs://" : "s3://") + bucket + "/";
 }
 
 std::string backup_location_in(const kube::Json& status) {

@@ -16,6 +16,8 @@ struct ObjectStorage {
   std::string bucket;      // Exactly one of `bucket` and `claim_name` is set.
   std::string claim_name;  // The PVC holds the directory that replaces a bucket.
   std::string prefix;      // It is never empty, and ends with a slash.
+  std::string provider;    // It is "azure" or "gcs", as in the broker's config, or empty for S3.
+  std::string storage_account;
   std::string endpoint;
   std::string region;
   std::string addressing;
@@ -25,7 +27,7 @@ struct ObjectStorage {
   std::string sts_endpoint;
   std::string ca_secret;
   std::string ca_key;
-  // A bucket without either of these two uses EKS Pod Identity.
+  // A bucket without either of these two uses EKS Pod Identity, or GKE's metadata server.
   std::string credentials_secret;
   std::map<std::string, std::string> service_account_annotations;
 };
@@ -48,6 +50,10 @@ std::optional<ObjectStorage> read_object_storage(const kube::ObjectMeta& cluster
 std::optional<ObjectStorage> read_backup_storage(const kube::ObjectMeta& cluster, const kube::Json& spec);
 std::optional<BackupSchedule> read_backup_schedule(const kube::Json& spec);
 std::optional<RestoreSource> read_restore_source(const kube::Json& spec);
+
+// Returns the start of the locations that brokers report, such as "s3://kafka/" or "azure://shop/kafka/".
+std::string bucket_url(const std::string& provider, const std::string& storage_account,
+                       const std::string& bucket);
 
 // Returns where the brokers of a KafkaCluster store backups according to its status, or an empty string.
 std::string backup_location_in(const kube::Json& status);

@@ -27,6 +27,8 @@ constexpr StoreNames kBackupStore = {"penstock.backup.object.store.", "/var/lib/
 
 // A webhook reads the ServiceAccount's annotations only when a pod is created, so a change must restart it.
 constexpr const char* kWebIdentityAnnotation = "penstock.dev/web-identity-hash";
+// Azure's webhook changes only the pods that have this label.
+constexpr const char* kAzureIdentityLabel = "azure.workload.identity/use";
 
 std::string secret_directory(const char* volume) { return std::string(kSecurityDirectory) + "/" + volume; }
 
@@ -42,6 +44,8 @@ const Json& find_operator_volume(const Json& pod, const char* name) {
 std::map<std::string, std::string> store_settings(const ObjectStorage& storage, const StoreNames& names) {
   if (storage.bucket.empty()) return {{"directory", names.directory}};
   std::map<std::string, std::string> settings = {{"bucket", storage.bucket},
+                                                 {"provider", storage.provider},
+                                                 {"storage.account", storage.storage_account},
                                                  {"endpoint", storage.endpoint},
                                                  {"region", storage.region},
                                                  {"sts.endpoint", storage.sts_endpoint},
@@ -52,7 +56,9 @@ std::map<std::string, std::string> store_settings(const ObjectStorage& storage, 
   if (storage.checksum == "MD5") settings["checksum"] = "md5";
   if (!storage.ca_secret.empty())
     settings["ca.file"] = secret_directory(names.ca_volume) + "/" + storage.ca_key;
-  if (storage.credentials_secret.empty()) {
+  if (storage.credentials_secret.empty() && !storage.provider.empty()) {
+    settings["credentials"] = "workload-identity";
+  } else if (storage.credentials_secret.empty()) {
     settings["credentials"] = storage.service_account_annotations.empty() ? "pod-identity" : "web-identity";
   } else {
     settings["credentials"] = "files";
@@ -61,15 +67,12 @@ std::map<std::string, std::string> store_settings(const ObjectStorage& storage, 
   return settings;
 }
 
-std::string describe_location(const std::string& bucket, const std::string& claim_name,
-                              const std::string& prefix, const std::string& endpoint) {
-  if (bucket.empty()) return claim_name.empty() ? "" : prefix + " on PVC " + claim_name;
-  return "s3://" + bucket + "/" + prefix + (endpoint.empty() ? "" : " at " + endpoint);
-}
-
 std::string location_of_store(const std::optional<ObjectStorage>& storage) {
-  return storage ? describe_location(storage->bucket, storage->claim_name, storage->prefix, storage->endpoint)
-                 : "";
+  if (!storage) return "";
+  if (storage->bucket.empty())
+    return storage->claim_name.empty() ? "" : storage->prefix + " on PVC " + storage->claim_name;
+  return bucket_url(storage->provider, storage->storage_account, storage->bucket) + storage->prefix +
+         (storage->endpoint.empty() ? "" : " at " + storage->endpoint);
 }
 
 std::string location_in_pod(const base::Properties& properties, const Json& pod, const StoreNames& names) {
@@ -78,9 +81,14 @@ std::string location_in_pod(const base::Properties& properties, const Json& pod,
     return found == properties.end() ? std::string() : found->second;
   };
   const Json& volume = find_operator_volume(pod, names.directory_volume);
-  return describe_location(setting(names, "bucket"),
-                           kube::text_at(volume, "/persistentVolumeClaim/claimName"),
-                           setting(kSharedStore, "prefix"), setting(names, "endpoint"));
+  ObjectStorage storage;
+  storage.bucket = setting(names, "bucket");
+  storage.claim_name = kube::text_at(volume, "/persistentVolumeClaim/claimName");
+  storage.prefix = setting(kSharedStore, "prefix");
+  storage.provider = setting(names, "provider");
+  storage.storage_account = setting(names, "storage.account");
+  storage.endpoint = setting(names, "endpoint");
+  return location_of_store(storage);
 }
 
 void mount_store(const ObjectStorage& storage, const StoreNames& names, Json& pod_template) {
@@ -140,6 +148,7 @@ void add_object_storage(const KafkaCluster& cluster, Json& pod_template) {
   if (!storage.service_account_annotations.empty()) {
     pod_template["metadata"]["annotations"][kWebIdentityAnnotation] =
         content_hash(Json(storage.service_account_annotations).dump());
+    if (storage.provider == "azure") pod_template["metadata"]["labels"][kAzureIdentityLabel] = "true";
   }
 }
 

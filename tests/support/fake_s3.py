@@ -27,14 +27,15 @@ class Handler(http.server.BaseHTTPRequestHandler):
         key = urllib.parse.unquote(url.path).removeprefix("/kafka").removeprefix("/")
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         query = dict(urllib.parse.parse_qsl(url.query, keep_blank_values=True))
-        status, content, headers = self.server.call(self.command, key, query, body, self.headers.get("Range"))
+        status, content, headers = self.server.serve(self, key, query, body)
         self.send_response(status)
         for name, value in {"Content-Length": str(len(content)), **headers}.items():
             self.send_header(name, value)
         self.end_headers()
-        self.wfile.write(content)
+        if self.command != "HEAD":
+            self.wfile.write(content)
 
-    do_GET = do_PUT = do_POST = do_DELETE = respond
+    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = respond
 
     def log_message(self, *arguments: object) -> None:
         """The requests are not logged."""
@@ -49,6 +50,7 @@ class FakeS3(http.server.ThreadingHTTPServer):
         self.endpoint = f"http://127.0.0.1:{self.server_port}"
         self.lock = threading.Lock()
         self.objects: dict[str, tuple[bytes, datetime.datetime]] = {}
+        self.request_count = 0
         self.is_write_once = False
         self.version_id: str | None = None
         self.lifecycle = error(404, "NoSuchLifecycleConfiguration")
@@ -63,6 +65,11 @@ class FakeS3(http.server.ThreadingHTTPServer):
 
     def handle_error(self, request: object, client_address: object) -> None:
         """A broker that stops resets its connections, so the default would print each of those."""
+
+    def serve(self, request: Handler, key: str, query: dict[str, str], body: bytes) -> Response:
+        with self.lock:
+            self.request_count += 1
+        return self.call(request.command, key, query, body, request.headers.get("Range"))
 
     def call(self, method: str, key: str, query: dict[str, str], body: bytes, byte_range: str | None) -> Response:
         with self.lock:

@@ -1,12 +1,13 @@
 """Client libraries for Python and Node. Each comes from its registry once, as Kafka's jars do from Maven; a test that cannot
 install its library fails."""
 import fcntl
+import json
 import pathlib
 import subprocess
 import sys
 
 VERSIONS = {"botocore": "1.43.11", "confluent-kafka": "2.16.2", "kafka-python": "2.3.3", "kafkajs": "2.2.4",
-            "aws-msk-iam-sasl-signer-python": "1.0.2"}
+            "aws-msk-iam-sasl-signer-python": "1.0.2", "azurite": "3.37.0"}
 BUILD = pathlib.Path(__file__).resolve().parents[2] / "build"
 
 
@@ -17,7 +18,7 @@ def installed(name, *command):
     with open(folder / "installed", "a") as mark:
         fcntl.flock(mark, fcntl.LOCK_EX)  # Tests run side by side.
         if mark.seek(0, 2) == 0:
-            done = subprocess.run([*command, folder], capture_output=True, text=True, timeout=120)
+            done = subprocess.run([*command, folder], capture_output=True, text=True, timeout=240)
             if done.returncode != 0:
                 raise AssertionError(f"Failed to install {name}:\n{done.stdout}{done.stderr}")
             mark.write("yes\n")
@@ -32,3 +33,13 @@ def of_python(name, *options):
 def kafkajs():
     """The folder with its node_modules."""
     return installed("kafkajs", "npm", "install", "--no-audit", "--no-fund", f"kafkajs@{VERSIONS['kafkajs']}", "--prefix")
+
+
+def azurite():
+    """Returns the script of Azurite's blob service."""
+    # Its clients for telemetry and SQL Server are never called, and are most of its size. A small package takes their place.
+    package = {"dependencies": {"azurite": VERSIONS["azurite"]},
+               "overrides": dict.fromkeys(("applicationinsights", "tedious"), "npm:tslib@2.8.1")}
+    script = 'cd "$2" && echo "$1" > package.json && npm install --ignore-scripts --no-audit --no-fund'
+    command = ("sh", "-c", script, "sh", json.dumps(package))
+    return installed("azurite", *command) / "node_modules/azurite/dist/src/blob/main.js"

@@ -71,6 +71,10 @@ class Client {
   // configured number of attempts. Rejected credentials are retried once if the source has other ones. Each
   // attempt follows up to three temporary redirects, if the API allows it.
   aio::Task<StoreResult<>> call(Request request, aio::CancelToken cancel);
+  // Returns the credentials for the requests inside the body of a batch.
+  aio::Task<base::Result<identity::Credentials>> current_credentials(aio::CancelToken cancel) {
+    return credentials_.get(std::move(cancel));
+  }
 
  private:
   struct Attempt {

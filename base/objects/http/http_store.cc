@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "base/aio/concurrently.h"
 #include "base/aio/sleep.h"
 #include "base/crc32c.h"
 #include "base/objects/http/checksums.h"
@@ -26,6 +27,8 @@ StoreResult<std::int64_t> object_bytes_of(const Response& response, std::int64_t
       return static_cast<std::int64_t>(length);
     return store_failure(Fault::kCorrupt, "the server ignored the Range header");
   }
+  // Azurite responds with an empty range, instead of 416, to one that starts at the end of the object.
+  if (header == fmt::format("bytes {0}-{1}/{0}", position, position - 1)) return position;
   const auto range = parse_content_range(header);
   if (range && range->first == position) {
     const auto length = static_cast<std::uint64_t>(range->last - range->first + 1);
@@ -151,20 +154,33 @@ aio::Task<StoreResult<ListPage>> HttpStore::get_page(const ListRequest& listing,
 }
 
 aio::Task<std::vector<FailedDelete>> HttpStore::remove_singly(std::span<const std::string> keys,
+                                                              std::size_t running_max,
                                                               aio::CancelToken cancel) {
+  std::vector<StoreResult<>> results(keys.size());
+  StoreResult<> general;
+  co_await aio::run_concurrently(reactor_, keys.size(), running_max, [&](std::size_t index) {
+    return remove_one(keys[index], results[index], general, cancel);
+  });
   std::vector<FailedDelete> failed;
   for (std::size_t index = 0; index < keys.size(); ++index) {
-    Request request{.method = "DELETE",
-                    .key = prefix_ + keys[index],
-                    .receive = std::bind_front(receive_confirmation, false)};
-    const auto done = co_await client_.call(std::move(request), cancel);
-    if (done || done.error().fault() == Fault::kNotFound) continue;
-    const bool ends_batch = done.error().is_transient() || cancel.is_cancelled();
-    for (const std::string& key : keys.subspan(index, ends_batch ? std::dynamic_extent : 1))
-      failed.push_back({key, done.error()});
-    if (ends_batch) break;
+    if (!results[index]) failed.push_back({keys[index], results[index].error()});
   }
   co_return failed;
+}
+
+aio::Task<> HttpStore::remove_one(const std::string& key, StoreResult<>& result, StoreResult<>& general,
+                                  aio::CancelToken cancel) {
+  result = general;
+  if (!result) co_return;
+  Request request{
+      .method = "DELETE", .key = prefix_ + key, .receive = std::bind_front(receive_confirmation, false)};
+  const auto done = co_await client_.call(std::move(request), cancel);
+  if (done || done.error().fault() == Fault::kNotFound) co_return;
+  result = done;
+  const Fault fault = done.error().fault();
+  if (done.error().is_transient() || fault == Fault::kCancelled || fault == Fault::kWrongCredentials ||
+      fault == Fault::kWrongBucket)
+    general = done;
 }
 
 }  // namespace penstock::objects::http

@@ -19,6 +19,7 @@ class HttpStore : public ObjectStore {
  protected:
   // This fits 1000 keys of 1024 bytes, even if every character is escaped.
   static constexpr std::size_t kXmlBodyBytesMax = 8 << 20;
+  static constexpr std::size_t kConcurrentDeletesMax = 8;
   using PageParser = StoreResult<ListPage> (*)(std::string_view body, std::string_view store_prefix,
                                                const ListRequest& request);
 
@@ -36,8 +37,9 @@ class HttpStore : public ObjectStore {
   // Adds the prefix and the delimiter to the query. `parse` runs on the blocking pool.
   aio::Task<StoreResult<ListPage>> get_page(const ListRequest& listing, rest::Fields query, PageParser parse,
                                             aio::CancelToken cancel);
+  // Stops at the first fault that is not specific to its key, and reports it for the remaining keys.
   aio::Task<std::vector<FailedDelete>> remove_singly(std::span<const std::string> keys,
-                                                     aio::CancelToken cancel);
+                                                     std::size_t running_max, aio::CancelToken cancel);
 
   // These are for Request::receive.
   static aio::Task<StoreResult<>> receive_confirmation(bool needs_etag, Response& response);
@@ -47,6 +49,8 @@ class HttpStore : public ObjectStore {
   const std::string prefix_;
 
  private:
+  aio::Task<> remove_one(const std::string& key, StoreResult<>& result, StoreResult<>& general,
+                         aio::CancelToken cancel);
   aio::Task<StoreResult<std::int64_t>> do_read(const std::string& key, std::int64_t position,
                                                std::span<std::uint8_t> into, aio::CancelToken cancel) final;
   static aio::Task<StoreResult<>> receive_range(std::int64_t position, std::span<std::uint8_t> into,

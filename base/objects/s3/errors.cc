@@ -26,6 +26,8 @@ constexpr std::pair<std::string_view, Fault> kFaultsByCode[] = {
     {"InvalidTokenId", Fault::kWrongCredentials},
     {"TokenRefreshRequired", Fault::kWrongCredentials},
     {"RequestTimeTooSkewed", Fault::kWrongCredentials},
+    {"AuthenticationRequired", Fault::kWrongCredentials},
+    {"InvalidSecurity", Fault::kWrongCredentials},
     {"AccessDenied", Fault::kDenied},
     {"SlowDown", Fault::kThrottled},
     {"SlowDownRead", Fault::kThrottled},
@@ -61,8 +63,10 @@ Fault fault_of(const rest::ErrorResponse& response, std::string_view own_region)
 }  // namespace
 
 StoreError s3_error(const rest::ErrorResponse& response, const S3Settings& settings,
-                    const identity::AccessKey& key) {
-  const std::initializer_list<std::string_view> secrets = {key.id, key.secret.text, key.session_token.text};
+                    const identity::Credentials& credentials) {
+  const identity::AccessKey& key = credentials.key;
+  const std::initializer_list<std::string_view> secrets = {key.id, key.secret.text, key.session_token.text,
+                                                           credentials.token.text};
   const Fault fault = fault_of(response, settings.region);
   StoreError error(fault, rest::describe_response(response, secrets));
   if (fault == Fault::kWrongBucket) {

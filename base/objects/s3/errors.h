@@ -1,7 +1,7 @@
 // Turns the error responses of S3 into faults.
 //
-// Source: "Error responses" in the Amazon S3 API reference, and MinIO's additional codes.
-// Threads: pure functions.
+// Source: "Error responses" in the Amazon S3 API reference, and the additional codes of MinIO and Google
+// Cloud Storage. Threads: pure functions.
 #pragma once
 
 #include "base/objects/object_store.h"
@@ -10,8 +10,8 @@
 
 namespace penstock::objects::s3 {
 
-// `key` is the key that signed the request. It is removed from the server's text.
+// The request's credentials are removed from the server's text.
 StoreError s3_error(const rest::ErrorResponse& response, const S3Settings& settings,
-                    const identity::AccessKey& key);
+                    const identity::Credentials& credentials);
 
 }  // namespace penstock::objects::s3

@@ -39,7 +39,8 @@ StoreError S3Api::error_of(rest::ErrorResponse error, const net::HttpResponseRea
                            const identity::Credentials& credentials) const {
   if (const std::string_view region = response.field("x-amz-bucket-region"); !region.empty())
     error.region = region;
-  return s3_error(error, settings_, credentials.key);
+  if (!error.details.empty()) error.message += " " + error.details;
+  return s3_error(error, settings_, credentials);
 }
 
 }  // namespace penstock::objects::s3

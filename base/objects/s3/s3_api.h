@@ -10,7 +10,7 @@
 
 namespace penstock::objects::s3 {
 
-class S3Api final : public http::ProviderApi {
+class S3Api : public http::ProviderApi {
  public:
   explicit S3Api(S3Settings settings) : settings_(std::move(settings)) {}
 
@@ -24,7 +24,7 @@ class S3Api final : public http::ProviderApi {
   StoreError error_of(rest::ErrorResponse error, const net::HttpResponseReader& response,
                       const identity::Credentials& credentials) const override;
 
- private:
+ protected:
   const S3Settings settings_;
 };
 

@@ -9,31 +9,48 @@
 #include "base/aio/sleep.h"
 #include "base/objects/http/checksums.h"
 #include "base/objects/http/http_store.h"
+#include "base/objects/s3/gcs_token_api.h"
 #include "base/objects/s3/responses.h"
-#include "base/objects/s3/s3_api.h"
 #include "base/objects/store_try.h"
 #include "base/rest/xml.h"
+#include "base/text.h"
 
 namespace penstock::objects::s3 {
 
 namespace {
 
 constexpr char kCrc32cHeader[] = "x-amz-checksum-crc32c";
+// Its value is a list such as "crc32c=BASE64, md5=BASE64".
+constexpr char kGcsHashHeader[] = "x-goog-hash";
+constexpr std::string_view kGcsCrc32c = "crc32c=";
 
 using http::Request;
 using http::Response;
 
+std::unique_ptr<http::ProviderApi> api_for(const S3Settings& settings) {
+  if (settings.access_token.text.empty() && settings.metadata_host.empty())
+    return std::make_unique<S3Api>(settings);
+  return std::make_unique<GcsTokenApi>(settings);
+}
+
 class S3Store final : public http::HttpStore {
  public:
   S3Store(rest::Environment environment, S3Settings settings, std::string prefix)
-      : HttpStore(environment, settings.retries, std::make_unique<S3Api>(settings), std::move(prefix)),
+      : HttpStore(environment, settings.retries, api_for(settings), std::move(prefix)),
         settings_(std::move(settings)) {}
 
-  std::string location() const override { return fmt::format("s3://{}/{}", settings_.bucket, prefix_); }
+  std::string location() const override {
+    return fmt::format("{}://{}/{}", settings_.is_gcs ? "gs" : "s3", settings_.bucket, prefix_);
+  }
 
  private:
   std::string_view stored_crc32c(const Response& response) const override {
-    return response.field(kCrc32cHeader);
+    if (!settings_.is_gcs) return response.field(kCrc32cHeader);
+    for (const std::string_view item : base::split(response.field(kGcsHashHeader), ',')) {
+      if (const std::string_view hash = base::trim(item); hash.starts_with(kGcsCrc32c))
+        return hash.substr(kGcsCrc32c.size());
+    }
+    return {};
   }
 
   // While versioning is suspended, new objects have the version "null", and deleting them frees their space.
@@ -55,7 +72,10 @@ class S3Store final : public http::HttpStore {
     if (!settings_.kms_key_id.empty())
       request.headers["x-amz-server-side-encryption-aws-kms-key-id"] = settings_.kms_key_id;
     STORE_CO_TRY_ASSIGN(receipt.crc32c, co_await attach_body(request, source, settings_.uses_md5, cancel));
-    if (!settings_.uses_md5) request.headers[kCrc32cHeader] = http::encode_crc32c(receipt.crc32c);
+    if (!settings_.uses_md5) {
+      request.headers[settings_.is_gcs ? kGcsHashHeader : kCrc32cHeader] =
+          fmt::format("{}{}", settings_.is_gcs ? kGcsCrc32c : "", http::encode_crc32c(receipt.crc32c));
+    }
     STORE_CO_TRY(co_await call_without_absence(std::move(request), cancel));
     co_return receipt;
   }
@@ -63,7 +83,7 @@ class S3Store final : public http::HttpStore {
   aio::Task<StoreResult<base::Bytes>> do_get(const std::string& key, std::size_t bytes_max,
                                              aio::CancelToken cancel) override {
     Request request{.key = prefix_ + key};
-    if (!settings_.uses_md5) request.headers["x-amz-checksum-mode"] = "ENABLED";
+    if (!settings_.uses_md5 && !settings_.is_gcs) request.headers["x-amz-checksum-mode"] = "ENABLED";
     return get_object(std::move(request), bytes_max, std::move(cancel));
   }
 
@@ -132,12 +152,13 @@ class S3Store final : public http::HttpStore {
 
   aio::Task<StoreResult<std::vector<FailedDelete>>> do_remove(std::span<const std::string> keys,
                                                               aio::CancelToken cancel) override {
+    if (settings_.is_gcs) co_return co_await remove_singly(keys, kConcurrentDeletesMax, cancel);
     if (keys.size() > 1) {
       // Some servers do not implement DeleteObjects, and OpenSSL in FIPS mode has no MD5.
       auto failed = co_await remove_together(keys, cancel);
       if (failed || failed.error().fault() != Fault::kInvalidRequest) co_return failed;
     }
-    co_return co_await remove_singly(keys, cancel);
+    co_return co_await remove_singly(keys, 1, cancel);
   }
 
   aio::Task<StoreResult<>> receive_lifecycle(bool* expires, Response& response) {

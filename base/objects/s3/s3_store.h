@@ -1,4 +1,5 @@
-// An object store in an S3 bucket. Programs open it through kafka/objects/store_factory.h, which adds TLS.
+// An object store in a bucket of S3 or Google Cloud Storage. Programs open it through
+// kafka/objects/store_factory.h, which adds TLS.
 #pragma once
 
 #include <memory>

@@ -138,7 +138,8 @@ void BackupSubsystem::add_routes(AdminRoutes& routes) {
   const auto add = [&](const char* method, const char* path, auto handler) {
     if (!service_) {
       return routes.api.add(method, path, [](const net::HttpRequest& request) {
-        if (request.target == "/v1/object-storage") return net::json_reply(200, {{"configured", false}});
+        if (request.target == "/v1/object-storage")
+          return net::json_reply(200, {{"configured", false}, {"providers", objects::kProviders}});
         return net::json_error(409,
                                "Backups need a node with the broker role, and with "
                                "penstock.object.store.bucket or penstock.object.store.directory");
@@ -159,11 +160,13 @@ void BackupSubsystem::add_routes(AdminRoutes& routes) {
 }
 
 aio::Task<net::HttpReply> BackupSubsystem::describe_store(net::HttpRequest /*request*/) {
-  net::HttpReply reply = service_->describe_store();
-  if (!tiering_check_) co_return reply;
-  nlohmann::ordered_json both = tiering_check_->describe();
-  both["backups"] = nlohmann::ordered_json::parse(reply.body);
-  co_return net::json_reply(200, both);
+  auto described = nlohmann::ordered_json::parse(service_->describe_store().body);
+  if (tiering_check_) {
+    nlohmann::ordered_json backups = std::exchange(described, tiering_check_->describe());
+    described["backups"] = std::move(backups);
+  }
+  described["providers"] = objects::kProviders;
+  co_return net::json_reply(200, described);
 }
 
 aio::Task<net::HttpReply> BackupSubsystem::describe_backups(net::HttpRequest request) {

@@ -69,9 +69,10 @@ std::string advise_on_credentials(const ClusterContext& context,
                                   const std::optional<resources::ObjectStorage>& storage,
                                   const std::string& reason) {
   if (reason != "WrongCredentials" || !storage || storage->credentials_secret.empty()) return {};
-  return fmt::format(
-      ". Check that Secret {}/{} exists and has valid keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
-      context.cluster.meta.ns, storage->credentials_secret);
+  return fmt::format(". Check that Secret {}/{} exists and has {}", context.cluster.meta.ns,
+                     storage->credentials_secret,
+                     storage->provider == "azure" ? "a valid key AZURE_STORAGE_SAS_TOKEN or AZURE_STORAGE_KEY"
+                                                  : "valid keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
 }
 
 struct StorageObservation {
@@ -250,6 +251,30 @@ StepResult guard_storage_location(ClusterContext& context) {
       .with(blocked("ObjectStorageInUse", explain_storage_in_use(context, used, *why, token)));
 }
 
+// Returns the providers other than S3 that the spec names and new pods do not use yet.
+std::vector<std::string> added_providers(const ClusterContext& context) {
+  std::vector<std::string> added;
+  for (const auto& storage : {context.cluster.object_storage, context.cluster.backup_storage}) {
+    if (storage && !storage->provider.empty()) added.push_back(storage->provider);
+  }
+  if (added.empty()) return added;
+  for (const auto& [name, value] : started_properties(context, broker_template(context))) {
+    if (name.ends_with(".object.store.provider")) std::erase(added, value);
+  }
+  return added;
+}
+
+// `report` is a broker's response to describe_storage(). Returns an empty string if nothing is missing.
+std::string unsupported_storage(const ClusterContext& context, const base::Result<Json>& report) {
+  if (!report) return report.error().code() == base::Errc::kUnsupported ? "object storage" : "";
+  const Json& supported = kube::list_at(*report, "/providers");
+  for (const std::string& provider : added_providers(context)) {
+    if (std::ranges::none_of(supported, [&](const Json& one) { return one == provider; }))
+      return "the provider " + provider;
+  }
+  return {};
+}
+
 // Upgrading the operator leaves the brokers on their release, which may not know the configs.
 StepResult check_storage_support(ClusterContext& context) {
   const std::vector<const Json*> pods = context.pods();
@@ -259,11 +284,12 @@ StepResult check_storage_support(ClusterContext& context) {
   if (pod == pods.end()) co_return StepOutcome::go_on();
   const BackupApi api(context.deps.brokers, **pod, context.admin_token);
   const auto storage = co_await api.describe_storage();
-  if (storage || storage.error().code() != base::Errc::kUnsupported) co_return StepOutcome::go_on();
+  const std::string missing = unsupported_storage(context, storage);
+  if (missing.empty()) co_return StepOutcome::go_on();
   co_return StepOutcome::stop().with(
-      blocked("InvalidSpec",
-              "spec.objectStorage: the brokers run " + context.cluster.image +
-                  ", which does not support object storage. Upgrade them with spec.version or spec.image"));
+      blocked("InvalidSpec", "spec.objectStorage: the brokers run " + context.cluster.image +
+                                 ", which does not support " + missing +
+                                 ". Upgrade them with spec.version or spec.image"));
 }
 
 // A broker cannot start without its CA file, so no pod is replaced before the Secret has it.
@@ -291,7 +317,7 @@ StepResult check_storage_ca(ClusterContext& context, const resources::ObjectStor
 StepResult check_storage_change(ClusterContext& context, bool is_added) {
   CO_TRY_ASSIGN(StepOutcome outcome, co_await guard_storage_location(context));
   if (outcome.is_last || !context.cluster.object_storage) co_return outcome;
-  if (is_added) {
+  if (is_added || !added_providers(context).empty()) {
     CO_TRY_ASSIGN(outcome, co_await check_storage_support(context));
     if (outcome.is_last) co_return outcome;
   }

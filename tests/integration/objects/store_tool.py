@@ -11,7 +11,8 @@ import minio
 import penstock
 
 TOOL = penstock.BIN / "penstock-test-objects"
-ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("AWS_") and not name.upper().endswith("_PROXY")}
+ENVIRONMENT = {name: value for name, value in os.environ.items()
+               if not name.startswith(("AWS_", "AZURE_", "GCE_", "CLOUDSDK_")) and not name.upper().endswith("_PROXY")}
 
 
 class Store:
@@ -65,8 +66,8 @@ class StoreTest(unittest.TestCase):
         self.addCleanup(store.close)
         return store
 
-    def check_contract(self, endpoint, excluded=(), **changes):
-        environment = {**ENVIRONMENT, "GTEST_FILTER": "*-" + ":".join(f"*.{name}/*" for name in excluded)}
+    def check_contract(self, endpoint, /, excluded=(), variables=None, **changes):
+        environment = {**ENVIRONMENT, **(variables or {}), "GTEST_FILTER": "*-" + ":".join(f"*.{name}/*" for name in excluded)}
         done = subprocess.run([TOOL, self.write_properties(endpoint, **changes), "contract"], env=environment, capture_output=True,
                               text=True, timeout=240)
         self.assertEqual(done.returncode, 0, done.stdout[-3000:] + done.stderr[-3000:])

@@ -1116,13 +1116,23 @@ spec:
                       description: Name of a topic in Kafka, or a prefix followed by *.
               objectStorage:
                 type: object
-                description: S3 bucket or shared directory for tiered topics and backups. Adding, changing or removing it restarts the brokers one at a time. The operator refuses to change the location while a topic is tiered.
+                description: Bucket or shared directory for tiered topics and backups. Adding, changing or removing it restarts the brokers one at a time. The operator refuses to change the location while a topic is tiered.
                 properties:
                   bucket:
                     type: string
                     maxLength: 255
                     pattern: ^[a-zA-Z0-9][a-zA-Z0-9._-]+[a-zA-Z0-9]$
-                    description: Name of an existing S3 bucket, without s3:// or a path.
+                    description: Name of an existing bucket or Azure container, without a scheme or a path.
+                  provider:
+                    type: string
+                    maxLength: 5
+                    enum: [S3, Azure, GCS]
+                    description: Service that holds the bucket, which is S3 or a compatible server, Azure Blob Storage, or Google Cloud Storage. Defaults to S3.
+                  storageAccount:
+                    type: string
+                    maxLength: 24
+                    pattern: ^[a-z0-9]{3,24}$
+                    description: Name of the Azure storage account. Required for the provider Azure.
                   directory:
                     type: object
                     description: A directory that all brokers share, instead of a bucket.
@@ -1142,15 +1152,15 @@ spec:
                     type: string
                     maxLength: 300
                     pattern: '^(https?://)?([a-zA-Z0-9._-]+|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?(/[a-zA-Z0-9_~:@=-][a-zA-Z0-9._~:@=-]*)*/?$'
-                    description: URL of the S3 server, which may have a path. Defaults to the AWS endpoint of the region.
+                    description: URL of the server, which may have a path. Defaults to the provider's public endpoint for the region or the storage account.
                   region:
                     type: string
                     maxLength: 63
                     pattern: ^[a-zA-Z0-9_-]+$
-                    description: Region of the bucket. Required for AWS. Defaults to us-east-1 if endpoint is set.
+                    description: Region of the S3 bucket. Required for AWS. Defaults to us-east-1 if endpoint is set.
                   credentialsSecretRef:
                     type: object
-                    description: Secret with the keys AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. The brokers load changes to it without a restart.
+                    description: Secret with the keys AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. For GCS, they hold an HMAC key. For Azure, it has either AZURE_STORAGE_SAS_TOKEN or AZURE_STORAGE_KEY. The brokers load changes to it without a restart.
                     required: [name]
                     properties:
                       name:
@@ -1161,14 +1171,14 @@ spec:
                   serviceAccountAnnotations:
                     type: object
                     maxProperties: 20
-                    description: Annotations for the ServiceAccount CLUSTER-brokers that select web identity, such as eks.amazonaws.com/role-arn. An admission webhook must then set AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE in the pods.
+                    description: Annotations for the ServiceAccount CLUSTER-brokers that select workload identity, such as eks.amazonaws.com/role-arn, azure.workload.identity/client-id or iam.gke.io/gcp-service-account. For S3, an admission webhook must then set AWS_ROLE_ARN and AWS_WEB_IDENTITY_TOKEN_FILE in the pods.
                     additionalProperties:
                       type: string
                       maxLength: 2048
                       description: Value of the annotation.
                   podIdentity:
                     type: boolean
-                    description: If true, the brokers use EKS Pod Identity. Create the association for the ServiceAccount CLUSTER-brokers first.
+                    description: If true, the brokers use EKS Pod Identity, or for GCS, Workload Identity Federation for GKE. Create the association or the IAM binding for the ServiceAccount CLUSTER-brokers first.
                   caSecretRef:
                     type: object
                     description: Secret with the CA certificates to trust instead of the system's. The brokers read it when they start.
@@ -1218,12 +1228,18 @@ spec:
                 x-kubernetes-validations:
                 - rule: "has(self.bucket) != has(self.directory)"
                   message: "set exactly one of bucket and directory"
-                - rule: "!has(self.bucket) || has(self.region) || has(self.endpoint)"
+                - rule: "!has(self.bucket) || has(self.region) || has(self.endpoint) || (has(self.provider) && self.provider != 'S3')"
                   message: "a bucket needs region, or endpoint if it is not in AWS"
                 - rule: "!has(self.bucket) || [has(self.credentialsSecretRef), has(self.serviceAccountAnnotations) && size(self.serviceAccountAnnotations) > 0, has(self.podIdentity) && self.podIdentity].exists_one(x, x)"
                   message: "a bucket needs exactly one of credentialsSecretRef, serviceAccountAnnotations and podIdentity"
-                - rule: "!has(self.directory) || !(has(self.endpoint) || has(self.region) || has(self.credentialsSecretRef) || has(self.serviceAccountAnnotations) || has(self.podIdentity) || has(self.caSecretRef) || has(self.stsEndpoint) || has(self.addressing) || has(self.checksum) || has(self.encryption))"
+                - rule: "!has(self.directory) || !(has(self.endpoint) || has(self.region) || has(self.credentialsSecretRef) || has(self.serviceAccountAnnotations) || has(self.podIdentity) || has(self.caSecretRef) || has(self.stsEndpoint) || has(self.addressing) || has(self.checksum) || has(self.encryption) || has(self.provider) || has(self.storageAccount))"
                   message: "directory can be combined only with prefix"
+                - rule: "has(self.storageAccount) == (has(self.provider) && self.provider == 'Azure')"
+                  message: "set both storageAccount and provider: Azure, or neither"
+                - rule: "!has(self.provider) || self.provider == 'S3' || !(has(self.region) || has(self.addressing) || has(self.checksum) || has(self.encryption) || has(self.stsEndpoint))"
+                  message: "region, addressing, checksum, encryption and stsEndpoint apply only to the provider S3"
+                - rule: "!has(self.storageAccount) || has(self.credentialsSecretRef) || (has(self.serviceAccountAnnotations) && 'azure.workload.identity/client-id' in self.serviceAccountAnnotations)"
+                  message: "Azure needs credentialsSecretRef, or azure.workload.identity/client-id in serviceAccountAnnotations"
                 - rule: "!has(self.endpoint) || self.endpoint.startsWith('http://') || self.endpoint.startsWith('https://')"
                   message: "endpoint must start with https:// or http://, such as https://s3.example.com:9000"
                 - rule: "!has(self.stsEndpoint) || self.stsEndpoint.startsWith('http://') || self.stsEndpoint.startsWith('https://')"
@@ -1269,7 +1285,17 @@ spec:
                         type: string
                         maxLength: 255
                         pattern: ^[a-zA-Z0-9][a-zA-Z0-9._-]+[a-zA-Z0-9]$
-                        description: Name of an existing S3 bucket, without s3:// or a path.
+                        description: Name of an existing bucket or Azure container, without a scheme or a path.
+                      provider:
+                        type: string
+                        maxLength: 5
+                        enum: [S3, Azure, GCS]
+                        description: Service that holds the bucket, which is S3 or a compatible server, Azure Blob Storage, or Google Cloud Storage. Defaults to S3.
+                      storageAccount:
+                        type: string
+                        maxLength: 24
+                        pattern: ^[a-z0-9]{3,24}$
+                        description: Name of the Azure storage account. Required for the provider Azure.
                       directory:
                         type: object
                         description: A directory that all brokers share, instead of a bucket.
@@ -1284,15 +1310,15 @@ spec:
                         type: string
                         maxLength: 300
                         pattern: '^(https?://)?([a-zA-Z0-9._-]+|\[[0-9a-fA-F:]+\])(:[0-9]{1,5})?(/[a-zA-Z0-9_~:@=-][a-zA-Z0-9._~:@=-]*)*/?$'
-                        description: URL of the S3 server, which may have a path. Defaults to the AWS endpoint of the region.
+                        description: URL of the server, which may have a path. Defaults to the provider's public endpoint for the region or the storage account.
                       region:
                         type: string
                         maxLength: 63
                         pattern: ^[a-zA-Z0-9_-]+$
-                        description: Region of the bucket. Required for AWS. Defaults to us-east-1 if endpoint is set.
+                        description: Region of the S3 bucket. Required for AWS. Defaults to us-east-1 if endpoint is set.
                       credentialsSecretRef:
                         type: object
-                        description: Secret with the keys AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. By default the brokers use the credentials of spec.objectStorage.
+                        description: Secret with the keys AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. For GCS, they hold an HMAC key. For Azure, it has either AZURE_STORAGE_SAS_TOKEN or AZURE_STORAGE_KEY. By default the brokers use the credentials of spec.objectStorage.
                         required: [name]
                         properties:
                           name:
@@ -1344,10 +1370,14 @@ spec:
                     x-kubernetes-validations:
                     - rule: "has(self.bucket) != has(self.directory)"
                       message: "set exactly one of bucket and directory"
-                    - rule: "!has(self.bucket) || has(self.region) || has(self.endpoint)"
+                    - rule: "!has(self.bucket) || has(self.region) || has(self.endpoint) || (has(self.provider) && self.provider != 'S3')"
                       message: "a bucket needs region, or endpoint if it is not in AWS"
-                    - rule: "!has(self.directory) || !(has(self.endpoint) || has(self.region) || has(self.credentialsSecretRef) || has(self.caSecretRef) || has(self.addressing) || has(self.checksum) || has(self.encryption))"
+                    - rule: "!has(self.directory) || !(has(self.endpoint) || has(self.region) || has(self.credentialsSecretRef) || has(self.caSecretRef) || has(self.addressing) || has(self.checksum) || has(self.encryption) || has(self.provider) || has(self.storageAccount))"
                       message: "directory cannot be combined with other fields"
+                    - rule: "has(self.storageAccount) == (has(self.provider) && self.provider == 'Azure')"
+                      message: "set both storageAccount and provider: Azure, or neither"
+                    - rule: "!has(self.provider) || self.provider == 'S3' || !(has(self.region) || has(self.addressing) || has(self.checksum) || has(self.encryption))"
+                      message: "region, addressing, checksum and encryption apply only to the provider S3"
                     - rule: "!has(self.endpoint) || self.endpoint.startsWith('http://') || self.endpoint.startsWith('https://')"
                       message: "endpoint must start with https:// or http://, such as https://s3.example.com:9000"
                 x-kubernetes-validations:
@@ -1467,6 +1497,8 @@ spec:
               message: "backups and restoreFrom need objectStorage"
             - rule: "!has(self.backups) || !has(self.backups.objectStorage) || !has(self.backups.objectStorage.bucket) || has(self.backups.objectStorage.credentialsSecretRef) || (has(self.objectStorage) && has(self.objectStorage.bucket))"
               message: "backups.objectStorage needs credentialsSecretRef, because objectStorage has no credentials to share"
+            - rule: "!has(self.objectStorage) || !has(self.backups) || !has(self.backups.objectStorage) || !has(self.backups.objectStorage.bucket) || has(self.backups.objectStorage.credentialsSecretRef) || (has(self.objectStorage.provider) ? self.objectStorage.provider : 'S3') == (has(self.backups.objectStorage.provider) ? self.backups.objectStorage.provider : 'S3')"
+              message: "backups.objectStorage needs credentialsSecretRef, because its provider is not that of objectStorage"
           status:
             type: object
             description: Observed state of the cluster. Only the operator writes it.

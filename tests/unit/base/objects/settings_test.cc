@@ -64,6 +64,17 @@ TEST(StoreSettings, TheTokenGoesToAwsOnlyIfNoStsEndpointIsSet) {
   EXPECT_EQ(host(), "config.test");
 }
 
+TEST(StoreSettings, KnowsTheEndpointsOfAzureAndGoogleCloud) {
+  base::Properties configs = {{"provider", "gcs"}, {"region", ""}};
+  EXPECT_EQ(s3_of(configs).endpoint.host, "storage.googleapis.com");
+  EXPECT_EQ(s3_of(configs).metadata_host, "");
+  configs["credentials"] = "workload-identity";
+  EXPECT_EQ(s3_of(configs).metadata_host, "metadata.google.internal");
+  configs["provider"] = "azure";
+  configs["storage.account"] = "shop";
+  EXPECT_EQ(parse(configs).value().bucket()->endpoint.host, "shop.blob.core.windows.net");
+}
+
 TEST(StoreSettings, ThePrefixIsAFolder) {
   EXPECT_EQ(parse({{"prefix", "a/b"}}).value().prefix, "a/b/");
   EXPECT_EQ(parse({{"prefix", "a/"}, {"bucket", ""}, {"directory", "/d"}}).value().prefix, "a/");
@@ -94,6 +105,16 @@ TEST(StoreSettings, NamesTheWrongConfigWithoutItsValue) {
       {{{"access.key.id", ""}}, "access.key.id"},
       {{{"access.key.id", "canary\r\nA: b"}}, "credentials"},
       {{{"secret.access.key", ""}}, "secret.access.key"},
+      {{{"storage.account", "canary"}}, "storage.account"},
+      {{{"credentials", "workload-identity"}}, "credentials"},
+      {{{"provider", "gcs"}, {"region", ""}, {"encryption", "sse-kms"}}, "encryption"},
+      {{{"provider", "gcs"}, {"region", ""}, {"credentials", "web-identity"}}, "credentials"},
+      {{{"provider", "azure"}, {"region", ""}}, "credentials"},
+      {{{"provider", "azure"},
+        {"region", ""},
+        {"credentials", "environment"},
+        {"storage.account", "canary.test/"}},
+       "storage.account"},
       {{{"credentials", "files"}}, "credentials.directory"}};
   for (const auto& [changes, name] : cases) {
     const auto parsed = parse(changes);

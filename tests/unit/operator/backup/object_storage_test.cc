@@ -126,5 +126,56 @@ TEST(ObjectStorage, RestartsTheBrokersForAnotherRole) {
   EXPECT_NE(world.pod_uids(), pods);
 }
 
+constexpr const char* kAzure = R"({"objectStorage":{"provider":"Azure","storageAccount":"shop","region":null,
+    "credentialsSecretRef":null,"serviceAccountAnnotations":{"azure.workload.identity/client-id":"id"}}})";
+
+TEST(ObjectStorage, TiersToAzureWithWorkloadIdentityAndBacksUpToGoogleCloud) {
+  BackupWorld world(kAzure);
+  world.add_topic("events", kTiered);
+  world.change(R"({"backups":{"objectStorage":
+      {"provider":"GCS","bucket":"vault","credentialsSecretRef":{"name":"hmac"}}}})");
+  world.add_backup("first");
+  world.settle();
+  EXPECT_EQ(world.message("ObjectStorageReady"),
+            "The brokers can use azure://shop/bucket/kafka/demo/ and gs://vault/kafka/demo/");
+  EXPECT_EQ(world.stored_names("gs://vault/kafka/demo/").size(), 1);
+  EXPECT_EQ(
+      world.kube.find(kube::kPodKind, "kafka", "demo-0")["metadata"]["labels"]["azure.workload.identity/use"],
+      "true");
+  const std::string configs = Json(world.kube.all(kube::kConfigMapKind)).dump();
+  for (const char* line :
+       {"penstock.object.store.credentials=workload-identity", "backup.object.store.credentials=files"})
+    EXPECT_TRUE(configs.contains(line)) << line;
+  world.change(R"({"objectStorage":{"storageAccount":"other"}})");
+  EXPECT_EQ(world.reason("Stalled"), "ObjectStorageInUse");
+}
+
+TEST(ObjectStorage, RestartsNoBrokerForTheDefaultProviderOrOneThatItsReleaseLacks) {
+  BackupWorld world;
+  world.bucket.knows_only_s3 = true;
+  world.settle();
+  const Names pods = world.pod_uids();
+  world.change(R"({"objectStorage":{"provider":"S3"}})");
+  EXPECT_TRUE(kube::is_condition_true(world.cluster(), "Ready"));
+  world.change(kAzure);
+  EXPECT_TRUE(world.message("Stalled").contains("does not support the provider azure"));
+  EXPECT_EQ(world.pod_uids(), pods);
+}
+
+TEST(ObjectStorage, RejectsTheFieldsOfAnotherProvider) {
+  for (const auto& [spec, message] :
+       {std::pair(R"({"objectStorage":{"provider":"GCS"}})", "only to the provider S3"),
+        {R"({"objectStorage":{"storageAccount":"shop"}})", "set both storageAccount and provider"},
+        {R"({"objectStorage":{"provider":"Azure","storageAccount":"shop","region":null,
+             "credentialsSecretRef":null,"podIdentity":true}})",
+         "Azure needs credentialsSecretRef"},
+        {R"({"backups":{"objectStorage":{"provider":"GCS","bucket":"vault"}}})",
+         "its provider is not that of"}}) {
+    BackupWorld world(spec);
+    world.settle();
+    EXPECT_TRUE(world.message("Ready").contains(message)) << world.message("Ready");
+  }
+}
+
 }  // namespace
 }  // namespace penstock::reconcile::object_storage_test

@@ -93,14 +93,19 @@ AdminResponse FakeBackups::serve(const std::string& host, const std::string& met
   const Json config_map = kube_.find(kube::kConfigMapKind, "kafka", resources::mounted_config(pod["spec"]));
   base::Properties config =
       base::parse_properties(resources::read_broker_config(config_map).properties).value();
-  const std::string shared = config["penstock.object.store.bucket"];
+  const auto url_of = [&](const std::string& keys) {
+    return resources::bucket_url(config[keys + "provider"], config[keys + "storage.account"],
+                                 config[keys + "bucket"]);
+  };
+  const std::string shared = url_of("penstock.object.store.");
   const std::string separate = ignores_backup_store ? "" : config["penstock.backup.object.store.bucket"];
-  const std::string bucket = "s3://" + (separate.empty() ? shared : separate) + "/";
+  const std::string bucket = separate.empty() ? shared : url_of("penstock.backup.object.store.");
   const std::string prefix = config["penstock.object.store.prefix"];
   const std::string location = bucket + prefix;
   const bool is_failing = faults.contains(location);
   if (target == "/v1/object-storage") {
-    Json store = describe_store("s3://" + shared + "/" + prefix);
+    Json store = describe_store(shared + prefix);
+    if (!knows_only_s3) store["providers"] = {"s3", "azure", "gcs"};
     store["configured"] = !prefix.empty();
     if (!separate.empty()) store["backups"] = describe_store(location);
     return respond(200, store);

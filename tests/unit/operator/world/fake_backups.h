@@ -47,6 +47,7 @@ class FakeBackups {
   std::int64_t now_ms = 0;
   bool holds_jobs = false;
   bool lacks_routes = false;
+  bool knows_only_s3 = false;
   bool ignores_backup_store = false;
 
  private:

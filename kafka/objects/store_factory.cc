@@ -2,31 +2,13 @@
 
 #include <utility>
 
-#include "base/net/proxy_transport.h"
 #include "base/objects/azure/azure_store.h"
 #include "base/objects/directory_store.h"
 #include "base/objects/s3/s3_store.h"
-#include "kafka/client/secure_transport.h"
+#include "kafka/login/https_transport.h"
 #include "kafka/tls/context.h"
 
 namespace penstock::kafka {
-
-namespace {
-
-// `to_server` runs TLS through the tunnels of `tunnels`, which uses `to_proxy` for an https proxy.
-struct HttpsTransports {
-  HttpsTransports(aio::Reactor& reactor, aio::Transport& plain, base::Random& random,
-                  const SecureTransport::Choose& choose, net::ProxySettings proxies)
-      : to_proxy(reactor, plain, random, choose),
-        tunnels(reactor, plain, to_proxy, std::move(proxies)),
-        to_server(reactor, tunnels, random, choose) {}
-
-  SecureTransport to_proxy;
-  net::ProxyTransport tunnels;
-  SecureTransport to_server;
-};
-
-}  // namespace
 
 base::Result<StoreFactory> StoreFactory::create(objects::StoreSettings settings, base::Disk& disk) {
   StoreFactory factory(std::move(settings));
@@ -51,10 +33,8 @@ std::unique_ptr<objects::ObjectStore> StoreFactory::open(aio::Reactor& reactor, 
                                                          base::Disk& disk, base::Random& random) const {
   if (directory() != nullptr)
     return objects::make_directory_store(reactor, disk, random, directory()->path, settings_.prefix);
-  const auto choose = [tls = tls_](const std::string&) { return ClientSecurity{.tls = tls}; };
-  const auto https =
-      std::make_shared<HttpsTransports>(reactor, transport, random, choose, settings_.bucket()->proxies);
-  std::shared_ptr<aio::Transport> secure(https, &https->to_server);
+  auto secure = std::make_shared<HttpsTransport>(reactor, transport, random, ClientSecurity{.tls = tls_},
+                                                 settings_.bucket()->proxies);
   const rest::Environment environment{reactor, transport, std::move(secure), disk, random};
   if (const auto* azure = std::get_if<objects::AzureSettings>(&settings_.backend))
     return objects::azure::make_azure_store(environment, *azure, settings_.prefix);

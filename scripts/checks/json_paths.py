@@ -15,14 +15,14 @@ from resource_kinds import read_crds
 PATH = re.compile(r'"(/(?:spec|status)/[\w/.-]*)"')
 # These read the resources of other projects, or implement Kubernetes' own.
 IGNORED_FOLDERS = ("cli/import/", "operator/local/")
-# These are fields of Kubernetes' own kinds, the Gateway API and cert-manager.
+# These are fields of Kubernetes' own kinds, the Gateway API, OpenShift and cert-manager.
 KUBERNETES_FIELDS = {
-    "spec": {"acquireTime", "affinity", "commonName", "containers", "csi", "dataSource", "dataSourceRef", "holderIdentity", "ingress",
-             "initContainers", "leaseDurationSeconds", "leaseTransitions", "limits", "maxUnavailable", "nodeAffinity",
-             "nodeName", "nodeSelector", "ordinals", "parentRefs", "ports", "renewTime", "selector", "storageClassName", "taints",
-             "template", "tolerations", "unschedulable", "volumeClaimTemplates", "volumeName", "volumes"},
-    "status": {"allocatedResourceStatuses", "allocatedResources", "capacity", "containerStatuses", "hostIP", "initContainerStatuses",
-               "lastFailureTime", "loadBalancer", "parents", "podIP", "updateRevision"},
+    "spec": {"acquireTime", "affinity", "commonName", "containers", "csi", "dataSource", "dataSourceRef", "holderIdentity", "host",
+             "ingress", "initContainers", "leaseDurationSeconds", "leaseTransitions", "limits", "loadBalancerClass", "maxUnavailable",
+             "nodeAffinity", "nodeName", "nodeSelector", "ordinals", "parentRefs", "ports", "renewTime", "selector", "storageClassName",
+             "taints", "template", "tolerations", "unschedulable", "volumeClaimTemplates", "volumeName", "volumes"},
+    "status": {"allocatedResourceStatuses", "allocatedResources", "capacity", "containerStatuses", "hostIP", "ingress",
+               "initContainerStatuses", "lastFailureTime", "loadBalancer", "parents", "podIP", "updateRevision"},
 }
 
 

@@ -3,11 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include <re2/re2.h>
+#include <nlohmann/json.hpp>
 
 #include "base/base64.h"
 #include "base/identity/service_call.h"
 #include "base/identity/token_endpoint.h"
+#include "base/json_depth.h"
 #include "base/percent_decode.h"
 #include "base/text.h"
 #include "kafka/login/identity_client.h"
@@ -18,16 +19,18 @@ namespace {
 
 // Returns nothing if the token is not a JWT with the claim exp.
 std::optional<std::int64_t> jwt_expiration_ms(const std::string& token) {
-  static const RE2 kSeconds(R"((\d{1,12})(?:\.\d+)?)");
+  constexpr double kSecondsMax = 1e12;
   const std::vector<std::string_view> parts = base::split(token, '.');
   if (parts.size() != 3) return std::nullopt;
   std::string payload(parts[1]);
   std::ranges::replace(payload, '-', '+');
   std::ranges::replace(payload, '_', '/');
-  std::int64_t seconds = 0;
-  if (!RE2::FullMatch(identity::json_fields(base::decode_base64(payload))["exp"], kSeconds, &seconds))
-    return std::nullopt;
-  return seconds * 1000;
+  const std::string text = base::decode_base64(payload);
+  if (base::is_json_deeper_than(text)) return std::nullopt;
+  const nlohmann::json claims = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
+  const auto claim = claims.find("exp");
+  if (claim == claims.end() || !claim->is_number()) return std::nullopt;
+  return static_cast<std::int64_t>(std::clamp(claim->get<double>(), 0.0, kSecondsMax)) * 1000;
 }
 
 base::Result<identity::TokenRequest> token_request_of(const TokenOptions& options) {

@@ -2,12 +2,21 @@
 
 #include <gtest/gtest.h>
 
+#include "base/base64.h"
 #include "kafka/login/msk_tokens.h"
+#include "kafka/login/oauth_tokens.h"
+#include "tests/unit/base/objects/simulated_calls.h"
 
 namespace penstock::mirror::token_policy_test {
 namespace {
 
-// None of these tests has a transport, so they connect to nothing.
+struct NoSockets final : aio::Transport {
+  aio::Task<base::Result<std::unique_ptr<aio::Stream>>> connect(std::string /*host*/, std::uint16_t /*port*/,
+                                                                base::MonoTime /*deadline*/) override {
+    co_return base::fail(base::Errc::kUnavailable, "these tests connect to nothing");
+  }
+};
+
 base::Result<SourceSettings> source_of(base::Properties client) {
   client.insert({{"bootstrap.servers", "b-1.old.test:9098"},
                  {"security.protocol", "SASL_SSL"},
@@ -67,6 +76,22 @@ TEST(TokenPolicy, LibrdkafkasOptionsAndExtensionsAreKept) {
   EXPECT_EQ(kafka::SaslClient(login, "").first(),
             "n,,\1auth=Bearer t\1identityPoolId=pool-2\1logicalCluster=lkc-1\1\1");
   EXPECT_TRUE(verdict(client).contains("penstock.mirror.oauth.allowed.urls"));
+}
+
+TEST(TokenPolicy, ATokenWithoutExpiresInExpiresByItsClaim) {
+  objects::test::SimulatedCalls calls;
+  NoSockets sockets;
+  base::SeededRandom random(1);
+  const auto expiration_ms = [&](std::string_view claims) {
+    kafka::TokenOptions options;
+    options.values["oauth.access.token"] = "header." + base::encode_base64url(claims) + ".signature";
+    const auto tokens = kafka::oauth_token_provider(options, {}).value()(calls.reactor, sockets, random);
+    return calls.wait(tokens->get("old.test")).value().expires_ms.value_or(-1);
+  };
+  EXPECT_EQ(expiration_ms(R"({"sub": "mirror", "exp": 4000000000})"), 4'000'000'000'000);
+  EXPECT_EQ(expiration_ms(R"({"exp": 4.0000000005E9})"), 4'000'000'000'000);
+  EXPECT_EQ(expiration_ms(R"({"act": {"exp": 4000000000}})"), -1);
+  EXPECT_EQ(expiration_ms("opaque"), -1);
 }
 
 TEST(TokenPolicy, TheHostNameHasTheRegion) {

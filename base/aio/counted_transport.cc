@@ -29,6 +29,8 @@ class CountedStream final : public Stream {
   void close() override { beneath_->close(); }
   void abort() override { beneath_->abort(); }
 
+  const Stream& inner() const { return *beneath_; }
+
  private:
   const std::unique_ptr<Stream> beneath_;
   const Counters counters_;
@@ -55,6 +57,11 @@ class CountedTransport final : public Transport {
 
 std::unique_ptr<Transport> count_bytes(Transport& beneath, base::Counter& read, base::Counter& written) {
   return std::make_unique<CountedTransport>(beneath, Counters{read, written});
+}
+
+const Stream& uncounted(const Stream& stream) {
+  const auto* counted = dynamic_cast<const CountedStream*>(&stream);
+  return counted == nullptr ? stream : counted->inner();
 }
 
 }  // namespace penstock::aio

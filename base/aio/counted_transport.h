@@ -12,4 +12,7 @@ namespace penstock::aio {
 
 std::unique_ptr<Transport> count_bytes(Transport& beneath, base::Counter& read, base::Counter& written);
 
+// Returns the stream whose bytes `stream` counts, or `stream` itself if it did not come from count_bytes().
+const Stream& uncounted(const Stream& stream);
+
 }  // namespace penstock::aio

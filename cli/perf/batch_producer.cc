@@ -438,7 +438,6 @@ struct BatchRun {
 // The references are the caller's, which blocks until this ends.
 aio::Task<int> run_batch_sender(BatchRun& run, aio::Reactor& reactor, aio::Transport& sockets,
                                 base::Random& random) {
-  // The counter is below TLS and SASL, because it would hide the lifetime of a session from its connection.
   const auto counted = aio::count_bytes(sockets, producer_incoming_bytes, producer_outgoing_bytes);
   kafka::SecureTransport secure(reactor, *counted, random,
                                 [&run](const std::string&) { return run.admin.security; });

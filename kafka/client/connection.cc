@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/aio/counted_transport.h"
 #include "base/version.h"
 #include "kafka/client/session_stream.h"
 #include "kafka/error_codes.h"
@@ -32,7 +33,7 @@ Connection::Connection(aio::Reactor& reactor, std::unique_ptr<aio::Stream> strea
       stream_(std::move(stream)),
       endpoint_(std::move(endpoint)),
       options_(std::move(options)) {
-  if (const auto* session = dynamic_cast<const SessionStream*>(stream_.get()))
+  if (const auto* session = dynamic_cast<const SessionStream*>(&aio::uncounted(*stream_)))
     renewal_time_ = session->renewal_time();
 }
 

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/aio/counted_transport.h"
 #include "base/aio/sleep.h"
 #include "kafka/client/admin_client.h"
 #include "kafka/client/link.h"
@@ -47,6 +48,21 @@ TEST_F(SaslSessions, OnlyTheFirstRequestWaitsForAuthentication) {
   link->close({base::Errc::kShuttingDown, "done"});
   scheduler.run_for(base::seconds(1));
   EXPECT_TRUE(broker.streams.empty());
+  EXPECT_EQ(gate.count(), 0U);
+}
+
+// The metadata quorum counts the bytes of its authenticated streams.
+TEST_F(SaslSessions, ALinkThatCountsBytesStillReplacesItsConnection) {
+  static base::Counter bytes("test_session_bytes_total", "Bytes in both directions.");
+  const auto counted = aio::count_bytes(*this, bytes, bytes);
+  const auto link = std::make_shared<Link>(reactor, *counted, gate, endpoint, ConnectionOptions{});
+  const auto first = wait(link->connection(reactor.now() + base::seconds(5))).value();
+  scheduler.run_for(base::seconds(21));
+  EXPECT_TRUE(first->is_expiring());
+  EXPECT_FALSE(wait(link->connection(reactor.now() + base::seconds(5))).value()->is_expiring());
+  EXPECT_EQ(broker.connections, 2);
+  link->close({base::Errc::kShuttingDown, "done"});
+  scheduler.run_for(base::seconds(1));
   EXPECT_EQ(gate.count(), 0U);
 }
 

@@ -38,7 +38,15 @@ Json translate_container(const Target& target, const PodSettings& pod) {
   Json result = Json::object();
   add_security_context(pod.container_context, result);
   for (const Field& variable : pod.env) {
-    if (is_jvm_or_reserved_variable(kube::text_at(variable.peek(), "/name"))) {
+    const std::string name = kube::text_at(variable.peek(), "/name");
+    if (name.starts_with("OAUTH_") || name.starts_with("oauth.")) {
+      variable.drop(Severity::kSecurity,
+                    "Strimzi's OAuth library reads such variables in preference to a listener's settings. "
+                    "The broker does not, so it may accept more tokens.",
+                    "Move the setting into the listener's authentication, and import it again.");
+      continue;
+    }
+    if (is_jvm_or_reserved_variable(name)) {
       variable.drop(Severity::kWarning,
                     "This variable configures the old image or the JVM, or its name is reserved.",
                     "Check whether you depend on it. Put broker configs into spec.config.");

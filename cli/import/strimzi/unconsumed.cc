@@ -107,6 +107,12 @@ constexpr Explanation kKinds[] = {
     {"StrimziPodSet", Severity::kNote, "Strimzi derives this resource from the Kafka resource.", kNoAction},
 };
 
+bool sets_oauth_property(const Json& jvm_options) {
+  return std::ranges::any_of(kube::list_at(jvm_options, "/javaSystemProperties"), [](const Json& property) {
+    return kube::text_at(property, "/name").starts_with("oauth.");
+  });
+}
+
 bool concerns_security(std::string_view path) {
   static constexpr std::string_view kWords[] = {".auth",      ".tls",       ".networkPolic", "Context",
                                                 ".clientsCa", ".clusterCa", "SourceRange"};
@@ -119,7 +125,12 @@ void report_unconsumed(Source& source) {
   for (const Field& field : source.unconsumed()) {
     const auto* const known = std::ranges::find_if(
         kFields, [&](const Explanation& one) { return field.path().ends_with(one.name); });
-    if (known != std::end(kFields)) {
+    if (field.path().ends_with(".jvmOptions") && sets_oauth_property(field.peek())) {
+      field.drop(Severity::kSecurity,
+                 "Strimzi's OAuth library reads oauth.* system properties in preference to a listener's "
+                 "settings. The broker does not, so it may accept more tokens.",
+                 "Move these settings into the listener's authentication, and import it again.");
+    } else if (known != std::end(kFields)) {
       field.drop(known->severity, known->reason, known->action);
     } else if (concerns_security(field.path())) {
       field.drop(Severity::kSecurity, "This security setting is unknown or has no counterpart in Penstock.",

@@ -55,6 +55,16 @@ TEST(ImportListeners, TranslatesOAuthWithAJwks) {
   EXPECT_EQ(one.status(), 0) << one.report();
 }
 
+TEST(ImportListeners, ReportsOAuthChecksThatAreSetOutsideTheListener) {
+  const Imported one(
+      cluster(kPlain +
+              ", template: {kafkaContainer: {env: [{name: OAUTH_CHECK_AUDIENCE, value: 'true'}]}}, "
+              "jvmOptions: {javaSystemProperties: [{name: oauth.custom.claim.check, value: '@.a'}]}"));
+  EXPECT_TRUE(one.has(Severity::kSecurity, "spec.kafka.template.kafkaContainer.env[0]"));
+  EXPECT_TRUE(one.has(Severity::kSecurity, "spec.kafka.jvmOptions"));
+  EXPECT_FALSE(one.spec().dump().contains("OAUTH_"));
+}
+
 TEST(ImportListeners, TranslatesCustomOAuthAndPlain) {
   const Imported one(cluster(R"(listeners: [{name: a, port: 9093, type: internal, tls: true,
   authentication: {type: custom, sasl: true, listenerConfig: {sasl.enabled.mechanisms: 'OAUTHBEARER,PLAIN',

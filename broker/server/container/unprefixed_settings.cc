@@ -57,7 +57,8 @@ base::Result<> apply_node_id(const Setting& id, bool is_new, base::Properties& p
   }
   const auto number = base::parse_config_integer(base::ConfigType::kInt, id.value).value_or(-1);
   if (number < 0) return base::fail(invalid_setting(id, "expected a node ID of 0 or more"));
-  const bool has_peers = !configured_quorum(properties).empty() || properties.contains("zookeeper.connect");
+  const bool has_peers =
+      !configured_quorum(properties).empty() || !value_of(properties, "zookeeper.connect").empty();
   if (is_new && number > 1 && !has_peers) {
     return base::fail(
         invalid_setting(id,
@@ -85,7 +86,8 @@ std::vector<std::string> UnprefixedSettings::variables() const {
 UnprefixedSettings read_unprefixed_settings(const Host& host, const base::Properties& properties) {
   const Variables variables(host.variables);
   const bool is_kraft = first_setting(variables, {"CLUSTER_ID", "NODE_ROLE"}) ||
-                        !configured_quorum(properties).empty() || properties.contains("process.roles");
+                        !configured_quorum(properties).empty() ||
+                        !value_of(properties, "process.roles").empty();
   const bool reads_zookeeper = !is_kraft && value_of(properties, "zookeeper.connect").empty();
   UnprefixedSettings settings{
       .node_id = first_setting(variables, {"NODE_ID", "BROKER_ID"}),

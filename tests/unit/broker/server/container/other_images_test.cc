@@ -63,6 +63,14 @@ TEST_F(OtherImages, ANodeThatWouldBecomeASeparateClusterIsRefused) {
   EXPECT_EQ(config("node.id"), "1");
 }
 
+// Compose passes an empty value for ${NAME} if NAME is unset.
+TEST_F(OtherImages, AnEmptyVariableDoesNotHideASeparateCluster) {
+  variables = {{"BROKER_ID", "2"}, {"KAFKA_ZOOKEEPER_CONNECT", ""}};
+  EXPECT_HAS(error(), "variable BROKER_ID=2: no quorum is configured");
+  variables = {{"ZOOKEEPER_CONNECT", "zk:2181"}, {"KAFKA_PROCESS_ROLES", ""}};
+  EXPECT_EQ(result().zookeeper.value_or(ZooKeeperEnsemble()).connect, "zk:2181");
+}
+
 TEST_F(OtherImages, ASingleBrokerClaimsItsZooKeeperAndCreatesItsTopics) {
   own_names.insert("kafka");
   variables = {{"ZOOKEEPER_HOST", "zk"}, {"ZOOKEEPER_PORT", "2182"}, {"CREATE_TOPICS", "a:3:1,b:1:1"}};

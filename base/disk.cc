@@ -245,15 +245,31 @@ Result<> PosixDisk::create_directories(const std::string& path) {
   return {};
 }
 
+// A start lists every partition. std::filesystem would parse a path for each entry, and update the access
+// time of each directory.
 Result<std::vector<DirectoryEntry>> PosixDisk::list(const std::string& path) {
-  std::error_code code;
+  const int descriptor = open_without_access_time(path, O_RDONLY | O_DIRECTORY);
+  if (descriptor < 0) return fail_at("list", path);
+  const PosixFile owner(descriptor, path);
   std::vector<DirectoryEntry> entries;
-  for (std::filesystem::directory_iterator it(path, code), end; !code && it != end; it.increment(code)) {
-    std::error_code ignored;
-    entries.push_back({it->path().filename().string(), it->is_directory(ignored)});
+  alignas(dirent64) char buffer[32 << 10];
+  while (true) {
+    const ssize_t size = ::getdents64(descriptor, buffer, sizeof buffer);
+    if (size < 0 && errno == EINTR) continue;
+    // As for readdir(), a directory that has been removed meanwhile has no more entries.
+    if (size == 0 || (size < 0 && errno == ENOENT)) return entries;
+    if (size < 0) return fail_at("list", path);
+    for (ssize_t at = 0; at < size;) {
+      const auto* entry = reinterpret_cast<const dirent64*>(buffer + at);
+      at += entry->d_reclen;
+      const std::string_view name = entry->d_name;
+      if (name == "." || name == "..") continue;
+      struct stat target{};
+      const bool is_resolved = (entry->d_type == DT_LNK || entry->d_type == DT_UNKNOWN) &&
+                               ::fstatat(descriptor, entry->d_name, &target, 0) == 0;
+      entries.push_back({std::string(name), is_resolved ? S_ISDIR(target.st_mode) : entry->d_type == DT_DIR});
+    }
   }
-  if (code) return fail(Error::from_errno(code.value(), fmt::format("list {}", path)));
-  return entries;
 }
 
 // What cannot be looked at may be there. Who goes on to open it is told why not.

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <map>
 
 namespace penstock::base::disk_test {
 namespace {
@@ -104,6 +105,28 @@ TEST(ReadFile, APipeIsRefusedAndNotWaitedFor) {
   (void)disk.remove(path);
   ASSERT_FALSE(read);
   EXPECT_EQ(read.error().code(), Errc::kInvalidArgument);
+}
+
+TEST(ListDirectory, ReturnsEveryEntryAndFollowsLinks) {
+  PosixDisk disk;
+  const std::string path = ::testing::TempDir() + "penstock-list-" + std::to_string(::getpid());
+  ASSERT_TRUE(disk.create_directories(path + "/directory"));
+  ASSERT_EQ(::symlink("directory", (path + "/link").c_str()), 0);
+  ASSERT_EQ(::symlink("missing", (path + "/dangling").c_str()), 0);
+  std::map<std::string, bool> expected{{"directory", true}, {"link", true}, {"dangling", false}};
+  // These names need more than one system call.
+  for (int i = 0; i < 200; ++i) {
+    const std::string name = std::string(250, 'x') + std::to_string(i);
+    ASSERT_TRUE(disk.open(path + "/" + name, OpenMode::kCreate));
+    expected[name] = false;
+  }
+  const auto entries = disk.list(path);
+  ASSERT_TRUE(disk.remove_all(path));
+  ASSERT_TRUE(entries);
+  std::map<std::string, bool> found;
+  for (const DirectoryEntry& entry : *entries) found[entry.name] = entry.is_directory;
+  EXPECT_EQ(found, expected);
+  EXPECT_EQ(disk.list(path).error().code(), Errc::kNotFound);
 }
 
 INSTANTIATE_TEST_SUITE_P(On, ReadUncached, ::testing::Values("/tmp", "/dev/shm"));

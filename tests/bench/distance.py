@@ -30,6 +30,8 @@ DEFAULTS = {"pairs": 3, "megabytes": 1000}
 PARTITIONS, MANY_PARTITIONS = 24, 1000
 SEGMENT_BYTES = 100_000_000
 MEMORY_LIMIT_BYTES = 512 << 20
+# A transfer takes about half a second to reach its speed, which would be a large part of a shorter run.
+BUCKET_DATA_FACTOR = 4
 RATE = "megabytes_per_second"
 
 
@@ -67,10 +69,10 @@ class Benchmark:
     def with_and_without_delay(self, run: Callable[[bool], Sample]) -> RowResult:
         return script.interleave(self.options, {"distant": functools.partial(run, True), "near": functools.partial(run, False)})
 
-    def tiered_broker(self, launcher: tuple[str, ...] = ()) -> tiered.Brokers:
+    def tiered_broker(self, megabytes: int, launcher: tuple[str, ...] = ()) -> tiered.Brokers:
         system = self.stack.enter_context(tiered.brokers(self.directory, self.bucket, launcher=launcher))
         system.create_topic("1", SEGMENT_BYTES, is_tiered=True)
-        system.produce(self.megabytes)
+        system.produce(megabytes)
         tiered.seal(system)
         return system
 
@@ -79,7 +81,7 @@ class Benchmark:
             with self.bucket.delayed(is_delayed):
                 return {RATE: tiered.measure_remote_read(system)[RATE]}
 
-        system = self.tiered_broker()
+        system = self.tiered_broker(BUCKET_DATA_FACTOR * self.megabytes)
         return [ratio_line("Tiered read of one partition in MB/s: distant bucket, and no delay", self.with_and_without_delay(run), RATE)]
 
     def back_up(self, partitions: int, megabytes: int) -> RowResult:
@@ -92,7 +94,7 @@ class Benchmark:
         return self.with_and_without_delay(functools.partial(distant.measure_backup, self.directory, self.bucket, source))
 
     def backup(self) -> Lines:
-        result = self.back_up(3, self.megabytes)
+        result = self.back_up(3, BUCKET_DATA_FACTOR * self.megabytes)
         return [ratio_line(f"{job} in MB/s: distant bucket, and no delay", result, f"{job.lower()}_{RATE}")
                 for job in ("Backup", "Restore")]
 
@@ -111,7 +113,7 @@ class Benchmark:
     def together(self) -> Lines:
         Link(self.stack, REGION_MS)
         source = distant.start_source(self.stack, self.directory / "source", PARTITIONS, topic="mirrored")
-        target = self.tiered_broker(self.stack.enter_context(distant.memory_limit(MEMORY_LIMIT_BYTES)))
+        target = self.tiered_broker(self.megabytes, self.stack.enter_context(distant.memory_limit(MEMORY_LIMIT_BYTES)))
         target.tool("kafka-topics.sh", "--create", "--topic", "probe", "--partitions", 2)
         copiers.create_mirror(source, target)
         measure = functools.partial(distant.measure_all_at_once, self.bucket, source, target, self.megabytes // 3)
@@ -128,8 +130,9 @@ ROWS = {row.__name__: row for row in (Benchmark.kafka, Benchmark.penstock, Bench
 def section_text(options: argparse.Namespace, lines: Lines) -> str:
     control = pathlib.Path("/proc/sys/net/ipv4/tcp_congestion_control").read_text().strip()
     return (f"Measured on {machine.describe(options.directory)}, with TCP's {control}.\nA figure is the median of {options.pairs} "
-            f"interleaved runs with {options.megabytes:,} MB, or a third of that from Kafka. A ratio is the first divided by the\n"
-            "second: the geometric mean over the pairs, with the range in parentheses.\n\n"
+            f"interleaved runs with {options.megabytes:,} MB. The mirror from Kafka copies a third of that, and the tiered read\n"
+            f"and the large backup {BUCKET_DATA_FACTOR} times as much. A ratio is the first divided by the second: "
+            "the geometric mean over the pairs, with the range in parentheses.\n\n"
             + table(["Figure", "First", "Second", "Ratio"], lines))
 
 

@@ -45,7 +45,7 @@ class KafkaNode:
             self.process = subprocess.Popen(
                 ["java", "-Xmx512m", *quick_jvm(), "-Dorg.slf4j.simpleLogger.defaultLogLevel=info", "-cp",
                  f"{KAFKA_LIBS}/*", "kafka.Kafka", self.config], stdout=log, stderr=log)
-        wait_until(self.is_started, 60, f"Kafka started, see {self.log_path}")
+        wait_until(self.is_started, 180, f"Kafka started, see {self.log_path}")
         return self
 
     def is_started(self):

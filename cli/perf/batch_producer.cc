@@ -438,13 +438,13 @@ struct BatchRun {
 // The references are the caller's, which blocks until this ends.
 aio::Task<int> run_batch_sender(BatchRun& run, aio::Reactor& reactor, aio::Transport& sockets,
                                 base::Random& random) {
-  const auto counted = aio::count_bytes(sockets, producer_incoming_bytes, producer_outgoing_bytes);
-  kafka::SecureTransport secure(reactor, *counted, random,
+  kafka::SecureTransport secure(reactor, sockets, random,
                                 [&run](const std::string&) { return run.admin.security; });
+  const auto transport = aio::count_bytes(secure, producer_incoming_bytes, producer_outgoing_bytes);
   const kafka::AdminClientOptions& admin_options = run.admin;
-  kafka::AdminClient admin(reactor, secure, random, admin_options);
+  kafka::AdminClient admin(reactor, *transport, random, admin_options);
   base::SeededRandom partitioner(random.next());
-  BatchSender sender({reactor, secure, partitioner, admin, run.load, run.options, run.meter, run.totals});
+  BatchSender sender({reactor, *transport, partitioner, admin, run.load, run.options, run.meter, run.totals});
   run.result = co_await sender.run();
   co_return 0;
 }

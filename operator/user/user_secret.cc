@@ -92,12 +92,9 @@ StepResult find_user_secret(UserContext& context) {
 aio::Task<Result<>> write_user_secret(UserContext& context, resources::Credentials credentials) {
   const auto& user = context.user;
   Json body = resources::build_user_secret(user, *context.listener, credentials, client_defaults_of(context));
-  const pki::Entries live = context.secret ? pki::entries_of(*context.secret) : pki::Entries();
-  // Binary entries stop pods that use envFrom, so an existing Secret gets them only on request.
-  const bool has_stores_by_default =
-      context.identity.has_certificate() &&
-      (!context.secret || live.contains("user.password") || live.contains("user.p12"));
-  if (kube::flag_at(*context.object, "/spec/secret/pkcs12", has_stores_by_default)) {
+  // Binary entries stop pods that use envFrom, so a Secret gets them only on request.
+  if (kube::flag_at(*context.object, "/spec/secret/pkcs12", false)) {
+    const pki::Entries live = context.secret ? pki::entries_of(*context.secret) : pki::Entries();
     CO_TRY_ASSIGN(const pki::Entries stores,
                   pki::key_stores_for(pki::entries_of(body), live, context.identity.name));
     for (const auto& [name, value] : stores) body["data"][name] = base::encode_base64(value);

@@ -75,7 +75,7 @@ class SecurityTest(NamespaceTest):
 
     def kcat_options(self, namespace):
         data = json.loads(kubectl("-n", namespace, "get", "secret", "api", "-o", "json").stdout)["data"]
-        secret = {key: base64.b64decode(value).decode(errors="replace") for key, value in data.items()}
+        secret = {key: base64.b64decode(value).decode() for key, value in data.items()}
         trusted = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "ca.crt"
         trusted.write_text(secret["ca.crt"])
         return ["-Xsecurity.protocol=SASL_SSL", f"-Xssl.ca.location={trusted}", f"-Xsasl.mechanism={secret['sasl.mechanism']}",

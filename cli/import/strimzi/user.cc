@@ -83,6 +83,7 @@ void add_credentials(const Migration& migration, Source& user, bool is_moved, Js
   }
   if (type == "External") return;
   Json secret = Json::object();
+  if (type == "MutualTLS") secret["pkcs12"] = true;
   copy_template_keys(user.spec()["template"]["secret"]["metadata"]["labels"], "labels", secret);
   if (!is_moved || kube::text_at(spec, "/authentication/passwordSecretRef/name") == user.name()) {
     secret["name"] = user.name() + kSecretSuffix;

@@ -33,7 +33,8 @@ def secret(name: str, key: str, value: str) -> dict:
 
 
 def user(name: str, **authentication: Any) -> dict:
-    return resource("KafkaUser", name, clusterRef={"name": "demo"}, authentication=authentication,
+    stores = {"secret": {"pkcs12": True}} if authentication.get("type") == "MutualTLS" else {}
+    return resource("KafkaUser", name, clusterRef={"name": "demo"}, authentication=authentication, **stores,
                     authorization={"acls": [{"resource": {"type": "Topic", "name": "orders"}, "operations": ["Read", "Write"]}]})
 
 

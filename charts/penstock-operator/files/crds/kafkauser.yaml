@@ -255,7 +255,7 @@ spec:
                     description: Name of the Secret. Defaults to metadata.name. Immutable after the Secret is created.
                   pkcs12:
                     type: boolean
-                    description: If true, the Secret also contains the PKCS12 stores user.p12 and ca.p12 with their passwords. They are binary, so pods cannot load such a Secret with envFrom. If omitted, a new Secret of a MutualTLS user gets them, and an existing one stays as it is. Other users do not get them.
+                    description: If true, the Secret also contains the PKCS12 stores user.p12 and ca.p12 with their passwords. They are binary, so pods cannot load such a Secret with envFrom.
                   labels:
                     type: object
                     maxProperties: 50

@@ -519,6 +519,8 @@ TEST_F(Users, PlainNeedsItsListenerAndRotatesWithOverlap) {
 
 TEST_F(Users, KeyStoresChangeOnlyWithTheirContents) {
   apply(R"({"authentication":{"type":"MutualTLS"}})");
+  EXPECT_FALSE(secret().contains("user.p12"));
+  apply(R"({"secret":{"pkcs12":true}})");
   const pki::Entries first = secret();
   const int writes = world.kube.writes();
   world.restart();
@@ -534,8 +536,6 @@ TEST_F(Users, KeyStoresChangeOnlyWithTheirContents) {
   world.kube.put(kSecretKind, edited);
   apply();
   EXPECT_FALSE(secret()["ca.p12"].empty());
-  apply(R"({"secret":{"pkcs12":false}})");
-  // The Secret is now like that of an earlier release.
   apply(R"({"secret":null})");
   EXPECT_FALSE(secret().contains("user.p12") || secret().contains("ca.p12"));
 }

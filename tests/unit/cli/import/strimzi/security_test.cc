@@ -244,7 +244,7 @@ TEST(ImportUsers, KeepsThePrincipalAndCreatesNoCredentialsThatStrimziDidNot) {
   };
   EXPECT_EQ(spec(""), yaml("{clusterRef: {name: old}, authentication: {type: External}}"));
   EXPECT_EQ(spec("authentication: {type: tls}"),
-            yaml("{clusterRef: {name: old}, authentication: {type: MutualTLS}}"));
+            yaml("{clusterRef: {name: old}, authentication: {type: MutualTLS}, secret: {pkcs12: true}}"));
   EXPECT_EQ(spec("authentication: {type: tls-external}"),
             yaml("{clusterRef: {name: old}, authentication: {type: External}, userName: CN=api}"));
   EXPECT_EQ(Imported(cluster(kPlain, "") + member("KafkaUser", "api", "")).status(), 3)

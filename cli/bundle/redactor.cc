@@ -17,7 +17,7 @@ constexpr std::size_t kSecretBytesMin = 4;
 
 // How a name ends whose value is a secret; not "secretName", "token.file" or "topologyKey".
 constexpr const char* kSecretName =
-    R"((?:password|passwd|passphrase|pwd|[._-]pass|secret|token|credentials?|jaas[._]config|)"
+    R"((?:password|passwd|passphrase|pwd|[._-]pass|secret|token|credentials?|jaas[._]config|storage_key|)"
     R"(auth[._]user[._]info|(?:api|access|private|secret|master|keystore|license)[._-]?key(?:[._-]?id)?))";
 
 bool is_secret_name(const std::string& name) {

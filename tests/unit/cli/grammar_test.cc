@@ -111,6 +111,8 @@ TEST(Redactor, TakesOutObjectStoreCredentials) {
     {"configs": [{"name": "penstock.object.store.access.key.id", "value": "hidden-4"}]},
     {"env": [{"name": "AWS_ACCESS_KEY_ID", "value": "hidden-5"},
              {"name": "AWS_SECRET_ACCESS_KEY", "value": "hidden-6"},
+             {"name": "AZURE_STORAGE_KEY", "value": "hidden-key"},
+             {"name": "AZURE_STORAGE_SAS_TOKEN", "value": "sv=1&sig=hidden-sas"},
              {"name": "AWS_SESSION_TOKEN", "value": "hidden-7"}]},
     {"endpoint": "https://hidden-8:hidden-9@kept-3/", "credentialsSecretRef": {"name": "kept-4"}}])json");
   Redactor redactor;

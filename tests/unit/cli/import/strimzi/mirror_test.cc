@@ -23,6 +23,24 @@ TEST(ImportMirror, AuthenticatesIfTheSourceHasAnAuthorizer) {
   EXPECT_TRUE(imported.has(Severity::kWarning, "spec.kafka.listeners"));
 }
 
+TEST(ImportMirror, UsesOAuthAndCustomSaslListeners) {
+  const std::string settings =
+      "authorization: {type: simple}, listeners: [{name: plain, port: 9092, type: internal, tls: false}, "
+      "{name: sso, port: 9095, type: internal, tls: true, authentication: {type: oauth, validIssuerUri: i, "
+      "jwksEndpointUri: 'https://k'}}";
+  const Imported oauth = with_mirror(settings + "]");
+  EXPECT_EQ(oauth.at("KafkaMirror", "/spec/source/bootstrapServers"), "old-kafka-bootstrap.kafka.svc:9095");
+  EXPECT_TRUE(oauth.report().contains("penstock.mirror.oauth.allowed.urls"));
+
+  const Imported password =
+      with_mirror(settings +
+                  ", {name: own, port: 9096, type: internal, tls: true, authentication: "
+                  "{type: custom, sasl: true, listenerConfig: {sasl.enabled.mechanisms: PLAIN}}}]");
+  EXPECT_EQ(password.at("KafkaMirror", "/spec/source/bootstrapServers"),
+            "old-kafka-bootstrap.kafka.svc:9096");
+  EXPECT_FALSE(password.report().contains("penstock.mirror.oauth.allowed.urls"));
+}
+
 TEST(ImportMirror, NeedsAnInternalListener) {
   EXPECT_TRUE(with_mirror("listeners: [{name: out, port: 9094, type: nodeport, tls: false}]")
                   .has(Severity::kError, "spec.kafka.listeners"));

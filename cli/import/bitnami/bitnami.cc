@@ -128,6 +128,8 @@ void place_finding(std::span<const Input> inputs, Finding& finding) {
 
 base::Result<> read_values(const std::string& file, std::string_view bytes, std::vector<Input>& inputs,
                            std::vector<Finding>& findings) {
+  // `helm get values -o yaml` prints null for a release without values. Empty input means that it failed.
+  if (base::trim(bytes) == "null") bytes = "{}";
   TRY_ASSIGN(const document::Stream stream, document::read_stream(bytes));
   if (stream.documents.size() != 1 || stream.documents.front().root->type != document::Node::Type::kMapping)
     return base::fail(

@@ -20,6 +20,15 @@ Imported from_values(const std::string& values, int version = 32) {
   return from_files({"{" + values + "}"}, {"shop", "", version});
 }
 
+TEST(ImportBitnami, ReadsHelmsOutputForAReleaseWithoutValues) {
+  std::vector<Input> inputs;
+  std::vector<Finding> findings;
+  EXPECT_FALSE(bitnami::read_values("in", "", inputs, findings));
+  ASSERT_TRUE(bitnami::read_values("in", "null\n", inputs, findings));
+  const Imported imported = from_files({"null\n"}, {"shop", "", 32});
+  EXPECT_EQ(imported.spec(), from_values("").spec());
+}
+
 TEST(ImportBitnami, AppliesTheDefaultsOfTheChartsVersion) {
   const Imported latest = from_values("");
   EXPECT_EQ(latest.spec("/replicas"), 3);

@@ -83,6 +83,11 @@ base::Result<kafka::ClientSecurity> take_security(base::Properties& properties) 
   auto security = kafka::tool_security(properties, disk);
   if (kafka::uses_tokens(properties))
     std::erase_if(properties, [](const auto& one) { return kafka::is_token_property(one.first); });
+  std::erase_if(properties, [](const auto& one) {
+    if (!one.first.starts_with("sasl.oauthbearer.") || !kafka::is_token_property(one.first)) return false;
+    warn_ignored_property(one.first, "it needs sasl.mechanism=OAUTHBEARER and a SASL security.protocol");
+    return true;
+  });
   if (security && security->tls) std::ranges::for_each(security->tls->warnings(), report_client_error);
   const kafka::SslConfig ssl;
   std::erase_if(properties, [&ssl](const auto& one) { return ssl.find(one.first) != nullptr; });

@@ -152,6 +152,12 @@ class SecureTools(unittest.TestCase):
                 self.assertRegex(ours("consumer-perf-test", *load, "--timeout", "60000").stdout, r"\d, 5, \d")
                 self.assertIn("Metadata(3)", ours("cluster", "api-versions", *config).stdout)
 
+    def test_unused_oauth_properties_name_the_missing_settings(self) -> None:
+        config = self.login(**{"sasl.oauthbearer.scope": "kafka"})
+        warnings = ours("topics", *config, "--list").stderr
+        self.assertIn("'sasl.oauthbearer.scope': it needs sasl.mechanism=OAUTHBEARER", warnings)
+        self.assertNotIn("does not support", warnings)
+
     def test_a_refusal_is_told_and_not_tried_again(self):
         """A tool that did would outlast the test."""
         stranger = secure.Identity(self.directory, "stranger")

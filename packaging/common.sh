@@ -20,9 +20,9 @@ copy_programs() {
   for program in "${programs[@]}"; do
     [ -x "$1/$program" ] || fail "$1/$program does not exist. Build it first."
     rm -f "$2/$program"
-    # The broker keeps its symbols, to name the function in which a reactor stalled.
+    # The broker keeps the symbols of its functions, to name the one in which a reactor stalled.
     if [ "$program" = penstock-broker ]; then
-      strip --strip-debug -o "$2/$program" "$1/$program"
+      strip --strip-debug --wildcard -N 'GCC_except_table*' -N '_ZT[ISV]*' -N '_ZGV*' -o "$2/$program" "$1/$program"
     else
       strip -o "$2/$program" "$1/$program"
     fi

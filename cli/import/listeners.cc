@@ -168,7 +168,7 @@ void finish_external_listener(const Field& origin, Json& result) {
 Json mirror_of(const Target& target, const Field& origin, const std::string& listener,
                const std::string& service, std::int64_t port, bool needs_secret) {
   Json mirror = empty_resource("KafkaMirror", target.old_name, target.ns);
-  mirror["spec"]["clusterRef"]["name"] = target.name;
+  mirror["spec"]["clusterRef"] = {{"name", target.name}};
   Json& source = mirror["spec"]["source"];
   const std::string domain = target.old_namespace.empty() ? "" : "." + target.old_namespace + ".svc";
   source["bootstrapServers"] = fmt::format("{}{}:{}", service, domain, port);
@@ -177,7 +177,7 @@ Json mirror_of(const Target& target, const Field& origin, const std::string& lis
                   "Pass it with --namespace.");
   if (!needs_secret) return mirror;
   const std::string secret = target.old_name + "-mirror-source";
-  source["secretRef"]["name"] = secret;
+  source["secretRef"] = {{"name", secret}};
   origin.report(
       Severity::kWarning,
       fmt::format("The mirror uses the listener {}, so it needs the Secret {}.", listener, secret),

@@ -174,17 +174,24 @@ class Exposure {
     add_metadata(rendered("perBrokerAnnotationsTemplate", group, old_id),
                  rendered("perBrokerLabelsTemplate", group, old_id), broker);
     add_service(own, broker);
-    const auto add_host = [&](const std::string& from, const char* to) {
+    // Returns the template if the listener keeps it, and otherwise null.
+    const auto add_host = [&](const std::string& from, const char* to) -> Json {
       const std::string pattern = from + "Template";
+      Json kept = Json::object();
       if (type_ != "Ingress" && keeps_template(pattern.c_str())) {
-        copy_host(configuration_[pattern], pattern.c_str(), result);
+        copy_host(configuration_[pattern], pattern.c_str(), kept);
       } else {
         copy_host(rendered(pattern.c_str(), group, old_id), to, broker);
       }
       copy_host(own[from].unless_empty(), to, broker);
+      return kept[pattern];
     };
-    if (has_routes() || type_ == "Ingress") add_host("host", has_routes() ? "host" : "advertisedHost");
-    add_host("advertisedHost", "advertisedHost");
+    if (has_routes() || type_ == "Ingress") {
+      if (const Json kept = add_host("host", has_routes() ? "host" : "advertisedHost"); !kept.is_null())
+        result["hostTemplate"] = kept;
+    }
+    if (const Json kept = add_host("advertisedHost", "advertisedHost"); !kept.is_null())
+      result["advertisedHostTemplate"] = kept;
     if (type_ == "Ingress" && broker.contains("advertisedHost")) broker["advertisedPort"] = 443;
     if (const Field formula = rendered("advertisedPortTemplate", group, old_id)) {
       const auto port = evaluate_port(config_string(formula));

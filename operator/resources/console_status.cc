@@ -35,12 +35,13 @@ bool mounts_console_status(const Json& console_set) {
       [](const Json& volume) { return kube::text_at(volume, "/name") == kConsoleStatusVolume; });
 }
 
-Json build_console_status(const KafkaCluster& cluster, const Json& console_set,
-                          const Json& status_balancing) {
+Json build_console_status(const KafkaCluster& cluster, const Json& console_set, const Json& status_balancing,
+                          const Json& backup_summary) {
   Json object = object_of(cluster, "v1", "ConfigMap", console_name(cluster), "console");
   object["metadata"]["ownerReferences"] = kube::list_at(console_set, "/metadata/ownerReferences");
   object["metadata"]["labels"].erase(kClusterLabel);
   object["data"][kConsoleStatusKey] = status_balancing.dump(-1, ' ', false, Json::error_handler_t::replace);
+  object["data"][kConsoleBackupsKey] = backup_summary.dump(-1, ' ', false, Json::error_handler_t::replace);
   return sealed(std::move(object));
 }
 

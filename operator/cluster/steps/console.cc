@@ -11,6 +11,8 @@
 #include "operator/controller/ownership.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
+#include "operator/resources/backup_rows.h"
+#include "operator/resources/backup_summary.h"
 #include "operator/resources/console.h"
 #include "operator/resources/console_status.h"
 #include "operator/resources/pod_template.h"
@@ -197,11 +199,37 @@ aio::Task<Result<>> keep_console(ClusterContext& context, StepOutcome& outcome) 
   const Result<> has_keys = co_await keep_console_keys(context, outcome);
   Json set = resources::build_console_set(context.cluster, spec_of(context), route, service,
                                           context.identity.pod_defaults, deps.options);
-  // A cluster from before balancing has it off, so an operator upgrade does not restart its console.
-  if (resources::balancing_mode(context.cluster, context.identity) != resources::BalancingMode::kOff)
+  // The mount restarts the console, so it is added only if there is something to show.
+  if (resources::balancing_mode(context.cluster, context.identity) != resources::BalancingMode::kOff ||
+      context.cluster.object_storage)
     set = resources::with_console_status(context.cluster, std::move(set));
   CO_TRY(co_await keep_console_set(context, std::move(set), outcome));
   co_return has_keys;
+}
+
+Json backup_summary_of(const ClusterContext& context, const Json& status) {
+  using List = resources::BackupSummary::List;
+  const Store& store = context.deps.store;
+  const kube::ObjectMeta& meta = context.cluster.meta;
+  // An operator that has just started keeps the last summary until it has listed the resources.
+  if (store.of_backups == Store::Sight::kNotYet || store.of_restores == Store::Sight::kNotYet) {
+    const Json& live = store.config_maps.find(meta.ns, resources::console_name(context.cluster));
+    const auto last =
+        kube::parse_json(kube::member_text(kube::object_at(live, "/data"), resources::kConsoleBackupsKey));
+    if (last) return *last;
+  }
+  resources::BackupSummary summary;
+  for (const Json* backup : store.backups.all()) {
+    if (kube::namespace_of(*backup) == meta.ns &&
+        kube::text_at(*backup, "/spec/clusterRef/name") == meta.name)
+      summary.add(List::kBackups, resources::row_of_backup_resource(*backup));
+  }
+  for (const Json* restore : store.restores_of(meta.ns, meta.name))
+    summary.add(List::kRestores, resources::row_of_restore_resource(*restore));
+  if (store.of_backups != Store::Sight::kWhole || store.of_restores != Store::Sight::kWhole)
+    summary.add_problem(
+        "The operator has not listed KafkaBackups and KafkaRestores. Check its CRDs and RBAC.");
+  return summary.to_json(kube::object_at(*context.object, "/spec"), status);
 }
 
 }  // namespace
@@ -241,10 +269,11 @@ aio::Task<> publish_console_status(ClusterContext& context, const Json& status) 
     co_return;
   const Json& set = context.deps.store.stateful_sets.find(cluster.meta.ns, resources::console_name(cluster));
   if (!resources::mounts_console_status(set)) co_return;
-  Json desired = resources::build_console_status(cluster, set, kube::object_at(status, "/balancing"));
+  Json desired = resources::build_console_status(cluster, set, kube::object_at(status, "/balancing"),
+                                                 backup_summary_of(context, status));
   const Result<> applied = co_await apply_if_needed(context.deps, kube::kConfigMapKind, std::move(desired));
   if (!applied)
-    log.warn("Failed to pass the balancing status of {} to its console: {}", cluster.meta.key(),
+    log.warn("Failed to pass the status of {} to its console: {}", cluster.meta.key(),
              applied.error().what());
 }
 

@@ -23,8 +23,6 @@ using kube::text_at;
 
 constexpr base::Duration kConnectTimeout = base::seconds(10);
 constexpr base::Duration kJobCallTimeout = base::seconds(15);
-// The broker reads every manifest from the bucket.
-constexpr base::Duration kListTimeout = base::seconds(120);
 // The broker makes about three requests for each partition.
 constexpr base::Duration kDescribeTimeout = base::seconds(900);
 constexpr std::size_t kResponseBytesMax = 256 << 20;
@@ -91,7 +89,7 @@ Outcome outcome_of_cancellation(const Json& job) {
   return {.message = std::move(message)};
 }
 
-class BrokerTarget final : public BackupTarget {
+class BrokerTarget final : public AdminPortTarget {
  public:
   BrokerTarget(Runtime runtime, std::shared_ptr<const kafka::TlsContext> tls, BrokerAddress address,
                const Following& following)
@@ -106,7 +104,8 @@ class BrokerTarget final : public BackupTarget {
 
   Task<Result<Json>> list(std::string prefix) override {
     const std::string query = prefix.empty() ? "" : "?" + rest::encode_query({{"prefix", prefix}});
-    CO_TRY_ASSIGN(const Json response, co_await call("/v1/backups" + query, std::nullopt, kListTimeout));
+    CO_TRY_ASSIGN(const Json response,
+                  co_await call("/v1/backups" + query, std::nullopt, address_.list_timeout));
     if (!kube::value_at(response, "/backups").is_array())
       co_return fail(Errc::kCorrupt, "the response of " + address_.url.authority + " has no list of backups");
     co_return kube::list_at(response, "/backups");
@@ -119,6 +118,10 @@ class BrokerTarget final : public BackupTarget {
     return call(fmt::format("/v1/backup-contents/{}{}{}", request.name, query.empty() ? "" : "?",
                             fmt::join(query, "&")),
                 std::nullopt, kDescribeTimeout);
+  }
+
+  Task<Result<Json>> get(std::string path) override {
+    return call(std::move(path), std::nullopt, kJobCallTimeout);
   }
 
   Task<Result<Outcome>> run(JobRequest request) override {
@@ -219,15 +222,15 @@ std::unique_ptr<BackupTarget> make_broker_target(Runtime runtime, BrokerAddress 
   return std::make_unique<BrokerTarget>(runtime, nullptr, std::move(address), following);
 }
 
-Result<std::unique_ptr<BackupTarget>> open_broker_target(Runtime runtime, const BrokerSettings& settings,
-                                                         const Following& following) {
+Result<std::unique_ptr<AdminPortTarget>> open_broker_target(Runtime runtime, const BrokerSettings& settings,
+                                                            const Following& following) {
   const auto url = net::parse_http_url(settings.url);
   if (!url || url->target != "/")
     return fail(Errc::kInvalidArgument,
                 "--admin-url must have the form http://HOST:PORT or https://HOST:PORT");
   if (url->is_tls && settings.tls_directory.empty())
     return fail(Errc::kInvalidArgument, "an https --admin-url requires --tls-dir");
-  BrokerAddress address{.url = *url};
+  BrokerAddress address{.url = *url, .list_timeout = settings.list_timeout};
   if (!settings.token_file.empty()) {
     const auto text = read_text(settings.token_file);
     auto token = text ? checked_token(*text) : fail(text.error());

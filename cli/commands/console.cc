@@ -39,12 +39,17 @@ constexpr OptionSpec kConsoleOptions[] = {
     {"tls-key", "FILE", "PEM private key for --tls-cert."},
     {"allow-tokens", "", "Let users log in with an OAuth token as well as with a password."},
     {"access", "read-only|read-write",
-     "With read-write, users can produce records if their ACLs allow it (default read-only)."},
+     "With read-write, users can produce records and reset offsets if their ACLs allow it (default "
+     "read-only)."},
     {"name", "TEXT", "Cluster name to display (default: the first bootstrap address)."},
     {"metrics", "ID=HOST:PORT",
      "Metrics address of a broker. Repeatable (default: the broker's host, port 9404 or 9644).", 0, true},
     {"status-kubeconfig", "FILE",
-     "With a bootstrap address, the kubeconfig through which to read the KafkaCluster's balancing status."},
+     "With a bootstrap address, the kubeconfig through which to read the KafkaCluster's balancing status, "
+     "backups and restores."},
+    {"admin-url", "URL", "Without Kubernetes, the admin port of a broker through which to list backups."},
+    {"token-file", "FILE", "File with the admin port's bearer token."},
+    {"tls-dir", "DIRECTORY", "The broker's penstock.nodes.tls.dir, if its admin port uses TLS."},
 };
 
 // ERRORS: kInvalidArgument, also when others could act under a name that is not theirs.
@@ -138,7 +143,7 @@ console::BalancingOrigin balancing_origin_of(const Options& options) {
     origin.ns = options.value_or("namespace", credentials->default_namespace);
     origin.credentials = std::move(*credentials);
   } else {
-    fmt::print(stderr, "penstock console: warning: the operator's balancing status is not shown: {}\n",
+    fmt::print(stderr, "penstock console: warning: the operator's status is not shown: {}\n",
                credentials.error().what());
   }
   return origin;
@@ -164,6 +169,12 @@ Result<int> run_console(const Options& options) {
   TRY_ASSIGN(settings.metrics, metrics_of(options));
   TRY(read_console_client(options, settings));
   settings.balancing = balancing_origin_of(options);
+  if (const auto url = options.value("admin-url")) {
+    settings.admin_port =
+        backups::BrokerSettings{*url, options.value_or("token-file", ""), options.value_or("tls-dir", "")};
+  } else if (options.has("token-file") || options.has("tls-dir")) {
+    return fail(Errc::kInvalidArgument, "--token-file and --tls-dir require --admin-url");
+  }
   settings.name =
       options.value_or("name", detour_address().value_or(settings.client.bootstrap.front().to_string()));
   const Result<> served = console::serve(settings);

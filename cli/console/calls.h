@@ -18,6 +18,8 @@
 
 namespace penstock::console {
 
+class BackupSource;
+
 using view::Json;
 using Answer = aio::Task<base::Result<Json>>;
 
@@ -31,6 +33,7 @@ struct Call {
   const Json& values;
   bool may_describe;  // The cluster.
   BalancingSource& balancing;
+  BackupSource& backups;
 };
 
 // Of what a browser has sent, so of any type. None when it is missing or no string.
@@ -55,6 +58,14 @@ Answer configs_call(const Call& call);
 Answer groups_call(const Call& call);
 Answer group_call(const Call& call);
 Answer transactions_call(const Call& call);
+
+// acl_calls.cc and backup_calls.cc. Both return only `authorized` to a user who may not describe the cluster.
+Answer acls_call(const Call& call);
+Answer backups_call(const Call& call);
+
+// reset_preview.cc and reset_apply.cc. These are the two steps of an offset reset (reset_state.h).
+Answer reset_preview_call(const Call& call);
+Answer reset_call(const Call& call);
 
 // topic_calls.cc. A short row of each topic, from one request; and what costs more, of some.
 Answer topics_call(const Call& call);

@@ -8,6 +8,7 @@
 #include "base/json_depth.h"
 #include "base/log.h"
 #include "cli/client/detour.h"
+#include "cli/console/backup_source.h"
 #include "cli/console/bearer.h"
 #include "cli/console/calls.h"
 #include "cli/console/front_door.h"
@@ -49,6 +50,11 @@ constexpr struct {
     {.name = "group", .answer = group_call, .at_once = 4},
     {.name = "transactions", .answer = transactions_call, .is_of_all = true, .at_once = 2},
     {.name = "topics", .answer = topics_call, .is_of_all = true, .at_once = 4},
+    {.name = "acls", .answer = acls_call, .is_of_all = true, .at_once = 2},
+    {.name = "backups", .answer = backups_call, .is_of_all = true, .at_once = 1},  // BackupSource needs 1.
+    {.name = "reset-preview", .answer = reset_preview_call, .writes = true, .at_once = 2},
+    // Two resets of one group must not both pass the check of its offsets.
+    {.name = "reset", .answer = reset_call, .writes = true, .at_once = 1},
     {"topic-sizes", topic_sizes_call},
     {"topic", topic_call},
     {"offsets", offsets_call},
@@ -103,7 +109,8 @@ class Server {
         sockets_(reactor),
         sessions_(reactor, sockets_, random_, settings.client, settings.has_logins),
         watcher_(reactor, sockets_, sessions_, settings.metrics),
-        balancing_(reactor, random_, settings.balancing) {
+        balancing_(reactor, random_, settings.balancing),
+        backups_({reactor, sockets_, random_}, settings.balancing) {
     routes_.add("POST", std::string(kCallPrefix) + "*",
                 [this](net::HttpRequest request) { return answer_call(std::move(request)); });
   }
@@ -121,6 +128,7 @@ class Server {
     }
     shared_.close();
     co_await balancing_.stop();
+    co_await backups_.stop();
     for (net::HttpServer& port : ports_) co_await port.stop();
     co_await sessions_.stop();
     co_await watcher_.stop();
@@ -129,6 +137,7 @@ class Server {
 
  private:
   Result<> listen() {
+    if (settings_.admin_port) TRY(backups_.use_admin_port(*settings_.admin_port));
     if (!settings_.key_file.empty()) {
       const Result<> opened = https_.emplace(reactor_).open(settings_.certificate_file, settings_.key_file);
       if (!opened) return fail(opened.error().context("Failed to load --tls-cert and --tls-key"));
@@ -163,7 +172,8 @@ class Server {
     const std::string token =
         request.authorization.starts_with(kBearer) ? request.authorization.substr(kBearer.size()) : "";
     const std::shared_ptr<Session> session = sessions_.find(token);
-    const bool may_be_large = name == "produce" && session && settings_.may_write;
+    const bool may_be_large =
+        (name == "produce" || name.starts_with("reset")) && session && settings_.may_write;
     if ((!may_be_large && request.body.size() > kSmallBodyBytesMax) ||
         commas_in(request.body) > kBodyValuesMax)
       co_return refusal(413, "The request is too large.");
@@ -196,8 +206,8 @@ class Server {
       const bool may_describe = co_await session->may_describe(reactor_.now());
       if (session->is_refused)
         co_return refusal(401, "The brokers no longer accept your credentials. Log in again.");
-      const Call call{reactor_, random_, *session,     session->admin,
-                      watcher_, values,  may_describe, balancing_};
+      const Call call{reactor_, random_,      *session,   session->admin, watcher_,
+                      values,   may_describe, balancing_, backups_};
       auto work = reply_with(known.answer(call));
       if (known.at_once > 0) work = shared_.in_turn(name, known.at_once, std::move(work));
       if (known.is_of_all) work = shared_.answer({session.get(), name}, request.body, std::move(work));
@@ -251,6 +261,7 @@ class Server {
   Sessions sessions_;
   Watcher watcher_;
   BalancingSource balancing_;
+  BackupSource backups_;
   net::HttpRoutes routes_ = page_routes();
   std::optional<Https> https_;
   std::list<net::HttpServer> ports_;

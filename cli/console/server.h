@@ -3,9 +3,11 @@
 // Threads: blocks the calling thread, which becomes the reactor's.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "cli/backup/broker_target.h"
 #include "cli/console/balancing_source.h"
 #include "cli/console/watcher.h"
 
@@ -22,6 +24,7 @@ struct Settings {
   bool may_write = false;
   MetricsAddresses metrics;
   BalancingOrigin balancing{};
+  std::optional<cli::backups::BrokerSettings> admin_port{};  // The backups are listed through it.
 };
 
 // Says on stdout where it listens, and serves until Ctrl-C or SIGTERM. ERRORS: those of listening, and of the

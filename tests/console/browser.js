@@ -18,9 +18,9 @@ async function untilAtRest() {
   }
 }
 
-export async function withBrowser(url, shots, story) {
+export async function withBrowser(url, shots, story, options = {}) {
   const browser = await chromium.launch({executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--disable-gpu']});
-  const page = await browser.newPage({viewport: {width: 1440, height: 900}, reducedMotion: 'reduce', ignoreHTTPSErrors: true});
+  const page = await browser.newPage({viewport: {width: 1440, height: 900}, reducedMotion: 'reduce', ignoreHTTPSErrors: true, ...options});
   page.setDefaultTimeout(30000);
   const faults = [];
   page.on('pageerror', (error) => faults.push(error.stack));
@@ -62,7 +62,7 @@ export async function withBrowser(url, shots, story) {
       await go('');
       times.push(Math.round(await (await page.waitForFunction(() => globalThis.firstViewMs)).jsonValue()));
     }
-    for (const view of ['brokers', 'topics', 'groups', 'transactions', 'timeline']) await page.evaluate((name) => void import(`./${name}.js`), view);
+    for (const view of ['brokers', 'topics', 'groups', 'transactions', 'acls', 'backups', 'timeline']) await page.evaluate((name) => void import(`./${name}.js`), view);
     await page.waitForFunction(() => performance.getEntriesByType('resource').some((entry) => entry.name.endsWith('/scan.js')));
     const size = await page.evaluate(() => performance.getEntries().filter((entry) => !entry.name.includes('/api/'))
       .reduce((sum, entry) => sum + (entry.decodedBodySize ?? 0), 0));

@@ -5,7 +5,8 @@
 
 Stages: vendor (page/vendor is what the lock file says), scan, data, down (a broker is killed), reader (ACLs), token (HTTPS and
 OAuth; a session ends), groups (all group types), many (10,000 topics), balancing (a throttled rebalance, with and without the
-operator's status). Every view is checked by axe-core and for overflow; with --shots also at 390 px and in the dark, and pictures
+operator's status), admin (the time zone, ACLs, backups and offset resets).
+Every view is checked by axe-core and for overflow; with --shots also at 390 px and in the dark, and pictures
 are kept. Needs `apt-get install chromium kcat`, and Node 20 with npm.
 """
 import argparse
@@ -25,6 +26,7 @@ import time
 HERE = pathlib.Path(__file__).resolve().parent
 PAGE = HERE.parents[1] / "cli" / "console" / "page"
 sys.path.insert(0, str(HERE.parent / "support"))
+import admin_stage  # noqa: E402
 import group_members  # noqa: E402
 import kafka_wire  # noqa: E402
 from cluster import Cluster  # noqa: E402
@@ -203,22 +205,22 @@ def main():
     parser.add_argument("--shots", default="")
     parser.add_argument("stages", nargs="*")
     arguments = parser.parse_args()
-    every = {"vendor", "scan", "data", "down", "reader", "token", "groups", "many", "balancing"}
+    every = {"vendor", "scan", "data", "down", "reader", "token", "groups", "many", "balancing", "admin"}
     stages = set(arguments.stages) or every
     if stages - every:
         parser.error(f"there is no stage {', '.join(stages - every)}")
     if not (HERE / "node_modules").exists():
         run(["npm", "ci", "--ignore-scripts", "--no-audit", "--prefix", HERE], timeout=300)
 
-    def browse(stage, console):
-        subprocess.run(["node", HERE / "views.js", stage, console.url, arguments.shots], check=True)
+    def browse(stage, console, script="views.js"):
+        subprocess.run(["node", HERE / script, stage, console.url, arguments.shots], check=True)
     if "scan" in stages:
         subprocess.run(["node", HERE / "scan_test.js"], check=True)
     if "balancing" in stages:
         subprocess.run(["node", HERE / "balancing_test.js"], check=True)
     for names, stage in (({"vendor"}, lambda _, directory, *rest: check_vendor(directory)), ({"data", "down"}, three_brokers),
                          ({"reader"}, reader), ({"token"}, token), ({"groups"}, group_types), ({"many"}, many),
-                         ({"balancing"}, balancing)):
+                         ({"balancing"}, balancing), ({"admin"}, admin_stage.run)):
         if names & stages:
             with tempfile.TemporaryDirectory(prefix="penstock-console-") as directory, contextlib.ExitStack() as stack:
                 stage(stack, pathlib.Path(directory), stages, browse)

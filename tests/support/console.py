@@ -63,7 +63,7 @@ def produce(broker, topic, text, *options):
     run(["kcat", "-b", broker.bootstrap, "-P", "-t", topic, *options], input_text=text)
 
 
-def guarded_broker(directory):
+def guarded_broker(directory, overrides=None):
     """Started, with the options of a console for it. The plain port is a superuser's. `reader` may read `public` and use
     the group `readers`, and describe `listed`; not `secret`, nor the group `spies`."""
     pathlib.Path(directory).mkdir(exist_ok=True)
@@ -73,7 +73,7 @@ def guarded_broker(directory):
         "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,LOGINS:SASL_PLAINTEXT",
         "sasl.enabled.mechanisms": "SCRAM-SHA-256,SCRAM-SHA-512", "super.users": "User:ANONYMOUS;User:admin",
         "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-        **HANGS_ALLOWED,
+        **HANGS_ALLOWED, **(overrides or {}),
     }, ("--standalone", *scram_users(**PASSWORDS), "--add-scram", "SCRAM-SHA-256=[name=rotated,password=next]"))
     broker.port, broker.logins = plain, f"127.0.0.1:{logins}"
     broker.console_options = ("--command-property", "security.protocol=SASL_PLAINTEXT", "--command-property", "sasl.mechanism=SCRAM-SHA-512")

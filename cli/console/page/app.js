@@ -1,8 +1,9 @@
 // Which view the address names, and who looks at it.
 import {Life, ask, askAhead, forgetAhead, hasToken, keepToken} from './api.js';
 import {h, patch} from './dom.js';
+import {zoneName} from './zone.js';
 
-const VIEWS = new Set(['overview', 'brokers', 'topics', 'groups', 'transactions', 'timeline']);
+const VIEWS = new Set(['overview', 'brokers', 'topics', 'groups', 'transactions', 'acls', 'backups', 'timeline']);
 const main = document.querySelector('main');
 const nav = document.querySelector('nav');
 const view = document.getElementById('view');
@@ -46,6 +47,7 @@ async function show() {
   life?.end();
   const own = life = new Life();
   nav.hidden = session.needsLogin;
+  patch(document.getElementById('zone'), 'Times are in', zoneName().split(' ').map((part) => [' ', h('span', part)]));
   if (session.needsLogin) return showLogin();
   try {
     const [first, ...path] = location.hash.slice(2).split('/').map(decodeURIComponent);

@@ -1,8 +1,9 @@
 // Groups of all types: how far each is behind, and which member holds what.
-import {h, patch} from './dom.js';
+import {h, href, patch} from './dom.js';
 import {compact, count, duration, number} from './format.js';
 import {Listing, facts, gaps, groupLink, heading, meter, state, topicLink} from './parts.js';
 import {Plot} from './plot.js';
+import {resetView} from './reset.js';
 
 const TOPICS_SHOWN = 3;
 
@@ -59,7 +60,7 @@ function epochFacts({epoch, targetEpoch, topology}) {
     .filter(([, value]) => value != null).map(([name, value]) => [name, number(value)]);
 }
 
-function one(life, id) {
+function one(life, session, id) {
   const [now, top] = [h('span'), h('.stack')];
   const plot = new Plot(life, 'Lag', ['records'], compact);
   let members = new Map();
@@ -92,7 +93,8 @@ function one(life, id) {
     partitions.set(group.partitions);
     memberList.set(group.members);
   });
-  return [heading(id || '(no name)', 'Groups', now), content];
+  return [heading(id || '(no name)', 'Groups', now, session.mayWrite && h('a.action', {href: href('groups', id, 'reset')}, 'Reset offsets')), content];
 }
 
-export default (life, session, id) => id === undefined ? [heading('Groups'), groupListing(life)] : one(life, id);
+export default (life, session, id, action) =>
+  id === undefined ? [heading('Groups'), groupListing(life)] : (action === 'reset' ? resetView : one)(life, session, id);

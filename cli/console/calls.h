@@ -63,6 +63,10 @@ Answer transactions_call(const Call& call);
 Answer acls_call(const Call& call);
 Answer backups_call(const Call& call);
 
+// connector_calls.cc. Both read Kafka Connect's status topics (connect_reader.h). The list has no traces.
+Answer connectors_call(const Call& call);
+Answer connector_trace_call(const Call& call);
+
 // reset_preview.cc and reset_apply.cc. These are the two steps of an offset reset (reset_state.h).
 Answer reset_preview_call(const Call& call);
 Answer reset_call(const Call& call);

@@ -52,6 +52,8 @@ constexpr struct {
     {.name = "topics", .answer = topics_call, .is_of_all = true, .at_once = 4},
     {.name = "acls", .answer = acls_call, .is_of_all = true, .at_once = 2},
     {.name = "backups", .answer = backups_call, .is_of_all = true, .at_once = 1},  // BackupSource needs 1.
+    {.name = "connectors", .answer = connectors_call, .is_of_all = true, .at_once = 2},
+    {.name = "connector-trace", .answer = connector_trace_call, .at_once = 1},
     {.name = "reset-preview", .answer = reset_preview_call, .writes = true, .at_once = 2},
     // Two resets of one group must not both pass the check of its offsets.
     {.name = "reset", .answer = reset_call, .writes = true, .at_once = 1},

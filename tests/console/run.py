@@ -5,7 +5,7 @@
 
 Stages: vendor (page/vendor is what the lock file says), scan, data, down (a broker is killed), reader (ACLs), token (HTTPS and
 OAuth; a session ends), groups (all group types), many (10,000 topics), balancing (a throttled rebalance, with and without the
-operator's status), admin (the time zone, ACLs, backups and offset resets).
+operator's status), admin (the time zone, ACLs, backups and offset resets), connectors (Kafka Connect's status topics).
 Every view is checked by axe-core and for overflow; with --shots also at 390 px and in the dark, and pictures
 are kept. Needs `apt-get install chromium kcat`, and Node 20 with npm.
 """
@@ -27,6 +27,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 PAGE = HERE.parents[1] / "cli" / "console" / "page"
 sys.path.insert(0, str(HERE.parent / "support"))
 import admin_stage  # noqa: E402
+import connectors_stage  # noqa: E402
 import group_members  # noqa: E402
 import kafka_wire  # noqa: E402
 from cluster import Cluster  # noqa: E402
@@ -205,7 +206,7 @@ def main():
     parser.add_argument("--shots", default="")
     parser.add_argument("stages", nargs="*")
     arguments = parser.parse_args()
-    every = {"vendor", "scan", "data", "down", "reader", "token", "groups", "many", "balancing", "admin"}
+    every = {"vendor", "scan", "data", "down", "reader", "token", "groups", "many", "balancing", "admin", "connectors"}
     stages = set(arguments.stages) or every
     if stages - every:
         parser.error(f"there is no stage {', '.join(stages - every)}")
@@ -220,7 +221,7 @@ def main():
         subprocess.run(["node", HERE / "balancing_test.js"], check=True)
     for names, stage in (({"vendor"}, lambda _, directory, *rest: check_vendor(directory)), ({"data", "down"}, three_brokers),
                          ({"reader"}, reader), ({"token"}, token), ({"groups"}, group_types), ({"many"}, many),
-                         ({"balancing"}, balancing), ({"admin"}, admin_stage.run)):
+                         ({"balancing"}, balancing), ({"admin"}, admin_stage.run), ({"connectors"}, connectors_stage.run)):
         if names & stages:
             with tempfile.TemporaryDirectory(prefix="penstock-console-") as directory, contextlib.ExitStack() as stack:
                 stage(stack, pathlib.Path(directory), stages, browse)

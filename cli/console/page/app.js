@@ -3,7 +3,7 @@ import {Life, ask, askAhead, forgetAhead, hasToken, keepToken} from './api.js';
 import {h, patch} from './dom.js';
 import {zoneName} from './zone.js';
 
-const VIEWS = new Set(['overview', 'brokers', 'topics', 'groups', 'transactions', 'acls', 'backups', 'timeline']);
+const VIEWS = new Set(['overview', 'brokers', 'topics', 'groups', 'transactions', 'connectors', 'acls', 'backups', 'timeline']);
 const main = document.querySelector('main');
 const nav = document.querySelector('nav');
 const view = document.getElementById('view');

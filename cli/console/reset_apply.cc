@@ -84,6 +84,7 @@ Answer reset_call(const Call& call) {
                     {"partition", where.partition},
                     {"from", from ? Json(*from) : Json()},
                     {"to", to},
+                    {"start", ranges.at(where).start},
                     {"outcome", outcome}});
   }
   reset_apply::reset_log.info("User {} reset the offsets of group {} in {} of {} partitions",

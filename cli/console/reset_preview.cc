@@ -119,6 +119,7 @@ Json preview_json(const std::string& id, const Target& target, const LogRanges& 
     const auto from = offset_in(committed, where);
     Json row = {
         {"topic", where.topic}, {"partition", where.partition}, {"from", from ? Json(*from) : Json()}};
+    row["start"] = range.start >= 0 ? Json(range.start) : Json();
     if (const auto to = planned.find(where); to != planned.end()) {
       row["to"] = to->second;
       row["note"] = note_on(target, where, range, from, to->second);

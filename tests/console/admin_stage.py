@@ -38,6 +38,7 @@ def run(stack: contextlib.ExitStack, directory: Path, _stages: set[str], browse:
     back_up_and_restore(broker)
     create_topics(broker, ["orders"], 3)
     produce(broker, "orders", "record\n" * 10, "-p", "0")
+    produce(broker, "orders", "record\n" * 5, "-p", "2")
     commit(broker, HTML, "orders", {0: 4, 1: 0})
     commit(broker, "readers", "listed", {0: 1})
     stack.enter_context(ConsumerMember(broker, "busy", ["orders"])).join()

@@ -29,6 +29,10 @@ async function acls({page, see, check}) {
 async function resetAndUndo({page, see, go, check}) {
   await go(`groups/${encodeURIComponent(HTML)}`);
   await page.getByRole('link', {name: 'Reset offsets'}).click();
+  await page.getByLabel('Reset to').selectOption('Latest');
+  await press(page, 'Preview');
+  await seeRow(page, /^orders 2 – 5 Skips up to 5 records/);
+  await see('The group will skip up to 11 records');
   await page.getByLabel('Reset to').selectOption('Time');
   await page.getByLabel('Time in America/St_Johns').fill('2001-01-01T00:00');
   await press(page, 'Preview');

@@ -6,7 +6,7 @@ import {Listing, groupLink, heading, pill, topicLink} from './parts.js';
 import {zoneName} from './zone.js';
 
 /**
- * @typedef {{topic: string, partition: number, from: number | null, to: number | null, note?: string, outcome?: string}} Row
+ * @typedef {{topic: string, partition: number, from: number | null, to: number | null, start: number | null, note?: string, outcome?: string}} Row
  * @typedef {{partitions: Row[], plan: string, previous: string}} Preview
  * @typedef {{partitions: Row[], error: string | null, undo: string}} Outcome
  */
@@ -19,15 +19,19 @@ const TARGETS = [['earliest', 'Earliest'], ['latest', 'Latest'], ['time', 'Time'
  */
 let undoable = null;
 
-/** Returns how many records the group skips, which is negative if it consumes them again. @param {Row} row */
-const stepOf = ({from, to}) => from == null || to == null ? 0 : to - from;
+/**
+ * Returns how many records the group skips, which is negative if it consumes them again. Without a committed offset this is an upper bound,
+ * because the consumers' auto.offset.reset decides where they would have started.
+ * @param {Row} row
+ */
+const stepOf = ({from, to, start}) => to == null ? 0 : to - (from ?? start ?? to);
 
 /** @param {Row} row */
 function effectOf(row) {
   if (row.to == null) return pill('warn', 'Left out');
   if (row.outcome && row.outcome !== 'Reset') return pill(row.outcome === 'Failed' ? 'bad' : 'warn', row.outcome);
-  if (row.from == null) return 'Sets the first offset, which an undo keeps';
   const step = stepOf(row);
+  if (row.from == null) return `${step > 0 ? `Skips up to ${count(step, 'record')}. ` : ''}Sets the first offset, which an undo keeps`;
   return step === 0 ? 'No change' : step > 0 ? `Skips ${count(step, 'record')}` : `Repeats ${count(-step, 'record')}`;
 }
 
@@ -130,11 +134,12 @@ class ResetView {
     const planned = preview.partitions.filter((row) => row.to != null);
     const leftOut = preview.partitions.length - planned.length;
     const firsts = planned.filter((row) => row.from == null).length;
+    const isUpperBound = planned.some((row) => row.from == null && stepOf(row) > 0);
     const total = (/** @type {number} */ sign) => planned.reduce((sum, row) => sum + Math.max(0, sign * stepOf(row)), 0);
     const apply = h('button.primary', {disabled: !planned.length, onclick: () => this.apply(preview, apply)}, `Reset ${count(planned.length, 'partition')}`);
     patch(this.previewed, h('h2', 'Preview'),
       h(total(1) > 0 ? 'p.notice.warn' : 'p.notice', {role: 'status'},
-        `The group will skip ${count(total(1), 'record')} and consume ${count(total(-1), 'record')} again. `,
+        `The group will skip ${isUpperBound ? 'up to ' : ''}${count(total(1), 'record')} and consume ${count(total(-1), 'record')} again. `,
         firsts > 0 && `It also gets its first offset in ${count(firsts, 'partition')}. `, 'Nothing has changed yet.'),
       leftOut > 0 && h('p.notice.warn', `The reset leaves out ${count(leftOut, 'partition')}.`),
       partitionTable(preview.partitions), savedOffsets(preview.previous), h('.row', apply));

@@ -37,11 +37,12 @@ class ResetTest(GuardedConsoleTest):
 
     def test_it_applies_the_preview_and_can_be_undone(self) -> None:
         preview = self.preview("latest")
-        self.assertEqual([(row["from"], row["to"]) for row in preview["partitions"]], [(4, 10), (None, 10)])
+        self.assertEqual([(row["from"], row["to"], row["start"]) for row in preview["partitions"]], [(4, 10, 0), (None, 10, 0)])
         self.assertEqual(self.committed(), [4])
         produce(self.broker, self.name, "after the preview\n", "-p", "0")
         result = self.apply(preview)[1]
         self.assertEqual((result["error"], self.committed()), (None, [10, 10]))
+        self.assertEqual([row["start"] for row in result["partitions"]], [0, 0])
         self.assert_refused(preview, "offset is now 10 instead of 4")
         self.assertEqual(self.apply(self.preview("csv", result["undo"]))[0], 200)
         self.assertEqual(self.committed(), [4, 10])

@@ -6,6 +6,7 @@ endif()
 
 add_subdirectory(backup)
 add_subdirectory(consumer)
+add_subdirectory(decode)
 add_subdirectory(import)
 add_subdirectory(view)
 

@@ -25,6 +25,12 @@ find_library(SNAPPY_LIBRARY snappy REQUIRED)
 # As shared libraries these are twelve, and loading them is a sixth of the time that a command takes to start.
 pkg_check_modules(SYMBOLIZE REQUIRED absl_symbolize)
 list(TRANSFORM SYMBOLIZE_LIBRARIES REPLACE "^(absl_.+)$" "-l:lib\\1.a")
+# Only cli/decode uses these. They are linked statically, so that no command has to load them, and unused code is dropped.
+find_library(AVRO_ARCHIVE libavro.a REQUIRED)
+find_library(JANSSON_ARCHIVE libjansson.a REQUIRED)
+find_library(PROTOBUF_ARCHIVE libprotobuf.a REQUIRED)
+# libprotobuf has the parser of .proto files, but Debian ships its header in libprotoc-dev.
+find_path(PROTOBUF_PARSER_INCLUDE_DIR google/protobuf/compiler/parser.h REQUIRED)
 if(PENSTOCK_TESTS)
   find_package(GTest REQUIRED)
 endif()

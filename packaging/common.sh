@@ -6,6 +6,8 @@ export LC_ALL=C
 
 checkout=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 programs=(penstock-broker penstock-operator penstock-local penstock)
+# The code of these packages is compiled into the programs.
+static_packages=(libabsl-dev libavro-dev libjansson-dev libprotobuf-dev libxxhash-dev nlohmann-json3-dev)
 
 fail() { printf '%s: %s\n' "$0" "$*" >&2; exit 1; }
 
@@ -83,7 +85,7 @@ record_packages() {
   mapfile -t paths < <(realpath "$@" | sed 'p; s|^/usr||')
   owners=$(dpkg-query --search "${paths[@]}" 2>/dev/null | sed -n '/^diversion /!s/: .*//p' | tr -d , || true)
   [ -n "$owners" ] || fail "No Debian package owns any of: $*"
-  for package in $(tr ' ' '\n' <<<"$owners" | sort -u) libabsl-dev libxxhash-dev nlohmann-json3-dev; do
+  for package in $(tr ' ' '\n' <<<"$owners" | sort -u) "${static_packages[@]}"; do
     # shellcheck disable=SC2016
     dpkg-query --show --showformat='Package: ${Package}\nStatus: ${Status}\nArchitecture: ${Architecture}\nSource: ${source:Package} (${source:Version})\nVersion: ${Version}\n' \
       "$package" >"$status/${package%:*}"

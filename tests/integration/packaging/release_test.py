@@ -51,7 +51,7 @@ class ReleaseTest(unittest.TestCase):
         actual = {path.name: hashlib.sha256(path.read_bytes()).hexdigest() for path in self.out.iterdir() if path.name != "SHA256SUMS"}
         self.assertEqual(listed, actual)
 
-    def test_image_is_under_60_mb(self):
+    def test_image_is_under_65_mb(self):
         self.assertLess(self.artifact("*-image-*.tar").stat().st_size, IMAGE_BYTES_MAX)
 
     def test_image_has_the_tools_at_the_paths_of_other_kafka_images(self):
@@ -103,7 +103,8 @@ class ReleaseTest(unittest.TestCase):
         versions = {one["name"]: one["version"] for one in json.loads(self.artifact("*.cdx.json").read_text())["components"]}
         self.assertEqual(versions["penstock"], VERSION)
         openssl = "libssl3t64" if "libssl3t64" in versions else "libssl3"
-        for package in ("libc6", openssl, "librdkafka1", "bash", "netcat-openbsd", "ca-certificates", "nlohmann-json3-dev"):
+        for package in ("libc6", openssl, "librdkafka1", "bash", "netcat-openbsd", "ca-certificates", "libavro-dev", "libprotobuf-dev",
+                        "nlohmann-json3-dev"):
             self.assertEqual(versions[package], run(["dpkg-query", "-W", "-f=${Version}", package]).stdout)
 
     def test_deb_has_its_dependencies_and_keeps_an_edited_config(self):

@@ -1,0 +1,13 @@
+// Decodes the payload of a JSON Schema record, which is already JSON. It checks the syntax and removes the
+// whitespace, but does not validate the value against the schema.
+//
+// Threads: any.
+#pragma once
+
+#include "cli/decode/schema.h"
+
+namespace penstock::decode {
+
+SharedSchema json_schema();
+
+}  // namespace penstock::decode

@@ -1,0 +1,168 @@
+#include "cli/decode/proto_files.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+#include <google/protobuf/compiler/parser.h>
+#include <google/protobuf/descriptor.pb.h>
+#include <google/protobuf/io/tokenizer.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+#include <google/protobuf/stubs/logging.h>
+
+#include "base/base64.h"
+#include "cli/decode/proto_builtins.h"
+
+namespace penstock::decode {
+namespace {
+
+namespace pb = google::protobuf;
+
+std::unexpected<base::Error> invalid_proto(std::string_view file, std::string_view why) {
+  return base::fail(base::Errc::kInvalidArgument, fmt::format("invalid Protobuf schema: {}: {}", file, why));
+}
+
+// Keeps the first error of the parser or the pool.
+struct FirstProtoError final : pb::io::ErrorCollector, pb::DescriptorPool::ErrorCollector {
+  void AddError(int line, int column, const std::string& message) override {
+    if (text.empty()) text = fmt::format("line {}, column {}: {}", line + 1, column + 1, message);
+  }
+  void AddError(const std::string&, const std::string& element, const pb::Message*, ErrorLocation,
+                const std::string& message) override {
+    if (text.empty()) text = fmt::format("{}: {}", element, message);
+  }
+
+  std::string text;
+};
+
+// The parser recurses for each nested message, without a limit.
+bool is_proto_too_deep(const std::string& text) {
+  constexpr int kBracesMax = 32;
+  FirstProtoError ignored;
+  pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
+  pb::io::Tokenizer tokens(&stream, &ignored);
+  int depth = 0;
+  while (depth <= kBracesMax && tokens.Next()) {
+    if (tokens.current().text == "{") ++depth;
+    if (tokens.current().text == "}" && depth > 0) --depth;
+  }
+  return depth > kBracesMax;
+}
+
+// Message indexes do not count the entry types that the parser generates for map fields.
+void move_map_entries_last(pb::RepeatedPtrField<pb::DescriptorProto>& messages) {
+  for (int from = 0, to = 0; from < messages.size(); ++from) {
+    if (!messages[from].options().map_entry()) messages.SwapElements(from, to++);
+  }
+  for (pb::DescriptorProto& one : messages) move_map_entries_last(*one.mutable_nested_type());
+}
+
+// Custom options do not affect the encoding, and the parser of their values has no limit on nesting.
+void blank_custom_options(pb::Message& message) {
+  if (auto* option = pb::DynamicCastToGenerated<pb::UninterpretedOption>(&message)) {
+    if (option->name_size() == 0 || (!option->name(0).is_extension() && !option->has_aggregate_value()))
+      return;
+    // The pool leaves an option alone if it cannot find the name.
+    option->Clear();
+    option->add_name()->set_name_part("penstock_ignored_option");
+    option->mutable_name(0)->set_is_extension(true);
+    return;
+  }
+  const pb::Reflection& reflection = *message.GetReflection();
+  std::vector<const pb::FieldDescriptor*> fields;
+  reflection.ListFields(message, &fields);
+  for (const pb::FieldDescriptor* field : fields) {
+    if (field->message_type() == nullptr) continue;
+    if (!field->is_repeated()) blank_custom_options(*reflection.MutableMessage(&message, field));
+    for (int i = 0; field->is_repeated() && i < reflection.FieldSize(message, field); ++i)
+      blank_custom_options(*reflection.MutableRepeatedMessage(&message, field, i));
+  }
+}
+
+base::Result<> parse_proto(const std::string& name, const std::string& text, pb::FileDescriptorProto& file) {
+  if (text.find_first_of(" ;{\n") == std::string::npos) {
+    if (file.ParseFromString(base::decode_base64(text))) return {};
+    return invalid_proto(name, "it is neither a .proto file nor a descriptor in base64");
+  }
+  if (is_proto_too_deep(text)) return invalid_proto(name, "it is nested too deeply");
+  FirstProtoError error;
+  pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
+  pb::io::Tokenizer tokens(&stream, &error);
+  pb::compiler::Parser parser;
+  parser.RecordErrorsTo(&error);
+  if (!parser.Parse(&tokens, &file) || !error.text.empty()) return invalid_proto(name, error.text);
+  move_map_entries_last(*file.mutable_message_type());
+  return {};
+}
+
+base::Result<> check_field_type(const pb::FieldDescriptor& field) {
+  const auto check = [&field](const auto* type) -> base::Result<> {
+    if (type == nullptr || !type->file()->is_placeholder()) return {};
+    return invalid_proto(field.file()->name(),
+                         fmt::format("the type {} of field {} is not defined, or its import was not found",
+                                     type->full_name(), field.full_name()));
+  };
+  TRY(check(field.message_type()));
+  return check(field.enum_type());
+}
+
+base::Result<> check_field_types(const pb::Descriptor& message) {
+  for (int i = 0; i < message.field_count(); ++i) TRY(check_field_type(*message.field(i)));
+  for (int i = 0; i < message.nested_type_count(); ++i) TRY(check_field_types(*message.nested_type(i)));
+  return {};
+}
+
+class ProtoFileBuilder {
+ public:
+  ProtoFileBuilder(const SchemaSource& source, pb::DescriptorPool& pool)
+      : source_(source), pool_(pool), bytes_(source_bytes(source)), text_count_(source.texts.size()) {}
+
+  base::Result<const pb::FileDescriptor*> build(const std::string& name, const std::string& text) {
+    seen_.insert(name);
+    pb::FileDescriptorProto file;
+    TRY(parse_proto(name, text, file));
+    file.set_name(name);
+    file.clear_source_code_info();
+    blank_custom_options(file);
+    for (const std::string& path : file.dependency()) TRY(import(path));
+    FirstProtoError error;
+    const pb::FileDescriptor* built = pool_.BuildFileCollectingErrors(file, &error);
+    if (built == nullptr) return invalid_proto(name, error.text);
+    for (int i = 0; i < built->message_type_count(); ++i) TRY(check_field_types(*built->message_type(i)));
+    return built;
+  }
+
+ private:
+  base::Result<> import(const std::string& path) {
+    if (!seen_.insert(path).second) return {};
+    const auto given = std::ranges::find(source_.texts, path, &SchemaText::name);
+    std::optional<std::string> text = given != source_.texts.end() ? given->text : builtin_proto(path);
+    if (!text && source_.find_import) {
+      text = source_.find_import(path);
+      if (text && (++text_count_ > kSchemaTextsMax || (bytes_ += text->size()) > kSchemaBytesMax)) {
+        return base::fail(base::Errc::kLimitExceeded,
+                          fmt::format("the schema and its imports exceed {} files or {} MiB", kSchemaTextsMax,
+                                      kSchemaBytesMax >> 20));
+      }
+    }
+    if (text) TRY(build(path, *text));
+    return {};
+  }
+
+  const SchemaSource& source_;
+  pb::DescriptorPool& pool_;
+  std::size_t bytes_;
+  std::size_t text_count_;
+  std::set<std::string> seen_;
+};
+
+}  // namespace
+
+base::Result<const pb::FileDescriptor*> build_proto_files(const SchemaSource& source,
+                                                          pb::DescriptorPool& pool) {
+  const pb::LogSilencer silencer;
+  pool.AllowUnknownDependencies();
+  return ProtoFileBuilder(source, pool).build(source.texts.back().name, source.texts.back().text);
+}
+
+}  // namespace penstock::decode

@@ -1,0 +1,74 @@
+#include <gtest/gtest.h>
+
+#include "tests/unit/cli/decode/decoded.h"
+
+namespace penstock::decode::avro_schema_test {
+namespace {
+
+using namespace std::literals;
+
+constexpr std::string_view kHugeCount = "\xfe\xff\xff\xff\xff\xff\xff\xff\x7f";
+
+std::string avro(std::string schema, std::string_view bytes, Framing framing = Framing::kNone) {
+  return decoded(SchemaType::kAvro, std::move(schema), bytes, framing);
+}
+
+TEST(AvroSchema, LogicalTypes) {
+  EXPECT_EQ(avro(R"({"type":"long","logicalType":"timestamp-nanos"})", "\x01"),
+            R"("1969-12-31T23:59:59.999999999Z")");
+  EXPECT_EQ(avro(R"({"type":"long","logicalType":"local-timestamp-millis"})", "\x02"),
+            R"("1970-01-01T00:00:00.001")");
+  EXPECT_EQ(avro(R"({"type":"long","logicalType":"timestamp-millis"})", kHugeCount), "4611686018427387903");
+  EXPECT_EQ(avro(R"({"type":"bytes","logicalType":"decimal","scale":4})", "\x02\x80"), R"("-0.0128")");
+  EXPECT_EQ(avro(R"({"type":"fixed","name":"F","size":9,"logicalType":"decimal"})", "\x01\0\0\0\0\0\0\0\0"sv),
+            R"("18446744073709551616")");
+  EXPECT_EQ(
+      avro(R"({"type":"fixed","name":"F","size":12,"logicalType":"duration"})", "\1\0\0\0\2\0\0\0\3\0\0\0"sv),
+      R"({"months":1,"days":2,"milliseconds":3})");
+  EXPECT_EQ(avro(R"({"type":"int","logicalType":"decimal"})", "\x02"), "1");
+}
+
+TEST(AvroSchema, BlocksWithASizeAndUnusualNames) {
+  EXPECT_EQ(avro(R"({"type":"array","items":"int"})", "\x03\x04\x02\x04\x02\x06\0"sv), "[1,2,3]");
+  EXPECT_EQ(
+      avro(R"({"type":"record","name":"R","namespace":"","fields":[{"name":"größe","type":["null","R"]}]})",
+           "\x02\0"sv),
+      R"({"größe":{"größe":null}})");
+  EXPECT_EQ(avro(R"("float")", "\0\0\xc0\x7f"sv), R"("NaN")");
+}
+
+TEST(AvroSchema, FalseLengthsAndCountsAreBounded) {
+  EXPECT_EQ(avro(R"("string")", kHugeCount), "error: the payload ends in the middle of a value");
+  EXPECT_EQ(avro(R"("string")", "\x01"), "error: a length is negative");
+  EXPECT_EQ(avro(R"({"type":"array","items":"null"})", kHugeCount),
+            "error: the decoded value exceeds 16 MiB");
+  EXPECT_EQ(avro(R"(["null"])", "\x01"), "error: union branch -1 is not in the schema");
+  EXPECT_EQ(avro(R"("int")", "\x02\x02"), "error: 1 bytes remain after the value");
+  EXPECT_EQ(avro(R"("int")", std::string(kPayloadBytesMax + 1, 'x')), "error: the payload exceeds 4 MiB");
+}
+
+TEST(AvroSchema, NestingIsBounded) {
+  EXPECT_TRUE(avro(R"({"type":"record","name":"R","fields":[{"name":"r","type":"R"}]})", "")
+                  .ends_with("nested more than 100 levels deep"));
+  EXPECT_TRUE(avro(repeated("[", 100'000), "").ends_with("nested too deeply"));
+}
+
+TEST(AvroSchema, InvalidSchemasAreErrors) {
+  for (const char* schema : {"", "7", "{}", R"("Missing")", R"({"type":"fixed","name":"F","size":-1})",
+                             R"({"type":"record","name":"R","fields":[7]})", R"({"type":"array"})",
+                             R"({"type":"record","name":"R","fields":[{"type":"int"}]})",
+                             R"({"type":"enum","name":"E","symbols":[1]})", R"({"type":"enum","name":"-"})"})
+    EXPECT_TRUE(avro(schema, "").starts_with("error: invalid Avro schema")) << schema;
+}
+
+TEST(AvroSchema, AFileIsTriedWithAndWithoutASchemaId) {
+  const std::string pair =
+      R"({"type":"record","name":"R","fields":[{"name":"a","type":"int"},{"name":"b","type":"string"}]})";
+  EXPECT_EQ(avro(pair, "\0\x08text"sv, Framing::kAuto), R"({"a":0,"b":"text"})");
+  EXPECT_EQ(avro(pair, "\0\0\0\0\1\2\2x"sv, Framing::kAuto), R"({"a":1,"b":"x"})");
+  EXPECT_TRUE(avro(pair, "\0\14abc\2\2x"sv, Framing::kAuto).ends_with("set --schema-framing"));
+  EXPECT_EQ(avro(pair, "\0\14abc\2\2x"sv, Framing::kConfluent), R"({"a":1,"b":"x"})");
+}
+
+}  // namespace
+}  // namespace penstock::decode::avro_schema_test

@@ -8,6 +8,7 @@ add_subdirectory(backup)
 add_subdirectory(consumer)
 add_subdirectory(decode)
 add_subdirectory(import)
+add_subdirectory(registry)
 add_subdirectory(view)
 
 # Each file in commands/ defines `const Command NAME_command`; the table is made from the file names.
@@ -42,7 +43,7 @@ ${pointers}};
 set(cli_folders "")
 set(cli_sources "")
 set(cli_libs "")
-set(cli_modules cli/backup cli/consumer cli/import cli/view)
+set(cli_modules cli/backup cli/consumer cli/decode cli/import cli/registry cli/view)
 file(GLOB entries LIST_DIRECTORIES true CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*")
 foreach(folder ${entries})
   if(IS_DIRECTORY "${folder}" AND NOT EXISTS "${folder}/CMakeLists.txt")

@@ -45,6 +45,13 @@ constexpr OptionSpec kConsoleOptions[] = {
      "Metrics address of a broker. Repeatable (default: the broker's host, port 9404 or 9644).", 0, true},
     {"status-kubeconfig", "FILE",
      "With a bootstrap address, the kubeconfig through which to read the KafkaCluster's balancing status."},
+    kSchemaRegistryOption,
+    kSchemaRegistryConfigOption,
+    kSchemaRegistrySecretsOption,
+    kKeySchemaOption,
+    kValueSchemaOption,
+    kProtoPathOption,
+    kSchemaFramingOption,
 };
 
 // ERRORS: kInvalidArgument, also when others could act under a name that is not theirs.
@@ -163,6 +170,7 @@ Result<int> run_console(const Options& options) {
     return fail(Errc::kInvalidArgument, "--tls-cert and --tls-key must be used together, each with a file");
   TRY_ASSIGN(settings.metrics, metrics_of(options));
   TRY(read_console_client(options, settings));
+  TRY_ASSIGN(settings.schemas, read_schema_options(options, RegistryVariables::kRead));
   settings.balancing = balancing_origin_of(options);
   settings.name =
       options.value_or("name", detour_address().value_or(settings.client.bootstrap.front().to_string()));

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/clock.h"
 #include "base/random.h"
 #include "base/text.h"
 #include "cli/client/client_config.h"
@@ -13,7 +14,10 @@
 #include "cli/framework/output.h"
 #include "cli/framework/refuse.h"
 #include "cli/records/console_consumer.h"
+#include "cli/records/console_formatter.h"
 #include "cli/records/group_protocol_consumer.h"
+#include "cli/records/range_lookup.h"
+#include "cli/records/schema_options.h"
 #include "cli/records/topic_consumer.h"
 
 namespace penstock::cli {
@@ -39,6 +43,10 @@ constexpr OptionSpec kConsumeOptions[] = {
     {"partition", "N", "Consume only from this partition."},
     {"offset", "OFFSET",
      "With --partition, the offset to start at: a number, earliest or latest (default latest)."},
+    {"last", "N", "Start at the last N records of the topic, or of --partition."},
+    {"since", "TIME", "Start at this time, such as 2026-01-31T09:00:00Z, or this long ago, such as 15m."},
+    {"until", "TIME", "Stop before the first record at or after this time. Implies --exit-at-end."},
+    {"exit-at-end", "", "Exit at the current end of the topic. By default, this starts at the beginning."},
     {"max-messages", "N", "Exit after consuming this many records."},
     {"timeout-ms", "MS", "Exit if no record arrives for this many milliseconds."},
     {"isolation-level", "LEVEL",
@@ -52,11 +60,20 @@ constexpr OptionSpec kConsumeOptions[] = {
     {"consumer-property", "NAME=VALUE", "Alias for --command-property.", 0, true},
     {"command-config", "FILE", "Properties file for the consumer, such as TLS and SASL settings."},
     {"consumer.config", "FILE", "Alias for --command-config."},
-    {"skip-message-on-error", "", ""},
+    kSchemaRegistryOption,
+    kSchemaRegistryConfigOption,
+    kSchemaRegistrySecretsOption,
+    kKeySchemaOption,
+    kValueSchemaOption,
+    kProtoPathOption,
+    kSchemaFramingOption,
+    {"key-deserializer", "CLASS", "Like --value-deserializer, for keys."},
+    {"value-deserializer", "CLASS",
+     "Print values as Short, Integer, Long, Float or Double, or undecoded as String. Kafka's class names "
+     "work too."},
+    {"skip-message-on-error", "", "Exit with status 0 even if some records could not be decoded."},
     {"enable-systest-events", "", ""},
     {"formatter", "CLASS", ""},
-    {"key-deserializer", "CLASS", ""},
-    {"value-deserializer", "CLASS", ""},
 };
 
 std::optional<std::string> take_property(base::Properties& properties, std::string_view name) {
@@ -106,6 +123,15 @@ Result<base::Properties> read_consumer_properties(const Options& options) {
       reset));
 }
 
+Result<> read_range(const Options& options, ConsumeRequest& request) {
+  TRY_ASSIGN(request.range, read_record_range(options, base::SystemClock().wall_ms()));
+  if (!request.range) return {};
+  if (request.group || request.is_pattern)
+    return refuse("--last, --since, --until and --exit-at-end cannot be combined with a group or --include");
+  if (!options.has("offset")) request.start_offset = RD_KAFKA_OFFSET_BEGINNING;
+  return {};
+}
+
 Result<ConsumeRequest> read_consume_request(const Options& options) {
   ConsumeRequest request;
   request.flush = flush_output;
@@ -134,6 +160,7 @@ Result<ConsumeRequest> read_consume_request(const Options& options) {
     return fail(Errc::kInvalidArgument, "The topic is required when partition is specified.");
   }
   if (partition) request.partition = static_cast<std::int32_t>(*partition);
+  TRY(read_range(options, request));
   TRY_ASSIGN(const ConsoleLimits limits, read_console_limits(options));
   request.messages_max = limits.messages_max;
   request.timeout_ms = limits.timeout_ms;
@@ -178,8 +205,10 @@ Result<> read_and_print(TopicConsumer& consumer, const ConsumeRequest& request, 
     unwritten_bytes = 0;
     return consumer.checkpoint();
   };
+  if (request.range) TRY(start_at_range(consumer, request));
   auto last_record = Clock::now();
-  while (!is_interrupted() && (!request.messages_max || count < *request.messages_max)) {
+  while (!is_interrupted() && !consumer.is_at_end() &&
+         (!request.messages_max || count < *request.messages_max)) {
     int wait_ms = kPollMs;
     if (request.timeout_ms) {
       const auto idle =
@@ -200,7 +229,10 @@ Result<> read_and_print(TopicConsumer& consumer, const ConsumeRequest& request, 
     if (unwritten_bytes >= kUnwrittenBytesMax) TRY(write_out());
     last_record = Clock::now();
   }
-  return write_out();
+  TRY(write_out());
+  if (request.range && request.range->exits_at_end && !consumer.is_at_end() && count != request.messages_max)
+    return fail(Errc::kUnavailable, "Stopped before the end, because of an interrupt or --timeout-ms");
+  return formatter.check_decoded();
 }
 
 // As in Kafka's tool, a consumer without a group joins one of its own, and by default commits nothing.
@@ -218,8 +250,8 @@ Result<int> run_with_consumer_protocol(const Options& options, ConsumeRequest re
 Result<int> run_consume(const Options& options) {
   TRY_ASSIGN(ConsumeRequest request, read_consume_request(options));
   if (take_property(request.consumer_properties, "group.protocol") == "consumer") {
-    if (!request.partition) return run_with_consumer_protocol(options, std::move(request));
-    // With --partition the consumer joins no group, so the protocol makes no difference.
+    if (!request.partition && !request.range) return run_with_consumer_protocol(options, std::move(request));
+    // With --partition or a range, the consumer joins no group, so the protocol makes no difference.
     request.consumer_properties.erase("group.remote.assignor");
   }
   request.consumer_properties.erase("bootstrap.servers");
@@ -250,6 +282,8 @@ const Command consume_command = {
         "In JSON and YAML, a key, value or header that is not valid UTF-8 is printed as keyBase64 or "
         "valueBase64.\n\n"
         "examples:\n"
+        "  penstock consume orders --last 10 --exit-at-end --schema-registry http://localhost:8081\n"
+        "  penstock consume orders --since 2h --until 1h --value-schema order.proto\n"
         "  penstock consume test --from-beginning --max-messages 10 -o json\n"
         "  kafka-console-consumer.sh --topic test --from-beginning --property print.key=true\n"
         "  kafka-console-consumer.sh --topic test --group readers --timeout-ms 5000\n"

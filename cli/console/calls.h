@@ -12,6 +12,7 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "cli/console/balancing_source.h"
+#include "cli/console/record_schemas.h"
 #include "cli/console/watcher.h"
 #include "cli/view/json.h"
 #include "kafka/messages/metadata_response.h"
@@ -31,6 +32,7 @@ struct Call {
   const Json& values;
   bool may_describe;  // The cluster.
   BalancingSource& balancing;
+  RecordSchemas& schemas;
 };
 
 // Of what a browser has sent, so of any type. None when it is missing or no string.

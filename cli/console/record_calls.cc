@@ -84,6 +84,22 @@ Result<RecordQuery> query_of(const Json& values) {
   return query;
 }
 
+// Scans a second time if the first scan needed schemas that were not cached.
+Task<Result<Step>> scan_and_decode(const Call& call, Fetched fetched, RecordQuery query, std::string topic) {
+  RecordSchemas::Ids missing;
+  if (!call.schemas.empty()) {
+    query.decode = [&](decode::EncodedField field) {
+      field.topic = topic;
+      return call.schemas.decode(field, missing);
+    };
+  }
+  const auto scan = [&] { return scan_records(fetched, query); };
+  auto step = co_await aio::run_blocking(call.reactor, scan);
+  if (missing.empty()) co_return step;
+  co_await call.schemas.fetch(std::exchange(missing, {}));
+  co_return co_await aio::run_blocking(call.reactor, scan);
+}
+
 Task<Result<Step>> read_step(const Call& call, Place place, RecordQuery query) {
   // Only who reads committed records is told which are aborted; only who does not, gets those behind them.
   CO_TRY_ASSIGN(auto data, co_await fetch(call.admin, place, query.from, true));
@@ -109,8 +125,7 @@ Task<Result<Step>> read_step(const Call& call, Place place, RecordQuery query) {
     for (const auto& one : *data.aborted_transactions)
       fetched.aborted.emplace(one.first_offset, one.producer_id);
   }
-  auto step =
-      co_await aio::run_blocking(call.reactor, [&] { return scan_records(std::move(fetched), query); });
+  auto step = co_await scan_and_decode(call, std::move(fetched), query, place.where.topic);
   if (step && step->next == query.from)
     co_return fail(Errc::kUnavailable, "The broker returned no records. Try again.");
   co_return step;

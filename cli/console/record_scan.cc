@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/base64.h"
+#include "base/json_string.h"
 #include "kafka/record.h"
 #include "kafka/record_batch.h"
 
@@ -34,6 +35,14 @@ RE2::Options literal_in_any_case() {
   return options;
 }
 
+struct DecodedRecord {
+  std::optional<decode::DecodedField> key{}, value{};
+};
+
+Bytes json_bytes(const std::optional<decode::DecodedField>& field) {
+  return field && field->json ? Bytes(base::as_bytes(*field->json)) : std::nullopt;
+}
+
 class Scanner {
  public:
   Scanner(Fetched fetched, const RecordQuery& query)
@@ -57,7 +66,9 @@ class Scanner {
   }
 
  private:
-  bool is_full() const { return !query_.keeps_last && step_.records.size() >= query_.limit; }
+  bool is_full() const {
+    return decoded_bytes_ >= kStepBytesMax || (!query_.keeps_last && step_.records.size() >= query_.limit);
+  }
 
   Result<> read_batch(const kafka::RecordBatchView& batch) {
     auto& aborted = fetched_.aborted;
@@ -99,12 +110,34 @@ class Scanner {
     step_.bytes += record.size_bytes;
     if (!step_.first_timestamp) step_.first_timestamp = record.timestamp;
     step_.last_timestamp = record.timestamp;
-    if (!matches(record)) return;
-    Found found = found_of(record);
+    DecodedRecord decoded{.key = decode_part(record, true)};
+    if (!has_key(record, decoded)) return count_undecoded(decoded);
+    decoded.value = decode_part(record, false);
+    if (!has_text(record, decoded)) return count_undecoded(decoded);
+    Found found = found_of(record, std::move(decoded));
     if (batch.is_transactional() && found.offset >= fetched_.last_stable) found.transaction = "pending";
     if (batch.is_transactional() && aborting_.contains(batch.producer_id().value()))
       found.transaction = "aborted";
     keep(std::move(found));
+  }
+
+  std::optional<decode::DecodedField> decode_part(const kafka::Record& record, bool is_key) {
+    const Bytes bytes = is_key ? record.key : record.value;
+    if (!query_.decode || !bytes) return std::nullopt;
+    decode::EncodedField field{.is_key = is_key, .bytes = base::as_text(*bytes)};
+    for (const kafka::RecordHeader& header : record.headers()) {
+      if (header.key == decode::schema_header_name(is_key))
+        field.schema_header = header.value.transform(base::as_text);
+    }
+    auto decoded = query_.decode(field);
+    if (!decoded) return decoded;
+    decoded_bytes_ += decoded->cost_bytes;
+    step_.bytes += decoded->cost_bytes - std::min(decoded->cost_bytes, bytes->size());
+    return decoded;
+  }
+
+  void count_undecoded(const DecodedRecord& decoded) {
+    if ((decoded.key && !decoded.key->json) || (decoded.value && !decoded.value->json)) ++step_.undecoded;
   }
 
   void keep(Found found) {
@@ -118,15 +151,21 @@ class Scanner {
     return bytes && RE2::PartialMatch({base::as_text(*bytes).data(), bytes->size()}, text_);
   }
 
-  bool matches(const kafka::Record& record) const {
-    if (query_.key && (!record.key || base::as_text(*record.key) != *query_.key)) return false;
+  bool has_key(const kafka::Record& record, const DecodedRecord& decoded) const {
+    if (!query_.key || (record.key && base::as_text(*record.key) == *query_.key)) return true;
+    if (!json_bytes(decoded.key)) return false;
+    return *decoded.key->json == *query_.key || *decoded.key->json == base::json_string(*query_.key);
+  }
+
+  bool has_text(const kafka::Record& record, const DecodedRecord& decoded) const {
     if (!query_.text || has_text(record.key) || has_text(record.value)) return true;
+    if (has_text(json_bytes(decoded.key)) || has_text(json_bytes(decoded.value))) return true;
     return std::ranges::any_of(record.headers(), [this](const kafka::RecordHeader& header) {
       return has_text(base::as_bytes(header.key)) || has_text(header.value);
     });
   }
 
-  Found found_of(const kafka::Record& record) const {
+  Found found_of(const kafka::Record& record, DecodedRecord decoded) const {
     const Cuts cuts = query_.is_whole ? kWhole : kInList;
     Found found{
         .offset = record.offset.value(), .timestamp = record.timestamp, .header_count = record.header_count};
@@ -137,8 +176,18 @@ class Scanner {
       found.is_cut |= most < bytes->size();
       return Field{std::string(base::as_text(*bytes).substr(0, most)), bytes->size()};
     };
-    found.key = cut(record.key, cuts.field_bytes);
-    found.value = cut(record.value, cuts.field_bytes);
+    const auto field_of = [&](Bytes bytes, std::optional<decode::DecodedField>& with_schema) {
+      std::optional<Field> field = cut(bytes, cuts.field_bytes);
+      if (std::optional<Field> json = cut(json_bytes(with_schema), cuts.field_bytes)) {
+        // A swap, unlike an assignment, frees the memory of the whole text.
+        with_schema->json->swap(json->bytes);
+        field->decoded_size = json->size;
+      }
+      if (field) field->decoded = std::move(with_schema);
+      return field;
+    };
+    found.key = field_of(record.key, decoded.key);
+    found.value = field_of(record.value, decoded.value);
     for (const kafka::RecordHeader& header : record.headers()) {
       found.is_cut |= found.headers.size() == cuts.headers;
       if (found.headers.size() == cuts.headers) break;
@@ -154,6 +203,7 @@ class Scanner {
   kafka::Decompressor decompressor_;
   std::set<std::int64_t> aborting_;  // Producers whose records, up to their next marker, do not count.
   Step step_;
+  std::size_t decoded_bytes_ = 0;
 };
 
 Json json_of(const std::optional<Field>& field) {
@@ -164,6 +214,17 @@ Json json_of(const std::optional<Field>& field) {
   json["cut"] = field->bytes.size() < field->size;
   const bool is_text = RE2::FullMatch(field->bytes, kText);
   json[is_text ? "text" : "base64"] = is_text ? field->bytes : base::encode_base64(field->bytes);
+  if (!field->decoded) return json;
+  if (!field->decoded->json) {
+    json["error"] = field->decoded->json.error().what();
+    return json;
+  }
+  Json& decoded = json["decoded"];
+  decoded["text"] = *field->decoded->json;
+  decoded["size"] = field->decoded_size;
+  decoded["cut"] = field->decoded->json->size() < field->decoded_size;
+  decoded["type"] = decode::type_name(field->decoded->type);
+  if (field->decoded->id) decoded["schemaId"] = field->decoded->id->text();
   return json;
 }
 
@@ -176,6 +237,7 @@ Result<Step> scan_records(Fetched fetched, const RecordQuery& query) {
 Json json_of(const Step& step, std::int32_t partition) {
   Json json = {
       {"next", step.next}, {"looked", step.looked}, {"bytes", step.bytes}, {"dropped", step.dropped}};
+  if (step.undecoded > 0) json["undecoded"] = step.undecoded;
   if (step.first_timestamp) json["firstTimestamp"] = *step.first_timestamp;
   if (step.last_timestamp) json["lastTimestamp"] = *step.last_timestamp;
   Json& records = json["records"] = Json::array();

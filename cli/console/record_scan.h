@@ -1,13 +1,13 @@
 // One step of a search: the records of one fetch that match.
 //
 // Bounds:  a step ends behind the batch that brings it to kStepBytesMax, decompressed; it keeps `limit`
-// records,
-//          their fields cut.
+//          records, their fields cut. It also ends after the record that brings decoding to that size.
 // Threads: pure functions.
 #pragma once
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -17,6 +17,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "cli/decode/field_decoder.h"
 
 namespace penstock::console {
 
@@ -29,6 +30,8 @@ struct RecordQuery {
   std::size_t limit = 1;
   bool keeps_last = false;  // Of more than `limit`. Else the step ends with the last that fits.
   bool is_whole = false;    // Fields are cut at a megabyte, not at a few kilobytes.
+  // If this is set, `key` and `text` also match the decoded JSON. The function fills in the field's topic.
+  std::function<std::optional<decode::DecodedField>(decode::EncodedField)> decode{};
 };
 
 struct Fetched {
@@ -41,6 +44,8 @@ struct Fetched {
 struct Field {
   std::string bytes;  // Perhaps only the first.
   std::size_t size = 0;
+  std::optional<decode::DecodedField> decoded{};  // Its JSON may be cut too.
+  std::size_t decoded_size = 0;
 };
 
 struct Found {
@@ -58,6 +63,7 @@ struct Step {
   std::deque<Found> records{};
   std::int64_t next = 0;  // Where the next step begins; `from` when there was no whole batch.
   std::size_t looked = 0, bytes = 0, dropped = 0;
+  std::size_t undecoded = 0;  // A filter rejected this many records that could not be decoded.
   std::optional<std::int64_t> first_timestamp{}, last_timestamp{};  // Of all that it has looked at.
 };
 
@@ -66,6 +72,8 @@ struct Step {
 base::Result<Step> scan_records(Fetched fetched, const RecordQuery& query);
 
 // A field is {size, cut} with `text`, or with `base64` when it is not UTF-8 or has control characters.
+// If a schema applies, it also has `error`, or `decoded`: {size, cut, text, type} and perhaps `schemaId`. The
+// decoded JSON travels as text, so that the browser rounds no number.
 nlohmann::json json_of(const Step& step, std::int32_t partition);
 
 }  // namespace penstock::console

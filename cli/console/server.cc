@@ -196,8 +196,8 @@ class Server {
       const bool may_describe = co_await session->may_describe(reactor_.now());
       if (session->is_refused)
         co_return refusal(401, "The brokers no longer accept your credentials. Log in again.");
-      const Call call{reactor_, random_, *session,     session->admin,
-                      watcher_, values,  may_describe, balancing_};
+      const Call call{reactor_, random_,      *session,   session->admin, watcher_,
+                      values,   may_describe, balancing_, schemas_};
       auto work = reply_with(known.answer(call));
       if (known.at_once > 0) work = shared_.in_turn(name, known.at_once, std::move(work));
       if (known.is_of_all) work = shared_.answer({session.get(), name}, request.body, std::move(work));
@@ -251,6 +251,7 @@ class Server {
   Sessions sessions_;
   Watcher watcher_;
   BalancingSource balancing_;
+  RecordSchemas schemas_{reactor_, settings_.schemas};
   net::HttpRoutes routes_ = page_routes();
   std::optional<Https> https_;
   std::list<net::HttpServer> ports_;

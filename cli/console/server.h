@@ -8,6 +8,7 @@
 
 #include "cli/console/balancing_source.h"
 #include "cli/console/watcher.h"
+#include "cli/records/schema_options.h"
 
 namespace penstock::console {
 
@@ -22,6 +23,7 @@ struct Settings {
   bool may_write = false;
   MetricsAddresses metrics;
   BalancingOrigin balancing{};
+  cli::SchemaOptions schemas{};
 };
 
 // Says on stdout where it listens, and serves until Ctrl-C or SIGTERM. ERRORS: those of listening, and of the

@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <nlohmann/json.hpp>
 
 #include "base/config_text.h"
 #include "cli/client/client_config.h"
@@ -15,24 +14,6 @@
 #include "cli/framework/refuse.h"
 
 namespace penstock::cli {
-namespace {
-
-// Records are printed as their bytes, as Java's default formatter and StringDeserializer print them.
-void warn_of_java_classes(const Options& options, const base::Properties& formatting) {
-  const auto warn = [](std::string_view name, std::string_view java_class) {
-    for (const char* known : {"DefaultMessageFormatter", "StringDeserializer"}) {
-      if (java_class.empty() || java_class.ends_with(known)) return;
-    }
-    fmt::print(stderr, "WARN Ignoring {}: this tool cannot load {}, and prints the raw bytes.\n", name,
-               java_class);
-  };
-  for (const std::string option : {"formatter", "key-deserializer", "value-deserializer"})
-    warn("--" + option, options.value_or(option, ""));
-  for (const char* name : {"key.deserializer", "value.deserializer", "headers.deserializer"})
-    warn(name, base::trim_config_value(property_or(formatting, name, "")));
-}
-
-}  // namespace
 
 base::Result<base::Properties> read_console_properties(const Options& options,
                                                        std::string_view former_file_option) {
@@ -62,29 +43,6 @@ base::Result<base::Properties> read_console_properties(const Options& options,
         fmt::join(groups, "', '")));
   }
   return properties;
-}
-
-base::Result<ConsoleFormatter> ConsoleFormatter::of(const Options& options) {
-  TRY(allow_one(options, "property,formatter-property"));
-  TRY_ASSIGN(const auto formatting,
-             properties_of(options, {"formatter-config"}, {"property", "formatter-property"}));
-  warn_of_java_classes(options, formatting);
-  TRY_ASSIGN(const Format format, format_of(options));
-  if (format != Format::kTable && !formatting.empty())
-    return refuse(
-        "formatter properties apply only to text output; JSON and YAML always contain the whole record");
-  return ConsoleFormatter(formatting, format);
-}
-
-std::size_t ConsoleFormatter::print(std::string_view topic, const OutputRecord& record) {
-  text_.clear();
-  if (format_ == Format::kTable) {
-    printer_.append(record, text_);
-  } else {
-    text_ = formatted(record_json(topic, record), format_, true);
-  }
-  write_verbatim(text_);
-  return text_.size();
 }
 
 base::Result<ConsoleLimits> read_console_limits(const Options& options) {

@@ -1,5 +1,5 @@
 // What kafka-console-consumer and kafka-console-share-consumer have in common: their client properties, their
-// formatter and their summary.
+// limits and their summary.
 //
 // Threads: one.
 #pragma once
@@ -10,9 +10,7 @@
 #include <string_view>
 
 #include "base/config.h"
-#include "cli/client/answer.h"
 #include "cli/framework/options.h"
-#include "cli/records/record_printer.h"
 
 namespace penstock::cli {
 
@@ -21,23 +19,6 @@ namespace penstock::cli {
 // ERRORS: kInvalidArgument if the three name different groups; those of properties_of().
 base::Result<base::Properties> read_console_properties(const Options& options,
                                                        std::string_view former_file_option);
-
-class ConsoleFormatter {
- public:
-  // Reads --output and the formatter properties, and warns of Java classes. ERRORS: kInvalidArgument.
-  static base::Result<ConsoleFormatter> of(const Options& options);
-
-  // Writes a record to the buffer of standard output, and returns the number of bytes.
-  std::size_t print(std::string_view topic, const OutputRecord& record);
-
- private:
-  ConsoleFormatter(const base::Properties& properties, Format format)
-      : printer_(properties), format_(format) {}
-
-  RecordPrinter printer_;
-  Format format_;
-  std::string text_;
-};
 
 struct ConsoleLimits {
   std::optional<std::int64_t> messages_max;

@@ -13,6 +13,7 @@
 #include "cli/consumer/share_consumer.h"
 #include "cli/framework/interrupt.h"
 #include "cli/framework/output.h"
+#include "cli/records/console_formatter.h"
 
 namespace penstock::cli {
 namespace {
@@ -33,6 +34,7 @@ class ConsoleSink final : public consumer::RecordSink {
       : formatter_(std::move(formatter)), limits_(limits) {}
 
   std::int64_t count() const { return count_; }
+  base::Result<> check_decoded() const { return formatter_.check_decoded(); }
 
   bool wants_records() const override {
     return !is_interrupted() && !is_output_closed() &&
@@ -60,7 +62,7 @@ class ConsoleSink final : public consumer::RecordSink {
     output.value = text(record.value);
     for (const kafka::RecordHeader& header : record.headers())
       output.headers.emplace_back(header.key, text(header.value));
-    formatter_.print(consumed.topic, output);
+    formatter_.print(consumed.topic, std::move(output));
     ++count_;
   }
 
@@ -174,7 +176,7 @@ base::Result<int> run_group_protocol_consumer(const Options& options, consumer::
   run_with_sockets([&run](aio::Reactor& reactor, aio::Transport& sockets, base::Random& random) {
     return consume_on_reactor(run, reactor, sockets, random);
   });
-  return finish_console_consumer(run.result, sink.count());
+  return finish_console_consumer(run.result ? sink.check_decoded() : run.result, sink.count());
 }
 
 }  // namespace penstock::cli

@@ -39,6 +39,10 @@ class RecordPrinter {
 
   void append(const OutputRecord& record, std::string& out) const;
 
+  bool prints_headers() const { return prints_headers_; }
+  bool prints_key() const { return prints_key_; }
+  bool prints_value() const { return prints_value_; }
+
  private:
   bool prints_timestamp_ = false;
   bool prints_partition_ = false;

@@ -5,7 +5,7 @@
 
 Stages: vendor (page/vendor is what the lock file says), scan, data, down (a broker is killed), reader (ACLs), token (HTTPS and
 OAuth; a session ends), groups (all group types), many (10,000 topics), balancing (a throttled rebalance, with and without the
-operator's status). Every view is checked by axe-core and for overflow; with --shots also at 390 px and in the dark, and pictures
+operator's status), schemas (Avro, Protobuf and JSON Schema records). Every view is checked by axe-core and for overflow; with --shots also at 390 px and in the dark, and pictures
 are kept. Needs `apt-get install chromium kcat`, and Node 20 with npm.
 """
 import argparse
@@ -29,6 +29,7 @@ import group_members  # noqa: E402
 import kafka_wire  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from console import HANGS_ALLOWED, Console, commit, create_topics, fill_guarded, guarded_broker, hang, produce, tell, token_console  # noqa: E402
+from fake_registry import FakeRegistry  # noqa: E402
 from penstock import BIN, Broker, run, wait_until  # noqa: E402
 from secure import SecureBroker  # noqa: E402
 
@@ -198,12 +199,24 @@ def balancing(stack, directory, stages, browse):
     browse("waiting", console)
 
 
+def schemas(stack, directory, stages, browse):
+    import schema_records  # It installs the serializers.
+    broker = Broker(directory).start()
+    stack.callback(broker.kill)
+    registry = stack.enter_context(FakeRegistry())
+    create_topics(broker, schema_records.TOPICS)
+    schema_records.fill(broker, registry)
+    console = Console(broker.bootstrap, {1: broker}, "--schema-registry", registry.url)
+    stack.callback(console.stop)
+    browse("schemas", console)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--shots", default="")
     parser.add_argument("stages", nargs="*")
     arguments = parser.parse_args()
-    every = {"vendor", "scan", "data", "down", "reader", "token", "groups", "many", "balancing"}
+    every = {"vendor", "scan", "data", "down", "reader", "token", "groups", "many", "balancing", "schemas"}
     stages = set(arguments.stages) or every
     if stages - every:
         parser.error(f"there is no stage {', '.join(stages - every)}")
@@ -218,7 +231,7 @@ def main():
         subprocess.run(["node", HERE / "balancing_test.js"], check=True)
     for names, stage in (({"vendor"}, lambda _, directory, *rest: check_vendor(directory)), ({"data", "down"}, three_brokers),
                          ({"reader"}, reader), ({"token"}, token), ({"groups"}, group_types), ({"many"}, many),
-                         ({"balancing"}, balancing)):
+                         ({"balancing"}, balancing), ({"schemas"}, schemas)):
         if names & stages:
             with tempfile.TemporaryDirectory(prefix="penstock-console-") as directory, contextlib.ExitStack() as stack:
                 stage(stack, pathlib.Path(directory), stages, browse)

@@ -54,6 +54,31 @@ async function oddRecords({page, see, go, check}) {
 }
 
 const STAGES = {
+  async schemas({page, see, go, check}) {
+    for (const [topic, name, shown] of [
+      ['avro', /Avro, schema \d/, ['total: "-1234.50"', 'placed: "2024-02-29T13:00:00.123Z"', 'city: "Zürich"', 'payment: "cash"']],
+      ['protobuf', /Protobuf, schema \d/, ['placed: "2024-02-29T13:00:00.123Z"', 'city: "Zürich"', 'status: "PAID"', 'total: "-1234.50"']],
+      ['json', /JSON Schema, schema \d/, ['city: "Zürich"']],
+    ]) {
+      await go(`topics/${topic}`);
+      await page.getByRole('heading', {name: topic}).waitFor();
+      await page.locator('.record > summary', {hasText: '0 · 0'}).press('Enter');
+      await see(name);
+      for (const text of ['id: 9007199254740993', `note: "${HTML}"`, ...shown]) await page.locator('.tree', {hasText: text}).first().waitFor();
+      await page.getByText('Bytes', {exact: true}).last().click();
+      await see(/^0000 {2}00 00 00 00/);
+      await check(`decoded-${topic}`);
+    }
+    await go('topics/undecodable');
+    await page.locator('.record > summary', {hasText: /unknown.*not decoded/}).press('Enter');
+    await see(/Failed to decode: schema 999: .*404/);
+    await see(/^0000 {2}00 00 00 03 e7/);
+    await check('undecodable');
+    await page.getByLabel('Text').fill('2024-02-29');
+    await page.keyboard.press('Enter');
+    await see(/1 shown .* 2 records could not be decoded/);
+  },
+
   async data(at) {
     const {page, see, go, check} = at;
     await at.measure();

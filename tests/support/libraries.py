@@ -7,7 +7,7 @@ import subprocess
 import sys
 
 VERSIONS = {"botocore": "1.43.11", "confluent-kafka": "2.16.2", "kafka-python": "2.3.3", "kafkajs": "2.2.4",
-            "aws-msk-iam-sasl-signer-python": "1.0.2", "azurite": "3.37.0"}
+            "aws-msk-iam-sasl-signer-python": "1.0.2", "azurite": "3.37.0", "confluent-serializers": "2.16.2"}
 BUILD = pathlib.Path(__file__).resolve().parents[2] / "build"
 
 
@@ -28,6 +28,12 @@ def installed(name, *command):
 def of_python(name, *options):
     """What PYTHONPATH is to name."""
     return installed(name, sys.executable, "-m", "pip", "install", *options, f"{name}=={VERSIONS[name]}", "--target")
+
+
+def confluent_serializers():
+    """Returns the folder of confluent-kafka with its Avro, Protobuf and JSON Schema serializers."""
+    packages = (f"confluent-kafka[avro,json,protobuf]=={VERSIONS['confluent-serializers']}", "fastavro==1.15.0", "protobuf==7.37.1")
+    return installed("confluent-serializers", sys.executable, "-m", "pip", "install", "--no-compile", *packages, "--target")
 
 
 def kafkajs():

@@ -4,7 +4,7 @@ import {bytes, count, number, time} from './format.js';
 import {empty, pill} from './parts.js';
 import {produceDialog} from './produce.js';
 import {Scan} from './scan.js';
-import {glimpse, whole} from './value.js';
+import {glimpse, schemaName, whole} from './value.js';
 
 const ROWS_AT_ONCE = 50;
 const ROWS_MAX = 1000;
@@ -15,8 +15,9 @@ const BYTES_MAX = 256 << 20;
 const TAIL_BYTES_MAX = 8e6;
 
 function details(record) {
+  const copy = (field) => field?.text && !field.cut && navigator.clipboard && h('button', {onclick: () => navigator.clipboard.writeText(field.text)}, 'Copy');
   const part = (title, field, ...content) => h('.part', h('.row', h('strong', title), field && h('span.quiet', bytes(field.size)),
-    field?.text && !field.cut && navigator.clipboard && h('button', {onclick: () => navigator.clipboard.writeText(field.text)}, 'Copy')), content);
+    field?.decoded && h('span.quiet', schemaName(field)), copy(field?.decoded ?? field)), content);
   return [record.key && part('Key', record.key, whole(record.key)), part('Value', record.value, whole(record.value)),
     record.headerCount > 0 && part('Headers', null, record.headers.map((header) => h('.header', h('span.key', `${header.key}: `), whole(header.value))),
       record.headerCount > record.headers.length && h('p.quiet', `And ${number(record.headerCount - record.headers.length)} more.`))];
@@ -145,6 +146,7 @@ class Browser {
     for (const element of rows) element.classList.add('fresh');
     search.scan.looked += scan.looked;
     search.scan.bytes += scan.bytes;
+    search.scan.undecoded += scan.undecoded;
     // What is shown has no hole: when more came than fits, the list begins anew, and "Older" goes on from there.
     if (!scan.isDone || this.list.childElementCount + rows.length > ROWS_MAX) {
       this.list.replaceChildren();
@@ -169,7 +171,8 @@ class Browser {
     if (!scan) return;
     const shown = this.list.childElementCount;
     patch(this.status, `${number(shown)} shown`, search.isFiltered && [` · scanned ${count(scan.looked, 'record')} (${bytes(scan.bytes)})`,
-      scan.left ? `, ${number(scan.left)} remaining` : ', search complete'], search.unknown > 0 && ` · ${count(search.unknown, 'partition')} could not be read`);
+      scan.left ? `, ${number(scan.left)} remaining` : ', search complete',
+      scan.undecoded > 0 && ` · ${count(scan.undecoded, 'record')} could not be decoded, and may match`], search.unknown > 0 && ` · ${count(search.unknown, 'partition')} could not be read`);
     const next = search.hasFailed ? 'Try again' : search.isFiltered ? 'Scan more' : scan.newestFirst ? 'Older records' : 'Newer records';
     const none = search.isFiltered ? 'No matching records.' : scan.newestFirst ? 'No records yet. They appear here as they arrive.' : 'No records at or after this position.';
     patch(this.foot, !scan.isDone ? h('.pager', h('button', {onclick: () => this.run(search, () => this.more(search))}, next))

@@ -10,6 +10,7 @@ const READS_AT_ONCE = 4;
 export class Scan {
   looked = 0;
   bytes = 0;
+  undecoded = 0;
 
   // `ranges`: {partition, from, to}, `to` not included.
   constructor(ranges, newestFirst, read) {
@@ -69,6 +70,7 @@ export class Scan {
     const step = await this.read({partition: lane.partition, from, to: lane.to, limit: this.limit, keepLast: this.newestFirst});
     this.looked += step.looked;
     this.bytes += step.bytes;
+    this.undecoded += step.undecoded ?? 0;
     return step;
   }
 

@@ -1,10 +1,12 @@
 // A key, a value or a header: JSON as a tree, text as text, anything else in hex.
-// It comes as null, or as {size, cut} with `text` or `base64`.
+// It comes as null, or as {size, cut} with `text` or `base64`. If a schema applies, it also has `error` or `decoded`.
 import {h} from './dom.js';
 import {bytes, count} from './format.js';
+import {pill} from './parts.js';
 
 const CHILDREN_AT_ONCE = 100;
 const HEX_BYTES_MAX = 4096;
+const SCHEMA_TYPES = {AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema'};
 
 // A number as it was written: 64-bit ids do not survive as JavaScript's numbers.
 class Digits {
@@ -62,11 +64,22 @@ function dump(field) {
 
 // In one line.
 export function glimpse(field) {
+  if (field?.decoded) return glimpse(field.decoded);
+  if (field?.error) return [pill('warn', 'not decoded'), glimpse({...field, error: null})];
   if (!field || !field.size) return h('span.quiet', field ? 'empty' : 'null');
   return field.text?.slice(0, 300) ?? h('span.digits', hex(octets(field, 48)));
 }
 
+export function schemaName({decoded}) {
+  return decoded && `${SCHEMA_TYPES[decoded.type]}, ${decoded.schemaId ? `schema ${decoded.schemaId}` : 'schema file'}`;
+}
+
 export function whole(field) {
+  if (field?.decoded || field?.error) {
+    const raw = whole({...field, decoded: null, error: null});
+    return field.error ? [h('p.notice.warn', `Failed to decode: ${field.error}`), raw]
+      : [whole(field.decoded), h('details.raw', h('summary.quiet', 'Bytes'), raw)];
+  }
   if (!field || !field.size) return glimpse(field);
   if (field.text == null) return dump(field);
   const json = parsed(field);

@@ -12,6 +12,7 @@ namespace {
 
 constexpr const char* kConsoleComponent = "console";
 constexpr const char* kConsoleKeysDirectory = "/etc/penstock/console-tls";
+constexpr const char* kRegistrySecretDirectory = "/etc/penstock/schema-registry";
 
 Json selector_of(const KafkaCluster& cluster) { return {{kConsoleLabel, cluster.meta.name}}; }
 
@@ -26,6 +27,21 @@ Json part_of_service(const KafkaCluster& cluster, const char* api_version, const
   object["metadata"]["ownerReferences"] = Json::array({owner});
   object["metadata"]["labels"].erase(kClusterLabel);
   return object;
+}
+
+std::string registry_secret_name(const Json& spec) {
+  return kube::text_at(spec, "/schemaRegistry/secretRef/name");
+}
+
+// The volume is optional, because the rest of the console works without the registry.
+void mount_registry_secret(const std::string& name, Json& pod) {
+  if (name.empty()) return;
+  pod["securityContext"]["fsGroup"] = kUserId;
+  Json volume = {{"name", "schema-registry"}};
+  volume["secret"] = {{"secretName", name}, {"defaultMode", 0440}, {"optional", true}};
+  pod["volumes"].push_back(std::move(volume));
+  pod["containers"][0]["volumeMounts"].push_back(
+      {{"name", "schema-registry"}, {"mountPath", kRegistrySecretDirectory}, {"readOnly", true}});
 }
 
 Json console_arguments(const KafkaCluster& cluster, const Json& spec, const ConsoleRoute& route) {
@@ -46,6 +62,8 @@ Json console_arguments(const KafkaCluster& cluster, const Json& spec, const Cons
     add("--tls-cert", std::string(kConsoleKeysDirectory) + "/tls.crt");
     add("--tls-key", std::string(kConsoleKeysDirectory) + "/tls.key");
   }
+  if (spec.contains("schemaRegistry")) add("--schema-registry", kube::text_at(spec, "/schemaRegistry/url"));
+  if (!registry_secret_name(spec).empty()) add("--schema-registry-secrets", kRegistrySecretDirectory);
   if (route.listener.is_open_plaintext()) return args;
   const bool has_logins = !route.listener.authentication.empty();
   add("--command-property", "security.protocol=" + security_protocol(route.listener.has_tls, has_logins));
@@ -164,6 +182,7 @@ Json build_console_set(const KafkaCluster& cluster, const Json& spec, const Cons
     pod["containers"][0]["volumeMounts"][0] = {
         {"name", "tls"}, {"mountPath", kConsoleKeysDirectory}, {"readOnly", true}};
   }
+  mount_registry_secret(registry_secret_name(spec), pod);
   object["metadata"]["labels"][kConsoleLabel] = cluster.meta.name;
   Json labels = object["metadata"]["labels"];
   labels[kCollectorLabel] = "true";

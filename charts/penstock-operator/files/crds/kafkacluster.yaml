@@ -1457,6 +1457,27 @@ spec:
                           x-kubernetes-int-or-string: true
                           maxLength: 32
                           description: A quantity, such as 500m or 1Gi.
+                  schemaRegistry:
+                    type: object
+                    description: A Confluent-compatible schema registry, with whose schemas the console decodes Avro, Protobuf and JSON Schema records.
+                    required: [url]
+                    properties:
+                      url:
+                        type: string
+                        maxLength: 1024
+                        pattern: '^https?://[A-Za-z0-9.-]+(:[1-9][0-9]{0,4})?(/[.]?[A-Za-z0-9_~:-][A-Za-z0-9._~:-]*)*/?$'
+                        description: The registry's address without credentials, such as http://schema-registry:8081.
+                      secretRef:
+                        type: object
+                        description: A Secret with username and password, or with token. For HTTPS it may also have ca.crt, and a client's tls.crt and tls.key. The console uses changed values without a restart.
+                        required: [name]
+                        properties:
+                          name:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$'
+                            description: Name of the Secret, in the namespace of the KafkaCluster.
                   tls:
                     type: object
                     description: Serves the console over HTTPS only. With an empty object, the operator issues a certificate from the clients CA for localhost, the names of the Service, and hosts. The console loads a renewed certificate without a restart.

@@ -39,6 +39,18 @@ TEST(Console, GetsToItsListenerAndToMetricsButIsNoNode) {
   EXPECT_FALSE(found(world, kube::kNetworkPolicyKind, "demo").dump().contains("console"));
 }
 
+TEST(Console, GetsTheRegistrysAddressAndMountsItsSecret) {
+  SecureWorld world(R"({"console":{}})");
+  world.come_to_rest();
+  world.change(R"({"console":{"schemaRegistry":{"url":"https://registry:8081","secretRef":{"name":"sr"}}}})");
+  EXPECT_EQ(world.restarts(), 0);
+  const Json pod = found(world, kube::kStatefulSetKind, "demo-console")["spec"]["template"]["spec"];
+  EXPECT_TRUE(pod["containers"][0]["args"].dump().contains(
+      R"("--schema-registry","https://registry:8081","--schema-registry-secrets","/etc/penstock/schema-registry")"));
+  EXPECT_EQ(kube::text_at(pod, "/volumes/0/secret/secretName"), "sr");
+  EXPECT_EQ(kube::text_at(pod, "/containers/0/volumeMounts/0/mountPath"), "/etc/penstock/schema-registry");
+}
+
 TEST(Console, IsNoWayAroundPeersAndSleepsWithItsCluster) {
   SecureWorld world(R"({"console":{},"podTemplate":{"spec":{"imagePullSecrets":[{"name":"pull"}]}},
       "listeners":[{"name":"plain","port":9092,"networkPolicyPeers":[{"podSelector":{"matchLabels":{"a":"b"}}}]}]})");

@@ -53,7 +53,7 @@ class PayloadReader {
     static_assert(std::endian::native == std::endian::little);
     TRY_ASSIGN(const std::string_view taken, bytes(sizeof(Number)));
     Number value{};
-    std::memcpy(&value, taken.data(), sizeof(value));
+    std::memcpy(&value, taken.data(), taken.size());
     return value;
   }
 

@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/json_depth.h"
+#include "base/text.h"
 #include "base/text_decoding.h"
 #include "cli/client/client_config.h"
 #include "cli/framework/refuse.h"
@@ -30,7 +31,7 @@ SchemaFileArgument split_schema_argument(const std::string& text) {
     argument.topic = text.substr(0, at);
     argument.path = text.substr(at + 1);
   }
-  if (const std::size_t at = argument.path.rfind(".proto#"); at != std::string::npos) {
+  if (const std::size_t at = base::to_lower(argument.path).rfind(".proto#"); at != std::string::npos) {
     argument.message = argument.path.substr(at + 7);
     argument.path.resize(at + 6);
   }
@@ -43,10 +44,13 @@ base::Result<std::string> read_schema_text(const std::string& path) {
 }
 
 // Both Avro schemas and JSON schemas are often named *.json, so their content decides.
-decode::SchemaType schema_type_of(const std::string& path, const std::string& text) {
-  if (path.ends_with(".proto")) return decode::SchemaType::kProtobuf;
-  if (path.ends_with(".avsc") || base::is_json_deeper_than(text)) return decode::SchemaType::kAvro;
-  const auto json = nlohmann::json::parse(text, nullptr, false);
+base::Result<decode::SchemaType> schema_type_of(const std::string& path, const std::string& text) {
+  if (base::trim(text).empty()) return refuse(path + " is empty");
+  const std::string name = base::to_lower(path);
+  if (name.ends_with(".proto")) return decode::SchemaType::kProtobuf;
+  if (name.ends_with(".avsc") || base::is_json_deeper_than(text)) return decode::SchemaType::kAvro;
+  const auto json = nlohmann::json::parse(text, nullptr, false, /*ignore_comments=*/true);
+  if (json.is_discarded()) return refuse(path + " is not valid JSON, and its name does not end in .proto");
   const bool has_keyword = std::ranges::any_of(
       std::array{"$schema", "$id", "$ref", "properties", "oneOf", "anyOf", "allOf"},
       [&json](const char* keyword) { return json.contains(keyword) && !json.contains("fields"); });
@@ -57,7 +61,7 @@ decode::SchemaType schema_type_of(const std::string& path, const std::string& te
 base::Result<> add_schema_file(const SchemaFileArgument& argument, std::vector<std::string> import_paths,
                                decode::SchemaSource& source) {
   TRY_ASSIGN(std::string text, read_schema_text(argument.path));
-  const decode::SchemaType type = schema_type_of(argument.path, text);
+  TRY_ASSIGN(const decode::SchemaType type, schema_type_of(argument.path, text));
   if (!source.texts.empty() && (type != decode::SchemaType::kAvro || source.type != type))
     return refuse("only an Avro schema may consist of several files; for Protobuf imports, use --proto-path");
   source.type = type;

@@ -53,7 +53,7 @@ class ConsumeRangeTest(unittest.TestCase):
         self.assertEqual(self.numbers("empty", "--last", 5), [])
 
     def test_time_ranges(self):
-        self.assertEqual(self.numbers("timed", "--since", "2024-02-29T13:01:38+01:00", "--until", "2024-02-29 12:01:42"), [98, 99, 100, 101])
+        self.assertEqual(self.numbers("timed", "--since", "2024-02-29T13:01:38+01:00", "--until", "2024-02-29 12:01:41"), [98, 99, 100])
         self.assertEqual(self.numbers("timed", "--until", "2024-02-29T12:01", "--last", 3), [57, 58, 59])
         self.assertEqual(self.numbers("timed", "--since", "1h"), [])
         self.assertEqual(self.numbers("timed", "--until", "1h", "--partition", 1, "--offset", 48), [97, 99])
@@ -83,14 +83,17 @@ class ConsumeRangeTest(unittest.TestCase):
 
     def test_without_an_end_it_follows_the_topic(self):
         self.produce("followed", ({"value": value, "partition": 0} for value in "12"))
-        with subprocess.Popen(self.command("followed", "--last", 1, "--max-messages", 2, "--timeout-ms", 60000), stdout=subprocess.PIPE) as consumer:
+        command = self.command("followed", "--last", 1, "--max-messages", 2, "--timeout-ms", 60000)
+        with subprocess.Popen(command, stdout=subprocess.PIPE) as consumer:
             self.assertEqual(consumer.stdout.readline(), b"2\n")
             self.produce("followed", [{"value": "3", "partition": 2}])
             self.assertEqual(consumer.stdout.read(), b"3\n")
 
     def test_what_cannot_be_read_is_an_error(self):
-        for topic, options, message in (("absent", ("--last", 1), "Unknown topic"), ("timed", ("--last", 1, "--partition", 3), "does not exist"),
-                                        ("timed", ("--last", 1, "--group", "g"), "group"), ("timed", ("--since", "noon"), "expected a time"),
+        for topic, options, message in (("absent", ("--last", 1), "Unknown topic"),
+                                        ("timed", ("--last", 1, "--partition", 3), "does not exist"),
+                                        ("timed", ("--last", 1, "--group", "g"), "group"),
+                                        ("timed", ("--since", "noon"), "expected a time"),
                                         ("timed", ("--since", "1h", "--until", "2h"), "earlier")):
             done = run(self.command(topic, *options), check=False)
             self.assertNotEqual(done.returncode, 0, options)
@@ -109,10 +112,12 @@ class ConsumeRangeTest(unittest.TestCase):
             self.assertEqual(lines.readline().decode(), "é\t\\x1b[2J\\x0d\\xc2\\x9b\\xff\r\n")
 
     def test_kafkas_console_consumer_has_numeric_deserializers(self):
-        self.produce("numbers", [{"key": struct.pack(">q", -2**63), "value": struct.pack(">d", 1e10), "headers": {"n": struct.pack(">h", -2)}}])
+        self.produce("numbers", [{"key": struct.pack(">q", -2**63), "value": struct.pack(">d", 1e10),
+                                  "headers": {"n": struct.pack(">h", -2)}}])
         package = "org.apache.kafka.common.serialization"
-        done = run([BIN / "kafka-console-consumer.sh", "--bootstrap-server", self.broker.bootstrap, "--topic", "numbers", "--from-beginning",
-                    "--max-messages", 1, "--key-deserializer", f"{package}.LongDeserializer", "--property", "print.key=true",
+        done = run([BIN / "kafka-console-consumer.sh", "--bootstrap-server", self.broker.bootstrap, "--topic", "numbers",
+                    "--from-beginning", "--max-messages", 1,
+                    "--key-deserializer", f"{package}.LongDeserializer", "--property", "print.key=true",
                     "--property", f"value.deserializer={package}.DoubleDeserializer", "--property", "print.headers=true",
                     "--property", f"headers.deserializer={package}.ShortDeserializer"])
         self.assertEqual((done.stdout, "WARN" in done.stderr), ("n:-2\t-9223372036854775808\t1.0E10\n", False))

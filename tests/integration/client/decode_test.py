@@ -56,10 +56,12 @@ class DecodeTest(unittest.TestCase):
     def console(self, *options):
         console = Console(self.broker.bootstrap, {1: self.broker}, *options)
         self.addCleanup(console.stop)
-        return lambda topic, **query: console.call("records", **{"topic": topic, "partition": 0, "from": 0, "to": 3, "limit": 9, **query})[1]
+        first = {"partition": 0, "from": 0, "to": 3, "limit": 9}
+        return lambda topic, **query: console.call("records", topic=topic, **first, **query)[1]
 
     def test_each_format_decodes_with_an_id_or_a_guid(self):
-        for topic, key, value in (("avro", "order-1", AVRO_DECODED), ("protobuf", {"id": -7}, PROTO_DECODED), ("json", "plain", JSON_ORDER)):
+        for topic, key, value in (("avro", "order-1", AVRO_DECODED), ("protobuf", {"id": -7}, PROTO_DECODED),
+                                  ("json", "plain", JSON_ORDER)):
             with self.subTest(topic):
                 self.registry.requests.clear()
                 records = self.records(topic, "--schema-registry", self.registry.url)
@@ -78,7 +80,8 @@ class DecodeTest(unittest.TestCase):
         key, value = self.consume("avro", *options, "--property", "print.key=true").stdout.split("\t")
         self.assertEqual((key, json.loads(value)), ('"order-1"', AVRO_DECODED))
         self.assertIn("id: 9007199254740993", self.consume("avro", *options, "-o", "yaml").stdout)
-        self.assertEqual(self.records("avro", "--schema-registry", self.registry.url, "--key-deserializer", "String")[0]["key"][5:], "\x0eorder-1")
+        raw_key = self.records("avro", "--schema-registry", self.registry.url, "--key-deserializer", "String")[0]["key"]
+        self.assertEqual(raw_key[5:], "\x0eorder-1")
 
     def test_schema_files_decode_records_with_and_without_an_id(self):
         self.assertEqual([one["value"] for one in self.records("avro", *AVRO_FILES)], [AVRO_DECODED, AVRO_DECODED, None])
@@ -106,6 +109,8 @@ class DecodeTest(unittest.TestCase):
         records = self.records("avro", "--schema-registry", hanging.url, *config, status=1)
         self.assertIn("timed out", records[0]["keyError"])
         self.assertIn("the registry is unavailable", records[0]["valueError"])
+        shown = self.console("--schema-registry", hanging.url, *config)("avro")["records"]
+        self.assertTrue(all("timed out" in one["value"]["error"] and one["value"]["base64"] for one in shown[:2]), shown)
         down = f"http://127.0.0.1:{free_port()}"
         self.assertIn("refused", self.records("avro", "--schema-registry", down, status=1)[0]["valueError"])
         self.assertEqual(self.records("avro", "--schema-registry", f"{down},{self.registry.url}")[0]["value"], AVRO_DECODED)

@@ -157,6 +157,11 @@ TEST_F(ConsoleScan, KeepsTheFirstOrTheLastThatMatch) {
   EXPECT_EQ(last.looked, 4u);
   EXPECT_EQ(last.dropped, 1u);
   EXPECT_EQ(shown(*scan_records({log_}, {.to = 6, .key = "ke"})), "-> 6");
+  const auto costly = [](const decode::EncodedField&) {
+    return decode::DecodedField{"1", {}, {}, kStepBytesMax};
+  };
+  EXPECT_EQ(shown(*scan_records({log_}, {.from = 1, .to = 5, .limit = 9, .decode = costly})), "A.1 -> 2")
+      << "decoding counts against the step's limit";
 }
 
 TEST_F(ConsoleScan, SaysWhatIsAbortedOrStillOpen) {

@@ -17,10 +17,13 @@ using base::Result;
 // items that take no bytes in the payload.
 class AvroConverter {
  public:
-  AvroConverter(const AvroTypes& types, std::string_view payload, JsonWriter& out)
-      : types_(types), in_(payload), out_(out) {}
+  AvroConverter(const AvroTypes& types, const Payload& payload, JsonWriter& out)
+      : types_(types), in_(payload.bytes), has_schema_id_(payload.has_schema_id), out_(out) {}
 
   Result<> convert() {
+    // Confluent's serializers write a root of type bytes without its length, even if it has a logical type.
+    if (const AvroType& root = types_.table[types_.root]; has_schema_id_ && root.kind == AvroKind::kBytes)
+      return write_bytes(root, in_.rest());
     if (const Result<> done = write_value(types_.root, 0); !done)
       return fail(field_.empty() ? done.error() : done.error().context(fmt::format("field {}", field_)));
     if (in_.rest().empty()) return {};
@@ -45,8 +48,11 @@ class AvroConverter {
       case AvroKind::kDouble:
         return write_real<double>();
       case AvroKind::kBytes:
-      case AvroKind::kFixed:
-        return write_bytes(type);
+      case AvroKind::kFixed: {
+        TRY_ASSIGN(const std::string_view bytes,
+                   type.kind == AvroKind::kFixed ? in_.bytes(type.size_bytes) : read_sized());
+        return write_bytes(type, bytes);
+      }
       case AvroKind::kString:
         return write_string();
       case AvroKind::kRecord:
@@ -120,9 +126,7 @@ class AvroConverter {
     return {};
   }
 
-  Result<> write_bytes(const AvroType& type) {
-    TRY_ASSIGN(const std::string_view bytes,
-               type.kind == AvroKind::kFixed ? in_.bytes(type.size_bytes) : read_sized());
+  Result<> write_bytes(const AvroType& type, std::string_view bytes) {
     if (type.logical == AvroLogical::kDuration) return write_duration(PayloadReader(bytes));
     std::optional<std::string> text;
     if (type.logical == AvroLogical::kDecimal) text = decimal_text(bytes, type.digits);
@@ -185,6 +189,7 @@ class AvroConverter {
 
   const AvroTypes& types_;
   PayloadReader in_;
+  bool has_schema_id_;
   JsonWriter& out_;
   std::string_view field_;  // An error names this field.
 };
@@ -195,13 +200,8 @@ class AvroSchema final : public Schema {
 
   SchemaType type() const override { return SchemaType::kAvro; }
 
-  Result<> decode(std::string_view payload, std::span<const std::int32_t>, JsonWriter& out) const override {
-    // For the schema "bytes", Confluent's serializers write the value without its length.
-    const AvroType& root = types_.table[types_.root];
-    if (root.kind != AvroKind::kBytes || root.logical != AvroLogical::kNone)
-      return AvroConverter(types_, payload, out).convert();
-    out.base64(payload);
-    return {};
+  Result<> decode(const Payload& payload, JsonWriter& out) const override {
+    return AvroConverter(types_, payload, out).convert();
   }
 
  private:

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 
 #include <avro/errors.h>
 #include <avro/schema.h>
@@ -57,30 +58,84 @@ std::unexpected<base::Error> invalid_avro(std::string_view why) {
   return base::fail(base::Errc::kInvalidArgument, fmt::format("invalid Avro schema: {}", why));
 }
 
-// Returns only what determines the encoding. libavro rejects two things that Java accepts: a default with
-// "\u0000", which is common for decimals, and field names and symbols that are not ASCII.
-Json outline_of(const Json& schema) {
-  if (!schema.is_structured()) return schema;
-  Json outline = schema.is_array() ? Json::array() : Json::object();
-  if (schema.is_array()) {
-    for (const Json& branch : schema) outline.push_back(outline_of(branch));
+base::Result<> check_avro_name(std::string_view name) {
+  if (name.size() <= kSchemaNameBytesMax) return {};
+  return invalid_avro(fmt::format("a name or a namespace exceeds {} bytes", kSchemaNameBytesMax));
+}
+
+// Reduces a schema to what determines the encoding. libavro rejects three things that Java accepts: a default
+// with "\u0000", which is common for decimals, field names and symbols that are not ASCII, and a reference to
+// the null namespace from another one.
+class AvroOutliner {
+ public:
+  // libavro cannot refer to the null namespace, so its types are moved into this one.
+  static constexpr std::string_view kNullNamespace = "(null)";
+
+  base::Result<Json> outline_of(const Json& schema, std::string_view space) {
+    if (schema.is_string()) return Json(resolve(schema.get_ref<const std::string&>(), space));
+    if (!schema.is_structured()) return Json(schema);
+    Json outline = schema.is_array() ? Json::array() : Json::object();
+    if (schema.is_array()) {
+      for (const Json& branch : schema) {
+        TRY_ASSIGN(outline.emplace_back(), outline_of(branch, space));
+      }
+      return outline;
+    }
+    for (const char* name : {"type", "items", "values"}) {
+      if (!schema.contains(name)) continue;
+      TRY_ASSIGN(outline[name], outline_of(schema[name], space));
+    }
+    if (attribute(schema, "type") == "error") outline["type"] = "record";
+    const Json type = attribute(outline, "type");
+    if (type != "record" && type != "enum" && type != "fixed") return outline;
+    TRY_ASSIGN(const std::string own_space, define(schema, space, outline));
+    if (attribute(schema, "size").is_number()) outline["size"] = schema["size"];
+    if (attribute(schema, "symbols").is_array()) outline["symbols"].push_back("symbol");
+    if (!attribute(schema, "fields").is_array()) return outline;
+    Json& fields = outline["fields"] = Json::array();
+    for (const Json& field : schema["fields"]) {
+      Json one;
+      one["name"] = fmt::format("field{}", fields.size());
+      TRY_ASSIGN(one["type"], outline_of(attribute(field, "type"), own_space));
+      fields.push_back(std::move(one));
+    }
     return outline;
   }
-  for (const char* name : {"type", "name", "namespace", "size", "items", "values"}) {
-    if (schema.contains(name)) outline[name] = outline_of(schema[name]);
+
+ private:
+  // Writes the name of a named type to its outline, and returns the type's namespace.
+  base::Result<std::string> define(const Json& schema, std::string_view enclosing, Json& outline) {
+    if (!attribute(schema, "name").is_string()) return invalid_avro("a record, enum or fixed has no name");
+    std::string_view name = schema["name"].get_ref<const std::string&>();
+    std::string_view space = enclosing;
+    if (const std::size_t dot = name.rfind('.'); dot != std::string_view::npos) {
+      space = name.substr(0, dot);
+      name.remove_prefix(dot + 1);
+    } else if (attribute(schema, "namespace").is_string()) {
+      space = schema["namespace"].get_ref<const std::string&>();
+    }
+    TRY(check_avro_name(name));
+    TRY(check_avro_name(space));
+    if (space.empty()) space = kNullNamespace;
+    outline["name"] = name;
+    if (space != enclosing) outline["namespace"] = space;
+    defined_.insert(fmt::format("{}.{}", space, name));
+    return std::string(space);
   }
-  if (attribute(schema, "type") == "error") outline["type"] = "record";
-  if (attribute(schema, "symbols").is_array()) outline["symbols"].push_back("symbol");
-  if (!attribute(schema, "fields").is_array()) return outline;
-  Json& fields = outline["fields"] = Json::array();
-  for (const Json& field : schema["fields"]) {
-    Json one;
-    one["name"] = fmt::format("field{}", fields.size());
-    one["type"] = outline_of(attribute(field, "type"));
-    fields.push_back(std::move(one));
+
+  // As in Java, a simple name is looked up in the enclosing namespace, and then in the null namespace.
+  std::string resolve(const std::string& name, std::string_view space) const {
+    constexpr std::string_view kKeywords[] = {"null",   "boolean", "int",    "long",   "float",
+                                              "double", "bytes",   "string", "record", "error",
+                                              "enum",   "array",   "map",    "fixed"};
+    if (std::ranges::find(kKeywords, name) != std::end(kKeywords)) return name;
+    if (defined_.contains(fmt::format("{}.{}", space, name))) return name;
+    const std::string moved = fmt::format("{}{}{}", kNullNamespace, name.starts_with('.') ? "" : ".", name);
+    return defined_.contains(moved) ? moved : name;
   }
-  return outline;
-}
+
+  std::set<std::string> defined_;  // These are the full names of the types so far.
+};
 
 // The specification says to ignore a logical type that is unknown or invalid.
 void read_logical_type(const Json& schema, AvroType& type) {
@@ -99,6 +154,7 @@ void read_logical_type(const Json& schema, AvroType& type) {
 
 base::Result<> add_name(const Json& name, AvroType& type) {
   if (!name.is_string()) return invalid_avro("the name of a field or a symbol is missing or is not a string");
+  TRY(check_avro_name(name.get_ref<const std::string&>()));
   type.names.push_back(base::json_string(name.get_ref<const std::string&>()));
   return {};
 }
@@ -182,7 +238,8 @@ base::Result<AvroTypes> compile_avro_types(const SchemaSource& source) {
     }
     all["fields"].push_back(std::move(field));
   }
-  const std::string outline = outline_of(all).dump();
+  TRY_ASSIGN(const Json reduced, AvroOutliner().outline_of(all, ""));
+  const std::string outline = reduced.dump();
   static std::mutex libavro_mutex;
   const std::scoped_lock lock(libavro_mutex);
   avro_schema_t parsed = nullptr;

@@ -30,7 +30,7 @@ base::Result<> write_frame(const Schema& schema, Frame frame, JsonWriter& out) {
   if (frame.id && schema.type() == SchemaType::kProtobuf) {
     TRY_ASSIGN(indexes, take_message_indexes(frame.header_rest ? *frame.header_rest : frame.payload));
   }
-  TRY(schema.decode(frame.payload, indexes, out));
+  TRY(schema.decode({frame.payload, frame.id.has_value(), indexes}, out));
   return out.check(0);
 }
 

@@ -12,8 +12,8 @@ class JsonSchema final : public Schema {
  public:
   SchemaType type() const override { return SchemaType::kJson; }
 
-  base::Result<> decode(std::string_view payload, std::span<const std::int32_t>,
-                        JsonWriter& out) const override {
+  base::Result<> decode(const Payload& encoded, JsonWriter& out) const override {
+    std::string_view payload = encoded.bytes;
     if (base::is_json_deeper_than(payload, kNestingMax)) return out.check(kNestingMax + 1);
     // The parser would take a zero byte for the end of the text.
     if (payload.contains('\0') || !nlohmann::json::accept(payload))

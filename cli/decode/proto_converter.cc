@@ -156,6 +156,7 @@ base::Result<> ProtoConverter::write_undeclared(const Message& message, WireFiel
       TRY(write_field(*extension, values, depth));
       continue;
     }
+    has_unknown_fields_ = true;
     TRY(out_.check(depth + 1));
     out_.key(std::to_string(number));
     out_.raw('[');
@@ -211,6 +212,7 @@ base::Result<> ProtoConverter::write_map(const Message& entry, WireFields values
     TRY_ASSIGN(const std::vector<WireField> fields, read_wire_fields({&value, 1}));
     const WireFields keys = occurrences_of(fields, 1);
     TRY(check_wire_types(key_field, keys));
+    if (!fields.empty() && fields.back().number > 2) has_unknown_fields_ = true;
     out_.next_item();
     if (!has_text_keys) out_.raw('"');
     TRY(write_scalar(key_field, last_of(keys)));

@@ -26,6 +26,8 @@ class ProtoConverter {
   explicit ProtoConverter(JsonWriter& out) : out_(out) {}
 
   base::Result<> convert(const Message& message, std::string_view payload);
+  // Returns whether the payload had a field that the schema lacks, at any depth.
+  bool has_unknown_fields() const { return has_unknown_fields_; }
 
  private:
   base::Result<> write_message(const Message& message, WireFields parts, int depth);
@@ -42,6 +44,7 @@ class ProtoConverter {
 
   JsonWriter& out_;
   const Field* field_ = nullptr;  // An error names this field.
+  bool has_unknown_fields_ = false;
 };
 
 }  // namespace penstock::decode

@@ -49,12 +49,32 @@ bool is_proto_too_deep(const std::string& text) {
   return depth > kBracesMax;
 }
 
-// Message indexes do not count the entry types that the parser generates for map fields.
-void move_map_entries_last(pb::RepeatedPtrField<pb::DescriptorProto>& messages) {
-  for (int from = 0, to = 0; from < messages.size(); ++from) {
-    if (!messages[from].options().map_entry()) messages.SwapElements(from, to++);
+// The namespace of an element is the package and the names of the elements around it.
+bool contains_long_proto_name(const pb::Message& parent, std::size_t namespace_bytes) {
+  const pb::Reflection& reflection = *parent.GetReflection();
+  std::vector<const pb::FieldDescriptor*> fields;
+  reflection.ListFields(parent, &fields);
+  for (const pb::FieldDescriptor* field : fields) {
+    if (!field->is_repeated() || field->message_type() == nullptr) continue;
+    const pb::FieldDescriptor* name = field->message_type()->FindFieldByName("name");
+    for (int i = 0; name != nullptr && i < reflection.FieldSize(parent, field); ++i) {
+      const pb::Message& element = reflection.GetRepeatedMessage(parent, field, i);
+      const std::size_t name_bytes = element.GetReflection()->GetString(element, name).size();
+      if (std::max(name_bytes, namespace_bytes) > kSchemaNameBytesMax ||
+          contains_long_proto_name(element, namespace_bytes + (namespace_bytes > 0 ? 1 : 0) + name_bytes))
+        return true;
+    }
   }
-  for (pb::DescriptorProto& one : messages) move_map_entries_last(*one.mutable_nested_type());
+  return false;
+}
+
+base::Result<> check_proto_names(const pb::FileDescriptorProto& file) {
+  const auto is_long = [](const std::string& name) { return name.size() > kSchemaNameBytesMax; };
+  if (!is_long(file.package()) && std::ranges::none_of(file.dependency(), is_long) &&
+      !contains_long_proto_name(file, file.package().size()))
+    return {};
+  return invalid_proto(file.name(),
+                       fmt::format("a name or a namespace exceeds {} bytes", kSchemaNameBytesMax));
 }
 
 // Custom options do not affect the encoding, and the parser of their values has no limit on nesting.
@@ -91,7 +111,6 @@ base::Result<> parse_proto(const std::string& name, const std::string& text, pb:
   pb::compiler::Parser parser;
   parser.RecordErrorsTo(&error);
   if (!parser.Parse(&tokens, &file) || !error.text.empty()) return invalid_proto(name, error.text);
-  move_map_entries_last(*file.mutable_message_type());
   return {};
 }
 
@@ -123,6 +142,7 @@ class ProtoFileBuilder {
     TRY(parse_proto(name, text, file));
     file.set_name(name);
     file.clear_source_code_info();
+    TRY(check_proto_names(file));
     blank_custom_options(file);
     for (const std::string& path : file.dependency()) TRY(import(path));
     FirstProtoError error;

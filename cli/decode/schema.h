@@ -22,6 +22,8 @@ inline constexpr std::size_t kPayloadBytesMax = 4 << 20;
 // These two limits include a schema's references and imports.
 inline constexpr std::size_t kSchemaBytesMax = 2 << 20;
 inline constexpr std::size_t kSchemaTextsMax = 100;
+// This limits each name and each namespace, because the libraries copy a namespace for every type in it.
+inline constexpr std::size_t kSchemaNameBytesMax = 512;
 
 enum class SchemaType { kAvro, kProtobuf, kJson };
 
@@ -43,14 +45,18 @@ struct SchemaSource {
   std::function<std::optional<std::string>(const std::string& path)> find_import{};
 };
 
+struct Payload {
+  std::string_view bytes;
+  bool has_schema_id = false;               // The ID was in a prefix or a header, and is not among the bytes.
+  std::span<const std::int32_t> indexes{};  // These select a Protobuf message, and are not negative.
+};
+
 class Schema {
  public:
   virtual ~Schema() = default;
   virtual SchemaType type() const = 0;
-  // `indexes` select a Protobuf message, and are not negative. After an error, the writer's text is
-  // incomplete. ERRORS: kCorrupt, kLimitExceeded.
-  virtual base::Result<> decode(std::string_view payload, std::span<const std::int32_t> indexes,
-                                JsonWriter& out) const = 0;
+  // After an error, the writer's text is incomplete. ERRORS: kCorrupt, kLimitExceeded.
+  virtual base::Result<> decode(const Payload& payload, JsonWriter& out) const = 0;
 };
 
 using SharedSchema = std::shared_ptr<const Schema>;

@@ -70,5 +70,41 @@ TEST(AvroSchema, AFileIsTriedWithAndWithoutASchemaId) {
   EXPECT_EQ(avro(pair, "\0\14abc\2\2x"sv, Framing::kConfluent), R"({"a":1,"b":"x"})");
 }
 
+TEST(AvroSchema, ARootOfTypeBytesHasALengthOnlyWithoutASchemaId) {
+  const std::string decimal = R"({"type":"bytes","logicalType":"decimal","scale":2})";
+  EXPECT_EQ(avro(decimal, "\0\0\0\0\1\2\1"sv, Framing::kAuto), R"("5.13")");
+  EXPECT_EQ(avro(decimal, "\2\1", Framing::kAuto), R"("0.01")");
+  EXPECT_EQ(avro(R"("bytes")", "\0\0\0\0\1abc"sv, Framing::kAuto), R"("YWJj")");
+  EXPECT_EQ(avro(R"("bytes")", "\6abc", Framing::kAuto), R"("YWJj")");
+  EXPECT_EQ(avro(R"(["bytes"])", "\0\0\0\0\1\0\6abc"sv, Framing::kConfluent), R"("YWJj")");
+}
+
+TEST(AvroSchema, ANameFallsBackToTheNullNamespace) {
+  const auto compiled = compile_schema(
+      {SchemaType::kAvro,
+       {{"reference", R"({"type":"enum","name":"E","symbols":["OUTER"]})"},
+        {"test", R"({"type":"record","name":"shop.R","fields":[{"name":"a","type":["null","E"]},
+           {"name":"b","type":{"type":"enum","name":"E","symbols":["INNER"]}},
+           {"name":"c","type":"E"}, {"name":"d","type":".E"},
+           {"name":"e","type":{"type":"fixed","name":"F","namespace":"","size":0}},
+           {"name":"f","type":{"type":"array","items":"F"}}]})"}}});
+  ASSERT_TRUE(compiled) << compiled.error().what();
+  JsonWriter out;
+  ASSERT_TRUE((*compiled)->decode({"\2\0\0\0\0\2\0"sv}, out));
+  EXPECT_EQ(out.take(), R"({"a":"OUTER","b":"INNER","c":"INNER","d":"OUTER","e":"","f":[""]})");
+}
+
+TEST(AvroSchema, NamesAndNamespacesAreBounded) {
+  for (const std::string_view pattern :
+       {R"({"type":"fixed","size":0,"name":"@"})", R"({"type":"fixed","size":0,"name":"@.F"})",
+        R"({"type":"record","name":"R","namespace":"@","fields":[{"name":"a","type":"null"}]})"}) {
+    const auto with_name = [&](std::size_t bytes) {
+      return avro(std::string(pattern).replace(pattern.find('@'), 1, bytes, 'n'), "");
+    };
+    EXPECT_FALSE(with_name(512).starts_with("error")) << pattern;
+    EXPECT_TRUE(with_name(513).ends_with("exceeds 512 bytes")) << pattern;
+  }
+}
+
 }  // namespace
 }  // namespace penstock::decode::avro_schema_test

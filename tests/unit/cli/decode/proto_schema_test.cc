@@ -54,6 +54,40 @@ TEST(ProtoSchema, MessageIndexes) {
   EXPECT_EQ(proto(schema, "\0\0\0\0\1\2\1"sv, Framing::kAuto), "error: the message indexes are invalid");
 }
 
+TEST(ProtoSchema, MessageIndexesMayCountMapEntries) {
+  const auto nested = [](char index, std::string_view bytes) {
+    return proto(
+        "message O { map<string, string> m = 1; message A { int32 a = 1; int32 x = 2; } message B { string b "
+        "= 1; int32 y = 3; } }",
+        "\0\0\0\0\1\4\0"s + static_cast<char>(2 * index) + std::string(bytes), Framing::kAuto);
+  };
+  EXPECT_EQ(nested(0, ""), R"({"a":0,"x":0})");
+  EXPECT_EQ(nested(2, ""), R"({"b":"","y":0})");
+  // The index 1 is A if the map's entry type counts, and otherwise B.
+  EXPECT_EQ(nested(1, "\x08\7"), R"({"a":7,"x":0})");
+  EXPECT_EQ(nested(1, "\x10\7"), R"({"a":0,"x":7})");
+  EXPECT_EQ(nested(1, "\x0a\1z"), R"({"b":"z","y":0})");
+  EXPECT_EQ(nested(1, "\x18\7"), R"({"b":"","y":7})");
+  EXPECT_TRUE(
+      nested(1, "").contains("O.A if map entries are counted and O.B if not, and the payload matches both"));
+  EXPECT_TRUE(nested(1, "\x20\7").contains("matches neither"));
+  EXPECT_EQ(nested(3, ""), "error: the schema has no message at the indexes [0, 3]");
+}
+
+TEST(ProtoSchema, NamesAndNamespacesAreBounded) {
+  for (const std::string_view pattern :
+       {"package @; message M {}", "message @ { message N {} }", "message M { enum @ { A = 0; } }",
+        "message M {} service @ {}", "message M { int32 @ = 1; }", "import '@'; message M {}"}) {
+    const auto with_name = [&](std::size_t bytes) {
+      return proto(std::string(pattern).replace(pattern.find('@'), 1, bytes, 'n'), "");
+    };
+    EXPECT_FALSE(with_name(510).starts_with("error")) << pattern;
+    EXPECT_TRUE(with_name(513).ends_with("exceeds 512 bytes")) << pattern;
+  }
+  const std::string level = "message " + std::string(300, 'N') + " {";
+  EXPECT_TRUE(proto(repeated(level, 3) + "}}}", "").ends_with("exceeds 512 bytes"));
+}
+
 TEST(ProtoSchema, BadPayloadsAndSchemasAreErrors) {
   const std::string schema = "message M { M m = 1; }";
   EXPECT_EQ(proto(schema, "\x0a\xff\xff\xff\xff\x0f"), "error: the payload ends in the middle of a value");

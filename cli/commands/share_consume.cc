@@ -23,7 +23,7 @@ constexpr OptionSpec kShareConsumeOptions[] = {
     {"group", "GROUP", "Share group to join (default console-share-consumer)."},
     {"release", "", "Release each printed record, so that it is delivered again."},
     {"reject", "", "Reject each printed record."},
-    {"reject-message-on-error", "", "Reject a batch that cannot be read, instead of exiting."},
+    {"reject-message-on-error", "", "Reject a record that cannot be read or decoded, instead of exiting."},
     {"max-messages", "N", "Exit after consuming this many records."},
     {"timeout-ms", "MS", "Exit if no record arrives for this many milliseconds."},
     {"formatter-property", "NAME=VALUE", "Formatter property, such as print.delivery=true. Repeatable.", 0,
@@ -83,7 +83,7 @@ base::Result<int> run_share_consume(const Options& options) {
   settings.topic = options.value_or("topic", "");
   if (options.has("reject")) settings.acknowledge_type = consumer::AcknowledgeType::kReject;
   if (options.has("release")) settings.acknowledge_type = consumer::AcknowledgeType::kRelease;
-  settings.rejects_unreadable_batches = options.has("reject-message-on-error");
+  settings.rejects_on_error = options.has("reject-message-on-error");
   return run_group_protocol_consumer(options, std::move(settings), std::move(properties), kDefaultName);
 }
 

@@ -90,16 +90,19 @@ ReadResult read_from(const FetchedBatches& fetched, Position from, AbortedTransa
          aborted.erase(aborted.begin()))
       aborting_producers.insert(aborted.begin()->second);
     const bool is_aborted = batch.is_transactional() && aborting_producers.contains(producer);
+    base::Result<> written;
     const auto is_read = visit_records(batch, settings, decompressor, [&](const kafka::Record& record) {
       if (batch.is_control() && kafka::control_type(record) == kafka::ControlType::kAbort)
         aborting_producers.erase(producer);
       if (batch.is_control() || is_aborted || record.offset.value() < position.offset) return true;
       if (!sink.wants_records()) return false;
-      sink.write(consumed(fetched, batch, record));
+      written = sink.write(consumed(fetched, batch, record));
+      if (!written) return false;
       position = {record.offset.value() + 1, batch.leader_epoch().value()};
       return true;
     });
     if (!is_read) return {position, unreadable(fetched, position.offset, is_read.error())};
+    if (!written) return {position, written.error()};
     if (!*is_read) return {position};
     if (batch.next_offset().value() > position.offset)
       position = {batch.next_offset().value(), batch.leader_epoch().value()};
@@ -126,15 +129,22 @@ ShareReadResult read_acquired(const FetchedBatches& fetched, std::vector<Acquire
       if (!sink.wants_records()) return false;
       ConsumedRecord one = consumed(fetched, batch, record);
       one.delivery_count = acknowledger.delivery_count();
-      sink.write(one);
-      acknowledger.acknowledge_through(record.offset.value(), settings.acknowledge_type);
-      return true;
+      if (const base::Result<> written = sink.write(one)) {
+        acknowledger.acknowledge_through(record.offset.value(), settings.acknowledge_type);
+      } else if (settings.rejects_on_error) {
+        result.rejected.push_back(written.error().context("Rejecting a record"));
+        acknowledger.acknowledge_through(record.offset.value(), AcknowledgeType::kReject);
+      } else {
+        result.error = written.error();
+      }
+      return !result.error;
     });
     if (is_read && !*is_read) break;
     if (is_read) {
       acknowledger.acknowledge_through(batch.last_offset().value(), AcknowledgeType::kGap);
-    } else if (settings.rejects_unreadable_batches) {
-      result.rejected.push_back(unreadable(fetched, batch.base_offset().value(), is_read.error()));
+    } else if (settings.rejects_on_error) {
+      result.rejected.push_back(
+          unreadable(fetched, batch.base_offset().value(), is_read.error()).context("Rejecting a batch"));
       acknowledger.acknowledge_through(batch.last_offset().value(), AcknowledgeType::kReject);
     } else {
       result.error = unreadable(fetched, batch.base_offset().value(), is_read.error());

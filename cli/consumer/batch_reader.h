@@ -1,7 +1,8 @@
 // Reads the fetched batches of one partition, and writes their records to a sink.
 //
 // Bounds: a batch is decompressed to at most 1 GiB.
-// Errors: reading stops at an unreadable batch. The result has the error, and covers the records before it.
+// Errors: reading stops at an unreadable batch, or at a record that the sink fails on. The result has the
+// error, and covers the records before it.
 // Threads: these functions use only their arguments.
 #pragma once
 
@@ -57,7 +58,7 @@ struct Acknowledgement {
 
 struct ShareReadResult {
   std::vector<Acknowledgement> acknowledgements;  // They are in ascending order, and do not overlap.
-  std::vector<base::Error> rejected;              // These are the causes of rejected batches.
+  std::vector<base::Error> rejected;              // These are the causes of rejected batches and records.
   std::optional<base::Error> error;
 };
 

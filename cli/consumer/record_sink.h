@@ -28,7 +28,8 @@ class RecordSink {
   virtual bool wants_records() const = 0;
   // Returns true if the sink wants no more records, or has waited long enough for one.
   virtual bool is_finished() const = 0;
-  virtual void write(const ConsumedRecord& record) = 0;
+  // Returns an error if the sink cannot process this record, which then does not count as consumed.
+  virtual base::Result<> write(const ConsumedRecord& record) = 0;
   // Records are committed or acknowledged only after this has succeeded.
   virtual base::Result<> flush() = 0;
 };

@@ -45,7 +45,7 @@ struct Settings {
 
   // These apply to share groups.
   AcknowledgeType acknowledge_type = AcknowledgeType::kAccept;
-  bool rejects_unreadable_batches = false;
+  bool rejects_on_error = false;  // This covers unreadable batches, and records that the sink fails on.
   std::int32_t records_max = 500;
   bool is_record_limit = false;  // The broker does not round `records_max` up to whole batches.
 };

@@ -169,8 +169,7 @@ aio::Task<> ShareConsumer::write_records(ShareSession& share, const PartitionKey
   };
   base::Result<ShareReadResult> written = co_await aio::run_blocking(session_.environment().reactor, write);
   if (!written) co_return session_.fail(written.error());
-  for (const base::Error& cause : written->rejected)
-    session_.environment().warn(fmt::format("Rejecting a batch: {}", cause.what()));
+  for (const base::Error& cause : written->rejected) session_.environment().warn(cause.what());
   if (!written->acknowledgements.empty()) share.acknowledgements[key] = std::move(written->acknowledgements);
   if (written->error) session_.fail(*written->error);
 }

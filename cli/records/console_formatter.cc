@@ -51,19 +51,47 @@ base::Result<ConsoleFormatter> ConsoleFormatter::of(const Options& options) {
 }
 
 std::size_t ConsoleFormatter::print(std::string_view topic, OutputRecord record) {
+  format_record(topic, record);
+  failure_count_ += std::ssize(failures_);
+  if (format_ == Format::kTable && !failures_.empty()) {
+    // The warnings must follow the earlier records. The next checkpoint reports a failure of the output.
+    (void)flush_output();
+    for (const std::string& failure : failures_) fmt::print(stderr, "WARN {}\n", failure);
+  }
+  write_text();
+  return text_.size();
+}
+
+base::Result<> ConsoleFormatter::print_if_decodable(std::string_view topic, OutputRecord record) {
+  format_record(topic, record);
+  if (!failures_.empty()) return base::fail(base::Errc::kCorrupt, failures_.front());
+  write_text();
+  return {};
+}
+
+void ConsoleFormatter::format_record(std::string_view topic, OutputRecord& record) {
   text_.clear();
+  failures_.clear();
   if (format_ == Format::kTable) {
     format_text(topic, record);
   } else {
     format_structured(topic, record);
   }
+}
+
+void ConsoleFormatter::add_failure(std::string_view part, std::string_view topic, const OutputRecord& record,
+                                   const base::Error& cause) {
+  failures_.push_back(fmt::format("Failed to decode the {} at offset {} of {}-{}: {}", part, record.offset,
+                                  topic, record.partition, cause.what()));
+}
+
+void ConsoleFormatter::write_text() const {
   // Scripts run Kafka's tools under `docker exec -t` too, and expect the bytes that Java would print.
   if (is_kafka_tool_mode()) {
     write_verbatim(text_);
   } else {
     write_output(text_);
   }
-  return text_.size();
 }
 
 void ConsoleFormatter::format_text(std::string_view topic, OutputRecord& record) {
@@ -75,11 +103,7 @@ void ConsoleFormatter::format_text(std::string_view topic, OutputRecord& record)
       bytes = texts.emplace_back(std::move(*part->text));
       return;
     }
-    ++failure_count_;
-    // The warning must follow the earlier records. The next checkpoint reports a failure of the output.
-    (void)flush_output();
-    fmt::print(stderr, "WARN Failed to decode the {} at offset {} of {}-{}: {}\n", name, record.offset, topic,
-               record.partition, part->text.error().what());
+    add_failure(name, topic, record, part->text.error());
   };
   if (printer_.prints_key()) replace("key", decoder_.decode_key(topic, record), record.key);
   if (printer_.prints_value()) replace("value", decoder_.decode_value(topic, record), record.value);
@@ -100,7 +124,7 @@ void ConsoleFormatter::format_structured(std::string_view topic, OutputRecord& r
   for (const auto& [name, part] : parts) {
     if (!part) continue;
     if (!part->text) {
-      ++failure_count_;
+      add_failure(name, topic, record, part->text.error());
       json[name + "Error"] = part->text.error().what();
       continue;
     }

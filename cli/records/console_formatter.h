@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "cli/client/answer.h"
 #include "cli/framework/options.h"
@@ -24,6 +25,8 @@ class ConsoleFormatter {
 
   // Writes a record to the buffer of standard output, and returns the number of bytes.
   std::size_t print(std::string_view topic, OutputRecord record);
+  // Like print(), but prints nothing of a record with a part that cannot be decoded. ERRORS: kCorrupt.
+  base::Result<> print_if_decodable(std::string_view topic, OutputRecord record);
 
   // ERRORS: kCorrupt if anything could not be decoded, unless --skip-message-on-error is set.
   base::Result<> check_decoded() const;
@@ -32,6 +35,11 @@ class ConsoleFormatter {
   ConsoleFormatter(const base::Properties& properties, Format format, RecordDecoder decoder)
       : printer_(properties), format_(format), decoder_(std::move(decoder)) {}
 
+  // Sets text_ and failures_.
+  void format_record(std::string_view topic, OutputRecord& record);
+  void add_failure(std::string_view part, std::string_view topic, const OutputRecord& record,
+                   const base::Error& cause);
+  void write_text() const;
   void format_text(std::string_view topic, OutputRecord& record);
   void format_structured(std::string_view topic, OutputRecord& record);
 
@@ -41,6 +49,8 @@ class ConsoleFormatter {
   bool tolerates_failures_ = false;
   std::int64_t failure_count_ = 0;
   std::string text_;
+  std::vector<std::string>
+      failures_;  // These describe the parts of the current record that were not decoded.
 };
 
 }  // namespace penstock::cli

@@ -30,8 +30,8 @@ constexpr std::string_view kGroupProtocolProperties =
 
 class ConsoleSink final : public consumer::RecordSink {
  public:
-  ConsoleSink(ConsoleFormatter formatter, ConsoleLimits limits)
-      : formatter_(std::move(formatter)), limits_(limits) {}
+  ConsoleSink(ConsoleFormatter formatter, ConsoleLimits limits, consumer::GroupType type)
+      : formatter_(std::move(formatter)), limits_(limits), type_(type) {}
 
   std::int64_t count() const { return count_; }
   base::Result<> check_decoded() const { return formatter_.check_decoded(); }
@@ -46,7 +46,7 @@ class ConsoleSink final : public consumer::RecordSink {
                                                           std::chrono::milliseconds(*limits_.timeout_ms));
   }
 
-  void write(const consumer::ConsumedRecord& consumed) override {
+  base::Result<> write(const consumer::ConsumedRecord& consumed) override {
     const auto text = [](std::optional<base::ByteSpan> bytes) -> std::optional<std::string_view> {
       if (!bytes) return std::nullopt;
       return base::as_text(*bytes);
@@ -62,8 +62,12 @@ class ConsoleSink final : public consumer::RecordSink {
     output.value = text(record.value);
     for (const kafka::RecordHeader& header : record.headers())
       output.headers.emplace_back(header.key, text(header.value));
-    formatter_.print(consumed.topic, std::move(output));
+    // Kafka's tools also count a record that they fail to decode.
     ++count_;
+    if (type_ == consumer::GroupType::kShare)
+      return formatter_.print_if_decodable(consumed.topic, std::move(output));
+    formatter_.print(consumed.topic, std::move(output));
+    return {};
   }
 
   base::Result<> flush() override {
@@ -75,6 +79,7 @@ class ConsoleSink final : public consumer::RecordSink {
  private:
   ConsoleFormatter formatter_;
   ConsoleLimits limits_;
+  consumer::GroupType type_;
   std::int64_t count_ = 0;
   std::int64_t flushed_count_ = 0;
   std::chrono::steady_clock::time_point last_record_ = std::chrono::steady_clock::now();
@@ -171,7 +176,7 @@ base::Result<int> run_group_protocol_consumer(const Options& options, consumer::
   TRY_ASSIGN(const ConsoleLimits limits, read_console_limits(options));
   TRY_ASSIGN(ConsoleFormatter formatter, ConsoleFormatter::of(options));
   catch_interrupts();
-  ConsoleSink sink(std::move(formatter), limits);
+  ConsoleSink sink(std::move(formatter), limits, settings.type);
   GroupProtocolRun run{settings, client, sink};
   run_with_sockets([&run](aio::Reactor& reactor, aio::Transport& sockets, base::Random& random) {
     return consume_on_reactor(run, reactor, sockets, random);

@@ -89,6 +89,18 @@ class OneBroker(GroupTools):
                 first, second = (set(re.findall(r"Offset:\d+", output)) for output in results[0])
                 self.assertEqual((len(first | second), len(first & second)), (6, count + rest - 6))
 
+    def test_the_share_consumer_rejects_or_releases_a_record_that_it_cannot_decode(self):
+        create_topics(self.broker, ["integers"])
+        produce(self.broker, "integers", "abcd\nbad\nabce\nlast\n")
+        for group, options, expected in (("stops", (), (1, "1633837924\n", "bad\n")),
+                                         ("rejects", ("--reject-message-on-error",), (0, "1633837924\n1633837925\n", "last\n"))):
+            self.start_at_the_beginning(group)
+            common = ("--topic", "integers", "--group", group)
+            done = self.tool(SHARE, *common, *options, "--max-messages", "3", "--value-deserializer",
+                             "org.apache.kafka.common.serialization.IntegerDeserializer", check=False)
+            self.assertIn("Failed to decode the value at offset 1 of integers-0", done.stderr)
+            self.assertEqual((done.returncode, done.stdout, self.tool(SHARE, *common, "--max-messages", "1").stdout), expected)
+
     def test_members_share_the_partitions_and_print_each_record_once(self):
         create_topics(self.broker, ["split"], 4)
         words = ("--topic", "split", "--group", "split", "--from-beginning", *PROTOCOL, "--command-property=auto.commit.interval.ms=600000")

@@ -15,13 +15,16 @@ class Collector final : public RecordSink {
  public:
   bool wants_records() const override { return offsets.size() < limit; }
   bool is_finished() const override { return !wants_records(); }
-  void write(const ConsumedRecord& one) override {
+  base::Result<> write(const ConsumedRecord& one) override {
+    if (one.record.offset.value() == undecodable) return base::fail(base::Errc::kCorrupt, "undecodable");
     offsets.push_back(one.record.offset.value());
     deliveries.push_back(one.delivery_count.value_or(0));
+    return {};
   }
   base::Result<> flush() override { return {}; }
 
   std::size_t limit = 100;
+  std::int64_t undecodable = -1;
   Offsets offsets;
   Offsets deliveries;
 };
@@ -121,10 +124,24 @@ TEST_F(BatchReaderTest, ACorruptBatchIsRejectedOnlyOnRequest) {
   const ShareReadResult stopped = acquire({{0, 3, 1}});
   EXPECT_EQ(stopped.acknowledgements, (Acknowledgements{{0, 0, kAccept}}));
   EXPECT_TRUE(stopped.error && stopped.error->what().contains("t-0 at offset 1"));
-  settings_.rejects_unreadable_batches = true;
+  settings_.rejects_on_error = true;
   const ShareReadResult continued = acquire({{0, 3, 1}});
   EXPECT_EQ(continued.acknowledgements,
             (Acknowledgements{{0, 0, kAccept}, {1, 2, kReject}, {3, 3, kAccept}}));
+  EXPECT_FALSE(continued.error);
+}
+
+TEST_F(BatchReaderTest, ARecordThatTheSinkFailsOnIsNeverAccepted) {
+  add_batch({0, 1, 2});
+  sink_.undecodable = 1;
+  EXPECT_EQ(read(0).position.offset, 1);
+  const ShareReadResult stopped = acquire({{0, 2, 1}});
+  EXPECT_EQ(stopped.acknowledgements, (Acknowledgements{{0, 0, kAccept}}));
+  EXPECT_TRUE(stopped.error);
+  settings_.rejects_on_error = true;
+  const ShareReadResult continued = acquire({{0, 2, 1}});
+  EXPECT_EQ(continued.acknowledgements,
+            (Acknowledgements{{0, 0, kAccept}, {1, 1, kReject}, {2, 2, kAccept}}));
   EXPECT_FALSE(continued.error);
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/config_text.h"
 #include "base/text.h"
+#include "cli/client/client_config.h"
 #include "cli/client/client_properties.h"
 #include "cli/records/schema_options.h"
 #include "cli/registry/blocking_registry.h"
@@ -15,10 +16,14 @@ namespace penstock::cli {
 
 RecordDecoder::Deserializer RecordDecoder::deserializer_of(const Options& options,
                                                            const base::Properties& formatting,
+                                                           const base::Properties& overrides,
                                                            const std::string& part) {
   const std::string property = part + ".deserializer";
-  const std::string given(base::trim_config_value(
-      property_or(formatting, property, options.value_or(part + "-deserializer", ""))));
+  // As in Kafka, the option overrides --formatter-config, and --formatter-property overrides both.
+  const std::string from_option = options.value_or(part + "-deserializer", "");
+  const bool uses_option = !from_option.empty() && !overrides.contains(property);
+  const std::string given(
+      base::trim_config_value(uses_option ? from_option : property_or(formatting, property, "")));
   if (given.empty()) return {};
   const std::string name = base::to_lower(base::replace_all(
       base::replace_all(given, "org.apache.kafka.common.serialization.", ""), "Deserializer", ""));
@@ -28,15 +33,16 @@ RecordDecoder::Deserializer RecordDecoder::deserializer_of(const Options& option
       stderr,
       "WARN Ignoring {}: this tool cannot load {}. Without --schema-registry or a schema file, it prints "
       "the raw bytes.\n",
-      formatting.contains(property) ? property : "--" + part + "-deserializer", given);
+      uses_option ? "--" + part + "-deserializer" : property, given);
   return {};
 }
 
 base::Result<RecordDecoder> RecordDecoder::of(const Options& options, const base::Properties& formatting) {
+  TRY_ASSIGN(const auto overrides, properties_of(options, {}, {"property", "formatter-property"}));
   RecordDecoder decoder;
-  decoder.of_keys_ = deserializer_of(options, formatting, "key");
-  decoder.of_values_ = deserializer_of(options, formatting, "value");
-  decoder.of_headers_ = deserializer_of(options, formatting, "headers");
+  decoder.of_keys_ = deserializer_of(options, formatting, overrides, "key");
+  decoder.of_values_ = deserializer_of(options, formatting, overrides, "value");
+  decoder.of_headers_ = deserializer_of(options, formatting, overrides, "headers");
   // A variable must not change what a script reads from a pipe.
   TRY_ASSIGN(SchemaOptions schemas, read_schema_options(options, RegistryVariables::kIgnored));
   decoder.files_ = std::move(schemas.files);

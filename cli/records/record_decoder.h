@@ -39,7 +39,7 @@ class RecordDecoder {
   };
 
   static Deserializer deserializer_of(const Options& options, const base::Properties& formatting,
-                                      const std::string& part);
+                                      const base::Properties& overrides, const std::string& part);
   std::optional<DecodedPart> decode_part(std::string_view topic, const OutputRecord& record,
                                          bool is_key) const;
 

@@ -61,8 +61,9 @@ Result<> add_settings(RdKafkaConfig& config, const ConsumeRequest& request) {
   TRY_ASSIGN(auto properties, secured_for_rdkafka(request.consumer_properties, request.bootstrap));
   if (request.range) {
     TRY(config.set("allow.auto.create.topics", "false"));
-    // If retention overtakes the consumer, it must not jump over the rest of the range.
-    properties.try_emplace("auto.offset.reset", "earliest");
+    // If retention overtakes the consumer, it must not jump over the rest of the range, whatever the user has
+    // set.
+    properties["auto.offset.reset"] = "earliest";
     // A new assignment waits for the fetch that is in flight.
     properties.try_emplace("fetch.max.wait.ms", "100");
   }

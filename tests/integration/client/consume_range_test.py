@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """`penstock consume` with --last, --since, --until and --exit-at-end, on a terminal, and with numeric deserializers."""
+import json
 import os
 import pty
 import struct
@@ -89,6 +90,22 @@ class ConsumeRangeTest(unittest.TestCase):
             self.produce("followed", [{"value": "3", "partition": 2}])
             self.assertEqual(consumer.stdout.read(), b"3\n")
 
+    def test_a_range_continues_at_the_log_start_when_its_next_records_are_deleted(self):
+        count = 300_000  # The consumer prefetches about 100,000 records while its output is blocked.
+        create_topics(self.broker, ["overtaken"])
+        subprocess.run([BIN / "penstock", "produce", "overtaken", "--bootstrap-server", self.broker.bootstrap],
+                       input="".join(f"{number}\n" for number in range(count)).encode(), check=True, timeout=120)
+        offsets = self.enterContext(tempfile.NamedTemporaryFile("w"))
+        json.dump({"version": 1, "partitions": [{"topic": "overtaken", "partition": 0, "offset": count - 10}]}, offsets)
+        offsets.flush()
+        command = self.command("overtaken", "--exit-at-end", "--command-property", "auto.offset.reset=latest")
+        with subprocess.Popen(command, stdout=subprocess.PIPE) as consumer:
+            self.assertEqual(consumer.stdout.readline(), b"0\n")
+            run([BIN / "kafka-delete-records.sh", "--bootstrap-server", self.broker.bootstrap, "--offset-json-file", offsets.name])
+            numbers = list(map(int, consumer.stdout.read().split()))
+        self.assertLess(len(numbers), count - 1, "the deletion overtook the consumer")
+        self.assertEqual((consumer.returncode, numbers[-10:]), (0, list(range(count - 10, count))))
+
     def test_what_cannot_be_read_is_an_error(self):
         for topic, options, message in (("absent", ("--last", 1), "Unknown topic"),
                                         ("timed", ("--last", 1, "--partition", 3), "does not exist"),
@@ -121,6 +138,17 @@ class ConsumeRangeTest(unittest.TestCase):
                     "--property", f"value.deserializer={package}.DoubleDeserializer", "--property", "print.headers=true",
                     "--property", f"headers.deserializer={package}.ShortDeserializer"])
         self.assertEqual((done.stdout, "WARN" in done.stderr), ("n:-2\t-9223372036854775808\t1.0E10\n", False))
+
+    def test_a_deserializer_option_overrides_the_file_but_not_a_property(self):
+        create_topics(self.broker, ["precedence"])
+        self.produce("precedence", [{"key": b"abcd", "value": b"abcd"}])
+        config = self.enterContext(tempfile.NamedTemporaryFile("w"))
+        config.write("print.key=true\nkey.deserializer=Integer\nvalue.deserializer=Integer\n")
+        config.flush()
+        command = self.command("precedence", "--exit-at-end", "--formatter-config", config.name, "--value-deserializer", "String")
+        self.assertEqual(run(command).stdout, "1633837924\tabcd\n")
+        overridden = run([*command, "--key-deserializer", "String", "--formatter-property", "value.deserializer=Integer"])
+        self.assertEqual(overridden.stdout, "abcd\t1633837924\n")
 
 
 if __name__ == "__main__":

@@ -50,6 +50,13 @@ constexpr OptionSpec kConsoleOptions[] = {
     {"admin-url", "URL", "Without Kubernetes, the admin port of a broker through which to list backups."},
     {"token-file", "FILE", "File with the admin port's bearer token."},
     {"tls-dir", "DIRECTORY", "The broker's penstock.nodes.tls.dir, if its admin port uses TLS."},
+    kSchemaRegistryOption,
+    kSchemaRegistryConfigOption,
+    kSchemaRegistrySecretsOption,
+    kKeySchemaOption,
+    kValueSchemaOption,
+    kProtoPathOption,
+    kSchemaFramingOption,
 };
 
 // ERRORS: kInvalidArgument, also when others could act under a name that is not theirs.
@@ -168,6 +175,7 @@ Result<int> run_console(const Options& options) {
     return fail(Errc::kInvalidArgument, "--tls-cert and --tls-key must be used together, each with a file");
   TRY_ASSIGN(settings.metrics, metrics_of(options));
   TRY(read_console_client(options, settings));
+  TRY_ASSIGN(settings.schemas, read_schema_options(options, RegistryVariables::kRead));
   settings.balancing = balancing_origin_of(options);
   if (const auto url = options.value("admin-url")) {
     settings.admin_port =

@@ -12,6 +12,7 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "cli/console/balancing_source.h"
+#include "cli/console/record_schemas.h"
 #include "cli/console/watcher.h"
 #include "cli/view/json.h"
 #include "kafka/messages/metadata_response.h"
@@ -34,6 +35,7 @@ struct Call {
   bool may_describe;  // The cluster.
   BalancingSource& balancing;
   BackupSource& backups;
+  RecordSchemas& schemas;
 };
 
 // Of what a browser has sent, so of any type. None when it is missing or no string.

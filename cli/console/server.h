@@ -10,6 +10,7 @@
 #include "cli/backup/broker_target.h"
 #include "cli/console/balancing_source.h"
 #include "cli/console/watcher.h"
+#include "cli/records/schema_options.h"
 
 namespace penstock::console {
 
@@ -25,6 +26,7 @@ struct Settings {
   MetricsAddresses metrics;
   BalancingOrigin balancing{};
   std::optional<cli::backups::BrokerSettings> admin_port{};  // The backups are listed through it.
+  cli::SchemaOptions schemas{};
 };
 
 // Says on stdout where it listens, and serves until Ctrl-C or SIGTERM. ERRORS: those of listening, and of the

@@ -1,0 +1,56 @@
+// Prints the records of the console consumers as text, JSON or YAML, after decoding them.
+//
+// A part that cannot be decoded is printed as its bytes. The reason is in the JSON or YAML, or on stderr.
+//
+// Threads: one.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cli/client/answer.h"
+#include "cli/framework/options.h"
+#include "cli/records/record_decoder.h"
+#include "cli/records/record_printer.h"
+
+namespace penstock::cli {
+
+class ConsoleFormatter {
+ public:
+  // Reads --output, the formatter properties and the options for decoding, and warns of Java classes.
+  // ERRORS: kInvalidArgument, and those of reading a file.
+  static base::Result<ConsoleFormatter> of(const Options& options);
+
+  // Writes a record to the buffer of standard output, and returns the number of bytes.
+  std::size_t print(std::string_view topic, OutputRecord record);
+  // Like print(), but prints nothing of a record with a part that cannot be decoded. ERRORS: kCorrupt.
+  base::Result<> print_if_decodable(std::string_view topic, OutputRecord record);
+
+  // ERRORS: kCorrupt if anything could not be decoded, unless --skip-message-on-error is set.
+  base::Result<> check_decoded() const;
+
+ private:
+  ConsoleFormatter(const base::Properties& properties, Format format, RecordDecoder decoder)
+      : printer_(properties), format_(format), decoder_(std::move(decoder)) {}
+
+  // Sets text_ and failures_.
+  void format_record(std::string_view topic, OutputRecord& record);
+  void add_failure(std::string_view part, std::string_view topic, const OutputRecord& record,
+                   const base::Error& cause);
+  void write_text() const;
+  void format_text(std::string_view topic, OutputRecord& record);
+  void format_structured(std::string_view topic, OutputRecord& record);
+
+  RecordPrinter printer_;
+  Format format_;
+  RecordDecoder decoder_;
+  bool tolerates_failures_ = false;
+  std::int64_t failure_count_ = 0;
+  std::string text_;
+  std::vector<std::string>
+      failures_;  // These describe the parts of the current record that were not decoded.
+};
+
+}  // namespace penstock::cli

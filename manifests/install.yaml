@@ -24,10 +24,10 @@ rules:
 # The custom resources. The operator never changes a spec. It uses patch for finalizers.
 - apiGroups: [penstock.dev]
   # Derived: KIND
-  resources: [kafkabackups, kafkaclusters, kafkamirrors, kafkarestores, kafkatopics, kafkausers]
+  resources: [kafkabackups, kafkaclusters, kafkaconnects, kafkaconnectors, kafkamirrors, kafkarestores, kafkatopics, kafkausers]
   verbs: [get, list, watch]
 - apiGroups: [penstock.dev]
-  resources: [kafkatopics, kafkausers, kafkamirrors]
+  resources: [kafkatopics, kafkausers, kafkamirrors, kafkaconnectors]
   verbs: [patch]
 # spec.backups of a KafkaCluster creates KafkaBackups on a schedule, and deletes the old ones.
 - apiGroups: [penstock.dev]
@@ -35,8 +35,8 @@ rules:
   verbs: [patch, create, delete]
 - apiGroups: [penstock.dev]
   # Derived: KIND/status
-  resources: [kafkabackups/status, kafkaclusters/status, kafkamirrors/status, kafkarestores/status, kafkatopics/status,
-              kafkausers/status]
+  resources: [kafkabackups/status, kafkaclusters/status, kafkaconnects/status, kafkaconnectors/status, kafkamirrors/status,
+              kafkarestores/status, kafkatopics/status, kafkausers/status]
   verbs: [patch]
 # Required to set blockOwnerDeletion in owner references if the API server enforces owner reference permissions.
 - apiGroups: [penstock.dev]
@@ -169,10 +169,10 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [penstock.dev]
-  # Derived: KIND, KIND/status, kafkaclusters/scale
-  resources: [kafkabackups, kafkabackups/status, kafkaclusters/scale, kafkaclusters, kafkaclusters/status, kafkamirrors,
-              kafkamirrors/status, kafkarestores, kafkarestores/status, kafkatopics, kafkatopics/status, kafkausers,
-              kafkausers/status]
+  # Derived: KIND, KIND/status, kafkaclusters/scale, kafkaconnects/scale
+  resources: [kafkabackups, kafkabackups/status, kafkaclusters/scale, kafkaconnects/scale, kafkaclusters, kafkaclusters/status,
+              kafkaconnects, kafkaconnects/status, kafkaconnectors, kafkaconnectors/status, kafkamirrors, kafkamirrors/status,
+              kafkarestores, kafkarestores/status, kafkatopics, kafkatopics/status, kafkausers, kafkausers/status]
   verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -186,10 +186,10 @@ metadata:
 rules:
 - apiGroups: [penstock.dev]
   # Derived: KIND
-  resources: [kafkabackups, kafkaclusters, kafkamirrors, kafkarestores, kafkatopics, kafkausers]
+  resources: [kafkabackups, kafkaclusters, kafkaconnects, kafkaconnectors, kafkamirrors, kafkarestores, kafkatopics, kafkausers]
   verbs: [create, update, patch, delete, deletecollection]
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters/scale]
+  resources: [kafkaclusters/scale, kafkaconnects/scale]
   verbs: [update, patch]
 ---
 apiVersion: v1

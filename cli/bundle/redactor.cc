@@ -85,6 +85,30 @@ void Redactor::clean_variable(json& variable) {
   if (is_secret_name(name) || !name.starts_with("PENSTOCK_")) variable["value"] = kMark;
 }
 
+// Each plugin names its own credentials, and its errors can quote records and the values of Secrets.
+void Redactor::clean_connector(json& connector) {
+  static const RE2 kHarmless(R"((?:.*\.)?(?:converter|type|topics?|mode|enable|ms|transforms))");
+  if (!kube::object_at(connector, "/spec/config").empty()) {
+    for (auto& item : connector["spec"]["config"].items()) {
+      if (is_secret_name(item.key())) remember(item.value());
+      if (!RE2::FullMatch(item.key(), kHarmless)) item.value() = kMark;
+    }
+  }
+  if (connector.contains("status")) clean_errors(connector["status"]);
+}
+
+void Redactor::clean_errors(json& node) {
+  if (!node.is_structured()) return;
+  for (auto& item : node.items()) {
+    if (item.key() != "cause" && item.key() != "lastCause" && item.key() != "message") {
+      clean_errors(item.value());
+      continue;
+    }
+    remember(item.value());
+    item.value() = kMark;
+  }
+}
+
 void Redactor::clean(json& node) {
   if (node.is_string()) learn_from(node.get_ref<const std::string&>());
   if (node.is_array()) {
@@ -99,6 +123,8 @@ void Redactor::clean(json& node) {
     }
   }
   if (!node.is_object()) return;
+  if (kube::text_at(node, "/kind") == "KafkaConnector" && node.contains("spec")) clean_connector(node);
+  if (kube::text_at(node, "/involvedObject/kind") == "KafkaConnector") node["message"] = kMark;
   // Both repeat the object.
   node.erase("managedFields");
   node.erase("kubectl.kubernetes.io/last-applied-configuration");

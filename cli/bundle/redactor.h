@@ -28,6 +28,8 @@ class Redactor {
   void learn_from(const std::string& text);
   void clean_free_map(nlohmann::json& map);
   void clean_variable(nlohmann::json& variable);
+  void clean_connector(nlohmann::json& connector);
+  void clean_errors(nlohmann::json& node);
 
   std::set<std::string> secrets_;
 };

@@ -373,6 +373,10 @@ void add_resources(Json& report, std::string_view kind, const Json& list) {
     resource["kind"] = kind;
     resource["cluster"] = at(*object, {"spec", "clusterRef", "name"});
     resource["clusterNamespace"] = at(*object, {"spec", "clusterRef", "namespace"});
+    if (resource["cluster"].is_null()) {
+      resource["cluster"] = at(*object, {"status", "clusterName"});
+      resource["clusterNamespace"] = at(*object, {"status", "clusterNamespace"});
+    }
     report["resources"].push_back(std::move(resource));
   }
 }

@@ -3,10 +3,10 @@
 # The custom resources. The operator never changes a spec. It uses patch for finalizers.
 - apiGroups: [penstock.dev]
   # Derived: KIND
-  resources: [kafkabackups, kafkaclusters, kafkamirrors, kafkarestores, kafkatopics, kafkausers]
+  resources: [kafkabackups, kafkaclusters, kafkaconnects, kafkaconnectors, kafkamirrors, kafkarestores, kafkatopics, kafkausers]
   verbs: [get, list, watch]
 - apiGroups: [penstock.dev]
-  resources: [kafkatopics, kafkausers, kafkamirrors]
+  resources: [kafkatopics, kafkausers, kafkamirrors, kafkaconnectors]
   verbs: [patch]
 # spec.backups of a KafkaCluster creates KafkaBackups on a schedule, and deletes the old ones.
 - apiGroups: [penstock.dev]
@@ -14,8 +14,8 @@
   verbs: [patch, create, delete]
 - apiGroups: [penstock.dev]
   # Derived: KIND/status
-  resources: [kafkabackups/status, kafkaclusters/status, kafkamirrors/status, kafkarestores/status, kafkatopics/status,
-              kafkausers/status]
+  resources: [kafkabackups/status, kafkaclusters/status, kafkaconnects/status, kafkaconnectors/status, kafkamirrors/status,
+              kafkarestores/status, kafkatopics/status, kafkausers/status]
   verbs: [patch]
 # Required to set blockOwnerDeletion in owner references if the API server enforces owner reference permissions.
 - apiGroups: [penstock.dev]

@@ -11,10 +11,10 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [penstock.dev]
-  # Derived: KIND, KIND/status, kafkaclusters/scale
-  resources: [kafkabackups, kafkabackups/status, kafkaclusters/scale, kafkaclusters, kafkaclusters/status, kafkamirrors,
-              kafkamirrors/status, kafkarestores, kafkarestores/status, kafkatopics, kafkatopics/status, kafkausers,
-              kafkausers/status]
+  # Derived: KIND, KIND/status, kafkaclusters/scale, kafkaconnects/scale
+  resources: [kafkabackups, kafkabackups/status, kafkaclusters/scale, kafkaconnects/scale, kafkaclusters, kafkaclusters/status,
+              kafkaconnects, kafkaconnects/status, kafkaconnectors, kafkaconnectors/status, kafkamirrors, kafkamirrors/status,
+              kafkarestores, kafkarestores/status, kafkatopics, kafkatopics/status, kafkausers, kafkausers/status]
   verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -28,8 +28,8 @@ metadata:
 rules:
 - apiGroups: [penstock.dev]
   # Derived: KIND
-  resources: [kafkabackups, kafkaclusters, kafkamirrors, kafkarestores, kafkatopics, kafkausers]
+  resources: [kafkabackups, kafkaclusters, kafkaconnects, kafkaconnectors, kafkamirrors, kafkarestores, kafkatopics, kafkausers]
   verbs: [create, update, patch, delete, deletecollection]
 - apiGroups: [penstock.dev]
-  resources: [kafkaclusters/scale]
+  resources: [kafkaclusters/scale, kafkaconnects/scale]
   verbs: [update, patch]

@@ -105,6 +105,23 @@ Consequence mirror_deletion(const Json& /*mirror*/) {
   return {kNone, "copying stops, and topics that are not promoted stay read-only"};
 }
 
+constexpr auto kConnectFields = std::to_array<FieldEffect>({
+    {"clusterRef/* userRef/* image command replicas config plugins/* secrets/* resources/* podTemplate/*"},
+    {"groupId configStorageTopic offsetStorageTopic statusStorageTopic resumeAfterRestore networkPolicy"},
+});
+
+Consequence connect_deletion(const Json& /*connect*/) {
+  return {kNone, "the workers and their connectors stop, and their configs and offsets stay"};
+}
+
+constexpr auto kConnectorFields = std::to_array<FieldEffect>({
+    {"connectRef/* connectorName class tasksMax config state autoRestart/*"},
+});
+
+Consequence connector_deletion(const Json& /*connector*/) {
+  return {kNone, "the connector is deleted, and its offsets and topics stay"};
+}
+
 }  // namespace
 
 std::span<const ResourceKind> resource_kinds() {
@@ -121,6 +138,8 @@ std::span<const ResourceKind> resource_kinds() {
        .deletion = restore_deletion,
        .runs_once = true},
       {.kind = kube::kKafkaMirrorKind, .fields = kMirrorFields, .deletion = mirror_deletion},
+      {.kind = kube::kKafkaConnectKind, .fields = kConnectFields, .deletion = connect_deletion},
+      {.kind = kube::kKafkaConnectorKind, .fields = kConnectorFields, .deletion = connector_deletion},
   });
   return kKinds;
 }
@@ -134,6 +153,10 @@ const ResourceKind* find_kind(std::string_view name) {
 }
 
 std::string referenced_cluster(const kube::Json& resource) {
+  if (kube::object_at(resource, "/spec/clusterRef").empty()) {
+    return kube::text_at(resource, "/status/clusterNamespace") + "/" +
+           kube::text_at(resource, "/status/clusterName");
+  }
   return kube::text_at(resource, "/spec/clusterRef/namespace", kube::namespace_of(resource)) + "/" +
          kube::text_at(resource, "/spec/clusterRef/name");
 }

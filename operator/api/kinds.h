@@ -26,12 +26,12 @@ struct ResourceKind {
 
 // A kind comes after those that it depends on, so resources are deleted in the reverse order.
 std::span<const ResourceKind> resource_kinds();
-// Returns all but KafkaCluster. Each has a spec.clusterRef.
+// Returns all but KafkaCluster. Each has a spec.clusterRef, or else a status.clusterName.
 std::span<const ResourceKind> dependent_kinds();
 // Returns null unless `name` is one of Penstock's kinds, such as "KafkaTopic".
 const ResourceKind* find_kind(std::string_view name);
 
-// Returns "NAMESPACE/NAME" of the KafkaCluster in the resource's spec.clusterRef.
+// Returns "NAMESPACE/NAME" of the KafkaCluster that a resource of dependent_kinds() belongs to.
 std::string referenced_cluster(const kube::Json& resource);
 
 }  // namespace penstock::api

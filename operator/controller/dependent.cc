@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "operator/kube/object/rfc3339.h"
 #include "operator/resources/diff.h"
 #include "operator/resources/restore.h"
 
@@ -53,6 +54,19 @@ aio::Task<Result<bool>> write_status_as_seen(Deps& deps, kube::Kind kind, Seen& 
   if (written) co_return true;
   if (written.error().code() == Errc::kConflict || written.error().code() == Errc::kNotFound) co_return false;
   co_return base::fail(written.error());
+}
+
+aio::Task<Result<>> report_verdict(Deps& deps, kube::Kind kind, Seen object, Json status, Verdict verdict,
+                                   std::int64_t wall_ms) {
+  const std::int64_t generation = kube::read_meta(*object).generation;
+  Json conditions = kube::list_at(status, "/conditions");
+  set_verdict(conditions, verdict, generation, kube::rfc3339(wall_ms));
+  status["conditions"] = std::move(conditions);
+  status["observedGeneration"] = generation;
+  const Seen before = object;
+  CO_TRY_ASSIGN(const bool is_written, co_await write_status_as_seen(deps, kind, object, status));
+  if (is_written && object != before) co_await tell_of_pass(deps, *before, {}, status, wall_ms);
+  co_return Result<>();
 }
 
 std::optional<Finding> why_unwatched(const Deps& deps, const resources::ClusterRef& cluster) {

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "operator/controller/deps.h"
+#include "operator/controller/report.h"
 #include "operator/controller/step.h"
 
 namespace penstock::reconcile {
@@ -21,6 +22,9 @@ aio::Task<base::Result<>> set_finalizer(Deps& deps, kube::Kind kind, Seen& objec
                                         bool is_needed);
 // Unless it is what the resource has. False when the resource is not as we saw it any more.
 aio::Task<base::Result<bool>> write_status_as_seen(Deps& deps, kube::Kind kind, Seen& object, Json status);
+// Adds the verdict's conditions to `status`, writes it as above, and reports a new reason as an event.
+aio::Task<base::Result<>> report_verdict(Deps& deps, kube::Kind kind, Seen object, Json status,
+                                         Verdict verdict, std::int64_t wall_ms);
 
 std::optional<Finding> why_unwatched(const Deps& deps, const resources::ClusterRef& cluster);
 // Sets `admin`, or stops the pass and says what it waits for.

@@ -8,6 +8,7 @@
 #include "operator/controller/ownership.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/resources/diff.h"
+#include "operator/resources/kafka_connect.h"
 #include "operator/resources/lineage.h"
 #include "operator/resources/plan.h"
 
@@ -51,7 +52,9 @@ Result<> check_owner(kube::Kind kind, const Json& desired, const Json& live) {
   const Json& owner = controller_of(live);
   const Json& own = controller_of(desired);
   const std::string cluster = name_of_cluster(live);
-  const bool has_our_name = cluster == kube::text_at(own, "/name") || has_lost_its_service(desired, live);
+  const bool is_of_connect = kube::text_at(own, "/kind") == kube::kKafkaConnectKind.kind;
+  const std::string named = is_of_connect ? kube::label_of(live, resources::kConnectLabel) : cluster;
+  const bool has_our_name = named == kube::text_at(own, "/name") || has_lost_its_service(desired, live);
   // Without a controller it has lost its owner, which is put right.
   const bool is_ours =
       owner.is_object() ? kube::text_at(owner, "/uid") == kube::text_at(own, "/uid") : has_our_name;
@@ -60,9 +63,14 @@ Result<> check_owner(kube::Kind kind, const Json& desired, const Json& live) {
         Errc::kConflict,
         title(kind, live) + " is left over from a previous owner; waiting for its deletion to complete");
   if (is_ours) return {};
-  if (!cluster.empty()) {
+  if (!cluster.empty() && !is_of_connect) {
     return base::fail(Errc::kConflict, title(kind, live) + " already belongs to KafkaCluster " + cluster +
                                            ". Use a different name for the pool or the KafkaCluster.");
+  }
+  if (is_of_connect) {
+    return base::fail(Errc::kConflict, title(kind, live) +
+                                           " already exists and is not owned by this KafkaConnect. Use a "
+                                           "different name for the KafkaConnect.");
   }
   return base::fail(Errc::kConflict, title(kind, live) +
                                          " already exists and is not owned by this KafkaCluster. Delete it, "

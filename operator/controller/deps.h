@@ -20,6 +20,7 @@
 
 namespace penstock::reconcile {
 
+class ConnectApi;
 class Rebalancers;
 
 struct Deps {
@@ -33,6 +34,7 @@ struct Deps {
   base::Random& random;  // For ids that are made once.
   resources::BuildOptions options;
   std::vector<std::string> namespaces{};  // Those that are watched; empty: all.
+  ConnectApi* connect = nullptr;          // Only the reconcilers of Kafka Connect use it.
 
   bool is_watched(const std::string& ns) const;
 };

@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "operator/api/kinds.h"
 #include "operator/controller/logger.h"
 #include "operator/resources/diff.h"
 
@@ -82,13 +83,14 @@ const Json& controller_of(const Json& object) {
 aio::Task<Result<>> check_owner_is_there(Deps& deps, const Json& desired, const Json& live) {
   if (controller_of(live).is_object()) co_return Result<>();
   const Json owner = controller_of(desired);
-  if (kube::text_at(owner, "/kind") != kube::kKafkaClusterKind.kind) co_return Result<>();
+  const api::ResourceKind* row = api::find_kind(kube::text_at(owner, "/kind"));
+  if (row == nullptr) co_return Result<>();
   const std::string name = kube::text_at(owner, "/name");
-  const auto found = co_await deps.kube.get(kube::kKafkaClusterKind, kube::namespace_of(desired), name);
+  const auto found = co_await deps.kube.get(row->kind, kube::namespace_of(desired), name);
   if (!found && found.error().code() != Errc::kNotFound) co_return base::fail(found.error());
   if (found && kube::uid_of(*found) == kube::text_at(owner, "/uid") && !kube::is_being_deleted(*found))
     co_return Result<>();
-  co_return base::fail(Errc::kConflict, "KafkaCluster " + name + " is being deleted");
+  co_return base::fail(Errc::kConflict, std::string(row->kind.kind) + " " + name + " is being deleted");
 }
 
 aio::Task<Result<Json>> find_or_make(Deps& deps, kube::Kind kind, Json wanted) {

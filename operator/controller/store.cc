@@ -108,8 +108,13 @@ std::size_t Store::count_of(kube::Kind kind) const {
   if (kind == kube::kKafkaUserKind) return users.size();
   if (kind == kube::kKafkaBackupKind) return backups.size();
   if (kind == kube::kKafkaRestoreKind) return restores.size();
+  return resources_of(kind).size();
+}
+
+const kube::ObjectCache& Store::resources_of(kube::Kind kind) const {
+  static const kube::ObjectCache kEmpty;
   const auto found = other_resources_.find(kind.kind);
-  return found == other_resources_.end() ? 0 : found->second.size();
+  return found == other_resources_.end() ? kEmpty : found->second;
 }
 
 }  // namespace penstock::reconcile

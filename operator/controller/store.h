@@ -63,6 +63,8 @@ struct Store {
 
   // REQUIRES: one of the kinds above or of api::resource_kinds(), and none that is packed.
   kube::ObjectCache& of(kube::Kind kind);
+  // REQUIRES: one of api::resource_kinds() that has no member above.
+  const kube::ObjectCache& resources_of(kube::Kind kind) const;
   // These also accept the packed kinds.
   kube::ObjectSink& sink_of(kube::Kind kind);
   // REQUIRES: one of api::resource_kinds().

@@ -31,6 +31,8 @@ inline constexpr Kind kKafkaUserKind{"penstock.dev", "v1alpha1", "KafkaUser", "k
 inline constexpr Kind kKafkaBackupKind{"penstock.dev", "v1alpha1", "KafkaBackup", "kafkabackups"};
 inline constexpr Kind kKafkaMirrorKind{"penstock.dev", "v1alpha1", "KafkaMirror", "kafkamirrors"};
 inline constexpr Kind kKafkaRestoreKind{"penstock.dev", "v1alpha1", "KafkaRestore", "kafkarestores"};
+inline constexpr Kind kKafkaConnectKind{"penstock.dev", "v1alpha1", "KafkaConnect", "kafkaconnects"};
+inline constexpr Kind kKafkaConnectorKind{"penstock.dev", "v1alpha1", "KafkaConnector", "kafkaconnectors"};
 inline constexpr Kind kStatefulSetKind{"apps", "v1", "StatefulSet", "statefulsets"};
 inline constexpr Kind kPodKind{"", "v1", "Pod", "pods"};
 inline constexpr Kind kServiceKind{"", "v1", "Service", "services"};

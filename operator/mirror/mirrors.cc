@@ -128,17 +128,8 @@ class MirrorPass {
   }
 
   aio::Task<base::Result<>> report(Verdict verdict) {
-    const std::int64_t generation = kube::read_meta(*resource_).generation;
-    Json conditions = kube::list_at(status_, "/conditions");
-    set_verdict(conditions, verdict, generation, kube::rfc3339(wall_ms_));
-    status_["conditions"] = std::move(conditions);
-    set_account_condition(status_, generation, kube::rfc3339(wall_ms_));
-    status_["observedGeneration"] = generation;
-    const Seen before = resource_;
-    CO_TRY_ASSIGN(const bool is_written,
-                  co_await write_status_as_seen(deps_, kube::kKafkaMirrorKind, resource_, status_));
-    if (is_written && resource_ != before) co_await tell_of_pass(deps_, *before, {}, status_, wall_ms_);
-    co_return base::Result<>();
+    set_account_condition(status_, kube::read_meta(*resource_).generation, kube::rfc3339(wall_ms_));
+    return report_verdict(deps_, kube::kKafkaMirrorKind, resource_, status_, std::move(verdict), wall_ms_);
   }
 
   Deps& deps_;

@@ -1,4 +1,4 @@
-// What the builders of desired objects share. Included by this module's .cc files only.
+// What the builders of desired objects share.
 #pragma once
 
 #include <string>

@@ -42,6 +42,8 @@ constexpr auto kOfBroker = std::to_array<Row>({{kDirective, kNotHere},
                                                {"livenessProbe", kOurs},
                                                {"readinessProbe", kOurs},
                                                {"image", "use spec.image"}});
+constexpr auto kOfWorker = std::to_array<Row>(
+    {{kDirective, kNotHere}, {"command", "use spec.command"}, {"args", kOurs}, {"image", "use spec.image"}});
 constexpr auto kVolumes = std::to_array<std::string_view>({"data", "config", "first-start", "admin"});
 constexpr auto kDirectories =
     std::to_array<std::string_view>({"/var/lib/penstock", "/etc/penstock", "/etc/penstock-first-start",
@@ -74,7 +76,7 @@ bool overlap(std::string_view a, std::string_view b) {
 
 class Checker {
  public:
-  explicit Checker(std::string owner) : owner_(std::move(owner)) {}
+  Checker(std::string owner, bool is_worker) : owner_(std::move(owner)), is_worker_(is_worker) {}
 
   std::vector<FieldError> run(const Json& addition) {
     for (const char* group : {"labels", "annotations"}) check_names(addition, group);
@@ -85,12 +87,12 @@ class Checker {
     if (!errors_.empty()) return std::move(errors_);
     refuse(kOfPod, spec, path);
     const std::int64_t grace = kube::number_at(spec, "/terminationGracePeriodSeconds", kGraceSecondsMin);
-    if (grace < kGraceSecondsMin)
+    if (grace < kGraceSecondsMin && !is_worker_)
       add(path + ".terminationGracePeriodSeconds",
           "must be at least 45, to allow time for controlled shutdown");
     for (const Json& volume : items(spec, "volumes", path)) {
       const std::string name = kube::text_at(volume, "/name");
-      if (has(kVolumes, name) || name.starts_with(kSecurityVolumePrefix))
+      if ((has(kVolumes, name) && !is_worker_) || name.starts_with(kSecurityVolumePrefix))
         add(path + ".volumes." + name, "this volume name is reserved for the operator; use a different name");
     }
     items(spec, "topologySpreadConstraints", path);
@@ -141,13 +143,18 @@ class Checker {
   void check_container(const Json& container, const std::string& pod) {
     const std::string name = kube::text_at(container, "/name");
     const std::string path = pod + ".containers." + name;
-    if (name != kBrokerContainer) {
+    if (name != (is_worker_ ? kWorkerContainer : kBrokerContainer)) {
       if (kube::text_at(container, "/image").empty())
-        add(path + ".image",
-            "is required for an additional container; to change the broker's container, use the name broker");
+        add(path + ".image", std::string("is required for an additional container; to change the ") +
+                                 (is_worker_ ? "worker's container, use the name connect"
+                                             : "broker's container, use the name broker"));
       return;
     }
-    refuse(kOfBroker, container, path);
+    if (is_worker_) {
+      refuse(kOfWorker, container, path);
+    } else {
+      refuse(kOfBroker, container, path);
+    }
     if (container.contains("resources")) add(path + ".resources", "use " + owner_ + ".resources");
     for (const Json& variable : items(container, "env", path)) {
       const std::string one = kube::text_at(variable, "/name");
@@ -171,6 +178,7 @@ class Checker {
   }
 
   const std::string owner_;
+  const bool is_worker_;
   std::vector<FieldError> errors_;
 };
 
@@ -230,7 +238,11 @@ const Json& main_container(const Json& pod) {
 }
 
 std::vector<FieldError> check_pod_template(const Json& addition, const std::string& owner) {
-  return Checker(owner).run(addition);
+  return Checker(owner, false).run(addition);
+}
+
+std::vector<FieldError> check_worker_template(const Json& addition, const std::string& owner) {
+  return Checker(owner, true).run(addition);
 }
 
 void merge_pod_template(const Json& addition, Json& pod_template) { merge(addition, pod_template); }

@@ -17,6 +17,8 @@ namespace penstock::resources {
 
 // The container that the broker runs in; others may be put beside it.
 inline constexpr const char* kBrokerContainer = "broker";
+// The container of a Kafka Connect worker.
+inline constexpr const char* kWorkerContainer = "connect";
 // It names the container that `kubectl exec` and `kubectl logs` use. Otherwise they use the first.
 inline constexpr const char* kDefaultContainerAnnotation = "kubectl.kubernetes.io/default-container";
 
@@ -27,6 +29,8 @@ const Json& main_container(const Json& pod);
 // Returns the fields that are malformed or that the operator manages. `owner` is the path of the object that
 // has the podTemplate, such as "spec".
 std::vector<FieldError> check_pod_template(const Json& addition, const std::string& owner);
+// Does the same for the podTemplate of a KafkaConnect.
+std::vector<FieldError> check_worker_template(const Json& addition, const std::string& owner);
 
 // REQUIRES: `addition` has no errors. The broker's container stays the first.
 void merge_pod_template(const Json& addition, Json& pod_template);

@@ -308,6 +308,7 @@ std::span<const Rule> rules() {
     std::ranges::copy(security_rules(), std::back_inserter(all));
     std::ranges::copy(user_rules(), std::back_inserter(all));
     std::ranges::copy(backup_rules(), std::back_inserter(all));
+    std::ranges::copy(connect_rules(), std::back_inserter(all));
     return all;
   }();
   return kAll;

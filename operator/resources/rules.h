@@ -30,5 +30,7 @@ std::span<const Rule> security_rules();
 std::span<const Rule> user_rules();
 // Returns the rules for object storage, backups and restores.
 std::span<const Rule> backup_rules();
+// Returns the rules for KafkaConnect and KafkaConnector.
+std::span<const Rule> connect_rules();
 
 }  // namespace penstock::resources

@@ -8,6 +8,7 @@
 #include "kafka/config/config_checks.h"
 #include "kafka/own_topic_configs.h"
 #include "operator/resources/cron.h"
+#include "operator/resources/kafka_connect.h"
 #include "operator/resources/kafka_mirror.h"
 #include "operator/resources/kafka_topic.h"
 #include "operator/resources/listener_checks.h"
@@ -57,6 +58,16 @@ void check_mirror_spec(const Json& object, SpecProblems& problems) {
   if (const auto servers = kafka::parse_endpoints(kube::text_at(object, "/spec/source/bootstrapServers"));
       !servers)
     problems.errors.push_back({"spec.source.bootstrapServers", servers.error().what()});
+}
+
+void check_connect_spec(const Json& object, SpecProblems& problems) {
+  problems.errors = check_worker_config(object);
+  if (!connect_names(object).offset_topic.contains("offset")) {
+    problems.warnings.push_back(
+        {"spec.offsetStorageTopic",
+         "backups do not recognize this name as a position topic, so a restored source connector could skip "
+         "records. Add it to penstock.backup.position.topics of the KafkaCluster."});
+  }
 }
 
 void check_restore_spec(const Json& object, SpecProblems& problems) {
@@ -120,6 +131,8 @@ SpecProblems check_spec(const Json& object) {
   if (kind == "KafkaUser") check_user_spec(object, problems);
   if (kind == "KafkaRestore") check_restore_spec(object, problems);
   if (kind == "KafkaMirror") check_mirror_spec(object, problems);
+  if (kind == "KafkaConnect") check_connect_spec(object, problems);
+  if (kind == "KafkaConnector") problems.errors = check_connector_config(object);
   return problems;
 }
 

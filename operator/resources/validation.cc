@@ -71,10 +71,11 @@ void check_resources(const Json* resources, const std::string& where, std::vecto
 }
 
 // `owner` is the spec or a pool.
-void check_pod_settings(const Json& owner, const std::string& path, std::vector<FieldError>& errors) {
+void check_pod_settings(const Json& owner, const std::string& path, std::vector<FieldError>& errors,
+                        decltype(&check_pod_template) check_template = check_pod_template) {
   check_resources(at(&owner, "resources"), path + ".resources", errors);
   if (const Json* pods = at(&owner, "podTemplate"))
-    for (FieldError& error : check_pod_template(*pods, path)) errors.push_back(std::move(error));
+    for (FieldError& error : check_template(*pods, path)) errors.push_back(std::move(error));
 }
 
 // The schema leaves the values without a type: YAML's true, 0.5 and 24 are as good as text.
@@ -83,9 +84,11 @@ void check_config(const Json& object, std::vector<FieldError>& errors) {
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
   const Json* config = at(&object, "spec.config");
   if (!config || !config->is_object()) return;
+  // A connector's keys can contain the names of tables and columns.
+  const bool takes_any_key = string_at(object, "kind") == "KafkaConnector";
   for (const auto& [key, value] : config->items()) {
-    const bool is_name =
-        !key.empty() && key.size() <= 249 && key.find_first_not_of(kAllowed) == std::string::npos;
+    const bool is_name = takes_any_key || (!key.empty() && key.size() <= 249 &&
+                                           key.find_first_not_of(kAllowed) == std::string::npos);
     if (is_name && (value.is_string() || value.is_number() || value.is_boolean())) continue;
     if (is_name) {
       errors.push_back({"spec.config." + key,
@@ -132,7 +135,8 @@ std::vector<FieldError> validate(const Json& object, const Json* old) {
   if (errors.empty()) {
     for (const char* path : {"spec.console.resources", "spec.podTemplate.resources"})
       check_resources(at(&object, path), path, errors);
-    check_pod_settings(kube::object_at(object, "/spec"), "spec", errors);
+    check_pod_settings(kube::object_at(object, "/spec"), "spec", errors,
+                       kind == "KafkaConnect" ? check_worker_template : check_pod_template);
     for (const Json& pool : kube::list_at(object, "/spec/pools"))
       check_pod_settings(pool, "spec.pools." + string_at(pool, "name"), errors);
   }

@@ -5,7 +5,10 @@
 
 #include "base/assert.h"
 #include "operator/backup/backups.h"
+#include "operator/connect/connectors.h"
+#include "operator/connect/workers.h"
 #include "operator/mirror/mirrors.h"
+#include "operator/resources/kafka_connect.h"
 #include "operator/server/pipeline.h"
 
 namespace penstock::server {
@@ -28,6 +31,21 @@ std::optional<PassOutcome> postpone_backups(const Watches& /*watches*/, const St
   if (store.of_backups == Store::Sight::kWhole && store.of_restores != Store::Sight::kNotYet)
     return std::nullopt;
   return PassOutcome{store.backups.size() + store.restores.size() > 0 ? kOptionalListPoll : base::Duration()};
+}
+
+// A partial list does not show which resource owns a name, nor which mirror is about to create a topic.
+std::optional<PassOutcome> postpone_connect(const Watches& watches, const Store& /*store*/) {
+  if (watches.has_listed(kube::kKafkaConnectKind) && watches.has_listed(kube::kKafkaConnectorKind) &&
+      watches.sight_of(kube::kKafkaMirrorKind) != Store::Sight::kNotYet)
+    return std::nullopt;
+  return PassOutcome{kOptionalListPoll};
+}
+
+std::string connect_of_connector(const Store& store, const std::string& key) {
+  const std::string ns = key.substr(0, key.find('/'));
+  const kube::Json& connector =
+      store.resources_of(kube::kKafkaConnectorKind).find(ns, key.substr(ns.size() + 1));
+  return ns + "/" + kube::text_at(connector, "/spec/connectRef/name");
 }
 
 std::string cluster_of_topic(const Store& store, const std::string& key) {
@@ -66,6 +84,15 @@ const ControllerRow& controller_row(kube::Kind kind) {
        .trigger = Trigger::kCluster,
        .shares_controller_of = kube::kKafkaBackupKind},
       {.kind = kube::kKafkaMirrorKind, .spec = {.reconcile = reconcile::reconcile_mirror}},
+      {.kind = kube::kKafkaConnectKind,
+       .spec = {.reconcile = reconcile::reconcile_connect, .postpone = postpone_connect},
+       .child_label = resources::kConnectLabel},
+      // Workers that do not respond delay only some of their own connectors.
+      {.kind = kube::kKafkaConnectorKind,
+       .spec = {.reconcile = reconcile::reconcile_connector,
+                .limits = {.passes = 256, .passes_of_group = 32},
+                .group_of = connect_of_connector,
+                .postpone = postpone_connect}},
   };
   const auto found = std::ranges::find(kRows, kind, &ControllerRow::kind);
   BASE_ASSERT(found != kRows.end(), "every resource kind has a row in operator/server/controllers.cc");

@@ -22,6 +22,7 @@ struct ControllerRow {
   Trigger trigger = Trigger::kResource;
   reconcile::ControllerSpec spec{};
   std::optional<kube::Kind> shares_controller_of{};  // If this is set, `spec` is unused.
+  const char* child_label = nullptr;  // A change of an object with this label queues the resource it names.
 };
 
 // REQUIRES: `kind` is one of api::resource_kinds().

@@ -18,6 +18,7 @@
 #include "operator/admin/http_broker_admin.h"
 #include "operator/admin/kafka_topic_admin.h"
 #include "operator/admin/node_dialer.h"
+#include "operator/connect/http_connect_api.h"
 #include "operator/kube/http_client.h"
 #include "operator/kube/leader_elector.h"
 #include "operator/server/health.h"
@@ -67,7 +68,8 @@ struct Parts {
         admins(reactor, transport, random, &nodes),
         brokers(reactor, transport, resources::kAdminPort, &nodes),
         checkups(reactor, transport, nodes),
-        app(reactor, random, client, admins, brokers, arguments.options, &checkups) {}
+        connect(reactor, transport),
+        app(reactor, random, client, admins, brokers, arguments.options, &checkups, &connect) {}
 
   void start() {
     app.start();
@@ -100,11 +102,13 @@ struct Parts {
   reconcile::KafkaTopicAdmins admins;
   reconcile::HttpBrokerAdmin brokers;
   reconcile::Checkups checkups;
+  reconcile::HttpConnectApi connect;
   Operator app;
 };
 
 aio::Task<> stop_parts(Parts& parts, aio::AsioReactor& reactor) {
   parts.app.stop_watching();
+  parts.connect.stop();
   co_await parts.client.stop();
   co_await parts.admins.stop();
   co_await parts.app.stop();

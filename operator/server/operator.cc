@@ -15,6 +15,7 @@
 #include "operator/resources/restore.h"
 #include "operator/server/backup_metrics.h"
 #include "operator/server/balancing_metrics.h"
+#include "operator/server/connect_metrics.h"
 #include "operator/server/controllers.h"
 #include "operator/server/own_image.h"
 #include "operator/server/pipeline.h"
@@ -72,14 +73,15 @@ void add_hibernation(const kube::ObjectCache& clusters, MetricsText& text) {
 
 Operator::Operator(aio::Reactor& reactor, base::Random& random, kube::KubeClient& client,
                    reconcile::TopicAdmins& admins, reconcile::BrokerAdmin& brokers, OperatorOptions options,
-                   reconcile::Checkups* checkups)
+                   reconcile::Checkups* checkups, reconcile::ConnectApi* connect)
     : reactor_(reactor),
       random_(random),
       client_(client),
       options_(std::move(options)),
       checkups_(checkups),
       deps_{client,   store_,       admins, brokers,        processes_,
-            settled_, rebalancers_, random, options_.build, options_.namespaces},
+            settled_, rebalancers_, random, options_.build, options_.namespaces,
+            connect},
       deaths_(
           reactor, random, [this](std::string key) { return report_deaths(std::move(key)); }, kClusterLimits),
       examinations_(
@@ -258,6 +260,12 @@ void Operator::on_change(kube::Kind kind, const Json& object) {
     add_cluster(ns, name);
   } else if (const std::string shown = kube::label_of(object, resources::kConsoleLabel); !shown.empty()) {
     controller_of(kube::kKafkaClusterKind).add(ns + "/" + shown);
+  } else {
+    for (const api::ResourceKind& row : api::dependent_kinds()) {
+      const char* label = controller_row(row.kind).child_label;
+      const std::string owner = label == nullptr ? "" : kube::label_of(object, label);
+      if (!owner.empty()) controller_of(row.kind).add(ns + "/" + owner);
+    }
   }
 }
 
@@ -374,6 +382,7 @@ void Operator::add_metrics(MetricsText& text) const {
   add_hibernation(store_.clusters, text);
   add_balancing_metrics(store_.clusters, text);
   add_backup_metrics(store_.clusters, text);
+  add_connect_metrics(store_, text);
   text.family("workqueue_depth", "gauge", "Resources that are queued for reconciliation.");
   std::size_t depth = deaths_.depth() + drift_checks_.depth();
   for (const auto& [kind, controller] : controllers_) depth += controller.depth();

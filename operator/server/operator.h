@@ -37,7 +37,7 @@ class Operator {
   // Without `checkups` no cluster is examined.
   Operator(aio::Reactor& reactor, base::Random& random, kube::KubeClient& client,
            reconcile::TopicAdmins& admins, reconcile::BrokerAdmin& brokers, OperatorOptions options,
-           reconcile::Checkups* checkups = nullptr);
+           reconcile::Checkups* checkups = nullptr, reconcile::ConnectApi* connect = nullptr);
 
   void start();
   // Begins to work when every kind has been listed. A standby lists again first, so it never leads with a

@@ -33,7 +33,7 @@ spec: {clusterRef: {name: demo}}
 HOME = pathlib.Path(os.environ.get("PENSTOCK_NODE_HOME", "/var/lib/penstock-node"))
 OPERATOR = "penstock-operator"
 KINDS = ("kafkaclusters.penstock.dev", "kafkatopics.penstock.dev", "kafkausers.penstock.dev", "kafkabackups.penstock.dev",
-         "kafkarestores.penstock.dev", "kafkamirrors.penstock.dev")
+         "kafkarestores.penstock.dev", "kafkamirrors.penstock.dev", "kafkaconnects.penstock.dev", "kafkaconnectors.penstock.dev")
 
 
 def helm(*arguments, check=True):

@@ -43,7 +43,8 @@ class ProtectionTest(NamespaceTest):
         self.assertIn("is protected from deletion", self.refusal("kafkacluster", "--all"))
         self.assertRegex(self.refusal("pvc/data-demo-0"), f"by the label {LABEL}=true.*set the label to false first")
         # Deleting a CRD would delete its resources in all namespaces, so the CRDs are installed with the label.
-        for kind in ("kafkaclusters", "kafkatopics", "kafkausers", "kafkabackups", "kafkarestores", "kafkamirrors"):
+        for kind in ("kafkaclusters", "kafkatopics", "kafkausers", "kafkabackups", "kafkarestores", "kafkamirrors", "kafkaconnects",
+                     "kafkaconnectors"):
             self.assertIn("is protected from deletion", self.refusal("crd", f"{kind}.penstock.dev"))
         what = ("namespace", self.namespace)
         self.assertEqual(self.refusal(*what), "")

@@ -20,6 +20,10 @@ class Generator {
       history_.run({"settle"});
       history_.run({"produce"});
     }
+    if (random_.below(3) == 0) {
+      for (const char* kind : {"KafkaConnect", "KafkaConnector"}) history_.run(add(kind));
+      history_.run({"settle"});
+    }
     for (int i = 0; i < kChangesPerHistory; ++i) {
       history_.run(random_.below(30) == 0 ? prepare_rescue() : change());
       let_operator_work();
@@ -33,6 +37,7 @@ class Generator {
   std::string number(std::uint64_t max) { return std::to_string(1 + random_.below(max)); }
   std::string topic() { return pick({"orders", "orders", "orders", "audit", "audit"}); }
   std::string backup() { return pick({"first", "first", "second"}); }
+  std::string state() { return pick({"Running", "Running", "Paused", "Stopped"}); }
   std::string policy() { return pick({"Delete", "Delete", "Retain"}); }
 
   Words add(std::string_view kind) {
@@ -43,6 +48,8 @@ class Generator {
     if (kind == "KafkaRestore")
       return {"restore", pick({"undo", "redo", "rescue"}), backup(),
               topic(),   pick({"copy", topic(), topic()}), pick({"Hold", "Hold", "Expire"})};
+    if (kind == "KafkaConnect") return {"connect", "main", pick({"own", "shared"})};
+    if (kind == "KafkaConnector") return {"connector", pick({"outbox", "sink"}), "main", state()};
     require(kind == "KafkaMirror", "Add the kind " + std::string(kind) + " to the generator");
     return {"mirror", "old"};
   }
@@ -53,6 +60,12 @@ class Generator {
     if (key.starts_with("KafkaUser")) return R"({"quotas":{"requestPercentage":)" + number(90) + "}}";
     if (key.starts_with("KafkaRestore")) return R"({"suspendRetention":false})";
     if (key.starts_with("KafkaBackup")) return R"({"pinned":)" + flag;
+    if (key.starts_with("KafkaConnector")) {
+      return pick({R"({"state":")" + state() + "\"}", R"({"config":{"batch":)" + number(9) + "}}",
+                   R"({"config":{"invalid":)" + flag + "}", R"({"config":{"fails":)" + flag + "}"});
+    }
+    if (key.starts_with("KafkaConnect"))
+      return pick({R"({"replicas":0})", R"({"replicas":2})", R"({"image":"connect:)" + number(9) + "\"}"});
     if (key.starts_with("KafkaTopic")) {
       return pick({R"({"deletionProtection":)" + flag, R"({"deletionPolicy":")" + policy() + "\"}",
                    R"({"configPolicy":"Exclusive"})",

@@ -11,7 +11,8 @@ constexpr int kRemediesMax = 30;
 constexpr std::int64_t kMinuteMs = 60'000;
 
 bool is_waiting_for_time(const Json& resource) {
-  return !kube::text_at(resource, "/status/job/retryTime").empty() || kube::is_being_deleted(resource);
+  return !kube::text_at(resource, "/status/job/retryTime").empty() || kube::is_being_deleted(resource) ||
+         ready_reason(resource) == "Transitioning";
 }
 
 }  // namespace
@@ -39,13 +40,17 @@ void History::run_brokers() {
 }
 
 bool History::reconcile() {
-  const int before = world_.kube.version() + world_.kube.writes() + world_.admin.changes;
+  const auto changes = [this] {
+    return world_.kube.version() + world_.kube.writes() + world_.admin.changes +
+           std::ssize(world_.connect.writes);
+  };
+  const auto before = changes();
   repository_.sync();
   run_brokers();
   data_checks_.before_reconciles();
   world_.pass();
   data_checks_.after_reconciles();
-  return world_.kube.version() + world_.kube.writes() + world_.admin.changes != before;
+  return changes() != before;
 }
 
 void History::settle() {
@@ -75,6 +80,7 @@ void History::rebuild() {
   erase_all(reconcile::kViewedKinds);
   erase_all(reconcile::kOwnedKinds);
   model_.wipe();
+  world_.connect.clusters.clear();
   world_.restart();
 }
 

@@ -50,6 +50,16 @@ bool Repository::declare(const Words& step) {
                          {"suspendRetention", step.at(5) == "Hold"}});
   } else if (verb == "mirror") {
     add("KafkaMirror", {{"source", {{"bootstrapServers", "source:9092"}}}});
+  } else if (verb == "connect") {
+    Json spec = {{"image", "connect:1"}};
+    if (step.at(2) == "shared") spec["groupId"] = "shared";
+    add("KafkaConnect", std::move(spec));
+  } else if (verb == "connector") {
+    specs_["KafkaConnector/" + step.at(1)] = {{"connectRef", {{"name", step.at(2)}}},
+                                              {"connectorName", step.at(1)},
+                                              {"class", "Source"},
+                                              {"state", step.at(3)},
+                                              {"autoRestart", {{"enabled", false}}}};
   } else {
     return false;
   }

@@ -2,6 +2,7 @@
 
 #include "kafka/own_topic_configs.h"
 #include "operator/resources/kafka_mirror.h"
+#include "tests/histories/connect_checks.h"
 #include "tests/histories/data_checks.h"
 
 namespace penstock::histories {
@@ -61,6 +62,7 @@ void StatusChecks::check_ready(const Json& resource) {
   const std::string kind = resource["kind"];
   if (kind == "KafkaTopic") check_ready_topic(resource);
   if (kind == "KafkaMirror") check_ready_mirror(resource);
+  if (kind.starts_with("KafkaConnect")) check_ready_connect_resource(world_, resource);
   if (kind == "KafkaBackup")
     require(jobs_.backups.contains(kube::name_of(resource)), key_of(resource) + " is Ready without a backup");
   if (kind != "KafkaUser") return;
@@ -110,6 +112,7 @@ Words StatusChecks::mirror_remedy(const Json& resource) {
 Words StatusChecks::remedy(const Json& resource) {
   const std::string kind = resource["kind"];
   const std::string reason = ready_reason(resource);
+  if (kind.starts_with("KafkaConnect")) return connect_remedy(world_, resource);
   if (reason != "Restoring" && !kube::is_condition_true(resource, "Stalled")) return {};
   if (reason == "Conflict") {
     const char* field = kind == "KafkaTopic" ? "/spec/topicName" : "/spec/userName";
@@ -128,6 +131,7 @@ Words StatusChecks::remedy(const Json& resource) {
 }
 
 void StatusChecks::check_leftovers(const Repository& repository) {
+  check_leftover_connectors(world_);
   for (const auto& [name, state] : world_.admin.mirrors.mirrors) {
     const auto spec =
         mirror::parse_spec(world_.admin.defaults.at(std::string(kafka::kMirrorSpecPrefix) + name));

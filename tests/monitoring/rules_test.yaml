@@ -282,6 +282,14 @@ tests:
   promql_expr_test:
   - {eval_time: 15m, expr: &BackupFails 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockBackupFails",alertstate="firing"})'}
   - {eval_time: 16m, expr: *BackupFails, exp_samples: [{labels: '{namespace="n",penstock_cluster="a"}', value: 1}, {labels: '{namespace="n",penstock_cluster="d"}', value: 1}]}
+- name: PenstockConnectorFails, also across a restart; not if the restart helps
+  interval: 1m
+  input_series:
+  - {series: 'penstock_connector_failed_tasks{namespace="n",connect="c",connector="a"}', values: 1x4 0 1x20}
+  - {series: 'penstock_connector_failed_tasks{namespace="n",connect="c",connector="b"}', values: 1x4 0x20}
+  promql_expr_test:
+  - {eval_time: 9m, expr: &ConnectorFails 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockConnectorFails",alertstate="firing"})'}
+  - {eval_time: 10m, expr: *ConnectorFails, exp_samples: [{labels: '{namespace="n",connect="c",connector="a"}', value: 1}]}
 - name: PenstockBackupTooOld; not if a backup completes in time, nor for the weekly schedule of cluster c or for cluster d, which has no backup
   interval: 4m
   input_series:

@@ -18,6 +18,7 @@ import dashboards
 from causes import CAUSES, LABELS, World, disk
 from prometheus import CHART, Prometheus, discovered, program, rendered, scrape_configs
 
+from connect import lines_manifests
 from local_cluster import LocalClusterTest
 from penstock import BIN, free_port, kcat, run, wait_until
 
@@ -99,6 +100,15 @@ class WithOperator(LocalClusterTest):
             self.prometheus.wait_firing("PenstockOperatorFails", {"namespace": "penstock-system"})
         finally:
             self.start_local()
+        self.prometheus.wait_quiet()
+
+    def test_PenstockConnectorFails(self):
+        source = self.home / "missing.txt"
+        self.write(self.manifests / "connect.yaml", lines_manifests(self.home, {"lines": source}))
+        wait_until(lambda: self.prometheus.query("penstock_connector_failed_tasks > 0"), 180, "the task has failed")
+        self.prometheus.wait_firing("PenstockConnectorFails", {"namespace": "default", "connector": "lines"})
+        source.touch()
+        wait_until(lambda: self.prometheus.query("penstock_connector_ready == 1"), 180, "the operator has restarted the task")
         self.prometheus.wait_quiet()
 
     def test_PenstockBalancingStalled(self):

@@ -30,14 +30,14 @@ READY_SECONDS = 30
 MEMORY_SCALE = 4 if os.environ.get("PENSTOCK_SANITIZE") else 1
 
 
-def wait_until(condition, seconds, what):
+def wait_until(condition, seconds, what, interval=0.02):
     """Polls until `condition` returns something true, and returns it. `what` may be a function, which is called after the timeout."""
     deadline = time.monotonic() + seconds
     while time.monotonic() < deadline:
         value = condition()
         if value:
             return value
-        time.sleep(0.02)
+        time.sleep(interval)
     raise AssertionError(f"not within {seconds} s: {what() if callable(what) else what}")
 
 

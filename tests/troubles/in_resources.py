@@ -2,6 +2,7 @@
 import subprocess
 
 import local_cluster
+from connect import RESOURCES, lines_manifests
 from penstock import BIN, run, wait_until
 from ward import SECONDS, Ward
 
@@ -48,6 +49,12 @@ class Resources(OfTheOperator):
         wait_until(lambda: any(one["type"] == "Stalled" and one["status"] == "True" for one in self.status()["topics"][0]["conditions"]),
                    SECONDS, "it is refused")
         self.expect("ResourceRefused", "kafkatopic default/test")
+
+    def test_connector_fails(self):
+        self.write(self.manifests / "connect.yaml", lines_manifests(self.home, {"lines": self.home / "missing.txt"}))
+        wait_until(lambda: any(one["status"].get("failedTasks") for one in self.api(RESOURCES + "/kafkaconnectors")["items"]),
+                   4 * SECONDS, "the task has failed")
+        self.assertIn("NoSuchFileException", self.expect("ConnectorFailed", "kafkaconnector default/lines")["evidence"][0])
 
     def test_operator_is_away(self):
         self.kill("penstock-operator")

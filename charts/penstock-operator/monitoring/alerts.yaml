@@ -183,6 +183,15 @@ groups:
 
 - name: penstock.clients
   rules:
+  - alert: PenstockConnectorFails
+    # A task that the operator restarts runs for a moment before it fails again, which must not end the alert.
+    expr: |
+      max by (namespace, connect, connector) (max_over_time(penstock_connector_failed_tasks[2m])) > 0
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: "KafkaConnector {{ $labels.namespace }}/{{ $labels.connector }} has failed tasks."
+      runbook: docs/runbooks/connector-fails.md
   - alert: PenstockProduceSlow
     expr: |
       histogram_quantile(0.99,

@@ -236,6 +236,7 @@ struct ResourceFacts {
   bool has_backup_schedule = false;
   std::string restore_state{};  // This and the message are those of status.restore.
   std::string restore_message{};
+  std::vector<Problem> failed_connectors{};  // The words are the cause of the first failure.
 };
 
 struct Facts {

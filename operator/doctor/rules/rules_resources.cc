@@ -24,6 +24,19 @@ void check_pod(Case& found, std::int32_t id, const ResourceFacts::Pod& pod) {
   }
 }
 
+void check_connector(Case& found, const ResourceFacts::Problem& connector) {
+  const std::string subject = fmt::format("{} {}/{}", connector.kind, connector.ns, connector.name);
+  Finding& finding = found.add(
+      "ConnectorFailed", Severity::kWarning, subject,
+      fmt::format("KafkaConnector {}/{} or one of its tasks has failed", connector.ns, connector.name));
+  finding.evidence = {connector.words};
+  finding.remedies = {
+      {"Correct the cause. The status names the worker whose log has the stack trace, and the "
+       "time of the next restart",
+       fmt::format("kubectl{} -n {} describe kafkaconnectors.penstock.dev {}", found.kubeconfig(),
+                   shell_word(connector.ns), shell_word(connector.name))}};
+}
+
 }  // namespace
 
 void check_resources(Case& found) {
@@ -41,6 +54,8 @@ void check_resources(Case& found) {
          fmt::format("kubectl{} -n {} edit {}s.penstock.dev {}", found.kubeconfig(), shell_word(problem.ns),
                      problem.kind, shell_word(problem.name))}};
   }
+  for (const ResourceFacts::Problem& connector : resource.failed_connectors)
+    check_connector(found, connector);
   if (resource.unseen_generation != 0 && found.before.resource &&
       found.before.resource->unseen_generation == resource.unseen_generation) {
     Finding& finding =

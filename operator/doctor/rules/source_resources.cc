@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/text.h"
+#include "operator/api/kinds.h"
 #include "operator/doctor/rules/forms.h"
 #include "operator/doctor/rules/sources.h"
 #include "operator/kube/object/conditions.h"
@@ -78,6 +79,14 @@ void note_stalled(const std::string& kind, const Json& object, ResourceFacts& fa
                             text_at(stalled, "/reason") + ": " + text_at(stalled, "/message")});
 }
 
+void note_failed_tasks(const Json& connector, ResourceFacts& facts) {
+  if (kube::number_at(connector, "/status/failedTasks", 0) == 0 ||
+      facts.failed_connectors.size() >= kProblemsMax)
+    return;
+  facts.failed_connectors.push_back({"kafkaconnector", kube::namespace_of(connector),
+                                     kube::name_of(connector), text_at(connector, "/status/cause")});
+}
+
 std::string failure_of(const Json& cluster, std::string_view type) {
   const Json& condition = kube::find_condition(cluster, type);
   if (text_at(condition, "/status") != "False") return {};
@@ -111,8 +120,9 @@ ResourceFacts read_resources(const Json& cluster, const std::vector<const Json*>
   facts.restore_message = text_at(cluster, "/status/restore/message");
   note_stalled("kafkacluster", cluster, facts);
   for (const Json* resource : dependents) {
-    if (text_at(*resource, "/spec/clusterRef/name") == meta.name &&
-        text_at(*resource, "/spec/clusterRef/namespace", kube::namespace_of(*resource)) == meta.ns)
+    if (api::referenced_cluster(*resource) != meta.key()) continue;
+    note_failed_tasks(*resource, facts);
+    if (text_at(kube::find_condition(*resource, "Ready"), "/reason") != "TaskFailed")
       note_stalled(base::to_lower(text_at(*resource, "/kind")), *resource, facts);
   }
   const Json& told = kube::find_condition(cluster, kNeedsAttention);

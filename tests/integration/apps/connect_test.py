@@ -2,7 +2,6 @@
 """Kafka Connect's distributed worker keeps what it knows in three compacted topics: its connectors, how far they are,
 and how they do. Brokers and the worker are restarted, and no line is lost or read again."""
 import json
-import pathlib
 import subprocess
 import sys
 import unittest
@@ -11,11 +10,11 @@ import urllib.request
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 import compaction  # noqa: E402
-from penstock import KAFKA_LIBS, quick_jvm, run, wait_until  # noqa: E402
+from connect import compile_lines  # noqa: E402
+from penstock import KAFKA_LIBS, quick_jvm, wait_until  # noqa: E402
 from ports import free_port  # noqa: E402
 from safety import wait_isr  # noqa: E402
 
-HERE = pathlib.Path(__file__).parent
 STATE = ("configs", "offsets", "status")
 JVM = ("-Xmx192m", *quick_jvm(), "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")
 
@@ -27,11 +26,7 @@ class Worker:
         self.process, self.log_path = None, directory / "worker.log"
         self.url = f"http://127.0.0.1:{free_port()}"
         self.classes = directory / "classes"
-        run(["javac", "-cp", f"{KAFKA_LIBS}/*", "-d", self.classes, HERE / "Lines.java"])
-        services = self.classes / "META-INF/services"
-        services.mkdir(parents=True)
-        for kind in ("Source", "Sink"):
-            (services / f"org.apache.kafka.connect.{kind.lower()}.{kind}Connector").write_text(f"Lines${kind}\n")
+        compile_lines(self.classes)
         converter = "org.apache.kafka.connect.storage.StringConverter"
         properties = {"bootstrap.servers": bootstrap, "group.id": "workers", "listeners": self.url,
                       "key.converter": converter, "value.converter": converter, "plugin.discovery": "service_load",

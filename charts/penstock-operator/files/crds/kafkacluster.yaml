@@ -1427,7 +1427,7 @@ spec:
                     type: string
                     enum: [ReadOnly, ReadWrite]
                     default: ReadOnly
-                    description: ReadOnly allows only viewing. ReadWrite also allows producing single records, subject to the user's ACLs.
+                    description: ReadOnly allows only viewing. ReadWrite also allows producing single records and resetting group offsets, subject to the user's ACLs.
                   hosts:
                     type: array
                     maxItems: 16

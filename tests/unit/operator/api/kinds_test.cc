@@ -22,7 +22,8 @@ TEST(Kinds, TheTableHasExactlyTheCrds) {
 TEST(Kinds, EveryDependentKindRefersToACluster) {
   for (const ResourceKind& row : dependent_kinds()) {
     const kube::Json& schema = resources::schema_of(row.kind.kind);
-    EXPECT_TRUE(kube::object_at(schema, "/properties/spec/properties").contains("clusterRef"))
+    EXPECT_TRUE(kube::object_at(schema, "/properties/spec/properties").contains("clusterRef") ||
+                kube::object_at(schema, "/properties/status/properties").contains("clusterName"))
         << row.kind.kind;
   }
 }

@@ -79,8 +79,8 @@ TEST(Crds, AreSmallEnoughForClientSideApply) {
 }
 
 TEST(Crds, ConditionsAreAMapByTypeAndStartAsUnknown) {
-  for (const char* kind :
-       {"KafkaCluster", "KafkaTopic", "KafkaUser", "KafkaBackup", "KafkaRestore", "KafkaMirror"}) {
+  for (const Json& crd : embedded_crds()) {
+    const std::string kind = crd["spec"]["names"]["kind"];
     const Json& status = schema_of(kind)["properties"]["status"];
     EXPECT_EQ(status["properties"]["conditions"]["x-kubernetes-list-type"], "map");
     EXPECT_EQ(status["default"]["conditions"][0]["type"], "Ready");
@@ -101,8 +101,8 @@ TEST(Crds, PrintReadyAndAge) {
 // One table: what the API server checks by CEL, the operator checks by itself, and the other way round.
 TEST(Crds, EveryCelRuleHasItsTwin) {
   std::multiset<std::string> in_crds;
-  for (const char* kind :
-       {"KafkaCluster", "KafkaTopic", "KafkaUser", "KafkaBackup", "KafkaRestore", "KafkaMirror"}) {
+  for (const Json& crd : embedded_crds()) {
+    const std::string kind = crd["spec"]["names"]["kind"];
     walk(schema_of(kind), "", [&](const std::string& path, const Json& schema) {
       if (!schema.contains("x-kubernetes-validations")) return;
       for (const Json& rule : schema["x-kubernetes-validations"]) {

@@ -1,6 +1,7 @@
 #include "tests/unit/operator/world/world.h"
 
 #include "operator/api/kinds.h"
+#include "operator/connect/worker_health.h"
 #include "operator/server/controllers.h"
 
 namespace penstock::testing {
@@ -251,6 +252,10 @@ void World::run_stateful_sets() {
   for (const Json& set : kube.view(kube::kStatefulSetKind)) {
     if (kube::label_of(set, resources::kComponentLabel) == "console") continue;  // Its pod is no node.
     remove_surplus(set);
+    if (kube::label_of(set, resources::kComponentLabel) == "connect") {
+      run_worker_set(set);
+      continue;
+    }
     const int first = kube::int_at(set, "/spec/ordinals/start").value_or(0);
     for (int i = first; i < first + set["spec"]["replicas"].get<int>(); ++i) {
       const std::string name = set["metadata"]["name"].get<std::string>() + "-" + std::to_string(i);
@@ -284,6 +289,26 @@ void World::run_stateful_sets() {
       }
       kube.put(kube::kPodKind, pod);
     }
+  }
+}
+
+void World::run_worker_set(const Json& set) {
+  for (int i = 0; i < set["spec"]["replicas"].get<int>(); ++i) {
+    const std::string name = kube::name_of(set) + "-" + std::to_string(i);
+    Json pod = set["spec"]["template"];
+    const Json live = kube.find(kube::kPodKind, "kafka", name);
+    if (live.is_object() && (!pods_not_ready.empty() || !is_outdated_worker(set, live))) continue;
+    if (live.is_object()) kube.erase(kube::kPodKind, "kafka", name);
+    pod["metadata"]["name"] = name;
+    pod["metadata"]["namespace"] = "kafka";
+    pod["metadata"]["ownerReferences"][0] = {{"kind", "StatefulSet"},
+                                             {"name", kube::name_of(set)},
+                                             {"uid", kube::uid_of(set)},
+                                             {"controller", true}};
+    pod["status"]["podIP"] = "10.1.0." + std::to_string(++worker_pods_created);
+    pod["status"]["conditions"][0] = {
+        {"type", "Ready"}, {"status", are_pods_ready && !pods_not_ready.contains(name) ? "True" : "False"}};
+    kube.put(kube::kPodKind, std::move(pod));
   }
 }
 

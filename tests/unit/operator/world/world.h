@@ -23,6 +23,7 @@
 #include "operator/server/pipeline.h"
 #include "tests/support/fake_kube.h"
 #include "tests/unit/operator/world/fake_broker_admin.h"
+#include "tests/unit/operator/world/fake_connect.h"
 #include "tests/unit/operator/world/fake_topic_admin.h"
 
 namespace penstock::reconcile {
@@ -34,6 +35,8 @@ inline constexpr std::array kViewedKinds = {kube::kKafkaClusterKind,
                                             kube::kKafkaBackupKind,
                                             kube::kKafkaRestoreKind,
                                             kube::kKafkaMirrorKind,
+                                            kube::kKafkaConnectKind,
+                                            kube::kKafkaConnectorKind,
                                             kube::kStatefulSetKind,
                                             kube::kPodKind,
                                             kube::kServiceKind,
@@ -118,6 +121,7 @@ class World {
   testing::FakeKube kube;
   FakeTopicAdmin admin{kube};
   FakeBrokerAdmin brokers{kube};
+  FakeConnect connect{kube};
   BrokerProcesses processes;
   SettledTopics settled;
   Rebalancers rebalancers;
@@ -134,6 +138,7 @@ class World {
   std::set<std::string> pods_not_ready;  // By name.
   std::set<std::string> pods_not_made;   // A quota rejects these pods.
   std::map<std::string, std::string> pod_nodes;
+  int worker_pods_created = 0;
   bool sees_nodes = true;
   bool sees_backups = true;
 
@@ -146,7 +151,8 @@ class World {
                                           .operator_namespace = operator_namespace,
                                           .guards_new_clusters = guards_new_clusters,
                                           .cluster_domain = cluster_domain};
-    return {kube, *store_, admin, brokers, processes, settled, rebalancers, random_, options, namespaces};
+    return {kube,        *store_, admin,   brokers,    processes, settled,
+            rebalancers, random_, options, namespaces, &connect};
   }
   static aio::Task<> find_unsettled_in(Deps& deps, std::vector<std::string>& keys);
   static aio::Task<> run_one(Deps& deps, kube::ObjectMeta meta, bool is_cluster, std::int64_t now_ms,
@@ -161,6 +167,8 @@ class World {
 
   // A StatefulSet controller and a kubelet in one: pods exist, are ready, and have their claims.
   void run_stateful_sets();
+  // Workers have no claims, and their StatefulSet replaces an outdated pod while all are ready.
+  void run_worker_set(const Json& set);
 
   base::SeededRandom random_;
   std::unique_ptr<Store> store_;

@@ -5,7 +5,7 @@
 # Derived from health.lua by scripts/checks/manifests.py --update.
 data:
   resource.customizations.health.penstock.dev_KafkaBackup: &penstock |
-    -- The Argo CD health check for KafkaCluster, KafkaTopic, KafkaUser, KafkaBackup, KafkaRestore and KafkaMirror.
+    -- The Argo CD health check for all of Penstock's resource kinds.
     -- It needs no useOpenLibs: of the standard libraries, it uses only base, os.time and os.date.
     local os = require("os")
 
@@ -17,12 +17,13 @@ data:
       DiskFull = true, FeaturesRefused = true, Forbidden = true, NoActiveController = true, PartitionsOffline = true,
       PartitionsUnderMinISR = true, QuorumLost = true, Refused = true, RefusedByBroker = true,
       CertificateIssuanceFailed = true, LoadBalancerFailed = true, RouteRefsUnresolved = true, RouteRefused = true,
+      TaskFailed = true,
     }
 
     -- These reasons are Progressing without a time limit, because the work can take hours.
     local long_running = {
       Copying = true, CuttingOver = true, Mirrored = true, Progressing = true, Queued = true, Reassigning = true, Restoring = true,
-      RotationWaits = true, Running = true,
+      RotationWaits = true, Running = true, TopicsReadOnly = true, WaitingForMirror = true,
     }
 
     local metadata = obj.metadata or {}
@@ -106,6 +107,8 @@ data:
     end
     return health("Degraded", degraded)
   resource.customizations.health.penstock.dev_KafkaCluster: *penstock
+  resource.customizations.health.penstock.dev_KafkaConnect: *penstock
+  resource.customizations.health.penstock.dev_KafkaConnector: *penstock
   resource.customizations.health.penstock.dev_KafkaMirror: *penstock
   resource.customizations.health.penstock.dev_KafkaRestore: *penstock
   resource.customizations.health.penstock.dev_KafkaTopic: *penstock

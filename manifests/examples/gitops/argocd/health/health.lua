@@ -1,4 +1,4 @@
--- The Argo CD health check for KafkaCluster, KafkaTopic, KafkaUser, KafkaBackup, KafkaRestore and KafkaMirror.
+-- The Argo CD health check for all of Penstock's resource kinds.
 -- It needs no useOpenLibs: of the standard libraries, it uses only base, os.time and os.date.
 local os = require("os")
 
@@ -10,12 +10,13 @@ local failures = {
   DiskFull = true, FeaturesRefused = true, Forbidden = true, NoActiveController = true, PartitionsOffline = true,
   PartitionsUnderMinISR = true, QuorumLost = true, Refused = true, RefusedByBroker = true,
   CertificateIssuanceFailed = true, LoadBalancerFailed = true, RouteRefsUnresolved = true, RouteRefused = true,
+  TaskFailed = true,
 }
 
 -- These reasons are Progressing without a time limit, because the work can take hours.
 local long_running = {
   Copying = true, CuttingOver = true, Mirrored = true, Progressing = true, Queued = true, Reassigning = true, Restoring = true,
-  RotationWaits = true, Running = true,
+  RotationWaits = true, Running = true, TopicsReadOnly = true, WaitingForMirror = true,
 }
 
 local metadata = obj.metadata or {}

@@ -1,0 +1,86 @@
+#include "operator/connect/worker_start.h"
+
+#include <memory>
+#include <vector>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "kafka/mirror/state.h"
+#include "kafka/restore_configs.h"
+#include "operator/api/kinds.h"
+#include "operator/controller/dependent.h"
+#include "operator/resources/kafka_connect.h"
+#include "operator/resources/kafka_mirror.h"
+#include "operator/resources/lineage.h"
+
+namespace penstock::reconcile {
+namespace {
+
+// A worker creates a missing topic, and the mirror could then no longer copy it.
+std::optional<Finding> find_pending_mirror(const Store& store, const resources::ClusterRef& cluster,
+                                           const std::string& topic) {
+  for (const Json* resource : store.resources_of(kube::kKafkaMirrorKind).all()) {
+    if (api::referenced_cluster(*resource) != cluster.key()) continue;
+    const auto spec = resources::mirror_spec_of(*resource);
+    if (kube::text_at(*resource, "/status/phase") == mirror::kPromoted || (spec && !spec->selects(topic)))
+      continue;
+    return waiting(
+        "WaitingForMirror",
+        fmt::format(
+            "KafkaMirror {} may still copy the topic {}, so the workers start only when it is promoted. If "
+            "these workers belong only to this cluster, exclude their three topics in the KafkaMirror",
+            kube::name_of(*resource), topic));
+  }
+  return std::nullopt;
+}
+
+// Returns the backup's name, the cluster ID of a copy from volume snapshots, or else an empty string.
+std::string restore_of(const Store& store, const resources::ClusterRef& cluster) {
+  for (const Json* claim : store.claims.with_label(cluster.ns, resources::kClusterLabel, cluster.name)) {
+    if (std::string id = resources::read_lineage(*claim).cluster_id; !id.empty()) return id;
+  }
+  const Json& live = store.clusters.find(cluster.ns, cluster.name);
+  return kube::text_at(live, "/spec/restoreFrom/backup", kube::text_at(live, "/status/restore/backup"));
+}
+
+}  // namespace
+
+aio::Task<base::Result<std::optional<Finding>>> find_start_obstacle(Deps& deps, const Json& connect,
+                                                                    resources::ClusterRef cluster,
+                                                                    bool has_run) {
+  std::shared_ptr<TopicAdmin> admin;
+  if (const StepOutcome reached = reach(deps, cluster, admin); !admin) co_return reached.findings.front();
+  const std::vector<std::string> topics = resources::connect_names(connect).topics();
+  CO_TRY_ASSIGN(const TopicStates states, co_await admin->describe_topics(topics));
+  for (const std::string& topic : topics) {
+    const auto state = states.find(topic);
+    if (state == states.end()) {
+      if (auto mirror = find_pending_mirror(deps.store, cluster, topic)) co_return mirror;
+      continue;
+    }
+    if (!state->second) co_return base::fail(state->second.error());
+    if (!state->second->config_error.empty())
+      co_return base::fail(base::Errc::kUnavailable, topic + ": " + state->second->config_error);
+    const Configs& configs = state->second->configs;
+    if (const auto owner = configs.find(std::string(kafka::kReadOnlyConfig));
+        owner != configs.end() && !owner->second.empty()) {
+      co_return waiting(
+          "TopicsReadOnly",
+          fmt::format("The topic {} is being mirrored or restored. The workers start when it is "
+                      "promoted, or when its restore has completed",
+                      topic));
+    }
+  }
+  const std::string restore = restore_of(deps.store, cluster);
+  if (has_run || states.empty() || restore.empty() ||
+      restore == kube::text_at(connect, "/spec/resumeAfterRestore"))
+    co_return std::nullopt;
+  co_return blocked(
+      "RestoreNotConfirmed",
+      fmt::format("KafkaCluster {} was restored, and its connectors would use the same databases as the "
+                  "original's. Stop the original workers, then set spec.resumeAfterRestore to {}",
+                  cluster.name, restore));
+}
+
+}  // namespace penstock::reconcile

@@ -72,7 +72,7 @@ constexpr OptionSpec kImportStrimziOptions[] = {
 struct StrimziKind {
   std::string_view kind;
   std::string_view plural;
-  bool is_translated = false;  // The others are read only to be reported.
+  bool is_translated = false;  // The import continues if one of the others cannot be listed.
 };
 
 constexpr StrimziKind kStrimziKafka = {"Kafka", "kafkas", true};
@@ -244,7 +244,7 @@ Result<int> run_import_bitnami(const Options& options) {
 }
 
 constexpr Verb kImportVerbs[] = {
-    {"strimzi", "", "Translate Strimzi's Kafka, KafkaNodePool, KafkaTopic and KafkaUser resources.",
+    {"strimzi", "", "Translate Strimzi's clusters, topics, users, Connect workers and connectors.",
      "The manifests go to standard output. Each setting that is not carried over, or that changes its "
      "meaning, is\n"
      "listed on standard error. This command changes nothing, and reads no Secrets.\n\n"

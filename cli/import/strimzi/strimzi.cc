@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/import/strimzi/connect_import.h"
 #include "cli/import/strimzi/translators.h"
 #include "operator/kube/object/object.h"
 
@@ -32,8 +33,10 @@ class Importer {
     for (const Input& input : inputs)
       accept(sources_.emplace_back(input, options_.default_namespace, findings_));
     for (const auto& [key, source] : accepted_) assign(*source);
+    assume_cluster_of_connect();
     check_selection();
     for (Migration& migration : migrations_) translate_migration(migration);
+    connect_.translate(migrations_);
     add_general_notes();
     return results_.finish();
   }
@@ -54,6 +57,7 @@ class Importer {
     const Field root = source.root();
     const std::string version = kube::text_at(source.object(), "/apiVersion");
     const bool is_of_other_operator = version.contains('/') && !version.contains("strimzi");
+    if (connect_.accept(source)) return;
     if (is_of_other_operator ||
         std::ranges::find(kImportedKinds, source.kind()) == std::end(kImportedKinds)) {
       report_other_kind(source);
@@ -204,7 +208,19 @@ class Importer {
     if (exit_status(std::span(findings_).subspan(first_finding)) != 1) results_.add(source.root(), resource);
   }
 
+  // An input with only Kafka Connect's resources names its cluster in their address.
+  void assume_cluster_of_connect() {
+    if (!migrations_.empty()) return;
+    const auto [name, ns] = connect_.first_cluster();
+    if (!name.empty() && (options_.cluster.empty() || name == options_.cluster)) add_migration(name, ns);
+  }
+
   void add_general_notes() {
+    if (results_.has("KafkaConnect")) {
+      add_finding(Severity::kNote, "KafkaConnect",
+                  "Both operators define kafkaconnect and kafkaconnector, so kubectl may choose Strimzi's.",
+                  "Use the short names kcw and kcn for Penstock's resources.");
+    }
     if (results_.has("KafkaTopic")) {
       add_finding(
           Severity::kNote, "KafkaTopic",
@@ -226,6 +242,7 @@ class Importer {
   std::set<std::string> unreadable_clusters_;  // These Kafka resources have an unsupported apiVersion.
   std::map<ResourceKey, Source*> accepted_;
   Results results_{findings_};
+  ConnectImport connect_{findings_, results_};
 };
 
 }  // namespace

@@ -22,6 +22,7 @@ namespace penstock::importer::strimzi {
 
 inline constexpr const char* kStrimziClusterLabel = "strimzi.io/cluster";
 inline constexpr const char* kPausedAnnotation = "strimzi.io/pause-reconciliation";
+inline constexpr const char* kUseConnectorsAnnotation = "strimzi.io/use-connector-resources";
 inline constexpr const char* kOAuthPrincipalBuilder =
     "io.strimzi.kafka.oauth.server.OAuthKafkaPrincipalBuilder";
 inline constexpr std::string_view kImportedKinds[] = {"Kafka", "KafkaNodePool", "KafkaTopic", "KafkaUser"};
@@ -79,6 +80,14 @@ Json translate_user(const Migration& migration, Source& user);
 
 // mirror.cc returns a KafkaMirror of the Strimzi cluster, or null after an error.
 Json translate_mirror(const Migration& migration);
+
+// connect.cc
+// Returns the name and namespace of the Strimzi cluster whose Service the workers use, or empty strings.
+std::pair<std::string, std::string> cluster_of_connect(const Source& connect);
+Json translate_connect(const Migration& migration, Source& connect);
+
+// connector.cc takes the translated KafkaConnect.
+Json translate_connector(const Json& connect, Source& connector);
 
 // metadata.cc
 // Returns a resource with the labels and annotations of `source`. Consume the annotations that you

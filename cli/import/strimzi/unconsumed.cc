@@ -94,9 +94,6 @@ constexpr std::string_view kKeepRunning =
     "Keep running it with Strimzi, and give it the new cluster's address, CA and credentials.";
 
 constexpr Explanation kKinds[] = {
-    {"KafkaConnect", Severity::kWarning, "Penstock does not run Kafka Connect.", kKeepRunning},
-    {"KafkaConnector", Severity::kWarning, "Penstock does not run Kafka Connect.",
-     "Keep it with its KafkaConnect. To move the offsets of a sink, override groups.exclude of MirrorMaker."},
     {"KafkaMirrorMaker", Severity::kWarning, "Penstock does not run MirrorMaker.", kKeepRunning},
     {"KafkaMirrorMaker2", Severity::kWarning, "Penstock does not run MirrorMaker.", kKeepRunning},
     {"KafkaBridge", Severity::kWarning, "Penstock has no HTTP bridge.", kKeepRunning},

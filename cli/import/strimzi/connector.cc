@@ -1,0 +1,37 @@
+// Translates a KafkaConnector.
+#include "cli/import/strimzi/translators.h"
+#include "operator/kube/object/object.h"
+
+namespace penstock::importer::strimzi {
+
+Json translate_connector(const Json& connect, Source& connector) {
+  const Field old = connector.spec();
+  Json result = new_resource(connector, "KafkaConnector", connector.name(), kube::namespace_of(connect));
+  Json& spec = result["spec"];
+  spec["connectRef"]["name"] = kube::name_of(connect);
+  spec["class"] = old["class"].required().text().value_or("");
+  if (const auto tasks = old["tasksMax"].integer()) spec["tasksMax"] = *tasks;
+  for (const auto& [name, value] : old["config"].members()) {
+    if (name == "name" || name == "connector.class" || name == "tasks.max") {
+      value.drop(Severity::kNote, "Strimzi takes this config from the resource's own fields too.", kNoAction);
+      continue;
+    }
+    if (kube::text_at(value.peek(), "").contains("${strimzi")) {
+      value.report(Severity::kWarning, "The workers do not have Strimzi's built-in config providers.",
+                   "Use ${env:NAME} or ${dir:/mnt/secrets/NAME:KEY}.");
+    }
+    spec["config"][name] = value.take();
+  }
+  if (const auto version = old["version"].text()) spec["config"]["connector.plugin.version"] = *version;
+  const bool is_paused = old["pause"].flag().value_or(false);
+  const auto state =
+      old["state"].choice({{"running", "Running"}, {"paused", "Paused"}, {"stopped", "Stopped"}});
+  if (state || is_paused) spec["state"] = state.value_or("Paused");
+  // Strimzi restarts nothing unless the resource asks for it.
+  const Field restart = old["autoRestart"];
+  spec["autoRestart"]["enabled"] = restart["enabled"].flag().value_or(static_cast<bool>(restart));
+  if (const auto restarts = restart["maxRestarts"].integer()) spec["autoRestart"]["maxRestarts"] = *restarts;
+  return result;
+}
+
+}  // namespace penstock::importer::strimzi

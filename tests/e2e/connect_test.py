@@ -34,8 +34,8 @@ def load_image(folder):
     for jar in KAFKA_LIBS.glob("*.jar"):
         shutil.copy(jar, root / "opt/kafka/libs")
     script = root / "opt/kafka/bin/connect-distributed.sh"
-    script.write_text("#!/bin/sh\nexec /java/bin/java $KAFKA_HEAP_OPTS -XX:TieredStopAtLevel=1 -Dorg.slf4j.simpleLogger.defaultLogLevel=warn "
-                      f"-cp '/opt/kafka/libs/*' {WORKER_CLASS} \"$@\"\n")
+    script.write_text("#!/bin/sh\nexec /java/bin/java $KAFKA_HEAP_OPTS -XX:TieredStopAtLevel=1 "
+                      f"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn -cp '/opt/kafka/libs/*' {WORKER_CLASS} \"$@\"\n")
     script.chmod(0o755)
     compile_lines(root / "lines")
     (folder / "Dockerfile").write_text("FROM scratch\nCOPY root /\nENV PATH=/bin\n")

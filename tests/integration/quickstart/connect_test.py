@@ -163,7 +163,8 @@ class FaultsTest(OutboxCase):
         self.file_of(self.cluster).unlink()
         wait(lambda: not self.api("/api/v1/namespaces/default/persistentvolumeclaims")["items"], "the PVCs are gone")
         self.insert()
-        self.cluster["spec"].update(restoreFrom={"backup": "before", "prefix": prefix}, objectStorage={"directory": {}, "prefix": "restored"})
+        self.cluster["spec"].update(restoreFrom={"backup": "before", "prefix": prefix},
+                                    objectStorage={"directory": {}, "prefix": "restored"})
         self.apply(self.cluster)
         self.wait_for(self.connect, "RestoreNotConfirmed")
         wait(lambda: not self.worker_pids(), "the workers have stopped")

@@ -23,7 +23,7 @@ void walk(const Json& schema, const std::string& path, const Visit& visit) {
 }
 
 TEST(Crds, AllKindsAreEmbedded) {
-  ASSERT_EQ(embedded_crds().size(), 6u);
+  ASSERT_EQ(embedded_crds().size(), 8u);
   EXPECT_TRUE(schema_of("KafkaCluster").is_object());
   EXPECT_TRUE(schema_of("KafkaTopic").is_object());
   EXPECT_TRUE(schema_of("Pod").is_null());

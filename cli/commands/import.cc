@@ -161,9 +161,13 @@ std::string import_summary(const importer::Translation& translation) {
   };
   if (findings(Severity::kError) > 0)
     return fmt::format("Nothing was translated. Errors: {}.\n", findings(Severity::kError));
+  const std::string connect = translated("KafkaConnect") == 0
+                                  ? ""
+                                  : fmt::format(", Connect clusters: {}, connectors: {}",
+                                                translated("KafkaConnect"), translated("KafkaConnector"));
   return fmt::format(
-      "Translated clusters: {}, topics: {}, users: {}. Security findings: {}, warnings: {}, notes: {}.\n",
-      translated("KafkaCluster"), translated("KafkaTopic"), translated("KafkaUser"),
+      "Translated clusters: {}, topics: {}, users: {}{}. Security findings: {}, warnings: {}, notes: {}.\n",
+      translated("KafkaCluster"), translated("KafkaTopic"), translated("KafkaUser"), connect,
       findings(Severity::kSecurity), findings(Severity::kWarning), findings(Severity::kNote));
 }
 

@@ -323,6 +323,15 @@ std::string state_text(const Json& cluster) {
 bool is_job_row(const Json& resource) { return api::find_kind(cell(resource.at("kind")))->runs_once; }
 
 // Completed jobs are left out, because a schedule keeps many of them.
+// Returns the reason of a resource that is Ready because it is asked to do nothing.
+std::string idle_state_of(const Json& resource) {
+  for (const Json& condition : resource.at("conditions")) {
+    const std::string reason = cell(condition.at("reason"));
+    if (condition.at("type") == "Ready" && (reason == "Paused" || reason == "Stopped")) return reason;
+  }
+  return "";
+}
+
 std::string other_resources_text(const Json& report) {
   Columns rows({"KIND", "NAME", "NAMESPACE", "CLUSTER", "READY", "STATUS"});
   bool has_rows = false;
@@ -332,7 +341,7 @@ std::string other_resources_text(const Json& report) {
     const std::string ns = cell(resource.at("clusterNamespace"));
     rows.add({cell(resource.at("kind")), cell(resource.at("name")), cell(resource.at("namespace")),
               (ns.empty() ? "" : ns + "/") + cell(resource.at("cluster")), cell(resource.at("ready")),
-              trouble});
+              trouble.empty() ? idle_state_of(resource) : trouble});
     has_rows = true;
   }
   std::string text = has_rows ? "\n" + rows.text() : "";

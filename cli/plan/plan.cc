@@ -12,6 +12,7 @@
 #include "operator/api/field_effects.h"
 #include "operator/api/kinds.h"
 #include "operator/resources/diff.h"
+#include "operator/resources/kafka_connect.h"
 #include "operator/resources/spec_checks.h"
 #include "operator/resources/validation.h"
 
@@ -137,6 +138,10 @@ void add_declared_effects(const Resource& resource, Steps& steps) {
   constexpr std::array kEffects = {Effect::kNote, Effect::kRestart, Effect::kMove, Effect::kLoss};
   for (api::Consequence& one : api::consequences_of(resource.before, resource.after))
     steps.push_back({kEffects.at(static_cast<std::size_t>(one.effect)), std::move(one.text)});
+  const auto restart = std::ranges::find(steps, Effect::kRestart, &Step::effect);
+  if (restart == steps.end() || planned_kind_of(resource.after) != "KafkaConnect") return;
+  for (std::int64_t i = 0; i < kube::number_at(resource.before, "/status/replicas", 0); ++i)
+    restart->pods.push_back(fmt::format("{}-{}", resources::workers_name(kube::name_of(resource.after)), i));
 }
 
 Steps steps_of(const Resource& resource, const std::map<std::string, Target>& targets) {

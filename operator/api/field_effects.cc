@@ -21,7 +21,7 @@ std::vector<Consequence> consequences_of(const kube::Json& before, const kube::J
   if (before.is_null() && kind->kind == kube::kKafkaClusterKind) return {};
   std::vector<Consequence> consequences;
   for (const FieldEffect& field : kind->fields) {
-    if (field.applies == nullptr) continue;
+    if (field.applies == nullptr || (before.is_null() && field.effect == Effect::kRestart)) continue;
     for (std::string_view path : base::split(field.paths, ' ')) {
       if (path.ends_with("/*")) path.remove_suffix(2);
       std::string name = fmt::format("spec/{}", path);

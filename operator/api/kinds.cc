@@ -16,6 +16,8 @@ using enum Effect;
 
 bool is_turned_off(const Json& before, const Json& after) { return before == true && after != true; }
 
+bool is_any_change(const Json& /*before*/, const Json& /*after*/) { return true; }
+
 // Without a number, all backups are kept.
 bool is_lowered(const Json& before, const Json& after) {
   return after.is_number() && (before.is_null() || after < before);
@@ -106,7 +108,9 @@ Consequence mirror_deletion(const Json& /*mirror*/) {
 }
 
 constexpr auto kConnectFields = std::to_array<FieldEffect>({
-    {"clusterRef/* userRef/* image command replicas config plugins/* secrets/* resources/* podTemplate/*"},
+    {"userRef/* image command config plugins/* secrets/* resources/* podTemplate/*", kRestart, is_any_change,
+     "the workers restart one at a time, and their tasks move"},
+    {"clusterRef/* replicas"},
     {"groupId configStorageTopic offsetStorageTopic statusStorageTopic resumeAfterRestore networkPolicy"},
 });
 

@@ -258,7 +258,8 @@ class ConnectorPass {
     }
     status_["rejection"] = {
         {"reason", reason},
-        {"message", message.substr(0, message.find("\nYou can also find the above list"))},
+        {"message",
+         base::replace_all(message.substr(0, message.find("\nYou can also find the above list")), "\n", " ")},
         {"retryTime", kube::rfc3339(now_ms() + kRejectionRetryMs)}};
     co_return base::Result<>();
   }

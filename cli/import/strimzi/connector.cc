@@ -20,6 +20,11 @@ Json translate_connector(const Json& connect, Source& connector) {
       value.report(Severity::kWarning, "The workers do not have Strimzi's built-in config providers.",
                    "Use ${env:NAME} or ${dir:/mnt/secrets/NAME:KEY}.");
     }
+    if (name.ends_with("bootstrap.servers")) {
+      value.report(Severity::kWarning,
+                   "This address is unchanged, so it may still be that of the old cluster.",
+                   "Set it to the new cluster, and update the TLS and SASL configs beside it.");
+    }
     spec["config"][name] = value.take();
   }
   if (const auto version = old["version"].text()) spec["config"]["connector.plugin.version"] = *version;

@@ -161,10 +161,11 @@ class Importer {
         pool->root().report(Severity::kError, "The pool's Kafka resource is not in the input.",
                             "Add it, or check the pool's namespace and its label strimzi.io/cluster.");
       add_finding(Severity::kWarning, "Kafka",
-                  fmt::format("The Kafka resource {} is not in the input, so its topics and users refer to a "
+                  fmt::format("The Kafka resource {} is not in the input, so the other resources refer to a "
                               "KafkaCluster {} that the result lacks.",
                               migration.old_name, migration.name),
-                  "Import it too, or name an existing KafkaCluster with --name.");
+                  options_.new_name.empty() ? "Import it too, or name an existing KafkaCluster with --name."
+                                            : "Import it too, unless that KafkaCluster exists.");
     }
     translate_topics(migration);
     for (Source* user : migration.users) {

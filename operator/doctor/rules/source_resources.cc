@@ -69,12 +69,14 @@ ResourceFacts::Pod read_row(const Json& row) {
 }
 
 void note_stalled(const std::string& kind, const Json& object, ResourceFacts& facts) {
-  // A new KafkaMirror waits for its Secret before it is Stalled.
-  const bool lacks_secret =
-      kube::text_at(kube::find_condition(object, "Ready"), "/reason") == "InvalidSource";
-  if (!(lacks_secret || kube::is_condition_true(object, "Stalled")) || facts.problems.size() >= kProblemsMax)
+  // These wait for something that a sync may still create, so they are not Stalled.
+  const std::string reason = text_at(kube::find_condition(object, "Ready"), "/reason");
+  const bool lacks_input = reason == "InvalidSource" || reason == "SecretNotFound" ||
+                           reason == "UserNotReady" || reason == "ConnectNotFound" ||
+                           (kind == "kafkaconnect" && reason == "NoListener");
+  if (!(lacks_input || kube::is_condition_true(object, "Stalled")) || facts.problems.size() >= kProblemsMax)
     return;
-  const Json& stalled = kube::find_condition(object, lacks_secret ? "Ready" : "Stalled");
+  const Json& stalled = kube::find_condition(object, lacks_input ? "Ready" : "Stalled");
   facts.problems.push_back({kind, kube::namespace_of(object), kube::name_of(object),
                             text_at(stalled, "/reason") + ": " + text_at(stalled, "/message")});
 }
@@ -120,7 +122,9 @@ ResourceFacts read_resources(const Json& cluster, const std::vector<const Json*>
   facts.restore_message = text_at(cluster, "/status/restore/message");
   note_stalled("kafkacluster", cluster, facts);
   for (const Json* resource : dependents) {
-    if (api::referenced_cluster(*resource) != meta.key()) continue;
+    // A KafkaConnector whose KafkaConnect never existed has no cluster.
+    const std::string owner = api::referenced_cluster(*resource);
+    if (owner != meta.key() && (owner != "/" || kube::namespace_of(*resource) != meta.ns)) continue;
     note_failed_tasks(*resource, facts);
     if (text_at(kube::find_condition(*resource, "Ready"), "/reason") != "TaskFailed")
       note_stalled(base::to_lower(text_at(*resource, "/kind")), *resource, facts);

@@ -174,6 +174,7 @@ class FaultsTest(OutboxCase):
         self.apply(self.connector, self.connect)
         self.wait_for(self.connect, "WorkersReady")
         self.wait_for(self.connector, "Stopped")
+        self.assertRegex(self.penstock("status").stdout, r"outbox .* true +Stopped")
         address = self.api(PODS + "/shop-workers-0")["status"]["podIP"]
         run(["curl", "-f", "--retry", "5", "--retry-all-errors", "-X", "DELETE", f"http://{address}:8083/connectors/outbox/offsets"])
         self.connector["spec"]["state"] = "Running"

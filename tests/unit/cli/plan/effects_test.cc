@@ -45,6 +45,17 @@ TEST(PlanEffects, ChangesThatDeleteDataAreNotHarmless) {
   expect_status(3, "KafkaMirror", nullptr, "promote: [{topics: ['*'], mode: Failover}]");
 }
 
+TEST(PlanEffects, CountTheWorkersThatRestart) {
+  Json before = resource("KafkaConnect", "image: a");
+  before["status"]["replicas"] = 2;
+  const auto plan_of = [](const Json& from, const char* spec) {
+    return plan_text(make_plan({Resource{from, resource("KafkaConnect", spec)}}, {}));
+  };
+  EXPECT_TRUE(plan_of(before, "image: b, config: {a: b}").contains("To restart: 2 pods"));
+  EXPECT_FALSE(plan_of(before, "image: a, replicas: 3").contains("workers restart"));
+  EXPECT_FALSE(plan_of({}, "image: a").contains("workers restart"));
+}
+
 TEST(PlanEffects, PruningABackupFollowsItsPolicy) {
   expect_status(3, "KafkaBackup", "deletionPolicy: Delete", nullptr);
   expect_status(2, "KafkaBackup", "deletionPolicy: Delete, pinned: true", nullptr);

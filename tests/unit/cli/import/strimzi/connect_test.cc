@@ -38,6 +38,13 @@ TEST(ImportConnect, TranslatesConnectorsWithoutTheKafkaResource) {
            "autoRestart: {enabled: false}}"));
 }
 
+TEST(ImportConnect, ReportsAddressesInAConnectorsConfig) {
+  const Imported one(
+      cluster() + connect_named_old("image: i") +
+      member("KafkaConnector", "c", "class: a.B, config: {history.bootstrap.servers: 'old:9092'}"));
+  EXPECT_TRUE(one.report().contains("This address is unchanged")) << one.report();
+}
+
 TEST(ImportConnect, OmitsAFlawedResourceAndKeepsTheRest) {
   const Imported one(cluster() + connect_named_old("image: i") +
                      member("KafkaConnector", "bad", "tasksMax: many") +

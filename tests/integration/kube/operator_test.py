@@ -188,11 +188,12 @@ class OperatorTest(KubeTest):
         wait_until(operator.is_ready, PATIENCE, operator.log())
         self.assertEqual(operator.metrics()['penstock_operator_resources{kind="KafkaTopic"}'], 2)
         wait_until(lambda: all(operator.proxy.find("GET", f"/{one}/{kind}") for one in ("default", "b")
-                               for kind in ("kafkausers", "kafkabackups", "kafkarestores", "kafkamirrors")), PATIENCE,
+                               for kind in ("kafkausers", "kafkabackups", "kafkarestores", "kafkamirrors", "kafkaconnects",
+                                            "kafkaconnectors")), PATIENCE,
                    "the lists of users and backups, which it is ready without")
         lists = {r.target.split("?")[0] for r in operator.proxy.find("GET", ".")} - {NODES}
         self.assertEqual({t for t in lists if not re.search("/namespaces/(default|b)/", t)}, set())
-        self.assertEqual(len(lists), 26)
+        self.assertEqual(len(lists), 30)
         self.server("DELETE", TOPICS.format("b") + "/t")
         wait_until(lambda: operator.metrics()['penstock_operator_resources{kind="KafkaTopic"}'] == 1, PATIENCE,
                    "the topic in b is gone")

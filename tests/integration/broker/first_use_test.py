@@ -99,18 +99,19 @@ class FirstUse(penstock.BrokerTest):
         for _ in range(3):
             self.broker.stop()
             self.broker.start(wait=False)
-            with self.connect_at_once() as connection:
-                brokers = ask(connection, "Metadata", 9, {"Topics": []})["Brokers"]
+            brokers = self.first_metadata_response()["Brokers"]
             self.broker.wait_ready()
             self.assertEqual([broker["NodeId"] for broker in brokers], [1])
 
-    def connect_at_once(self):
+    def first_metadata_response(self):
         """Polls faster than wait_until(), because the broker is unfenced within 50 ms of binding its port."""
         deadline = time.monotonic() + penstock.READY_SECONDS
         while time.monotonic() < deadline:
             try:
-                return Connection(self.broker.port)
-            except ConnectionRefusedError:
+                with Connection(self.broker.port) as connection:
+                    return ask(connection, "Metadata", 9, {"Topics": []})
+            # The broker opens its ports for a moment to check them, and resets a connection that arrives then.
+            except (ConnectionRefusedError, ConnectionResetError, EOFError):
                 self.broker.check_running()
                 time.sleep(0.001)
         raise AssertionError(f"the broker did not open its port:\n{self.broker.log_tail()}")

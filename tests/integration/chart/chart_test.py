@@ -78,7 +78,7 @@ class ChartTest(unittest.TestCase):
 
     def test_uninstalling_keeps_the_crds_and_the_deletion_protection(self):
         kept = [name.partition("/")[0] for name, text in render({}).items() if "helm.sh/resource-policy: keep" in text]
-        self.assertEqual(sorted(kept), ["CustomResourceDefinition"] * 6 + ["ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"])
+        self.assertEqual(sorted(kept), ["CustomResourceDefinition"] * 8 + ["ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"])
 
     def test_every_value(self):
         objects = render(EVERY)

@@ -16,8 +16,9 @@ from gitops import EXAMPLES, EXPECTED, HEALTH_CHECK, HOUR_SECONDS, ROOT, argo_he
 
 STATES = captured()
 FAILURES = {"DiskFull", "FeaturesRefused", "Forbidden", "NoActiveController", "PartitionsOffline", "PartitionsUnderMinISR", "QuorumLost",
-            "Refused", "RefusedByBroker", "CertificateIssuanceFailed", "LoadBalancerFailed", "RouteRefsUnresolved", "RouteRefused"}
-LONG_RUNNING = {"Progressing", "Reassigning", "RotationWaits", "Queued", "Restoring", "Running"}
+            "Refused", "RefusedByBroker", "CertificateIssuanceFailed", "LoadBalancerFailed", "RouteRefsUnresolved", "RouteRefused",
+            "TaskFailed"}
+LONG_RUNNING = {"Progressing", "Reassigning", "RotationWaits", "Queued", "Restoring", "Running", "TopicsReadOnly", "WaitingForMirror"}
 
 
 def documented_reasons():

@@ -8,6 +8,7 @@
 
 #include "base/json_depth.h"
 #include "cli/console/calls.h"
+#include "operator/kube/object/conditions.h"
 
 namespace penstock::console {
 namespace {
@@ -22,17 +23,9 @@ constexpr std::size_t kStatusLineBytesMax = 500;
 constexpr std::size_t kTraceBytesMax = 64 << 10;
 constexpr int kStatusDepthMax = 4;
 
-// The text is valid UTF-8, and is not cut within a character.
-std::string utf8_prefix(std::string_view text, std::size_t bytes_max) {
-  while (bytes_max > 0 && bytes_max < text.size() &&
-         (static_cast<unsigned char>(text[bytes_max]) & 0xc0U) == 0x80U)
-    --bytes_max;
-  return std::string(text.substr(0, bytes_max));
-}
-
 std::string short_first_line(std::string_view text) {
   const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
-  return utf8_prefix(line, kStatusLineBytesMax) + (line.size() > kStatusLineBytesMax ? "…" : "");
+  return kube::up_to(std::string(line), kStatusLineBytesMax) + (line.size() > kStatusLineBytesMax ? "…" : "");
 }
 
 }  // namespace
@@ -109,7 +102,7 @@ std::optional<ConnectStatus> ConnectStatusTable::parse(const Found& record) {
       .root_cause = cause == std::string::npos
                         ? ""
                         : short_first_line(std::string_view(trace).substr(cause + kCausedBy.size())),
-      .trace = utf8_prefix(trace, kTraceBytesMax),
+      .trace = kube::up_to(trace, kTraceBytesMax),
       .trace_bytes = trace.size()};
 }
 

@@ -322,7 +322,6 @@ std::string state_text(const Json& cluster) {
 
 bool is_job_row(const Json& resource) { return api::find_kind(cell(resource.at("kind")))->runs_once; }
 
-// Completed jobs are left out, because a schedule keeps many of them.
 // Returns the reason of a resource that is Ready because it is asked to do nothing.
 std::string idle_state_of(const Json& resource) {
   for (const Json& condition : resource.at("conditions")) {
@@ -332,6 +331,7 @@ std::string idle_state_of(const Json& resource) {
   return "";
 }
 
+// Completed jobs are left out, because a schedule keeps many of them.
 std::string other_resources_text(const Json& report) {
   Columns rows({"KIND", "NAME", "NAMESPACE", "CLUSTER", "READY", "STATUS"});
   bool has_rows = false;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/aio/backoff.h"
 #include "base/text.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
@@ -14,8 +15,7 @@ namespace {
 
 constexpr std::size_t kStatusTasksMax = 64;
 constexpr std::size_t kTraceLineBytesMax = 400;
-constexpr std::int64_t kRestartPauseMinMs = 10'000;
-constexpr std::int64_t kRestartPauseMaxMs = 600'000;
+constexpr aio::Backoff kRestartBackoff(base::seconds(10), base::seconds(600));
 
 std::string capitalized(const std::string& word) {
   return word.empty() ? word : word.substr(0, 1) + base::to_lower(word.substr(1));
@@ -102,7 +102,7 @@ std::optional<std::int64_t> next_restart_ms(const Json& resource, const Json& st
     return std::nullopt;
   const auto last_ms = kube::parse_rfc3339(kube::text_at(status, "/restarts/lastTime"));
   if (count <= 0 || !last_ms) return 0;
-  return *last_ms + std::min(kRestartPauseMinMs << std::min<std::int64_t>(count - 1, 16), kRestartPauseMaxMs);
+  return *last_ms + kRestartBackoff.after(count - 1) / base::milliseconds(1);
 }
 
 Verdict judge_connector(const Json& resource, const Json& status, const ConnectorState& state) {

@@ -102,11 +102,10 @@ class WorkersPass {
       if (*obstacle) co_return co_await stop_workers(**obstacle);
       plan.started_cluster_uid = cluster_uid;
     }
-    std::optional<Finding> obstacle;
-    if (const auto errors = resources::check_spec(*resource_).errors; !errors.empty())
-      obstacle = blocked("InvalidSpec", resources::join(errors));
-    WorkerInputs inputs{obstacle};
-    if (!obstacle) {
+    WorkerInputs inputs;
+    if (const auto errors = resources::check_spec(*resource_).errors; !errors.empty()) {
+      inputs.obstacle = blocked("InvalidSpec", resources::join(errors));
+    } else {
       CO_TRY_ASSIGN(inputs, co_await read_worker_inputs(deps_, *resource_, cluster_, is_running));
     }
     // Workers that run keep their config, but can always be scaled to 0.

@@ -18,6 +18,8 @@ class Acceptor {
   virtual ~Acceptor() = default;
   // ERRORS: kAlreadyExists (the port is taken), kInvalidArgument (no such host) and others naming host:port.
   virtual base::Result<> listen() = 0;
+  // Fails as listen() would, but lets no client connect. Destroy the acceptor afterwards.
+  virtual base::Result<> check_port() { return listen(); }
   // The next connection; its channel is to be used on the `lane`-th of the listener's reactors. One
   // call-back, dropped unrun by close().
   virtual void accept(std::size_t lane, Accepted accepted) = 0;

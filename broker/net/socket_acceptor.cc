@@ -32,8 +32,10 @@ bool is_unusable_address(const boost::system::error_code& code) {
          code == asio::error::no_such_device;
 }
 
-boost::system::error_code open_listening_socket(tcp::acceptor& socket, const tcp::endpoint& endpoint,
-                                                bool is_v6_only) {
+enum class PortUse { kCheck, kListen };
+
+boost::system::error_code open_socket(tcp::acceptor& socket, const tcp::endpoint& endpoint, bool is_v6_only,
+                                      PortUse use) {
   boost::system::error_code code;
   socket.open(endpoint.protocol(), code);
   if (code) return code;
@@ -43,7 +45,7 @@ boost::system::error_code open_listening_socket(tcp::acceptor& socket, const tcp
   socket.set_option(tcp::acceptor::enable_connection_aborted(true), code);
   socket.bind(endpoint, code);
   if (!code) socket.non_blocking(true, code);
-  if (!code) socket.listen(kBacklog, code);
+  if (!code && use == PortUse::kListen) socket.listen(kBacklog, code);
   return code;
 }
 
@@ -54,30 +56,10 @@ class SocketAcceptor final : public Acceptor {
       : host_(std::move(host)), port_(port), reactors_(std::move(reactors)), accepting_(accepting) {}
   ~SocketAcceptor() override { close(); }
 
+  base::Result<> check_port() override { return open(PortUse::kCheck); }
+
   base::Result<> listen() override {
-    const std::string where = fmt::format("listen on {}:{}", host_.empty() ? "*" : host_, port_);
-    boost::system::error_code code;
-    // As in Kafka, whose JVM binds :: for it, 0.0.0.0 means every address of both families.
-    if (host_.empty() || host_ == "0.0.0.0") {
-      code = bind_all({asio::ip::address_v6::any()});
-      if (is_unusable_address(code)) code = bind_all({asio::ip::address_v4::any()});
-    } else {
-      const std::set<asio::ip::address> addresses = resolve();
-      if (addresses.empty())
-        return base::fail(base::Errc::kInvalidArgument, fmt::format("{}: cannot resolve the host", where));
-      for (int attempt = 0; attempt < kFreePortAttemptsMax; ++attempt) {
-        code = bind_all(addresses);
-        if (port_ != 0 || code != asio::error::address_in_use) break;
-      }
-    }
-    if (code == asio::error::address_in_use) {
-      return base::fail(
-          base::Errc::kAlreadyExists,
-          fmt::format(
-              "{}: Address already in use; stop the process that uses the port, or configure another port",
-              where));
-    }
-    if (code) return base::fail(base::Error::from_errno(code.value(), where));
+    TRY(open(PortUse::kListen));
     for (std::size_t i = 0; i < sockets_.size(); ++i)
       registries_->at(i).set_listener(sockets_[i].native_handle());
     return {};
@@ -121,6 +103,33 @@ class SocketAcceptor final : public Acceptor {
  private:
   using Registries = std::array<SocketRegistry, kListenAddressesMax>;
 
+  base::Result<> open(PortUse use) {
+    const std::string where = fmt::format("listen on {}:{}", host_.empty() ? "*" : host_, port_);
+    boost::system::error_code code;
+    // As in Kafka, whose JVM binds :: for it, 0.0.0.0 means every address of both families.
+    if (host_.empty() || host_ == "0.0.0.0") {
+      code = bind_all({asio::ip::address_v6::any()}, use);
+      if (is_unusable_address(code)) code = bind_all({asio::ip::address_v4::any()}, use);
+    } else {
+      const std::set<asio::ip::address> addresses = resolve();
+      if (addresses.empty())
+        return base::fail(base::Errc::kInvalidArgument, fmt::format("{}: cannot resolve the host", where));
+      for (int attempt = 0; attempt < kFreePortAttemptsMax; ++attempt) {
+        code = bind_all(addresses, use);
+        if (port_ != 0 || code != asio::error::address_in_use) break;
+      }
+    }
+    if (code == asio::error::address_in_use) {
+      return base::fail(
+          base::Errc::kAlreadyExists,
+          fmt::format(
+              "{}: Address already in use; stop the process that uses the port, or configure another port",
+              where));
+    }
+    if (code) return base::fail(base::Error::from_errno(code.value(), where));
+    return {};
+  }
+
   // The set orders IPv4 addresses first, which Java clients prefer.
   std::set<asio::ip::address> resolve() const {
     tcp::resolver resolver(accepting_.context());
@@ -132,12 +141,12 @@ class SocketAcceptor final : public Acceptor {
   }
 
   // A port that is taken on any address is an error, because some clients would reach another process.
-  boost::system::error_code bind_all(const std::set<asio::ip::address>& addresses) {
+  boost::system::error_code bind_all(const std::set<asio::ip::address>& addresses, PortUse use) {
     boost::system::error_code code;
     for (const asio::ip::address& address : addresses) {
       if (sockets_.size() == kListenAddressesMax) break;
       tcp::acceptor socket(accepting_.context());
-      code = open_listening_socket(socket, {address, port()}, !sockets_.empty());
+      code = open_socket(socket, {address, port()}, !sockets_.empty(), use);
       if (!code) {
         sockets_.push_back(std::move(socket));
       } else if (!is_unusable_address(code)) {

@@ -72,7 +72,10 @@ aio::Task<base::Result<>> ListenerSubsystem::check_ports() {
   std::vector<std::unique_ptr<net::Acceptor>> bound;
   for (const ListenerAddress& address : node().listeners.bound) {
     bound.push_back(node().environment->acceptor(address.host, address.port, {&node().control()}));
-    CO_TRY(bound.back()->listen());
+    // Only sockets that listen conflict with each other.
+    const bool shares_port =
+        std::ranges::count(node().listeners.bound, address.port, &ListenerAddress::port) > 1;
+    CO_TRY(shares_port ? bound.back()->listen() : bound.back()->check_port());
   }
   co_return base::Result<>{};
 }

@@ -99,19 +99,18 @@ class FirstUse(penstock.BrokerTest):
         for _ in range(3):
             self.broker.stop()
             self.broker.start(wait=False)
-            brokers = self.first_metadata_response()["Brokers"]
+            with self.connect_at_once() as connection:
+                brokers = ask(connection, "Metadata", 9, {"Topics": []})["Brokers"]
             self.broker.wait_ready()
             self.assertEqual([broker["NodeId"] for broker in brokers], [1])
 
-    def first_metadata_response(self):
+    def connect_at_once(self):
         """Polls faster than wait_until(), because the broker is unfenced within 50 ms of binding its port."""
         deadline = time.monotonic() + penstock.READY_SECONDS
         while time.monotonic() < deadline:
             try:
-                with Connection(self.broker.port) as connection:
-                    return ask(connection, "Metadata", 9, {"Topics": []})
-            # The broker opens its ports for a moment to check them, and resets a connection that arrives then.
-            except (ConnectionRefusedError, ConnectionResetError, EOFError):
+                return Connection(self.broker.port)
+            except ConnectionRefusedError:
                 self.broker.check_running()
                 time.sleep(0.001)
         raise AssertionError(f"the broker did not open its port:\n{self.broker.log_tail()}")

@@ -116,6 +116,12 @@ class CheckTest(unittest.TestCase):
         with socket.create_server(("127.0.0.1", self.broker.port)):
             self.assertIn("Address already in use", self.run_unchanged("--config", self.broker.config).stderr)
 
+    def test_two_listeners_on_one_port_change_no_file(self):
+        self.use_and_stop()
+        address = f"127.0.0.1:{self.broker.port}"
+        done = self.run_unchanged("--config", self.broker.config, "--override", f"listeners=PLAINTEXT://{address},CONTROLLER://{address}")
+        self.assertIn("Address already in use", done.stderr)
+
     def test_check_warns_about_partitions_without_metadata(self):
         self.use_and_stop()
         shutil.rmtree(self.log.parent)

@@ -197,8 +197,10 @@ int open_with_spares(const std::string& path, int flags) {
 }
 
 // Updating the access time would write an inode for each file that a start reads. Only the file's owner may
-// turn that off.
+// turn that off. Linux checks that after it has created the file, so a second attempt with O_EXCL would fail
+// on a volume that maps owners.
 int open_without_access_time(const std::string& path, int flags) {
+  if ((flags & O_EXCL) != 0) return ::open(path.c_str(), flags | O_CLOEXEC, 0644);
   const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC | O_NOATIME, 0644);
   return descriptor < 0 && errno == EPERM ? ::open(path.c_str(), flags | O_CLOEXEC, 0644) : descriptor;
 }

@@ -129,6 +129,16 @@ TEST(ListDirectory, ReturnsEveryEntryAndFollowsLinks) {
   EXPECT_EQ(disk.list(path).error().code(), Errc::kNotFound);
 }
 
+// With O_NOATIME, a volume that maps owners creates the file and then fails the call.
+TEST(PosixDisk, CreatesANewFileWithoutHavingToOwnIt) {
+  PosixDisk disk;
+  const std::string path = ::testing::TempDir() + "penstock-new-" + std::to_string(::getpid());
+  const auto file = disk.open(path, OpenMode::kCreateNew);
+  ASSERT_TRUE(file);
+  ASSERT_TRUE(disk.remove(path));
+  EXPECT_EQ(::fcntl((*file)->descriptor(), F_GETFL) & O_NOATIME, 0);
+}
+
 INSTANTIATE_TEST_SUITE_P(On, ReadUncached, ::testing::Values("/tmp", "/dev/shm"));
 
 }  // namespace

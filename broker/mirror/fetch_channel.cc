@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <span>
 #include <tuple>
 #include <utility>
 
@@ -23,7 +24,7 @@ constexpr std::int32_t kSourceFetchWaitMs = 500;
 // Kafka 3.7 cancels a read from remote storage when the request's wait ends, so a slow source gets more time.
 constexpr std::int32_t kSlowSourceWaitMs = 5000;
 constexpr std::size_t kLocalReadsAtOnce = 4;
-// A topic without an ID could be recreated and filled during a longer pause.
+// A topic that is fetched by name could be recreated and filled during a longer pause.
 constexpr base::Duration kComparePause = base::seconds(10);
 constexpr base::Duration kBehindTime = base::seconds(3);
 // Checking fewer bytes takes less time than passing them to another thread.
@@ -91,6 +92,18 @@ std::vector<std::optional<FetchedPartition>> rows_of(const LedPartitions& partit
     if (found->second->records) row.records = found->second->records->bytes;
   }
   return rows;
+}
+
+// A pause can also fall within a request, because Kafka mutes a throttled connection. Only a copy that
+// continues from an earlier response is restarted, so that it progresses even if every response is late.
+void drop_late_rows(const LedPartitions& partitions, std::span<std::optional<FetchedPartition>> rows,
+                    base::MonoTime now) {
+  for (std::size_t i = 0; i < partitions.size(); ++i) {
+    LedPartition& led = *partitions[i];
+    if (!led.has_response || !led.copy.is_copying() || now - led.responded_at <= kComparePause) continue;
+    rows[i].reset();
+    led.restart();
+  }
 }
 
 }  // namespace
@@ -212,10 +225,13 @@ aio::Task<base::Result<std::vector<LocalWrite>>> FetchChannel::request_records(
   const auto outcome = uses_session ? session_.on_response(*response) : SourceSession::Outcome::kComplete;
   if (outcome != SourceSession::Outcome::kLost) CO_TRY(check_response(response->error_code));
   round_.is_overloaded = response->throttle_time_ms > 0;
-  const FetchedRows rows = rows_of(partitions, *response, outcome == SourceSession::Outcome::kChanges,
-                                   {.requested_ms = requested_ms, .received_ms = context_.reactor.wall_ms()});
+  FetchedRows rows = rows_of(partitions, *response, outcome == SourceSession::Outcome::kChanges,
+                             {.requested_ms = requested_ms, .received_ms = context_.reactor.wall_ms()});
+  const bool is_by_name = !connection_->common_version(kafka::FetchRequest::kApiKey,
+                                                       kafka::FetchByName::kHighestVersion + 1, highest);
+  if (is_by_name) drop_late_rows(partitions, rows, context_.reactor.now());
   std::vector<LocalWrite> writes = co_await prepare_writes(partitions, rows);
-  note_response(partitions, rows, writes);
+  note_response(partitions, rows, writes, is_by_name);
   co_return writes;
 }
 
@@ -251,15 +267,17 @@ aio::Task<std::vector<LocalWrite>> FetchChannel::prepare_writes(const LedPartiti
 }
 
 void FetchChannel::note_response(const LedPartitions& partitions, const FetchedRows& rows,
-                                 const std::vector<LocalWrite>& writes) {
+                                 const std::vector<LocalWrite>& writes, bool is_by_name) {
   const base::MonoTime now = context_.reactor.now();
   bool has_priority = !round_.is_overloaded;
   bool is_any_behind = false;
   for (std::size_t i = 0; i < partitions.size(); ++i) {
     LedPartition& led = *partitions[i];
-    // A throttled response leaves the partition out, so a topic without an ID may have been recreated.
-    if (rows[i] || !led.source_topic.is_zero()) led.responded_at = now;
+    // A throttled response leaves the partition out, so a topic that is fetched by name may have been
+    // recreated.
+    if (rows[i] || !is_by_name) led.responded_at = now;
     if (!rows[i]) continue;
+    led.has_response = true;
     const FetchedPartition& row = *rows[i];
     const PartitionCopy::Step& step = writes[i].step;
     const bool is_behind = row.high_watermark > led.copy.fetch_offset();

@@ -43,7 +43,7 @@ class FetchChannel {
                                                                    std::int32_t bytes_max);
   aio::Task<std::vector<LocalWrite>> prepare_writes(const LedPartitions& partitions, const FetchedRows& rows);
   void note_response(const LedPartitions& partitions, const FetchedRows& rows,
-                     const std::vector<LocalWrite>& writes);
+                     const std::vector<LocalWrite>& writes, bool is_by_name);
   aio::Task<> read_source_starts(const LedPartitions& partitions);
   void back_off(LedPartition& led) const;
   void log_error(LedPartition& led, std::string_view action, kafka::ErrorCode error) const;

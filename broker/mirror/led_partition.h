@@ -37,6 +37,7 @@ struct LedPartition {
   std::optional<SourceEnds> caught_up{};  // It is set if that response left nothing to fetch.
   base::MonoTime behind_until{};    // It counts as behind for a while after a response that left something.
   kafka::ErrorCode logged_error{};  // Each error is logged once in a row.
+  bool has_response = false;        // The source has responded since the last restart.
   bool is_busy = false;             // A channel works on it.
   bool has_disk_space = true;
 
@@ -44,6 +45,7 @@ struct LedPartition {
   void restart() {
     copy.restart();
     caught_up.reset();
+    has_response = false;
   }
 };
 using LedPartitions = std::vector<std::shared_ptr<LedPartition>>;

@@ -32,7 +32,8 @@ class Liar(socketserver.ThreadingTCPServer):
         self.lies.get(api, lambda _: None)(fields)
         of = kafka_schema.message(api + "Response")
         is_flexible = of.is_flexible(version)
-        return kafka_wire.int32(correlation) + bytes(is_flexible) + kafka_schema.encode_struct(of.root, fields, version, is_flexible)
+        header = kafka_wire.int32(correlation) + bytes(is_flexible and api != "ApiVersions")
+        return header + kafka_schema.encode_struct(of.root, fields, version, is_flexible)
 
 
 class Passage(socketserver.StreamRequestHandler):

@@ -3,6 +3,7 @@
 import socket
 import sys
 import threading
+import time
 import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
@@ -15,6 +16,9 @@ PARTITIONS = 8
 # The coordinator and the fetcher each have one for metadata, and two fetch.
 IDLE_CONNECTIONS = 4
 FETCH_SESSION_ID_NOT_FOUND = 70
+FETCH_API_KEY = 1
+# This is longer than the pause after which a mirror compares a topic that it fetches by name.
+MUTE_SECONDS = 11
 
 
 class CountingProxy(Liar):
@@ -108,6 +112,25 @@ class ConnectionsTest(MirrorTest):
         self.is_throttled = False
         self.source.write("orders", 5)
         self.assert_copied()
+
+    def test_a_late_response_of_a_source_that_fetches_by_name_is_not_appended(self):
+        def limit_fetch_as_kafka_2_8(response):
+            next(api for api in response["ApiKeys"] if api["ApiKey"] == FETCH_API_KEY)["MaxVersion"] = 12
+
+        def mute_once(response):
+            self.on_fetch(response)
+            if self.responses_with_records == 1 and any(row["Records"] for topic in response["Responses"] for row in topic["Partitions"]):
+                time.sleep(MUTE_SECONDS)
+
+        self.proxy.lies["ApiVersions"] = limit_fetch_as_kafka_2_8
+        self.source.write("orders", 20)
+        self.mirror("create", "old", "--source", self.proxy.bootstrap)
+        self.assert_copied()
+        wait_until(lambda: len(self.proxy.connections) == IDLE_CONNECTIONS and self.empty_responses >= 4, WAIT_SECONDS, "it is idle")
+        self.responses_with_records, self.proxy.lies["Fetch"] = 0, mute_once
+        self.source.write("orders", 1)
+        self.assert_copied()
+        self.assertGreater(self.responses_with_records, 1)
 
     def test_a_source_that_limits_connections_causes_no_failure(self):
         self.proxy.connections_max = IDLE_CONNECTIONS + 1

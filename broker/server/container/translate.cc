@@ -162,13 +162,18 @@ class Translator {
     unprefixed_ = {};
   }
 
+  // That release used Debezium's volume only if log.dirs named it.
+  bool may_be_data_of_release_0_3() const {
+    return identity_ && (is_directory_configured_ || !is_at_or_below(get("log.dirs"), kDebeziumVolume));
+  }
+
   base::Result<> apply_unprefixed() {
-    if (identity_ && was_formatted_without(unprefixed_, properties(), *identity_)) {
-      ignore_unprefixed(
-          fmt::format("{} was formatted without them, as node {} of a single-node cluster. This node keeps "
-                      "its data and stays a separate cluster. To apply them, copy the topics that you need, "
-                      "then start it on an empty volume.",
-                      get("log.dirs"), identity_->node_id));
+    if (may_be_data_of_release_0_3() && was_formatted_without(unprefixed_, properties(), *identity_)) {
+      ignore_unprefixed(fmt::format(
+          "{} does not fit them, and seems to be of node {} of a single-node cluster. This node keeps its "
+          "data and stays a separate cluster. If you have changed the variables, change them back. "
+          "Otherwise, copy the topics that you need, then start the node on an empty volume.",
+          get("log.dirs"), identity_->node_id));
     }
     if (!has_unprefixed()) return {};
     if (style_.cluster_id.empty()) style_.cluster_id = variables_.get("CLUSTER_ID");
@@ -187,7 +192,7 @@ class Translator {
         "variables, such as {}, then remove the file.",
         file, variable_for("log.retention.hours"));
     // A node that release 0.3.0 has run without the file keeps running.
-    if (!identity_ || (!is_directory_configured_ && is_at_or_below(get("log.dirs"), kDebeziumVolume)))
+    if (!may_be_data_of_release_0_3())
       return base::fail(base::Errc::kConflict, "Refusing to start: " + problem);
     out_.warnings.push_back(problem);
     return {};

@@ -139,6 +139,17 @@ TEST_F(OtherImages, ANodeOfRelease030KeepsItsDirectoryIdAndRoles) {
   expect_kept("0");
 }
 
+TEST_F(OtherImages, DataOnDebeziumsVolumeIsNeverTakenForThatOfRelease030) {
+  mount("/kafka/data");
+  add_data("/kafka/data/1", "1", kSingleNodeClusterId);
+  files["/kafka/data/1/orders-0/partition.metadata"] = "";
+  use_node("1", "controller");
+  EXPECT_EQ(config("listeners"), "CONTROLLER://0.0.0.0:9093");
+  EXPECT_EQ(warnings(), "");
+  use_node("1", "broker", "");
+  EXPECT_HAS(error(), "variable NODE_ROLE=broker");
+}
+
 TEST_F(OtherImages, AVolumeAtAnUnknownPathIsNeverIgnoredSilently) {
   mount("/");
   mount("/scripts");

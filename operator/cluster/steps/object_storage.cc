@@ -284,6 +284,9 @@ StepResult check_storage_support(ClusterContext& context) {
   if (pod == pods.end()) co_return StepOutcome::go_on();
   const BackupApi api(context.deps.brokers, **pod, context.admin_token);
   const auto storage = co_await api.describe_storage();
+  // Once the pod template has the provider, this check does not run again.
+  if (!storage && storage.error().code() != base::Errc::kUnsupported && !added_providers(context).empty())
+    co_return kafka_failed(storage.error());
   const std::string missing = unsupported_storage(context, storage);
   if (missing.empty()) co_return StepOutcome::go_on();
   co_return StepOutcome::stop().with(

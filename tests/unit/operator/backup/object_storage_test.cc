@@ -157,6 +157,7 @@ TEST(ObjectStorage, RestartsNoBrokerForTheDefaultProviderOrOneThatItsReleaseLack
   const Names pods = world.pod_uids();
   world.change(R"({"objectStorage":{"provider":"S3"}})");
   EXPECT_TRUE(kube::is_condition_true(world.cluster(), "Ready"));
+  world.bucket.failing_requests = 2;
   world.change(kAzure);
   EXPECT_TRUE(world.message("Stalled").contains("does not support the provider azure"));
   EXPECT_EQ(world.pod_uids(), pods);

@@ -86,6 +86,10 @@ AdminResponse FakeBackups::start_job(Job job) {
 AdminResponse FakeBackups::serve(const std::string& host, const std::string& method,
                                  const std::string& target, const std::string& body) {
   if (lacks_routes) return respond(404, {{"error", "no such route"}});
+  if (failing_requests > 0) {
+    --failing_requests;
+    return respond(503, {{"error", "the broker is busy"}});
+  }
   Json pod;
   for (Json& one : kube_.all(kube::kPodKind)) {
     if (kube::text_at(one, "/status/podIP") == host) pod = std::move(one);

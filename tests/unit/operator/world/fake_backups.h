@@ -48,6 +48,7 @@ class FakeBackups {
   bool holds_jobs = false;
   bool lacks_routes = false;
   bool knows_only_s3 = false;
+  int failing_requests = 0;  // This many requests get an error.
   bool ignores_backup_store = false;
 
  private:

@@ -23,7 +23,7 @@ constexpr std::string_view kIntroduction =
 # Configs
 
 This page lists every broker, topic and group config of Apache Kafka 4.4, and Penstock's own configs, which start with `penstock.`. The topic configs
-that restores set are described in [Backups](../operations/restore-topics.md#topic-configs-of-restores). Each config is either
+that restores set are described in [Restore topics](../operations/restore-topics.md#topic-configs-of-restores). Each config is either
 supported, [rejected](#rejected-configs) because ignoring it would be unsafe, or [ignored](#configs-that-have-no-effect) with a warning.
 
 At startup, the broker also logs a warning for each unknown name, and for TLS, SASL and authorization configs that apply to no listener or authorizer.

@@ -164,12 +164,11 @@ Json translate_topic_defaults(const Fields& configs, const Field& parent, std::i
   if (min_isr > factor) {
     min_isr = std::min(min_isr, brokers);
     factor = std::min(min_isr + 1, brokers);
-    min_isr_field.report(
-        Severity::kWarning,
-        fmt::format(
-            "The value must not exceed the default replication factor, so the result has {} of {} replicas.",
-            min_isr, factor),
-        "Check spec.topicDefaults.");
+    min_isr_field.report(Severity::kWarning,
+                         fmt::format("The value must not exceed the default replication factor, so new "
+                                     "topics get {} replicas, of which {} must be in sync.",
+                                     factor, min_isr),
+                         "Check spec.topicDefaults.");
   } else if (!factor_field && brokers > 1) {
     factor_field.report(Severity::kNote,
                         "The result keeps Kafka's default of 1, while Penstock's is up to 3.",

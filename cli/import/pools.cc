@@ -118,7 +118,7 @@ Json translate_resources(const Field& resources) {
   };
   if (lacks("cpu") || lacks("memory")) {
     resources.report(Severity::kNote,
-                     "Without a request or a limit for CPU or memory, the nodes get a default request that "
+                     "If CPU or memory has neither a request nor a limit, it gets a default request that "
                      "suits only a trial.",
                      "For production, set spec.resources or the pool's resources.");
   }

@@ -33,7 +33,9 @@ constexpr DroppedValues kDroppedValues[] = {
      "Express them as KafkaTopics and KafkaUsers."},
     {"provisioning", Severity::kNote, "The operator creates topics without a Job."},
     {"zookeeper externalZookeeper zookeeperChrootPath zookeeperConnectionTimeoutMs zookeeperMigrationMode "
-     "auth.zookeeper sasl.zookeeper kraft kraftVersion clusterId existingKraftSecret quorumBootstrapServers "
+     "auth.zookeeper sasl.zookeeper kraft.enabled kraft.processRoles kraft.controllerListenerNames "
+     "kraft.controllerQuorumVoters kraft.clusterId kraft.existingClusterIdSecret kraftVersion clusterId "
+     "existingKraftSecret quorumBootstrapServers "
      "minId minBrokerId interBrokerProtocolVersion",
      Severity::kNote, "The new cluster has its own KRaft quorum, cluster ID and node IDs."},
     {"sasl.client.passwords auth.sasl.jaas.clientPasswords auth.jaas.clientPasswords", Severity::kNote,

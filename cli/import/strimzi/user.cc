@@ -10,6 +10,14 @@ namespace {
 
 constexpr const char* kSecretSuffix = "-penstock";
 
+std::string strimzi_secret_name(const Migration& migration, const Source& user) {
+  const std::string prefix =
+      migration.kafka == nullptr
+          ? ""
+          : kube::text_at(migration.kafka->object(), "/spec/entityOperator/userOperator/secretPrefix");
+  return kube::text_at(user.object(), "/status/secret", prefix + user.name());
+}
+
 void add_password(const Migration& migration, Source& user, bool is_moved, Json& spec) {
   const Field authentication = user.spec()["authentication"];
   Field reference = authentication["password"]["valueFrom"]["secretKeyRef"];
@@ -21,13 +29,7 @@ void add_password(const Migration& migration, Source& user, bool is_moved, Json&
           "To keep the old password, import with --keep-passwords.");
       return;
     }
-    const std::string prefix =
-        migration.kafka == nullptr
-            ? ""
-            : kube::text_at(migration.kafka->object(), "/spec/entityOperator/userOperator/secretPrefix");
-    reference =
-        reference.with_value({{"name", kube::text_at(user.object(), "/status/secret", prefix + user.name())},
-                              {"key", "password"}});
+    reference = reference.with_value({{"name", strimzi_secret_name(migration, user)}, {"key", "password"}});
     authentication["type"].report(
         Severity::kWarning,
         "The password comes from Strimzi's Secret, which is deleted with Strimzi's KafkaUser.",
@@ -85,12 +87,14 @@ void add_credentials(const Migration& migration, Source& user, bool is_moved, Js
   Json secret = Json::object();
   if (type == "MutualTLS") secret["pkcs12"] = true;
   copy_template_keys(user.spec()["template"]["secret"]["metadata"]["labels"], "labels", secret);
-  if (!is_moved || kube::text_at(spec, "/authentication/passwordSecretRef/name") == user.name()) {
+  const std::string old_name = strimzi_secret_name(migration, user);
+  if (!is_moved || kube::text_at(spec, "/authentication/passwordSecretRef/name") == old_name) {
     secret["name"] = user.name() + kSecretSuffix;
     user.root()["metadata"]["name"].report(
-        Severity::kNote,
-        "Strimzi owns the Secret with the user's name, so the new one is named USER-penstock.",
+        Severity::kNote, "Strimzi owns the user's present Secret, so the new one is named USER-penstock.",
         "Mount that Secret, or change spec.secret.name before you apply the result.");
+  } else if (old_name != user.name()) {
+    secret["name"] = old_name;
   }
   if (!secret.empty()) spec["secret"] = std::move(secret);
 }

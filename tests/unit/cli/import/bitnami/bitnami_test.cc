@@ -70,6 +70,12 @@ TEST(ImportBitnami, MergesFilesAndFindsTheValuesInAnUmbrellaChart) {
   EXPECT_EQ(from_files({"spec: {values: 'replicaCount: 2'}"}, {.key = "spec.values"}).spec("/replicas"), 2);
 }
 
+TEST(ImportBitnami, WarnsOfAnUnknownValueBelowKraft) {
+  const Imported one = from_values("kraft: {clusterId: a, configuration: 'num.partitions=3'}", 26);
+  EXPECT_TRUE(one.has(Severity::kNote, "kraft.clusterId"));
+  EXPECT_TRUE(one.has(Severity::kWarning, "kraft.configuration"));
+}
+
 TEST(ImportBitnami, EachRoleKeepsItsSizeAndPlacement) {
   const Imported one = from_values(
       "controller: {controllerOnly: true, resourcesPreset: micro, podAntiAffinityPreset: ''}, broker: "

@@ -259,6 +259,18 @@ TEST(ImportUsers, CanKeepAGeneratedPassword) {
   EXPECT_EQ(one.at("KafkaUser", "/spec/secret/name"), "api-penstock");
 }
 
+TEST(ImportUsers, KeepsThePrefixOfSecretsInAnotherNamespace) {
+  const std::string input = cluster(
+                                "listeners: [{name: a, port: 9092, type: internal, tls: true, "
+                                "authentication: {type: scram-sha-512}}]",
+                                "entityOperator: {userOperator: {secretPrefix: user-}}") +
+                            member("KafkaUser", "api", "authentication: {type: scram-sha-512}");
+  EXPECT_EQ(Imported(input, {.new_namespace = "other"}).at("KafkaUser", "/spec/secret/name"), "user-api");
+  const Imported kept(input, {.new_namespace = "other", .keeps_passwords = true});
+  EXPECT_EQ(kept.at("KafkaUser", "/spec/authentication/passwordSecretRef/name"), "user-api");
+  EXPECT_EQ(kept.at("KafkaUser", "/spec/secret/name"), "api-penstock");
+}
+
 TEST(ImportUsers, ReportsAclsThatTheClusterDoesNotEnforce) {
   const std::string user =
       member("KafkaUser", "api",

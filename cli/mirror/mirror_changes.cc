@@ -185,9 +185,12 @@ Task<Result<Answer>> create_mirror(Asked asked) {
   CO_TRY_ASSIGN(const MirrorStatus status, co_await apply_spec(asked, spec, source));
   if (status.state.problems.empty() || !status.state.topics.empty()) co_return checked_answer(status);
   CO_TRY(co_await mirror::delete_mirror(asked.admin, name));
-  co_return base::fail(base::Errc::kConflict, fmt::format("the mirror was not created ({}): {}",
-                                                          status.state.problems.front().reason,
-                                                          printable(status.state.problems.front().message)));
+  const mirror::Problem& problem = status.state.problems.front();
+  const bool may_need_login = problem.reason == "SourceUnreachable" && !asked.options.has("source-config");
+  co_return base::fail(
+      base::Errc::kConflict,
+      fmt::format("the mirror was not created ({}): {}{}", problem.reason, printable(problem.message),
+                  may_need_login ? ". If the source needs TLS or SASL, pass --source-config FILE" : ""));
 }
 
 Task<Result<Answer>> update_mirror(Asked asked) {

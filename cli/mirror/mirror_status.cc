@@ -8,6 +8,7 @@
 
 #include "base/aio/sleep.h"
 #include "base/clock.h"
+#include "base/quantity_words.h"
 #include "cli/framework/columns.h"
 #include "cli/framework/words.h"
 #include "operator/kube/object/rfc3339.h"
@@ -156,6 +157,9 @@ Answer mirror_answer(const MirrorStatus& status) {
   if (std::ranges::any_of(state.topics, [](const auto& topic) { return topic.second.is_following(); }))
     answer.text += fmt::format("Progress:      {}\nGroups:        {} synchronized\n", progress_text(status),
                                state.synced_groups);
+  if (status.spec && status.spec->bytes_per_second > 0)
+    answer.text +=
+        fmt::format("Rate limit:    {}/s for each broker\n", base::bytes_text(status.spec->bytes_per_second));
   if (!state.released_groups.empty())
     answer.text += fmt::format("Local groups:  {} (no longer synchronized, because they have run here)\n",
                                printable(fmt::format("{}", fmt::join(state.released_groups, ", "))));

@@ -102,7 +102,7 @@ class PenstockSourceTest(MirrorTest):
         self.create()
         self.wait_copied(self.source, "orders")
         self.assertIn("use M or Mi", self.mirror("update", "old", "--bytes-per-second", "50m", status=1))
-        self.mirror("update", "old", "--bytes-per-second", "1")
+        self.assertRegex(self.mirror("update", "old", "--bytes-per-second", "1"), r"Rate limit: +1 B")
         for _ in range(3):
             self.source.write("orders", 10)
         self.source.commit("billing", "orders", 133)
@@ -249,7 +249,8 @@ class PenstockSourceTest(MirrorTest):
         self.wait_copied(self.source, "later")
 
     def test_a_mistake_is_reported_when_it_is_applied(self):
-        self.assertIn("SourceUnreachable", self.mirror("create", "old", "--source", f"127.0.0.1:{free_port()}", status=1))
+        refusal = self.mirror("create", "old", "--source", f"127.0.0.1:{free_port()}", status=1)
+        self.assertRegex(refusal, "SourceUnreachable.*--source-config")
         self.assertIn("SameCluster", self.mirror("create", "old", "--source", self.standby.bootstrap, status=1))
         self.assertIn("NoTopics", self.create("--topics", "ordres*", status=1))
         self.assertIn("Regular expressions", self.create("--topics", "orders|audit", status=1))

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """The mirrors and retention holds that this build or an earlier release stored still protect their topics after a crash."""
+import datetime
 import json
 import pathlib
 import sys
@@ -8,9 +9,9 @@ import unittest
 
 TESTS = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(TESTS / "support"), str(TESTS / "fixtures")]
-from content import records
-from penstock import kcat, run, wait_until
-from programs import FIXTURES, FixtureBroker, format_version, releases
+from content import committed_offsets, records
+from penstock import BIN, kcat, run, wait_until
+from programs import BACKUP, FIXTURES, FixtureBroker, format_version, releases
 from standby import mirror, standby_content
 from workload import create_topic
 from write import write_standby
@@ -22,6 +23,8 @@ class StandbyTest(unittest.TestCase):
     def check(self, broker, expected):
         address = broker.bootstrap
         self.assertEqual(standby_content(broker), expected)
+        if broker.version >= 5:
+            self.check_protected_topic(broker, expected)
 
         create_topic(address, "witness", 1, {"retention.ms": 1})
         kcat(broker, "-P", "-t", "witness", input_text="expires\n")
@@ -35,6 +38,20 @@ class StandbyTest(unittest.TestCase):
         *old, new = records(address, "mirrored")
         self.assertEqual(old, expected["topics"]["mirrored"]["records"])
         self.assertRegex(new, r"^0@2 .*'appended'")
+
+    def check_protected_topic(self, broker, expected):
+        tool = [BIN / "kafka-topics.sh", "--bootstrap-server", broker.bootstrap]
+        refused = run([*tool, "--delete", "--topic", "protected"], check=False)
+        self.assertIn("penstock.deletion.protection", refused.stdout + refused.stderr)
+
+        # The group has committed once before the second record. Only the backup's history has that commit.
+        first, second = expected["topics"]["protected"]["records"]
+        milliseconds = int(second.split()[1].partition("=")[2]) - 1
+        until = datetime.datetime.fromtimestamp(0, datetime.UTC) + datetime.timedelta(milliseconds=milliseconds)
+        run([BIN / "kafka-consumer-groups.sh", *tool[1:], "--delete", "--group", "job"])
+        broker.backup("restore", BACKUP, "--topic", "protected:earlier", "--group", "job", "--until", until.isoformat())
+        self.assertEqual(records(broker.bootstrap, "earlier"), [first])
+        self.assertEqual(committed_offsets({1: broker.bootstrap})["job"], ["earlier-0@1 'of job'"])
 
     def test_topics_stay_protected_until_they_are_promoted(self):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="penstock-test-")))

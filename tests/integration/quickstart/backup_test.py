@@ -62,6 +62,9 @@ class BackupTest(BackupResources):
         kcat(self, "-P", "-t", "test", input_text="\n".join(RECORDS))
         # This is what the status says after the operator has missed a run.
         self.api(CLUSTER + "/status", "PATCH", {"status": {"backups": {"nextScheduleTime": "2020-01-01T00:00:00Z"}}})
+        # The status may still name the manual backup.
+        wait_until(lambda: self.api(CLUSTER)["status"]["backups"].get("lastSuccessfulBackup", "manual") != "manual", READY_SECONDS,
+                   "the scheduled backup has completed")
         status = self.wait_for(CLUSTER, "BackupsHealthy", "LastBackupCompleted")["status"]
         name, prefix = status["backups"]["lastSuccessfulBackup"], status["objectStorage"]["prefix"]
         self.assertRegex(name, r"^demo-\d{4}1231-2300$")

@@ -98,10 +98,10 @@ class LoadTest(NamespaceTest):
                 print(client.log_tail(60), flush=True)
         self.assertEqual(below, [])
 
-    def stored(self, pod):
+    def stored(self, pod, place=None):
         """Where each value is, by the console consumer in that pod: {(value, partition, offset)}."""
-        done = self.in_pod("/opt/kafka/bin/kafka-console-consumer.sh --topic test --from-beginning --timeout-ms 10000 "
-                           "--property print.partition=true --property print.offset=true", pod=pod, check=False)
+        done = (place or self).in_pod("/opt/kafka/bin/kafka-console-consumer.sh --topic test --from-beginning --timeout-ms 10000 "
+                                      "--property print.partition=true --property print.offset=true", pod=pod, check=False)
         self.assertTrue(done.stdout, done.stderr)
         found = set()
         for line in done.stdout.splitlines():

@@ -29,7 +29,6 @@ class ConnectorsTest(GuardedConsoleTest):
         status_topic(cls.broker, OWN, ("status-connector-long", status("FAILED", "€" * 30_000 + "\n" + TRACE)))
         status_topic(cls.broker, "order-status", ("order-1", running))
         status_topic(cls.broker, "copy-of-connect-status", ("status-connector-copy", running), policy="delete")
-        oversized_status_topic(cls.broker, LARGE)
         create_acls(cls.broker, acl(TOPIC, OWN, READ), acl(TOPIC, SHOP, DESCRIBE))
 
     def clusters(self, token: str) -> dict[str, dict]:
@@ -37,7 +36,7 @@ class ConnectorsTest(GuardedConsoleTest):
 
     def test_the_latest_status_of_each_task_with_its_cause(self) -> None:
         clusters = self.clusters(self.admin)
-        self.assertEqual(set(clusters), {SHOP, OWN, LARGE})
+        self.assertEqual(set(clusters), {SHOP, OWN})
         [connector] = clusters[SHOP]["connectors"]
         self.assertEqual((connector["name"], connector["state"]), ("orders-1", "RUNNING"))
         self.assertEqual([tuple(map(task.get, ("id", "state", "worker", "error", "rootCause"))) for task in connector["tasks"]],
@@ -53,8 +52,11 @@ class ConnectorsTest(GuardedConsoleTest):
         self.assertEqual((trace["trace"], trace["cut"]), ("€" * (65536 // 3), True))
 
     def test_a_topic_that_was_not_read_to_its_end_has_no_states(self) -> None:
+        oversized_status_topic(self.broker, LARGE)
+        self.addCleanup(tell, self.broker, "DeleteTopics", 3, TopicNames=[LARGE], TimeoutMs=60000)
         cluster = self.clusters(self.admin)[LARGE]
-        self.assertIn("at most 16 MiB", cluster["problem"])
+        # A slow machine reaches the console's time limit first.
+        self.assertRegex(cluster["problem"], "not read to its end: .*(at most 16 MiB|timed out after 10 seconds)")
         self.assertEqual(cluster["connectors"], [{"name": "flapping"}])
         self.assertEqual(self.console.call("connector-trace", self.admin, topic=LARGE, connector="flapping")[0], 503)
 

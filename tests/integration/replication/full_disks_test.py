@@ -25,8 +25,9 @@ class FullDisksTest(unittest.TestCase):
             data.mkdir(parents=True)
             subprocess.run(["mount", "-t", "tmpfs", "-o", "size=64m", "none", data], check=True)
             self.addCleanup(subprocess.run, ["umount", data], check=True)
+        # With fast failover, a leader that has lost its followers accepts acks=1 records for only 1.5 s.
         self.cluster = Cluster(directory, dict.fromkeys((1, 2, 3), "broker,controller"),
-                               {"replica.high.watermark.checkpoint.interval.ms": "3600000"})
+                               {"replica.high.watermark.checkpoint.interval.ms": "3600000", "penstock.fast.failover.enable": "false"})
         self.addCleanup(self.cluster.kill)
         self.cluster.start()
 

@@ -110,7 +110,8 @@ class ClusterChartTest(NamespaceTest):
 
     def test_the_examples_are_accepted_and_do_not_drift(self):
         # A suspended cluster starts no broker, and an unprotected one can be cleaned up.
-        rendered = self.helm("template", "demo", CHART, "--skip-tests", "--kube-version=1.34.0", "-f", EXAMPLES / "argocd/kafka/values.yaml",
+        rendered = self.helm("template", "demo", CHART, "--skip-tests", "--kube-version=1.34.0",
+                             "-f", EXAMPLES / "argocd/kafka/values.yaml",
                              "--set", "cluster.spec.suspend=true,cluster.spec.deletionProtection=false").stdout
         self.apply(rendered, "--server-side", "--validate=strict")
         wait_until(lambda: all("observedGeneration" in one["status"] for one in self.items("penstock")), 60, "the operator reports")

@@ -162,7 +162,7 @@ class Translator {
     unprefixed_ = {};
   }
 
-  // That release used Debezium's volume only if log.dirs named it.
+  // Release 0.3.0 used Debezium's volume only if log.dirs named it.
   bool may_be_data_of_release_0_3() const {
     return identity_ && (is_directory_configured_ || !is_at_or_below(get("log.dirs"), kDebeziumVolume));
   }

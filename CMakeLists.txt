@@ -1,7 +1,7 @@
 # Penstock: options and the module list. Each module's own CMakeLists.txt says what it may use.
 cmake_minimum_required(VERSION 3.25)
 # This is the only source of the version. After you change it, run `scripts/checks/version.py --update`.
-project(penstock VERSION 0.3.0 LANGUAGES CXX)
+project(penstock VERSION 0.4.0 LANGUAGES CXX)
 
 option(PENSTOCK_FUZZ "Build the libFuzzer targets under tests/fuzz" OFF)
 option(PENSTOCK_TESTS "Build the tests" ON)

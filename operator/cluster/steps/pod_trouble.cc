@@ -72,9 +72,12 @@ std::string why_not_terminating(const Store& store, const Json& pod, std::int64_
 std::string why_not_running(const Json& pod) {
   const Json& scheduled = kube::find_condition(pod, "PodScheduled");
   if (kube::text_at(scheduled, "/status") == "False") {
-    std::string message = kube::text_at(scheduled, "/message");
-    // Somebody wrote to its volume claim at the same time; the scheduler tries again at once.
-    return message.find("the object has been modified") == std::string::npos ? message : std::string();
+    const std::string message = kube::text_at(scheduled, "/message");
+    // The API server or the scheduler's cache has noticed a concurrent write to the pod's claim or volume.
+    // The scheduler retries at once.
+    const bool is_conflict =
+        message.contains("the object has been modified") || message.contains("is out of sync (stored: ");
+    return is_conflict ? std::string() : message;
   }
   for (const char* list : {"/status/initContainerStatuses", "/status/containerStatuses"}) {
     for (const Json& status : kube::list_at(pod, list))

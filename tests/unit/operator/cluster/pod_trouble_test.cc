@@ -52,13 +52,17 @@ TEST(PodTrouble, WhatTheSchedulerTriesAgainAtOnceIsNone) {
   world.add_cluster(kThree);
   world.settle();
   world.pods_not_ready = {"demo-1"};
-  Json pod = world.kube.find(kube::kPodKind, "kafka", "demo-1");
-  pod["status"] = Json::parse(R"({"podIP":"10.0.0.8","conditions":[{"type":"Ready","status":"False"},
-      {"type":"PodScheduled","status":"False","reason":"SchedulerError",
-       "message":"the object has been modified; please apply your changes"}]})");
-  world.kube.put(kube::kPodKind, std::move(pod));
-  world.settle();
-  EXPECT_NE(degraded(world)["reason"], "PodsDoNotRun") << degraded(world).dump();
+  for (const char* message :
+       {"the object has been modified; please apply your changes",
+        R"(running Reserve plugin "VolumeBinding": "data-demo-1" is out of sync (stored: 11, assume: 5))"}) {
+    Json pod = world.kube.find(kube::kPodKind, "kafka", "demo-1");
+    pod["status"] = Json::parse(R"({"podIP":"10.0.0.8","conditions":[{"type":"Ready","status":"False"},
+        {"type":"PodScheduled","status":"False","reason":"SchedulerError"}]})");
+    pod["status"]["conditions"][1]["message"] = message;
+    world.kube.put(kube::kPodKind, std::move(pod));
+    world.settle();
+    EXPECT_FALSE(degraded(world)["message"].get<std::string>().contains(message)) << degraded(world).dump();
+  }
 }
 
 TEST(PodTrouble, SaysWhoseVolumeIsOfAnotherCluster) {

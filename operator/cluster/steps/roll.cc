@@ -234,6 +234,11 @@ bool is_unstable(const ClusterContext& context) {
          context.wall_ms - *since_ms < kForcedRestartIntervalMs;
 }
 
+bool has_controller_changed(const ClusterContext& context) {
+  const auto last = kube::int_at(*context.object, "/status/controllerId");
+  return last && !context.lacks_controller() && *last != context.view->controller;
+}
+
 // Records a failed check of the pod, and returns whether its checks have failed for kPodFailingMinMs.
 bool note_failed_check(ClusterContext& context, const Pod& pod) {
   const Json& last = kube::object_at(*context.object, "/status/rollout");
@@ -263,7 +268,9 @@ aio::Task<bool> must_force_restart(ClusterContext& context, const Pods& pods) {
   // A restarted pod that is catching up would explain the impairment too.
   if (is_down && waited_ms >= kUnexplainedOutageMaxMs && pods.behind.empty()) co_return true;
   // Suspect voters can elect each other again and again. Then no outage lasts, but the restarted pod cannot
-  // join.
+  // join. The metadata may still show it as unfenced.
+  if (!(pods.not_ready.empty() && pods.behind.empty()) && has_controller_changed(context))
+    co_return keeps_failing;
   if (!is_down && (pods.not_ready.empty() || !is_unstable(context))) co_return false;
   co_return keeps_failing;
 }

@@ -259,6 +259,39 @@ TEST_F(CanaryTest, ARollbackContinuesInAClusterThatKeepsFailingAndRecovering) {
   EXPECT_EQ(changed_pods().size(), 1U);
 }
 
+// Each election is so short that the cluster stays Available. The metadata cannot change, so it can still
+// show the restarted broker as unfenced.
+TEST_F(CanaryTest, ARollbackContinuesWhileTheActiveControllerKeepsChanging) {
+  begin();
+  for (const bool is_unfenced : {false, true}) {
+    world_.brokers.controller = 0;
+    change(kBadChange);
+    world_.edit(kube::kKafkaClusterKind, "demo", kRollback);
+    world_.pass();
+    world_.pods_not_ready = {"demo-1"};
+    if (is_unfenced) world_.brokers.serving = {1};
+    world_.brokers.refusal = "the replica of test-0 on broker 1 is not in sync";
+    world_.settle();
+    world_.admin.mute_brokers = {0, 2};
+    for (int round = 0; round < 6; ++round) {
+      set_container_status("demo-1", R"({"name":"broker","state":{"running":{}}})");
+      wait(20);
+    }
+    ASSERT_EQ(changed_pods().size(), 2U) << "The quorum is stable.";
+    EXPECT_EQ(condition("Ready", "message").contains("to rejoin the ISR"), is_unfenced);
+    world_.brokers.controller = 2;
+    wait(2);
+    EXPECT_EQ(condition("Available", "status"), "True");
+    ASSERT_EQ(changed_pods().size(), 1U);
+
+    world_.pods_not_ready.clear();
+    world_.admin.mute_brokers.clear();
+    world_.brokers.refusal.clear();
+    wait(60);
+    ASSERT_TRUE(is_ready());
+  }
+}
+
 // The restarted pod cannot join, so the restart of another voter would cost the quorum.
 TEST_F(CanaryTest, AFailedProbeForcesNoRestartLongAfterTheClusterRecovered) {
   begin();

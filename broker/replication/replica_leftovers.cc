@@ -85,6 +85,7 @@ aio::Task<> ReplicaManager::let_go_unwanted(aio::Reactor& home, const LocalChang
     for (const LocalChanges::Hosted& hosted : changes.hosted) {
       wanted[{hosted.replica.topic, hosted.replica.key.partition}] = hosted.replica.key.topic_id;
     }
+    logs_.forget_lost_logs([&](const storage::TopicPartition& name) { return wanted.contains(name); });
     for (const auto& [name, directory] : on_disk_) {
       const auto found = wanted.find(name);
       if (found == wanted.end()) {

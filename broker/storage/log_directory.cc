@@ -169,9 +169,7 @@ base::Result<std::vector<PartitionDirectory>> LogDirectory::list_partitions() {
   const std::lock_guard lock(checkpoint_mutex_);
   for (const auto& [partition, offsets] : saved_) {
     if (std::ranges::binary_search(found, partition, {}, &PartitionDirectory::partition)) continue;
-    // After a crash, the checkpoints may still name a deleted log. That is harmless: the next replica of that
-    // name either follows or leads a new topic, and both clear the mark.
-    if (offsets.high_watermark > offsets.log_start_offset) lost_.insert(partition);
+    note_lost_log(partition, offsets);
     if (offsets.recovery_point > Offset{0}) note_lost_records(partition);
   }
   return found;
@@ -192,7 +190,7 @@ base::Result<> LogDirectory::inspect(PartitionDirectory& directory) {
   const PartitionOffsets offsets = saved == saved_.end() ? PartitionOffsets() : saved->second;
   if (!directory.topic_id) {
     previous_broker_epoch_ = kafka::kNoBrokerEpoch;
-    if (offsets.high_watermark > offsets.log_start_offset) lost_.insert(directory.partition);
+    note_lost_log(directory.partition, offsets);
   }
   if (previous_broker_epoch_ == kafka::kNoBrokerEpoch || offsets.recovery_point == Offset{0}) return {};
   lock.unlock();
@@ -201,6 +199,16 @@ base::Result<> LogDirectory::inspect(PartitionDirectory& directory) {
   lock.lock();
   note_lost_records(directory.partition);
   return {};
+}
+
+void LogDirectory::note_lost_log(const TopicPartition& partition, const PartitionOffsets& offsets) {
+  const std::lock_guard lock(lost_mutex_);
+  if (offsets.high_watermark > offsets.log_start_offset) lost_.insert(partition);
+}
+
+void LogDirectory::forget_lost_logs(const std::function<bool(const TopicPartition&)>& is_assigned) {
+  const std::lock_guard lock(lost_mutex_);
+  std::erase_if(lost_, [&](const TopicPartition& partition) { return !is_assigned(partition); });
 }
 
 // After a clean shutdown the controller assumes that every replica still has all of its records.
@@ -269,6 +277,7 @@ LogDirectory::NewLogs LogDirectory::create_logs(NewLogs logs) {
         disk_.exists(path_ + "/" + directory_aside(log.first, log.second, kStraySuffix)))
       return true;
     const std::lock_guard lock(checkpoint_mutex_);
+    const std::lock_guard lost_lock(lost_mutex_);
     if (lost_.contains(log.first) || saved_.contains(log.first)) return true;
     made_[log.first] = ++logs_made_;
     return false;
@@ -301,13 +310,15 @@ LogDirectory::NewLogs LogDirectory::create_logs(NewLogs logs) {
 base::Result<> LogDirectory::create_log(const TopicPartition& partition, const base::Uuid& topic_id) {
   const std::string directory = path_ + "/" + partition.to_string();
   if (disk_.exists(directory)) return base::fail(Errc::kAlreadyExists, directory + " exists");
-  bool is_missing_records = false;
+  const bool is_missing_records = [&] {
+    const std::lock_guard lock(lost_mutex_);
+    return lost_.erase(partition) > 0;
+  }();
   {
     // Offsets of an earlier topic of this name must not be taken for this one's after a crash: its log start
     // would lie above our log's end.
     const std::lock_guard lock(checkpoint_mutex_);
     made_[partition] = ++logs_made_;
-    is_missing_records = lost_.erase(partition) > 0;
     if (saved_.contains(partition)) {
       // With all others that have gone: a topic that is made anew may have very many partitions.
       forget_gone({});

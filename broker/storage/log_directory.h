@@ -111,6 +111,11 @@ class LogDirectory {
   // it and nothing removes it. Returns the new path. After a crash the old name may be there again.
   base::Result<std::string> set_aside(const TopicPartition& partition, const std::optional<base::Uuid>& id);
 
+  // After a crash, the checkpoints may still name a deleted log, which then looks lost. This forgets the loss
+  // of each partition that is not assigned, so that a later topic of that name can lead. It makes no disk
+  // call.
+  void forget_lost_logs(const std::function<bool(const TopicPartition&)>& is_assigned);
+
   // Writes those of the four offset checkpoints that have changed. A partition of the directory that
   // `offsets` does not name keeps what was known of it: its log may not be open yet. Nor do they speak of one
   // that was made since logs_made() was `made_before`, where they were read while logs come and go.
@@ -133,6 +138,7 @@ class LogDirectory {
   // Those whose directories are no longer there. `here`: some that are, for sure.
   void forget_gone(const std::map<TopicPartition, PartitionOffsets>& here);
   base::Result<> write_checkpoints();
+  void note_lost_log(const TopicPartition& partition, const PartitionOffsets& offsets);
   // REQUIRES: checkpoint_mutex_ is held.
   void note_lost_records(const TopicPartition& partition);
   // "<topic>-<n>.<id><suffix>", or the next such name that is free.
@@ -149,6 +155,7 @@ class LogDirectory {
   std::map<TopicPartition, std::uint64_t> made_;  // Since the last checkpoint, with logs_made_ then.
   std::atomic<std::uint64_t> logs_made_ = 0;
   std::set<TopicPartition> found_again_;  // Strays that have their names back.
+  std::mutex lost_mutex_;                 // It guards only lost_, and is never held during a disk call.
   // The partitions that had committed records and whose directory was missing or unusable at the start.
   std::set<TopicPartition> lost_;
   std::unique_ptr<base::File> lock_;  // Held locked until the end.

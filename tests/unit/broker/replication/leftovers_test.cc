@@ -48,6 +48,24 @@ TEST_P(LeftoversTest, WhatNobodyIsAssignedIsDeletedOnlyWhereTheMetadataLogSaysSo
   EXPECT_EQ(directories(), (Names{kStrayOf1}));
 }
 
+// The checkpoints name both logs, as they do after a deletion that a crash followed.
+TEST_P(LeftoversTest, OnlyALogThatIsAssignedAtTheStartCountsAsLost) {
+  host(2);
+  produce({0, 1});
+  close();
+  for (const char* name : {"/orders-0", "/orders-1"}) ASSERT_TRUE(disk_.remove_all(kDataDirectory + name));
+  open();
+  const auto elect = [this](std::int32_t partition, LocalChanges::Scope scope) {
+    LocalChanges changes;
+    changes.scope = scope;
+    changes.hosted.push_back({replica_of({1, 2}, {1, 2}, 1, partition), {}});
+    run(finish(manager_->apply(home_, std::move(changes))));
+    return produce({partition}, 1)[0].error;
+  };
+  EXPECT_EQ(elect(0, LocalChanges::Scope::kAll), ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(elect(1, LocalChanges::Scope::kChange), ErrorCode::kNone);
+}
+
 TEST_P(LeftoversTest, ARemovalThatNoRecordTellsOfKeepsTheLog) {
   host(2);
   produce({0, 1});

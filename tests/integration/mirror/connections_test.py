@@ -39,6 +39,8 @@ class CountingProxy(Liar):
 
     def disconnect_all(self):
         for connection in list(self.connections):
+            # Its thread notices only when the source has answered the current fetch.
+            self.connections.discard(connection)
             connection.shutdown(socket.SHUT_RDWR)
 
     def handle_error(self, request, client_address):

@@ -236,7 +236,7 @@ bool is_unstable(const ClusterContext& context) {
 
 bool has_controller_changed(const ClusterContext& context) {
   const auto last = kube::int_at(*context.object, "/status/controllerId");
-  return last && !context.lacks_controller() && *last != context.view->controller;
+  return last && *last >= 0 && !context.lacks_controller() && *last != context.view->controller;
 }
 
 // Records a failed check of the pod, and returns whether its checks have failed for kPodFailingMinMs.

@@ -279,6 +279,13 @@ TEST_F(CanaryTest, ARollbackContinuesWhileTheActiveControllerKeepsChanging) {
     }
     ASSERT_EQ(changed_pods().size(), 2U) << "The quorum is stable.";
     EXPECT_EQ(condition("Ready", "message").contains("to rejoin the ISR"), is_unfenced);
+    if (is_unfenced) {
+      for (const int controller : {-1, 0}) {
+        world_.brokers.controller = controller;
+        wait(2);
+      }
+      ASSERT_EQ(changed_pods().size(), 2U) << "The same controller has returned.";
+    }
     world_.brokers.controller = 2;
     wait(2);
     EXPECT_EQ(condition("Available", "status"), "True");

@@ -59,7 +59,12 @@ class UpgradeTest(LoadTest):
         self.standby.start_cluster(topic=False, manifest=STANDBY)
         self.standby.apply(resource("KafkaMirror", "primary", clusterRef={"name": "demo"},
                                     source={"bootstrapServers": f"demo-bootstrap.{self.namespace}.svc:9092"}))
+        self.accept_single_replicas()
         self.standby.wait_ready("kafkamirror", "primary")
+
+    def accept_single_replicas(self):
+        """The standby has one broker, so its mirror is Ready only if it accepts fewer replicas than the source has."""
+        self.standby.patch("kafkamirror", "primary", {"acceptMissing": ["Replicas"]})
 
     def mirrored_records(self):
         offsets = self.standby.in_pod("/opt/kafka/bin/kafka-get-offsets.sh --topic test", check=False).stdout
@@ -108,7 +113,7 @@ class UpgradeTest(LoadTest):
         self.phase("operator upgraded again", lambda: self.replace_operator(ROOT, IMAGE))
         self.assertEqual((self.uids(), self.standby.uids()), before)
         self.assertEqual(self.images(), {PREVIOUS_IMAGE})
-        self.standby.patch("kafkamirror", "primary", {"acceptMissing": ["Replicas"]})  # The standby has one broker.
+        self.accept_single_replicas()  # The CRD of release 0.3.0 drops the field.
         self.phase("standby upgraded", lambda: self.replace_standby(IMAGE))
         self.phase("brokers upgraded", lambda: self.replace_brokers(IMAGE))
         self.phase("brokers taken back", lambda: self.replace_brokers(PREVIOUS_IMAGE))

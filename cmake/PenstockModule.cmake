@@ -181,6 +181,10 @@ function(penstock_program name path)
   # What nobody calls, and what templates have made twice, is 2 MB of the image. Not with a sanitizer: mold 1.10
   # crashes on that.
   if(NOT PENSTOCK_SANITIZE)
-    target_link_options(${name} PRIVATE LINKER:--gc-sections $<$<BOOL:${MOLD_PROGRAM}>:LINKER:--icf=safe>)
+    target_link_options(${name} PRIVATE LINKER:--gc-sections)
+    # On arm64, mold 1.10 aborts if it folds identical functions in a large program, because its thunks exceed their size limit.
+    if(MOLD_PROGRAM AND NOT CMAKE_SYSTEM_PROCESSOR MATCHES "^(aarch64|arm64)$")
+      target_link_options(${name} PRIVATE LINKER:--icf=safe)
+    endif()
   endif()
 endfunction()

@@ -1,4 +1,4 @@
-penstock_submodules(support unit/operator/world histories conformance integration sim faults troubles fuzz e2e bench)
+penstock_submodules(support unit/operator/world histories conformance integration sim faults comparison troubles fuzz e2e bench)
 
 # penstock_unit_tests() links this into the operator's tests.
 add_library(fast_json STATIC EXCLUDE_FROM_ALL unit/operator/fast_json.cc)

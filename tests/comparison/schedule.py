@@ -1,0 +1,90 @@
+"""Derives a schedule from a seed. Nothing in a schedule is a failure: every broker keeps working or shuts down cleanly."""
+import dataclasses
+import random
+
+from admin_client import Assignment
+
+SIZES = (3, 2, 5, 3, 1, 3, 2, 5, 3, 3)  # The last digit of the seed selects the number of nodes.
+PARTITIONS = 3
+LOAD_SECONDS = 12
+
+
+@dataclasses.dataclass(frozen=True)
+class Step:
+    at_seconds: float
+
+
+@dataclasses.dataclass(frozen=True)
+class FullLink(Step):
+    """The link of the node that leads a bulk topic is limited, and a job writes to that topic at twice the limit."""
+    replicas: list[int]
+    mbit_per_second: int
+    library: str
+    acks: str
+    seconds: float = 10
+
+
+@dataclasses.dataclass(frozen=True)
+class CpuLimit(Step):
+    node: int
+    percent: int
+    seconds: float = 6
+
+
+@dataclasses.dataclass(frozen=True)
+class Pause(Step):
+    node: int
+    seconds: float
+
+
+@dataclasses.dataclass(frozen=True)
+class Reassignment(Step):
+    assignment: Assignment
+
+
+@dataclasses.dataclass(frozen=True)
+class PreferredElection(Step):
+    pass
+
+
+@dataclasses.dataclass(frozen=True)
+class RollingRestart(Step):
+    nodes: list[int]
+
+
+@dataclasses.dataclass(frozen=True)
+class Schedule:
+    seed: int
+    size: int
+    assignment: Assignment
+    stresses: list[Step]  # These overlap with each other and with the operations.
+    operations: list[Step]  # These move leaders. Each one waits for its predecessor.
+
+
+def generate(seed: int) -> Schedule:
+    chance = random.Random(seed)
+    size = SIZES[seed % len(SIZES)]
+    nodes = list(range(1, size + 1))
+
+    def replicas(count: int = 3) -> list[int]:
+        return chance.sample(nodes, min(count, size))
+
+    def between(earliest: float, latest: float) -> float:
+        return round(chance.uniform(earliest, latest), 1)
+
+    assignment = [replicas() for _ in range(PARTITIONS)]
+    link = FullLink(between(0, 1), assignment[0], chance.choice((10, 20, 40)), chance.choice(("java", "librdkafka", "sarama")),
+                    chance.choice(("1", "1", "all")))
+    cpu_limit = CpuLimit(between(0, 5), chance.choice(nodes), chance.choice((20, 50)))
+    pause = Pause(between(1, 9), chance.choice(assignment)[0], between(0.3, 1.6))
+    stresses = chance.sample([link, cpu_limit, pause], chance.choice((2, 3)))
+
+    # Without a spare broker, a reassignment can remove a leader only by lowering the replication factor.
+    count = size - 1 if size in (2, 3) and chance.random() < 0.5 else 3
+    target = assignment
+    while size > 1 and target[0][0] == assignment[0][0]:
+        target = [replicas(count) for _ in range(PARTITIONS)]
+    reassignment = [Reassignment(between(1, 5), target), PreferredElection(between(5, 9))]
+    restart = [RollingRestart(between(1, 4), replicas(size)), PreferredElection(between(5, 9))]
+    operations = ([], reassignment if size > 1 else [], restart)[seed % 3]
+    return Schedule(seed, size, assignment, sorted(stresses, key=lambda step: step.at_seconds), operations)

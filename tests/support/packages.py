@@ -1,10 +1,12 @@
 """Helpers for the tests of the installation, the packages and the image."""
+import atexit
 import contextlib
 import os
 import pathlib
 import re
 import subprocess
 import tempfile
+import unittest
 from unittest import mock
 
 from penstock import BIN, CLUSTER_ID, run, wait_until
@@ -44,7 +46,12 @@ def private_podman():
     with private_image_store("overlay") as work:
         (work / "containers.conf").write_text(CONTAINERS_CONF)
         with mock.patch.dict(os.environ, CONTAINERS_CONF=str(work / "containers.conf"), PENSTOCK_BIN=str(BIN)):
-            yield work
+            # After Ctrl-C, unittest runs no cleanup, and the containers would keep their published ports.
+            atexit.register(unittest.case.doModuleCleanups)
+            try:
+                yield work
+            finally:
+                run(["podman", "rm", "--all", "--force", "--time=0"], check=False)
 
 
 def produce_and_consume(command, directory, codecs=("none",)):

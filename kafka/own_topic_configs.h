@@ -12,9 +12,11 @@ namespace penstock::kafka {
 
 // While this is true, the controller refuses to delete the topic.
 inline constexpr const char* kDeletionProtectionConfig = "penstock.deletion.protection";
+// While this is true, leaders handle acks=1 as acks=all. The broker config of this name is its default.
+inline constexpr const char* kForceAcksAllConfig = "penstock.force.acks.all";
 
 constexpr bool is_own_topic_config(std::string_view name) {
-  return is_restore_config(name) || name == kDeletionProtectionConfig;
+  return is_restore_config(name) || name == kDeletionProtectionConfig || name == kForceAcksAllConfig;
 }
 
 // A value that cannot be read protects the topic too.

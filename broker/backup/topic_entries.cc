@@ -6,6 +6,7 @@
 #include "base/config_text.h"
 #include "broker/metadata/min_isr.h"
 #include "broker/metadata/topic_config.h"
+#include "kafka/own_topic_configs.h"
 #include "kafka/restore_configs.h"
 
 namespace penstock::backup {
@@ -126,6 +127,8 @@ RestoredConfigs restored_configs(const TopicEntry& topic, const base::Properties
     const bool is_known = topic.inherited.contains(name) || topic.inherited.contains(metadata::kMinIsr);
     std::string value = source_value(topic, name);
     if (!is_known || value == here) continue;
+    // A default of the source must not exempt the topic from this cluster's protection.
+    if (name == kafka::kForceAcksAllConfig && here == "true") continue;
     restored.configs[name] = std::move(value);
     restored.pinned.push_back(name);
   }

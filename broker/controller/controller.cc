@@ -29,7 +29,8 @@ void Controller::activate(const ImageBuilder& committed, base::MonoTime now) {
   heartbeats_.reset(committed.image(), now);
   stop_reservation_.clear();
   resting_.clear();
-  is_relieving_ = false;
+  is_relieving_ = true;
+  handovers_.activate(committed.image().last_epoch());
   fast_fence_.forget_decisions();
   demotions_.activate(committed.image(), now);
   recovery_.activate(view());
@@ -56,6 +57,14 @@ Decision<kafka::AlterPartitionResponse> Controller::decide(const kafka::AlterPar
                                                            const At& /*at*/) {
   recovery_.record(view(), request);
   return metadata::decide(view(), request);
+}
+
+bool Controller::notice(const health::Report& report, base::MonoTime now) {
+  const bool is_own = report.node_id == options_.self.value();
+  if (!handovers_.is_empty() && (is_own || !report.ready_handovers.empty())) is_relieving_ = true;
+  handovers_.record(report, now);
+  if (is_own) handovers_.expire(demotions_.demoted(), now);
+  return demotions_.notice(report);
 }
 
 ImageUpdate Controller::publish(kafka::Offset offset, kafka::LeaderEpoch epoch) {
@@ -106,9 +115,11 @@ DueWork Controller::due_work(const At& at) {
   if (DueWork work = relieve_resting(now); !work.records.empty()) return work;
   // A full round may have left some: then the next one follows at once.
   if (now >= next_balance_) {
+    const std::uint64_t deferrals = handovers_.deferrals();
     Records records = balance_leaders(view(), heartbeats_, now);
     if (records.size() < kElectionsPerRound)
       next_balance_ = std::min(now + *options_.leader_balance_interval, heartbeats_.next_found(now));
+    if (handovers_.deferrals() > deferrals) balance_soon(now + health::kReportInterval);
     if (!records.empty()) {
       const auto moved = records.size();
       return {.records = std::move(records),

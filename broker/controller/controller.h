@@ -72,6 +72,10 @@ class Controller {
   // This also keeps the log ends that the request reports.
   Decision<kafka::AlterPartitionResponse> decide(const kafka::AlterPartitionRequest& request, const At& at);
 
+  // Returns whether due_work() should be called because of a health report that was just recorded.
+  bool notice(const health::Report& report, base::MonoTime now);
+  const Handovers& handovers() const { return handovers_; }
+
   // Lets `holder` stop the broker, or says why not now.
   StopReservation::Answer reserve_stop(kafka::NodeId broker, std::string holder, base::MonoTime now);
   bool release_stop(kafka::NodeId broker) { return stop_reservation_.release(broker); }
@@ -99,8 +103,8 @@ class Controller {
 
   const BrokerConfigView& configs() const { return options_.configs ? *options_.configs : default_configs_; }
   ControllerView view() const {
-    return {image(),   options_, configs(), resting_, demotions_.demoted(), demotions_.on_probation(),
-            recovery_, random_};
+    return {image(),    options_,  configs(),  resting_, demotions_.demoted(), demotions_.on_probation(),
+            demotions_, recovery_, handovers_, random_};
   }
 
   // --- Brokers that go and come back (controller_moves.cc). A large cluster's partitions are changed in
@@ -140,6 +144,7 @@ class Controller {
   std::optional<std::string> why_not_spared(kafka::NodeId broker) const;
   bool is_whole_cluster_stopping() const;
   bool must_wait_to_stop(const BrokerRegistration& broker, base::MonoTime now);
+  bool awaits_handovers(kafka::NodeId broker);
   bool must_stop_last(kafka::NodeId broker, base::MonoTime now) const;
 
   const ControllerOptions options_;
@@ -150,9 +155,10 @@ class Controller {
   BrokerHeartbeats heartbeats_;
   StopReservation stop_reservation_;
   RestingBrokers resting_;
-  bool is_relieving_ = false;  // Some of those that rest may lead yet.
+  bool is_relieving_ = false;  // A resting broker or a reassignment may have a leadership to move.
   FastFence fast_fence_;
   DemotionPlanner demotions_;
+  mutable Handovers handovers_;
   UncleanRecovery recovery_;
   base::Uuid look_from_{};  // Where move() begins: what lies before it had nothing left a moment ago.
   std::map<kafka::NodeId, Leaving> leaving_;

@@ -101,10 +101,12 @@ DueWork Controller::relieve_resting(base::MonoTime now) {
   DueWork work;
   if (resting_.expire(now)) balance_soon(now);
   if (!is_relieving_) return work;
-  const auto concerns = [this](const Partition& p) { return is_resting(kafka::NodeId(p.leader)); };
+  const auto concerns = [this](const Partition& p) {
+    return is_resting(kafka::NodeId(p.leader)) || p.is_being_reassigned();
+  };
   is_relieving_ = !move({.is_clean = true}, concerns, work.records, options_.moves_per_turn);
   work.is_routine = true;
-  work.reason = fmt::format("Moving leadership of {} partitions off brokers that are about to be stopped",
+  work.reason = fmt::format("Moving leadership of {} partitions for a reassignment or a planned stop",
                             work.records.size());
   return work;
 }

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "broker/controller/controller.h"
+#include "broker/metadata/logger.h"
 
 namespace penstock::metadata {
 
@@ -37,9 +38,29 @@ bool Controller::must_wait_to_stop(const BrokerRegistration& broker, base::MonoT
   const base::MonoTime since = heartbeats_.note_shutdown_wish(broker.id, now);
   if (must_stop_last(broker.id, now)) return true;
   if (broker.in_controlled_shutdown || heartbeats_.is_shutting_down(broker.id)) return false;
-  if (reserve_stop(broker.id, {}, now).is_granted) return false;
+  const bool is_granted = reserve_stop(broker.id, {}, now).is_granted;
   // Nobody is served by waiting where all go.
-  return now < since + options_.stop_wait_max && !is_whole_cluster_stopping();
+  if (is_whole_cluster_stopping()) return false;
+  if (!is_granted && now < since + options_.stop_wait_max) return true;
+  if (!awaits_handovers(broker.id)) return false;
+  if (now < since + health::kShutdownHandoverTimeout) return true;
+  log.warn("Leader handover from broker {} timed out during its shutdown; acks=1 records may be lost",
+           broker.id);
+  return false;
+}
+
+bool Controller::awaits_handovers(kafka::NodeId broker) {
+  if (!demotions_.can_hand_over(image(), broker)) return false;
+  bool is_deferred = false;
+  image().for_each_topic([&](const Topic& topic) {
+    for (std::int32_t i = 0; i < topic.partition_count(); ++i) {
+      const Partition* partition = topic.partition(kafka::PartitionId(i));
+      if (partition == nullptr || partition->leader != broker.value()) continue;
+      is_deferred |= handovers_.defers_shutdown(
+          view().start_change(topic, {}, i, *partition, {.leaving = broker.value()}));
+    }
+  });
+  return is_deferred;
 }
 
 bool Controller::must_stop_last(kafka::NodeId broker, base::MonoTime now) const {

@@ -22,7 +22,8 @@ bool DemotionPlanner::notice(const health::Report& report) {
   const base::Duration wait = base::milliseconds(std::max(report.reactor_stall_ms, report.disk_wait_ms));
   // The controller's own report arrives at every interval, which suffices for slow disks and for probation.
   is_due_ = is_due_ || report.node_id == self_.value() || wait >= health::kReportedWaitMin ||
-            !report.silent_brokers.empty() || !report.unreachable_leaders.empty();
+            !report.silent_brokers.empty() || !report.unreachable_leaders.empty() ||
+            !report.ready_handovers.empty();
   return is_due_;
 }
 
@@ -32,6 +33,12 @@ void DemotionPlanner::notice_refused_stop(kafka::NodeId broker, base::MonoTime n
 
 bool DemotionPlanner::is_hung(kafka::NodeId broker, base::MonoTime now) const {
   return demotions_.is_unresponsive(broker) && reports_.stall_of(broker, now) >= health::kReportedWaitMin;
+}
+
+bool DemotionPlanner::can_hand_over(const MetadataImage& image, kafka::NodeId leader) const {
+  const BrokerRegistration* broker = image.broker(leader);
+  return broker != nullptr && broker->is_active() && reports_.supports_handover(*broker) &&
+         !demotions_.cannot_serve(leader);
 }
 
 DueWork DemotionPlanner::plan(const ControllerView& view, const BrokerHeartbeats& heartbeats, const At& at) {
@@ -45,8 +52,7 @@ DueWork DemotionPlanner::plan(const ControllerView& view, const BrokerHeartbeats
                          .reports = reports_,
                          .heartbeats = heartbeats,
                          .voters = std::move(voters),
-                         .limits = health::limits_of(view.configs.broker_properties(view.image)),
-                         .session_timeout = view.options.session_timeout},
+                         .limits = health::limits_of(view.configs.broker_properties(view.image))},
                         at.now);
   has_restored_ = has_restored_ || !changes.restored.empty();
   DueWork work = store_and_relieve(view, changes, at);
@@ -60,7 +66,9 @@ DueWork DemotionPlanner::store_and_relieve(const ControllerView& view, const Dem
   DueWork work{.is_routine = changes.demoted.empty()};
   if (auto record = record_demotions(view)) work.records.push_back(std::move(*record));
   const bool has_changed = !work.records.empty() || relieved_at_ != at.next_offset;
-  if (has_changed && !demoted().empty() && relieve_demoted(view, work.records))
+  const std::uint64_t deferrals = view.handovers.deferrals();
+  if (has_changed && !demoted().empty() && relieve_demoted(view, work.records) &&
+      view.handovers.deferrals() == deferrals)
     relieved_at_ = at.next_offset + std::ssize(work.records);
 
   std::vector<std::string> sentences;

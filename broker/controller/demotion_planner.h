@@ -33,6 +33,7 @@ class DemotionPlanner {
   bool take_restored() { return std::exchange(has_restored_, false); }
   // Returns whether the broker must stay fenced although it sends heartbeats.
   bool is_hung(kafka::NodeId broker, base::MonoTime now) const;
+  bool can_hand_over(const MetadataImage& image, kafka::NodeId leader) const;
 
  private:
   DueWork store_and_relieve(const ControllerView& view, const Demotions::Changes& changes, const At& at);

@@ -95,11 +95,13 @@ Demotions::Changes Demotions::update(const Evidence& evidence, base::MonoTime no
                 [now](const auto& entry) { return now - entry.second.demoted_at > kRelapseWindow; });
   Changes changes;
   unresponsive_.clear();
+  blocked_.clear();
   on_probation_.clear();
   for (const auto& [id, cause] : faults) {
     demote(*image.broker(id), cause, now, changes);
-    if (cause == Cause::kSilent || evidence.reports.stall_of(id, now) >= evidence.session_timeout)
+    if (cause == Cause::kSilent || evidence.reports.stall_of(id, now) >= evidence.limits.session)
       unresponsive_.insert(id);
+    if (health::is_blocked(cause, evidence.reports.stall_of(id, now), evidence.limits)) blocked_.insert(id);
   }
   const auto brokers =
       static_cast<std::size_t>(std::ranges::count_if(image.brokers(), [&](const auto& entry) {

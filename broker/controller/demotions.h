@@ -26,7 +26,6 @@ class Demotions {
     const BrokerHeartbeats& heartbeats;
     std::vector<kafka::NodeId> voters;
     health::Limits limits;
-    base::Duration session_timeout;
   };
   struct Changes {
     std::vector<kafka::NodeId> demoted;
@@ -44,6 +43,10 @@ class Demotions {
   const health::BrokerIds& on_probation() const { return on_probation_; }
   // Returns whether a demoted broker is silent, or has been blocked for a whole session timeout.
   bool is_unresponsive(kafka::NodeId broker) const { return unresponsive_.contains(broker); }
+  // Returns whether a demoted broker is silent or blocked, and so is replaced without a handover.
+  bool cannot_serve(kafka::NodeId broker) const {
+    return is_unresponsive(broker) || blocked_.contains(broker);
+  }
 
  private:
   struct Demoted {
@@ -66,6 +69,7 @@ class Demotions {
   std::map<kafka::NodeId, Demoted> demoted_;  // It has the same keys as causes_.
   health::BrokerIds on_probation_;
   std::set<kafka::NodeId> unresponsive_;
+  std::set<kafka::NodeId> blocked_;
   std::map<kafka::NodeId, History> history_;
   base::MonoTime tolerant_until_ = base::MonoTime::min();
 };

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/work.h"
+#include "broker/controller/handovers.h"
 #include "broker/metadata/broker_ids.h"
 
 namespace penstock::metadata {
@@ -27,10 +28,10 @@ class Builder {
     record_.partition_id = change_.partition_index;
   }
 
-  std::optional<kafka::PartitionChangeRecord> build() {
-    complete_reassignment();
+  std::optional<kafka::PartitionChangeRecord> build(bool keeps_leader = false) {
+    if (!keeps_leader) complete_reassignment();
     populate_elr();
-    elect();
+    if (!keeps_leader) elect();
     const bool has_lost_replica = !contains_all(change_.replicas, partition().replicas);
     if (!is_leader_set() && has_lost_replica) record_.leader = partition().leader;
     set_in_sync();
@@ -52,12 +53,14 @@ class Builder {
     return std::min(static_cast<std::size_t>(change_.min_isr), change_.replicas.size());
   }
 
-  // Done when every replica that stays is in sync.
+  // A reassignment waits for the new replicas. If it lowers the replication factor, it waits for all that
+  // stay, because it could otherwise shrink the ISR (KAFKA-19975).
   void complete_reassignment() {
     if (change_.removing.empty() && change_.adding.empty()) return;
     const Ids isr = without(change_.isr, change_.removing);
     const Ids replicas = without(change_.replicas, change_.removing);
-    if (isr.empty() || replicas.empty() || !contains_all(isr, replicas)) return;
+    const Ids& awaited = change_.adding.size() < change_.removing.size() ? replicas : change_.adding;
+    if (isr.empty() || replicas.empty() || !contains_all(isr, awaited)) return;
     change_.isr = isr;
     change_.replicas = replicas;
     change_.removing.clear();
@@ -207,7 +210,13 @@ PartitionChange::PartitionChange(const base::Uuid& topic, std::int32_t index, co
 
 std::optional<kafka::PartitionChangeRecord> build_change(PartitionChange change) {
   base::count_records();
-  return Builder(std::move(change)).build();
+  if (change.handovers == nullptr) return Builder(std::move(change)).build();
+  auto record = Builder(change).build();
+  const std::int32_t leader = change.partition.leader;
+  const bool has_successor = record && record->leader != leader && contains(change.isr, record->leader);
+  if (!has_successor || !change.handovers->defers(change, record->leader)) return record;
+  if (!contains(change.isr, leader)) return std::nullopt;
+  return Builder(std::move(change)).build(/*keeps_leader=*/true);
 }
 
 }  // namespace penstock::metadata

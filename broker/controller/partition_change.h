@@ -4,7 +4,7 @@
 //
 // Threads: pure functions.
 // Source: KIP-455 (reassignment), KIP-704 (leader recovery), KIP-966 (eligible leader replicas); behaves as
-// Apache Kafka 4.3's controller does, and besides keeps brokers that are no replicas out of the ELR.
+// Apache Kafka 4.4's controller does, and besides keeps brokers that are no replicas out of the ELR.
 #pragma once
 
 #include <cstdint>
@@ -33,6 +33,8 @@ enum class Election {
 inline constexpr std::int8_t kRecovered = 0;
 inline constexpr std::int8_t kRecovering = 1;  // Elected although it may lack committed records.
 
+class Handovers;
+
 // The change that is wanted. What the constructor sets leaves the partition as it is.
 struct PartitionChange {
   // `from` outlives this.
@@ -60,6 +62,8 @@ struct PartitionChange {
   bool defers_unclean_election = false;
   // This receives the replica that Kafka would elect uncleanly, and returns the one to elect, or kNoLeader.
   std::function<std::int32_t(std::int32_t)> revise_unclean_leader{};
+  // If this is set, the leader stays until it has handed over. The rest of the change is made if it can be.
+  Handovers* handovers = nullptr;
 };
 
 // The record that makes it so; empty when it would change nothing.

@@ -14,6 +14,7 @@
 #include <string>
 #include <string_view>
 
+#include "broker/health/limits.h"
 #include "broker/metadata/image.h"
 #include "kafka/ids.h"
 
@@ -30,6 +31,11 @@ inline constexpr std::int32_t kDemotionIsrMin = 2;
 std::string_view cause_name(Cause cause);
 // Returns a clause for a log line, such as "its disk does not respond".
 std::string_view describe(Cause cause);
+
+// Returns whether a reactor cannot serve. One that is stalled but not by its disk may only be busy.
+inline bool is_blocked(Cause cause, base::Duration stall, const Limits& limits) {
+  return stall >= (cause == Cause::kDiskHung ? limits.stall : limits.session);
+}
 
 // Returns the stored value, or an empty string if there is none.
 std::string_view stored_demotions(const metadata::MetadataImage& image);

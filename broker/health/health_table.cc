@@ -22,12 +22,6 @@ bool is_after_outage(const std::optional<base::MonoTime>& outage_at, base::Durat
   return !outage_at || now - *outage_at >= kReconnectTime + duration;
 }
 
-bool cannot_fetch_from_most(const Report& report, const metadata::MetadataImage& image) {
-  const auto is_active = [](const auto& entry) { return entry.second->is_active(); };
-  const auto leaders = std::ssize(report.unreachable_leaders);
-  return leaders >= 2 && 2 * leaders >= std::ranges::count_if(image.brokers(), is_active);
-}
-
 bool is_registered(kafka::NodeId node, const base::Uuid& incarnation, const metadata::MetadataImage& image) {
   const metadata::BrokerRegistration* broker = image.broker(node);
   if (broker != nullptr && broker->incarnation_id == incarnation) return true;
@@ -54,7 +48,10 @@ bool HealthTable::record(const Report& report, const metadata::MetadataImage& im
   }
   Node& node = nodes_[id];
   if (node.report.node_id >= 0 && now - node.heard_at > kOwnPauseMin) node.unheard_at = now;
-  if (cannot_fetch_from_most(report, image)) node.unable_to_fetch_at = now;
+  for (const BrokerWait& heard : report.heard_leaders) {
+    if (const auto leader = nodes_.find(kafka::NodeId(heard.broker_id)); leader != nodes_.end())
+      leader->second.progress_at = std::max(leader->second.progress_at, now - base::milliseconds(heard.ms));
+  }
   if (id != self_) {
     if (other_heard_at_ && now - *other_heard_at_ > kOwnPauseMin) cut_off_at_ = now;
     other_heard_at_ = now;
@@ -87,6 +84,10 @@ bool HealthTable::has_reported(const metadata::BrokerRegistration& broker) const
   return found != nodes_.end() && found->second.report.incarnation_id == broker.incarnation_id;
 }
 
+bool HealthTable::supports_handover(const metadata::BrokerRegistration& broker) const {
+  return has_reported(broker) && nodes_.at(broker.id).report.can_hand_over;
+}
+
 bool HealthTable::has_all_brokers(const metadata::MetadataImage& image) const {
   return std::ranges::all_of(image.brokers(), [this](const auto& entry) {
     return !entry.second->is_active() || has_reported(*entry.second);
@@ -117,6 +118,8 @@ std::vector<BrokerWait> HealthTable::silent_brokers(const metadata::MetadataImag
 bool HealthTable::is_silent(kafka::NodeId broker, const std::vector<kafka::NodeId>& voters,
                             const Limits& limits, base::MonoTime now) const {
   if (silence_of(broker, now) < limits.silence) return false;
+  // A full link can delay its reports. The last report precedes a real failure by up to one interval.
+  if (nodes_.at(broker).progress_at > now - (limits.silence - kReportInterval)) return false;
   const bool hears_others = other_heard_at_ && now - *other_heard_at_ <= kOwnPauseMin;
   if (!hears_others || !is_after_outage(cut_off_at_, limits.silence, now)) return false;
   const auto agreeing = std::ranges::count_if(voters, [&](kafka::NodeId voter) {
@@ -168,13 +171,10 @@ std::vector<kafka::NodeId> HealthTable::unreachable_leaders(const Limits& limits
   if (listening_time(now) < timeout) return {};
   std::map<kafka::NodeId, std::vector<kafka::NodeId>> followers_of;
   for (const auto& [id, node] : nodes_) {
-    // A follower that was blocked itself may not have read the leader's response.
-    if (!is_reporting(id, now) || node.stalls.peak(now) >= kReportedWaitMin) continue;
-    if (!is_after_outage(node.unheard_at, timeout, now) ||
-        !is_after_outage(node.unable_to_fetch_at, timeout, now))
-      continue;
-    for (const BrokerWait& wait : node.report.unreachable_leaders) {
-      if (base::milliseconds(wait.ms) >= timeout) followers_of[kafka::NodeId(wait.broker_id)].push_back(id);
+    if (!is_reporting(id, now) || !is_after_outage(node.unheard_at, timeout, now)) continue;
+    for (const std::int32_t leader : node.report.unreached_brokers) {
+      if (wait_for(node.report.unreachable_leaders, kafka::NodeId(leader)) >= timeout)
+        followers_of[kafka::NodeId(leader)].push_back(id);
     }
   }
   std::vector<kafka::NodeId> unreachable;

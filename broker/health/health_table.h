@@ -31,6 +31,8 @@ class HealthTable {
 
   // Returns whether every active broker has reported. Kafka and earlier releases do not.
   bool has_all_brokers(const metadata::MetadataImage& image) const;
+  // Returns false for Kafka, for release 0.4.0 and earlier, and before the broker's first report.
+  bool supports_handover(const metadata::BrokerRegistration& broker) const;
   // Returns whether the node's latest report is recent.
   bool is_reporting(kafka::NodeId node, base::MonoTime now) const;
   // Returns for how long this voter has listened without receiving a report from the node.
@@ -41,11 +43,12 @@ class HealthTable {
   // Returns the fault that the node itself reports, if most of `peers` are much healthier.
   std::optional<Cause> own_fault(kafka::NodeId node, const std::vector<kafka::NodeId>& peers,
                                  const Limits& limits, base::MonoTime now) const;
-  // Returns whether a majority of the voters, including this one, has not heard from the broker. Time in
-  // which a voter was cut off itself does not count.
+  // Returns whether neither a majority of the voters, including this one, nor any follower has heard from the
+  // broker. Time in which a voter was cut off itself does not count.
   bool is_silent(kafka::NodeId broker, const std::vector<kafka::NodeId>& voters, const Limits& limits,
                  base::MonoTime now) const;
-  // Returns the brokers from which at least two followers cannot fetch, unless those are as hard to reach.
+  // Returns the brokers from which two followers get neither a byte nor a new connection, unless those are as
+  // hard to reach.
   std::vector<kafka::NodeId> unreachable_leaders(const Limits& limits, base::MonoTime now) const;
   // Returns false while an active broker has not reached it with a probe. Brokers of 0.3.0 do not probe.
   bool is_reachable(kafka::NodeId broker, const metadata::MetadataImage& image, base::MonoTime now) const;
@@ -54,9 +57,8 @@ class HealthTable {
   struct Node {
     Report report{};
     base::MonoTime heard_at{};
-    // These are the last times at which the node was cut off from this voter, and from most leaders.
-    std::optional<base::MonoTime> unheard_at{};
-    std::optional<base::MonoTime> unable_to_fetch_at{};
+    std::optional<base::MonoTime> unheard_at{};          // The node was last cut off from this voter then.
+    base::MonoTime progress_at = base::MonoTime::min();  // A follower last received bytes from it then.
     RecentValues stalls{};
     RecentValues disk_waits{};
     RecentValues write_latencies{};

@@ -27,6 +27,7 @@ Limits limits_of(const base::Properties& broker_configs) {
           .disk_wait = timeout(config.disk_timeout_ms),
           .write_latency = base::milliseconds(config.slow_write_ms()),
           .probation = base::milliseconds(config.probation_ms()),
+          .session = base::milliseconds(kafka.session_timeout_ms()),
           .lease = std::max(demotion - kReportInterval, kLeaseMin)};
 }
 

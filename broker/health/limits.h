@@ -14,8 +14,8 @@ struct Limits {
   base::Duration disk_wait{};
   base::Duration write_latency{};
   base::Duration probation{};
-  // A leader stops acknowledging records after this time without its peers, before any of them can replace
-  // it.
+  base::Duration session{};
+  // After this time without the voters, a leader waits for its ISR. It cannot be replaced earlier.
   base::Duration lease{};
 };
 

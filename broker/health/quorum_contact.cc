@@ -8,7 +8,8 @@ void QuorumContact::set_voters(const std::vector<kafka::Endpoint>& others, std::
                                base::MonoTime now) {
   needed_ = needed;
   std::erase_if(voters_, [&](const auto& entry) { return std::ranges::count(others, entry.first) == 0; });
-  for (const kafka::Endpoint& endpoint : others) voters_.try_emplace(endpoint, Voter{.confirmed_at = now});
+  for (const kafka::Endpoint& endpoint : others)
+    voters_.try_emplace(endpoint, Voter{.confirmed_at = now, .heard_at = now});
 }
 
 void QuorumContact::set_applied(kafka::Offset offset) {
@@ -21,7 +22,7 @@ void QuorumContact::set_applied(kafka::Offset offset) {
 }
 
 void QuorumContact::on_response(const kafka::Endpoint& voter, base::MonoTime sent_at,
-                                kafka::Offset metadata_offset) {
+                                kafka::Offset metadata_offset, base::MonoTime now) {
   const auto found = voters_.find(voter);
   if (found == voters_.end()) return;
   found->second.is_refusing = false;
@@ -30,10 +31,11 @@ void QuorumContact::on_response(const kafka::Endpoint& voter, base::MonoTime sen
   } else if (!found->second.unapplied) {
     found->second.unapplied = {sent_at, metadata_offset};
   }
+  found->second.heard_at = now;
 }
 
 void QuorumContact::on_ignored(const kafka::Endpoint& voter) {
-  on_response(voter, base::MonoTime::max(), kafka::kNoOffset);
+  on_response(voter, base::MonoTime::max(), kafka::kNoOffset, base::MonoTime::max());
 }
 
 void QuorumContact::on_failure(const kafka::Endpoint& voter, bool is_refused) {
@@ -50,10 +52,12 @@ base::MonoTime QuorumContact::confirmed_at(base::MonoTime now) const {
   return times[times.size() - needed_];
 }
 
-bool QuorumContact::is_quorum_down() const {
+bool QuorumContact::is_cut_off(base::MonoTime since) const {
+  const auto heard =
+      std::ranges::count_if(voters_, [since](const auto& entry) { return entry.second.heard_at >= since; });
   const auto may_run =
       std::ranges::count_if(voters_, [](const auto& entry) { return !entry.second.is_refusing; });
-  return static_cast<std::size_t>(may_run) < needed_;
+  return static_cast<std::size_t>(heard) < needed_ && static_cast<std::size_t>(may_run) >= needed_;
 }
 
 }  // namespace penstock::health

@@ -23,15 +23,16 @@ class QuorumContact {
   void set_voters(const std::vector<kafka::Endpoint>& others, std::size_t needed, base::MonoTime now);
   void set_applied(kafka::Offset offset);
 
-  void on_response(const kafka::Endpoint& voter, base::MonoTime sent_at, kafka::Offset metadata_offset);
+  void on_response(const kafka::Endpoint& voter, base::MonoTime sent_at, kafka::Offset metadata_offset,
+                   base::MonoTime now);
   // Notes a voter that ignores reports, and so uses only Kafka's timeouts.
   void on_ignored(const kafka::Endpoint& voter);
   void on_failure(const kafka::Endpoint& voter, bool is_refused);
 
   // Returns MonoTime::max() if a majority ignores reports, or if its addresses are unknown.
   base::MonoTime confirmed_at(base::MonoTime now) const;
-  // Returns whether so many voters refuse connections that the others cannot elect any leader.
-  bool is_quorum_down() const;
+  // Returns whether no majority of the voters has responded since that time, although one may be running.
+  bool is_cut_off(base::MonoTime since) const;
 
  private:
   struct Response {
@@ -40,6 +41,7 @@ class QuorumContact {
   };
   struct Voter {
     base::MonoTime confirmed_at{};
+    base::MonoTime heard_at{};
     std::optional<Response> unapplied{};  // This is the oldest response whose offset is not applied yet.
     bool is_refusing = false;
   };

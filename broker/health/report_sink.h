@@ -25,8 +25,7 @@ class ReportSink {
 
   virtual ~ReportSink() = default;
   virtual Outlook outlook() const = 0;
-  // Returns whether the sender should close its client connections.
-  virtual bool receive(const Report& report) = 0;
+  virtual Response receive(const Report& report) = 0;
 };
 
 }  // namespace penstock::health

@@ -7,7 +7,6 @@
 
 #include "base/aio/refusal.h"
 #include "base/aio/sleep.h"
-#include "kafka/messages/api_versions_response.h"
 
 namespace penstock::health {
 
@@ -16,6 +15,7 @@ namespace {
 // A healthy reactor runs its probe within this time, so that the report has its latest values.
 constexpr base::Duration kProbeWait = base::milliseconds(25);
 constexpr base::Duration kIntervalWhenAlone = base::seconds(5);
+constexpr base::Duration kIntervalInShutdown = base::milliseconds(100);
 constexpr base::Duration kRequestTimeout = base::seconds(2);
 // A voter that ignores reports runs Kafka or an earlier release, until it is upgraded.
 constexpr base::Duration kIntervalWhenIgnored = base::seconds(30);
@@ -28,18 +28,22 @@ Reporter::Reporter(Parts parts) : parts_(std::move(parts)), stalls_(parts_.react
   });
   for (std::size_t lane = 0; lane < parts_.lanes.size(); ++lane) {
     stalls_.watch(*parts_.lanes[lane], [this, lane] {
-      return [this, waits = parts_.overdue_fetches(lane)] {
-        for (const auto& [leader, wait] : waits)
-          overdue_fetches_[leader] = std::max(overdue_fetches_[leader], wait);
-      };
+      return [this, report = parts_.check_lane(lane, *requests())] { merge(report); };
     });
   }
 }
 
 void Reporter::start() { aio::spawn(gate_, "health reports", run()); }
 
+void Reporter::begin_shutdown() {
+  shutdown_at_ = parts_.reactor.now();
+  publish_contact();
+  pause_.cancel();
+}
+
 aio::Task<> Reporter::stop() {
   stopping_.cancel();
+  pause_.cancel();
   outlook_ = {};
   follow_voters();
   co_await gate_.close();
@@ -47,7 +51,8 @@ aio::Task<> Reporter::stop() {
 
 aio::Task<> Reporter::run() {
   disk_ = parts_.disk_activity();
-  while (true) {
+  while (!stopping_.is_cancelled()) {
+    pause_ = {};
     stalls_.probe();
     if (!co_await aio::sleep_for(parts_.reactor, kProbeWait, stopping_.token())) co_return;
     if (stopping_.is_cancelled()) co_return;
@@ -59,9 +64,38 @@ aio::Task<> Reporter::run() {
       if (parts_.reactor.now() >= voter->next_report_at)
         aio::spawn(gate_, "health report", send(voter, report));
     }
-    const base::Duration interval = outlook_.is_alone ? kIntervalWhenAlone : kReportInterval;
-    if (!co_await aio::sleep_for(parts_.reactor, interval - kProbeWait, stopping_.token())) co_return;
+    const base::Duration interval = shutdown_at_        ? kIntervalInShutdown
+                                    : outlook_.is_alone ? kIntervalWhenAlone
+                                                        : kReportInterval;
+    (void)co_await aio::sleep_for(parts_.reactor, interval - kProbeWait, pause_.token());
   }
+}
+
+void Reporter::merge(const LaneReport& lane) {
+  for (const auto& [leader, wait] : lane.overdue)
+    lanes_.overdue[leader] = std::max(lanes_.overdue[leader], wait);
+  for (const auto& [leader, at] : lane.heard_at)
+    lanes_.heard_at[leader] = std::max(lanes_.heard_at[leader], at);
+  lanes_.ready_handovers.insert(lanes_.ready_handovers.end(), lane.ready_handovers.begin(),
+                                lane.ready_handovers.end());
+}
+
+std::shared_ptr<const Response> Reporter::requests() {
+  const std::lock_guard lock(mutex_);
+  return parts_.reactor.now() < requests_expire_at_ ? requests_ : std::make_shared<Response>();
+}
+
+void Reporter::handle(Response response) {
+  if (response.should_disconnect_clients && !stopping_.is_cancelled()) parts_.disconnect_clients();
+  if (response.handovers.empty()) return;
+  const bool is_new =
+      !std::ranges::equal(response.handovers, requests()->handovers, {}, &Handover::id, &Handover::id);
+  {
+    const std::lock_guard lock(mutex_);
+    requests_ = std::make_shared<Response>(std::move(response));
+    requests_expire_at_ = parts_.reactor.now() + kRequestTimeout;
+  }
+  if (is_new) pause_.cancel();
 }
 
 Report Reporter::measure() {
@@ -74,8 +108,15 @@ Report Reporter::measure() {
   if (disk_.writes > before.writes)
     report.write_latency_ms = to_ms((disk_.write_time - before.write_time) / (disk_.writes - before.writes));
   report.silent_brokers = std::exchange(outlook_.silent_brokers, {});
+  LaneReport lanes = std::exchange(lanes_, {});
+  // A new active controller does not know when the shutdown began.
+  report.can_hand_over =
+      !shutdown_at_ || parts_.reactor.now() - *shutdown_at_ < kShutdownHandoverTimeout + base::seconds(1);
+  report.ready_handovers = std::move(lanes.ready_handovers);
+  for (const auto& [leader, at] : lanes.heard_at)
+    report.heard_leaders.push_back({.broker_id = leader.value(), .ms = to_ms(parts_.reactor.now() - at)});
   BrokerIds suspects;
-  for (const auto& [leader, wait] : std::exchange(overdue_fetches_, {})) {
+  for (const auto& [leader, wait] : lanes.overdue) {
     if (wait >= kReportInterval) suspects.insert(leader);
     if (wait >= kReportedWaitMin)
       report.unreachable_leaders.push_back({.broker_id = leader.value(), .ms = to_ms(wait)});
@@ -87,7 +128,7 @@ Report Reporter::measure() {
 void Reporter::publish_contact() {
   if (!parts_.on_contact || stopping_.is_cancelled()) return;
   contact_.set_applied(parts_.applied_offset());
-  parts_.on_contact(contact_);
+  parts_.on_contact(contact_, shutdown_at_ || stalls_.longest_stall() >= kReportedWaitMin);
 }
 
 void Reporter::follow_voters() {
@@ -109,9 +150,9 @@ void Reporter::follow_voters() {
 void Reporter::deliver_locally(const Report& report) {
   if (std::exchange(is_delivering_, true)) return;
   parts_.control.post([this, report] {
-    parts_.reactor.post([this, should_disconnect = parts_.sink.receive(report)] {
+    parts_.reactor.post([this, response = parts_.sink.receive(report)]() mutable {
       is_delivering_ = false;
-      if (should_disconnect && !stopping_.is_cancelled()) parts_.disconnect_clients();
+      handle(std::move(response));
     });
   });
 }
@@ -127,15 +168,15 @@ aio::Task<> Reporter::send(std::shared_ptr<Voter> voter, Report report) {
     request.client_software_version = "1";
     request.health = std::move(report);
     const base::MonoTime sent_at = parts_.reactor.now();
-    const auto response = co_await (*connection)->call(std::move(request), deadline);
+    auto response = co_await (*connection)->call(std::move(request), deadline);
     if (!response) {
       voter->link->drop(response.error());
     } else if (!response->accepts_health_reports) {
       pause = kIntervalWhenIgnored;
       contact_.on_ignored(endpoint);
     } else {
-      contact_.on_response(endpoint, sent_at, kafka::Offset(response->metadata_offset));
-      if (response->should_disconnect_clients && !stopping_.is_cancelled()) parts_.disconnect_clients();
+      contact_.on_response(endpoint, sent_at, kafka::Offset(response->metadata_offset), parts_.reactor.now());
+      handle(std::move(*response));
     }
   } else {
     contact_.on_failure(endpoint, aio::is_refusal(connection.error()));

@@ -6,9 +6,12 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
+#include <optional>
 #include <vector>
 
 #include "base/aio/cancel.h"
@@ -28,7 +31,12 @@ namespace penstock::health {
 
 class Reporter {
  public:
-  using Waits = std::map<kafka::NodeId, base::Duration>;
+  struct LaneReport {
+    std::map<kafka::NodeId, base::Duration>
+        overdue{};  // This is how overdue the next byte of each leader is.
+    std::map<kafka::NodeId, base::MonoTime> heard_at{};
+    std::vector<std::int64_t> ready_handovers{};
+  };
   struct Parts {
     aio::Reactor& reactor;
     aio::Transport& transport;
@@ -36,20 +44,22 @@ class Reporter {
     ReportSink& sink;
     std::vector<aio::Reactor*> lanes;
     kafka::NodeId self;
-    // This runs on the given lane, and returns how overdue the response of each leader is.
-    std::function<Waits(std::size_t lane)> overdue_fetches;
+    // This runs on the given lane, and prepares the handovers that the response requests.
+    std::function<LaneReport(std::size_t lane, const Response&)> check_lane;
     std::function<base::DiskActivity()> disk_activity;
     // This must work while the lanes are blocked.
     std::function<void()> disconnect_clients;
     // The remaining parts are null unless the node is a broker. The functions run on `reactor`.
     PeerProber* prober = nullptr;
     std::function<kafka::Offset()> applied_offset{};
-    std::function<void(const QuorumContact&)> on_contact{};
+    std::function<void(const QuorumContact&, bool is_in_doubt)> on_contact{};
   };
 
   explicit Reporter(Parts parts);
 
   void start();
+  // Reports more often from now on, so that the handovers of a controlled shutdown finish sooner.
+  void begin_shutdown();
   aio::Task<> stop();
 
  private:
@@ -61,6 +71,9 @@ class Reporter {
 
   aio::Task<> run();
   Report measure();
+  void merge(const LaneReport& lane);
+  void handle(Response response);
+  std::shared_ptr<const Response> requests();
   void follow_voters();
   void publish_contact();
   void deliver_locally(const Report& report);
@@ -70,10 +83,15 @@ class Reporter {
   StallMonitor stalls_;
   ReportSink::Outlook outlook_;
   QuorumContact contact_;
-  Waits overdue_fetches_;
+  LaneReport lanes_;
+  std::mutex mutex_;  // It guards the latest response with handovers and its expiry, which the lanes read.
+  std::shared_ptr<const Response> requests_;
+  base::MonoTime requests_expire_at_ = base::MonoTime::min();
   base::DiskActivity disk_;
   std::map<kafka::Endpoint, std::shared_ptr<Voter>> voters_;
   bool is_delivering_ = false;
+  std::optional<base::MonoTime> shutdown_at_;
+  aio::CancelSource pause_;  // Cancelling it sends the next report early.
   aio::CancelSource stopping_;
   aio::Gate gate_;
 };

@@ -57,6 +57,12 @@ ConfigEntry topic_entry(std::string_view name, base::ConfigType type, std::strin
   return entry;
 }
 
+// A config that Kafka does not have is described only if it is set.
+bool is_described(const TopicKey& key, const TopicValue& value) {
+  return value.source != ConfigSource::kDefault || value.error ||
+         !kafka::is_own_topic_config(key.key->name());
+}
+
 // The source of a restore or a mirror stays for as long as the topic. It has the source DEFAULT_CONFIG, so
 // that tools that manage or copy a topic's own configs leave it alone.
 ConfigEntry restore_entry(const std::string& name, const std::string& text) {
@@ -184,8 +190,9 @@ std::vector<ConfigEntry> BrokerConfigView::describe_topic(const MetadataImage& i
   std::vector<ConfigEntry> entries;
   std::optional<std::string> error;
   for (const TopicKey& key : topic_keys()) {
-    ConfigEntry& entry = entries.emplace_back(topic_entry(key.key->name(), key.key->type(), key.key->doc()));
     const TopicValue value = resolve(set_at, overrides, key);
+    if (!is_described(key, value)) continue;
+    ConfigEntry& entry = entries.emplace_back(topic_entry(key.key->name(), key.key->type(), key.key->doc()));
     if (!error) error = value.error;
     if (!key.synonyms.empty()) entry.synonyms = synonyms_of(set_at, key.synonyms.front().broker_key);
     if (const std::string* own = find_in(overrides, entry.name)) {
@@ -198,7 +205,8 @@ std::vector<ConfigEntry> BrokerConfigView::describe_topic(const MetadataImage& i
     if (value.error) entry.value = entry.synonyms.front().value;  // The user needs to see what to correct.
   }
   for (const auto& [name, text] : overrides) {
-    if (kafka::is_own_topic_config(name)) entries.push_back(restore_entry(name, text));
+    if (kafka::is_own_topic_config(name) && find_topic_key(name) == nullptr)
+      entries.push_back(restore_entry(name, text));
     const kafka::KafkaConfig* kafka = kafka::find_kafka_topic_config(name);
     if (kafka == nullptr || !kafka->is_internal) continue;
     ConfigEntry& entry = entries.emplace_back(topic_entry(name, kafka->type, ""));
@@ -221,8 +229,9 @@ std::vector<ConfigEntry> BrokerConfigView::describe_topic_defaults(const Metadat
   const Levels set_at = levels(image);
   std::vector<ConfigEntry> entries;
   for (const TopicKey& key : topic_keys()) {
-    ConfigEntry& entry = entries.emplace_back(topic_entry(key.key->name(), key.key->type(), key.key->doc()));
     TopicValue value = resolve(set_at, {}, key);
+    if (!is_described(key, value)) continue;
+    ConfigEntry& entry = entries.emplace_back(topic_entry(key.key->name(), key.key->type(), key.key->doc()));
     entry.value = std::move(value.text);
     entry.source = value.source;
   }

@@ -44,6 +44,7 @@ constexpr SynonymRow kSynonyms[] = {
     {"min.cleanable.dirty.ratio", "log.cleaner.min.cleanable.ratio"},
     {"min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms"},
     {"min.insync.replicas", "min.insync.replicas"},
+    {"penstock.force.acks.all", "penstock.force.acks.all"},
     {"preallocate", "log.preallocate"},
     {"remote.copy.lag.bytes", "log.remote.copy.lag.bytes"},
     {"remote.copy.lag.ms", "log.remote.copy.lag.ms"},

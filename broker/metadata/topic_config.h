@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/config.h"
+#include "base/tuning_key.h"
 
 namespace penstock::metadata {
 
@@ -169,6 +170,13 @@ struct TopicConfig : base::ConfigSection {
       {.min = 1},
       Update::kClusterWide,
       "The minimum number of in-sync replicas for a write with acks=all to succeed."};
+  base::TuningKey<bool> force_acks_all{this,
+                                       "penstock.force.acks.all",
+                                       false,
+                                       {},
+                                       Update::kClusterWide,
+                                       "Whether Produce requests with acks=1 are handled as acks=all, so "
+                                       "that min.insync.replicas protects their records too."};
   Key<bool> preallocate{this, "preallocate",        false,
                         {},   Update::kClusterWide, "Whether to preallocate disk space for a new segment."};
   Key<std::int64_t> remote_copy_lag_bytes{this,

@@ -31,6 +31,9 @@ const TopicColumn kTopicColumns[] = {
       "Failed partition appends, excluding leader changes. Unlike in Kafka, this includes batches that are "
       "too large, corrupt or not replicated in time."},
      &TopicTraffic::failed_produces},
+    {{Family::kCounter, "penstock_acks_one_batches_total", "topic",
+      "Batches appended with acks=1 to replicated partitions, without penstock.force.acks.all."},
+     &TopicTraffic::acks_one_produces},
     {{Family::kCounter, "kafka_server_brokertopicmetrics_bytesout_total", "topic",
       "Bytes of record batches sent to consumers."},
      &TopicTraffic::bytes_out},

@@ -12,6 +12,7 @@
 #include "kafka/messages/describe_configs_response.h"
 #include "kafka/mirror/partition_reader.h"
 #include "kafka/mirror_configs.h"
+#include "kafka/own_topic_configs.h"
 
 namespace penstock::mirror {
 
@@ -35,7 +36,8 @@ base::Result<MirroredConfigs> mirrored_configs(const std::vector<SourceConfig>& 
     if (std::ranges::find(kTieringConfigs, name) != kTieringConfigs.end()) {
       if (metadata::validate_config_value(*known, value)) mirrored.tiering[name] = value;
     } else if (!kafka::is_mirrored_config(name)) {
-      if (known != nullptr && is_set_on_topic && !name.ends_with(".throttled.replicas"))
+      if ((known != nullptr || name == kafka::kForceAcksAllConfig) && is_set_on_topic &&
+          !name.ends_with(".throttled.replicas"))
         mirrored.left_to_cluster.insert(name);
       if (known == nullptr && is_set_on_topic && name != kTimestampDifference &&
           !name.starts_with("penstock."))

@@ -121,6 +121,9 @@ ControllerRouter::Patience ControllerRouter::patience_for(kafka::ApiKey key) con
     case kafka::ApiKey::kAllocateProducerIds:
     case kafka::ApiKey::kAssignReplicasToDirs:
       return {Lane::kPartitions, true, kPartitionsPatience};
+    case kafka::ApiKey::kElectLeaders:
+    case kafka::ApiKey::kAlterPartitionReassignments:
+      return {Lane::kHandovers, true, kAdminPatience};
     default:
       return {Lane::kAdmin, true, kAdminPatience};
   }

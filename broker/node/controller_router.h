@@ -46,8 +46,8 @@ class ControllerRouter final : public ControllerApi {
 
  private:
   // Requests of one connection are answered one after the other: a heartbeat waits for no topic.
-  enum class Lane : std::uint8_t { kLifecycle, kPartitions, kAdmin };
-  static constexpr std::size_t kLanes = 3;
+  enum class Lane : std::uint8_t { kLifecycle, kPartitions, kHandovers, kAdmin };
+  static constexpr std::size_t kLanes = 4;
   struct LeaderLink {
     std::shared_ptr<kafka::Link> link;
     kafka::LeaderEpoch epoch{};

@@ -36,20 +36,26 @@ health::ReportSink::Outlook HealthService::outlook() const {
   return outlook;
 }
 
-bool HealthService::receive(const health::Report& report) {
+health::Response HealthService::receive(const health::Report& report) {
   const ImagePtr image = parts_.images.current();
   const base::MonoTime now = parts_.reactor.now();
   const kafka::NodeId sender(report.node_id);
-  if (!parts_.controller.demotions().reports().record(report, *image, now)) return false;
+  health::Response response;
+  response.accepts_health_reports = true;
+  response.metadata_offset = image->last_offset().value();
+  if (!parts_.controller.demotions().reports().record(report, *image, now)) return response;
   // This precedes any decision, because appending one would block this reactor on a hung disk.
   if (sender == parts_.raft.self().id && parts_.controller.is_active()) resign_if_faulty(*image, now);
-  if (parts_.controller.is_active() && parts_.controller.demotions().notice(report)) parts_.do_due_work();
+  if (parts_.controller.is_active() && parts_.controller.notice(report, now)) parts_.do_due_work();
+  if (parts_.controller.is_active()) response.handovers = parts_.controller.handovers().requests_for(sender);
 
   const health::Causes demoted = health::demoted_brokers(*image);
-  if (!demoted.contains(sender)) return false;
+  if (!demoted.contains(sender)) return response;
   const health::Limits in_effect = limits(*image);
-  return base::milliseconds(report.reactor_stall_ms) >= in_effect.stall ||
-         base::milliseconds(report.disk_wait_ms) >= in_effect.disk_wait;
+  response.should_disconnect_clients =
+      health::is_blocked(demoted.at(sender), base::milliseconds(report.reactor_stall_ms), in_effect) ||
+      base::milliseconds(report.disk_wait_ms) >= in_effect.disk_wait;
+  return response;
 }
 
 void HealthService::resign_if_faulty(const MetadataImage& image, base::MonoTime now) {

@@ -33,7 +33,7 @@ class HealthService final : public health::ReportSink {
   explicit HealthService(Parts parts) : parts_(std::move(parts)) {}
 
   Outlook outlook() const override;
-  bool receive(const health::Report& report) override;
+  health::Response receive(const health::Report& report) override;
 
  private:
   health::Limits limits(const MetadataImage& image) const;

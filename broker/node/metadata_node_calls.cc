@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/aio/cross_reactor.h"
+#include "base/aio/sleep.h"
 #include "base/metrics.h"
 #include "broker/controller/refusals.h"
 #include "broker/metadata/features.h"
@@ -92,7 +93,11 @@ aio::Task<typename Request::Response> MetadataNode::run(Request request) {
   if (pending_.size() >= kPendingMax) co_return refuse_all(request, ErrorCode::kRequestTimedOut);
   if (!gate_.enter()) co_return refuse_all(request, ErrorCode::kNotController);
   auto decision = controller_.decide(request, at());
-  if (decision.upgrades_kraft_version && !raft_->upgrade_kraft_version()) {
+  for (const base::MonoTime begin = at().now; can_decide() && at().now < begin + decision.handover_wait;) {
+    (void)co_await aio::sleep_for(*options_.reactor, kHandoverRetryInterval);
+    if (can_decide()) decision = controller_.decide(request, at());
+  }
+  if (!can_decide() || (decision.upgrades_kraft_version && !raft_->upgrade_kraft_version())) {
     gate_.leave();
     co_return refuse_all(request, ErrorCode::kNotController);
   }

@@ -18,6 +18,13 @@ void CommitWaits::add_flush(Partition& partition, AppendOutcome& outcome) {
   ++pending_;
 }
 
+void CommitWaits::add_replication(Partition& partition, AppendOutcome& outcome) {
+  if (partition.isr_state().replicated_offset() >= outcome.end_offset)
+    return partition.note_acknowledged(outcome.end_offset);
+  partition.wait_replicated(waiters_.emplace_back(*this, outcome));
+  ++pending_;
+}
+
 void CommitWaits::add_low_watermark(Partition& partition, AppendOutcome& outcome) {
   if (partition.low_watermark() >= outcome.end_offset) return;
   partition.wait_low_watermark(waiters_.emplace_back(*this, outcome));
@@ -25,7 +32,7 @@ void CommitWaits::add_low_watermark(Partition& partition, AppendOutcome& outcome
 }
 
 void CommitWaits::Waiter::on_commit(ErrorCode error) {
-  outcome.error = error;
+  if (error != ErrorCode::kNone) outcome.error = error;
   // The partition is in the middle of its work, so the request goes on later.
   if (--all.pending_ == 0 && all.done_) all.reactor_.post([done = *all.done_] { done.set(true); });
 }

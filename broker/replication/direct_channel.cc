@@ -19,8 +19,10 @@ aio::Task<kafka::Link::Opened> DirectChannel::connect(kafka::Endpoint leader) {
   if (link_ && link_->endpoint() != leader)
     std::exchange(link_, nullptr)->close({base::Errc::kUnavailable, "the leader's address has changed"});
   if (!link_) {
+    kafka::ConnectionOptions options = fetcher_connection_options(parts_.self);
+    options.received = received_;
     link_ = std::make_shared<kafka::Link>(parts_.reactor, parts_.transport, parts_.gate, std::move(leader),
-                                          fetcher_connection_options(parts_.self));
+                                          std::move(options));
   }
   const std::shared_ptr<kafka::Link> link = link_;
   auto opened = co_await link->connection(parts_.reactor.now() + kLeaderConnectWait);

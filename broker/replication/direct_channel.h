@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <utility>
 
 #include "broker/replication/fetch_channel.h"
 #include "kafka/client/link.h"
@@ -17,7 +18,8 @@ class DirectChannel final : public FetchChannel {
     kafka::NodeId self;
     base::Duration response_wait;  // This is in addition to what a fetch itself may wait.
   };
-  explicit DirectChannel(Parts parts) : parts_(parts) {}
+  DirectChannel(Parts parts, std::shared_ptr<kafka::ReceiveTime> received)
+      : parts_(parts), received_(std::move(received)) {}
 
   // Unlike other channels, this one allows list_offsets() while a fetch is running.
   aio::Task<base::Result<kafka::FetchResponse>> fetch(kafka::Endpoint leader,
@@ -27,11 +29,13 @@ class DirectChannel final : public FetchChannel {
   void interrupt() override;
   void reconnect() override { interrupt(); }
   void close() override;
+  base::MonoTime heard_at() const override { return received_->at; }
 
  private:
   aio::Task<kafka::Link::Opened> connect(kafka::Endpoint leader);
 
   const Parts parts_;
+  const std::shared_ptr<kafka::ReceiveTime> received_;
   std::shared_ptr<kafka::Link> link_;
   bool is_interrupted_ = false;
   bool is_closed_ = false;

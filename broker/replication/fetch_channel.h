@@ -37,6 +37,8 @@ class FetchChannel {
   // Announces that no fetch follows before `due`, which is MonoTime::max() if that time is not known.
   virtual void pause(base::MonoTime /*due*/) {}
   virtual void close() = 0;
+  // Returns when bytes last arrived from the leader, or MonoTime::min().
+  virtual base::MonoTime heard_at() const = 0;
 };
 
 }  // namespace penstock::replication

@@ -208,23 +208,26 @@ Offset IsrState::lowest_fetch_offset(base::MonoTime now, base::Duration window) 
   return lowest;
 }
 
-IsrState::FollowerCounts IsrState::count_followers(base::MonoTime since,
-                                                   std::int32_t min_insync_replicas) const {
-  FollowerCounts counts;
+Offset IsrState::replicated_offset() const {
+  Offset lowest{INT64_MAX};
   for (const Follower& follower : followers_) {
-    if (!follower.is_in_sync && has_enough(min_insync_replicas)) continue;
-    ++counts.total;
-    // Before its first fetch, a follower counts as caught up at the start of the leader epoch.
-    if (std::max(follower.fetched_at, follower.caught_up_at) < since) ++counts.silent;
+    if (follower.is_in_sync || follower.is_joining) lowest = std::min(lowest, follower.end_offset);
   }
-  return counts;
+  return lowest;
 }
 
-void IsrState::merge_fetch_times(std::map<NodeId, std::optional<base::MonoTime>>& times) const {
+Offset IsrState::end_offset_of(NodeId id) const {
+  const auto known = std::ranges::find(followers_, id, &Follower::id);
+  return known == followers_.end() ? kafka::kNoOffset : known->end_offset;
+}
+
+std::optional<base::MonoTime> IsrState::last_fetch_time() const {
+  std::optional<base::MonoTime> last;
   for (const Follower& follower : followers_) {
-    std::optional<base::MonoTime>& time = times[follower.id];
-    time = std::max({time, follower.fetched_at, follower.caught_up_at});
+    // Before its first fetch, a follower counts as caught up at the start of the leader epoch.
+    if (follower.is_in_sync) last = std::max({last, follower.fetched_at, follower.caught_up_at});
   }
+  return last;
 }
 
 std::vector<IsrState::Reader> IsrState::readers_at(Offset offset) const {

@@ -9,7 +9,6 @@
 // Threads: values of the partition's reactor.
 #pragma once
 
-#include <map>
 #include <optional>
 #include <vector>
 
@@ -28,6 +27,7 @@ class IsrState {
   // stays, and what was proposed is decided.
   void update(kafka::NodeId self, const LocalReplica& replica);
 
+  bool has_followers() const { return !followers_.empty(); }
   bool has_follower(kafka::NodeId id) const;
   // A follower of whom the leader has no complaint fetches: it has everything before fetch.offset. False when
   // it is no replica, or when an older incarnation of it speaks.
@@ -80,15 +80,13 @@ class IsrState {
   kafka::Offset low_watermark(kafka::Offset own_start, const Peers* peers) const;
   // Returns the lowest fetch offset of the followers that have fetched within `window`, or INT64_MAX.
   kafka::Offset lowest_fetch_offset(base::MonoTime now, base::Duration window) const;
-  struct FollowerCounts {
-    std::int32_t total = 0;
-    std::int32_t silent = 0;  // These have not fetched since the given time.
-  };
-  // Counts the followers that could become the leader: those in the ISR, or all while the ISR is below its
-  // minimum, because they may then be eligible leader replicas.
-  FollowerCounts count_followers(base::MonoTime since, std::int32_t min_insync_replicas = 1) const;
-  // Raises each follower's entry to the time of its last fetch. It adds the entries that are missing.
-  void merge_fetch_times(std::map<kafka::NodeId, std::optional<base::MonoTime>>& times) const;
+  // Returns the offset up to which all followers in the ISR, or proposed for it, have the log; INT64_MAX
+  // without any. Unlike the high watermark, it also advances below min.insync.replicas.
+  kafka::Offset replicated_offset() const;
+  // Returns the offset up to which the follower has the log, or kNoOffset.
+  kafka::Offset end_offset_of(kafka::NodeId id) const;
+  // Returns when an in-sync follower last fetched, or nullopt if there is none.
+  std::optional<base::MonoTime> last_fetch_time() const;
 
  private:
   struct Follower {

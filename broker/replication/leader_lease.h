@@ -1,43 +1,46 @@
-// Decides whether a leader may have been replaced without knowing it, and so must not acknowledge records.
-// docs/adr/0038-isolated-leaders.md has the rules.
+// Decides whether a leader may acknowledge a record that only it has, or might be replaced without that
+// record. docs/adr/0038-isolated-leaders.md has the rules.
 //
-// Threads: Any thread may call any function. It has no effect until renew() is called.
+// Threads: One thread calls renew(), and any thread the others. It has no effect until renew() is called.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
-#include <cstddef>
-#include <cstdint>
-#include <map>
-#include <mutex>
-#include <set>
 
 #include "base/clock.h"
-#include "broker/replication/isr_state.h"
 
 namespace penstock::replication {
 
 class LeaderLease {
  public:
   // `fetch_wait` is how long the fetch of a healthy follower may wait at the leader.
-  void configure(base::Duration duration, base::Duration fetch_wait);
+  void configure(base::Duration duration, base::Duration fetch_wait) {
+    duration_ = duration;
+    peer_timeout_ = std::max<base::Duration>(duration, fetch_wait + base::seconds(1));
+  }
   // Sets when the broker's metadata was last known to be current. MonoTime::max() disables the lease.
-  void renew(base::MonoTime confirmed_at) { confirmed_at_ = confirmed_at; }
-  // Sets the unfenced brokers that follow partitions of that reactor, but fetch none of them.
-  void set_silent_followers(std::size_t reactor, std::set<kafka::NodeId> brokers);
+  void renew(base::MonoTime confirmed_at, base::MonoTime now, bool is_in_doubt) {
+    // The controller may just have decided to replace this leader, which only a later round trip reveals.
+    if (is_in_doubt || has_expired(now)) doubted_until_ = now + base::seconds(1);
+    confirmed_at_ = confirmed_at;
+  }
 
-  bool has_expired(base::MonoTime now) const { return confirmed_at_.load() < now - duration_.load(); }
-  // Returns after how long without a fetch a follower counts as silent.
-  base::Duration follower_timeout() const { return follower_timeout_; }
-  bool may_append(const IsrState& isr, std::int32_t min_insync_replicas, std::int16_t acks,
-                  base::MonoTime now) const;
+  bool has_expired(base::MonoTime now) const { return confirmed_at_.load() < now - duration(); }
+  // `handover_until` is the time until which the controller may rely on a handover of the partition.
+  bool may_ack_alone(base::MonoTime now, base::MonoTime handover_until) const {
+    const base::MonoTime confirmed_at = confirmed_at_;  // renew() writes it last, so it is read first.
+    return now >= handover_until &&
+           confirmed_at >= std::max({now - duration(), doubted_until_.load(), handover_until});
+  }
+  base::Duration duration() const { return duration_; }
+  // Returns after how long a follower or a leader of this broker counts as silent.
+  base::Duration peer_timeout() const { return peer_timeout_; }
 
  private:
   std::atomic<base::MonoTime> confirmed_at_ = base::MonoTime::max();
+  std::atomic<base::MonoTime> doubted_until_ = base::MonoTime::min();
   std::atomic<base::Duration> duration_{};
-  std::atomic<base::Duration> follower_timeout_{};
-  std::atomic<bool> are_two_brokers_silent_ = false;
-  std::mutex mutex_;  // It guards silent_followers_, which may_append() does not read.
-  std::map<std::size_t, std::set<kafka::NodeId>> silent_followers_;
+  std::atomic<base::Duration> peer_timeout_{};
 };
 
 }  // namespace penstock::replication

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "base/aio/completion.h"
 #include "broker/replication/direct_channel.h"
@@ -18,7 +19,8 @@ class MergedFetcher : public std::enable_shared_from_this<MergedFetcher> {
   using MemberId = FetchMerger::MemberId;
   using Response = base::Result<kafka::FetchResponse>;
 
-  explicit MergedFetcher(DirectChannel::Parts parts) : reactor_(parts.reactor), channel_(parts) {}
+  MergedFetcher(DirectChannel::Parts parts, std::shared_ptr<kafka::ReceiveTime> received)
+      : reactor_(parts.reactor), channel_(parts, std::move(received)) {}
 
   void start(aio::Gate& gate);
   // Fails the pending fetches.

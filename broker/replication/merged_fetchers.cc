@@ -35,6 +35,7 @@ class MergedFetchers::Channel final : public FetchChannel {
   void close() override {
     send([id = id_](MergedFetcher& fetcher) { fetcher.remove(id); });
   }
+  base::MonoTime heard_at() const override { return received_->at; }
 
  private:
   aio::Reactor& home() const { return all_->parts_.reactor; }
@@ -67,6 +68,7 @@ class MergedFetchers::Channel final : public FetchChannel {
   aio::Reactor& here_;
   const kafka::NodeId leader_;
   const FetchMerger::MemberId id_;
+  const std::shared_ptr<kafka::ReceiveTime> received_ = all_->receive_time(leader_);
   bool is_paused_ = true;
 };
 
@@ -79,10 +81,15 @@ base::Result<std::shared_ptr<MergedFetcher>> MergedFetchers::open(kafka::NodeId 
   if (is_stopped_) return base::fail(base::Errc::kShuttingDown, "the replica fetcher is shutting down");
   std::shared_ptr<MergedFetcher>& fetcher = fetchers_[leader];
   if (!fetcher) {
-    fetcher = std::make_shared<MergedFetcher>(parts_);
+    fetcher = std::make_shared<MergedFetcher>(parts_, receive_time(leader));
     fetcher->start(parts_.gate);
   }
   return fetcher;
+}
+
+std::shared_ptr<kafka::ReceiveTime> MergedFetchers::receive_time(kafka::NodeId leader) {
+  const std::lock_guard lock(mutex_);
+  return receive_times_.try_emplace(leader, std::make_shared<kafka::ReceiveTime>()).first->second;
 }
 
 void MergedFetchers::stop() {

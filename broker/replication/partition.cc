@@ -74,6 +74,8 @@ void Partition::become_leader(const LocalReplica& replica, base::MonoTime now) {
   if (is_new_epoch) {
     leader_epoch_ = replica.leader_epoch;
     epoch_start_offset_ = log_->log_end_offset();
+    acknowledged_end_ = epoch_start_offset_;
+    handover_until_ = base::MonoTime::min();
     log_->assign_epoch_start(leader_epoch_);
     if (!flush_gate_) flush_gate_ = inherited_flush_gate(*log_);
     isr_ = IsrState(self_, replica, now);
@@ -163,6 +165,7 @@ ErrorCode Partition::check_leader(kafka::LeaderEpoch current_leader_epoch) const
 
 void Partition::advance_high_watermark(base::MonoTime now) {
   if (role_ != Role::kLeader) return;
+  answer_replication_waiters();
   const auto committed = isr_.committed(log_->log_end_offset(), config_.min_insync_replicas, now,
                                         config_.replica_lag_max, peers_.get());
   if (!committed) return;
@@ -217,6 +220,7 @@ void Partition::answer_flush_waiters(Offset flushed) {
 
 void Partition::fail_commit_waiters(ErrorCode error) {
   while (CommitWaiter* waiter = commit_waiters_.pop_front()) waiter->on_commit(error);
+  while (CommitWaiter* waiter = replication_waiters_.pop_front()) waiter->on_commit(error);
   while (CommitWaiter* waiter = flush_waiters_.pop_front()) waiter->on_commit(error);
   while (CommitWaiter* waiter = low_watermark_waiters_.pop_front()) waiter->on_commit(error);
 }

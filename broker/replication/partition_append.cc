@@ -42,7 +42,7 @@ std::optional<AppendOutcome> Partition::refuse_append(const AppendRequest& reque
         ErrorCode::kPolicyViolation,
         fmt::format("Partition {} is read-only until {} has completed.", name_, config_.read_only_owner));
   }
-  if (request.acks == -1 && !isr_.has_enough(config_.min_insync_replicas)) {
+  if (config_.effective_acks(request.acks) == -1 && !isr_.has_enough(config_.min_insync_replicas)) {
     return refused(ErrorCode::kNotEnoughReplicas,
                    fmt::format("The size of the current ISR ({}) is insufficient to satisfy the min.isr "
                                "requirement of {} for partition {} (min.insync.replicas).",

@@ -94,6 +94,25 @@ void Partition::on_isr_answer(const IsrAnswer& answer, base::MonoTime now) {
   advance_high_watermark(now);
 }
 
+void Partition::wait_replicated(CommitWaiter& waiter) {
+  replication_waiters_.insert_by(waiter, [](const CommitWaiter& w) { return w.required; });
+}
+
+void Partition::answer_replication_waiters() {
+  while (!replication_waiters_.is_empty() &&
+         replication_waiters_.front()->required <= isr_.replicated_offset()) {
+    note_acknowledged(replication_waiters_.front()->required);
+    replication_waiters_.pop_front()->on_commit(ErrorCode::kNone);
+  }
+}
+
+bool Partition::hand_over(kafka::LeaderEpoch epoch, NodeId successor, base::MonoTime until) {
+  if (epoch != leader_epoch_) return false;
+  if (role_ != Role::kLeader) return true;  // This replica has refused or given up the leadership.
+  handover_until_ = until;
+  return std::max(isr_.end_offset_of(successor), log_->high_watermark()) >= acknowledged_end_;
+}
+
 NodeId Partition::preferred_reader(std::string_view rack, Offset offset) const {
   if (role_ != Role::kLeader || peers_ == nullptr || rack.empty()) return kafka::kNoNode;
   const auto is_near = [&](NodeId id) {

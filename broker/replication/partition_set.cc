@@ -23,6 +23,8 @@ constexpr base::Duration kBusyGapMax = base::microseconds(50);
 // Above this size, copying the records costs more than a share of a write saves.
 constexpr std::size_t kGatheredRequestBytesMax = 4 << 10;
 constexpr std::size_t kGatheredMax = 64;
+// Kafka ignores the timeout of a request with acks=1, so its producer may have set any value.
+constexpr base::Duration kAcksOneTimeoutMin = base::seconds(30);
 }  // namespace
 
 PartitionSet::~PartitionSet() = default;
@@ -112,7 +114,8 @@ aio::Task<std::vector<AppendOutcome>> PartitionSet::produce(ProduceBatch batch) 
     co_await done.wait();
   }
   produce.batch.owner.reset();
-  co_await produce.waits.wait(produce.batch.timeout);
+  const base::Duration timeout = produce.batch.timeout;
+  co_await produce.waits.wait(produce.batch.acks == 1 ? std::max(timeout, kAcksOneTimeoutMin) : timeout);
   co_return std::move(produce.outcomes);
 }
 
@@ -185,7 +188,11 @@ void PartitionSet::append_item(Produce& produce, std::size_t i) {
   Partition* partition = find_to_append(item, outcome);
   if (partition == nullptr) return note_if_retriable(item, outcome);
   const base::MonoTime now = reactor_.now();
-  if (refuse_for_retry(*partition, item, produce.batch, now, outcome)) return;
+  if (produce.batch.is_retry_wanted && partition->role() == Role::kLeader &&
+      knows_producer(*partition, item.records)) {
+    outcome.error = ErrorCode::kNotLeaderOrFollower;
+    return note_if_retriable(item, outcome);
+  }
   AppendRequest request = request_of(produce.batch, item);
   request.quick_bytes_max = late_appends_.quick_bytes();
   outcome.takes_long = late_appends_.is_before(client, item.key);
@@ -226,21 +233,6 @@ bool PartitionSet::refuse_overtaking(Partition& partition, const ProduceItem& it
   return true;
 }
 
-bool PartitionSet::refuse_for_retry(Partition& partition, const ProduceItem& item, const ProduceBatch& batch,
-                                    base::MonoTime now, AppendOutcome& outcome) {
-  if (partition.role() != Role::kLeader) return false;
-  if (lease_ != nullptr &&
-      !lease_->may_append(partition.isr_state(), partition.config().min_insync_replicas, batch.acks, now)) {
-    outcome.message =
-        "In-sync replicas have stopped fetching from this broker, so it may no longer be the leader.";
-  } else if (!batch.is_retry_wanted || !knows_producer(partition, item.records)) {
-    return false;
-  }
-  outcome.error = ErrorCode::kNotLeaderOrFollower;
-  note_if_retriable(item, outcome);
-  return true;
-}
-
 Partition* PartitionSet::find_to_append(const ProduceItem& item, AppendOutcome& outcome) {
   Partition* partition = find(item.key);
   if (partition == nullptr) {
@@ -257,11 +249,16 @@ Partition* PartitionSet::find_to_append(const ProduceItem& item, AppendOutcome& 
 void PartitionSet::follow_up(Partition& partition, std::int16_t acks, AppendOutcome& outcome,
                              CommitWaits& waits) {
   if (!outcome.is_ok()) return;
+  acks = partition.config().effective_acks(acks);
   if (acks == -1) {
     waits.add_commit(partition, outcome);
-  } else if (acks != 0 && outcome.is_flush_pending) {
-    waits.add_flush(partition, outcome);
+  } else if (lease_ == nullptr || lease_->may_ack_alone(reactor_.now(), partition.handover_until())) {
+    partition.note_acknowledged(outcome.end_offset);
+  } else if (acks == 1) {
+    waits.add_replication(partition, outcome);
   }
+  if (acks == 1 && outcome.is_flush_pending) waits.add_flush(partition, outcome);
+  outcome.is_acks_one_replicated = acks == 1 && partition.isr_state().has_followers();
   start_background_work(partition);
 }
 
@@ -401,24 +398,6 @@ aio::Task<bool> PartitionSet::finish_truncation(PartitionKey key) {
 void PartitionSet::set_peers(PeersPtr peers) {
   peers_ = std::move(peers);
   for (auto& [key, partition] : partitions_) partition->set_peers(peers_, reactor_.now());
-}
-
-std::set<kafka::NodeId> PartitionSet::silent_followers(base::MonoTime since) const {
-  if (peers_ == nullptr) return {};
-  std::map<kafka::NodeId, std::optional<base::MonoTime>> fetched_at;
-  const auto has_fetched = [since](const auto& entry) { return entry.second >= since; };
-  for (const auto& [key, partition] : partitions_) {
-    // In a healthy cluster, the first few partitions show that all other brokers fetch.
-    if (fetched_at.size() + 1 == peers_->brokers.size() && std::ranges::all_of(fetched_at, has_fetched))
-      break;
-    if (partition->role() == Role::kLeader) partition->isr_state().merge_fetch_times(fetched_at);
-  }
-  std::set<kafka::NodeId> silent;
-  for (const auto& entry : fetched_at) {
-    const Peer* peer = peers_->find(entry.first);
-    if (peer != nullptr && peer->is_active && !has_fetched(entry)) silent.insert(entry.first);
-  }
-  return silent;
 }
 
 void PartitionSet::send_proposal(Partition& partition) {

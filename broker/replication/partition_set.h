@@ -156,10 +156,8 @@ class PartitionSet {
   // Null: nothing is throttled. Outlives this.
   void set_quotas(ReplicationQuotas* quotas) { quotas_ = quotas; }
   ReplicationQuotas* quotas() { return quotas_; }
-  // The lease outlives this. Without one, a leader always appends.
+  // The lease outlives this. Without one, acks=1 never waits for followers.
   void set_lease(const LeaderLease* lease) { lease_ = lease; }
-  // Returns the unfenced brokers that follow partitions led here, but have fetched none since that time.
-  std::set<kafka::NodeId> silent_followers(base::MonoTime since) const;
   // These leaders do not respond, and may have removed this broker from their ISRs without its knowledge.
   void set_lost_leaders(std::set<kafka::NodeId> leaders) { lost_leaders_ = std::move(leaders); }
   bool is_leader_lost(kafka::NodeId leader) const { return lost_leaders_.contains(leader); }
@@ -203,9 +201,6 @@ class PartitionSet {
   void note_if_retriable(const ProduceItem& item, const AppendOutcome& outcome);
   // Refuses the item, with a retriable error, if it would overtake its producer's first batch.
   bool refuse_overtaking(Partition& partition, const ProduceItem& item, AppendOutcome& outcome);
-  // Refuses the item, with a retriable error, if that is wanted or another broker may have become the leader.
-  bool refuse_for_retry(Partition& partition, const ProduceItem& item, const ProduceBatch& batch,
-                        base::MonoTime now, AppendOutcome& outcome);
   // What an append of a client leaves to be waited for and to be done.
   void follow_up(Partition& partition, std::int16_t acks, AppendOutcome& outcome, CommitWaits& waits);
   // Checks beside the reactor, then appends.

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 
+#include "base/clock.h"
 #include "kafka/ids.h"
 
 namespace penstock::replication {
@@ -44,5 +45,12 @@ struct Peers {
 };
 
 using PeersPtr = std::shared_ptr<const Peers>;
+
+// What the fetches of one reactor show about a leader.
+struct LeaderContact {
+  kafka::NodeId leader;
+  base::MonoTime heard_at;  // Bytes last arrived then.
+  base::Duration overdue;   // No byte has arrived for this long, beyond the time that a fetch may wait.
+};
 
 }  // namespace penstock::replication

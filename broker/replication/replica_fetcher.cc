@@ -28,7 +28,7 @@ void ReplicaFetcher::wake() {
 
 base::Duration ReplicaFetcher::overdue() const {
   if (!unanswered_since_) return {};
-  const base::Duration waited = reactor().now() - *unanswered_since_;
+  const base::Duration waited = reactor().now() - std::max(*unanswered_since_, channel_->heard_at());
   return std::max(waited - base::milliseconds(parts_.options.wait_max_ms), base::Duration());
 }
 

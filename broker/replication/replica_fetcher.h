@@ -44,8 +44,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   bool is_empty() const { return state_.is_empty(); }
   // Something may be due earlier than it was: peers have changed, a flush has ended.
   void wake();
-  // Returns for how long the leader has failed to respond, beyond the time that a fetch may wait.
-  base::Duration overdue() const;
+  LeaderContact contact() const { return {parts_.leader, channel_->heard_at(), overdue()}; }
   void reconnect_if_overdue();
 
  private:
@@ -58,6 +57,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   // A restart has its own connection, because a fetch may be waiting on the other one.
   aio::Task<base::Result<>> restart_log(TieredRestart restart);
   void interrupt_soon();
+  base::Duration overdue() const;
   std::optional<kafka::Endpoint> endpoint() const;
   kafka::BrokerEpoch self_epoch() const;
   aio::Reactor& reactor() const { return parts_.set.reactor(); }

@@ -73,10 +73,11 @@ void ReplicaFetchers::wake() {
   for (const auto& [leader, fetcher] : fetchers_) fetcher->wake();
 }
 
-std::map<kafka::NodeId, base::Duration> ReplicaFetchers::overdue() const {
-  std::map<kafka::NodeId, base::Duration> waits;
-  for (const auto& [leader, fetcher] : fetchers_) waits[leader] = fetcher->overdue();
-  return waits;
+std::vector<LeaderContact> ReplicaFetchers::contacts() const {
+  std::vector<LeaderContact> contacts;
+  contacts.reserve(fetchers_.size());
+  for (const auto& [leader, fetcher] : fetchers_) contacts.push_back(fetcher->contact());
+  return contacts;
 }
 
 void ReplicaFetchers::reconnect_if_overdue(kafka::NodeId leader) {

@@ -29,8 +29,7 @@ class ReplicaFetchers {
   // Epochs or addresses have changed, or a flush has ended.
   void wake();
   void stop();
-  // Returns ReplicaFetcher::overdue() for each leader.
-  std::map<kafka::NodeId, base::Duration> overdue() const;
+  std::vector<LeaderContact> contacts() const;
   void reconnect_if_overdue(kafka::NodeId leader);
   std::size_t size() const { return fetchers_.size(); }
 

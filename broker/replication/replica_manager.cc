@@ -168,7 +168,8 @@ void ReplicaManager::connect(aio::Reactor& home, ReplicaLinks links) {
           const auto connections = static_cast<std::size_t>(config_.fetch_connections_max());
           const std::size_t first = i % connections;
           const std::size_t members = (shards_.size() - first - 1) / connections + 1;
-          if (members == 1) return std::make_unique<DirectChannel>(own);
+          if (members == 1)
+            return std::make_unique<DirectChannel>(own, std::make_shared<kafka::ReceiveTime>());
           const std::size_t owner = first + static_cast<std::size_t>(leader.value()) % members * connections;
           return shards_[owner]->merged_fetchers->channel(own.reactor, leader,
                                                           {i, ++shards_[i]->channels_opened});

@@ -178,12 +178,9 @@ class ReplicaManager {
   // For how long readers of committed records have been held back by a transaction here, at most a few
   // seconds ago. From any thread.
   base::Duration oldest_transaction_age(std::int64_t wall_ms) const;
-  // Returns for how long each leader has failed to respond to the fetches of a reactor. Call it on that
-  // reactor.
-  std::map<kafka::NodeId, base::Duration> overdue_fetches(std::size_t owner) const;
-  // Finds the followers and leaders that a reactor has lost contact with. Call it on that reactor, once in
-  // each `interval`.
-  void check_peers(std::size_t owner, base::Duration interval);
+  // Returns a reactor's contact with each of its leaders, and notes those that it has lost. Call it
+  // regularly on that reactor.
+  std::vector<LeaderContact> check_leaders(std::size_t owner);
   // Replaces the connections on which that leader's responses are overdue. After a network outage, TCP can
   // take as long again to retransmit. Any thread may call it.
   void reconnect_overdue_fetchers(kafka::NodeId leader);

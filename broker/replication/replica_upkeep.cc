@@ -210,24 +210,18 @@ base::Duration ReplicaManager::oldest_transaction_age(std::int64_t wall_ms) cons
   return base::saturating_ms(age_ms);
 }
 
-std::map<kafka::NodeId, base::Duration> ReplicaManager::overdue_fetches(std::size_t owner) const {
-  const Shard& shard = *shards_[owner];
-  return shard.fetchers ? shard.fetchers->overdue() : std::map<kafka::NodeId, base::Duration>();
-}
-
-void ReplicaManager::check_peers(std::size_t owner, base::Duration interval) {
-  PartitionSet& partitions = set(owner);
-  const base::MonoTime now = partitions.reactor().now();
-  // A follower counts already if it reaches its timeout before the next check.
-  lease_.set_silent_followers(owner, partitions.silent_followers(now + interval - lease_.follower_timeout()));
+std::vector<LeaderContact> ReplicaManager::check_leaders(std::size_t owner) {
+  Shard& shard = *shards_[owner];
+  if (!shard.fetchers) return {};
+  std::vector<LeaderContact> contacts = shard.fetchers->contacts();
   std::set<kafka::NodeId> lost;
-  // With a lease, this broker learns from the metadata that it has left an ISR.
-  if (lease_.has_expired(now)) {
-    for (const auto& [leader, overdue] : overdue_fetches(owner)) {
-      if (overdue >= lease_.follower_timeout()) lost.insert(leader);
-    }
+  for (const LeaderContact& contact : contacts) {
+    // With a lease, this broker learns from the metadata that it has left an ISR.
+    if (contact.overdue >= lease_.peer_timeout() && lease_.has_expired(shard.reactor->now()))
+      lost.insert(contact.leader);
   }
-  partitions.set_lost_leaders(std::move(lost));
+  shard.set.set_lost_leaders(std::move(lost));
+  return contacts;
 }
 
 void ReplicaManager::reconnect_overdue_fetchers(kafka::NodeId leader) {

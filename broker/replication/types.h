@@ -139,7 +139,8 @@ struct AppendOutcome {
   kafka::Offset log_start_offset = kafka::kNoOffset;
   std::vector<kafka::RecordError> record_errors;
   std::string message;
-  bool is_flush_pending = false;  // flush.messages asks for stable storage before the answer.
+  bool is_flush_pending = false;        // flush.messages asks for stable storage before the answer.
+  bool is_acks_one_replicated = false;  // It has acks=1, and a follower could replace its leader.
   std::size_t unpacked_bytes = 0;
   bool takes_long = false;  // Nothing was appended: check beside the reactor, then append_checked().
 

@@ -66,6 +66,7 @@ void Node::give_up_start() {
 }
 
 aio::Task<base::Result<>> Node::stop_broker() {
+  health.begin_shutdown();
   co_await mirrors.stop();
   co_await backups.stop();
   co_await maintenance.stop();

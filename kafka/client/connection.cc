@@ -162,10 +162,12 @@ Task<Result<Bytes>> Connection::read_frame() {
   // A size alone takes no memory: a large frame grows as its bytes come.
   const auto whole = static_cast<std::size_t>(size);
   Bytes frame;
-  while (frame.size() < whole) {
-    const std::size_t have = frame.size();
-    frame.resize(std::min(whole, std::max(2 * have, kFirstPartBytes)));
-    CO_TRY(co_await aio::read_exactly(*stream_, std::span(frame).subspan(have)));
+  for (std::size_t have = 0; have < whole;) {
+    if (have == frame.size()) frame.resize(std::min(whole, std::max(2 * have, kFirstPartBytes)));
+    CO_TRY_ASSIGN(const std::size_t got, co_await stream_->read_some(std::span(frame).subspan(have)));
+    if (got == 0) co_return fail(Errc::kUnavailable, "the peer closed the connection");
+    if (options_.received) options_.received->at = reactor_.now();
+    have += got;
   }
   co_return frame;
 }

@@ -5,6 +5,7 @@
 // Bounds:   requests in flight and bytes of a response, see ConnectionOptions.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -22,10 +23,16 @@
 
 namespace penstock::kafka {
 
+// The time at which bytes last arrived. Any thread may read it.
+struct ReceiveTime {
+  std::atomic<base::MonoTime> at = base::MonoTime::min();
+};
+
 struct ConnectionOptions {
   std::string client_id = "penstock";
   std::size_t in_flight_max = 64;
   std::int32_t response_bytes_max = 100 << 20;
+  std::shared_ptr<ReceiveTime> received{};  // If this is set, every part of a response updates it.
 };
 
 class Connection : public std::enable_shared_from_this<Connection> {

@@ -138,6 +138,7 @@ aio::Task<Result<>> KafkaTopicAdmin::move(std::vector<PartitionMove> moves) {
 
 aio::Task<Result<>> KafkaTopicAdmin::cancel_moves(PartitionLists partitions) {
   kafka::AlterPartitionReassignmentsRequest request;
+  request.timeout_ms = kServerTimeoutMs;
   for (const auto& [name, indexes] : partitions) {
     auto& topic = request.topics.emplace_back();
     topic.name = name;

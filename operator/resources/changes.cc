@@ -56,7 +56,8 @@ ConfigChanges config_changes(const Configs& wanted, const Configs& live, const C
   }
   // Replicas that are being moved are throttled by marks that are not the resource's.
   for (const auto& [name, value] : is_exclusive ? live : own) {
-    if (kafka::is_own_topic_config(name) && !own.contains(name)) continue;
+    if (kafka::is_own_topic_config(name) && name != kafka::kForceAcksAllConfig && !own.contains(name))
+      continue;
     if (!wanted.contains(name) && !(is_exclusive && is_of_move(name, live))) changes[name] = std::nullopt;
   }
   return changes;

@@ -18,6 +18,7 @@ inline constexpr auto kTuningConfigs = std::to_array<std::string_view>({
     "penstock.failover.slow.write.ms",
     "penstock.failover.stall.timeout.ms",
     "penstock.fast.failover.enable",
+    "penstock.force.acks.all",
     "penstock.index.cache.bytes.max",
     "penstock.log.format",
     "penstock.log.level",

@@ -33,7 +33,7 @@ class Client {
   template <typename Request>
   aio::Task<base::Result<typename Request::Response>> call(int broker, Request request,
                                                            std::int16_t highest = Request::kHighestVersion) {
-    const base::MonoTime deadline = reactor_.now() + kPatience;
+    const base::MonoTime deadline = reactor_.now() + timeout_;
     auto connection = co_await connection_to(broker, deadline);
     if (!connection) co_return base::fail(connection.error());
     auto answer = co_await (*connection)->call(std::move(request), deadline, highest);
@@ -43,6 +43,7 @@ class Client {
 
   // From now on, a request that has timed out is never delivered later.
   void abort_failed_connections() { aborts_failed_connections_ = true; }
+  void set_timeout(base::Duration timeout) { timeout_ = timeout; }
   void disconnect();
 
   // Makes sure that there is a connection.
@@ -85,6 +86,7 @@ class Client {
   std::map<int, Leader> leaders_;
   std::string topic_;
   base::Uuid topic_id_;
+  base::Duration timeout_ = kPatience;
   bool aborts_failed_connections_ = false;
 };
 

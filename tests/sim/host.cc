@@ -72,6 +72,10 @@ void Run::set_halted(bool is_halted) {
 void Run::hang_disk(bool is_total) {
   hung_since_ = health_.now();
   control_.set_halted(is_total);
+  stall_lanes();
+}
+
+void Run::stall_lanes() {
   for (auto& lane : lanes_) lane->set_halted(true);
 }
 

@@ -43,6 +43,8 @@ class Run final : public server::Environment {
   void set_halted(bool is_halted);
   // Blocks the partitions' reactors, and with `is_total` the control reactor too, as a hung write does.
   void hang_disk(bool is_total);
+  // Blocks the partitions' reactors without any disk call, until heal_disk().
+  void stall_lanes();
   // Makes the disk report this latency for each write.
   void set_write_latency(base::Duration latency) { write_latency_ = latency; }
   void heal_disk();

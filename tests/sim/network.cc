@@ -289,6 +289,25 @@ std::shared_ptr<End> SimNetwork::make_end(const std::string& host, aio::SimReact
   return end;
 }
 
+// Puts the next packet of the connection into the queue of its host's link.
+void SimNetwork::pace(End& end) {
+  constexpr std::ptrdiff_t kPacketBytes = 500;
+  const auto found = links_.find(end.host);
+  if (found == links_.end() || end.peer->host == "client" || end.peer->is_closed || end.out.front().is_paced)
+    return;
+  if (base::Bytes& bytes = end.out.front().bytes; std::ssize(bytes) > kPacketBytes) {
+    base::Bytes first(bytes.begin(), bytes.begin() + kPacketBytes);
+    bytes.erase(bytes.begin(), bytes.begin() + kPacketBytes);
+    end.out.push_front({end.out.front().due, std::move(first)});
+  }
+  End::Piece& packet = end.out.front();
+  Link& link = found->second;
+  link.free_at = std::max(link.free_at, scheduler_.now()) +
+                 base::Duration(base::seconds(1)) * std::ssize(packet.bytes) / link.bytes_per_second;
+  packet.due = std::max(packet.due, link.free_at);
+  packet.is_paced = true;
+}
+
 void SimNetwork::pump(const std::shared_ptr<End>& end) {
   while (!end->out.empty() && (end->is_straggling || (!end->is_reset && !end->is_gone))) {
     // Not accepted yet: what was sent waits.
@@ -299,6 +318,7 @@ void SimNetwork::pump(const std::shared_ptr<End>& end) {
       if (has_power(peer.host)) end->reset();
       return;
     }
+    pace(*end);
     End::Piece& piece = end->out.front();
     if (piece.due > scheduler_.now()) {
       wire_.call_at(piece.due, [this, end] { pump(end); });
@@ -349,6 +369,7 @@ void SimNetwork::pump_all() {
 }
 
 void SimNetwork::heal() {
+  links_.clear();
   cuts_.clear();
   rejects_.clear();
   unreachable_.clear();

@@ -38,7 +38,8 @@ class SimAcceptor;
 struct End : std::enable_shared_from_this<End> {
   struct Piece {
     base::MonoTime due;
-    base::Bytes bytes;  // Empty: the sender has closed.
+    base::Bytes bytes;      // Empty: the sender has closed.
+    bool is_paced = false;  // `due` includes its time on a limited link.
   };
   End(SimNetwork& n, std::string h, aio::SimReactor& r) : network(n), host(std::move(h)), reactor(&r) {}
 
@@ -112,6 +113,10 @@ class SimNetwork {
   }
   // Holds back all that other brokers send to the broker listener of the host, until heal().
   void drop_fetches(const std::string& to) { unreachable_.insert(to); }
+  // Limits what the host sends to other nodes, until heal(). Its connections take turns.
+  void limit_bandwidth(const std::string& from, std::int64_t bytes_per_second) {
+    links_[from] = {bytes_per_second, {}};
+  }
   bool is_calm() const { return cuts_.empty() && rejects_.empty() && unreachable_.empty(); }
 
   // The process on the host is over. `is_silent`: with its machine.
@@ -131,6 +136,7 @@ class SimNetwork {
   std::shared_ptr<End> make_end(const std::string& host, aio::SimReactor& reactor);
   bool is_distant(const End& end) const { return end.peer && distant_.contains({end.host, end.peer->host}); }
   base::Duration delay_from(const End& end);
+  void pace(End& end);
   void pump(const std::shared_ptr<End>& end);
   // The end is over; its peer hears of that now or later.
   void lose(End& end);
@@ -146,6 +152,11 @@ class SimNetwork {
   std::set<std::pair<std::string, std::string>> rejects_;
   std::set<std::pair<std::string, std::string>> distant_;
   std::set<std::string> unreachable_;
+  struct Link {
+    std::int64_t bytes_per_second = 0;
+    base::MonoTime free_at{};
+  };
+  std::map<std::string, Link> links_;
   std::set<std::string> dark_;  // Hosts without power.
   std::map<std::pair<std::string, std::uint16_t>, SimAcceptor*> acceptors_;
   std::vector<std::weak_ptr<End>> ends_;

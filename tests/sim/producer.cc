@@ -51,6 +51,7 @@ Producer::Batch Producer::make_batch(int partition) {
     options.producer_epoch = kafka::ProducerEpoch(producer_epoch_);
     options.base_sequence = batch.sequence;
   }
+  const base::Bytes key(options_.key_bytes, 0);
   kafka::RecordBatchBuilder builder(options);
   for (std::uint64_t i = 0; i < count; ++i) {
     const History::Value value = next_value_++;
@@ -58,7 +59,8 @@ Producer::Batch Producer::make_batch(int partition) {
     history_.sent(options_.history_base + partition, value);
     std::uint8_t bytes[kValueBytes];
     base::store_be(bytes, value);
-    builder.append(client_.reactor().wall_ms(), std::nullopt, base::ByteSpan(bytes));
+    builder.append(client_.reactor().wall_ms(),
+                   key.empty() ? std::nullopt : std::optional<base::ByteSpan>(key), base::ByteSpan(bytes));
   }
   batch.records = kafka::RecordsRef::shared(*builder.build());
   sequences_[partition] += static_cast<std::int32_t>(count);
@@ -78,8 +80,8 @@ aio::Task<> Producer::send_window() {
     leader = client_.leader_of(window->partition);
     if (leader > 0) co_await send_all(leader, window);
     if (is_done()) break;
-    if (options_.is_losable && leader > 0) co_return;
     co_await client_.refresh(options_.topic);
+    if (options_.is_losable && leader > 0) co_return;
     co_await client_.pause(base::milliseconds(100));
   }
   constexpr std::uint64_t kRepeatedOneIn = 10;
@@ -135,7 +137,7 @@ void Producer::take_answer(Window& window, std::size_t index, const kafka::Produ
     ++batches_acked_;
     batch.is_done = true;
     batch.offset = result.base_offset;
-    if (options_.is_losable) return;
+    if (options_.is_losable && !options_.expects_no_loss) return;
     for (std::size_t i = 0; i < batch.values.size(); ++i)
       history_.acked(partition, batch.values[i], batch.offset + static_cast<std::int64_t>(i));
     return;

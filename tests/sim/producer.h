@@ -29,6 +29,8 @@ struct ProducerOptions {
   base::Duration pause_max = base::milliseconds(40);
   // acks=1, without an id: each batch is sent once, and nothing is claimed of it.
   bool is_losable = false;
+  bool expects_no_loss = false;  // Even with acks=1, every acknowledged record must survive.
+  std::size_t key_bytes = 0;
 };
 
 class Producer {

@@ -30,6 +30,7 @@ aio::Task<> change_retention(Client& client, std::int64_t ms);
 Outcome run_age(std::uint64_t seed);
 Outcome run_backup_outcomes(std::uint64_t seed);
 Outcome run_backups(std::uint64_t seed);
+Outcome run_busy(std::uint64_t seed);
 Outcome run_isr(std::uint64_t seed);
 Outcome run_deaths(std::uint64_t seed);
 Outcome run_demotions(std::uint64_t seed);

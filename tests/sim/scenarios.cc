@@ -163,6 +163,8 @@ const std::vector<Scenario>& scenarios() {
        run_deaths},
       {"demotions", "three or five brokers: hung and slow disks, frozen processes, unreachable leaders",
        run_demotions},
+      {"busy", "one to five brokers with acks=1: full links, pauses, slow disks, leader changes and restarts",
+       run_busy},
       {"outages",
        "three or five brokers: sequences of demotions, simultaneous power losses and network outages",
        run_outages},

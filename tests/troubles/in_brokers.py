@@ -103,6 +103,14 @@ class Replicas(Ward):
         self.mend(self.expect("MinISRAboveReplicas", "topic orders"))
         self.expect_nothing()
 
+    def test_acks_one_to_a_replicated_topic(self):
+        self.start(ONE_VOTER)
+        for topic, replicas in ("logs", "1"), ("orders", "1:2"):
+            self.create(topic, replicas)
+            self.write(topic, 0, records(1, 10), acks=1)
+        self.mend(self.expect("ProducerUsesAcksOne", "topic orders"))
+        self.expect_nothing()
+
     def move(self, *replicas):
         ask(self.node, "AlterPartitionReassignments", 0, Topics=[{"Name": "orders", "Partitions": [{"Replicas": list(replicas)}]}])
         wait_until(lambda: len(self.partitions("orders")[0]["ReplicaNodes"]) == 2, SECONDS, "the move has begun")

@@ -69,9 +69,9 @@ class Ward(unittest.TestCase):
         wait_until(lambda: all(sorted(row["IsrNodes"]) == list(isr) for row in self.partitions(topic)), SECONDS,
                    f"the replicas of {topic} in sync are {isr}")
 
-    def write(self, topic, partition, batch, node=None, client="test", **values):
+    def write(self, topic, partition, batch, node=None, client="test", acks=-1, **values):
         def is_written():
-            answer = ask(node or self.node, "Produce", 7, client, Acks=1, TimeoutMs=5000, **values,
+            answer = ask(node or self.node, "Produce", 7, client, Acks=acks, TimeoutMs=5000, **values,
                          TopicData=[{"Name": topic, "PartitionData": [{"Index": partition, "Records": batch}]}])
             return answer["Responses"][0]["PartitionResponses"][0]["ErrorCode"] == 0
         wait_until(is_written, SECONDS, f"{topic}-{partition} takes records")

@@ -1,5 +1,5 @@
 // What the controller decides on its view alone, one file for each subject: decide() gives the records of a
-// request, and the answer to send once they are committed. It changes nothing.
+// request, and the answer to send once they are committed. It changes no replicated state.
 //
 // Threads: the control reactor.
 // ERRORS: in the responses, with Kafka's codes and words.

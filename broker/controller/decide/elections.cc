@@ -42,7 +42,11 @@ Refused elect_leader(const ControllerView& view, const std::string& topic_name, 
       return view.recovery.best_replica(view, {topic->id, index}, candidate);
     };
   }
+  const std::uint64_t deferrals = view.handovers.deferrals();
   auto record = build_change(std::move(change));
+  if (view.handovers.deferrals() > deferrals)
+    return {ErrorCode::kPreferredLeaderNotAvailable,
+            "The preferred replica is still catching up with the leader. Retry the election."};
   if (!record) {
     return refuse(is_unclean ? ErrorCode::kEligibleLeadersNotAvailable
                              : ErrorCode::kPreferredLeaderNotAvailable);
@@ -64,6 +68,7 @@ Decision<kafka::ElectLeadersResponse> decide(const ControllerView& view,
   if (request.topic_partitions && names_too_many(*request.topic_partitions)) {
     return {.response = refuse_too_large(request)};
   }
+  const std::uint64_t deferrals = view.handovers.deferrals();
   std::set<std::pair<base::Uuid, std::int32_t>> elected;
   const auto elect = [&](kafka::ElectLeadersResponse::ReplicaElectionResult& results, const Topic* topic,
                          std::int32_t index, bool shows_needless) {
@@ -97,6 +102,7 @@ Decision<kafka::ElectLeadersResponse> decide(const ControllerView& view,
     }
   }
   if (decision.records.size() > kRecordsPerOperationMax) return {.response = refuse_too_large(request)};
+  if (view.handovers.deferrals() > deferrals) decision.await_handovers(request.timeout_ms);
   return decision;
 }
 

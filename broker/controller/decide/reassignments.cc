@@ -1,6 +1,6 @@
 // AlterPartitionReassignments and ListPartitionReassignments.
 //
-// A reassignment adds the new replicas first, waits until every replica that stays is in sync (build_change()
+// A reassignment adds the new replicas first, waits until they are in sync (build_change()
 // sees that, whatever brings it about), and then drops the others.
 #include <algorithm>
 #include <map>
@@ -55,7 +55,11 @@ Refused cancel_reassignment(const ControllerView& view, const Topic& topic, std:
   if (change.isr.empty() && !view.is_elr_enabled() && std::ranges::none_of(change.replicas, may_lead)) {
     change.isr = {change.replicas.front()};  // Without the ELR an ISR is never empty.
   }
-  if (auto record = build_change(std::move(change))) records.emplace_back(std::move(*record));
+  auto record = build_change(std::move(change));
+  if (!record)
+    return {ErrorCode::kRequestTimedOut,
+            "The original replicas are still catching up with the leader. Retry the cancellation."};
+  records.emplace_back(std::move(*record));
   return {};
 }
 
@@ -75,12 +79,14 @@ Refused reassign(const ControllerView& view, const std::string& topic_name,
   }
   auto change = view.start_change(*topic, view.rules_of(topic_name), target.partition_index, *partition);
   change.removing = without(partition->replicas, *target.replicas);
-  change.adding = without(*target.replicas, partition->replicas);
+  // A replica that the replaced reassignment was adding must still catch up.
+  change.adding = without(*target.replicas, without(partition->replicas, partition->adding_replicas));
   std::ranges::sort(change.removing);
   std::ranges::sort(change.adding);
   change.replicas = *target.replicas;
   change.replicas.insert(change.replicas.end(), change.removing.begin(), change.removing.end());
-  for (const std::int32_t id : change.adding) change.directories[id] = view.default_directory(id);
+  for (const std::int32_t id : without(change.adding, partition->replicas))
+    change.directories[id] = view.default_directory(id);
   if (auto record = build_change(std::move(change))) records.emplace_back(std::move(*record));
   return {};
 }
@@ -112,6 +118,7 @@ Decision<kafka::AlterPartitionReassignmentsResponse> decide(
             reassign(view, topic.name, target, request.allow_replication_factor_change, decision.records);
       }
       if (decision.records.size() > kRecordsPerOperationMax) return {.response = refuse_too_large(request)};
+      if (refused.code == ErrorCode::kRequestTimedOut) decision.await_handovers(request.timeout_ms);
       kafka::AlterPartitionReassignmentsResponse::ReassignablePartitionResponse result;
       result.partition_index = target.partition_index;
       result.error_code = to_wire(refused.code);

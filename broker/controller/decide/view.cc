@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "broker/controller/demotion_planner.h"
 #include "broker/metadata/features.h"
 #include "broker/metadata/min_isr.h"
 
@@ -71,6 +72,12 @@ PartitionChange ControllerView::start_change(const Topic& topic, const TopicRule
   };
   if (!resting.is_empty() || !demoted.empty()) {
     change.rests = [*this](std::int32_t id) { return resting.contains(kafka::NodeId(id)) || is_demoted(id); };
+  }
+  if (partition.leader == movement.leaving) {
+    handovers.prefer_ready(change);
+  } else if (partition.leader != movement.lossy &&
+             demotions.can_hand_over(image, kafka::NodeId(partition.leader))) {
+    change.handovers = &handovers;
   }
   return change;
 }

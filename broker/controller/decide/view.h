@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/random.h"
+#include "broker/controller/handovers.h"
 #include "broker/controller/partition_change.h"
 #include "broker/controller/refusals.h"
 #include "broker/controller/resting_brokers.h"
@@ -68,6 +69,14 @@ struct Decision {
   std::optional<Late> late{};
   // The quorum's control records for kraft.version 1 must be appended before `records`.
   bool upgrades_kraft_version = false;
+  // Until the request is this old, discard this decision and repeat it.
+  base::Duration handover_wait{};
+
+  // The broker's other elections and reassignments wait behind this one, and the response must precede the
+  // timeout.
+  void await_handovers(std::int32_t timeout_ms) {
+    handover_wait = base::milliseconds(std::clamp(timeout_ms / 4 * 3, 800, 15'000));
+  }
 };
 
 // Brokers whose standing changes with the decision that is being made.
@@ -87,6 +96,7 @@ struct TopicRules {
   std::int32_t isr_size_to_keep() const { return std::max(min_isr, health::kDemotionIsrMin); }
 };
 
+class DemotionPlanner;
 class UncleanRecovery;
 
 struct ControllerView {
@@ -96,7 +106,9 @@ struct ControllerView {
   const RestingBrokers& resting;
   const health::Causes& demoted;
   const health::BrokerIds& on_probation;
+  const DemotionPlanner& demotions;
   const UncleanRecovery& recovery;
+  Handovers& handovers;  // Decisions request the handovers that they wait for.
   base::Random& random;  // For new ids, and where placement begins.
 
   bool is_elr_enabled() const;

@@ -58,12 +58,7 @@ aio::Task<ApiVersionsResponse> handle_api_versions(RequestContext& context, ApiV
   context.software = kafka::client_software_of(request.client_software_name, request.client_software_version);
   response.error_code = kafka::to_wire(check_addressee(context, request));
   if (response.error_code != 0) co_return response;
-  if (is_health_report(context, request)) {
-    response.accepts_health_reports = true;
-    response.should_disconnect_clients = context.services.health->receive(request.health);
-    response.metadata_offset = context.services.images->current()->last_offset().value();
-    co_return response;
-  }
+  if (is_health_report(context, request)) co_return context.services.health->receive(request.health);
   for (const Handler* handler : all_handlers()) {
     if (!handler->is_on(context.services.listener_kind)) continue;
     const bool is_produce = handler->key == kafka::ApiKey::kProduce;

@@ -275,9 +275,10 @@ class Produce {
 
   void fill(const Row& where, const AppendOutcome& outcome) {
     if (context_.tally != nullptr) {
-      context_.tally->of(where.topic_id)
-          .count_produce(outcome.error, where.bytes,
-                         outcome.end_offset.value() - outcome.base_offset.value());
+      TopicTraffic& traffic = context_.tally->of(where.topic_id);
+      traffic.count_produce(outcome.error, where.bytes,
+                            outcome.end_offset.value() - outcome.base_offset.value());
+      traffic.acks_one_produces += outcome.is_acks_one_replicated ? 1 : 0;
     }
     PartitionResponse& row = response_.responses[where.topic].partition_responses[where.partition];
     row.base_offset = outcome.base_offset.value();

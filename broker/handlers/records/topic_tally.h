@@ -17,6 +17,7 @@ struct TopicTraffic {
   std::int64_t records_in = 0;
   std::int64_t produces = 0;
   std::int64_t failed_produces = 0;
+  std::int64_t acks_one_produces = 0;
   std::int64_t bytes_out = 0;
   std::int64_t replication_bytes_out = 0;
   std::int64_t fetches = 0;

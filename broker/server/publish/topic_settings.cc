@@ -202,6 +202,7 @@ TopicSettingsReader::Outcome TopicSettingsReader::convert(const metadata::TopicV
   rules.compression = compression_of(config.compression_type());
   rules.compression_level = level_of(config, rules.compression);
   settings.partition.min_insync_replicas = config.min_insync_replicas();
+  settings.partition.is_acks_all_forced = config.force_acks_all();
   settings.partition.is_deletion_allowed = settings.log.is_deleted;
   settings.partition.is_unclean_election_enabled = config.unclean_leader_election_enable();
   settings.partition.leader_throttled = read_replicas(config.leader_throttled());

@@ -30,11 +30,8 @@ base::Result<> HealthSubsystem::open() {
       .sink = *node().metadata->health(),
       .lanes = node().is_broker ? environment.lanes() : std::vector<aio::Reactor*>(),
       .self = node().id(),
-      .overdue_fetches =
-          [this](std::size_t lane) {
-            node().services.replicas->check_peers(lane, health::kReportInterval);
-            return node().services.replicas->overdue_fetches(lane);
-          },
+      .check_lane = [this](std::size_t lane,
+                           const health::Response& requests) { return check_lane(lane, requests); },
       .disk_activity = [&environment] { return environment.disk_activity(); },
       .disconnect_clients = [this] { listeners_.disconnect_clients(); }};
   if (node().is_broker) add_broker_parts(parts);
@@ -56,13 +53,37 @@ void HealthSubsystem::add_broker_parts(health::Reporter::Parts& parts) {
           }});
   parts.prober = prober_.get();
   parts.applied_offset = [this] { return applied_offset_.load(); };
-  parts.on_contact = [this, &lease = replicas.lease()](const health::QuorumContact& contact) {
+  parts.on_contact = [this, &lease = replicas.lease()](const health::QuorumContact& contact,
+                                                       bool is_in_doubt) {
     const base::MonoTime now = node().environment->health().now();
-    lease.renew(contact.confirmed_at(now));
-    if (node().is_ready) isolation_.check_soon(lease.has_expired(now) && !contact.is_quorum_down());
+    lease.renew(contact.confirmed_at(now), now, is_in_doubt);
+    if (node().is_ready) isolation_.check_soon(contact.is_cut_off(now - lease.duration()));
   };
   node().services.refresh_prompts = &prompts_;
   reconfigure(node().properties);
+}
+
+health::Reporter::LaneReport HealthSubsystem::check_lane(std::size_t lane, const health::Response& requests) {
+  replication::ReplicaManager& replicas = *node().services.replicas;
+  health::Reporter::LaneReport report;
+  for (const auto& [leader, heard_at, overdue] : replicas.check_leaders(lane)) {
+    report.overdue[leader] = overdue;
+    report.heard_at[leader] = heard_at;
+  }
+  const base::MonoTime until = replicas.set(lane).reactor().now() + health::kHandoverPromise;
+  const bool has_metadata = applied_offset_.load().value() >= requests.metadata_offset;
+  for (const health::Handover& request : requests.handovers) {
+    const replication::PartitionKey key{request.topic_id, kafka::PartitionId(request.partition_index)};
+    if (replicas.owner(key) != lane) continue;
+    replication::Partition* partition = replicas.set(lane).find(key);
+    // A log that could not be opened has nothing to hand over.
+    const bool is_ready = partition == nullptr
+                              ? has_metadata
+                              : partition->hand_over(kafka::LeaderEpoch(request.leader_epoch),
+                                                     kafka::NodeId(request.successor_id), until);
+    if (is_ready) report.ready_handovers.push_back(request.id);
+  }
+  return report;
 }
 
 void HealthSubsystem::reconfigure(const base::Properties& in_effect) {
@@ -107,6 +128,10 @@ void HealthSubsystem::write_metrics(base::Exposition& out) const {
 
 void HealthSubsystem::start() {
   if (reporter_) node().environment->health().post([this] { reporter_->start(); });
+}
+
+void HealthSubsystem::begin_shutdown() {
+  if (reporter_) node().environment->health().post([this] { reporter_->begin_shutdown(); });
 }
 
 aio::Task<> HealthSubsystem::stop() {

@@ -24,10 +24,12 @@ class HealthSubsystem final : public Subsystem {
   void reconfigure(const base::Properties& in_effect) override;
   void after_image(const metadata::MetadataImage& image) override;
   void start();
+  void begin_shutdown();
   aio::Task<> stop();
 
  private:
   void add_broker_parts(health::Reporter::Parts& parts);
+  health::Reporter::LaneReport check_lane(std::size_t lane, const health::Response& requests);
   void prompt_clients(kafka::NodeId silent);
   aio::Task<net::HttpReply> check();
 

@@ -2,10 +2,9 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <cstdint>
+#include <optional>
 
 #include "base/aio/sleep.h"
-#include "broker/health/report.h"
 #include "broker/replication/replica_manager.h"
 #include "broker/server/env/logger.h"
 
@@ -16,31 +15,27 @@ namespace {
 // After a pause of the whole process, the peers get this long to be heard again.
 constexpr base::Duration kIsolationConfirmTime = base::milliseconds(400);
 
-// Each value overrides those before it, so leaders count only on a broker that has no in-sync follower.
-enum class PeerContact : std::uint8_t {
-  kNoPeers,
-  kLeadersSilent,
-  kLeaderHeard,
-  kFollowersSilent,
-  kFollowerHeard
-};
-
-PeerContact peer_contact(replication::ReplicaManager& replicas, std::size_t lane) {
-  PeerContact contact = PeerContact::kNoPeers;
-  for (const auto& [leader, overdue] : replicas.overdue_fetches(lane))
-    contact = std::max(contact, overdue >= health::kReportedWaitMin ? PeerContact::kLeadersSilent
-                                                                    : PeerContact::kLeaderHeard);
-  replication::PartitionSet& set = replicas.set(lane);
-  const base::MonoTime since = set.reactor().now() - replicas.lease().follower_timeout();
-  set.for_each([&](const replication::Partition& partition) {
-    if (contact == PeerContact::kFollowerHeard || partition.role() != replication::Role::kLeader) return;
-    const auto followers =
-        partition.isr_state().count_followers(since, partition.config().min_insync_replicas);
-    if (followers.total > 0)
-      contact =
-          followers.silent == followers.total ? PeerContact::kFollowersSilent : PeerContact::kFollowerHeard;
+// Returns when the lane last heard from a leader or an in-sync follower, or nullopt if it expects neither.
+std::optional<base::MonoTime> last_peer_contact(replication::ReplicaManager& replicas, std::size_t lane) {
+  std::optional<base::MonoTime> last;
+  for (const replication::LeaderContact& contact : replicas.check_leaders(lane))
+    last = std::max(last, std::optional(contact.heard_at));
+  replicas.set(lane).for_each([&last](const replication::Partition& partition) {
+    if (partition.role() == replication::Role::kLeader)
+      last = std::max(last, partition.isr_state().last_fetch_time());
   });
-  return contact;
+  return last;
+}
+
+// Counts the nodes that are not known to have stopped. If only one is silent, that node may be at fault.
+std::ptrdiff_t count_other_nodes(NodeContext& node) {
+  const metadata::ImagePtr image = node.metadata->images().current();
+  const auto is_other_broker = [&](const auto& entry) {
+    return entry.first != node.id() && entry.second->is_active();
+  };
+  const auto is_only_voter = [&](const auto& voter) { return image->broker(voter.key.id) == nullptr; };
+  return std::ranges::count_if(image->brokers(), is_other_broker) +
+         std::ranges::count_if(node.metadata->raft().voters(), is_only_voter);
 }
 
 }  // namespace
@@ -53,18 +48,18 @@ void IsolationWatch::check_soon(bool may_be_replaced) {
 
 aio::Task<bool> IsolationWatch::are_peers_silent() {
   replication::ReplicaManager& replicas = *node_.services.replicas;
-  PeerContact contact = PeerContact::kNoPeers;
-  for (std::size_t lane = 0; lane < replicas.reactor_count() && contact != PeerContact::kFollowerHeard;
-       ++lane) {
-    const PeerContact of_lane = co_await aio::run_on(node_.control(), replicas.set(lane).reactor(),
-                                                     [&] { return peer_contact(replicas, lane); });
-    contact = std::max(contact, of_lane);
+  const base::MonoTime since = node_.control().now() - replicas.lease().peer_timeout();
+  std::optional<base::MonoTime> last;
+  for (std::size_t lane = 0; lane < replicas.reactor_count() && last < since; ++lane) {
+    const auto of_lane = co_await aio::run_on(node_.control(), replicas.set(lane).reactor(),
+                                              [&] { return last_peer_contact(replicas, lane); });
+    last = std::max(last, of_lane);
   }
-  co_return contact == PeerContact::kLeadersSilent || contact == PeerContact::kFollowersSilent;
+  co_return last.has_value() && last < since;
 }
 
 aio::Task<> IsolationWatch::check() {
-  const bool is_cut_off = may_be_replaced_ && co_await are_peers_silent();
+  const bool is_cut_off = may_be_replaced_ && count_other_nodes(node_) >= 2 && co_await are_peers_silent();
   const base::MonoTime now = node_.control().now();
   if (!is_suspect_.exchange(is_cut_off)) suspect_since_ = now;
   is_checking_ = false;

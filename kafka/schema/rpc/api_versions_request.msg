@@ -13,6 +13,9 @@ request ApiVersionsRequest key=18 valid=0-5 flexible=3+
     SilentBrokers []BrokerWait 3+
     UnreachableLeaders []BrokerWait 3+
     UnreachedBrokers []int32 3+ tag=10000@3+ ignorable
+    HeardLeaders []BrokerWait 3+ tag=10001@3+ ignorable
+    CanHandOver bool 3+ default=false tag=10002@3+ ignorable
+    ReadyHandovers []int64 3+ tag=10003@3+ ignorable
   struct BrokerWait 3+
     BrokerId int32 3+
     Ms int32 3+

@@ -19,3 +19,9 @@ response ApiVersionsResponse key=18 valid=0-5 flexible=3+
   AcceptsHealthReports bool 3+ default=false tag=10000@3+ ignorable
   ShouldDisconnectClients bool 3+ default=false tag=10001@3+ ignorable
   MetadataOffset int64 3+ default=-1 tag=10002@3+ ignorable
+  Handovers []Handover 3+ tag=10003@3+ ignorable
+    Id int64 3+
+    TopicId uuid 3+
+    PartitionIndex int32 3+
+    LeaderEpoch int32 3+
+    SuccessorId int32 3+

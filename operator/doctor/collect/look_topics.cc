@@ -14,6 +14,7 @@
 #include "kafka/messages/list_partition_reassignments_response.h"
 #include "kafka/messages/metadata_request.h"
 #include "kafka/messages/metadata_response.h"
+#include "kafka/own_topic_configs.h"
 #include "operator/doctor/collect/look.h"
 
 namespace penstock::examination {
@@ -91,7 +92,8 @@ aio::Task<> Look::read_topic_configs() {
       auto& resource = request.resources.emplace_back();
       resource.resource_type = kTopicResource;
       resource.resource_name = next->first;
-      resource.configuration_keys = {"min.insync.replicas", "segment.bytes", kafka::kTopicConfigError};
+      resource.configuration_keys = {"min.insync.replicas", "segment.bytes", kafka::kTopicConfigError,
+                                     kafka::kForceAcksAllConfig};
     }
     const auto answer = co_await ask(guide_, std::move(request), what);
     if (!answer) co_return;
@@ -102,6 +104,8 @@ aio::Task<> Look::read_topic_configs() {
         const std::string value = config.value.value_or("");
         if (config.name == kafka::kTopicConfigError) {
           topic->second.config_error = value;
+        } else if (config.name == kafka::kForceAcksAllConfig) {
+          topic->second.is_acks_all_forced = value == "true";
         } else if (config.name == "segment.bytes") {
           std::from_chars(value.data(), value.data() + value.size(), topic->second.segment_bytes);
         } else {

@@ -74,6 +74,7 @@ struct Gauges {
   std::map<std::string, std::int64_t> certificate_ends;  // By listener.
   std::vector<Throttled> throttled;
   std::map<std::int32_t, std::string> demotions{};  // The active controller lists the cause for each broker.
+  std::map<std::string, std::int64_t> acks_one_batches{};  // The key is the topic.
   ObjectStorageMetrics object_storage{};
   MirrorsMetrics mirrors{};
   AccountMetrics accounts{};
@@ -129,6 +130,7 @@ struct TopicFacts {
   std::vector<PartitionFacts> partitions;  // By index.
   std::string config_error{};              // Why the broker cannot read the config. Empty if it can.
   std::int64_t segment_bytes = -1;
+  bool is_acks_all_forced = false;
 };
 
 using PartitionName = std::pair<std::string, std::int32_t>;

@@ -82,6 +82,7 @@ void check_quorum(Case& found);
 void check_moves(Case& found);
 void check_replicas(Case& found);
 void check_min_isr(Case& found);
+void check_acks(Case& found);
 void check_topic_configs(Case& found);
 void check_refusals(Case& found);
 void check_quotas(Case& found);

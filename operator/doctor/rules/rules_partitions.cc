@@ -4,6 +4,7 @@
 
 #include <fmt/ranges.h>
 
+#include "kafka/own_topic_configs.h"
 #include "operator/doctor/rules/rules.h"
 
 namespace penstock::diagnosis {
@@ -202,6 +203,29 @@ void check_min_isr(Case& found) {
          "change it there instead",
          found.ask(fmt::format("kafka-configs.sh --alter --topic {} --add-config min.insync.replicas={}",
                                shell_word(name), std::max<std::int64_t>(replicas - 1, 1)))}};
+  }
+}
+
+void check_acks(Case& found) {
+  for (const auto& [name, topic] : found.now.topics) {
+    std::int64_t batches = 0;
+    for (const auto& [id, broker] : found.now.brokers) {
+      if (broker.gauges && broker.gauges->acks_one_batches.contains(name))
+        batches += broker.gauges->acks_one_batches.at(name);
+    }
+    if (batches == 0 || topic.is_acks_all_forced) continue;
+    Finding& finding =
+        found.add("ProducerUsesAcksOne", Severity::kNote, "topic " + name,
+                  fmt::format("The replicated topic {} has received records with acks=1", name));
+    finding.evidence = {fmt::format("The brokers have counted {} with acks=1 since they started",
+                                    counted(batches, "produce request")),
+                        "min.insync.replicas does not protect these records. If a leader fails, those that "
+                        "it has not yet replicated are lost"};
+    finding.remedies = {
+        {"Set acks=all in the producers, or make the brokers handle acks=1 as acks=all. If a KafkaTopic "
+         "manages the topic, set the config there instead",
+         found.ask(fmt::format("kafka-configs.sh --alter --topic {} --add-config {}=true", shell_word(name),
+                               kafka::kForceAcksAllConfig))}};
   }
 }
 

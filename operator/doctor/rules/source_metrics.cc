@@ -10,6 +10,7 @@ namespace penstock::diagnosis {
 namespace {
 
 constexpr std::size_t kListedMax = 100;
+constexpr std::size_t kAcksOneTopicsMax = 10'000;
 // Times a thousand it still fits into 64 bits.
 constexpr double kValueMax = 1e15;
 
@@ -60,6 +61,9 @@ void take_labelled(const Sample& sample, Gauges& gauges) {
     gauges.certificate_ends[sample.label("listener")] = sample.ms();
   } else if (sample.name == "penstock_demoted_broker" && gauges.demotions.size() < kListedMax) {
     gauges.demotions[sample.number("broker")] = sample.label("cause");
+  } else if (sample.name == "penstock_acks_one_batches_total" && sample.value > 0 &&
+             gauges.acks_one_batches.size() < kAcksOneTopicsMax) {
+    gauges.acks_one_batches[sample.label("topic")] = sample.count();
   } else if (sample.name == "penstock_throttled_seconds" && gauges.throttled.size() < kListedMax) {
     gauges.throttled.push_back(
         {sample.label("quota"), sample.label("user"), sample.label("client"), sample.value});

@@ -54,6 +54,10 @@ class Demotion : public ControllerFixture {
   void set_default(const std::string& name, const std::string& value) {
     ASSERT_EQ(set_config({ResourceType::kBroker, ""}, name, value), 0);
   }
+  void lose_leader(std::int32_t id, std::int32_t ms) {
+    reports_[1].unreachable_leaders = reports_[2].unreachable_leaders = {{.broker_id = id, .ms = ms}};
+    reports_[1].unreached_brokers = reports_[2].unreached_brokers = {id};
+  }
   void stall(std::int32_t id, std::int32_t ms) {
     reports_[id].reactor_stall_ms = ms;
     pass(health::kReportInterval);
@@ -123,10 +127,10 @@ TEST_F(Demotion, ABrokerOnProbationRejoinsTheIsrAndLeadsOnlyIfNoOtherCan) {
 }
 
 TEST_F(Demotion, AnUnreachableBrokerIsRestoredOnlyAfterTheOthersHaveReachedIt) {
-  reports_[1].unreachable_leaders = reports_[2].unreachable_leaders = {{.broker_id = 3, .ms = 4000}};
+  lose_leader(3, 4000);
   pass(health::kReportInterval);
   reports_[1].unreachable_leaders = reports_[2].unreachable_leaders = {};
-  reports_[2].unreached_brokers = {3};
+  reports_[1].unreached_brokers = {};
   pass(base::seconds(60));
   reports_[2].unreached_brokers = {};
   pass(base::seconds(29));
@@ -137,10 +141,10 @@ TEST_F(Demotion, AnUnreachableBrokerIsRestoredOnlyAfterTheOthersHaveReachedIt) {
 
 TEST_F(Demotion, ASlowLeaderDoesNotHandOverToAnUnreachableBroker) {
   create_on("pair", {2, 3});
-  reports_[1].unreachable_leaders = reports_[2].unreachable_leaders = {{.broker_id = 3, .ms = 4000}};
+  lose_leader(3, 4000);
   pass(health::kReportInterval);
   reports_[1].unreachable_leaders = reports_[2].unreachable_leaders = {};
-  reports_[2].unreached_brokers = {3};
+  reports_[1].unreached_brokers = {};
   reports_[2].write_latency_ms = 300;
   pass(base::seconds(6));
   EXPECT_EQ(demoted().size(), 2u);
@@ -155,7 +159,7 @@ TEST_F(Demotion, WaitsDuringAnOutageOfTheWholeNetworkAreNoEvidence) {
   pass(base::seconds(2));
   EXPECT_EQ(partition("led").leader, 3);
   silent_ = {};
-  reports_[1].unreachable_leaders = reports_[2].unreachable_leaders = {{.broker_id = 3, .ms = 8000}};
+  lose_leader(3, 8000);
   pass(base::seconds(5));
   EXPECT_TRUE(demoted().empty());
   pass(base::seconds(2));
@@ -243,6 +247,17 @@ TEST_F(Demotion, ASilentBrokerThatAPartitionNeedsWaitsForItsSessionTimeout) {
   EXPECT_TRUE(is_fenced(3));
 }
 
+TEST_F(Demotion, ABrokerWhoseBytesReachAFollowerIsNotSilent) {
+  silent_ = {3};
+  reports_[2].silent_brokers = {{.broker_id = 3, .ms = 3000}};
+  reports_[2].heard_leaders = {{.broker_id = 3, .ms = 100}};
+  pass(base::seconds(5));
+  EXPECT_EQ(partition("led").leader, 3);
+  reports_[2].heard_leaders = {};
+  pass(base::seconds(2));
+  EXPECT_EQ(partition("led").leader, 2);
+}
+
 TEST_F(Demotion, APausedControllerTakesNoBrokerForSilent) {
   now_ += base::seconds(5);
   silent_ = {3};
@@ -254,9 +269,12 @@ TEST_F(Demotion, APausedControllerTakesNoBrokerForSilent) {
 TEST_F(Demotion, ALeaderIsUnreachableWhenTwoFollowersSaySo) {
   reports_[1].unreachable_leaders = {{.broker_id = 3, .ms = 4000}};
   reports_[3].unreachable_leaders = {{.broker_id = 1, .ms = 4000}, {.broker_id = 2, .ms = 4000}};
-  pass(health::kReportInterval);
-  EXPECT_TRUE(demoted().empty());
+  reports_[1].unreached_brokers = {3};
+  reports_[3].unreached_brokers = {1, 2};
   reports_[2].unreachable_leaders = reports_[1].unreachable_leaders;
+  pass(health::kReportInterval);
+  EXPECT_TRUE(demoted().empty()) << "The probe of broker 2 succeeds.";
+  reports_[2].unreached_brokers = {3};
   pass(health::kReportInterval);
   EXPECT_EQ(demoted(), only(3, Cause::kUnreachable));
 }

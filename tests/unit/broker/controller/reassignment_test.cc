@@ -51,6 +51,20 @@ TEST_F(ReassignmentTest, EndsWhenTheTargetsAreInSync) {
   EXPECT_EQ(ongoing(), 0U);
 }
 
+TEST_F(ReassignmentTest, AReplicaThatIsDownDelaysOnlyALowerReplicationFactor) {
+  const auto epochs = start_brokers(4);
+  create_on("orders", {1, 2, 3});
+  fall_silent(3, epochs);
+  EXPECT_EQ(reassign(Ids{1, 4, 3}), ErrorCode::kNone);
+  EXPECT_EQ(reassign(Ids{1, 4, 3}), ErrorCode::kNone);
+  EXPECT_EQ(partition("orders").adding_replicas, Ids{4});
+  EXPECT_EQ(alter_isr("orders", {1, 2, 4}, epochs), ErrorCode::kNone);
+  EXPECT_EQ(partition("orders").replicas, (Ids{1, 4, 3}));
+  EXPECT_EQ(reassign(Ids{1, 3}), ErrorCode::kNone);
+  EXPECT_EQ(partition("orders").isr, (Ids{1, 4}));
+  EXPECT_EQ(ongoing(), 1U);
+}
+
 TEST_F(ReassignmentTest, AnotherOrderOrFewerReplicasIsDoneAtOnce) {
   start_brokers(3);
   create_on("orders", {1, 2, 3});

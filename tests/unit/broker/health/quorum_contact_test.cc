@@ -15,7 +15,7 @@ class Contact : public ::testing::Test {
     contact_.set_applied(kafka::Offset(10));
   }
   void respond(std::size_t voter, int sent_at, int offset) {
-    contact_.on_response(voters_.at(voter), at(sent_at), kafka::Offset(offset));
+    contact_.on_response(voters_.at(voter), at(sent_at), kafka::Offset(offset), at(sent_at));
   }
 
   const std::vector<kafka::Endpoint> voters_{{"a", 1}, {"b", 1}, {"c", 1}};
@@ -41,11 +41,13 @@ TEST_F(Contact, AResponseCountsOnceItsMetadataIsApplied) {
 TEST_F(Contact, OnlyRefusalsShowThatTheQuorumIsDown) {
   contact_.on_failure(voters_[0], true);
   contact_.on_failure(voters_[1], false);
-  EXPECT_FALSE(contact_.is_quorum_down());
+  EXPECT_TRUE(contact_.is_cut_off(at(1)));
   contact_.on_failure(voters_[1], true);
-  EXPECT_TRUE(contact_.is_quorum_down());
+  EXPECT_FALSE(contact_.is_cut_off(at(1)));
   respond(1, 5, 99);
-  EXPECT_FALSE(contact_.is_quorum_down());
+  EXPECT_TRUE(contact_.is_cut_off(at(1)));
+  respond(2, 5, 99);
+  EXPECT_FALSE(contact_.is_cut_off(at(1))) << "A node that is slow to apply metadata is not cut off.";
 }
 
 TEST_F(Contact, VotersThatIgnoreReportsDisableTheLease) {

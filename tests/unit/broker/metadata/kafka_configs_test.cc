@@ -35,7 +35,7 @@ TEST(KafkaConfigs, OfTopicsAreOursWithTypeAndDefault) {
     EXPECT_EQ(ours->key->default_text(), config.default_text.value_or("")) << config.name;
     ++count;
   }
-  EXPECT_EQ(count, topic_keys().size());
+  EXPECT_EQ(count + 1, topic_keys().size()) << "Kafka lacks only penstock.force.acks.all.";
 }
 
 TEST(KafkaConfigs, OfBrokersAreDescribedWhetherServedOrNot) {
@@ -50,7 +50,7 @@ TEST(KafkaConfigs, OfBrokersAreDescribedWhetherServedOrNot) {
     EXPECT_EQ(entry->second.type, config.type) << config.name;
     EXPECT_TRUE(entry->second.is_default()) << config.name;
   }
-  EXPECT_EQ(described.size(), 351U);  // With the mistyped one.
+  EXPECT_EQ(described.size(), 352U);  // This includes the mistyped one and penstock.force.acks.all.
   EXPECT_EQ(described.at("num.io.threads").value, "8");
   EXPECT_FALSE(described.at("num.io.threads").is_read_only);
   EXPECT_NE(described.at("num.io.threads").doc.find("no effect"), std::string::npos);

@@ -1,7 +1,6 @@
 // Who joins and leaves the ISR, and what the high watermark does meanwhile.
 #include <gtest/gtest.h>
 
-#include "broker/replication/leader_lease.h"
 #include "broker/replication/partition.h"
 
 #include "fixture.h"
@@ -128,84 +127,6 @@ TEST_F(IsrTest, AFollowerOnProbationJoinsButIsNotWaitedForIfItStopsFetching) {
   EXPECT_EQ(committed(), 2);
   follower(3, 2);
   EXPECT_EQ(proposed(), (std::vector<int>{1, 2, 3}));
-}
-
-class LeaseTest : public IsrTest {
- protected:
-  LeaseTest() {
-    lease_.configure(milliseconds(1500), milliseconds(500));
-    lease_.renew(now_);
-    lead({1, 2, 3});
-  }
-  bool accepts(std::int16_t acks, std::int32_t min_isr = 1) const {
-    return lease_.may_append(partition_->isr_state(), min_isr, acks, now_);
-  }
-
-  LeaderLease lease_;
-};
-
-TEST_F(LeaseTest, WithoutTheQuorumEveryInSyncFollowerMustFetch) {
-  now_ += milliseconds(1500);
-  EXPECT_TRUE(accepts(1));
-  now_ += milliseconds(1);
-  follower(2, 0);
-  EXPECT_FALSE(accepts(1));
-  EXPECT_TRUE(accepts(-1));
-  now_ += milliseconds(1500);
-  EXPECT_FALSE(accepts(-1));
-  EXPECT_TRUE(accepts(0));
-  follower(3, 0);
-  EXPECT_TRUE(accepts(1));
-  EXPECT_TRUE(accepts(-1));
-}
-
-TEST_F(LeaseTest, WithTheQuorumOneOfTwoFollowersIsEnough) {
-  now_ += seconds(8);
-  lease_.renew(now_);
-  EXPECT_FALSE(accepts(1));
-  EXPECT_TRUE(accepts(-1));
-  follower(2, 0);
-  EXPECT_TRUE(accepts(1));
-}
-
-TEST_F(LeaseTest, OnceTwoBrokersAreSilentEveryInSyncFollowerMustFetch) {
-  now_ += seconds(2);
-  lease_.renew(now_);
-  follower(2, 0);
-  lease_.set_silent_followers(0, {NodeId(3)});
-  lease_.set_silent_followers(1, {NodeId(3)});
-  EXPECT_TRUE(accepts(1));
-  lease_.set_silent_followers(1, {NodeId(4)});
-  EXPECT_FALSE(accepts(1));
-  EXPECT_TRUE(accepts(-1));
-  now_ += seconds(8);
-  lease_.renew(now_);
-  follower(2, 0);
-  EXPECT_TRUE(accepts(1)) << "The leader was not demoted.";
-}
-
-TEST_F(LeaseTest, ALeaderThatIsNotDemotedAppendsAgainSoThatItsIsrCanShrink) {
-  now_ += seconds(10);
-  EXPECT_FALSE(accepts(1));
-  lease_.renew(now_);
-  EXPECT_TRUE(accepts(1));
-}
-
-TEST_F(LeaseTest, BelowMinIsrAFollowerOutsideTheIsrCanReplaceTheLeader) {
-  lead({1}, 1, 2);
-  now_ += seconds(2);
-  EXPECT_FALSE(accepts(1, 2));
-  lease_.renew(now_);
-  EXPECT_TRUE(accepts(1, 2));
-}
-
-TEST_F(LeaseTest, ALeaderThatCannotBeReplacedEarlyNeedsNoLease) {
-  now_ += seconds(10);
-  lead({1}, 1, 2);
-  EXPECT_TRUE(accepts(1));
-  lead({1, 2, 3}, 1, 3);
-  lease_.renew(base::MonoTime::max());
-  EXPECT_TRUE(accepts(1));
 }
 
 TEST_F(IsrTest, FencedOrEarlierIncarnationsDoNotJoin) {

@@ -275,27 +275,8 @@ TEST(ReplicationToTheNearest, FollowersHearOfTheHighWatermarkAtOnce) {
 // Does what the health reporter does at each interval.
 void check_peers(Process& node, base::MonoTime lease_renewed_at) {
   node.replicas->lease().configure(milliseconds(1500), milliseconds(500));
-  node.replicas->lease().renew(lease_renewed_at);
-  for (std::size_t i = 0; i < node.replicas->reactor_count(); ++i)
-    node.replicas->check_peers(i, milliseconds(500));
-}
-
-TEST(ReplicationLease, ASilentBrokerOutsideTheIsrCountsUnlessItIsFenced) {
-  Cluster cluster(7);
-  cluster.create_topic({1, 2, 3}, 2);
-  const auto accepts_after = [&](base::Duration time) {
-    cluster.run_for(time);
-    check_peers(cluster.node(1), cluster.scheduler.now());
-    return cluster.produce(1, 1, 1).is_ok();
-  };
-  EXPECT_TRUE(accepts_after(seconds(2)));
-  cluster.network.cut(1, 3);
-  EXPECT_TRUE(accepts_after(seconds(2)));
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.is_isr({1, 2}); }, seconds(60)));
-  cluster.network.cut(1, 2);
-  EXPECT_FALSE(accepts_after(milliseconds(1600)));
-  cluster.fence(3);
-  EXPECT_TRUE(accepts_after(seconds(1)));
+  node.replicas->lease().renew(lease_renewed_at, lease_renewed_at, false);
+  for (std::size_t i = 0; i < node.replicas->reactor_count(); ++i) node.replicas->check_leaders(i);
 }
 
 TEST(ReplicationLease, AFollowerWithoutQuorumAndLeaderSendsRackAwareConsumersBack) {

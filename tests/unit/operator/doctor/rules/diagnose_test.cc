@@ -97,6 +97,14 @@ TEST_F(Diagnose, NamesADemotionAsTheCauseOfUnderReplication) {
   EXPECT_EQ(report.findings[1].causes, std::vector<std::size_t>{0});
 }
 
+TEST_F(Diagnose, NamesATopicWithAcksOneUntilAcksAllIsForced) {
+  auto& [name, topic] = *facts.topics.begin();
+  facts.brokers[1].gauges->acks_one_batches[name] = 7;
+  EXPECT_EQ(look_twice(), Reasons{"ProducerUsesAcksOne"});
+  topic.is_acks_all_forced = true;
+  EXPECT_EQ(look_twice(), Reasons{});
+}
+
 TEST_F(Diagnose, SuggestsRetentionBytesOnlyIfThatFreesASegment) {
   constexpr std::int64_t kMiB = 1 << 20;
   auto& [name, topic] = *facts.topics.begin();

@@ -1,0 +1,194 @@
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "broker/metadata/broker_ids.h"
+#include "tests/unit/broker/controller/controller_fixture.h"
+
+namespace penstock::metadata::handovers_test {
+
+// Broker 3 leads the partition, and broker 1 is the active controller.
+class Handover : public ControllerFixture {
+ protected:
+  Handover() : epochs_(start_brokers(4)) {
+    create_on("orders", {3, 2, 1});
+    for (const auto& [id, epoch] : epochs_) {
+      reports_[id].node_id = id;
+      reports_[id].incarnation_id = {1, 1};
+      reports_[id].write_latency_ms = 0;
+      reports_[id].can_hand_over = true;
+    }
+    pass(base::seconds(1));
+  }
+
+  void pass(base::Duration time = health::kReportInterval) {
+    for (const base::MonoTime end = now_ + time; now_ < end;) {
+      now_ += health::kReportInterval;
+      for (auto& [id, report] : reports_) {
+        beat(id, epochs_.at(id), id == stopping_);
+        ASSERT_TRUE(controller_.demotions().reports().record(report, controller_.image(), now_));
+        controller_.notice(report, now_);
+        report.ready_handovers.clear();
+      }
+      for (DueWork work; !(work = controller_.due_work(at())).records.empty();) apply(work.records);
+    }
+  }
+  std::int32_t leader() { return partition("orders").leader; }
+  std::vector<health::Handover> requests() {
+    return controller_.handovers().requests_for(kafka::NodeId(leader()));
+  }
+  void catch_up(std::int32_t successor) {
+    const std::vector<health::Handover> all = requests();
+    const auto found = std::ranges::find(all, successor, &health::Handover::successor_id);
+    ASSERT_NE(found, all.end());
+    reports_[leader()].ready_handovers = {found->id};
+    pass(base::seconds(1));
+  }
+  void expect_handover(std::int32_t successor) {
+    const std::int32_t before = leader();
+    pass(base::seconds(8));
+    EXPECT_EQ(leader(), before);
+    catch_up(successor);
+    EXPECT_EQ(leader(), successor);
+  }
+
+  // These return false if the request waits for a handover.
+  template <typename Request>
+  bool submit(const Request& request) {
+    const auto decision = controller_.decide(request, at());
+    apply(decision.records);
+    return decision.handover_wait == base::Duration::zero();
+  }
+  bool reassign(const std::optional<Ids>& replicas) {
+    kafka::AlterPartitionReassignmentsRequest request;
+    request.topics.push_back(
+        {.name = "orders", .partitions = {{.partition_index = 0, .replicas = replicas}}});
+    return submit(request);
+  }
+  bool elect_preferred() {
+    kafka::ElectLeadersRequest request;
+    request.topic_partitions.reset();
+    return submit(request);
+  }
+
+  std::map<std::int32_t, std::int64_t> epochs_;
+  std::map<std::int32_t, health::Report> reports_;
+  std::int32_t stopping_ = 0;
+};
+
+TEST_F(Handover, AReassignmentExpandsTheIsrAndThenWaits) {
+  reassign(Ids{4, 2, 1});
+  EXPECT_EQ(alter_isr("orders", {3, 2, 1, 4}, epochs_), ErrorCode::kNone);
+  EXPECT_EQ(partition("orders").isr, Ids({3, 2, 1, 4}));
+  expect_handover(4);
+  EXPECT_EQ(partition("orders").replicas, Ids({4, 2, 1}));
+}
+
+TEST_F(Handover, ANewControllerContinuesAReassignmentWithItsOwnRequests) {
+  reassign(Ids{2});
+  reports_[3].ready_handovers = {requests().at(0).id};
+  (void)controller_.publish(kafka::Offset(next_offset_), kafka::LeaderEpoch(9));
+  controller_.activate(ImageBuilder(controller_.image()), now_);
+  EXPECT_TRUE(controller_.due_work(at()).records.empty());
+  expect_handover(2);
+}
+
+TEST_F(Handover, ARevertedReassignmentEndsTheRequest) {
+  reassign(Ids{2});
+  EXPECT_TRUE(reassign(std::nullopt));
+  pass(base::seconds(3));
+  EXPECT_TRUE(controller_.handovers().is_empty());
+  EXPECT_EQ(leader(), 3);
+}
+
+TEST_F(Handover, AnElectionAndACancellationWait) {
+  reassign(Ids{3});
+  reassign(Ids{4, 2, 3});
+  alter_isr("orders", {3, 4}, epochs_);
+  EXPECT_FALSE(elect_preferred());
+  catch_up(4);
+  EXPECT_TRUE(elect_preferred());
+  EXPECT_FALSE(reassign(std::nullopt));
+  EXPECT_EQ(leader(), 4);
+  catch_up(3);
+  EXPECT_TRUE(reassign(std::nullopt));
+  EXPECT_EQ(partition("orders").replicas, Ids{3});
+}
+
+TEST_F(Handover, AnOldPromiseDoesNotCount) {
+  reassign(Ids{2, 3, 1});
+  EXPECT_FALSE(elect_preferred());
+  catch_up(2);
+  pass(base::seconds(5));
+  EXPECT_FALSE(elect_preferred());
+}
+
+TEST_F(Handover, ARestingBrokerAndTheAutomaticElectionWait) {
+  controller_.rest_leaders(kafka::NodeId(3), now_);
+  expect_handover(2);
+  pass(base::seconds(30));
+  controller_.wake_leaders(kafka::NodeId(3), now_);
+  expect_handover(3);
+}
+
+TEST_F(Handover, AControlledShutdownTakesTheFirstFollowerThatCatchesUp) {
+  stopping_ = 3;
+  expect_handover(1);
+}
+
+TEST_F(Handover, AControlledShutdownWaitsForAnEligibleLeaderReplica) {
+  set_feature(kElrVersion, 1);
+  set_config({ResourceType::kTopic, "orders"}, "min.insync.replicas", "2");
+  alter_isr("orders", {3}, epochs_);
+  stopping_ = 3;
+  expect_handover(1);
+}
+
+TEST_F(Handover, AControlledShutdownEndsBeforeTheBrokerGivesUp) {
+  stopping_ = 3;
+  pass(base::seconds(26));
+  EXPECT_EQ(leader(), 3);
+  pass(base::seconds(2));
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(Handover, ASuccessorThatLeavesTheIsrIsReplaced) {
+  reports_[3].write_latency_ms = 300;
+  pass(base::seconds(6));
+  EXPECT_EQ(alter_isr("orders", {3, 1}, epochs_), ErrorCode::kNone);
+  expect_handover(1);
+}
+
+TEST_F(Handover, AStalledLeaderWaitsUnlessItsDiskHangs) {
+  reports_[3].reactor_stall_ms = 8000;
+  pass(base::seconds(1));
+  EXPECT_EQ(leader(), 3);
+  reports_[3].disk_wait_ms = 8000;
+  pass();
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(Handover, AStallOfAWholeSessionEndsTheWait) {
+  reports_[3].reactor_stall_ms = 9000;
+  pass();
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(Handover, OnlyADemotedLeaderIsReplacedAfterAMinute) {
+  reassign(Ids{2, 1});
+  pass(base::seconds(90));
+  EXPECT_EQ(leader(), 3);
+  reports_[3].reactor_stall_ms = 2000;
+  pass(base::seconds(2));
+  EXPECT_EQ(leader(), 2);
+}
+
+TEST_F(Handover, ALeaderOfAnEarlierReleaseIsReplacedAtOnce) {
+  reports_[3].can_hand_over = false;
+  pass();
+  reassign(Ids{2, 1});
+  EXPECT_EQ(leader(), 2);
+}
+
+}  // namespace penstock::metadata::handovers_test

@@ -24,7 +24,7 @@ using Handover = Response::Handover;
 inline constexpr base::Duration kReportInterval = base::milliseconds(500);
 // Reports omit shorter waits, so no timeout may be shorter than this.
 inline constexpr base::Duration kReportedWaitMin = 2 * kReportInterval;
-// A leader that reports a handover as ready waits for the ISR for at least this long.
+// A leader that reports a handover as ready waits for the successor for at least this long.
 inline constexpr base::Duration kHandoverPromise = base::seconds(10);
 // A broker gives up its controlled shutdown after 30 s, and then its partitions would have no leader.
 inline constexpr base::Duration kShutdownHandoverTimeout = base::seconds(27);

@@ -19,8 +19,6 @@ void CommitWaits::add_flush(Partition& partition, AppendOutcome& outcome) {
 }
 
 void CommitWaits::add_replication(Partition& partition, AppendOutcome& outcome) {
-  if (partition.isr_state().replicated_offset() >= outcome.end_offset)
-    return partition.note_acknowledged(outcome.end_offset);
   partition.wait_replicated(waiters_.emplace_back(*this, outcome));
   ++pending_;
 }

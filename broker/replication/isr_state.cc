@@ -208,12 +208,18 @@ Offset IsrState::lowest_fetch_offset(base::MonoTime now, base::Duration window) 
   return lowest;
 }
 
-Offset IsrState::replicated_offset() const {
+Offset IsrState::acknowledgeable_offset(const LeaderLease& lease, base::MonoTime now) const {
   Offset lowest{INT64_MAX};
   for (const Follower& follower : followers_) {
-    if (follower.is_in_sync || follower.is_joining) lowest = std::min(lowest, follower.end_offset);
+    if ((follower.is_in_sync || follower.is_joining) && !lease.is_valid(now, follower.successor_until))
+      lowest = std::min(lowest, follower.end_offset);
   }
   return lowest;
+}
+
+void IsrState::set_successor(NodeId id, base::MonoTime until) {
+  const auto known = std::ranges::find(followers_, id, &Follower::id);
+  if (known != followers_.end()) known->successor_until = until;
 }
 
 Offset IsrState::end_offset_of(NodeId id) const {

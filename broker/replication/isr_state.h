@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "broker/replication/leader_lease.h"
 #include "broker/replication/peers.h"
 #include "broker/replication/types.h"
 
@@ -80,9 +81,11 @@ class IsrState {
   kafka::Offset low_watermark(kafka::Offset own_start, const Peers* peers) const;
   // Returns the lowest fetch offset of the followers that have fetched within `window`, or INT64_MAX.
   kafka::Offset lowest_fetch_offset(base::MonoTime now, base::Duration window) const;
-  // Returns the offset up to which all followers in the ISR, or proposed for it, have the log; INT64_MAX
-  // without any. Unlike the high watermark, it also advances below min.insync.replicas.
-  kafka::Offset replicated_offset() const;
+  // Returns the lowest end offset of the followers that could replace this leader before it learns of that,
+  // or INT64_MAX. Unlike the high watermark, it also advances below min.insync.replicas.
+  kafka::Offset acknowledgeable_offset(const LeaderLease& lease, base::MonoTime now) const;
+  // Notes that the controller may elect this follower until that time.
+  void set_successor(kafka::NodeId id, base::MonoTime until);
   // Returns the offset up to which the follower has the log, or kNoOffset.
   kafka::Offset end_offset_of(kafka::NodeId id) const;
   // Returns when an in-sync follower last fetched, or nullopt if there is none.
@@ -100,6 +103,7 @@ class IsrState {
     // The fetch before: who has now what the leader had then, was caught up then.
     std::optional<base::MonoTime> fetched_at;
     kafka::Offset leader_end_at_fetch = kafka::kNoOffset;
+    base::MonoTime successor_until = base::MonoTime::min();
   };
 
   bool is_eligible(const Follower& follower, std::int32_t min_insync_replicas, const Peers* peers) const;

@@ -26,8 +26,8 @@ class LeaderLease {
   }
 
   bool has_expired(base::MonoTime now) const { return confirmed_at_.load() < now - duration(); }
-  // `handover_until` is the time until which the controller may rely on a handover of the partition.
-  bool may_ack_alone(base::MonoTime now, base::MonoTime handover_until) const {
+  // `handover_until` is the time until which the controller may rely on a handover to the follower.
+  bool is_valid(base::MonoTime now, base::MonoTime handover_until) const {
     const base::MonoTime confirmed_at = confirmed_at_;  // renew() writes it last, so it is read first.
     return now >= handover_until &&
            confirmed_at >= std::max({now - duration(), doubted_until_.load(), handover_until});

@@ -75,7 +75,6 @@ void Partition::become_leader(const LocalReplica& replica, base::MonoTime now) {
     leader_epoch_ = replica.leader_epoch;
     epoch_start_offset_ = log_->log_end_offset();
     acknowledged_end_ = epoch_start_offset_;
-    handover_until_ = base::MonoTime::min();
     log_->assign_epoch_start(leader_epoch_);
     if (!flush_gate_) flush_gate_ = inherited_flush_gate(*log_);
     isr_ = IsrState(self_, replica, now);
@@ -121,6 +120,10 @@ void Partition::follow(const LocalReplica& replica) {
   const bool was_in_isr = std::exchange(is_listed_in_isr_, std::ranges::count(replica.isr, self_) > 0);
   if (was_in_isr && is_out_of_sync_follower()) notify_all();
   if (role == role_ && replica.leader == leader_ && replica.leader_epoch == leader_epoch_) return;
+  // A producer would duplicate the records that the next leader already has.
+  while (!replication_waiters_.is_empty() && replica.leader_epoch.value() == leader_epoch_.value() + 1 &&
+         replication_waiters_.front()->required <= isr_.end_offset_of(replica.leader))
+    replication_waiters_.pop_front()->on_commit(ErrorCode::kNone);
   resign(role, replica.leader, replica.leader_epoch);
   // An epoch that was led here without a record is not where this log agrees with another; drops nothing
   // else.
@@ -165,7 +168,7 @@ ErrorCode Partition::check_leader(kafka::LeaderEpoch current_leader_epoch) const
 
 void Partition::advance_high_watermark(base::MonoTime now) {
   if (role_ != Role::kLeader) return;
-  answer_replication_waiters();
+  answer_replication_waiters(now);
   const auto committed = isr_.committed(log_->log_end_offset(), config_.min_insync_replicas, now,
                                         config_.replica_lag_max, peers_.get());
   if (!committed) return;

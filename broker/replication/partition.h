@@ -8,7 +8,6 @@
 // Source: Kafka's Partition; KIP-101, KIP-279, KIP-320 (epochs), KIP-497 (ISR changes), KIP-966.
 #pragma once
 
-#include <algorithm>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -136,12 +135,14 @@ class Partition {
   // REQUIRES: led here; `waiter.required` is not committed yet.
   void wait_commit(CommitWaiter& waiter);
   void wait_flush(CommitWaiter& waiter);
-  // Waits until the ISR has the offset, however small it is. REQUIRES: it does not have it yet.
+  // The lease outlives this. Without one, acks=1 never waits for followers.
+  void set_lease(const LeaderLease* lease) { lease_ = lease; }
+  // Returns whether acks=1 may be answered up to this offset, and then includes it in later handovers.
+  bool try_acknowledge(kafka::Offset end_offset, base::MonoTime now);
+  // Waits until try_acknowledge() succeeds.
   void wait_replicated(CommitWaiter& waiter);
-  // Notes that producers rely on the records before this offset, although they may not be committed.
-  void note_acknowledged(kafka::Offset end_offset) {
-    acknowledged_end_ = std::max(acknowledged_end_, end_offset);
-  }
+  // Returns whether any waiter is left.
+  bool answer_replication_waiters(base::MonoTime now);
 
   // flush.messages and flush.ms hold the high watermark below what the flush must cover. A rolled segment is
   // flushed beside: until then its file stays open and a restart after a crash scans it.
@@ -208,10 +209,9 @@ class Partition {
   // What came up for the controller since the last call.
   std::optional<IsrProposal> take_isr_proposal() { return std::exchange(isr_proposal_, std::nullopt); }
   void on_isr_answer(const IsrAnswer& answer, base::MonoTime now);
-  // Stops acknowledging records before the ISR has them, until the lease is confirmed after `until`. Returns
-  // whether `successor` can replace the leader of that epoch without losing an acknowledged record.
+  // Makes acks=1 wait for `successor`, until the lease is confirmed after `until`. Returns
+  // whether it can replace the leader of that epoch without losing an acknowledged record.
   bool hand_over(kafka::LeaderEpoch epoch, kafka::NodeId successor, base::MonoTime until);
-  base::MonoTime handover_until() const { return handover_until_; }
   // KIP-392: the replica in `rack` that a consumer should read `offset` from; none when that is this one.
   kafka::NodeId preferred_reader(std::string_view rack, kafka::Offset offset) const;
 
@@ -295,7 +295,6 @@ class Partition {
                                 const storage::LogCopy* copy = nullptr);
   void advance_high_watermark(base::MonoTime now);
   void answer_commit_waiters();
-  void answer_replication_waiters();
   void answer_flush_waiters(kafka::Offset flushed);
   void answer_low_watermark_waiters();
   void fail_commit_waiters(kafka::ErrorCode error);
@@ -319,7 +318,7 @@ class Partition {
   kafka::PartitionEpoch partition_epoch_{-1};
   kafka::Offset epoch_start_offset_{0};  // Below it the high watermark may be behind what was once answered.
   kafka::Offset acknowledged_end_{0};
-  base::MonoTime handover_until_ = base::MonoTime::min();
+  const LeaderLease* lease_ = nullptr;
   IsrState isr_;
   PeersPtr peers_;
   std::optional<IsrProposal> isr_proposal_;

@@ -98,18 +98,22 @@ void Partition::wait_replicated(CommitWaiter& waiter) {
   replication_waiters_.insert_by(waiter, [](const CommitWaiter& w) { return w.required; });
 }
 
-void Partition::answer_replication_waiters() {
-  while (!replication_waiters_.is_empty() &&
-         replication_waiters_.front()->required <= isr_.replicated_offset()) {
-    note_acknowledged(replication_waiters_.front()->required);
+bool Partition::try_acknowledge(Offset end_offset, base::MonoTime now) {
+  if (lease_ != nullptr && end_offset > isr_.acknowledgeable_offset(*lease_, now)) return false;
+  acknowledged_end_ = std::max(acknowledged_end_, end_offset);
+  return true;
+}
+
+bool Partition::answer_replication_waiters(base::MonoTime now) {
+  while (!replication_waiters_.is_empty() && try_acknowledge(replication_waiters_.front()->required, now))
     replication_waiters_.pop_front()->on_commit(ErrorCode::kNone);
-  }
+  return !replication_waiters_.is_empty();
 }
 
 bool Partition::hand_over(kafka::LeaderEpoch epoch, NodeId successor, base::MonoTime until) {
   if (epoch != leader_epoch_) return false;
   if (role_ != Role::kLeader) return true;  // This replica has refused or given up the leadership.
-  handover_until_ = until;
+  isr_.set_successor(successor, until);
   return std::max(isr_.end_offset_of(successor), log_->high_watermark()) >= acknowledged_end_;
 }
 

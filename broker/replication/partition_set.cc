@@ -7,7 +7,6 @@
 #include "base/aio/sleep.h"
 #include "broker/replication/commit_wait.h"
 #include "broker/replication/disk_reads.h"
-#include "broker/replication/leader_lease.h"
 #include "broker/replication/offset_search.h"
 #include "broker/storage/truncation.h"
 #include "kafka/mirror_configs.h"
@@ -37,6 +36,7 @@ Partition* PartitionSet::find(const PartitionKey& key) {
 void PartitionSet::add(std::unique_ptr<Partition> partition) {
   const PartitionKey key = partition->key();
   partition->set_peers(peers_, reactor_.now());
+  partition->set_lease(lease_);
   partition->set_failure_listener(disk_failure_);
   partition->set_damage_listener(damage_found_);
   if (partition->log().recovery().needs_repair && damage_found_) damage_found_(key);
@@ -252,9 +252,8 @@ void PartitionSet::follow_up(Partition& partition, std::int16_t acks, AppendOutc
   acks = partition.config().effective_acks(acks);
   if (acks == -1) {
     waits.add_commit(partition, outcome);
-  } else if (lease_ == nullptr || lease_->may_ack_alone(reactor_.now(), partition.handover_until())) {
-    partition.note_acknowledged(outcome.end_offset);
-  } else if (acks == 1) {
+  } else if (!partition.try_acknowledge(outcome.end_offset, reactor_.now()) && acks == 1) {
+    has_replication_waiters_ = true;
     waits.add_replication(partition, outcome);
   }
   if (acks == 1 && outcome.is_flush_pending) waits.add_flush(partition, outcome);
@@ -398,6 +397,12 @@ aio::Task<bool> PartitionSet::finish_truncation(PartitionKey key) {
 void PartitionSet::set_peers(PeersPtr peers) {
   peers_ = std::move(peers);
   for (auto& [key, partition] : partitions_) partition->set_peers(peers_, reactor_.now());
+}
+
+void PartitionSet::check_lease() {
+  if (!std::exchange(has_replication_waiters_, false)) return;
+  for (auto& [key, partition] : partitions_)
+    has_replication_waiters_ |= partition->answer_replication_waiters(reactor_.now());
 }
 
 void PartitionSet::send_proposal(Partition& partition) {

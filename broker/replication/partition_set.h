@@ -55,7 +55,6 @@ struct ProduceBatch {
 };
 
 class CommitWaits;
-class LeaderLease;
 class RemoteTier;
 struct DiskReads;
 
@@ -156,8 +155,10 @@ class PartitionSet {
   // Null: nothing is throttled. Outlives this.
   void set_quotas(ReplicationQuotas* quotas) { quotas_ = quotas; }
   ReplicationQuotas* quotas() { return quotas_; }
-  // The lease outlives this. Without one, acks=1 never waits for followers.
+  // The lease outlives this. Set it before the first partition is added.
   void set_lease(const LeaderLease* lease) { lease_ = lease; }
+  // Answers the acks=1 requests that no longer have to wait, because the lease is valid again.
+  void check_lease();
   // These leaders do not respond, and may have removed this broker from their ISRs without its knowledge.
   void set_lost_leaders(std::set<kafka::NodeId> leaders) { lost_leaders_ = std::move(leaders); }
   bool is_leader_lost(kafka::NodeId leader) const { return lost_leaders_.contains(leader); }
@@ -219,6 +220,7 @@ class PartitionSet {
   std::set<kafka::NodeId> lost_leaders_;
   DiskReads* disk_reads_ = nullptr;
   RemoteTier* remote_tier_ = nullptr;
+  bool has_replication_waiters_ = false;
   bool is_full_ = false;
   bool is_stopping_ = false;
   aio::CancelSource hurry_;  // Nothing is left for later: the disk is full, or this ends.

@@ -65,6 +65,7 @@ void HealthSubsystem::add_broker_parts(health::Reporter::Parts& parts) {
 
 health::Reporter::LaneReport HealthSubsystem::check_lane(std::size_t lane, const health::Response& requests) {
   replication::ReplicaManager& replicas = *node().services.replicas;
+  replicas.set(lane).check_lease();
   health::Reporter::LaneReport report;
   for (const auto& [leader, heard_at, overdue] : replicas.check_leaders(lane)) {
     report.overdue[leader] = overdue;

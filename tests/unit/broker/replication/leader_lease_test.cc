@@ -21,11 +21,11 @@ class LeaseTest : public ::testing::Test {
   LeaseTest() {
     auto log = storage::Log::open(
         {.disk = &disk_, .directory = kDataDirectory + "/orders-0", .config = {}, .is_clean = true});
+    set_.set_lease(&lease_);
     set_.set_peers(peers_of({1, 2, 3}));
     set_.add(std::make_unique<Partition>(key_of(0), "orders-0", kSelf, std::move(log).value(),
                                          PartitionConfig{.min_insync_replicas = 3}));
     lead({1, 2, 3}, 1);
-    set_.set_lease(&lease_);
     lease_.configure(base::milliseconds(1500), base::milliseconds(500));
     renew();
   }
@@ -101,11 +101,24 @@ TEST_F(LeaseTest, WithoutALeaseTheIsrSufficesEvenBelowItsMinimum) {
   EXPECT_EQ(produce(), ErrorCode::kNone);
 }
 
+TEST_F(LeaseTest, ARecordThatTheNextLeaderHasIsNotRejected) {
+  renew(true);
+  produce();
+  fetch(2, 1);
+  EXPECT_EQ(response(), std::nullopt);
+  LocalReplica next = replica_of({1, 2, 3}, {1, 2, 3}, 2);
+  next.leader = kafka::NodeId(2);
+  partition().follow(next);
+  EXPECT_EQ(response(), ErrorCode::kNone);
+}
+
 TEST_F(LeaseTest, DoubtEndsOnlyWithALaterRoundTrip) {
   scheduler_.run_for(base::seconds(2));
   renew();
   EXPECT_EQ(produce(), std::nullopt);
   keep_lease(1);
+  set_.check_lease();
+  EXPECT_EQ(response(), ErrorCode::kNone);
   EXPECT_EQ(produce(), ErrorCode::kNone);
   renew(true);
   EXPECT_EQ(produce(), std::nullopt);
@@ -128,6 +141,8 @@ TEST_F(LeaseTest, AHandoverWaitsOnlyForTheSuccessorAndForEarlierRecords) {
   fetch(2, 2);
   EXPECT_TRUE(hand_over());
   EXPECT_FALSE(hand_over(2));
+  fetch(2, 3);
+  EXPECT_EQ(response(), ErrorCode::kNone);
   keep_lease(10);
   EXPECT_EQ(produce(), ErrorCode::kNone) << "The controller has abandoned the handover.";
 }

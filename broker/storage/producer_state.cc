@@ -1,6 +1,8 @@
 #include "broker/storage/producer_state.h"
 
 #include <algorithm>
+#include <span>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -41,10 +43,12 @@ ProducerVerdict refuse(ErrorCode error, std::string message) {
 
 const ProducerBatch* find_duplicate(const ProducerEntry& entry, const kafka::RecordBatchView& batch) {
   if (entry.epoch != batch.producer_epoch()) return nullptr;
-  for (std::size_t i = 0; i < entry.batch_count; ++i) {
-    const ProducerBatch& known = entry.batches[i];
-    if (known.first_sequence() == batch.base_sequence() && known.last_sequence == batch.last_sequence())
-      return &known;
+  using Batches = std::span<const ProducerBatch>;
+  for (const Batches batches : {Batches(entry.batches.data(), entry.batch_count), Batches(entry.inherited)}) {
+    for (const ProducerBatch& known : batches) {
+      if (known.first_sequence() == batch.base_sequence() && known.last_sequence == batch.last_sequence())
+        return &known;
+    }
   }
   return nullptr;
 }
@@ -81,6 +85,7 @@ void ProducerEntry::set_epoch(kafka::ProducerEpoch value) {
   if (epoch == value) return;
   epoch = value;
   batch_count = 0;
+  inherited.clear();
 }
 
 void ProducerEntry::add(const ProducerBatch& batch) {
@@ -184,6 +189,11 @@ std::optional<AbortedEntry> ProducerState::apply(const kafka::RecordBatchView& b
 void ProducerState::apply_data(const kafka::RecordBatchView& batch, std::optional<std::int64_t> now_ms) {
   ProducerEntry& entry = producers_[batch.producer_id()];
   entry.set_epoch(batch.producer_epoch());
+  if (std::exchange(entry.leader_epoch, batch.leader_epoch()) != batch.leader_epoch())
+    entry.inherited.assign(entry.batches.begin(), entry.batches.begin() + entry.batch_count);
+  // Sequence numbers wrap around, and a new batch must not be taken for an inherited one.
+  if (!entry.inherited.empty() && batch.last_offset() > entry.inherited.front().last_offset + INT32_MAX / 2)
+    entry.inherited.clear();
   entry.add({.last_sequence = batch.last_sequence(),
              .offset_delta = batch.last_offset_delta(),
              .last_offset = batch.last_offset(),

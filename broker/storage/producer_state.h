@@ -41,7 +41,11 @@ struct ProducerEntry {
   std::int64_t last_timestamp = kafka::kNoTimestamp;
   Offset transaction_first_offset{-1};  // -1: none is open.
   std::uint8_t batch_count = 0;
-  std::array<ProducerBatch, kBatchesMax> batches;  // Oldest first.
+  std::array<ProducerBatch, kBatchesMax> batches;           // Oldest first.
+  kafka::LeaderEpoch leader_epoch = kafka::kNoLeaderEpoch;  // This is the last batch's.
+  // These were the last batches before the leader changed. A Java producer can send any number of newer ones
+  // to the new leader before it retries those that were in flight.
+  std::vector<ProducerBatch> inherited{};
 
   bool has_batches() const { return batch_count > 0; }
   const ProducerBatch& last_batch() const { return batches[batch_count - 1U]; }

@@ -106,6 +106,20 @@ TEST_F(SharedWritesTest, EachRequestHasItsOwnOutcome) {
   EXPECT_EQ(recovered_end(), Offset(3));
 }
 
+TEST_F(SharedWritesTest, BatchesInFlightDuringALeaderChangeStayDuplicates) {
+  start();
+  for (int sequence = 0; sequence < 5; ++sequence) send(idempotent_batch(1, 7, sequence));
+  settle();
+  partition().become_leader(replica_of({1}, {1}, 1), reactor_.now());
+  for (int sequence = 5; sequence < 20; ++sequence) send(idempotent_batch(1, 7, sequence));
+  const Sent& retried = send(idempotent_batch(1, 7, 0));
+  const Sent& forgotten = send(idempotent_batch(1, 7, 5));
+  settle();
+  EXPECT_EQ(retried.offset(), Offset(0));
+  EXPECT_EQ(forgotten.error(), ErrorCode::kOutOfOrderSequenceNumber);
+  EXPECT_EQ(partition().high_watermark(), Offset(20));
+}
+
 TEST_F(SharedWritesTest, RequestsThatDoNotWaitStayInOrder) {
   start();
   const Sent& small = send(batch_of(1));

@@ -235,6 +235,12 @@ aio::Task<> Look::read_metrics_of(std::int32_t id) {
     if (!text) continue;
     diagnosis::Gauges gauges = diagnosis::read_gauges(*text, asked_ms, reactor_.wall_ms());
     if (gauges.node_id != id || gauges.cluster_id != cluster_id) continue;
+    // This part waits for every reactor, so a broker that hangs must not lose the other part with it.
+    if (node.link && facts_.brokers.size() > 1) {
+      const auto topics = co_await scrape(monitor, "topics");
+      if (topics) gauges.acks_one_batches = diagnosis::read_gauges(*topics, 0, 0).acks_one_batches;
+      if (!topics) miss("producers with acks=1", fmt::format("broker {}: {}", id, topics.error().what()));
+    }
     facts_.brokers[id].gauges = std::move(gauges);
     node.monitors = {monitor};
     co_return;

@@ -280,7 +280,7 @@ void check_balance(Case& found) {
         fmt::format("Other brokers lead {} of the {} that prefer this broker, although it is in the ISR",
                     share.passed_over, counted(share.preferred, "partition"))};
     finding.remedies = {
-        {"Run a preferred leader election for the whole cluster, which loses no records. With "
+        {"Run a preferred leader election for the whole cluster, which loses no committed records. With "
          "auto.leader.rebalance.enable=true, the controller does this "
          "within minutes",
          found.ask("kafka-leader-election.sh --election-type preferred --all-topic-partitions")}};

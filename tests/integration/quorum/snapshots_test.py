@@ -8,7 +8,7 @@ import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from cluster import Cluster, quorum, status  # noqa: E402
-from penstock import topics, wait_until  # noqa: E402
+from penstock import described_topic, topics, wait_until  # noqa: E402
 
 METADATA = "__cluster_metadata-0"
 # Many snapshots, of which the newest alone is kept.
@@ -63,6 +63,7 @@ class SnapshotsTest(unittest.TestCase):
         cluster = self.start({1: "broker,controller", 2: "broker"}, of_kafka, EAGER, 1)
         leader, broker = cluster.nodes[1], cluster.nodes[2]
         self.create(leader, "a", "b", "c")
+        described_topic(leader, "b")
         topics(leader, "--delete", "--topic", "b")
         self.create(leader, "d")
         wait_until(lambda: snapshots(leader), 30, "the leader has made a snapshot")

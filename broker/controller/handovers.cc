@@ -12,6 +12,7 @@ namespace penstock::metadata {
 namespace {
 
 constexpr base::Duration kUnwantedHandoverLifetime = base::seconds(2);
+constexpr base::Duration kSlowHandover = base::seconds(3);
 // A healthy leader removes a successor that does not catch up from the ISR. A demoted one may be unable to.
 constexpr base::Duration kHandoverTimeout = base::seconds(60);
 constexpr std::size_t kHandoversPerResponseMax = 2000;
@@ -75,15 +76,21 @@ void Handovers::expire(const health::Causes& demoted, base::MonoTime now) {
       return now - entry.second.wanted_at.value_or(now) > kUnwantedHandoverLifetime ||
              now - entry.second.ready_at.value_or(now) > health::kHandoverPromise / 2;
     });
+    int slow = 0;
     int timeouts = 0;
     for (auto& [move, progress] : moves) {
       progress.wanted_at = progress.wanted_at.value_or(now);
       progress.started_at = progress.started_at.value_or(now);
+      if (!progress.ready_at && now - *progress.started_at > kSlowHandover &&
+          !std::exchange(progress.is_logged, true))
+        ++slow;
       if (progress.ready_at || !demoted.contains(leader) || now - *progress.started_at < kHandoverTimeout)
         continue;
       progress.ready_at = now;
       ++timeouts;
     }
+    if (slow > 0)
+      log.info("Leader handover from broker {} is waiting for {} replicas to catch up", leader.value(), slow);
     if (timeouts > 0)
       log.warn("Leader handover of {} partitions from broker {} timed out; acks=1 records may be lost",
                timeouts, leader.value());

@@ -58,6 +58,7 @@ class Handovers {
     std::optional<base::MonoTime> wanted_at{};
     std::optional<base::MonoTime> started_at{};
     std::optional<base::MonoTime> ready_at{};
+    bool is_logged = false;
   };
 
   std::map<kafka::NodeId, std::map<Move, Progress>> by_leader_;

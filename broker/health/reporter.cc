@@ -37,7 +37,6 @@ void Reporter::start() { aio::spawn(gate_, "health reports", run()); }
 
 void Reporter::begin_shutdown() {
   shutdown_at_ = parts_.reactor.now();
-  publish_contact();
   pause_.cancel();
 }
 
@@ -128,7 +127,7 @@ Report Reporter::measure() {
 void Reporter::publish_contact() {
   if (!parts_.on_contact || stopping_.is_cancelled()) return;
   contact_.set_applied(parts_.applied_offset());
-  parts_.on_contact(contact_, shutdown_at_ || stalls_.longest_stall() >= kReportedWaitMin);
+  parts_.on_contact(contact_, stalls_.longest_stall() >= kReportedWaitMin);
 }
 
 void Reporter::follow_voters() {

@@ -208,10 +208,14 @@ Offset IsrState::lowest_fetch_offset(base::MonoTime now, base::Duration window) 
   return lowest;
 }
 
-Offset IsrState::acknowledgeable_offset(const LeaderLease& lease, base::MonoTime now) const {
+Offset IsrState::acknowledgeable_offset(const LeaderLease& lease, std::int32_t min_insync_replicas,
+                                        base::MonoTime now) const {
+  // Once this broker has stopped, the first eligible leader replica that starts is elected.
+  const bool may_any_lead = lease.is_shutting_down() && !has_enough(min_insync_replicas);
   Offset lowest{INT64_MAX};
   for (const Follower& follower : followers_) {
-    if ((follower.is_in_sync || follower.is_joining) && !lease.is_valid(now, follower.successor_until))
+    if ((follower.is_in_sync || follower.is_joining || may_any_lead) &&
+        !lease.is_valid(now, follower.successor_until))
       lowest = std::min(lowest, follower.end_offset);
   }
   return lowest;

@@ -83,7 +83,8 @@ class IsrState {
   kafka::Offset lowest_fetch_offset(base::MonoTime now, base::Duration window) const;
   // Returns the lowest end offset of the followers that could replace this leader before it learns of that,
   // or INT64_MAX. Unlike the high watermark, it also advances below min.insync.replicas.
-  kafka::Offset acknowledgeable_offset(const LeaderLease& lease, base::MonoTime now) const;
+  kafka::Offset acknowledgeable_offset(const LeaderLease& lease, std::int32_t min_insync_replicas,
+                                       base::MonoTime now) const;
   // Notes that the controller may elect this follower until that time.
   void set_successor(kafka::NodeId id, base::MonoTime until);
   // Returns the offset up to which the follower has the log, or kNoOffset.

@@ -1,7 +1,7 @@
 // Decides whether a leader may acknowledge a record that only it has, or might be replaced without that
 // record. docs/adr/0038-isolated-leaders.md has the rules.
 //
-// Threads: One thread calls renew(), and any thread the others. It has no effect until renew() is called.
+// Threads: One thread calls renew(), and any thread the others. It cannot expire until renew() is called.
 #pragma once
 
 #include <algorithm>
@@ -24,12 +24,14 @@ class LeaderLease {
     if (is_in_doubt || has_expired(now)) doubted_until_ = now + base::seconds(1);
     confirmed_at_ = confirmed_at;
   }
+  void begin_shutdown() { is_shutting_down_ = true; }
 
+  bool is_shutting_down() const { return is_shutting_down_; }
   bool has_expired(base::MonoTime now) const { return confirmed_at_.load() < now - duration(); }
   // `handover_until` is the time until which the controller may rely on a handover to the follower.
   bool is_valid(base::MonoTime now, base::MonoTime handover_until) const {
     const base::MonoTime confirmed_at = confirmed_at_;  // renew() writes it last, so it is read first.
-    return now >= handover_until &&
+    return !is_shutting_down_ && now >= handover_until &&
            confirmed_at >= std::max({now - duration(), doubted_until_.load(), handover_until});
   }
   base::Duration duration() const { return duration_; }
@@ -41,6 +43,7 @@ class LeaderLease {
   std::atomic<base::MonoTime> doubted_until_ = base::MonoTime::min();
   std::atomic<base::Duration> duration_{};
   std::atomic<base::Duration> peer_timeout_{};
+  std::atomic<bool> is_shutting_down_ = false;
 };
 
 }  // namespace penstock::replication

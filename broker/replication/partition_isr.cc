@@ -99,7 +99,9 @@ void Partition::wait_replicated(CommitWaiter& waiter) {
 }
 
 bool Partition::try_acknowledge(Offset end_offset, base::MonoTime now) {
-  if (lease_ != nullptr && end_offset > isr_.acknowledgeable_offset(*lease_, now)) return false;
+  if (lease_ != nullptr &&
+      end_offset > isr_.acknowledgeable_offset(*lease_, config_.min_insync_replicas, now))
+    return false;
   acknowledged_end_ = std::max(acknowledged_end_, end_offset);
   return true;
 }

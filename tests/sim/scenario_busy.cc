@@ -108,24 +108,35 @@ class BusyScenario {
     cluster_.start_host(host.id());
   }
 
-  // Records that a frozen leader has acknowledged but not replicated are lost, unless acks=all is forced.
-  void await_replication(Host& host) {
-    const auto is_replicated = [&host] {
-      bool result = true;
-      replication::ReplicaManager& replicas = *host.run()->parts().services.replicas;
-      for (std::size_t lane = 0; lane < replicas.reactor_count(); ++lane)
-        replicas.set(lane).for_each([&](const auto& partition) {
-          result &= partition.role() != replication::Role::kLeader ||
-                    partition.is_committed(partition.log_end_offset());
-        });
-      return result;
-    };
-    expect_within(cluster_, is_replicated, kPatience, "the followers catch up");
+  static bool is_replicated(Host& host) {
+    bool result = true;
+    replication::ReplicaManager& replicas = *host.run()->parts().services.replicas;
+    for (std::size_t lane = 0; lane < replicas.reactor_count(); ++lane)
+      replicas.set(lane).for_each([&](const auto& partition) {
+        result &= partition.role() != replication::Role::kLeader ||
+                  partition.is_committed(partition.log_end_offset());
+      });
+    return result;
   }
 
+  void restart_all() {
+    const auto are_replicated = [this] {
+      return std::ranges::all_of(cluster_.hosts, [](auto& host) { return is_replicated(*host); });
+    };
+    expect_within(cluster_, are_replicated, kPatience, "the followers catch up");
+    for (auto& host : cluster_.hosts) host->stop();
+    expect_within(
+        cluster_, [this] { return std::ranges::none_of(cluster_.hosts, &Host::is_running); }, kPatience,
+        "all brokers stop");
+    if (cluster_.has_failed()) return;
+    for (auto& host : cluster_.hosts) cluster_.start_host(host->id());
+  }
+
+  // Records that a frozen leader has acknowledged but not replicated are lost, unless acks=all is forced.
   void freeze_or_cut_off(Host& host) {
     const bool is_forced = cluster_.options.topic_configs.contains(kafka::kForceAcksAllConfig);
-    if (!is_forced) await_replication(host);
+    if (!is_forced)
+      expect_within(cluster_, [&host] { return is_replicated(host); }, kPatience, "the followers catch up");
     if (is_forced && cluster_.random().below(2) == 0) {
       cut_off(cluster_, host.id());
     } else {
@@ -138,7 +149,7 @@ class BusyScenario {
   }
 
   void inject(Host& host) {
-    switch (cluster_.random().below(8)) {
+    switch (cluster_.random().below(9)) {
       case 0:
         fill_link(host);
         return expect_no_suspicion(base::seconds(8));
@@ -165,6 +176,8 @@ class BusyScenario {
         host.tell("has stalled reactors");
         host.run()->stall_lanes();
         break;
+      case 7:
+        return restart_all();
       default:
         host.tell("cannot be reached by its followers");
         cluster_.network.drop_fetches(host.name());

@@ -132,7 +132,9 @@ void HealthSubsystem::start() {
 }
 
 void HealthSubsystem::begin_shutdown() {
-  if (reporter_) node().environment->health().post([this] { reporter_->begin_shutdown(); });
+  if (!reporter_) return;
+  node().services.replicas->lease().begin_shutdown();
+  node().environment->health().post([this] { reporter_->begin_shutdown(); });
 }
 
 aio::Task<> HealthSubsystem::stop() {

@@ -112,6 +112,14 @@ TEST_F(LeaseTest, ARecordThatTheNextLeaderHasIsNotRejected) {
   EXPECT_EQ(response(), ErrorCode::kNone);
 }
 
+TEST_F(LeaseTest, TheLastBrokerToStopWaitsForReplicasThatCouldStartFirst) {
+  lead({1}, 2);
+  lease_.begin_shutdown();
+  EXPECT_EQ(produce(), std::nullopt);
+  partition().set_config({.min_insync_replicas = 1});
+  EXPECT_EQ(produce(), ErrorCode::kNone) << "No other replica is eligible.";
+}
+
 TEST_F(LeaseTest, DoubtEndsOnlyWithALaterRoundTrip) {
   scheduler_.run_for(base::seconds(2));
   renew();

@@ -111,6 +111,20 @@ def reassignment_with_broker_down(bed: Testbed, load: Workload) -> Result:
     return finish_undisturbed(load)
 
 
+def stop_of_all_brokers(bed: Testbed, load: Workload) -> Result:
+    """All brokers stop together, and the one that stops last starts last."""
+    replicas = controller_last(bed)
+    load.create_topic("steady", [replicas] * 3)
+    load.start("steady", ("librdkafka",), ("1",), records_per_second=200)
+    bed.cluster.stop()
+    bed.nodes[replicas[0]].start(wait=False)
+    bed.nodes[replicas[1]].start()
+    bed.nodes[replicas[0]].wait_ready()
+    bed.nodes[replicas[2]].start()
+    bed.admin.wait_in_sync("steady")
+    return finish_undisturbed(load)
+
+
 def outage_with_forced_acks(bed: Testbed, load: Workload, fault: Callable[[int], contextlib.AbstractContextManager[None]]) -> Result:
     """Kafka has no such config, and keeps its leader."""
     replicas = controller_last(bed)
@@ -146,7 +160,8 @@ class Case:
 
 CASES = {case.run.__name__.replace("_", "-"): case for case in (
     Case(full_link), Case(full_fast_link, reactors=8), Case(unthrottled_reassignment), Case(paused_leader, rounds=6),
-    Case(vanished_voter, size=2), Case(reassignment_with_broker_down, size=4), Case(forced_acks_frozen), Case(forced_acks_cut_off))}
+    Case(vanished_voter, size=2), Case(reassignment_with_broker_down, size=4), Case(stop_of_all_brokers, rounds=4),
+    Case(forced_acks_frozen), Case(forced_acks_cut_off))}
 
 
 def run_round(name: str, is_kafka: bool) -> list[str]:

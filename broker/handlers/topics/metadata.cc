@@ -74,9 +74,12 @@ MetadataTopic answer_by_id(const RequestContext& context, const metadata::Metada
 
 void add_brokers(const RequestContext& context, const metadata::MetadataImage& image,
                  MetadataResponse& response) {
+  // After a response without brokers, librdkafka forgets all addresses and never reconnects (its issue 5301).
+  const bool is_any_unfenced =
+      std::ranges::any_of(image.brokers(), [](const auto& entry) { return !entry.second->is_fenced; });
   for (const auto& [id, broker] : image.brokers()) {
     const metadata::Endpoint* endpoint = broker->endpoint(context.listener_name);
-    if (broker->is_fenced || endpoint == nullptr) continue;
+    if ((broker->is_fenced && is_any_unfenced) || endpoint == nullptr) continue;
     response.brokers.push_back(
         {.node_id = id.value(), .host = endpoint->host, .port = endpoint->port, .rack = broker->rack});
   }

@@ -90,6 +90,21 @@ class OnceTest : public ::testing::Test {
   Services services_;
 };
 
+TEST_F(OnceTest, MetadataListsFencedBrokersOnlyIfThereIsNoOther) {
+  metadata::ImageBuilder builder(*images_.current());
+  kafka::RegisterBrokerRecord broker;
+  broker.end_points.emplace_back();
+  for (const std::int32_t id : {1, 2}) {
+    broker.broker_id = id;
+    broker.fenced = id == 1;
+    ASSERT_TRUE(builder.replay(broker));
+    images_.publish(builder.publish());
+    const auto listed = ask(kafka::MetadataRequest()).brokers;
+    ASSERT_EQ(listed.size(), 1U);
+    EXPECT_EQ(listed.front().node_id, id);
+  }
+}
+
 TEST_F(OnceTest, MetadataTellsOfATopicOnceHoweverOftenItIsNamed) {
   kafka::MetadataRequest request;
   request.topics.emplace();

@@ -68,8 +68,13 @@ class DemotionScenario {
 
   void expect_demotion(int id, Cause cause, base::Duration limit) {
     const health::Causes expected{{kafka::NodeId(id), cause}};
+    // Fencing ends the demotion of a silent broker, and both can be committed together.
+    const auto is_fenced_as_silent = [&] {
+      return cause == Cause::kSilent && demoted().empty() &&
+             cluster_.newest_image()->broker(kafka::NodeId(id))->is_fenced;
+    };
     expect_within(
-        cluster_, [&] { return demoted() == expected && is_relieved(id); }, limit,
+        cluster_, [&] { return (demoted() == expected || is_fenced_as_silent()) && is_relieved(id); }, limit,
         fmt::format("broker {} alone is demoted as {}", id, cause_name(cause)));
     // The fault outlasts the session timeout in about half of the cases.
     const base::Duration rest = cluster_.some_time(base::seconds(15));

@@ -52,9 +52,18 @@ health::Response HealthService::receive(const health::Report& report) {
   const health::Causes demoted = health::demoted_brokers(*image);
   if (!demoted.contains(sender)) return response;
   const health::Limits in_effect = limits(*image);
-  response.should_disconnect_clients =
-      health::is_blocked(demoted.at(sender), base::milliseconds(report.reactor_stall_ms), in_effect) ||
-      base::milliseconds(report.disk_wait_ms) >= in_effect.disk_wait;
+  const base::Duration stall = base::milliseconds(report.reactor_stall_ms);
+  const auto has_moved = [&](const health::Handover& handover) {
+    const Partition* partition =
+        image->partition(handover.topic_id, kafka::PartitionId(handover.partition_index));
+    return partition == nullptr || partition->leader != report.node_id;
+  };
+  // A stalled broker that has just handed over would take long to refer its clients to the new leaders.
+  const bool has_handed_over =
+      !response.handovers.empty() && std::ranges::all_of(response.handovers, has_moved);
+  response.should_disconnect_clients = (has_handed_over && stall >= health::kReportInterval) ||
+                                       health::is_blocked(demoted.at(sender), stall, in_effect) ||
+                                       base::milliseconds(report.disk_wait_ms) >= in_effect.disk_wait;
   return response;
 }
 

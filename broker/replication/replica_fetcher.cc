@@ -84,7 +84,11 @@ aio::Task<base::Result<>> ReplicaFetcher::restart_log(TieredRestart restart) {
 void ReplicaFetcher::interrupt_soon() {
   reactor().call_after(kInterruptAfter, [weak = weak_from_this(), request = requests_] {
     const auto self = weak.lock();
-    if (self && self->is_in_flight_ && self->requests_ == request) self->channel_->interrupt();
+    if (!self || !self->is_in_flight_ || self->requests_ != request) return;
+    // On a full link, a response that is discarded for every new partition might never arrive.
+    const base::MonoTime since = self->reactor().now() - base::milliseconds(self->parts_.options.wait_max_ms);
+    const bool is_arriving = self->unanswered_since_ < since && self->channel_->heard_at() > since;
+    if (!is_arriving) self->channel_->interrupt();
   });
 }
 

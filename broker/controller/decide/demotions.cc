@@ -29,7 +29,10 @@ std::optional<kafka::PartitionChangeRecord> relieve(const ControllerView& view, 
   for (const std::int32_t id : partition.isr) {
     if (view.is_faulty(id) && std::ssize(change.isr) > rules.isr_size_to_keep()) std::erase(change.isr, id);
   }
-  return build_change(std::move(change));
+  auto record = build_change(std::move(change));
+  // The change would complete a reassignment to faulty brokers, which it does not allow to lead.
+  if (record && record->leader == kNoLeader) return std::nullopt;
+  return record;
 }
 
 }  // namespace

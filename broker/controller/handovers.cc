@@ -20,7 +20,9 @@ constexpr std::size_t kHandoversPerResponseMax = 2000;
 Ids possible_successors(const PartitionChange& change) {
   Ids ids = change.isr.empty() ? change.partition.elr : change.isr;
   std::erase_if(ids, [&change](std::int32_t id) { return !change.may_lead(id); });
-  return ids;
+  // The same change may complete a reassignment, and a replica that it removes could not lead.
+  const Ids staying = without(ids, change.removing);
+  return staying.empty() ? ids : staying;
 }
 
 }  // namespace

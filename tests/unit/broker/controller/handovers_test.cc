@@ -145,6 +145,14 @@ TEST_F(Handover, AControlledShutdownWaitsForAnEligibleLeaderReplica) {
   expect_handover(1);
 }
 
+TEST_F(Handover, AControlledShutdownSkipsAReplicaThatIsBeingRemoved) {
+  reassign(Ids{1});
+  stopping_ = 3;
+  pass();
+  EXPECT_EQ(std::ranges::count(requests(), 2, &health::Handover::successor_id), 0);
+  expect_handover(1);
+}
+
 TEST_F(Handover, AControlledShutdownEndsBeforeTheBrokerGivesUp) {
   stopping_ = 3;
   pass(base::seconds(26));

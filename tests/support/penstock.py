@@ -285,9 +285,23 @@ class JavaTool(JavaTools):
         return done.stdout, done.returncode
 
 
-def topics(broker, *arguments, **options):
-    """Apache Kafka's kafka-topics.sh."""
-    return java("org.apache.kafka.tools.TopicCommand", "--bootstrap-server", broker.bootstrap, *arguments, **options)
+def topics(broker, *arguments, check=True, **options):
+    """Runs Apache Kafka's kafka-topics.sh. A broker learns of a topic only after the controller has created it, which this allows for."""
+    def call(*words):
+        return java("org.apache.kafka.tools.TopicCommand", "--bootstrap-server", broker.bootstrap, *words, check=False, **options)
+
+    def call_for_known_topic(*words):
+        def attempt():
+            done = call(*words)
+            return (done.returncode == 0 or not re.search("does not exist as expected|UnknownTopicOrPartition", done.stdout + done.stderr)) and done
+        return wait_until(attempt, 60, f"the broker knows the topic of {words}")
+
+    if not check:
+        return call(*arguments)
+    done = checked(call_for_known_topic(*arguments))
+    if "--create" in arguments and "--command-config" not in arguments:
+        call_for_known_topic("--describe", "--topic", arguments[arguments.index("--topic") + 1])
+    return done
 
 
 def described_topic(broker, name):

@@ -5,7 +5,7 @@
 #include "cli/backup/pod_target.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/adoption.h"
+#include "operator/resources/backup/adoption.h"
 
 namespace penstock::cli::backups {
 namespace {

@@ -10,7 +10,7 @@
 #include "kafka/client/secure_transport.h"
 #include "kafka/tls/context.h"
 #include "operator/pki/secrets.h"
-#include "operator/resources/security.h"
+#include "operator/resources/cluster/security.h"
 
 namespace penstock::cli::backups {
 namespace {

@@ -9,7 +9,7 @@
 #include "base/aio/sleep.h"
 #include "operator/doctor/rules/words.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/restore.h"
+#include "operator/resources/backup/restore.h"
 
 namespace penstock::cli::backups {
 namespace {

@@ -16,7 +16,7 @@
 #include "base/aio/task.h"
 #include "kafka/account/account.h"
 #include "operator/kube/object/object.h"
-#include "operator/resources/topic_restore.h"
+#include "operator/resources/backup/topic_restore.h"
 
 namespace penstock::cli::backups {
 

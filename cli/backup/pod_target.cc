@@ -10,9 +10,9 @@
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/kube/url.h"
-#include "operator/resources/admin_secret.h"
-#include "operator/resources/desired.h"
-#include "operator/resources/pod_template.h"
+#include "operator/resources/desired/admin_secret.h"
+#include "operator/resources/desired/desired.h"
+#include "operator/resources/schema/pod_template.h"
 
 namespace penstock::cli::backups {
 namespace {

@@ -4,8 +4,8 @@
 #include "cli/backup/backup_resource.h"
 #include "cli/backup/pod_target.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/adoption.h"
-#include "operator/resources/desired.h"
+#include "operator/resources/backup/adoption.h"
+#include "operator/resources/desired/desired.h"
 
 namespace penstock::cli::backups {
 namespace {

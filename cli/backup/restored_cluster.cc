@@ -6,7 +6,7 @@
 
 #include "cli/backup/pod_target.h"
 #include "operator/kube/object/conditions.h"
-#include "operator/resources/restore.h"
+#include "operator/resources/backup/restore.h"
 
 namespace penstock::cli::backups {
 namespace {

@@ -15,8 +15,8 @@
 #include "operator/kube/http_client.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/object.h"
+#include "operator/resources/schema/validation.h"
 #include "operator/resources/spec_checks.h"
-#include "operator/resources/validation.h"
 
 namespace penstock::cli {
 

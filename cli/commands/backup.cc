@@ -22,7 +22,7 @@
 #include "kafka/backup/manifest.h"
 #include "operator/doctor/rules/words.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/object_storage.h"
+#include "operator/resources/cluster/object_storage.h"
 
 namespace penstock::cli {
 namespace backup_verbs {

@@ -19,8 +19,8 @@
 #include "cli/view/json.h"
 #include "operator/api/kinds.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/desired.h"
-#include "operator/resources/pod_template.h"
+#include "operator/resources/desired/desired.h"
+#include "operator/resources/schema/pod_template.h"
 
 namespace penstock::cli {
 

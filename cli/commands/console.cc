@@ -13,7 +13,7 @@
 #include "cli/client/detour.h"
 #include "cli/console/server.h"
 #include "cli/framework/command.h"
-#include "operator/resources/console_status.h"
+#include "operator/resources/desired/console_status.h"
 
 namespace penstock::cli {
 

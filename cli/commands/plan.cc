@@ -11,7 +11,7 @@
 #include "cli/kube/kube_command.h"
 #include "cli/kube/manifests.h"
 #include "cli/kube/pruning.h"
-#include "operator/resources/desired.h"
+#include "operator/resources/desired/desired.h"
 
 namespace penstock::cli {
 

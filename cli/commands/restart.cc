@@ -8,7 +8,7 @@
 #include "cli/kube/kube_command.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/desired.h"
+#include "operator/resources/desired/desired.h"
 
 namespace penstock::cli {
 

@@ -8,9 +8,9 @@
 #include "cli/kube/status_report.h"
 #include "operator/api/kinds.h"
 #include "operator/kube/http_client.h"
-#include "operator/resources/deleted_topic.h"
-#include "operator/resources/desired.h"
-#include "operator/resources/manifest.h"
+#include "operator/resources/desired/deleted_topic.h"
+#include "operator/resources/desired/desired.h"
+#include "operator/resources/schema/manifest.h"
 
 namespace penstock::cli {
 

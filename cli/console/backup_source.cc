@@ -10,9 +10,9 @@
 #include "cli/client/client_config.h"
 #include "cli/rebalance/managed.h"
 #include "operator/kube/http_client.h"
-#include "operator/resources/backup_rows.h"
-#include "operator/resources/backup_summary.h"
-#include "operator/resources/console_status.h"
+#include "operator/resources/backup/backup_rows.h"
+#include "operator/resources/backup/backup_summary.h"
+#include "operator/resources/desired/console_status.h"
 
 namespace penstock::console {
 namespace {

@@ -5,8 +5,8 @@
 #include "base/aio/sleep.h"
 #include "base/net/http_client.h"
 #include "cli/view/asking.h"
-#include "operator/resources/desired.h"
-#include "operator/resources/security.h"
+#include "operator/resources/cluster/security.h"
+#include "operator/resources/desired/desired.h"
 
 namespace penstock::console {
 

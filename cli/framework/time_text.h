@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "base/error.h"
-#include "operator/resources/date_time.h"
+#include "operator/resources/values/date_time.h"
 
 namespace penstock::cli {
 

@@ -15,7 +15,7 @@
 #include "cli/kube/names.h"
 #include "cli/view/json.h"
 #include "operator/doctor/rules/words.h"
-#include "operator/resources/duration.h"
+#include "operator/resources/values/duration.h"
 
 namespace penstock::cli {
 

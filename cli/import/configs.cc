@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "kafka/config/config_checks.h"
 #include "operator/kube/object/object.h"
-#include "operator/resources/rules.h"
+#include "operator/resources/schema/rules.h"
 
 namespace penstock::importer {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "cli/import/selectors.h"
 #include "operator/kube/object/object.h"
-#include "operator/resources/pod_template.h"
+#include "operator/resources/schema/pod_template.h"
 
 namespace penstock::importer {
 namespace {

@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "cli/import/pod_template.h"
 #include "operator/kube/object/object.h"
-#include "operator/resources/pool_ids.h"
+#include "operator/resources/desired/pool_ids.h"
 
 namespace penstock::importer {
 namespace {

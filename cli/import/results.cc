@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 
 #include "operator/kube/object/object.h"
+#include "operator/resources/schema/validation.h"
 #include "operator/resources/spec_checks.h"
-#include "operator/resources/validation.h"
 
 namespace penstock::importer {
 

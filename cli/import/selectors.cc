@@ -4,8 +4,8 @@
 #include <set>
 
 #include "operator/kube/object/object.h"
-#include "operator/resources/desired.h"
-#include "operator/resources/pool.h"
+#include "operator/resources/cluster/pool.h"
+#include "operator/resources/desired/desired.h"
 
 namespace penstock::importer {
 namespace {

@@ -9,7 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/import/findings.h"
-#include "operator/resources/manifest.h"
+#include "operator/resources/schema/manifest.h"
 
 namespace penstock::importer {
 

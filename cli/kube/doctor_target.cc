@@ -10,7 +10,7 @@
 #include "operator/api/kinds.h"
 #include "operator/doctor/rules/sources.h"
 #include "operator/doctor/rules/words.h"
-#include "operator/resources/desired.h"
+#include "operator/resources/desired/desired.h"
 
 namespace penstock::cli {
 

@@ -8,7 +8,7 @@
 
 #include "base/aio/sleep.h"
 #include "cli/framework/child_process.h"
-#include "operator/resources/desired.h"
+#include "operator/resources/desired/desired.h"
 
 namespace penstock::cli {
 

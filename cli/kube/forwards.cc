@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/kube/object/object.h"
-#include "operator/resources/desired.h"
+#include "operator/resources/desired/desired.h"
 
 namespace penstock::cli {
 

@@ -11,7 +11,7 @@
 #include "operator/api/kinds.h"
 #include "operator/kube/document/reader.h"
 #include "operator/kube/object/object.h"
-#include "operator/resources/validation.h"
+#include "operator/resources/schema/validation.h"
 
 namespace penstock::cli {
 

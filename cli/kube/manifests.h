@@ -9,7 +9,7 @@
 
 #include "base/error.h"
 #include "operator/kube/kind.h"
-#include "operator/resources/manifest.h"
+#include "operator/resources/schema/manifest.h"
 
 namespace penstock::cli {
 

@@ -14,12 +14,12 @@
 #include "operator/doctor/rules/balancing_status.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/deleted_topic.h"
-#include "operator/resources/desired.h"
-#include "operator/resources/duration.h"
-#include "operator/resources/manifest.h"
-#include "operator/resources/pod_template.h"
-#include "operator/resources/pool.h"
+#include "operator/resources/cluster/pool.h"
+#include "operator/resources/desired/deleted_topic.h"
+#include "operator/resources/desired/desired.h"
+#include "operator/resources/schema/manifest.h"
+#include "operator/resources/schema/pod_template.h"
+#include "operator/resources/values/duration.h"
 
 namespace penstock::cli {
 

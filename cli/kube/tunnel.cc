@@ -14,7 +14,7 @@
 #include "cli/client/session.h"
 #include "cli/kube/forwarder.h"
 #include "cli/kube/status_report.h"
-#include "operator/resources/desired.h"
+#include "operator/resources/desired/desired.h"
 
 namespace penstock::cli {
 

@@ -14,8 +14,8 @@
 #include "cli/home/own_files.h"
 #include "operator/doctor/rules/words.h"
 #include "operator/kube/object/object.h"
-#include "operator/resources/client_defaults.h"
-#include "operator/resources/desired.h"
+#include "operator/resources/cluster/client_defaults.h"
+#include "operator/resources/desired/desired.h"
 
 namespace penstock::cli {
 

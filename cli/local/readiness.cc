@@ -12,7 +12,7 @@
 #include "operator/api/kinds.h"
 #include "operator/kube/http_client.h"
 #include "operator/kube/object/conditions.h"
-#include "operator/resources/desired.h"
+#include "operator/resources/desired/desired.h"
 
 namespace penstock::cli {
 

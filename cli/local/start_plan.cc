@@ -16,7 +16,7 @@
 #include "cli/local/default_storage.h"
 #include "operator/doctor/rules/words.h"
 #include "operator/kube/object/object.h"
-#include "operator/resources/desired.h"
+#include "operator/resources/desired/desired.h"
 
 namespace penstock::cli {
 

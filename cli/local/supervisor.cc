@@ -12,7 +12,7 @@
 #include "cli/home/programs.h"
 #include "cli/local/default_storage.h"
 #include "cli/local/start_plan.h"
-#include "operator/resources/console.h"
+#include "operator/resources/desired/console.h"
 
 namespace penstock::cli {
 

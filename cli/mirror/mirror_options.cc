@@ -4,7 +4,7 @@
 #include "cli/client/client_config.h"
 #include "cli/framework/refuse.h"
 #include "kafka/mirror/source_settings.h"
-#include "operator/resources/quantity.h"
+#include "operator/resources/values/quantity.h"
 
 namespace penstock::cli {
 

@@ -2,15 +2,15 @@
 
 #include "cli/framework/words.h"
 #include "cli/plan/steps.h"
-#include "operator/resources/broker_config.h"
-#include "operator/resources/changes.h"
-#include "operator/resources/controller_port.h"
-#include "operator/resources/lineage.h"
-#include "operator/resources/listener_checks.h"
-#include "operator/resources/listener_objects.h"
-#include "operator/resources/object_storage_pods.h"
-#include "operator/resources/pod_template.h"
-#include "operator/resources/restore.h"
+#include "operator/resources/backup/restore.h"
+#include "operator/resources/cluster/listener_checks.h"
+#include "operator/resources/desired/broker_config.h"
+#include "operator/resources/desired/changes.h"
+#include "operator/resources/desired/controller_port.h"
+#include "operator/resources/desired/lineage.h"
+#include "operator/resources/desired/listener_objects.h"
+#include "operator/resources/desired/object_storage_pods.h"
+#include "operator/resources/schema/pod_template.h"
 
 namespace penstock::plan {
 

@@ -11,7 +11,7 @@
 #include "cli/rebalance/exclusions.h"
 #include "cli/rebalance/preview.h"
 #include "operator/rebalance/snapshot.h"
-#include "operator/resources/quantity.h"
+#include "operator/resources/values/quantity.h"
 
 namespace penstock::plan {
 

@@ -11,10 +11,10 @@
 #include "cli/plan/steps.h"
 #include "operator/api/field_effects.h"
 #include "operator/api/kinds.h"
-#include "operator/resources/diff.h"
-#include "operator/resources/kafka_connect.h"
+#include "operator/resources/connect/kafka_connect.h"
+#include "operator/resources/schema/diff.h"
+#include "operator/resources/schema/validation.h"
 #include "operator/resources/spec_checks.h"
-#include "operator/resources/validation.h"
 
 namespace penstock::plan {
 

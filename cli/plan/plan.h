@@ -1,5 +1,5 @@
 // What applying manifests would do, by what is there now. What changes and who restarts is decided by the
-// functions that the operator decides by (operator/resources/changes.h).
+// functions that the operator decides by (operator/resources/desired/changes.h).
 //
 // Threads: values and pure functions.
 #pragma once

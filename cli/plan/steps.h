@@ -6,9 +6,9 @@
 #include <set>
 #include "cli/plan/moves.h"
 #include "cli/plan/plan.h"
-#include "operator/resources/desired.h"
-#include "operator/resources/kafka_cluster.h"
-#include "operator/resources/kafka_topic.h"
+#include "operator/resources/cluster/kafka_cluster.h"
+#include "operator/resources/desired/desired.h"
+#include "operator/resources/topic/kafka_topic.h"
 
 namespace penstock::plan {
 

@@ -3,9 +3,9 @@
 #include "cli/framework/words.h"
 #include "cli/plan/steps.h"
 #include "kafka/own_topic_configs.h"
-#include "operator/resources/allowed_namespaces.h"
-#include "operator/resources/changes.h"
-#include "operator/resources/namespace_limits.h"
+#include "operator/resources/cluster/allowed_namespaces.h"
+#include "operator/resources/desired/changes.h"
+#include "operator/resources/user/namespace_limits.h"
 
 namespace penstock::plan {
 

@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/view/configs.h"
-#include "operator/resources/kafka_cluster.h"
+#include "operator/resources/cluster/kafka_cluster.h"
 
 namespace penstock::cli {
 

@@ -7,7 +7,7 @@
 
 #include "cli/framework/refuse.h"
 #include "operator/rebalance/throttle.h"
-#include "operator/resources/quantity.h"
+#include "operator/resources/values/quantity.h"
 
 namespace penstock::cli {
 

@@ -6,7 +6,7 @@
 
 #include "cli/framework/refuse.h"
 #include "cli/framework/time_text.h"
-#include "operator/resources/duration.h"
+#include "operator/resources/values/duration.h"
 
 namespace penstock::cli {
 namespace {

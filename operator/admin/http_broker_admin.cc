@@ -7,7 +7,7 @@
 #include "base/json_depth.h"
 #include "base/net/http_client.h"
 #include "operator/admin/node_dialer.h"
-#include "operator/resources/security.h"
+#include "operator/resources/cluster/security.h"
 
 namespace penstock::reconcile {
 namespace {

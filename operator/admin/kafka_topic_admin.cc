@@ -16,7 +16,7 @@
 #include "kafka/messages/incremental_alter_configs_response.h"
 #include "operator/admin/kafka_answers.h"
 #include "operator/admin/node_dialer.h"
-#include "operator/resources/security.h"
+#include "operator/resources/cluster/security.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "kafka/client/secure_transport.h"
 #include "operator/pki/secrets.h"
-#include "operator/resources/security.h"
+#include "operator/resources/cluster/security.h"
 
 namespace penstock::reconcile {
 namespace {

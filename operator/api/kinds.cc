@@ -5,8 +5,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/adoption.h"
-#include "operator/resources/duration.h"
+#include "operator/resources/backup/adoption.h"
+#include "operator/resources/values/duration.h"
 
 namespace penstock::api {
 namespace {

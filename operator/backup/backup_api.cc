@@ -3,8 +3,8 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/desired.h"
-#include "operator/resources/security.h"
+#include "operator/resources/cluster/security.h"
+#include "operator/resources/desired/desired.h"
 
 namespace penstock::reconcile {
 namespace {

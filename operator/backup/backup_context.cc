@@ -5,10 +5,10 @@
 #include "operator/controller/account_condition.h"
 #include "operator/controller/report.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/admin_secret.h"
-#include "operator/resources/adoption.h"
-#include "operator/resources/object_storage.h"
-#include "operator/resources/restore.h"
+#include "operator/resources/backup/adoption.h"
+#include "operator/resources/backup/restore.h"
+#include "operator/resources/cluster/object_storage.h"
+#include "operator/resources/desired/admin_secret.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "kafka/completed_restores.h"
-#include "operator/resources/topic_restore.h"
+#include "operator/resources/backup/topic_restore.h"
 
 namespace penstock::reconcile {
 namespace {

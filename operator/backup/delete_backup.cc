@@ -9,7 +9,7 @@
 #include "operator/controller/logger.h"
 #include "operator/controller/report.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/adoption.h"
+#include "operator/resources/backup/adoption.h"
 
 namespace penstock::reconcile {
 namespace {

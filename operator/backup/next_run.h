@@ -8,7 +8,7 @@
 #include <string>
 
 #include "operator/kube/object/object.h"
-#include "operator/resources/cron.h"
+#include "operator/resources/values/cron.h"
 
 namespace penstock::reconcile {
 

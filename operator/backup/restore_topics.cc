@@ -14,9 +14,9 @@
 #include "operator/controller/logger.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/adoption.h"
-#include "operator/resources/restore.h"
-#include "operator/resources/topic_restore.h"
+#include "operator/resources/backup/adoption.h"
+#include "operator/resources/backup/restore.h"
+#include "operator/resources/backup/topic_restore.h"
 
 namespace penstock::reconcile {
 namespace {

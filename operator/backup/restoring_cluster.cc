@@ -1,7 +1,7 @@
 #include "operator/backup/restoring_cluster.h"
 
-#include "operator/resources/restore.h"
-#include "operator/resources/topic_restore.h"
+#include "operator/resources/backup/restore.h"
+#include "operator/resources/backup/topic_restore.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -13,8 +13,8 @@
 #include "operator/backup/restoring_cluster.h"
 #include "operator/controller/logger.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/duration.h"
-#include "operator/resources/object_storage.h"
+#include "operator/resources/cluster/object_storage.h"
+#include "operator/resources/values/duration.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -13,7 +13,7 @@
 #include "operator/backup/job.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/adoption.h"
+#include "operator/resources/backup/adoption.h"
 
 namespace penstock::reconcile {
 namespace {

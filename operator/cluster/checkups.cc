@@ -9,7 +9,7 @@
 #include "operator/doctor/rules/forms.h"
 #include "operator/doctor/rules/sources.h"
 #include "operator/kube/object/conditions.h"
-#include "operator/resources/security.h"
+#include "operator/resources/cluster/security.h"
 
 namespace penstock::reconcile {
 namespace {

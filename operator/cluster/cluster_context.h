@@ -14,12 +14,12 @@
 #include "operator/controller/deps.h"
 #include "operator/controller/step.h"
 #include "operator/kube/object/conditions.h"
-#include "operator/resources/broker_config.h"
-#include "operator/resources/deleted_topic.h"
-#include "operator/resources/kafka_cluster.h"
-#include "operator/resources/lineage.h"
-#include "operator/resources/plan.h"
-#include "operator/resources/rollout_state.h"
+#include "operator/resources/cluster/kafka_cluster.h"
+#include "operator/resources/desired/broker_config.h"
+#include "operator/resources/desired/deleted_topic.h"
+#include "operator/resources/desired/lineage.h"
+#include "operator/resources/desired/plan.h"
+#include "operator/resources/desired/rollout_state.h"
 
 namespace penstock::reconcile {
 

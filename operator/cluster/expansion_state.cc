@@ -6,7 +6,7 @@
 #include "operator/controller/live_objects.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/quantity.h"
+#include "operator/resources/values/quantity.h"
 
 namespace penstock::reconcile {
 namespace {

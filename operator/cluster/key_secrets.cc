@@ -8,8 +8,8 @@
 #include "operator/controller/logger.h"
 #include "operator/controller/ownership.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/diff.h"
-#include "operator/resources/listener_objects.h"
+#include "operator/resources/desired/listener_objects.h"
+#include "operator/resources/schema/diff.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "operator/cluster/cluster_context.h"
 #include "operator/pki/renewal.h"
-#include "operator/resources/listener_health.h"
+#include "operator/resources/cluster/listener_health.h"
 
 namespace penstock::reconcile {
 

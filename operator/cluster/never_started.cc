@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/controller/live_objects.h"
-#include "operator/resources/first_start.h"
+#include "operator/resources/desired/first_start.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "operator/kube/client.h"
-#include "operator/resources/pod_defaults.h"
+#include "operator/resources/desired/pod_defaults.h"
 
 namespace penstock::reconcile {
 

@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/restore.h"
+#include "operator/resources/backup/restore.h"
 
 namespace penstock::reconcile {
 namespace {

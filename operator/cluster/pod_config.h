@@ -8,7 +8,7 @@
 
 #include "base/config.h"
 #include "operator/cluster/cluster_context.h"
-#include "operator/resources/changes.h"
+#include "operator/resources/desired/changes.h"
 
 namespace penstock::reconcile {
 

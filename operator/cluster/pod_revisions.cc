@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/cluster/pod_config.h"
-#include "operator/resources/rollout_state.h"
+#include "operator/resources/desired/rollout_state.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "operator/controller/finding.h"
-#include "operator/resources/security.h"
+#include "operator/resources/cluster/security.h"
 
 namespace penstock::reconcile {
 

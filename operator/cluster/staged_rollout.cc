@@ -14,8 +14,8 @@
 #include "operator/controller/live_objects.h"
 #include "operator/controller/logger.h"
 #include "operator/kube/object/conditions.h"
-#include "operator/resources/build_json.h"
-#include "operator/resources/pod_template.h"
+#include "operator/resources/desired/build_json.h"
+#include "operator/resources/schema/pod_template.h"
 
 namespace penstock::reconcile {
 namespace {

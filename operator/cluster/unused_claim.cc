@@ -5,8 +5,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/first_start.h"
-#include "operator/resources/lineage.h"
+#include "operator/resources/desired/first_start.h"
+#include "operator/resources/desired/lineage.h"
 
 namespace penstock::reconcile {
 namespace {

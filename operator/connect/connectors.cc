@@ -15,7 +15,7 @@
 #include "operator/controller/logger.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/kafka_connect.h"
+#include "operator/resources/connect/kafka_connect.h"
 #include "operator/resources/spec_checks.h"
 
 namespace penstock::reconcile {

@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/api/kinds.h"
-#include "operator/resources/kafka_connect.h"
+#include "operator/resources/connect/kafka_connect.h"
 
 namespace penstock::reconcile {
 namespace {

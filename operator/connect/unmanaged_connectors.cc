@@ -8,7 +8,7 @@
 #include "operator/connect/owners.h"
 #include "operator/connect/worker_client.h"
 #include "operator/controller/logger.h"
-#include "operator/resources/kafka_connect.h"
+#include "operator/resources/connect/kafka_connect.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "operator/controller/ownership.h"
 #include "operator/kube/object/conditions.h"
-#include "operator/resources/kafka_connect.h"
+#include "operator/resources/connect/kafka_connect.h"
 
 namespace penstock::reconcile {
 namespace {

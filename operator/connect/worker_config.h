@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "operator/resources/kafka_connect.h"
+#include "operator/resources/connect/kafka_connect.h"
 
 namespace penstock::reconcile {
 

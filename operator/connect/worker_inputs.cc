@@ -9,8 +9,8 @@
 #include "operator/connect/worker_config.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/pki/secrets.h"
-#include "operator/resources/kafka_user.h"
-#include "operator/resources/user_secret.h"
+#include "operator/resources/desired/user_secret.h"
+#include "operator/resources/user/kafka_user.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "operator/controller/deps.h"
 #include "operator/controller/finding.h"
-#include "operator/resources/kafka_connect.h"
+#include "operator/resources/connect/kafka_connect.h"
 
 namespace penstock::reconcile {
 

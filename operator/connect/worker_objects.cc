@@ -9,8 +9,8 @@
 #include "operator/connect/connect_api.h"
 #include "operator/connect/worker_config.h"
 #include "operator/kube/kind.h"
-#include "operator/resources/build_json.h"
-#include "operator/resources/pod_template.h"
+#include "operator/resources/desired/build_json.h"
+#include "operator/resources/schema/pod_template.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -7,7 +7,7 @@
 #include <map>
 #include <string>
 
-#include "operator/resources/desired.h"
+#include "operator/resources/desired/desired.h"
 
 namespace penstock::reconcile {
 

@@ -10,9 +10,9 @@
 #include "kafka/restore_configs.h"
 #include "operator/api/kinds.h"
 #include "operator/controller/dependent.h"
-#include "operator/resources/kafka_connect.h"
-#include "operator/resources/kafka_mirror.h"
-#include "operator/resources/lineage.h"
+#include "operator/resources/connect/kafka_connect.h"
+#include "operator/resources/desired/lineage.h"
+#include "operator/resources/mirror/kafka_mirror.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -19,7 +19,7 @@
 #include "operator/controller/logger.h"
 #include "operator/controller/ownership.h"
 #include "operator/pki/x509.h"
-#include "operator/resources/pod_template.h"
+#include "operator/resources/schema/pod_template.h"
 #include "operator/resources/spec_checks.h"
 
 namespace penstock::reconcile {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "operator/admin/broker_admin.h"
-#include "operator/resources/desired.h"
+#include "operator/resources/desired/desired.h"
 
 namespace penstock::reconcile {
 

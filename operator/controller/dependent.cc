@@ -5,8 +5,8 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/diff.h"
-#include "operator/resources/restore.h"
+#include "operator/resources/backup/restore.h"
+#include "operator/resources/schema/diff.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -7,10 +7,10 @@
 #include "operator/controller/logger.h"
 #include "operator/controller/ownership.h"
 #include "operator/kube/object/conditions.h"
-#include "operator/resources/diff.h"
-#include "operator/resources/kafka_connect.h"
-#include "operator/resources/lineage.h"
-#include "operator/resources/plan.h"
+#include "operator/resources/connect/kafka_connect.h"
+#include "operator/resources/desired/lineage.h"
+#include "operator/resources/desired/plan.h"
+#include "operator/resources/schema/diff.h"
 
 namespace penstock::reconcile {
 namespace {

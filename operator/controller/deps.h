@@ -14,9 +14,9 @@
 #include "operator/controller/store.h"
 #include "operator/kube/client.h"
 #include "operator/kube/object/object.h"
-#include "operator/resources/desired.h"
-#include "operator/resources/kafka_cluster.h"
-#include "operator/resources/plan.h"
+#include "operator/resources/cluster/kafka_cluster.h"
+#include "operator/resources/desired/desired.h"
+#include "operator/resources/desired/plan.h"
 
 namespace penstock::reconcile {
 

@@ -5,8 +5,8 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/pod_template.h"
-#include "operator/resources/quantity.h"
+#include "operator/resources/schema/pod_template.h"
+#include "operator/resources/values/quantity.h"
 
 namespace penstock::reconcile {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "operator/kube/object/object.h"
-#include "operator/resources/desired.h"
+#include "operator/resources/desired/desired.h"
 
 namespace penstock::reconcile {
 

@@ -6,7 +6,7 @@
 
 #include "operator/api/kinds.h"
 #include "operator/controller/logger.h"
-#include "operator/resources/diff.h"
+#include "operator/resources/schema/diff.h"
 
 namespace penstock::reconcile {
 namespace {

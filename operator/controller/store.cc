@@ -8,7 +8,7 @@
 #include "operator/api/kinds.h"
 #include "operator/controller/nodes.h"
 #include "operator/kube/object/object.h"
-#include "operator/resources/user_identity.h"
+#include "operator/resources/user/user_identity.h"
 
 namespace penstock::reconcile {
 namespace {

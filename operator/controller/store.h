@@ -10,7 +10,7 @@
 
 #include "operator/kube/cache.h"
 #include "operator/kube/kind.h"
-#include "operator/resources/kafka_topic.h"
+#include "operator/resources/topic/kafka_topic.h"
 
 namespace penstock::reconcile {
 

@@ -6,7 +6,7 @@
 #include "operator/kube/document/reader.h"
 #include "operator/local/api.h"
 #include "operator/local/patch.h"
-#include "operator/resources/manifest.h"
+#include "operator/resources/schema/manifest.h"
 
 namespace penstock::local {
 

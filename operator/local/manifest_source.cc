@@ -11,9 +11,9 @@
 #include "base/aio/sleep.h"
 #include "base/log.h"
 #include "operator/kube/document/reader.h"
-#include "operator/resources/manifest.h"
-#include "operator/resources/object_storage_pods.h"
-#include "operator/resources/validation.h"
+#include "operator/resources/desired/object_storage_pods.h"
+#include "operator/resources/schema/manifest.h"
+#include "operator/resources/schema/validation.h"
 
 namespace penstock::local {
 

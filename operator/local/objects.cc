@@ -9,8 +9,8 @@
 #include "operator/kube/object/conditions.h"
 #include "operator/local/fields.h"
 #include "operator/local/node_ports.h"
-#include "operator/resources/schema.h"
-#include "operator/resources/validation.h"
+#include "operator/resources/schema/schema.h"
+#include "operator/resources/schema/validation.h"
 
 namespace penstock::local {
 

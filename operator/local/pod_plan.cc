@@ -9,7 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/base64.h"
-#include "operator/resources/object_storage_pods.h"
+#include "operator/resources/desired/object_storage_pods.h"
 
 namespace penstock::local {
 

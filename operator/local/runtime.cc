@@ -25,7 +25,7 @@
 #include "operator/local/pod_runner.h"
 #include "operator/local/service_proxy.h"
 #include "operator/local/stateful_set.h"
-#include "operator/resources/crds.h"
+#include "operator/resources/schema/crds.h"
 
 namespace penstock::local {
 

@@ -11,7 +11,7 @@
 #include "operator/controller/dependent.h"
 #include "operator/kube/object/rfc3339.h"
 #include "operator/mirror/mirror_resource.h"
-#include "operator/resources/kafka_mirror.h"
+#include "operator/resources/mirror/kafka_mirror.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "kafka/mirror_configs.h"
 #include "operator/controller/logger.h"
-#include "operator/resources/kafka_mirror.h"
+#include "operator/resources/mirror/kafka_mirror.h"
 
 namespace penstock::reconcile {
 

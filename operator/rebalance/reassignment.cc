@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "kafka/system_topics.h"
-#include "operator/resources/changes.h"
+#include "operator/resources/desired/changes.h"
 
 namespace penstock::reconcile {
 

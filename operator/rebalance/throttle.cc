@@ -4,8 +4,8 @@
 #include <cstdlib>
 
 #include "operator/rebalance/logger.h"
-#include "operator/resources/changes.h"
-#include "operator/resources/move_marks.h"
+#include "operator/resources/desired/changes.h"
+#include "operator/resources/topic/move_marks.h"
 
 namespace penstock::reconcile {
 namespace {

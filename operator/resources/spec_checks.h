@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "operator/resources/kafka_cluster.h"
-#include "operator/resources/schema.h"
+#include "operator/resources/cluster/kafka_cluster.h"
+#include "operator/resources/schema/schema.h"
 
 namespace penstock::resources {
 

@@ -8,7 +8,7 @@
 #include "operator/connect/connectors.h"
 #include "operator/connect/workers.h"
 #include "operator/mirror/mirrors.h"
-#include "operator/resources/kafka_connect.h"
+#include "operator/resources/connect/kafka_connect.h"
 #include "operator/server/pipeline.h"
 
 namespace penstock::server {

@@ -6,7 +6,7 @@
 
 #include "kafka/own_topic_configs.h"
 #include "kafka/topic_lifecycle.h"
-#include "operator/resources/desired.h"
+#include "operator/resources/desired/desired.h"
 
 namespace penstock::reconcile {
 namespace {

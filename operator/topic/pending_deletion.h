@@ -10,7 +10,7 @@
 #include <string>
 
 #include "operator/admin/topic_admin.h"
-#include "operator/resources/deleted_topic.h"
+#include "operator/resources/desired/deleted_topic.h"
 
 namespace penstock::reconcile {
 

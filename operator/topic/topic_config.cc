@@ -12,7 +12,7 @@
 #include "kafka/own_topic_configs.h"
 #include "operator/controller/dependent.h"
 #include "operator/controller/logger.h"
-#include "operator/resources/changes.h"
+#include "operator/resources/desired/changes.h"
 #include "operator/topic/topic_context.h"
 
 namespace penstock::reconcile {

@@ -8,9 +8,9 @@
 #include "operator/controller/dependent.h"
 #include "operator/controller/logger.h"
 #include "operator/rebalance/reassignment.h"
-#include "operator/resources/changes.h"
-#include "operator/resources/kafka_cluster.h"
-#include "operator/resources/topic_restore.h"
+#include "operator/resources/backup/topic_restore.h"
+#include "operator/resources/cluster/kafka_cluster.h"
+#include "operator/resources/desired/changes.h"
 #include "operator/topic/topic_context.h"
 
 namespace penstock::reconcile {

@@ -9,7 +9,7 @@
 
 #include "operator/controller/deps.h"
 #include "operator/controller/step.h"
-#include "operator/resources/kafka_topic.h"
+#include "operator/resources/topic/kafka_topic.h"
 
 namespace penstock::reconcile {
 

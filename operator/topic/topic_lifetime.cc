@@ -9,8 +9,8 @@
 #include "operator/controller/logger.h"
 #include "operator/controller/report.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/allowed_namespaces.h"
-#include "operator/resources/deleted_topic.h"
+#include "operator/resources/cluster/allowed_namespaces.h"
+#include "operator/resources/desired/deleted_topic.h"
 #include "operator/topic/topic_context.h"
 
 namespace penstock::reconcile {

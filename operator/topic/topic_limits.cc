@@ -5,7 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/namespace_limits.h"
+#include "operator/resources/user/namespace_limits.h"
 #include "operator/topic/topic_context.h"
 
 namespace penstock::reconcile {

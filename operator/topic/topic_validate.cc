@@ -1,7 +1,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/controller/dependent.h"
-#include "operator/resources/allowed_namespaces.h"
+#include "operator/resources/cluster/allowed_namespaces.h"
 #include "operator/topic/topic_context.h"
 
 namespace penstock::reconcile {

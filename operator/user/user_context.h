@@ -10,8 +10,8 @@
 
 #include "kafka/client/access_admin.h"
 #include "operator/controller/dependent.h"
-#include "operator/resources/kafka_user.h"
-#include "operator/resources/user_secret.h"
+#include "operator/resources/desired/user_secret.h"
+#include "operator/resources/user/kafka_user.h"
 
 namespace penstock::reconcile {
 

@@ -5,7 +5,7 @@
 #include "operator/cluster/cluster_context.h"
 #include "operator/controller/logger.h"
 #include "operator/pki/x509.h"
-#include "operator/resources/user_grant.h"
+#include "operator/resources/desired/user_grant.h"
 #include "operator/user/user_context.h"
 
 namespace penstock::reconcile {

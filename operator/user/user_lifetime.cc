@@ -5,8 +5,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/namespace_limits.h"
-#include "operator/resources/pod_security.h"
+#include "operator/resources/desired/pod_security.h"
+#include "operator/resources/user/namespace_limits.h"
 #include "operator/user/user_context.h"
 
 namespace penstock::reconcile {

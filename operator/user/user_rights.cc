@@ -3,7 +3,7 @@
 #include <iterator>
 
 #include "operator/controller/logger.h"
-#include "operator/resources/namespace_limits.h"
+#include "operator/resources/user/namespace_limits.h"
 #include "operator/user/user_context.h"
 
 namespace penstock::reconcile {

@@ -8,7 +8,7 @@
 #include "operator/controller/ownership.h"
 #include "operator/pki/key_stores.h"
 #include "operator/pki/secrets.h"
-#include "operator/resources/desired.h"
+#include "operator/resources/desired/desired.h"
 #include "operator/user/user_context.h"
 
 namespace penstock::reconcile {

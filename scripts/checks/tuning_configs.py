@@ -32,5 +32,5 @@ def derive(source: Path) -> dict[str, str]:
     if missing := [name for name in names if f"`{name}`" not in manual]:
         sys.exit(f"Add these tuning configs to {MANUAL}: {', '.join(missing)}")
     listed = f"plus {', '.join(names[:-1])} and {names[-1]}. "
-    return {"operator/resources/tuning_configs.h": HEADER.format(rows="".join(f'    "{name}",\n' for name in names)),
+    return {"operator/resources/schema/tuning_configs.h": HEADER.format(rows="".join(f'    "{name}",\n' for name in names)),
             CRD: re.sub(r"plus penstock\..*?\. ", listed, (source / CRD).read_text())}

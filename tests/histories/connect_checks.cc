@@ -1,7 +1,7 @@
 #include "tests/histories/connect_checks.h"
 
 #include "base/text.h"
-#include "operator/resources/kafka_connect.h"
+#include "operator/resources/connect/kafka_connect.h"
 #include "tests/histories/data_checks.h"
 #include "tests/histories/status_checks.h"
 

@@ -3,7 +3,7 @@
 #include <stdexcept>
 
 #include "kafka/own_topic_configs.h"
-#include "operator/resources/duration.h"
+#include "operator/resources/values/duration.h"
 
 namespace penstock::histories {
 namespace {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "operator/api/kinds.h"
-#include "operator/resources/validation.h"
+#include "operator/resources/schema/validation.h"
 
 namespace penstock::histories {
 

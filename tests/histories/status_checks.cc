@@ -1,7 +1,7 @@
 #include "tests/histories/status_checks.h"
 
 #include "kafka/own_topic_configs.h"
-#include "operator/resources/kafka_mirror.h"
+#include "operator/resources/mirror/kafka_mirror.h"
 #include "tests/histories/connect_checks.h"
 #include "tests/histories/data_checks.h"
 

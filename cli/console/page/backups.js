@@ -1,5 +1,5 @@
 // @ts-check
-// Lists the cluster's backups and restores. operator/resources/backup_rows.h describes the rows.
+// Lists the cluster's backups and restores. operator/resources/backup/backup_rows.h describes the rows.
 import {h, patch} from './dom.js';
 import {bytes, count, duration, number, time} from './format.js';
 import {Listing, facts, heading, pill, topicLink} from './parts.js';

@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "cli/import/strimzi/translators.h"
 #include "operator/kube/object/object.h"
-#include "operator/resources/security.h"
+#include "operator/resources/cluster/security.h"
 
 namespace penstock::importer::strimzi {
 namespace {

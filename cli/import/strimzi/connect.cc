@@ -6,8 +6,8 @@
 #include "base/text.h"
 #include "cli/import/strimzi/translators.h"
 #include "operator/kube/object/object.h"
-#include "operator/resources/kafka_connect.h"
-#include "operator/resources/pod_template.h"
+#include "operator/resources/connect/kafka_connect.h"
+#include "operator/resources/schema/pod_template.h"
 
 namespace penstock::importer::strimzi {
 namespace {

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "cli/import/strimzi/translators.h"
-#include "operator/resources/quantity.h"
+#include "operator/resources/values/quantity.h"
 
 namespace penstock::importer::strimzi {
 namespace {

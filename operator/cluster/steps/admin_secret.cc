@@ -2,7 +2,7 @@
 
 #include "base/base64.h"
 #include "operator/cluster/cluster_context.h"
-#include "operator/resources/admin_secret.h"
+#include "operator/resources/desired/admin_secret.h"
 
 namespace penstock::reconcile {
 namespace {

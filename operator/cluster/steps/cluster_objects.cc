@@ -6,7 +6,7 @@
 #include "operator/cluster/former_listeners.h"
 #include "operator/cluster/staged_rollout.h"
 #include "operator/controller/logger.h"
-#include "operator/resources/pod_template.h"
+#include "operator/resources/schema/pod_template.h"
 
 namespace penstock::reconcile {
 namespace {

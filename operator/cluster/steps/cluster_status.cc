@@ -11,7 +11,7 @@
 #include "operator/controller/report.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/deprecated.h"
+#include "operator/resources/cluster/deprecated.h"
 
 namespace penstock::reconcile {
 namespace {

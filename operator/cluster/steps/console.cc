@@ -11,11 +11,11 @@
 #include "operator/controller/ownership.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/backup_rows.h"
-#include "operator/resources/backup_summary.h"
-#include "operator/resources/console.h"
-#include "operator/resources/console_status.h"
-#include "operator/resources/pod_template.h"
+#include "operator/resources/backup/backup_rows.h"
+#include "operator/resources/backup/backup_summary.h"
+#include "operator/resources/desired/console.h"
+#include "operator/resources/desired/console_status.h"
+#include "operator/resources/schema/pod_template.h"
 
 namespace penstock::reconcile {
 namespace {

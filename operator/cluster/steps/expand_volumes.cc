@@ -11,7 +11,7 @@
 #include "operator/cluster/cluster_context.h"
 #include "operator/cluster/expansion_state.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/quantity.h"
+#include "operator/resources/values/quantity.h"
 
 namespace penstock::reconcile {
 namespace {

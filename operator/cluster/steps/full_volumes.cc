@@ -11,7 +11,7 @@
 
 #include "operator/cluster/cluster_context.h"
 #include "operator/controller/logger.h"
-#include "operator/resources/deleted_topic.h"
+#include "operator/resources/desired/deleted_topic.h"
 #include "operator/topic/pending_deletion.h"
 
 namespace penstock::reconcile {

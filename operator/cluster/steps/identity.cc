@@ -8,9 +8,9 @@
 #include "operator/controller/live_objects.h"
 #include "operator/controller/logger.h"
 #include "operator/controller/ownership.h"
-#include "operator/resources/client_defaults.h"
-#include "operator/resources/controller_port.h"
-#include "operator/resources/first_start.h"
+#include "operator/resources/cluster/client_defaults.h"
+#include "operator/resources/desired/controller_port.h"
+#include "operator/resources/desired/first_start.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -6,9 +6,9 @@
 #include "operator/cluster/former_listeners.h"
 #include "operator/cluster/key_secrets.h"
 #include "operator/controller/ownership.h"
-#include "operator/resources/diff.h"
-#include "operator/resources/listener_objects.h"
-#include "operator/resources/pod_template.h"
+#include "operator/resources/desired/listener_objects.h"
+#include "operator/resources/schema/diff.h"
+#include "operator/resources/schema/pod_template.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -11,7 +11,7 @@
 #include "operator/controller/logger.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/first_start.h"
+#include "operator/resources/desired/first_start.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -7,8 +7,8 @@
 #include "operator/cluster/console.h"
 #include "operator/cluster/former_listeners.h"
 #include "operator/controller/logger.h"
-#include "operator/resources/console.h"
-#include "operator/resources/diff.h"
+#include "operator/resources/desired/console.h"
+#include "operator/resources/schema/diff.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "operator/cluster/balancing.h"
 #include "operator/rebalance/reassignment.h"
-#include "operator/resources/first_start.h"
+#include "operator/resources/desired/first_start.h"
 
 namespace penstock::reconcile {
 namespace {

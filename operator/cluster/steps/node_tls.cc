@@ -5,8 +5,8 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/cluster/key_secrets.h"
-#include "operator/resources/changes.h"
-#include "operator/resources/pod_security.h"
+#include "operator/resources/desired/changes.h"
+#include "operator/resources/desired/pod_security.h"
 
 namespace penstock::reconcile {
 namespace {

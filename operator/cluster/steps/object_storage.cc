@@ -14,7 +14,7 @@
 #include "operator/controller/live_objects.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/object_storage_pods.h"
+#include "operator/resources/desired/object_storage_pods.h"
 
 namespace penstock::reconcile {
 namespace {

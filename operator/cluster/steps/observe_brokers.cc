@@ -7,7 +7,7 @@
 #include "operator/cluster/cluster_context.h"
 #include "operator/controller/logger.h"
 #include "operator/kube/object/conditions.h"
-#include "operator/resources/admin_secret.h"
+#include "operator/resources/desired/admin_secret.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -3,7 +3,7 @@
 #include "operator/cluster/cluster_context.h"
 #include "operator/cluster/pod_config.h"
 #include "operator/controller/ownership.h"
-#include "operator/resources/pool_ids.h"
+#include "operator/resources/desired/pool_ids.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -9,7 +9,7 @@
 #include "operator/cluster/never_started.h"
 #include "operator/cluster/pod_trouble.h"
 #include "operator/controller/logger.h"
-#include "operator/resources/first_start.h"
+#include "operator/resources/desired/first_start.h"
 
 namespace penstock::reconcile {
 namespace {

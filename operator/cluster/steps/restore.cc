@@ -9,8 +9,8 @@
 #include "operator/controller/report.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/restore.h"
-#include "operator/resources/topic_restore.h"
+#include "operator/resources/backup/restore.h"
+#include "operator/resources/backup/topic_restore.h"
 
 namespace penstock::reconcile {
 namespace {

@@ -15,11 +15,11 @@
 #include "operator/controller/logger.h"
 #include "operator/controller/ownership.h"
 #include "operator/pki/secrets.h"
-#include "operator/resources/diff.h"
-#include "operator/resources/first_start.h"
-#include "operator/resources/listener_checks.h"
-#include "operator/resources/listener_objects.h"
-#include "operator/resources/user_grant.h"
+#include "operator/resources/cluster/listener_checks.h"
+#include "operator/resources/desired/first_start.h"
+#include "operator/resources/desired/listener_objects.h"
+#include "operator/resources/desired/user_grant.h"
+#include "operator/resources/schema/diff.h"
 
 namespace penstock::reconcile {
 namespace {

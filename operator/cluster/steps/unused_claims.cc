@@ -20,7 +20,7 @@
 #include "operator/controller/logger.h"
 #include "operator/controller/ownership.h"
 #include "operator/kube/object/rfc3339.h"
-#include "operator/resources/quantity.h"
+#include "operator/resources/values/quantity.h"
 
 namespace penstock::reconcile {
 namespace {

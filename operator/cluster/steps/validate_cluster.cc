@@ -9,10 +9,10 @@
 #include "operator/cluster/unused_claim.h"
 #include "operator/cluster/volumes.h"
 #include "operator/controller/live_objects.h"
-#include "operator/resources/first_start.h"
-#include "operator/resources/quantity.h"
-#include "operator/resources/restore.h"
+#include "operator/resources/backup/restore.h"
+#include "operator/resources/desired/first_start.h"
 #include "operator/resources/spec_checks.h"
+#include "operator/resources/values/quantity.h"
 
 namespace penstock::reconcile {
 namespace {

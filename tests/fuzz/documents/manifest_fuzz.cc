@@ -2,7 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/assert.h"
-#include "operator/resources/manifest.h"
+#include "operator/resources/schema/manifest.h"
 #include "tests/fuzz/run_input.h"
 
 namespace penstock::testing {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/manifest.h"
+#include "operator/resources/schema/manifest.h"
 
 namespace penstock::cli::yaml_text_test {
 namespace {

@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "cli/plan/plan.h"
-#include "operator/resources/manifest.h"
+#include "operator/resources/schema/manifest.h"
 
 namespace penstock::plan::effects_test {
 namespace {

@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/text.h"
-#include "operator/resources/crds.h"
+#include "operator/resources/schema/crds.h"
 
 namespace penstock::api::kinds_test {
 namespace {

@@ -1,5 +1,5 @@
-#include "operator/resources/broker_config.h"
-#include "operator/resources/changes.h"
+#include "operator/resources/desired/broker_config.h"
+#include "operator/resources/desired/changes.h"
 #include "tests/unit/operator/backup/backup_world.h"
 
 namespace penstock::reconcile::backup_storage_test {

@@ -1,4 +1,4 @@
-#include "operator/resources/validation.h"
+#include "operator/resources/schema/validation.h"
 #include "tests/unit/operator/backup/backup_world.h"
 
 namespace penstock::reconcile::restore_test {

@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/rules.h"
-#include "operator/resources/validation.h"
+#include "operator/resources/schema/rules.h"
+#include "operator/resources/schema/validation.h"
 #include "tests/support/source_dir.h"
 #include "tests/unit/operator/world/world.h"
 

@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/admin_secret.h"
-#include "operator/resources/first_start.h"
+#include "operator/resources/desired/admin_secret.h"
+#include "operator/resources/desired/first_start.h"
 #include "tests/unit/operator/world/world.h"
 
 namespace penstock::reconcile::brokers_test {

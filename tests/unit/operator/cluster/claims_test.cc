@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/first_start.h"
-#include "operator/resources/validation.h"
+#include "operator/resources/desired/first_start.h"
+#include "operator/resources/schema/validation.h"
 #include "tests/unit/operator/world/world.h"
 
 namespace penstock::reconcile::claims_test {

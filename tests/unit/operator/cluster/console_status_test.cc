@@ -1,4 +1,4 @@
-#include "operator/resources/console_status.h"
+#include "operator/resources/desired/console_status.h"
 
 #include <gtest/gtest.h>
 

@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/manifest.h"
-#include "operator/resources/validation.h"
+#include "operator/resources/schema/manifest.h"
+#include "operator/resources/schema/validation.h"
 #include "tests/support/source_dir.h"
 #include "tests/unit/operator/world/world.h"
 

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/deleted_topic.h"
+#include "operator/resources/desired/deleted_topic.h"
 #include "tests/unit/operator/world/world.h"
 
 namespace penstock::reconcile::full_volumes_test {

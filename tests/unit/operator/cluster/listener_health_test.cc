@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "base/base64.h"
-#include "operator/resources/listener_objects.h"
+#include "operator/resources/desired/listener_objects.h"
 #include "tests/unit/operator/world/secure_world.h"
 
 namespace penstock::reconcile::listener_health_test {

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "base/base64.h"
-#include "operator/resources/diff.h"
+#include "operator/resources/schema/diff.h"
 #include "tests/unit/operator/world/secure_world.h"
 
 namespace penstock::reconcile::listeners_test {

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/validation.h"
+#include "operator/resources/schema/validation.h"
 #include "tests/unit/operator/world/sweep.h"
 #include "tests/unit/operator/world/world.h"
 

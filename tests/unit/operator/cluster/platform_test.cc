@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "operator/resources/build_json.h"
-#include "operator/resources/pod_template.h"
+#include "operator/resources/desired/build_json.h"
+#include "operator/resources/schema/pod_template.h"
 #include "tests/unit/operator/world/secure_world.h"
 
 namespace penstock::reconcile::platform_test {

@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/first_start.h"
-#include "operator/resources/pool_ids.h"
+#include "operator/resources/desired/first_start.h"
+#include "operator/resources/desired/pool_ids.h"
 #include "tests/unit/operator/world/pools.h"
 
 namespace penstock::reconcile::pools_test {

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/first_start.h"
+#include "operator/resources/desired/first_start.h"
 #include "tests/unit/operator/world/sweep.h"
 #include "tests/unit/operator/world/world.h"
 

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/restart.h"
+#include "operator/resources/cluster/restart.h"
 #include "tests/unit/operator/world/world.h"
 
 namespace penstock::reconcile::restart_test {

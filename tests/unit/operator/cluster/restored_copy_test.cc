@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "operator/resources/user_grant.h"
+#include "operator/resources/desired/user_grant.h"
 #include "tests/unit/operator/world/secure_world.h"
 
 namespace penstock::reconcile::restored_copy_test {

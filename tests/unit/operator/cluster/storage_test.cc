@@ -1,8 +1,8 @@
 // Volume expansion, correction of a storage class, PVC metadata and node-local volumes.
 #include <functional>
 
-#include "operator/resources/first_start.h"
-#include "operator/resources/validation.h"
+#include "operator/resources/desired/first_start.h"
+#include "operator/resources/schema/validation.h"
 #include "tests/unit/operator/world/world.h"
 
 namespace penstock::reconcile::storage_test {

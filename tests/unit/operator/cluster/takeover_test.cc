@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/plan.h"
+#include "operator/resources/desired/plan.h"
 #include "tests/unit/operator/world/world.h"
 
 namespace penstock::reconcile::takeover_test {

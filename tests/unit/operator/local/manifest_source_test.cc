@@ -8,8 +8,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/aio/asio_reactor.h"
-#include "operator/resources/crds.h"
-#include "operator/resources/manifest.h"
+#include "operator/resources/schema/crds.h"
+#include "operator/resources/schema/manifest.h"
 #include "tests/support/temp_dir.h"
 
 namespace penstock::local::manifest_source_test {

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "operator/rebalance/throttle.h"
-#include "operator/resources/move_marks.h"
+#include "operator/resources/topic/move_marks.h"
 
 namespace penstock::reconcile::decision_test {
 namespace {

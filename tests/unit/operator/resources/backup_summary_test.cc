@@ -1,9 +1,9 @@
-#include "operator/resources/backup_summary.h"
+#include "operator/resources/backup/backup_summary.h"
 
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/backup_rows.h"
+#include "operator/resources/backup/backup_rows.h"
 
 namespace penstock::resources::backup_summary_test {
 namespace {

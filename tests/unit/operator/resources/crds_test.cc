@@ -1,11 +1,11 @@
-#include "operator/resources/crds.h"
+#include "operator/resources/schema/crds.h"
 
 #include <set>
 
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/rules.h"
+#include "operator/resources/schema/rules.h"
 
 namespace penstock::resources::crds_test {
 namespace {

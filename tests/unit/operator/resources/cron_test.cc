@@ -1,4 +1,4 @@
-#include "operator/resources/cron.h"
+#include "operator/resources/values/cron.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "operator/resources/deprecated.h"
+#include "operator/resources/cluster/deprecated.h"
 
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>

@@ -1,4 +1,4 @@
-#include "operator/resources/desired.h"
+#include "operator/resources/desired/desired.h"
 
 #include <algorithm>
 #include <map>
@@ -8,10 +8,10 @@
 #include <nlohmann/json.hpp>
 
 #include "base/config.h"
-#include "operator/resources/admin_secret.h"
-#include "operator/resources/broker_config.h"
-#include "operator/resources/diff.h"
-#include "operator/resources/first_start.h"
+#include "operator/resources/desired/admin_secret.h"
+#include "operator/resources/desired/broker_config.h"
+#include "operator/resources/desired/first_start.h"
+#include "operator/resources/schema/diff.h"
 
 namespace penstock::resources::desired_test {
 namespace {

@@ -7,8 +7,8 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/crds.h"
-#include "operator/resources/schema.h"
+#include "operator/resources/schema/crds.h"
+#include "operator/resources/schema/schema.h"
 
 namespace penstock::resources::kubectl_test {
 namespace {

@@ -1,11 +1,11 @@
-#include "operator/resources/manifest.h"
+#include "operator/resources/schema/manifest.h"
 
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/duration.h"
-#include "operator/resources/quantity.h"
-#include "operator/resources/validation.h"
+#include "operator/resources/schema/validation.h"
+#include "operator/resources/values/duration.h"
+#include "operator/resources/values/quantity.h"
 
 namespace penstock::resources::manifest_test {
 namespace {

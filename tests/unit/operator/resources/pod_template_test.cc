@@ -1,11 +1,11 @@
-#include "operator/resources/pod_template.h"
+#include "operator/resources/schema/pod_template.h"
 
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/desired.h"
-#include "operator/resources/diff.h"
-#include "operator/resources/validation.h"
+#include "operator/resources/desired/desired.h"
+#include "operator/resources/schema/diff.h"
+#include "operator/resources/schema/validation.h"
 
 namespace penstock::resources::pod_template_test {
 namespace {

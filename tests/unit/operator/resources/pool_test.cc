@@ -1,13 +1,13 @@
-#include "operator/resources/pool.h"
+#include "operator/resources/cluster/pool.h"
 
 #include <algorithm>
 
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/desired.h"
-#include "operator/resources/first_start.h"
-#include "operator/resources/pool_ids.h"
+#include "operator/resources/desired/desired.h"
+#include "operator/resources/desired/first_start.h"
+#include "operator/resources/desired/pool_ids.h"
 
 namespace penstock::resources::pool_test {
 namespace {

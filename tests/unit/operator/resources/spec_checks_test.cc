@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/kafka_user.h"
-#include "operator/resources/manifest.h"
+#include "operator/resources/schema/manifest.h"
+#include "operator/resources/user/kafka_user.h"
 
 namespace penstock::resources::spec_checks_test {
 namespace {

@@ -1,10 +1,10 @@
-#include "operator/resources/validation.h"
+#include "operator/resources/schema/validation.h"
 
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "operator/resources/kafka_cluster.h"
-#include "operator/resources/kafka_topic.h"
+#include "operator/resources/cluster/kafka_cluster.h"
+#include "operator/resources/topic/kafka_topic.h"
 
 namespace penstock::resources::validation_test {
 namespace {

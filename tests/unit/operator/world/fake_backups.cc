@@ -1,7 +1,7 @@
 #include "tests/unit/operator/world/fake_backups.h"
 
-#include "operator/resources/broker_config.h"
-#include "operator/resources/changes.h"
+#include "operator/resources/desired/broker_config.h"
+#include "operator/resources/desired/changes.h"
 
 namespace penstock::reconcile {
 namespace {

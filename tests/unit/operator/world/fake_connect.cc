@@ -1,7 +1,7 @@
 #include "tests/unit/operator/world/fake_connect.h"
 
 #include "base/text.h"
-#include "operator/resources/kafka_connect.h"
+#include "operator/resources/connect/kafka_connect.h"
 
 namespace penstock::reconcile {
 namespace {

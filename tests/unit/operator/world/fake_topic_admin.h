@@ -14,7 +14,7 @@
 
 #include "kafka/mirror/state.h"
 #include "operator/admin/topic_admin.h"
-#include "operator/resources/desired.h"
+#include "operator/resources/desired/desired.h"
 #include "tests/support/fake_kube.h"
 #include "tests/unit/operator/world/fake_access_admin.h"
 

@@ -1,0 +1,31 @@
+// spec.balancing of a KafkaCluster.
+//
+// Threads: values and pure functions.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "operator/resources/schema/schema.h"
+
+namespace penstock::resources {
+
+enum class BalancingMode : std::uint8_t { kOff, kOnScale, kContinuous };
+
+// Returns the mode's name in the CRD.
+std::string_view to_string(BalancingMode mode);
+
+struct Balancing {
+  std::optional<BalancingMode> mode{};  // If it is unset, the cluster's identity decides.
+  std::int64_t bytes_per_second = std::int64_t{50} << 20;
+  std::int32_t moves_max = 20;
+  std::vector<std::string> excluded_topics{};
+};
+
+// REQUIRES: `spec` is valid.
+Balancing read_balancing(const Json& spec);
+
+}  // namespace penstock::resources

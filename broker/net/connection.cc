@@ -240,6 +240,8 @@ bool Connection::may_start(base::ByteSpan frame) const {
   if (slots_.empty()) return true;
   if (is_alone_running_ || is_stranger() || !sink_.is_pipelined(frame)) return false;
   if (RequestTally::kind_of(frame) != running_api_) return false;
+  constexpr std::uint8_t kProduceApiKey = 0;
+  if (running_api_ == kProduceApiKey && (was_slow_ || is_slow(slots_.front()))) return false;
   return slots_.size() < limits_.requests_in_flight_max &&
          bytes_in_flight_ + frame.size() <= limits_.bytes_in_flight_max;
 }
@@ -297,7 +299,8 @@ void Connection::start_request(Frame frame) {
   set_active();
   const std::uint64_t sequence = first_sequence_ + slots_.size();
   if (pass_.is_to_read()) pass_.request = sequence;
-  slots_.push_back(Slot{.request_bytes = frame.bytes.size(), .response = std::nullopt});
+  slots_.push_back(
+      Slot{.request_bytes = frame.bytes.size(), .started_at = last_.at, .response = std::nullopt});
   if (limits_.tally != nullptr) {
     const bool has_header = !session_.exchange || !session_.is_exchange_bare;
     const std::uint8_t kind = has_header ? RequestTally::kind_of(frame.bytes) : RequestTally::kNoKind;
@@ -326,6 +329,7 @@ void Connection::complete(std::uint64_t sequence, Response response) {
   is_ending_ = is_ending_ || response.is_last;
   Slot& done = slots_[static_cast<std::size_t>(sequence - first_sequence_)];
   done.response = std::move(response);
+  was_slow_ = !is_taking_ && is_slow(done);
   if (done.times.weight > 0) done.times.ready = reactor_.now();
   if (pass_.request == sequence) pass_.since = reactor_.now();
   while (!slots_.empty() && slots_.front().response && !close_after_out_) {

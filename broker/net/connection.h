@@ -96,18 +96,23 @@ class Connection : public std::enable_shared_from_this<Connection> {
   static constexpr base::Duration kLoginMax = base::seconds(10);
   // After the last response, the client has this long to close its end.
   static constexpr base::Duration kLingerMax = base::seconds(30);
+  // While Produce requests take longer, they run one at a time, as in Kafka. A leader change fails all that
+  // are running, and a producer without idempotence then duplicates their records.
+  static constexpr base::Duration kPipelinedProduceMax = base::milliseconds(250);
   // Requests started in one turn of the reactor.
   static constexpr std::size_t kRequestsPerTurnMax = 256;
 
  private:
   struct Slot {
     std::size_t request_bytes = 0;
+    base::MonoTime started_at{};
     std::optional<Response> response;
     RequestTimes times{};
   };
 
   bool is_stranger() const { return limits_.strangers_memory && session_.principal.empty(); }
   bool is_deaf() const { return close_after_out_ || is_ending_ || manners_.mute != aio::TimerId::kNone; }
+  bool is_slow(const Slot& slot) const { return reactor_.now() - slot.started_at > kPipelinedProduceMax; }
   void await_login();
   bool greet();
   void lift_limits();
@@ -154,6 +159,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::uint64_t first_sequence_ = 0;
   std::size_t bytes_in_flight_ = 0;
   bool is_alone_running_ = false;
+  bool was_slow_ = false;  // The last request that completed took longer than kPipelinedProduceMax.
   std::uint8_t running_api_ = RequestTally::kNoKind;  // All requests in `slots_` have this API key.
   std::size_t turn_left_ = kRequestsPerTurnMax;  // Requests that may start before others have their turn.
   bool is_resting_ = false;

@@ -88,6 +88,18 @@ TEST_F(Fixture, AThrottledClientIsAnsweredAtOnceAndHeardLater) {
   EXPECT_EQ(sink.started, (Names{"A", "B"}));
 }
 
+TEST_F(Fixture, SlowProduceRequestsRunOneAtATime) {
+  const auto produce = [](char name) { return std::string(2, '\0') + name; };
+  send({produce('a')});
+  scheduler.run_for(2 * Connection::kPipelinedProduceMax);
+  send({produce('b'), produce('c'), produce('d')});
+  EXPECT_EQ(sink.started.size(), 1U);
+  sink.answer(produce('a'));
+  EXPECT_EQ(sink.started.size(), 2U);
+  sink.answer(produce('b'));
+  EXPECT_EQ(sink.started.size(), 4U);
+}
+
 TEST_F(Fixture, ALastResponseFollowsEarlierOnesAndNoLaterRequestStarts) {
   sink.held["b"].set({.parts = {{.bytes = {'!'}}}, .is_last = true});
   send({"a", "b", "c"});

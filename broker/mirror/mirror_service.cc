@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/aio/sleep.h"
+#include "kafka/mirror/deleted_mirrors.h"
 #include "kafka/mirror_configs.h"
 
 namespace penstock::mirror {
@@ -116,7 +117,10 @@ bool MirrorService::forget_deleted_mirrors() {
              const auto local = read_local_topic(image, entry.first, topic.first);
              return local && local->stage != Stage::kPromoted;
            };
-           return !mirrors_.contains(entry.first) && std::ranges::none_of(entry.second.topics, is_read_only);
+           if (mirrors_.contains(entry.first) || std::ranges::any_of(entry.second.topics, is_read_only))
+             return false;
+           remember_promotions(log_->states(), entry.first, entry.second);
+           return true;
          }) > 0;
 }
 

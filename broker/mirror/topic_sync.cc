@@ -10,6 +10,7 @@
 #include "base/aio/concurrently.h"
 #include "kafka/messages/create_partitions_request.h"
 #include "kafka/messages/create_partitions_response.h"
+#include "kafka/mirror/deleted_mirrors.h"
 #include "kafka/mirror/promotion_problems.h"
 #include "kafka/restore_configs.h"
 
@@ -96,6 +97,8 @@ bool TopicSync::is_wanted(const Round& round, const std::string& name) const {
 
 aio::Task<base::Result<>> TopicSync::sync(SourceCluster source, bool checks_configs) {
   Round round{.source = std::move(source), .local = context_.local_topics()};
+  recall_promotions(context_.log.states(), context_.name, context_.spec, round.source.id, context_.state);
+  if (!context_.is_dry_run()) context_.log.states().deleted.erase(context_.name);
   round.topic_count = round.local.size();
   CO_TRY(co_await describe_unlisted(round));
   std::vector<std::string> names;

@@ -41,7 +41,7 @@ aio::Task<base::Result<Answer>> dry_run_mirror(Asked asked, std::string name, mi
   if (specs.size() >= mirror::kMirrorsMax)
     co_return refuse(
         fmt::format("a dry run counts as a mirror, and a cluster has at most {}", mirror::kMirrorsMax));
-  const std::string temporary = fmt::format("dry-run-{:016x}", base::SystemRandom().next());
+  const std::string temporary = fmt::format("{}{:016x}", mirror::kDryRunPrefix, base::SystemRandom().next());
   spec.source = source.addresses;
   spec.dry_run_of = std::move(name);
   spec.paused = true;

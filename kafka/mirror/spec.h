@@ -16,6 +16,8 @@
 namespace penstock::mirror {
 
 inline constexpr std::size_t kMirrorsMax = 16;
+// The name of the temporary mirror of a dry run starts with this.
+inline constexpr std::string_view kDryRunPrefix = "dry-run-";
 inline constexpr std::size_t kMirrorTopicsMax = 10'000;
 
 // In a pattern, "*" matches any text and every other character matches itself.

@@ -65,6 +65,7 @@ void list_fields(MirrorStates& states, auto field) {
   field("version", states.version);
   field("timeMs", states.time_ms);
   field("mirrors", states.mirrors);
+  field("deleted", states.deleted);
 }
 
 namespace {

@@ -111,6 +111,7 @@ struct MirrorStates {
   std::int64_t version = 1;
   std::int64_t time_ms = 0;
   std::map<std::string, MirrorState> mirrors{};
+  std::map<std::string, MirrorState> deleted{};  // See deleted_mirrors.h.
 };
 
 // Returns one compressed batch with this offset.

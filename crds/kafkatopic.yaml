@@ -63,8 +63,6 @@ spec:
         x-kubernetes-validations:
         - rule: self.spec.clusterRef == oldSelf.spec.clusterRef || !has(oldSelf.status) || !has(oldSelf.status.clusterName)
           message: spec.clusterRef cannot be changed after the topic is created in Kafka; create a new KafkaTopic instead
-        - rule: '!has(self.spec.partitions) || !has(oldSelf.spec.partitions) || self.spec.partitions >= oldSelf.spec.partitions || !has(oldSelf.status) || !has(oldSelf.status.partitions) || self.spec.partitions >= oldSelf.status.partitions'
-          message: 'spec.partitions: the number of partitions cannot be decreased below that of the topic (status.partitions)'
         properties:
           apiVersion:
             type: string
@@ -116,13 +114,13 @@ spec:
                 format: int32
                 minimum: 1
                 maximum: 10000
-                description: Number of partitions. It can be increased, but not decreased below the number that the topic has. If omitted, a new topic uses the cluster's default.
+                description: Number of partitions. It can only be increased. A lower number is reported as NotSupported, and the other fields are still applied. If omitted, a new topic uses the cluster's default.
               replicationFactor:
                 type: integer
                 format: int32
                 minimum: 1
                 maximum: 32767
-                description: Number of replicas of each partition. If omitted, a new topic uses the cluster's default. Changing it starts throttled partition reassignments, a few partitions at a time.
+                description: Number of replicas of each partition. If omitted, a new topic uses the cluster's default, and an existing topic keeps its replicas. Changing it starts throttled partition reassignments, a few partitions at a time.
               minInSyncReplicas:
                 type: integer
                 format: int32
@@ -131,7 +129,7 @@ spec:
                 description: The topic's min.insync.replicas, the number of in-sync replicas that a produce request with acks=all requires.
               config:
                 type: object
-                description: Topic configs by their Kafka names, such as retention.ms. If you remove a config that the operator set, the operator resets it to its default. For other configs, see configPolicy.
+                description: Topic configs by their Kafka names, such as retention.ms. If you remove a config, the operator resets it to its default. For other configs, see configPolicy.
                 maxProperties: 100
                 additionalProperties:
                   x-kubernetes-preserve-unknown-fields: true
@@ -197,7 +195,7 @@ spec:
                 description: Current replication factor. During a reassignment, this is the lowest replica count of any partition.
               config:
                 type: object
-                description: Topic configs that the operator has set. With configPolicy Merge, only these are reset when they are removed from spec.config.
+                description: Topic configs that the operator owns, because the spec has listed them. With configPolicy Merge, only these are reset when they are removed from spec.config.
                 additionalProperties:
                   type: string
                   description: Config value, as a string.

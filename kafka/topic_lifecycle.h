@@ -37,7 +37,9 @@ struct Transition {
   State to;
 };
 
-// A restore or a mirror must also prove that the topic has never had a record.
+// A restore or a mirror must also prove that the topic has never had a record. A topic whose deletion is
+// pending takes the transitions of a live one, and the operator checks kPrune again before it deletes the
+// topic.
 inline constexpr auto kTransitions = std::to_array<Transition>({
     {State::kLive, Event::kApply, State::kLive},
     {State::kLive, Event::kPrune, State::kPendingDeletion},
@@ -46,9 +48,6 @@ inline constexpr auto kTransitions = std::to_array<Transition>({
     {State::kRestoring, Event::kRelease, State::kLive},
     {State::kMirrored, Event::kApply, State::kMirrored},
     {State::kMirrored, Event::kRelease, State::kLive},
-    {State::kPendingDeletion, Event::kApply, State::kLive},
-    {State::kPendingDeletion, Event::kRestore, State::kRestoring},
-    {State::kPendingDeletion, Event::kMirror, State::kMirrored},
 });
 
 // Returns nothing if the state does not allow the event.

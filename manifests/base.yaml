@@ -468,11 +468,7 @@ spec:
         description: A Kafka cluster that is managed by the Penstock operator.
         required: [spec]
         x-kubernetes-validations:
-        - rule: '!isQuantity(self.spec.storage.size) || !isQuantity(oldSelf.spec.storage.size) || quantity(self.spec.storage.size).compareTo(quantity(oldSelf.spec.storage.size)) >= 0 || !has(oldSelf.status) || !has(oldSelf.status.volumeSize) || (isQuantity(oldSelf.status.volumeSize) && quantity(self.spec.storage.size).compareTo(quantity(oldSelf.status.volumeSize)) >= 0)'
-          message: 'spec.storage.size: a volume cannot shrink; the size must be at least the current volume size (status.volumeSize)'
-        - rule: '!has(oldSelf.status) || !has(oldSelf.status.boundStorageClassName) || (has(self.spec.storage.storageClassName) ? self.spec.storage.storageClassName : '''') in [oldSelf.status.boundStorageClassName, has(oldSelf.spec.storage.storageClassName) ? oldSelf.spec.storage.storageClassName : '''']'
-          message: 'spec.storage.storageClassName: the storage class cannot be changed, added or removed after a PVC is bound (status.boundStorageClassName)'
-        - rule: "!has(self.spec.restoreFrom) || (has(oldSelf.status) && has(oldSelf.status.restore) ? oldSelf.status.restore.state != 'Completed' || (has(oldSelf.spec.restoreFrom) && self.spec.restoreFrom.backup == oldSelf.spec.restoreFrom.backup && self.spec.restoreFrom.prefix == oldSelf.spec.restoreFrom.prefix) : has(oldSelf.spec.restoreFrom))"
+        - rule: "!has(self.spec.restoreFrom) || (has(oldSelf.status) && has(oldSelf.status.restore) ? oldSelf.status.restore.state != 'Completed' || (has(oldSelf.status.restore.backup) && has(oldSelf.status.restore.prefix) && self.spec.restoreFrom.backup == oldSelf.status.restore.backup && (self.spec.restoreFrom.prefix == oldSelf.status.restore.prefix || self.spec.restoreFrom.prefix + '/' == oldSelf.status.restore.prefix)) || (has(oldSelf.spec.restoreFrom) && self.spec.restoreFrom.backup == oldSelf.spec.restoreFrom.backup && self.spec.restoreFrom.prefix == oldSelf.spec.restoreFrom.prefix) : has(oldSelf.spec.restoreFrom))"
           message: "spec.restoreFrom can be set only when the KafkaCluster is created, and its backup and prefix cannot change after the restore; create a new KafkaCluster to restore a backup"
         - rule: "!has(self.spec.restoreFrom) || !has(self.spec.restoreFrom.suspendRetention) || !self.spec.restoreFrom.suspendRetention || (has(oldSelf.spec.restoreFrom) && has(oldSelf.spec.restoreFrom.suspendRetention) && oldSelf.spec.restoreFrom.suspendRetention) || !has(oldSelf.status) || !has(oldSelf.status.restore) || (has(oldSelf.status.restore.suspendRetention) && oldSelf.status.restore.suspendRetention) || oldSelf.status.restore.state == 'Pending' || oldSelf.status.restore.state == 'Completed' || (has(oldSelf.status.restore.reason) && oldSelf.status.restore.reason == 'BackupNotFound')"
           message: "spec.restoreFrom.suspendRetention cannot be enabled after the restore has started; delete the KafkaCluster and its PVCs, and create it again with suspendRetention"
@@ -3491,8 +3487,6 @@ spec:
             x-kubernetes-validations:
             - rule: "self.clusterRef == oldSelf.clusterRef && self.backup == oldSelf.backup && self.topics == oldSelf.topics && has(self.prefix) == has(oldSelf.prefix) && (!has(self.prefix) || self.prefix == oldSelf.prefix) && has(self.until) == has(oldSelf.until) && (!has(self.until) || self.until == oldSelf.until) && has(self.groups) == has(oldSelf.groups) && (!has(self.groups) || self.groups == oldSelf.groups)"
               message: "only suspendRetention can be changed; create a new KafkaRestore instead"
-            - rule: "!has(self.suspendRetention) || !self.suspendRetention || (has(oldSelf.suspendRetention) && oldSelf.suspendRetention)"
-              message: "suspendRetention cannot be enabled later; create a new KafkaRestore instead"
           status:
             type: object
             description: Observed state of the restore. Only the operator writes it.
@@ -3697,8 +3691,6 @@ spec:
         x-kubernetes-validations:
         - rule: self.spec.clusterRef == oldSelf.spec.clusterRef || !has(oldSelf.status) || !has(oldSelf.status.clusterName)
           message: spec.clusterRef cannot be changed after the topic is created in Kafka; create a new KafkaTopic instead
-        - rule: '!has(self.spec.partitions) || !has(oldSelf.spec.partitions) || self.spec.partitions >= oldSelf.spec.partitions || !has(oldSelf.status) || !has(oldSelf.status.partitions) || self.spec.partitions >= oldSelf.status.partitions'
-          message: 'spec.partitions: the number of partitions cannot be decreased below that of the topic (status.partitions)'
         properties:
           apiVersion:
             type: string
@@ -3750,13 +3742,13 @@ spec:
                 format: int32
                 minimum: 1
                 maximum: 10000
-                description: Number of partitions. It can be increased, but not decreased below the number that the topic has. If omitted, a new topic uses the cluster's default.
+                description: Number of partitions. It can only be increased. A lower number is reported as NotSupported, and the other fields are still applied. If omitted, a new topic uses the cluster's default.
               replicationFactor:
                 type: integer
                 format: int32
                 minimum: 1
                 maximum: 32767
-                description: Number of replicas of each partition. If omitted, a new topic uses the cluster's default. Changing it starts throttled partition reassignments, a few partitions at a time.
+                description: Number of replicas of each partition. If omitted, a new topic uses the cluster's default, and an existing topic keeps its replicas. Changing it starts throttled partition reassignments, a few partitions at a time.
               minInSyncReplicas:
                 type: integer
                 format: int32
@@ -3765,7 +3757,7 @@ spec:
                 description: The topic's min.insync.replicas, the number of in-sync replicas that a produce request with acks=all requires.
               config:
                 type: object
-                description: Topic configs by their Kafka names, such as retention.ms. If you remove a config that the operator set, the operator resets it to its default. For other configs, see configPolicy.
+                description: Topic configs by their Kafka names, such as retention.ms. If you remove a config, the operator resets it to its default. For other configs, see configPolicy.
                 maxProperties: 100
                 additionalProperties:
                   x-kubernetes-preserve-unknown-fields: true
@@ -3831,7 +3823,7 @@ spec:
                 description: Current replication factor. During a reassignment, this is the lowest replica count of any partition.
               config:
                 type: object
-                description: Topic configs that the operator has set. With configPolicy Merge, only these are reset when they are removed from spec.config.
+                description: Topic configs that the operator owns, because the spec has listed them. With configPolicy Merge, only these are reset when they are removed from spec.config.
                 additionalProperties:
                   type: string
                   description: Config value, as a string.

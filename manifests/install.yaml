@@ -10,6 +10,7 @@
 # in the same change. Otherwise the tool deletes the CRDs, and with them every KafkaCluster.
 #
 # On Kubernetes 1.30 and later, spec.deletionProtection also needs manifests/operator/deletion_protection.yaml.
+# manifests/operator/revert_warnings.yaml adds warnings for changes that cannot be carried out.
 #
 # Derived from manifests/operator/ by scripts/checks/manifests.py --update.
 apiVersion: rbac.authorization.k8s.io/v1

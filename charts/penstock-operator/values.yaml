@@ -52,7 +52,8 @@ deletionProtection:
   # Create the ValidatingAdmissionPolicy that rejects the deletion of a KafkaCluster with spec.deletionProtection, and of its
   # PVCs. It requires Kubernetes 1.30 or later. It is cluster-scoped, so it is skipped if watchNamespaces is set; an administrator
   # can apply manifests/operator/deletion_protection.yaml instead. Without the policy, spec.deletionProtection has no effect. The
-  # policy remains if you uninstall the release or set this to false; delete it with kubectl.
+  # policy remains if you uninstall the release or set this to false; delete it with kubectl. This value also controls the
+  # policy that warns of changes that cannot be carried out, such as fewer partitions.
   create: true
 
 rbac:

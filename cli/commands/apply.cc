@@ -15,6 +15,7 @@
 #include "operator/kube/http_client.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/kube/object/object.h"
+#include "operator/resources/schema/irreversible.h"
 #include "operator/resources/schema/validation.h"
 #include "operator/resources/spec_checks.h"
 
@@ -57,7 +58,7 @@ std::string version_of(const Json& object) {
   return metadata == object.end() ? std::string() : metadata->value("resourceVersion", "");
 }
 
-// What may not become of the object that is there: a topic cannot have fewer partitions. Asked of all objects
+// What may not become of the object that is there: a topic cannot have another name. Asked of all objects
 // before the first is sent, so that a manifest takes effect whole or not at all.
 Task<Result<std::vector<std::string>>> check_changes(HttpKubeClient& client, const ApplyRequest& request) {
   std::vector<std::string> errors;
@@ -66,6 +67,8 @@ Task<Result<std::vector<std::string>>> check_changes(HttpKubeClient& client, con
     const auto before = co_await client.get(object.kind, ns, object.name());
     if (!before && before.error().code() == Errc::kNotFound) continue;
     if (!before) co_return fail(before.error());
+    for (const auto& change : resources::find_irreversible_changes(*object.document.object, *before))
+      fmt::print(stderr, "warning: {}: {}\n", object.file, resources::describe(object.document, change));
     for (const auto& error : resources::validate(*object.document.object, &*before)) {
       errors.push_back(fmt::format("{}: {}", object.file, resources::describe(object.document, error)));
     }
@@ -138,6 +141,9 @@ Task<Result<>> wait_until_ready(HttpKubeClient& client, aio::Reactor& reactor, c
       print_out("{} is not ready yet: {}\n", object.title(), said);
       (void)flush_output();
     }
+    if (kube::is_condition_true(*found, "Stalled") && said.starts_with("NotSupported:") &&
+        !kube::is_condition_true(*found, "Reassigning"))
+      co_return fail(Errc::kInvalidArgument, fmt::format("{} cannot become ready: {}", object.title(), said));
     if (reactor.now() >= deadline) {
       co_return fail(Errc::kTimedOut,
                      fmt::format("timed out waiting for {} to become ready: {}", object.title(), said));

@@ -13,6 +13,7 @@
 #include "operator/api/kinds.h"
 #include "operator/resources/connect/kafka_connect.h"
 #include "operator/resources/schema/diff.h"
+#include "operator/resources/schema/irreversible.h"
 #include "operator/resources/schema/validation.h"
 #include "operator/resources/spec_checks.h"
 
@@ -158,6 +159,11 @@ Steps steps_of(const Resource& resource, const std::map<std::string, Target>& ta
   add_resource_steps(resource, steps);
   add_declared_effects(resource, steps);
   const std::string kind = planned_kind_of(resource.either());
+  // A topic is compared with Kafka instead of its status.
+  if (kind != "KafkaTopic") {
+    for (const auto& change : resources::find_irreversible_changes(resource.after, resource.before))
+      steps.push_back({Effect::kRefusal, resources::join({change})});
+  }
   if (kind == "KafkaCluster") add_cluster_steps(targets.at(cluster_key(resource.either())), steps);
   if (kind == "KafkaTopic") add_topic_steps(resource, targets.at(cluster_key(resource.either())), steps);
   return steps;

@@ -144,11 +144,7 @@ std::string why_not(const KafkaTopic& topic, const std::optional<LiveTopic>& liv
   if (topic.replication_factor > brokers)
     return fmt::format("cannot place {}: the cluster's broker count will be {}", counted(factor, "replica"),
                        brokers);
-  if (live && !live->is_mirrored() && topic.partitions.value_or(live->partitions) < live->partitions)
-    return fmt::format("the topic has {} partitions, and Kafka cannot reduce the partition count to {}",
-                       live->partitions, *topic.partitions);
   std::optional<std::string> min_isr;
-  if (live && factor < live->factor) min_isr = effective(*live, kMinIsr, topic.is_exclusive);
   if (topic.config.contains(kMinIsr)) min_isr = topic.config.at(kMinIsr);
   if (min_isr && std::atoi(min_isr->c_str()) > factor)
     return fmt::format(
@@ -213,6 +209,12 @@ void add_topic_steps(const Resource& resource, const Target& target, Steps& step
   if (resource.before.is_null())
     steps.push_back(
         {Effect::kNote, fmt::format("topic {} already exists and is adopted", topic->topic_name)});
+  if (topic->partitions && *topic->partitions < live->partitions && !live->is_mirrored()) {
+    steps.push_back(
+        {Effect::kRefusal,
+         fmt::format("the topic has {} partitions, and Kafka cannot reduce the partition count to {}",
+                     live->partitions, *topic->partitions)});
+  }
   if (topic->partitions > live->partitions && !live->is_mirrored()) {
     steps.push_back(
         {Effect::kChange,

@@ -291,13 +291,21 @@ aio::Task<base::Result<>> reconcile_topic_restore(BackupContext& context, Seen r
     finding = co_await advance_restore(context, *restore, status);
   } else if (needs_retention_release(*restore)) {
     CO_TRY_ASSIGN(finding, co_await release_restored_topics(context, *restore, status));
-  } else if (kube::text_at(kube::find_condition(*restore, "Stalled"), "/status") == "True") {
+  } else if (const Json& stalled = kube::find_condition(*restore, "Stalled");
+             kube::text_at(stalled, "/status") == "True" &&
+             kube::text_at(stalled, "/reason") != "RetentionNotSuspended") {
     // A failure is final, so it also holds for later generations.
     const Json& ready = kube::find_condition(*restore, "Ready");
     finding = blocked(kube::text_at(ready, "/reason"), kube::text_at(ready, "/message"));
   } else if (kube::text_at(status, "/state") == "Failed") {
     finding =
         blocked(kube::text_at(status, "/job/reason", "Interrupted"), kube::text_at(status, "/job/message"));
+  }
+  if (!finding && kube::flag_at(*restore, "/spec/suspendRetention") &&
+      !kube::flag_at(status, "/suspendRetention", true)) {
+    finding = blocked("RetentionNotSuspended",
+                      "The topics are restored, but spec.suspendRetention cannot be enabled later, so their "
+                      "retention continues. Remove the field");
   }
   base::Result<> recorded;
   if (needs_completion_record(context, *restore, status)) {

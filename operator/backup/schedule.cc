@@ -211,4 +211,12 @@ aio::Task<base::Duration> reconcile_backup_schedule(Deps& deps, const resources:
   co_return wait;
 }
 
+void report_unknown_backup_schedule(const Json& resource, Json& status, std::int64_t wall_ms) {
+  if (kube::find_condition(resource, kBackupsHealthy).empty()) return;
+  kube::set_condition(
+      status["conditions"],
+      {kBackupsHealthy, "Unknown", "InvalidSpec", "No backups are scheduled until the spec is corrected"},
+      kube::read_meta(resource).generation, kube::rfc3339(wall_ms));
+}
+
 }  // namespace penstock::reconcile

@@ -18,4 +18,7 @@ inline constexpr const char* kBackupsHealthy = "BackupsHealthy";
 aio::Task<base::Duration> reconcile_backup_schedule(Deps& deps, const resources::KafkaCluster& cluster,
                                                     const Json& resource, Json& status, std::int64_t wall_ms);
 
+// Sets BackupsHealthy, if the cluster has it, to Unknown because the spec cannot be read.
+void report_unknown_backup_schedule(const Json& resource, Json& status, std::int64_t wall_ms);
+
 }  // namespace penstock::reconcile

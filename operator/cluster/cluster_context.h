@@ -48,11 +48,12 @@ struct ClusterContext {
   Deps& deps;
   const std::shared_ptr<const Json> object;  // As stored when the pass began.
   const std::int64_t wall_ms;
-  const resources::KafkaCluster cluster;  // What is asked; of a resource that is wrong only its `meta`.
+  const resources::KafkaCluster cluster;  // Without `has_valid_fields`, only its `meta` is set.
   const std::string spec_error;           // What is wrong with the resource; empty for nothing.
   // What the StatefulSets are to be made for after this pass. Steps change it on the way to what is asked.
   resources::Plan plan;
 
+  bool has_valid_fields = false;  // See KafkaCluster::parse_valid_fields().
   bool is_spec_valid = false;
   bool is_asleep = false;         // No broker runs, as spec.state asks.
   bool is_inactive_copy = false;  // It was restored from another namespace and has not been activated.
@@ -145,6 +146,10 @@ base::Result<StepOutcome> kafka_failed(const base::Error& error);
 // mends it.
 aio::Task<> learn_config_kinds(ClusterContext& context);
 
+// `defaults` are the dynamic cluster-wide defaults.
+aio::Task<std::vector<Finding>> find_config_overrides(const ClusterContext& context, TopicAdmin& admin,
+                                                      const Configs& defaults);
+
 // Gives the admin Secret, if there is one, a new token. REQUIRES: no broker runs.
 aio::Task<base::Result<>> replace_admin_token(ClusterContext& context);
 
@@ -193,6 +198,7 @@ StepResult observe_features(ClusterContext& context);
 StepResult lower_features(ClusterContext& context);
 StepResult raise_features(ClusterContext& context);
 StepResult raise_internal_topics(ClusterContext& context);
+StepResult lower_default_min_isr(ClusterContext& context);
 StepResult reconcile_cluster_defaults(ClusterContext& context);
 
 // At the end of each pass, whatever became of it. Gives when to look again; zero: when something changes.

@@ -41,6 +41,7 @@ struct ApiReply {
   std::string body;
   std::string content_type = "application/json";
   std::optional<WatchRequest> watch;  // When set, the reply is a stream and has no body.
+  std::vector<std::string> warnings;  // These are sent as Warning headers, and must contain no quotes.
 };
 
 ApiReply json_reply(const Json& body, int status = 200);

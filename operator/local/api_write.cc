@@ -6,6 +6,7 @@
 #include "operator/kube/document/reader.h"
 #include "operator/local/api.h"
 #include "operator/local/patch.h"
+#include "operator/resources/schema/irreversible.h"
 #include "operator/resources/schema/manifest.h"
 
 namespace penstock::local {
@@ -66,6 +67,13 @@ base::Result<> check_identity(const Kind& kind, const std::string& ns, const std
   return {};
 }
 
+ApiReply with_warnings(ApiReply reply, const ObjectPtr& stored, const ObjectPtr& old) {
+  if (!stored || !old) return reply;
+  for (const auto& change : resources::find_irreversible_changes(*stored, *old))
+    reply.warnings.push_back(change.to_string());
+  return reply;
+}
+
 }  // namespace
 
 base::Result<ApiReply> Api::create(const ApiRequest& request, const Target& target) {
@@ -84,9 +92,10 @@ base::Result<ApiReply> Api::replace(const ApiRequest& request, const Target& tar
   TRY(check_identity(*target.kind, target.ns, target.name, object));
   WriteOptions options = options_of(request);
   options.subresource = target.subresource;
+  const ObjectPtr old = objects_.get(*target.kind, target.ns, target.name).value_or(nullptr);
   TRY_ASSIGN(const ObjectPtr updated,
              objects_.update(*target.kind, target.ns, target.name, std::move(object), options));
-  return reply_with(request, target, updated);
+  return with_warnings(reply_with(request, target, updated), updated, old);
 }
 
 base::Result<ApiReply> Api::patch(const ApiRequest& request, const Target& target) {
@@ -110,10 +119,10 @@ base::Result<ApiReply> Api::patch(const ApiRequest& request, const Target& targe
     if (body.contains("metadata") && !body["metadata"].is_object())
       return base::fail(Errc::kCorrupt, "metadata: must be an object");
     body["metadata"]["name"] = target.name;
-    const bool is_new = !objects_.get(*target.kind, target.ns, target.name);
+    const ObjectPtr old = objects_.get(*target.kind, target.ns, target.name).value_or(nullptr);
     TRY_ASSIGN(const ObjectPtr stored,
                objects_.apply(*target.kind, target.ns, target.name, std::move(body), options));
-    return reply_with(request, target, stored, is_new ? 201 : 200);
+    return with_warnings(reply_with(request, target, stored, old ? 200 : 201), stored, old);
   }
   TRY_ASSIGN(const ObjectPtr live, objects_.get(*target.kind, target.ns, target.name));
   Json patched;
@@ -130,7 +139,7 @@ base::Result<ApiReply> Api::patch(const ApiRequest& request, const Target& targe
   TRY(check_identity(*target.kind, target.ns, target.name, patched));
   TRY_ASSIGN(const ObjectPtr stored,
              objects_.update(*target.kind, target.ns, target.name, std::move(patched), options));
-  return reply_with(request, target, stored);
+  return with_warnings(reply_with(request, target, stored), stored, live);
 }
 
 namespace {

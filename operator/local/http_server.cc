@@ -155,6 +155,8 @@ aio::Task<> HttpServer::Impl::serve_requests(tcp::socket& socket) {
     }
     Response response{static_cast<http::status>(reply.status), parser.get().version()};
     response.set(http::field::content_type, reply.content_type);
+    for (const std::string& warning : reply.warnings)
+      response.insert(http::field::warning, "299 - \"" + warning + "\"");
     response.set(http::field::cache_control, "no-cache, private");
     response.keep_alive(parser.get().keep_alive());
     response.body() = std::move(reply.body);

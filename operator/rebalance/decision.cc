@@ -27,11 +27,6 @@ bool has_any_of(const std::vector<std::int32_t>& ids, const std::set<std::int32_
   return std::ranges::any_of(ids, [&wanted](std::int32_t id) { return wanted.contains(id); });
 }
 
-// Without another in-sync replica, a cancellation would need an unclean election.
-bool can_cancel_move(const PartitionState& partition) {
-  return !without_ids(partition.isr, partition.adding).empty();
-}
-
 // Kafka's controller keeps the adding replicas of a running move if the move that replaces it adds none. If
 // one of them is not in the new target, the reassignment can then never finish.
 bool must_cancel_first(const PartitionState& partition, const std::vector<std::int32_t>& target) {

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "base/aio/reactor.h"
@@ -20,9 +21,10 @@ std::size_t count_staying(const ClusterLayout& layout, const BalanceRequest& lim
 
 // Starts the moves that may start now, and keeps the running ones throttled. Of `limits` it uses the
 // throttle, the number of moves and the leaving brokers. Returns why the change cannot proceed, or an empty
-// string. `reactor` may be null.
+// string. `reactor` may be null. A change to another factor is cancelled first. Without a factor, the running
+// moves finish and no other starts.
 aio::Task<base::Result<std::string>> change_factor(TopicAdmin& admin, aio::Reactor* reactor,
                                                    const ClusterLayout& layout, BalanceRequest limits,
-                                                   std::string topic, std::int32_t factor);
+                                                   std::string topic, std::optional<std::int32_t> factor);
 
 }  // namespace penstock::reconcile

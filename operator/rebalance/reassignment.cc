@@ -1,9 +1,10 @@
 #include "operator/rebalance/reassignment.h"
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "kafka/system_topics.h"
-#include "operator/resources/desired/changes.h"
+#include "operator/resources/topic/config_changes.h"
 
 namespace penstock::reconcile {
 
@@ -26,6 +27,30 @@ std::size_t count_moves(const ClusterLayout& layout) {
 
 bool has_factor(const PartitionState& partition, std::int32_t factor) {
   return static_cast<std::int32_t>(partition.target().size()) == factor;
+}
+
+std::int32_t min_isr_in(const Configs& configs, std::int32_t otherwise) {
+  const auto found = configs.find(resources::kMinIsr);
+  return found == configs.end() ? otherwise : std::atoi(found->second.c_str());
+}
+
+bool is_writable(const PartitionState& partition, std::int32_t min_isr) {
+  return std::ssize(partition.isr) >= std::min<std::ptrdiff_t>(min_isr, std::ssize(partition.replicas));
+}
+
+std::int32_t writable_min_isr(const std::vector<PartitionState>& layout, std::int32_t current,
+                              std::int32_t wanted) {
+  for (const PartitionState& one : layout) {
+    if (is_writable(one, current) && !is_writable(one, wanted))
+      wanted = static_cast<std::int32_t>(one.isr.size());
+  }
+  return wanted;
+}
+
+bool can_cancel_move(const PartitionState& partition) {
+  const auto remaining = std::ssize(without_ids(partition.isr, partition.adding));
+  return remaining > 0 &&
+         (remaining == std::ssize(partition.isr) || remaining == count_original_replicas(partition));
 }
 
 bool has_id(const std::vector<std::int32_t>& ids, std::int32_t id) {

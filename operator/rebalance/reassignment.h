@@ -39,6 +39,24 @@ inline bool is_changing_factor(const PartitionState& partition) {
   return partition.adding.size() != partition.removing.size();
 }
 
+// Returns the number of replicas without those that a reassignment is adding.
+inline std::int32_t count_original_replicas(const PartitionState& partition) {
+  return static_cast<std::int32_t>(partition.replicas.size() - partition.adding.size());
+}
+
+// Returns min.insync.replicas, or `otherwise` if the configs do not set it.
+std::int32_t min_isr_in(const Configs& configs, std::int32_t otherwise);
+
+// Kafka caps min.insync.replicas at the number of replicas, including those that are still being copied.
+bool is_writable(const PartitionState& partition, std::int32_t min_isr);
+
+// Returns the highest min ISR up to `wanted` that keeps each partition writable that is so under `current`.
+std::int32_t writable_min_isr(const std::vector<PartitionState>& layout, std::int32_t current,
+                              std::int32_t wanted);
+
+// Returns whether a cancellation keeps the partition as available as it is.
+bool can_cancel_move(const PartitionState& partition);
+
 bool has_id(const std::vector<std::int32_t>& ids, std::int32_t id);
 std::vector<std::int32_t> without_ids(std::vector<std::int32_t> ids,
                                       const std::vector<std::int32_t>& removed);

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 
+#include "operator/rebalance/move_lock.h"
 #include "operator/rebalance/rebalancer.h"
 
 namespace penstock::reconcile {
@@ -21,6 +22,7 @@ class Rebalancers {
     explicit Entry(aio::Reactor* reactor) : engine(reactor) {}
 
     Rebalancer engine;
+    MoveLock lock;
     // These describe the latest step of the engine, and the generation of the spec that it was for.
     std::optional<BalanceProgress> progress;
     std::int64_t stepped_at_ms = 0;

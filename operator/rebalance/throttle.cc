@@ -1,10 +1,9 @@
 #include "operator/rebalance/throttle.h"
 
 #include <algorithm>
-#include <cstdlib>
 
 #include "operator/rebalance/logger.h"
-#include "operator/resources/desired/changes.h"
+#include "operator/resources/topic/config_changes.h"
 #include "operator/resources/topic/move_marks.h"
 
 namespace penstock::reconcile {
@@ -35,19 +34,20 @@ bool proves_move(const MoveMarks& followers, std::int32_t index, const Partition
          std::ranges::all_of(partition.adding, [&](std::int32_t id) { return marked->second.contains(id); });
 }
 
-// New replicas count toward min.insync.replicas while they are copied, so a topic with fewer replicas than
-// the cluster's default would reject writes. Returns the value that keeps it writable, or an empty string.
-std::string min_isr_for_move(const std::string& topic, const std::vector<PartitionState>& layout,
-                             const std::vector<PartitionMove>& moves, const std::string& fallback) {
-  std::size_t most = 0;
-  for (const PartitionState& one : layout) most = std::max(most, one.replicas.size() - one.adding.size());
-  const bool gets_more =
-      std::ranges::any_of(layout, [most](const PartitionState& one) { return one.target().size() > most; }) ||
-      std::ranges::any_of(moves, [&](const PartitionMove& move) {
-        return move.topic == topic && move.replicas.size() > most;
-      });
-  const bool is_less = static_cast<int>(most) < std::atoi(fallback.c_str());
-  return is_less && !gets_more ? std::to_string(most) : "";
+// New replicas count toward min.insync.replicas while they are copied, so a partition with fewer replicas
+// than that would reject writes. Returns the highest value that the running and the starting copies allow.
+std::int32_t min_isr_for_copies(const ClusterLayout& layout, const std::string& topic,
+                                const std::vector<PartitionMove>& starting) {
+  std::int32_t limit = INT32_MAX;
+  for (const PartitionState& one : layout.topics.at(topic)) {
+    if (!one.adding.empty()) limit = std::min(limit, count_original_replicas(one));
+  }
+  for (const PartitionMove& move : starting) {
+    const auto* one = move.topic == topic ? find_partition(layout, topic, move.partition) : nullptr;
+    if (one != nullptr && !without_ids(move.replicas, one->replicas).empty())
+      limit = std::min(limit, count_original_replicas(*one));
+  }
+  return limit;
 }
 
 // The two lists of throttled replicas of one topic, and the min.insync.replicas that goes with them.
@@ -82,16 +82,27 @@ class TopicThrottle {
 
   void drop_foreign() { leaders_.foreign = followers_.foreign = ""; }
 
-  // `min_isr` applies if the topic has no value of its own.
-  ConfigChanges changes(const std::string& min_isr) {
+  // Lowers min.insync.replicas as far as the copies need, and restores it as far as the ISRs allow.
+  void adjust_min_isr(const ClusterLayout& layout, const std::string& topic,
+                      const std::vector<PartitionMove>& starting, std::int32_t inherited) {
+    const Configs regular = resources::with_regular_min_isr(live_);
+    const std::int32_t wanted = min_isr_in(regular, inherited);
+    const std::int32_t allowed =
+        writable_min_isr(layout.topics.at(topic), min_isr_in(live_, inherited),
+                         std::min(wanted, min_isr_for_copies(layout, topic, starting)));
+    const bool is_lowered = allowed < wanted;
+    min_isr_ = is_lowered ? std::to_string(allowed) : throttle_config(regular, kMinIsr);
+    leaders_.min_isr = is_lowered ? min_isr_ : "";
+    leaders_.regular_min_isr = is_lowered && regular.contains(kMinIsr) ? std::to_string(wanted) : "";
+  }
+
+  bool is_min_isr_lowered() const { return !leaders_.min_isr.empty(); }
+
+  // REQUIRES: adjust_min_isr() was called.
+  ConfigChanges changes() const {
     ConfigChanges changes;
-    leaders_.min_isr = resources::lowered_min_isr(live_);
-    if (leaders_.own.empty()) {
-      if (!leaders_.min_isr.empty()) changes[kMinIsr] = std::nullopt;
-      leaders_.min_isr.clear();
-    } else if (!live_.contains(kMinIsr) && !min_isr.empty()) {
-      changes[kMinIsr] = leaders_.min_isr = min_isr;
-    }
+    if (min_isr_ != throttle_config(live_, kMinIsr))
+      changes[kMinIsr] = min_isr_.empty() ? std::nullopt : std::optional(min_isr_);
     const auto change = [&](const char* name, const MoveMarks& marks) {
       auto value = marks.to_value();
       if (value.value_or("") != throttle_config(live_, name)) changes[name] = std::move(value);
@@ -105,6 +116,7 @@ class TopicThrottle {
   const Configs& live_;
   MoveMarks leaders_;
   MoveMarks followers_;
+  std::string min_isr_;  // It is empty if the topic is to inherit the default.
 };
 
 aio::Task<Result<>> set_rates(TopicAdmin& admin, const ClusterLayout& layout, std::int64_t bytes_per_second) {
@@ -143,8 +155,9 @@ aio::Task<Result<OwnRates>> find_own_rates(TopicAdmin& admin, std::vector<std::i
   co_return rates;
 }
 
-aio::Task<Result<>> write_marks(TopicAdmin& admin, const ClusterLayout& layout, const ThrottledMoves& request,
-                                const std::string& default_min_isr) {
+aio::Task<Result<>> write_marks(TopicAdmin& admin, const ClusterLayout& layout,
+                                const ThrottledMoves& request) {
+  CO_TRY_ASSIGN(const Configs defaults, co_await admin.describe_defaults());
   const std::vector<std::string> topics(request.topics.begin(), request.topics.end());
   CO_TRY_ASSIGN(auto live,
                 co_await admin.describe_topic_configs(topics, {kLeaderMarks, kFollowerMarks, kMinIsr}));
@@ -159,8 +172,8 @@ aio::Task<Result<>> write_marks(TopicAdmin& admin, const ClusterLayout& layout, 
       const auto* partition = move.topic == topic ? find_partition(layout, topic, move.partition) : nullptr;
       if (partition != nullptr) throttle.add(move.partition, *partition, move.replicas);
     }
-    ConfigChanges changes =
-        throttle.changes(min_isr_for_move(topic, layout.topics.at(topic), request.moves, default_min_isr));
+    throttle.adjust_min_isr(layout, topic, request.moves, min_isr_in(defaults, 1));
+    ConfigChanges changes = throttle.changes();
     if (!changes.empty()) CO_TRY(co_await admin.alter_configs(topic, std::move(changes)));
   }
   co_return Result<>();
@@ -200,12 +213,8 @@ aio::Task<Result<>> move_throttled(TopicAdmin& admin, const ClusterLayout& layou
     copies = true;
   }
   std::erase_if(request.topics, [&](const std::string& topic) { return !layout.topics.contains(topic); });
-  Configs defaults;
-  if (copies) {
-    CO_TRY(co_await set_rates(admin, layout, request.bytes_per_second));
-    CO_TRY_ASSIGN(defaults, co_await admin.describe_defaults());
-  }
-  CO_TRY(co_await write_marks(admin, layout, request, throttle_config(defaults, kMinIsr)));
+  if (copies) CO_TRY(co_await set_rates(admin, layout, request.bytes_per_second));
+  if (!request.topics.empty()) CO_TRY(co_await write_marks(admin, layout, request));
   if (request.moves.empty()) co_return Result<>();
   rebalance_log.info("Starting reassignment of {} partitions", request.moves.size());
   co_return co_await admin.move(std::move(request.moves));
@@ -232,14 +241,19 @@ aio::Task<Result<bool>> remove_throttles(TopicAdmin& admin, std::vector<std::int
   for (const auto& [name, partitions] : layout.topics) topics.push_back(name);
   CO_TRY_ASSIGN(const auto live, co_await admin.describe_topic_configs(
                                      std::move(topics), {kLeaderMarks, kFollowerMarks, kMinIsr}));
+  CO_TRY_ASSIGN(const Configs defaults, co_await admin.describe_defaults());
+  bool is_complete = true;
   const auto kept = rates.has_legacy ? cleanup.find_kept_legacy_topics() : std::set<std::string>();
   for (const auto& [topic, configs] : live) {
     TopicThrottle throttle(configs);
     throttle.drop_finished(layout, topic);
     if (rates.has_legacy && !kept.contains(topic)) throttle.drop_foreign();
-    ConfigChanges changes = throttle.changes("");
+    throttle.adjust_min_isr(layout, topic, {}, min_isr_in(defaults, 1));
+    is_complete = is_complete && !throttle.is_min_isr_lowered();
+    ConfigChanges changes = throttle.changes();
     if (!changes.empty()) CO_TRY(co_await admin.alter_configs(topic, std::move(changes)));
   }
+  if (!is_complete) co_return false;
   for (auto& [broker, changes] : rates.removals)
     CO_TRY(co_await admin.alter_broker_configs(broker, std::move(changes)));
   if (!rates.removals.empty())

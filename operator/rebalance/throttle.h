@@ -4,6 +4,8 @@
 // - Penstock's broker rates end in the digits 937. A broker with any other rate keeps it.
 // - In a topic's lists of throttled replicas, Penstock's entries follow a separator (move_marks.h in
 //   operator/resources). They are written before a move starts, and prove that the move is Penstock's.
+// - If a copy would take a partition below min.insync.replicas, that config is lowered in the same write. The
+//   leaders' list records that, with the value to restore.
 // Rates are set first and removed last, so they tell a later process that topics may need cleaning up.
 //
 // Threads: one reactor. Errors: those of TopicAdmin.
@@ -53,7 +55,8 @@ struct ThrottleCleanup {
 };
 
 // Removes Penstock's throttle from all topics and from `brokers`, which must be reachable. Returns false, and
-// removes nothing, if it finds a reassignment in progress.
+// removes nothing, if it finds a reassignment in progress. Also returns false if an ISR is still too small
+// for its regular min.insync.replicas.
 aio::Task<base::Result<bool>> remove_throttles(TopicAdmin& admin, std::vector<std::int32_t> brokers,
                                                ThrottleCleanup cleanup = {});
 

@@ -52,6 +52,8 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     {"orphaned users", remove_orphaned_users},
     // Before everything that is made for as many brokers as there are.
     {"scale-down", reconcile_scale_down},
+    // This precedes the restarts of a smaller quorum, and everything that can wait for long.
+    {"lower default min ISR", lower_default_min_isr},
     {"quorum voters", reconcile_quorum_voters},
     // This precedes the ServiceAccount and the pods, which carry the access to the object storage.
     {"object storage", reconcile_object_storage},
@@ -105,6 +107,15 @@ constexpr auto kCarePipeline = std::to_array<StepRow<ClusterContext>>({
     {"full volumes", make_room},
 });
 
+// These steps continue while the spec is invalid. They read no field that KafkaCluster::parse_valid_fields()
+// leaves out.
+constexpr auto kHealingPipeline = std::to_array<StepRow<ClusterContext>>({
+    {"cordons", relieve_cordoned},
+    {"orphaned users", remove_orphaned_users},
+    {"lost brokers", replace_lost_brokers},
+    {"throttles", remove_move_throttles},
+});
+
 // Of a resource that is suspended or wrong: how its brokers are. It changes nothing.
 constexpr auto kLookPipeline = std::to_array<StepRow<ClusterContext>>({
     {"identity", find_identity},
@@ -137,15 +148,10 @@ constexpr auto kTopicPipeline = std::to_array<StepRow<TopicContext>>({
     // Before anything of it is changed, for it may be on its way out.
     {"undelete", take_back_topic},
     {"reassignments", observe_moves},
-    {"min ISR", check_min_isr},
     {"limits", check_topic_limits},
     {"tiering", wait_for_object_storage},
     {"create", create_topic},
-    // Before partitions: these cannot be taken back if the configs are then refused.
-    {"config", reconcile_topic_config},
-    {"partitions", reconcile_partitions},
-    // Last, since it takes long: after min.insync.replicas was lowered, and before it is raised.
-    {"replication", reconcile_replication},
+    {"plan", apply_topic_plan},
 });
 
 constexpr auto kUserPipeline = std::to_array<StepRow<UserContext>>({
@@ -211,6 +217,14 @@ aio::Task<> look_at_brokers(ClusterContext& context, Result<PassOutcome>& outcom
   outcome->requeue_after = is_soon ? looked->requeue_after : kLookInterval;
 }
 
+aio::Task<> heal_despite_invalid_spec(ClusterContext& context, Result<PassOutcome>& outcome) {
+  const auto verdict = judge(context.findings);
+  if (!verdict || (verdict->reason != "InvalidSpec" && verdict->reason != "InvalidConfig")) co_return;
+  if (!context.has_valid_fields || context.cluster.is_suspended || !context.view) co_return;
+  const auto healed = co_await run_steps(std::span<const StepRow<ClusterContext>>(kHealingPipeline), context);
+  if (outcome && healed) look_again_in(*outcome, healed->requeue_after);
+}
+
 aio::Task<Result<PassOutcome>> pass_over_topic(Deps& deps, std::string key, Json live, std::int64_t wall_ms) {
   TopicContext context{.deps = deps, .object = std::make_shared<Json>(std::move(live)), .wall_ms = wall_ms};
   auto outcome = co_await run_steps(topic_pipeline(), context);
@@ -256,13 +270,16 @@ aio::Task<Result<PassOutcome>> reconcile_cluster(Deps& deps, std::string ns, std
   if (context.security.lacks)
     (void)co_await run_steps(std::span<const StepRow<ClusterContext>>(kCarePipeline), context);
   if (context.is_left_alone()) co_await look_at_brokers(context, outcome);
+  co_await heal_despite_invalid_spec(context, outcome);
   // However the pass ended: a budget that stays closed holds up drains.
   const base::Duration look_again = co_await reconcile_disruption_budget(context);
   if (outcome) look_again_in(*outcome, look_again);
   require_restore(context);
   Json status = cluster_status(context);
   // Backups go on while another step is blocked.
-  if (context.spec_error.empty() && !context.is_inactive_copy) {
+  if (!context.has_valid_fields) {
+    report_unknown_backup_schedule(*context.object, status, wall_ms);
+  } else if (!context.is_inactive_copy) {
     const base::Duration next_backup =
         co_await reconcile_backup_schedule(deps, context.cluster, *context.object, status, wall_ms);
     if (outcome) look_again_in(*outcome, next_backup);

@@ -10,19 +10,18 @@
 #include "operator/rebalance/reassignment.h"
 #include "operator/resources/backup/topic_restore.h"
 #include "operator/resources/cluster/kafka_cluster.h"
-#include "operator/resources/desired/changes.h"
 #include "operator/topic/topic_context.h"
+#include "operator/topic/topic_plan.h"
 
 namespace penstock::reconcile {
 namespace {
 
-using resources::kMinIsr;
 constexpr std::string_view kTooFewBrokers = "INVALID_REPLICATION_FACTOR";
 constexpr auto kTopicRestoreInterval = base::seconds(2);
 
 base::Result<resources::KafkaCluster> parse_cluster(const TopicContext& context) {
   const auto& [ns, name] = context.topic.cluster;
-  return resources::KafkaCluster::parse(context.deps.store.clusters.find(ns, name));
+  return resources::KafkaCluster::parse_valid_fields(context.deps.store.clusters.find(ns, name));
 }
 
 std::int32_t default_replicas(const resources::KafkaCluster& cluster) {
@@ -87,7 +86,7 @@ StepResult wait_for_topic_restore(TopicContext& context) {
     const auto read_only = live.find(name);
     if (read_only == live.end()) co_return StepOutcome::go_on();
     const auto state =
-        kafka::lifecycle::state_of(read_only->second, resources::own_configs(*context.object, live)[name]);
+        kafka::lifecycle::state_of(read_only->second, own_configs_of(context, *context.state)[name]);
     if (!kafka::lifecycle::next(state, kafka::lifecycle::Event::kApply))
       co_return wait("The topic is read-only until its restore has completed");
     context.mirror = kafka::mirror_of_owner(read_only->second);
@@ -103,21 +102,12 @@ StepResult wait_for_topic_restore(TopicContext& context) {
   co_return StepOutcome::go_on();
 }
 
-// Where the number of replicas is the cluster's default, only the operator can compare.
-StepResult check_min_isr(TopicContext& context) {
-  const auto wanted = context.topic.config.find(kMinIsr);
-  if (wanted == context.topic.config.end()) co_return StepOutcome::go_on();
-  const std::int32_t replicas = replicas_of(context);
-  if (std::stoi(wanted->second) <= replicas) co_return StepOutcome::go_on();
-  co_return StepOutcome::stop().with(
-      blocked("InvalidSpec", "spec.minInSyncReplicas: " + wanted->second +
-                                 " exceeds the topic's replication factor of " + std::to_string(replicas) +
-                                 ", so every produce request with acks=all would fail"));
-}
-
 StepResult create_topic(TopicContext& context) {
   if (context.state) co_return StepOutcome::go_on();
+  if (context.is_config_invalid) co_return StepOutcome::stop();
   const auto& topic = context.topic;
+  if (auto invalid = find_excessive_min_isr(topic, replicas_of(context)))
+    co_return StepOutcome::stop().with(std::move(*invalid));
   const bool is_cluster_whole = !has_brokers_to_come(context);
   NewTopic wanted;
   wanted.name = context.topic_name;
@@ -137,23 +127,6 @@ StepResult create_topic(TopicContext& context) {
   if (!created) co_return refused_or_failed(context, created.error(), "RefusedByBroker", "");
   context.state = std::move(*created);
   co_return go_on_and_tell(context);
-}
-
-StepResult reconcile_partitions(TopicContext& context) {
-  const auto wanted = context.topic.partitions;
-  const std::int32_t live = context.state->partitions;
-  if (!wanted || *wanted == live || !context.mirror.empty()) co_return StepOutcome::go_on();
-  if (*wanted < live) {
-    co_return StepOutcome::stop().with(
-        blocked("NotSupported", "spec.partitions: the topic has " + std::to_string(live) +
-                                    " partitions, and Kafka cannot decrease the partition count to " +
-                                    std::to_string(*wanted)));
-  }
-  log.info("Increasing the partition count of topic {} from {} to {}", context.topic_name, live, *wanted);
-  const auto grown = co_await context.admin->set_partitions(context.topic_name, *wanted);
-  if (!grown) co_return refused_or_failed(context, grown.error(), "RefusedByBroker", "spec.partitions: ");
-  context.state->partitions = *wanted;
-  co_return StepOutcome::go_on();
 }
 
 }  // namespace penstock::reconcile

@@ -26,8 +26,8 @@ struct TopicContext {
   bool is_gone = false;
   std::string mirror{};  // This names the mirror that owns the topic, if one does.
   bool is_cluster_reachable = false;
-  bool is_within_limits = false;    // The namespace has limits, and this reconcile has checked them.
-  bool is_min_isr_unknown = false;  // A default took its place in this pass.
+  bool is_within_limits = false;   // The namespace has limits, and this reconcile has checked them.
+  bool is_config_invalid = false;  // The other fields are still applied.
   // Partitions that are to have another number of replicas, when there are any.
   struct Reassignment {
     std::size_t total = 0;
@@ -50,6 +50,9 @@ bool is_held(const Json& object);
 // As of dependent.h.
 base::Result<StepOutcome> refused_or_failed(const TopicContext& context, const base::Error& error,
                                             std::string reason, const std::string& field);
+
+// Returns the configs of the topic that the operator owns.
+Configs own_configs_of(const TopicContext& context, const TopicState& live);
 
 // Writes the status unless it is what the resource has. False when the resource is not as we saw it any more:
 // its news brings another pass.
@@ -79,11 +82,8 @@ StepResult wait_for_topic_restore(TopicContext& context);
 StepResult take_back_topic(TopicContext& context);
 StepResult observe_moves(TopicContext& context);
 StepResult check_topic_limits(TopicContext& context);
-StepResult check_min_isr(TopicContext& context);
 StepResult create_topic(TopicContext& context);
-StepResult reconcile_topic_config(TopicContext& context);
-StepResult reconcile_partitions(TopicContext& context);
-StepResult reconcile_replication(TopicContext& context);
+StepResult apply_topic_plan(TopicContext& context);
 
 // Returns false if the namespace's limits have yet to admit the topic. The resource must then neither record
 // nor change it.

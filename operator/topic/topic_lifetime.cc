@@ -58,7 +58,7 @@ aio::Task<Result<Json>> find_cluster(const TopicContext& context) {
 
 // Producers go on as if nothing were: whoever looks at the cluster is to find it while there is time.
 aio::Task<> tell_when_it_ends(TopicContext& context, const Json& live) {
-  const auto cluster = resources::KafkaCluster::parse(live);
+  const auto cluster = resources::KafkaCluster::parse_valid_fields(live);
   if (!cluster || cluster->undelete_window_ms == 0) co_return;
   co_await tell(context.deps, live,
                 {Severity::kWarning, "TopicWillBeDeleted",

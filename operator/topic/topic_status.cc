@@ -8,6 +8,7 @@
 #include "operator/kube/object/rfc3339.h"
 #include "operator/topic/pending_deletion.h"
 #include "operator/topic/topic_context.h"
+#include "operator/topic/topic_plan.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -24,7 +25,10 @@ Verdict judge_topic(const TopicContext& context) {
             "of the mirror " +
                 context.mirror + " until it is promoted"};
   }
-  return {"True", false, "Synced", "The topic matches the spec"};
+  const std::string kept = context.state ? list_unspecified_settings(context.topic, *context.state) : "";
+  return {
+      "True", false, "Synced",
+      "The topic matches the spec" + (kept.empty() ? "" : ". It keeps what the spec does not set: " + kept)};
 }
 
 bool has_finding(const TopicContext& context, const std::function<bool(const Finding&)>& is_meant) {
@@ -86,6 +90,13 @@ Json topic_status(const TopicContext& context) {
     const bool is_moving = context.reassignment.has_value();
     set({"Reassigning", is_moving ? "True" : "False", is_moving ? "ReplicationFactorChanges" : "Settled",
          is_moving ? context.reassignment->message : ""});
+    // Most topics never have this condition.
+    const auto degraded = std::ranges::find(context.findings, Severity::kDegraded, &Finding::severity);
+    if (degraded != context.findings.end()) {
+      set({"Degraded", "True", degraded->reason, degraded->message});
+    } else if (!kube::find_condition(*context.object, "Degraded").empty()) {
+      set({"Degraded", "False", "Settled", ""});
+    }
   }
   status["conditions"] = std::move(conditions);
   return status;

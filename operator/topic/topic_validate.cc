@@ -50,7 +50,12 @@ Json holder_of(const TopicContext& context, const resources::ClusterRef& cluster
 StepResult validate_topic(TopicContext& context) {
   context.topic.meta = kube::read_meta(*context.object);
   auto parsed = resources::KafkaTopic::parse(*context.object);
-  if (!parsed) co_return StepOutcome::stop().with(blocked("InvalidSpec", parsed.error().what()));
+  if (!parsed) {
+    context.findings.push_back(blocked("InvalidSpec", parsed.error().what()));
+    context.is_config_invalid = true;
+    parsed = resources::KafkaTopic::parse_without_config(*context.object);
+  }
+  if (!parsed) co_return StepOutcome::stop();
   context.topic = std::move(*parsed);
   const auto changed = [](const char* field, const std::string& recorded) {
     return StepOutcome::stop().with(blocked("InvalidSpec", std::string("spec.") + field + ": " + field +
@@ -115,7 +120,8 @@ StepResult wait_for_object_storage(TopicContext& context) {
   const resources::ClusterRef& name = context.topic.cluster;
   const Json& cluster = context.deps.store.clusters.find(name.ns, name.name);
   if (!kube::value_at(cluster, "/spec/objectStorage").is_object()) {
-    co_return StepOutcome::stop().with(
+    context.is_config_invalid = true;
+    co_return StepOutcome::go_on().with(
         blocked("InvalidConfig",
                 "spec.config: remote.storage.enable needs spec.objectStorage in KafkaCluster " + name.name));
   }

@@ -112,7 +112,7 @@ aio::Task<Result<>> write_user_secret(UserContext& context, resources::Credentia
 
 StepResult reconcile_user_certificate(UserContext& context) {
   if (!context.identity.has_certificate()) co_return StepOutcome::go_on();
-  const auto cluster = resources::KafkaCluster::parse(context.cluster());
+  const auto cluster = resources::KafkaCluster::parse_valid_fields(context.cluster());
   const std::string name = kube::text_at(context.cluster(), "/status/certificates/clientsCASecret");
   if (!cluster || name.empty()) {
     co_return StepOutcome::stop().with(waiting(

@@ -40,6 +40,7 @@ INSTALL_HEADER = """\
 # in the same change. Otherwise the tool deletes the CRDs, and with them every KafkaCluster.
 #
 # On Kubernetes 1.30 and later, spec.deletionProtection also needs manifests/operator/deletion_protection.yaml.
+# manifests/operator/revert_warnings.yaml adds warnings for changes that cannot be carried out.
 #
 # Derived from manifests/operator/ by scripts/checks/manifests.py --update.
 """
@@ -116,6 +117,7 @@ def derive(source):
         "manifests/install-namespaced.yaml": NAMESPACED_HEADER + "---\n".join([here, only_here]),
         chart + "rules.yaml": rules,
         chart + "node_rules.yaml": read("manifests/operator/node_rules.yaml"),
+        chart + "revert_warnings.yaml": read("manifests/operator/revert_warnings.yaml"),
         chart + "deletion_protection.yaml": read("manifests/operator/deletion_protection.yaml"),
         chart + "user_roles.yaml": roles,
         **{f"{chart}crds/{name}": text for name, text in crds.items()},

@@ -2,7 +2,8 @@
 """Bad resources: refused at admission where a rule can tell, NotReady naming the field otherwise; the fix recovers.
 
 bad_resources.json holds one case a line: `spec` is applied, after `before` (which has `status`) and with another resource
-`besides`. Either the API server refuses it with words that hold `refused`, or it is Ready=False with the reason and words of
+`besides`. Either the API server refuses it with words that hold `refused`, or warns with `warned`,
+or it is Ready=False with the reason and words of
 `not_ready`, and `fix` makes it Ready. The unit tests run the same cases against the operator's own validation.
 """
 import json
@@ -22,8 +23,11 @@ def manifest(case, spec, name=None):
 
 class BadResourcesTest(NamespaceTest):
     def test_refused_at_admission(self):
+        policy = ROOT / "manifests/operator/revert_warnings.yaml"
+        self.kubectl("apply", "-f", policy)
+        self.addCleanup(self.kubectl, "delete", "-f", policy)
         for case in CASES:
-            if "refused" not in case:
+            if "not_ready" in case:
                 continue
             with self.subTest(case["what"], row=case["row"]):
                 kind = case["kind"].lower()
@@ -37,8 +41,9 @@ class BadResourcesTest(NamespaceTest):
                     self.kubectl("patch", kind, case["name"], "--subresource=status", "--type=merge", "-p",
                                  json.dumps({"status": case["status"]}))
                 done = self.apply(manifest(case, case["spec"]), "--dry-run=server", "--validate=false", check=False)
-                self.assertNotEqual(done.returncode, 0, done.stdout)
-                self.assertIn(case["refused"], done.stderr)
+                self.assertEqual(done.returncode == 0, "warned" in case, done.stdout + done.stderr)
+                self.assertIn(case.get("warned") or case["refused"], done.stderr)
+                self.assertEqual(done.stderr.count("Warning: Validation failed"), "warned" in case, done.stderr)
                 if "before" in case:
                     self.kubectl("delete", kind, case["name"], "--timeout=110s")
 

@@ -76,8 +76,9 @@ class ClusterTest(NamespaceTest):
         self.patch("kafkacluster", "demo", {"storage": {"size": "20Gi"}})
         self.assertEqual(self.wait_refused("kafkacluster", "demo")["reason"], "VolumesCannotGrow")
         self.assertEqual(condition(self.get("kafkacluster", "demo"), "Degraded")["reason"], "VolumesCannotGrow")
-        with self.assertRaisesRegex(AssertionError, "a volume cannot shrink"):
-            self.patch("kafkacluster", "demo", {"storage": {"size": "9Gi"}})
+        self.patch("kafkacluster", "demo", {"storage": {"size": "9Gi"}})
+        self.wait_ready("kafkacluster", "demo")
+        self.assertEqual(condition(self.get("kafkacluster", "demo"), "Degraded")["reason"], "VolumesAreLarger")
         self.patch("kafkacluster", "demo", {"storage": {"size": "10Gi"}})
         self.wait_ready("kafkacluster", "demo")
         self.assertEqual(condition(self.get("kafkacluster", "demo"), "Degraded")["status"], "False")

@@ -146,7 +146,7 @@ class FluxTest(NamespaceTest):
     def revert_rejected_commits(self):
         pods = self.uids()
         for name, change, message in (
-                ("orders", {"partitions": 4}, "dry-run failed"),
+                ("orders", {"partitions": 0}, "dry-run failed"),
                 ("orders", {"config": {"retention.ms": "soon"}}, "KafkaTopic/kafka/orders status: 'Failed'"),
                 ("demo", {"config": {"node.id": 7}}, "KafkaCluster/kafka/demo status: 'Failed'")):
             with self.edit() as resources:
@@ -204,10 +204,11 @@ class FluxTest(NamespaceTest):
         self.assertEqual(self.get(*CLUSTER)["spec"]["replicas"], 4)
 
         self.patch(*TOPIC, {"partitions": 13})
+        self.wait_ready(*TOPIC)
         with self.edit() as resources:
             resources["demo"]["metadata"]["labels"] = {"team": "data"}
-        self.assertIn("dry-run failed", self.wait_failed(self.repository.commit("Label the cluster")))
-        self.assertNotIn("team", self.get(*CLUSTER)["metadata"]["labels"])
+        self.assertIn("KafkaTopic/kafka/orders status: 'Failed'", self.wait_failed(self.repository.commit("Label the cluster")))
+        self.assertIn("team", self.get(*CLUSTER)["metadata"]["labels"])
         with self.edit() as resources:
             resources["orders"]["spec"]["partitions"] = 13
         self.wait_applied(self.repository.commit("Record the partition count"))

@@ -1,8 +1,14 @@
+#include <algorithm>
+
 #include <nlohmann/json.hpp>
 
 #include "operator/cluster/cluster_context.h"
+#include "operator/cluster/never_started.h"
 #include "operator/cluster/pod_config.h"
+#include "operator/controller/live_objects.h"
+#include "operator/controller/logger.h"
 #include "operator/controller/ownership.h"
+#include "operator/resources/desired/first_start.h"
 #include "operator/resources/desired/pool_ids.h"
 
 namespace penstock::reconcile {
@@ -37,6 +43,54 @@ aio::Task<base::Result<resources::PoolIds>> give_ids(ClusterContext& context) {
                                                                            kube::name_of(live), patch, ""));
   context.deps.store.config_maps.put_answer(changed);
   co_return ids;
+}
+
+// Returns true only if no node of the pool was ever ready, and the active controller knows none as a broker
+// or a voter.
+aio::Task<base::Result<bool>> has_pool_never_started(const ClusterContext& context,
+                                                     const resources::PoolPlan& pool) {
+  const auto was_ready = [](const Json* claim) {
+    return !kube::annotation_of(*claim, resources::kFormattedAnnotation).empty();
+  };
+  const auto is_ready = [&](const Json* pod) {
+    return context.node_of(*pod).pool == pool.pool && is_pod_ready(*pod);
+  };
+  if (std::ranges::any_of(context.claims_of(pool.pool), was_ready) ||
+      std::ranges::any_of(context.all_pods(), is_ready))
+    co_return false;
+  if (has_never_started(context.deps, context.cluster, *context.object)) co_return true;
+  ClusterContext observed = context;
+  for (const auto step : {find_identity, find_admin_secret, observe_brokers}) {
+    CO_TRY_ASSIGN(const StepOutcome outcome, co_await step(observed));
+    if (outcome.is_last) co_return false;
+  }
+  if (!observed.view || !observed.view->is_active_controller) co_return false;
+  const ClusterView& view = *observed.view;
+  co_return std::ranges::none_of(
+      nodes_between(context.cluster.meta, 0, pool, 0, pool.replicas), [&view](const resources::Node& node) {
+        return view.find(node.id) != nullptr || std::ranges::count(view.voters, node.id) > 0;
+      });
+}
+
+// The PVCs stay, so a broker that registers at the last moment is drained like any other that is no longer
+// wanted.
+aio::Task<base::Result<>> stop_reverted_pools(ClusterContext& context) {
+  const auto& meta = context.cluster.meta;
+  for (const resources::PoolPlan& pool : live_pools(context.deps, meta)) {
+    if (context.plan.find(pool.pool) != nullptr || pool.replicas == 0) continue;
+    CO_TRY_ASSIGN(const bool is_unused, co_await has_pool_never_started(context, pool));
+    if (!is_unused) continue;
+    CO_TRY(co_await check_is_as_asked(context.deps, *context.object));
+    log.info("Stopping pool {} of KafkaCluster {}, which was removed before it had started", pool.pool,
+             meta.key());
+    Json patch;
+    patch["spec"]["replicas"] = 0;
+    CO_TRY_ASSIGN(const Json set, co_await context.deps.kube.merge_patch(kube::kStatefulSetKind, meta.ns,
+                                                                         resources::set_name(meta, pool.pool),
+                                                                         std::move(patch), ""));
+    context.deps.store.stateful_sets.put_answer(set);
+  }
+  co_return base::Result<>();
 }
 
 // Pools whose line is gone while they have nodes run on as they are: what is on them must be moved first, and
@@ -83,6 +137,7 @@ StepResult reconcile_pools(ClusterContext& context) {
       }
     }
   }
+  CO_TRY(co_await stop_reverted_pools(context));
   co_return keep_unlisted(context);
 }
 

@@ -193,6 +193,11 @@ bool holds_retention(const Json* restore) { return resources::topic_restore_hold
 // so it waits for the KafkaRestores that still need theirs.
 StepResult release_retention(ClusterContext& context, Json restore) {
   const auto& source = context.cluster.restore_from;
+  if (source && source->suspends_retention && !kube::flag_at(restore, "/suspendRetention", true)) {
+    co_return StepOutcome::go_on().with({Severity::kDegraded, "RetentionNotSuspended",
+                                         "spec.restoreFrom.suspendRetention cannot be enabled after the "
+                                         "restore, so retention continues. Remove the field"});
+  }
   if (!kube::flag_at(restore, "/suspendRetention") || (source && source->suspends_retention))
     co_return StepOutcome::go_on();
   if (!has_restore_attempts_left(restore)) {

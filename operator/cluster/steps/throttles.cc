@@ -44,6 +44,7 @@ StepResult remove_move_throttles(ClusterContext& context) {
   }
   const auto admin = context.deps.admins.of(meta.key(), ready_endpoints(context.deps, meta.ns, meta.name));
   const auto entry = context.deps.rebalancers.of(meta.key());
+  const auto lock = co_await entry->lock.lock_for_cluster();
   const bool may_have_marks = std::exchange(entry->may_have_marks, false);
   ThrottleCleanup cleanup{may_have_marks, [&context] { return topics_with_own_marks(context); }};
   const auto removed = co_await remove_throttles(*admin, std::move(brokers), std::move(cleanup));

@@ -31,7 +31,7 @@ std::string compare_with_running(const ClusterContext& context) {
       return "spec.restoreFrom can be set only when the KafkaCluster is created; remove it, and create a new "
              "KafkaCluster to restore a backup";
   }
-  return check_storage_classes(context);
+  return context.any_set().is_object() ? std::string() : check_storage_classes(context);
 }
 
 // Somebody has enlarged them in the night of a full disk, or the cluster was made again over larger ones.
@@ -159,20 +159,23 @@ std::string image_of(const Deps& deps, const std::string& version, const resourc
 
 ClusterContext begin_cluster_pass(Deps& deps, const Json& object, std::int64_t wall_ms) {
   auto parsed = resources::KafkaCluster::parse(object);
+  const std::string spec_error = parsed ? std::string() : parsed.error().what();
+  if (!parsed) parsed = resources::KafkaCluster::parse_valid_fields(object);
   resources::KafkaCluster cluster;
   cluster.meta = kube::read_meta(object);
   if (parsed) cluster = std::move(*parsed);
   if (!deps.options.cluster_domain.empty()) cluster.service_suffix += "." + deps.options.cluster_domain;
   // Of a resource that is wrong nothing is taken up, or the labels of what runs would follow it.
-  const std::string version = parsed ? kube::text_at(object, "/spec/version") : std::string();
+  const std::string version = spec_error.empty() ? kube::text_at(object, "/spec/version") : std::string();
   if (cluster.image.empty()) cluster.image = image_of(deps, version, cluster, object);
   const resources::Plan plan = resources::Plan::of(cluster);
   return {.deps = deps,
           .object = std::make_shared<const Json>(object),
           .wall_ms = wall_ms,
           .cluster = std::move(cluster),
-          .spec_error = parsed ? std::string() : parsed.error().what(),
-          .plan = plan};
+          .spec_error = spec_error,
+          .plan = plan,
+          .has_valid_fields = parsed.has_value()};
 }
 
 StepResult validate_cluster(ClusterContext& context) {
@@ -189,6 +192,9 @@ StepResult validate_cluster(ClusterContext& context) {
   if (context.cluster.is_suspended) co_return StepOutcome::stop();
   StepOutcome outcome = StepOutcome::go_on();
   tell_of_larger_volumes(context, outcome);
+  // The StatefulSets keep their class, so the other fields can be applied.
+  if (std::string refusal = check_storage_classes(context); !refusal.empty())
+    outcome.findings.push_back(blocked("InvalidSpec", std::move(refusal)));
   for (const Json& one : kube::list_at(*context.object, "/spec/allowedNamespaces")) {
     const std::string ns = kube::text_at(one, "/name");
     if (context.deps.is_watched(ns)) continue;

@@ -23,6 +23,12 @@ bool is_restore_source_allowed(const Json& cluster, const Json& old_cluster) {
   if (source.is_null()) return true;
   if (restore.is_null()) return !old_source.is_null();
   if (kube::text_at(restore, "/state") != "Completed") return true;
+  // The removal of the field can be reverted.
+  const std::string prefix = source["prefix"];
+  const Json& restored = kube::value_at(restore, "/prefix");
+  if (source["backup"] == kube::value_at(restore, "/backup") &&
+      (restored == prefix || restored == prefix + "/"))
+    return true;
   return !old_source.is_null() && source["backup"] == old_source["backup"] &&
          source["prefix"] == old_source["prefix"];
 }
@@ -132,7 +138,10 @@ constexpr auto kBackupRules = std::to_array<Rule>({
      }},
     {"KafkaCluster", "",
      "!has(self.spec.restoreFrom) || (has(oldSelf.status) && has(oldSelf.status.restore) ? "
-     "oldSelf.status.restore.state != 'Completed' || (has(oldSelf.spec.restoreFrom) && "
+     "oldSelf.status.restore.state != 'Completed' || (has(oldSelf.status.restore.backup) && "
+     "has(oldSelf.status.restore.prefix) && self.spec.restoreFrom.backup == oldSelf.status.restore.backup && "
+     "(self.spec.restoreFrom.prefix == oldSelf.status.restore.prefix || self.spec.restoreFrom.prefix + '/' "
+     "== oldSelf.status.restore.prefix)) || (has(oldSelf.spec.restoreFrom) && "
      "self.spec.restoreFrom.backup == oldSelf.spec.restoreFrom.backup && self.spec.restoreFrom.prefix == "
      "oldSelf.spec.restoreFrom.prefix) : has(oldSelf.spec.restoreFrom))",
      "spec.restoreFrom can be set only when the KafkaCluster is created, and its backup and prefix cannot "
@@ -233,13 +242,6 @@ constexpr auto kBackupRules = std::to_array<Rule>({
      "== oldSelf.until) && has(self.groups) == has(oldSelf.groups) && (!has(self.groups) || "
      "self.groups == oldSelf.groups)",
      "only suspendRetention can be changed; create a new KafkaRestore instead", true, is_same_restore},
-    {"KafkaRestore", "spec",
-     "!has(self.suspendRetention) || !self.suspendRetention || (has(oldSelf.suspendRetention) && "
-     "oldSelf.suspendRetention)",
-     "suspendRetention cannot be enabled later; create a new KafkaRestore instead", true,
-     [](const Json& self, const Json& old_self) {
-       return !kube::flag_at(self, "/suspendRetention") || kube::flag_at(old_self, "/suspendRetention");
-     }},
 });
 
 }  // namespace

@@ -60,6 +60,7 @@ bool is_topic_restore_unfinished(const kube::Json& restore) {
 
 bool topic_restore_holds_retention(const kube::Json& restore) {
   return kube::flag_at(restore, "/spec/suspendRetention") &&
+         kube::flag_at(restore, "/status/suspendRetention", true) &&
          kube::text_at(restore, "/status/state") != "Failed";
 }
 

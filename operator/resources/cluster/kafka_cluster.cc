@@ -116,4 +116,18 @@ base::Result<KafkaCluster> KafkaCluster::parse(const Json& object) {
   return cluster;
 }
 
+base::Result<KafkaCluster> KafkaCluster::parse_valid_fields(const Json& object) {
+  if (auto whole = parse(object); whole || !kube::value_at(object, "/spec").is_object()) return whole;
+  const auto strip = [](Json& owner) {
+    if (!owner.is_object()) return;
+    for (const char* field : {"config", "image", "podTemplate", "resources"}) owner.erase(field);
+  };
+  Json rest = object;
+  Json& spec = rest["spec"];
+  strip(spec);
+  if (spec.contains("console")) strip(spec["console"]);
+  if (spec.contains("pools")) std::ranges::for_each(spec["pools"], strip);
+  return parse(rest);
+}
+
 }  // namespace penstock::resources

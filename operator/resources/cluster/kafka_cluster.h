@@ -77,6 +77,9 @@ struct KafkaCluster {
 
   // ERRORS: kInvalidArgument listing every field that is wrong.
   static base::Result<KafkaCluster> parse(const Json& object);
+  // If the spec is invalid, this leaves out the fields that an API server cannot validate: the config, the
+  // image, and the resources and templates of the pods.
+  static base::Result<KafkaCluster> parse_valid_fields(const Json& object);
 };
 
 }  // namespace penstock::resources

@@ -73,39 +73,6 @@ constexpr auto kRules = std::to_array<Rule>({
     {kCluster, "spec.storage.size", "isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))",
      "must be a positive quantity, such as 10Gi", false,
      [](const Json& self, const Json&) { return quantity_or_zero(self) > 0; }},
-    // What was asked for and never came can be taken back.
-    {kCluster, "",
-     "!isQuantity(self.spec.storage.size) || !isQuantity(oldSelf.spec.storage.size) || "
-     "quantity(self.spec.storage.size).compareTo(quantity(oldSelf.spec.storage.size)) >= 0 || "
-     "!has(oldSelf.status) || !has(oldSelf.status.volumeSize) || (isQuantity(oldSelf.status.volumeSize) && "
-     "quantity(self.spec.storage.size).compareTo(quantity(oldSelf.status.volumeSize)) >= 0)",
-     "spec.storage.size: a volume cannot shrink; the size must be at least the current volume size "
-     "(status.volumeSize)",
-     true,
-     [](const Json& self, const Json& old_self) {
-       const auto bytes = [](const Json& object, const char* path) {
-         return parse_quantity(kube::text_at(object, path));
-       };
-       const auto asked = bytes(self, "/spec/storage/size");
-       const auto before = bytes(old_self, "/spec/storage/size");
-       const auto held = bytes(old_self, "/status/volumeSize");
-       const bool has_volumes = !kube::value_at(old_self, "/status/volumeSize").is_null();
-       return !asked || !before || *asked >= *before || !has_volumes || (held && *asked >= *held);
-     }},
-    {kCluster, "",
-     "!has(oldSelf.status) || !has(oldSelf.status.boundStorageClassName) || "
-     "(has(self.spec.storage.storageClassName) ? self.spec.storage.storageClassName : '') in "
-     "[oldSelf.status.boundStorageClassName, has(oldSelf.spec.storage.storageClassName) ? "
-     "oldSelf.spec.storage.storageClassName : '']",
-     "spec.storage.storageClassName: the storage class cannot be changed, added or removed after a PVC is "
-     "bound (status.boundStorageClassName)",
-     true,
-     [](const Json& self, const Json& old_self) {
-       const Json& bound = kube::value_at(old_self, "/status/boundStorageClassName");
-       const std::string name = kube::text_at(self, "/spec/storage/storageClassName");
-       return bound.is_null() || bound == name ||
-              name == kube::text_at(old_self, "/spec/storage/storageClassName");
-     }},
     {kCluster, "spec.storage",
      "(!has(self.labels) || self.labels.all(k, !k.startsWith('penstock.dev/') && "
      "!k.startsWith('app.kubernetes.io/'))) && (!has(self.annotations) || self.annotations.all(k, "
@@ -265,19 +232,6 @@ constexpr auto kRules = std::to_array<Rule>({
      [](const Json& self, const Json&) {
        return !is_one_of(self.get_ref<const std::string&>(), {"__consumer_offsets", "__transaction_state",
                                                               "__share_group_state", "__cluster_metadata"});
-     }},
-    // A count that was never applied can be reverted.
-    {kTopic, "",
-     "!has(self.spec.partitions) || !has(oldSelf.spec.partitions) || self.spec.partitions >= "
-     "oldSelf.spec.partitions || !has(oldSelf.status) || !has(oldSelf.status.partitions) || "
-     "self.spec.partitions >= oldSelf.status.partitions",
-     "spec.partitions: the number of partitions cannot be decreased below that of the topic "
-     "(status.partitions)",
-     true,
-     [](const Json& self, const Json& old_self) {
-       return kube::number_at(self, "/spec/partitions", INT32_MAX) >=
-              std::min(kube::number_at(old_self, "/spec/partitions", 0),
-                       kube::number_at(old_self, "/status/partitions", 0));
      }},
     {kTopic, "spec.config", "", "use spec.minInSyncReplicas for min.insync.replicas", false,
      [](const Json& self, const Json&) { return !self.contains("min.insync.replicas"); }},

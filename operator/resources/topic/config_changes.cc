@@ -18,13 +18,16 @@ bool is_same_but_for_moves(const std::string& name, const std::string& wanted, c
 
 }  // namespace
 
-Configs own_configs(const Json& kafka_topic, const Configs& live) {
-  const Json& status = kube::object_at(kafka_topic, "/status");
+Configs own_configs(const Json& kafka_topic, const Configs& live, const Configs& listed) {
+  const Configs regular = with_regular_min_isr(live);
+  const auto recorded = [&](const char* field) {
+    return kube::text_map(kube::object_at(kafka_topic, std::string("/status/") + field));
+  };
   Configs own;
-  for (const char* record : {kSetRecord, kPendingRecord}) {
-    for (const auto& [name, value] : kube::text_map(kube::object_at(status, std::string("/") + record))) {
-      const auto found = live.find(name);
-      if (found != live.end() && is_same_but_for_moves(name, value, found->second)) own[name] = value;
+  for (const Configs& configs : {listed, recorded(kSetRecord), recorded(kPendingRecord)}) {
+    for (const auto& [name, value] : configs) {
+      const auto found = regular.find(name);
+      if (found != regular.end() && is_same_but_for_moves(name, value, found->second)) own[name] = value;
     }
   }
   return own;
@@ -32,16 +35,16 @@ Configs own_configs(const Json& kafka_topic, const Configs& live) {
 
 ConfigChanges config_changes(const Configs& wanted, const Configs& live, const Configs& own,
                              bool is_exclusive) {
+  const Configs regular = with_regular_min_isr(live);
   ConfigChanges changes;
   for (const auto& [name, value] : wanted) {
-    const auto found = live.find(name);
-    if (found == live.end() || !is_same_but_for_moves(name, value, found->second)) changes[name] = value;
+    const auto found = regular.find(name);
+    if (found == regular.end() || !is_same_but_for_moves(name, value, found->second)) changes[name] = value;
   }
-  // Replicas that are being moved are throttled by marks that are not the resource's.
-  for (const auto& [name, value] : is_exclusive ? live : own) {
-    if (kafka::is_own_topic_config(name) && name != kafka::kForceAcksAllConfig && !own.contains(name))
-      continue;
-    if (!wanted.contains(name) && !(is_exclusive && is_of_move(name, live))) changes[name] = std::nullopt;
+  for (const auto& [name, value] : is_exclusive ? regular : own) {
+    const bool is_exempt = (kafka::is_own_topic_config(name) && name != kafka::kForceAcksAllConfig) ||
+                           name == kLeaderMarks || name == kFollowerMarks;
+    if (!wanted.contains(name) && (!is_exempt || own.contains(name))) changes[name] = std::nullopt;
   }
   return changes;
 }
@@ -64,9 +67,11 @@ std::string lowered_min_isr(const Configs& configs) {
   return marks->second.ends_with("," + live->second + std::string(kLoweredFor)) ? live->second : "";
 }
 
-bool is_of_move(std::string_view config, const Configs& configs) {
-  return config == kLeaderMarks || config == kFollowerMarks ||
-         (config == kMinIsr && !lowered_min_isr(configs).empty());
+Configs with_regular_min_isr(Configs configs) {
+  if (lowered_min_isr(configs).empty()) return configs;
+  configs[kMinIsr] = MoveMarks::parse(configs[kLeaderMarks]).regular_min_isr;
+  if (configs[kMinIsr].empty()) configs.erase(kMinIsr);
+  return configs;
 }
 
 }  // namespace penstock::resources

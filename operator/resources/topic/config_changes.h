@@ -15,31 +15,31 @@ namespace penstock::resources {
 inline constexpr const char* kMinIsr = "min.insync.replicas";
 
 using Configs = std::map<std::string, std::string>;
-// None to reset one.
+// A missing value resets the config.
 using ConfigChanges = std::map<std::string, std::optional<std::string>>;
 
-// Of a KafkaTopic's status: what the operator has set, and what it was about to.
+// These fields of a KafkaTopic's status record the configs that the operator owns, and those that it is about
+// to set.
 inline constexpr const char* kSetRecord = "config";
 inline constexpr const char* kPendingRecord = "pendingConfig";
 
-// Of a topic's `live` properties, those that the operator has set.
-Configs own_configs(const Json& kafka_topic, const Configs& live);
-// What makes them `wanted`. Of the others it resets only those that are its `own`, unless `is_exclusive`.
+// Returns the configs whose live values are those in `listed` or in the KafkaTopic's status.
+Configs own_configs(const Json& kafka_topic, const Configs& live, const Configs& listed = {});
+// Returns the changes that set `wanted`. It resets other configs only if they are in `own`, or if
+// `is_exclusive` is set.
 ConfigChanges config_changes(const Configs& wanted, const Configs& live, const Configs& own,
                              bool is_exclusive);
 
 // Removes the changes that must wait until a mirrored topic is promoted.
 void defer_until_promotion(ConfigChanges& changes);
 
-// The topic configs that say which replicas are throttled.
+// These topic configs list the throttled replicas. move_marks.h has their format.
 inline constexpr const char* kLeaderMarks = "leader.replication.throttled.replicas";
 inline constexpr const char* kFollowerMarks = "follower.replication.throttled.replicas";
-// Among a topic's marks, for a broker that there cannot be: "1:2147483647" says that its min.insync.replicas
-// is 1 for the time of the move, and goes with the marks. It is written and erased together with that.
 inline constexpr std::string_view kLoweredFor = ":2147483647";
-// The min.insync.replicas that a topic has for its move; empty when it has none for that.
+// Returns the topic's min.insync.replicas if it is lowered for a reassignment, and otherwise an empty string.
 std::string lowered_min_isr(const Configs& configs);
-// Whether a topic has this of `configs`, its own, only while its replicas are moved.
-bool is_of_move(std::string_view config, const Configs& configs);
+// Returns the configs as they would be if min.insync.replicas were not lowered.
+Configs with_regular_min_isr(Configs configs);
 
 }  // namespace penstock::resources

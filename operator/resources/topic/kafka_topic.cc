@@ -34,6 +34,15 @@ base::Result<KafkaTopic> KafkaTopic::parse(const Json& object) {
   return topic;
 }
 
+base::Result<KafkaTopic> KafkaTopic::parse_without_config(Json object) {
+  const Json& config = kube::object_at(object, "/spec/config");
+  if (config.empty()) return parse(object);
+  if (kafka::is_deletion_protected(kube::text_map(config)))
+    object["spec"].emplace("deletionProtection", true);
+  object["spec"].erase("config");
+  return parse(object);
+}
+
 std::optional<FieldError> find_reserved_config(const KafkaTopic& topic) {
   // A manifest without a namespace may be meant for the cluster's.
   const bool is_beside_cluster = topic.meta.ns.empty() || topic.meta.ns == topic.cluster.ns;

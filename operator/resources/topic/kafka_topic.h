@@ -36,6 +36,8 @@ struct KafkaTopic {
 
   // ERRORS: kInvalidArgument listing every field that is wrong.
   static base::Result<KafkaTopic> parse(const Json& object);
+  // Ignores spec.config, which an API server cannot validate, except for deletion protection.
+  static base::Result<KafkaTopic> parse_without_config(Json object);
 };
 
 // Returns an error for a config that only restores and mirrors may set. The operator has the permission to

@@ -11,8 +11,13 @@ namespace {
 
 constexpr std::string_view kOwnMarksSeparator = "0:2147483646";
 constexpr std::string_view kOwnMarksInsteadOfAll = "1:2147483646";
+constexpr std::string_view kRegularMinIsrSuffix = ":2147483645";
 
 void add_own_mark(std::string_view entry, MoveMarks& marks) {
+  if (entry.ends_with(kRegularMinIsrSuffix)) {
+    marks.regular_min_isr = entry.substr(0, entry.size() - kRegularMinIsrSuffix.size());
+    return;
+  }
   if (entry.ends_with(kLoweredFor)) {
     marks.min_isr = entry.substr(0, entry.size() - kLoweredFor.size());
     return;
@@ -53,6 +58,7 @@ std::optional<std::string> MoveMarks::to_value() const {
   for (const auto& [partition, brokers] : own) {
     for (const std::int32_t id : brokers) value += "," + std::to_string(partition) + ":" + std::to_string(id);
   }
+  if (!regular_min_isr.empty()) value += "," + regular_min_isr + std::string(kRegularMinIsrSuffix);
   if (!min_isr.empty()) value += "," + min_isr + std::string(kLoweredFor);
   return value;
 }

@@ -130,8 +130,6 @@ spec:
             x-kubernetes-validations:
             - rule: "self.clusterRef == oldSelf.clusterRef && self.backup == oldSelf.backup && self.topics == oldSelf.topics && has(self.prefix) == has(oldSelf.prefix) && (!has(self.prefix) || self.prefix == oldSelf.prefix) && has(self.until) == has(oldSelf.until) && (!has(self.until) || self.until == oldSelf.until) && has(self.groups) == has(oldSelf.groups) && (!has(self.groups) || self.groups == oldSelf.groups)"
               message: "only suspendRetention can be changed; create a new KafkaRestore instead"
-            - rule: "!has(self.suspendRetention) || !self.suspendRetention || (has(oldSelf.suspendRetention) && oldSelf.suspendRetention)"
-              message: "suspendRetention cannot be enabled later; create a new KafkaRestore instead"
           status:
             type: object
             description: Observed state of the restore. Only the operator writes it.

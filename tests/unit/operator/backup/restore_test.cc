@@ -45,7 +45,7 @@ TEST_F(Restore, WaitsForAllBrokersAndHoldsBackTopicsAndUsers) {
     EXPECT_TRUE(kube::is_condition_true(resource, "Ready")) << resource["status"];
 }
 
-TEST_F(Restore, CanBeRemovedAfterwardsWithoutARestartButNotChangedOrAdded) {
+TEST_F(Restore, CanBeRemovedAfterwardsWithoutARestartButNotChanged) {
   world.settle();
   const Names pods = world.pod_uids();
   EXPECT_FALSE(may_become(R"({"restoreFrom":{"backup":"other"}})"));
@@ -53,7 +53,15 @@ TEST_F(Restore, CanBeRemovedAfterwardsWithoutARestartButNotChangedOrAdded) {
   world.change(R"({"restoreFrom":null})");
   EXPECT_TRUE(kube::is_condition_true(world.cluster(), "Ready"));
   EXPECT_EQ(world.pod_uids(), pods);
-  EXPECT_FALSE(may_become(R"({"restoreFrom":{"backup":"nightly","prefix":"prod/demo"}})"));
+  EXPECT_FALSE(may_become(R"({"restoreFrom":{"backup":"weekly","prefix":"prod/demo"}})"));
+  const char* reverted =
+      R"({"restoreFrom":{"backup":"nightly","prefix":"prod/demo","suspendRetention":true}})";
+  EXPECT_TRUE(may_become(reverted));
+  world.bucket.requests.clear();
+  world.change(reverted);
+  EXPECT_TRUE(kube::is_condition_true(world.cluster(), "Ready"));
+  EXPECT_TRUE(world.bucket.requests.empty());
+  EXPECT_EQ(world.pod_uids(), pods);
 }
 
 TEST_F(Restore, IsNotRepeatedOverItsVolumesAfterTheBackupIsDeleted) {

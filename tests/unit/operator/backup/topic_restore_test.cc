@@ -61,8 +61,17 @@ TEST_F(TopicRestore, OnlyTheSuspensionOfRetentionCanChange) {
   const Json before = manifest(R"({"suspendRetention":true,"until":"2027-01-02T09:41:00Z"})");
   const Json released = manifest(R"({"until":"2027-01-02T09:41:00Z"})");
   EXPECT_TRUE(resources::validate(released, &before).empty());
-  EXPECT_FALSE(resources::validate(before, &released).empty());
+  EXPECT_TRUE(resources::validate(before, &released).empty());
   EXPECT_FALSE(resources::validate(manifest("{}"), &released).empty());
+}
+
+TEST_F(TopicRestore, ReportsThatResumedRetentionCannotBeSuspendedAgain) {
+  apply(R"({"suspendRetention":true})");
+  for (const bool is_suspended : {false, true, false}) {
+    world.edit(kube::kKafkaRestoreKind, "orders", Json{{"suspendRetention", is_suspended}}.dump().c_str());
+    world.settle();
+    EXPECT_EQ(reason(), is_suspended ? "RetentionNotSuspended" : "Completed");
+  }
 }
 
 TEST_F(TopicRestore, ResumesAfterItsBrokerRestarts) {

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
+#include "operator/resources/schema/irreversible.h"
 #include "operator/resources/schema/rules.h"
 #include "operator/resources/schema/validation.h"
 #include "tests/support/source_dir.h"
@@ -43,7 +44,13 @@ TEST(BadResources, AreRefusedInTheSamePlacesAsByAnApiServer) {
     if (one.contains("before")) before = object_of(one, one["before"]);
     if (one.contains("status")) before["status"] = one["status"];
     const std::string errors = join(resources::validate(bad, before.is_object() ? &before : nullptr));
-    if (one.contains("refused")) {
+    if (one.contains("warned")) {
+      EXPECT_EQ(errors, "");
+      EXPECT_TRUE(
+          join(resources::find_irreversible_changes(bad, before)).contains(one["warned"].get<std::string>()))
+          << title(one);
+      EXPECT_EQ(join(resources::find_irreversible_changes(before, before)), "");
+    } else if (one.contains("refused")) {
       ++count;
       EXPECT_NE(errors.find(one["refused"].get<std::string>()), std::string::npos)
           << title(one) << ": " << errors;

@@ -3,7 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/resources/desired/first_start.h"
-#include "operator/resources/schema/validation.h"
+#include "operator/resources/schema/irreversible.h"
 #include "tests/unit/operator/world/world.h"
 
 namespace penstock::reconcile::claims_test {
@@ -124,9 +124,9 @@ TEST(Claims, ThatCannotGrowLeaveTheClusterAvailableAndTheSizeCanBeTakenBack) {
   const Json large = world.cluster();
   Json small = large;
   small["spec"]["storage"]["size"] = "1023Mi";
-  EXPECT_NE(resources::join(resources::validate(small, &large)), "");
+  EXPECT_NE(resources::join(resources::find_irreversible_changes(small, large)), "");
   small["spec"]["storage"]["size"] = "1Gi";
-  EXPECT_EQ(resources::join(resources::validate(small, &large)), "");
+  EXPECT_EQ(resources::join(resources::find_irreversible_changes(small, large)), "");
   world.kube.put(kube::kKafkaClusterKind, small);
   world.settle();
   EXPECT_TRUE(kube::is_condition_true(world.cluster(), "Ready"));

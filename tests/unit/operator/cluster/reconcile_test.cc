@@ -85,7 +85,7 @@ TEST(ReconcileCluster, InvalidSpecLeavesWhatRunsUntouched) {
     const char* message;
   };
   for (const Case& bad : {
-           Case{R"({"storage":{"size":"1Gi","storageClassName":"other"}})",
+           Case{R"({"replicas":1,"storage":{"size":"1Gi","storageClassName":"other"}})",
                 "spec.storage.storageClassName: the storage class cannot be changed, because PVC data-demo-0 "
                 "is not Pending. Remove the field. To move the data to another class, add a new pool and "
                 "remove this one"},
@@ -289,9 +289,9 @@ TEST(ReconcileTopic, AdoptsATopicThatIsThereAndNeverShrinksIt) {
   world.settle();
   EXPECT_EQ(world.admin.topics.at("test").partitions, 8);
   EXPECT_EQ(reason(world.topic("test")), "NotSupported");
-  EXPECT_EQ(
-      message(world.topic("test")),
-      "spec.partitions: the topic has 8 partitions, and Kafka cannot decrease the partition count to 3");
+  EXPECT_EQ(message(world.topic("test")),
+            "spec.partitions: the topic has 8 partitions, and Kafka cannot decrease the partition count to "
+            "3. The other fields are applied. Set spec.partitions to 8");
   Json topic = world.topic("test");
   topic["spec"]["partitions"] = 8;
   topic["spec"]["replicationFactor"] = 3;

@@ -143,8 +143,7 @@ TEST(Validation, ComparesWithWhatIsStored) {
   applied["status"]["partitions"] = 3;
   EXPECT_EQ(join(validate(three, &applied)), "");
   applied["status"]["partitions"] = 4;
-  EXPECT_TRUE(join(validate(three, &applied))
-                  .starts_with("spec.partitions: the number of partitions cannot be decreased"));
+  EXPECT_EQ(join(validate(three, &applied)), "");
   EXPECT_EQ(join(validate(six, &three)), "");
   const Json other = topic(R"({"clusterRef":{"name":"b"},"partitions":6,"topicName":"x"})");
   EXPECT_EQ(join(validate(other, &six)),
@@ -165,18 +164,7 @@ TEST(Validation, ComparesWithWhatIsStored) {
   EXPECT_EQ(join(validate(same, &big)), "");
   EXPECT_EQ(join(validate(small, &big)), "") << "no PVC is bound";
   big["status"] = {{"volumeSize", "10Gi"}, {"boundStorageClassName", "fast"}};
-  const std::string refusal =
-      "spec.storage.storageClassName: the storage class cannot be changed, added or removed after a PVC is "
-      "bound (status.boundStorageClassName)";
-  EXPECT_EQ(join(validate(same, &big)), "");
-  EXPECT_EQ(join(validate(small, &big)),
-            "spec.storage.size: a volume cannot shrink; the size must be at least the current volume size "
-            "(status.volumeSize); " +
-                refusal);
-  EXPECT_EQ(join(validate(none, &big)), refusal);
-  // A change that was accepted just before a PVC was bound can be reverted.
-  big["spec"]["storage"]["storageClassName"] = "slow";
-  EXPECT_EQ(join(validate(same, &big)), "");
+  for (const Json& reverted : {same, small, none}) EXPECT_EQ(join(validate(reverted, &big)), "");
 }
 
 TEST(Validation, RefusesNamesThatCannotBeHostNames) {

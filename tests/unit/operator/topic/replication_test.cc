@@ -147,7 +147,7 @@ TEST(ReplicationFactor, ATopicThatNeedsEveryReplicaIsToldAndNotChanged) {
   EXPECT_TRUE(kube::is_condition_true(world.topic("test"), "Ready"));
 }
 
-TEST(ReplicationFactor, BelowMinIsrIsRefused) {
+TEST(ReplicationFactor, MayGoBelowTheDefaultMinIsrLikeThatOfANewTopic) {
   World world;
   begin(world);
   set(world, R"({"replicationFactor":3})");
@@ -156,11 +156,8 @@ TEST(ReplicationFactor, BelowMinIsrIsRefused) {
   world.admin.defaults["min.insync.replicas"] = "2";
   set(world, R"({"replicationFactor":1})");
   world.settle();
-  EXPECT_EQ(condition(world, "Ready")["reason"], "InvalidSpec");
-  EXPECT_EQ(condition(world, "Ready")["message"],
-            "spec.replicationFactor: 1 replica would be fewer than the topic's min.insync.replicas of 2. "
-            "Lower spec.minInSyncReplicas first.");
-  expect_replicas(world, 3);
+  EXPECT_EQ(condition(world, "Ready")["reason"], "Synced");
+  expect_replicas(world, 1);
   set(world, R"({"replicationFactor":2})");
   world.settle();
   expect_replicas(world, 2);

@@ -38,8 +38,8 @@ TEST(TopicConfig, WhatTheOperatorSetGoesWhenItIsNotListedAnyMore) {
   world.restart();
   world.edit(kube::kKafkaTopicKind, "test", R"({"config":null})");
   world.settle();
-  // The retention was so before: it was listed, but never set.
-  EXPECT_EQ(live(world), (Configs{{"retention.ms", "-1"}, {"cleanup.policy", "compact"}}));
+  // The retention already had the listed value.
+  EXPECT_EQ(live(world), (Configs{{"cleanup.policy", "compact"}}));
   EXPECT_FALSE(world.topic("test")["status"].contains("config"));
   // Now it is somebody else's, even with the value that the operator once gave it.
   world.admin.topics.at("test").configs["segment.ms"] = "5000";

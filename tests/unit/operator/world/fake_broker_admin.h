@@ -91,6 +91,7 @@ class FakeBrokerAdmin final : public BrokerAdmin {
   ClusterView changed;  // Counts and failover as they are to be told.
   std::int32_t controller = 0;
   std::set<std::int32_t> fenced;
+  std::set<std::int32_t> never_registered;
   std::set<std::int32_t> never_fetched;  // No follower has fetched from these brokers.
   std::map<std::int32_t, std::string> demoted;
   bool rejects_token = false;
@@ -121,7 +122,7 @@ class FakeBrokerAdmin final : public BrokerAdmin {
   std::set<std::int32_t> registered() const {
     std::set<std::int32_t> ids = gone;
     for (const Json& pod : kube_.view(kube::kPodKind)) {
-      if (is_broker(pod)) ids.insert(*node_id_of(pod));
+      if (is_broker(pod) && !never_registered.contains(*node_id_of(pod))) ids.insert(*node_id_of(pod));
     }
     return ids;
   }

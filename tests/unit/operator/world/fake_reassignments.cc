@@ -9,6 +9,7 @@ aio::Task<base::Result<>> FakeTopicAdmin::cancel_moves(PartitionLists partitions
     for (const std::int32_t index : indexes) {
       PartitionState& one = topics.at(topic).layout.at(static_cast<std::size_t>(index));
       one.replicas = without(one.replicas, one.adding);
+      one.isr = without(one.isr, one.adding);
       one.adding.clear();
       one.removing.clear();
     }

@@ -160,12 +160,12 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
       PartitionState& partition = state.layout.at(static_cast<std::size_t>(one.partition));
       const std::vector<std::int32_t> before = partition.replicas;
       if (one.keeps_factor) EXPECT_EQ(one.replicas.size(), partition.target().size());
-      partition.adding = without(one.replicas, before);
+      partition.adding = without(one.replicas, without(before, partition.adding));
       partition.removing = without(before, one.replicas);
       partition.replicas = one.replicas;
       partition.replicas.insert(partition.replicas.end(), partition.removing.begin(),
                                 partition.removing.end());
-      copies += partition.adding.size();
+      copies += without(one.replicas, before).size();
       is_unthrottled = is_unthrottled || (!partition.adding.empty() && !is_throttled(state));
     }
     moving_max = std::max(moving_max, count_moving());
@@ -216,6 +216,14 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
     co_return end_change();
   }
   // The pods that are controllers; those that may join by themselves do.
+  void join_voters() {
+    for (const Json& pod : kube_.view(kube::kPodKind)) {
+      const auto id = node_id_of(pod);
+      const auto roles = resources::plan_in_arguments(pod);
+      if (id && (*id < roles.controllers || !is_broker(pod)) && roles.may_join && !unjoined.contains(*id))
+        voters.insert(*id);
+    }
+  }
   aio::Task<base::Result<FeatureLevels>> describe_features() override {
     CO_TRY(check_answers());
     co_return features;
@@ -244,13 +252,11 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
   }
   aio::Task<base::Result<QuorumState>> describe_quorum() override {
     CO_TRY(check_answers());
+    join_voters();
     QuorumState state{quorum_leader, committed};
     for (const Json& pod : kube_.view(kube::kPodKind)) {
       const auto id = node_id_of(pod);
       if (!id) continue;
-      const auto roles = resources::plan_in_arguments(pod);
-      if ((*id < roles.controllers || !is_broker(pod)) && roles.may_join && !unjoined.contains(*id))
-        voters.insert(*id);
       const bool is_behind = behind.contains(*id);
       if (!voters.contains(*id)) state.observers.push_back({*id, directory_of(*id), is_behind ? 90 : 101});
     }
@@ -319,6 +325,7 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
   FeatureLevels features = {{"metadata.version", 33}};
   std::set<std::int32_t> outdated_controllers;  // They are registered with a release that lacks the features.
   std::function<void()> before_feature_update;
+  std::function<void()> after_change;
   std::set<std::int32_t> voters;
   std::int32_t quorum_leader = 0;
   std::int64_t committed = 100;     // Of the metadata; tests that change topics and count looks move it.
@@ -364,7 +371,10 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
     ++changes;
     return {};
   }
-  base::Result<> end_change() { return changes_left_ > 0 && --changes_left_ == 0 ? die() : base::Result<>(); }
+  base::Result<> end_change() {
+    if (after_change) after_change();
+    return changes_left_ > 0 && --changes_left_ == 0 ? die() : base::Result<>();
+  }
   base::Result<> die() {
     changes_left_ = -1;
     kube_.kill();

@@ -237,7 +237,7 @@ void World::remove_surplus(const Json& set) {
     const Json pod = kube.find(kube::kPodKind, "kafka", prefix + std::to_string(i));
     if (!pod.is_object()) return;
     kube.erase(kube::kPodKind, "kafka", prefix + std::to_string(i));
-    if (is_broker(pod)) brokers.gone.insert(i);
+    if (is_broker(pod) && !brokers.never_registered.contains(i)) brokers.gone.insert(i);
   }
 }
 

@@ -1,0 +1,13 @@
+{{- if and .Values.deletionProtection.create (not .Values.watchNamespaces) (semverCompare ">=1.30-0" .Capabilities.KubeVersion.Version) }}
+{{- $name := printf "%s-%s-revert-warnings" .Release.Namespace (include "penstock-operator.fullname" .) }}
+{{- $labels := include "penstock-operator.labels" . | fromYaml }}
+{{- range splitList "\n---\n" (.Files.Get "files/revert_warnings.yaml") }}
+{{- $object := fromYaml . }}
+{{- $_ := set $object "metadata" (dict "name" $name "labels" $labels) }}
+{{- if hasKey $object.spec "policyName" }}
+{{- $_ := set $object.spec "policyName" $name }}
+{{- end }}
+---
+{{ toYaml $object }}
+{{- end }}
+{{- end }}

@@ -8,5 +8,7 @@
 namespace penstock::histories {
 
 void run_generated(History& history, std::uint64_t seed);
+// Does the same with the settings of topics, on several brokers.
+void run_generated_settings(History& history, std::uint64_t seed);
 
 }  // namespace penstock::histories

@@ -6,13 +6,14 @@
 namespace penstock::histories {
 namespace {
 
-constexpr int kRoundsMax = 80;
+constexpr int kRoundsMax = 200;
 constexpr int kRemediesMax = 30;
 constexpr std::int64_t kMinuteMs = 60'000;
 
 bool is_waiting_for_time(const Json& resource) {
   return !kube::text_at(resource, "/status/job/retryTime").empty() || kube::is_being_deleted(resource) ||
-         ready_reason(resource) == "Transitioning";
+         ready_reason(resource) == "Transitioning" || ready_reason(resource) == "Progressing" ||
+         kube::text_at(resource, "/status/balancing/state") == "Rebalancing";
 }
 
 }  // namespace
@@ -33,6 +34,7 @@ void History::advance(std::int64_t ms) {
 
 void History::run_brokers() {
   world_.run_controllers();
+  replicas_.advance();
   if (!world_.admin.brokers().empty()) {
     world_.brokers.backups.advance_jobs();
     run_mirrors(world_, model_);
@@ -48,12 +50,16 @@ bool History::reconcile() {
   repository_.sync();
   run_brokers();
   data_checks_.before_reconciles();
+  write_checks_.before_reconciles();
   world_.pass();
+  write_checks_.after_reconciles();
+  settings_checks_.after_reconciles();
   data_checks_.after_reconciles();
   return changes() != before;
 }
 
 void History::settle() {
+  replicas_.recover();
   for (int round = 0;; ++round) {
     require(round < kRoundsMax, "The operator does not settle. Its last write was: " +
                                     (world_.kube.log().empty() ? "" : world_.kube.log().back()));
@@ -63,6 +69,7 @@ void History::settle() {
     advance(kMinuteMs);
   }
   data_checks_.on_settled();
+  settings_checks_.on_settled();
   remedy_ = status_checks_.check(repository_);
 }
 
@@ -105,6 +112,25 @@ bool History::run_operator_step(const Words& step) {
   return true;
 }
 
+bool History::run_outside_change(const Words& step) {
+  const std::string& verb = step.front();
+  if (verb == "alter") {
+    if (TopicState* topic = model_.find(step.at(1))) set_config(*topic, step.at(2), step.at(3));
+  } else if (verb == "override") {
+    world_.admin.broker_configs[std::stoi(step.at(1))][step.at(2)] = step.at(3);
+  } else if (verb == "forget") {
+    Json resource = world_.topic(step.at(1).c_str());
+    if (resource.contains("status")) {
+      resource["status"] = Json::object();
+      world_.kube.put(kube::kKafkaTopicKind, std::move(resource));
+    }
+  } else {
+    return replicas_.run(step);
+  }
+  settings_checks_.forget_owners();
+  return true;
+}
+
 void History::run(const Words& step) {
   steps_.push_back(step);
   advance(1000);
@@ -130,7 +156,8 @@ void History::run(const Words& step) {
         step.at(1).contains('/') ? seen["reasons"][step[1]] : seen["topics"][step[1]]["records"];
     require(value == step.at(2) || value.dump() == step[2], "Found " + value.dump());
   } else {
-    require(run_operator_step(step) || repository_.commit(step), "Unknown step " + verb);
+    require(run_operator_step(step) || run_outside_change(step) || repository_.commit(step),
+            "Unknown step " + verb);
   }
   repository_.sync();
 }
@@ -142,13 +169,14 @@ void History::repair() {
     run(Words(remedy_));
     run({"settle"});
   }
+  settings_checks_.at_end();
 }
 
 Json History::observe() {
   Json seen = {{"specs", repository_.specs()}, {"reasons", Json::object()}, {"topics", Json::object()}};
   for (const Json& resource : live_resources(world_))
     seen["reasons"][key_of(resource)] = ready_reason(resource);
-  seen["pausedMirrors"] = Json::object();
+  seen["settings"] = seen["pausedMirrors"] = Json::object();
   for (const auto& [name, state] : world_.admin.mirrors.mirrors)
     seen["pausedMirrors"][name] = state.phase() == mirror::kPaused;
   for (const auto& [name, topic] : world_.admin.topics) {
@@ -156,6 +184,15 @@ Json History::observe() {
                             {"partitions", topic.partitions},
                             {"readOnly", !config_of(topic, kafka::kReadOnlyConfig).empty()},
                             {"held", !config_of(topic, kafka::kRetentionHoldConfig).empty()}};
+    // The model's restores and mirrors do not copy settings.
+    if (std::ranges::any_of(topic.configs,
+                            [](const auto& config) { return kafka::is_restore_config(config.first); }))
+      continue;
+    if (topic.layout.empty()) continue;
+    Json& settings = seen["settings"][name];
+    for (const auto& partition : topic.layout) settings["replicas"].push_back(partition.replicas.size());
+    for (const char* config : {"min.insync.replicas", "retention.ms"})
+      settings[config] = config_of(topic, config);
   }
   return seen;
 }

@@ -2,7 +2,10 @@
 #pragma once
 
 #include "tests/histories/data_checks.h"
+#include "tests/histories/model_replicas.h"
+#include "tests/histories/settings_checks.h"
 #include "tests/histories/status_checks.h"
+#include "tests/histories/write_checks.h"
 
 namespace penstock::histories {
 
@@ -24,6 +27,7 @@ class History {
 
  private:
   bool run_operator_step(const Words& step);
+  bool run_outside_change(const Words& step);
   // Returns whether anything has changed.
   bool reconcile();
   void run_brokers();
@@ -34,6 +38,9 @@ class History {
   World world_;
   ModelKafka model_{world_};
   ModelJobs jobs_{world_, model_};
+  ModelReplicas replicas_{world_};
+  WriteChecks write_checks_{world_};
+  SettingsChecks settings_checks_{world_, model_};
   DataChecks data_checks_{world_, model_, jobs_};
   StatusChecks status_checks_{world_, model_, jobs_};
   Repository repository_{world_, [this](const Json& resource) {

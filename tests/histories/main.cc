@@ -12,9 +12,11 @@ namespace penstock::histories {
 namespace {
 
 constexpr const char* kUsage =
-    "Usage: histories --seeds FIRST LAST   Run generated histories until one fails, and print its steps.\n"
-    "       histories --run FILE...        Run written histories.\n"
-    "       histories --trace FILE         Also print each step and the state after it as a line of JSON.\n";
+    "Usage: histories --seeds FIRST LAST     Run generated histories until one fails, and print its steps.\n"
+    "       histories --settings FIRST LAST  Do the same with the settings of topics, on several brokers.\n"
+    "       histories --run FILE...          Run written histories.\n"
+    "       histories --trace FILE           Also print each step and the state after it as a line of "
+    "JSON.\n";
 
 void run_file(History& history, const std::string& path, bool is_traced) {
   std::ifstream file(path);
@@ -46,10 +48,10 @@ bool passes(const std::string& name, const std::function<void(History&)>& run) {
 
 int run(const Words& arguments) {
   std::size_t count = 0;
-  if (arguments.size() == 3 && arguments[0] == "--seeds") {
+  if (arguments.size() == 3 && (arguments[0] == "--seeds" || arguments[0] == "--settings")) {
+    const auto generate = arguments[0] == "--seeds" ? run_generated : run_generated_settings;
     for (std::uint64_t seed = std::stoul(arguments[1]); seed <= std::stoul(arguments[2]); ++seed, ++count) {
-      if (!passes(fmt::format("seed {}", seed), [&](History& history) { run_generated(history, seed); }))
-        return 1;
+      if (!passes(fmt::format("seed {}", seed), [&](History& history) { generate(history, seed); })) return 1;
     }
   } else if (!arguments.empty() && (arguments[0] == "--run" || arguments[0] == "--trace")) {
     for (; count + 1 < arguments.size(); ++count) {

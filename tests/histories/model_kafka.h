@@ -19,6 +19,7 @@ using reconcile::World;
 using Records = std::vector<int>;
 
 inline constexpr int kSourcePartitions = 2;
+inline constexpr const char* kUnknownConfig = "retention.days";
 
 // Returns an empty string if the topic does not set the config.
 std::string config_of(const TopicState& topic, std::string_view name);
@@ -27,7 +28,7 @@ void set_config(TopicState& topic, std::string_view name, const std::string& val
 
 class ModelKafka {
  public:
-  explicit ModelKafka(World& world) : world_(world) {}
+  explicit ModelKafka(World& world) : world_(world) { world_.admin.refuse_config = kUnknownConfig; }
 
   // Returns null if there is no such topic.
   TopicState* find(const std::string& name);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "kafka/mirror/deleted_mirrors.h"
 #include "kafka/mirror/promotion_problems.h"
 #include "kafka/restore_configs.h"
 
@@ -79,15 +80,20 @@ class ModelMirror {
 }  // namespace
 
 void run_mirrors(World& world, ModelKafka& model) {
-  mirror::MirrorStates states{.time_ms = world.now_ms};
+  mirror::MirrorStates states{.time_ms = world.now_ms, .deleted = world.admin.mirrors.deleted};
   for (const auto& [key, text] : world.admin.defaults) {
     if (!key.starts_with(kafka::kMirrorSpecPrefix)) continue;
     const std::string name = key.substr(kafka::kMirrorSpecPrefix.size());
     mirror::MirrorState& state = states.mirrors[name] = world.admin.mirrors.mirrors[name];
     state.revision = mirror::spec_revision(text);
     state.created_ms = world.now_ms;
+    mirror::recall_promotions(states, name, mirror::parse_spec(text).value(), "", state);
+    states.deleted.erase(name);
     ModelMirror mirror(model, name, mirror::parse_spec(text).value(), state);
     for (const auto& [topic, records] : model.source) mirror.sync(topic);
+  }
+  for (const auto& [name, state] : world.admin.mirrors.mirrors) {
+    if (!states.mirrors.contains(name)) mirror::remember_promotions(states, name, state);
   }
   world.admin.mirrors = std::move(states);
 }

@@ -18,6 +18,7 @@ CORE = "/api/v1/namespaces/default/"
 KINDS = ["KafkaCluster", *sorted({re.search(r"(?m)^    kind: (\w+)", crd.read_text())[1] for crd in (ROOT / "crds").glob("*.yaml")}
                                  - {"KafkaCluster"})]
 CLUSTER = "KafkaCluster/demo"
+PADDING = "-" * 500_000
 SOURCE_TOPICS = ("orders", "payments")
 
 
@@ -38,7 +39,7 @@ class ReplayTest(LocalClusterTest):
         self.source = Side(cluster.bootstrap)
         for topic in SOURCE_TOPICS:
             self.source.create(topic, 2)
-        self.specs, self.last_record = {}, 0
+        self.specs, self.last_record, self.is_slow = {}, 0, False
 
     def live(self):
         return {f"{kind}/{one['metadata']['name']}": one for kind in KINDS for one in self.api(path_of(f"{kind}/"))["items"]}
@@ -72,19 +73,24 @@ class ReplayTest(LocalClusterTest):
             reasons[key] = ready.get("observedGeneration") == resource["metadata"]["generation"] and ready["reason"]
         return reasons
 
-    def observe_kafka(self):
-        side, topics = Side(self.bootstrap), {}
+    def observe_kafka(self, state):
+        side, topics, settings = Side(self.bootstrap), {}, {}
         for name, topic in side.admin.list_topics(timeout=WAIT_SECONDS).topics.items():
             if not name.startswith("__"):
                 configs = results(side.admin.describe_configs([admin.ConfigResource("topic", name)]))[0]
-                topics[name] = {"records": [int(line.split()[-1]) for line in side.read(name)], "partitions": len(topic.partitions),
+                lines = sorted((line.split() for line in side.read(name) if PADDING not in line), key=lambda words: int(words[1]))
+                topics[name] = {"records": [int(words[-1]) for words in lines], "partitions": len(topic.partitions),
                                 "readOnly": "penstock.read.only" in configs, "held": "penstock.retention.hold" in configs}
+                if name in state["settings"]:
+                    own = {key: one.value for key, one in configs.items() if one.source == admin.ConfigSource.DYNAMIC_TOPIC_CONFIG.value}
+                    settings[name] = {"replicas": [len(one.replicas) for _, one in sorted(topic.partitions.items())],
+                                      **{key: own.get(key, "") for key in ("min.insync.replicas", "retention.ms")}}
         defaults = run([BIN / "kafka-configs", "--bootstrap-server", self.bootstrap, "--describe", "--broker-defaults"]).stdout
         mirrors = re.findall(r'(?m)^ *penstock\.mirror\.spec\.(\w+)=.*?"paused":(\w+)', defaults)
-        return {"topics": topics, "pausedMirrors": {name: json.loads(paused) for name, paused in mirrors}}
+        return {"topics": topics, "settings": settings, "pausedMirrors": {name: json.loads(paused) for name, paused in mirrors}}
 
     def settle(self, state):
-        expected = {name: state[name] for name in (("reasons", "topics", "pausedMirrors") if CLUSTER in self.specs else ("reasons",))}
+        expected = {name: state[name] for name in (("reasons", "topics", "settings", "pausedMirrors") if CLUSTER in self.specs else ("reasons",))}
         seen = {}
 
         def matches():
@@ -96,7 +102,7 @@ class ReplayTest(LocalClusterTest):
             seen["reasons"] = self.reasons()
             if seen["reasons"] == expected["reasons"] and CLUSTER in self.specs:
                 try:
-                    seen.update(self.observe_kafka())
+                    seen.update(self.observe_kafka(state))
                 except (ck.KafkaException, AssertionError) as error:  # A topic can be deleted while it is read.
                     seen["error"] = str(error)
             return seen == expected
@@ -105,10 +111,24 @@ class ReplayTest(LocalClusterTest):
         except AssertionError as error:
             self.assertEqual(seen, expected, f"{error}: {self.status()}\n{self.logs()}")
 
+    def slow_copies(self, is_slow):
+        self.is_slow = is_slow
+        self.api(path_of(CLUSTER), "PATCH", {"spec": {"balancing": {"bytesPerSecond": "1Ki" if is_slow else None}}})
+
     def act(self, verb, arguments, state):
-        self.assertNotIn(verb, ("crash", "reconcile", "wait"), "Only the model can run this step.")
+        self.assertNotIn(verb, ("alter", "crash", "evict", "forget", "override", "racks", "recover", "wait"), "Only the model can run this step.")
         if verb == "settle":
+            if self.is_slow:
+                self.slow_copies(False)
             self.settle(state)
+        elif verb == "reconcile":
+            self.assertTrue(self.is_slow, "The state would not last.")
+            self.settle(state)
+        elif verb == "slow":
+            self.slow_copies(True)
+            for name, topic in state["topics"].items():
+                for partition in range(topic["partitions"]):
+                    Side(self.bootstrap).write(name, 8, partition, PADDING)
         elif verb == "produce":
             self.last_record += 1
             for topic in SOURCE_TOPICS:

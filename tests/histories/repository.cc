@@ -14,7 +14,10 @@ std::string key_of(const Json& resource) {
 std::vector<Json> live_resources(const World& world) {
   std::vector<Json> resources;
   for (const api::ResourceKind& row : api::resource_kinds()) {
-    for (const Json& resource : world.kube.view(row.kind)) resources.push_back(resource);
+    for (const Json& resource : world.kube.view(row.kind)) {
+      // The operator labels the KafkaBackups that it creates.
+      if (kube::label_of(resource, resources::kClusterLabel).empty()) resources.push_back(resource);
+    }
   }
   return resources;
 }
@@ -78,7 +81,15 @@ bool Repository::commit(const Words& step) {
     specs_[step.at(2)] = before.at(step.at(1));
     specs_.erase(step.at(1));
   } else if (verb == "edit") {
-    specs_.at(step.at(1)).merge_patch(Json::parse(step.at(2)));
+    Json& spec = specs_.at(step.at(1));
+    spec.merge_patch(Json::parse(step.at(2)));
+    // The API server cannot reject these while the resource is being recreated, so a review does.
+    const bool is_recreated =
+        step[1].starts_with("KafkaTopic/") &&
+        kube::is_being_deleted(world_.topic(step[1].substr(step[1].find('/') + 1).c_str()));
+    if (is_recreated && (spec["topicName"] != before.at(step[1])["topicName"] ||
+                         spec.value("minInSyncReplicas", 0) > spec.value("replicationFactor", INT32_MAX)))
+      specs_ = before;
   } else if (!declare(step)) {
     return false;
   }
@@ -95,7 +106,10 @@ void Repository::apply(kube::Kind kind, const std::string& name, Json& spec) {
                 {"kind", kind.kind},
                 {"metadata", {{"name", name}, {"namespace", "kafka"}}}};
   resource["spec"] = spec;
-  if (resources::validate(resource, live.is_null() ? nullptr : &live).empty()) {
+  // An API server cannot look into spec.config.
+  Json admitted = resource;
+  admitted["spec"].erase("config");
+  if (resources::validate(admitted, live.is_null() ? nullptr : &live).empty()) {
     world_.kube.put(kind, std::move(resource));
   } else {
     spec = live.at("spec");

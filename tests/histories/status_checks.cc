@@ -4,6 +4,7 @@
 #include "operator/resources/mirror/kafka_mirror.h"
 #include "tests/histories/connect_checks.h"
 #include "tests/histories/data_checks.h"
+#include "tests/histories/settings_checks.h"
 
 namespace penstock::histories {
 namespace {
@@ -31,13 +32,13 @@ void StatusChecks::check_ready_topic(const Json& resource) {
   const std::string wrong = key_of(resource) + " is Ready, but ";
   const TopicState* topic = model_.find(spec["topicName"]);
   require(topic != nullptr, wrong + "has no topic");
-  require(config_of(*topic, "min.insync.replicas") == "1", wrong + "lacks its min ISR");
   const std::string owner = config_of(*topic, kafka::kReadOnlyConfig);
   require(kafka::is_mirror_owner(owner) == (ready_reason(resource) == "Mirrored"),
           wrong + "has the wrong reason");
   if (kafka::is_mirror_owner(owner)) return;
   require(owner.empty(), wrong + "is read-only");
-  require(spec["partitions"] == topic->partitions, wrong + "has another partition count");
+  require(spec.value("partitions", topic->partitions) == topic->partitions,
+          wrong + "has another partition count");
   for (const auto& [name, value] : kube::text_map(kube::object_at(spec, "/config")))
     require(config_of(*topic, name) == value, wrong + "has another " + name);
 }
@@ -112,6 +113,7 @@ Words StatusChecks::mirror_remedy(const Json& resource) {
 Words StatusChecks::remedy(const Json& resource) {
   const std::string kind = resource["kind"];
   const std::string reason = ready_reason(resource);
+  if (Words step = settings_remedy(world_, resource); !step.empty()) return step;
   if (kind.starts_with("KafkaConnect")) return connect_remedy(world_, resource);
   if (reason != "Restoring" && !kube::is_condition_true(resource, "Stalled")) return {};
   if (reason == "Conflict") {
@@ -124,6 +126,7 @@ Words StatusChecks::remedy(const Json& resource) {
   }
   if (kind == "KafkaTopic") return topic_remedy(resource);
   if (kind == "KafkaMirror") return mirror_remedy(resource);
+  if (reason == "RetentionNotSuspended") return edit_step(resource, {{"suspendRetention", false}});
   // These are the model's own reasons, and a job that has failed is final.
   const bool has_failed =
       reason == "TopicExists" || reason == "TopicNotInBackup" || reason == "BackupNotFound";
@@ -165,7 +168,7 @@ Words StatusChecks::check(const Repository& repository) {
     }
     if (const TopicState* topic = model_.find(kube::text_at(resource, "/spec/topicName"));
         topic != nullptr && kube::flag_at(resource, "/spec/deletionProtection") &&
-        ready_reason(resource) != "Conflict")
+        ready_reason(resource) != "Conflict" && !kube::flag_at(resource, "/spec/suspend"))
       require(kafka::is_deletion_protected(topic->configs), key + " does not protect its topic");
     if (is_ready) {
       check_ready(resource);

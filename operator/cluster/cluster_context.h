@@ -198,7 +198,7 @@ StepResult observe_features(ClusterContext& context);
 StepResult lower_features(ClusterContext& context);
 StepResult raise_features(ClusterContext& context);
 StepResult raise_internal_topics(ClusterContext& context);
-StepResult lower_default_min_isr(ClusterContext& context);
+StepResult set_default_min_isr_early(ClusterContext& context);
 StepResult reconcile_cluster_defaults(ClusterContext& context);
 
 // At the end of each pass, whatever became of it. Gives when to look again; zero: when something changes.

@@ -50,7 +50,7 @@ std::int32_t min_isr_in(const Configs& configs, std::int32_t otherwise);
 // Kafka caps min.insync.replicas at the number of replicas, including those that are still being copied.
 bool is_writable(const PartitionState& partition, std::int32_t min_isr);
 
-// Returns the highest min ISR up to `wanted` that keeps each partition writable that is so under `current`.
+// Returns the highest min ISR up to `wanted` at which every currently writable partition stays writable.
 std::int32_t writable_min_isr(const std::vector<PartitionState>& layout, std::int32_t current,
                               std::int32_t wanted);
 

@@ -27,6 +27,7 @@ class Rebalancers {
     std::optional<BalanceProgress> progress;
     std::int64_t stepped_at_ms = 0;
     std::int64_t generation = 0;
+    std::optional<std::int64_t> min_isrs_checked_at_ms;
     bool may_have_marks = true;  // See ThrottleCleanup::examines_all_topics.
   };
 

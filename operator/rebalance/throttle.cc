@@ -227,6 +227,19 @@ aio::Task<Result<>> remove_rates(TopicAdmin& admin, std::vector<std::int32_t> br
   co_return Result<>();
 }
 
+aio::Task<Result<>> restore_min_isrs(TopicAdmin& admin) {
+  CO_TRY_ASSIGN(const auto layout, co_await admin.describe_layout());
+  std::vector<std::string> topics;
+  for (const auto& [name, partitions] : layout.topics) topics.push_back(name);
+  CO_TRY_ASSIGN(const auto live,
+                co_await admin.describe_topic_configs(std::move(topics), {kLeaderMarks, kMinIsr}));
+  ThrottledMoves request;
+  for (const auto& [topic, configs] : live) {
+    if (!resources::lowered_min_isr(configs).empty()) request.topics.insert(topic);
+  }
+  co_return co_await move_throttled(admin, layout, std::move(request));
+}
+
 aio::Task<Result<bool>> remove_throttles(TopicAdmin& admin, std::vector<std::int32_t> brokers,
                                          ThrottleCleanup cleanup) {
   CO_TRY_ASSIGN(OwnRates rates, co_await find_own_rates(admin, std::move(brokers),

@@ -45,6 +45,9 @@ aio::Task<base::Result<>> move_throttled(TopicAdmin& admin, const ClusterLayout&
 // Removes Penstock's rates from brokers that take part in no further move.
 aio::Task<base::Result<>> remove_rates(TopicAdmin& admin, std::vector<std::int32_t> brokers);
 
+// Restores each lowered min.insync.replicas that its topic no longer needs, even while other moves run.
+aio::Task<base::Result<>> restore_min_isrs(TopicAdmin& admin);
+
 struct ThrottleCleanup {
   // If it is false, topics are examined only if a broker has Penstock's rate. That misses entries when every
   // broker has a rate of its own.

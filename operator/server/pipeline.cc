@@ -52,8 +52,8 @@ constexpr auto kClusterPipeline = std::to_array<StepRow<ClusterContext>>({
     {"orphaned users", remove_orphaned_users},
     // Before everything that is made for as many brokers as there are.
     {"scale-down", reconcile_scale_down},
-    // This precedes the restarts of a smaller quorum, and everything that can wait for long.
-    {"lower default min ISR", lower_default_min_isr},
+    // This precedes the restarts of a smaller quorum, a restore, and everything that can wait for long.
+    {"default min ISR", set_default_min_isr_early},
     {"quorum voters", reconcile_quorum_voters},
     // This precedes the ServiceAccount and the pods, which carry the access to the object storage.
     {"object storage", reconcile_object_storage},
@@ -233,6 +233,7 @@ aio::Task<Result<PassOutcome>> pass_over_topic(Deps& deps, std::string key, Json
     if (const auto applied = co_await apply_deletion_protection(context); !applied)
       outcome = base::fail(applied.error());
   }
+  if (is_adoption_refused(context)) context.state.reset();
   if (context.is_gone) co_return outcome;
   const Json status = topic_status(context);
   co_await tell_of_pass(deps, *context.object, context.findings, status, wall_ms);

@@ -41,7 +41,7 @@ StepResult apply_config_changes(TopicContext& context, TopicState& live, const T
   Configs own = facts.own;
   Configs pending;
   for (const auto& [name, value] : changes) {
-    if (value) pending[name] = *value;
+    if (value && context.topic.config.contains(name)) pending[name] = *value;
     log.info("Updating the config of topic {}: {} {}", context.topic_name, value ? "set" : "reset",
              value ? name + "=" + *value : name);
   }
@@ -55,7 +55,8 @@ StepResult apply_config_changes(TopicContext& context, TopicState& live, const T
   for (const auto& [name, value] : changes) {
     own.erase(name);
     live.configs.erase(name);
-    if (value) own[name] = live.configs[name] = *value;
+    if (value) live.configs[name] = *value;
+    if (value && context.topic.config.contains(name)) own[name] = *value;
   }
   // The pending configs of a refused change stay, because the status would otherwise alternate.
   if (!facts.is_config_invalid) context.own_configs = std::move(own);
@@ -72,35 +73,33 @@ Finding not_enough_brokers(const TopicContext& context, std::int32_t factor, std
                       replicas_text(factor), available)};
 }
 
-StepResult run_factor_step(TopicContext& context) {
+StepResult run_factor_step(TopicContext& context, const TopicPlan& plan) {
   const auto& cluster = context.topic.cluster;
   const auto entry = context.deps.rebalancers.of(cluster.key());
   const auto lock = entry->lock.try_lock_for_topic();
   if (!lock) co_return StepOutcome::stop().again_in(kNextStepDelay);
   const auto layout = co_await context.admin->describe_layout();
   if (!layout) co_return refused_or_failed(context, layout.error(), "RefusedByBroker", "");
-  const auto factor = context.topic.replication_factor;
+  auto factor = plan.factor;
   const BalanceRequest limits = move_limits_of(context.deps, cluster.ns, cluster.name);
   const std::size_t available = count_staying(*layout, limits);
   if (context.reassignment && factor && std::cmp_greater(*factor, available)) {
     context.reassignment.reset();
-    co_return StepOutcome::stop()
-        .again_in(kTopicDriftInterval)
-        .with(not_enough_brokers(context, *factor, available));
+    context.findings.push_back(not_enough_brokers(context, *factor, available));
+    factor.reset();
   }
-  entry->may_have_marks = true;
+  if (factor == plan.factor) entry->may_have_marks = true;
   const auto obstacle = co_await change_factor(*context.admin, context.deps.rebalancers.reactor(), *layout,
                                                limits, context.topic_name, factor);
   if (!obstacle)
     co_return refused_or_failed(context, obstacle.error(), "RefusedByBroker", "spec.replicationFactor: ");
   if (context.reassignment && !obstacle->empty()) context.reassignment->message += ". " + *obstacle;
-  co_return StepOutcome::stop().again_in(context.reassignment ? base::Duration(kReplicationInterval)
-                                                              : base::seconds(1));
+  co_return StepOutcome::stop().again_in(factor == plan.factor ? kReplicationInterval : kTopicDriftInterval);
 }
 
 StepResult apply_replica_plan(TopicContext& context, const TopicState& live, const TopicPlan& plan) {
   if (const std::size_t remaining = plan.partitions_remaining; remaining > 0) {
-    const auto factor = context.topic.replication_factor;
+    const auto factor = plan.factor;
     const std::size_t total = live.layout.size();
     context.reassignment = {
         total, remaining,
@@ -115,7 +114,7 @@ StepResult apply_replica_plan(TopicContext& context, const TopicState& live, con
   // The next step, and the findings, depend on the brokers' view of the new configs.
   if (!plan.config_changes.empty() && context.own_configs) outcome.look_again = kNextStepDelay;
   if (plan.needs_factor_step && !plan.config_changes.contains(resources::kMinIsr)) {
-    CO_TRY_ASSIGN(outcome, co_await run_factor_step(context));
+    CO_TRY_ASSIGN(outcome, co_await run_factor_step(context, plan));
   }
   if (context.reassignment) outcome.findings.push_back(waiting("Reassigning", context.reassignment->message));
   co_return outcome;
@@ -132,7 +131,8 @@ StepResult apply_topic_plan(TopicContext& context) {
                    .is_mirrored = !context.mirror.empty(),
                    .is_retention_suspended =
                        kube::flag_at(cluster_resource_of(context), "/spec/restoreFrom/suspendRetention"),
-                   .is_config_invalid = context.is_config_invalid};
+                   .is_config_invalid = context.is_config_invalid,
+                   .keeps_replicas = context.keeps_replicas};
   if (live.configs.contains(resources::kMinIsr) && !context.topic.config.contains(resources::kMinIsr) &&
       (context.topic.is_exclusive || facts.own.contains(resources::kMinIsr))) {
     const auto defaults = co_await context.admin->describe_defaults();

@@ -7,6 +7,7 @@
 #include "kafka/topic_lifecycle.h"
 #include "operator/controller/dependent.h"
 #include "operator/controller/logger.h"
+#include "operator/kube/object/conditions.h"
 #include "operator/rebalance/reassignment.h"
 #include "operator/resources/backup/topic_restore.h"
 #include "operator/resources/cluster/kafka_cluster.h"
@@ -38,6 +39,21 @@ bool has_brokers_to_come(const TopicContext& context) {
       std::count_if(pods.begin(), pods.end(), [](const Json* pod) { return is_pod_ready(*pod); });
   const std::int32_t replicas = context.topic.replication_factor.value_or(default_replicas(*cluster));
   return ready < std::min(replicas, cluster->brokers());
+}
+
+// Such a topic would keep a cluster that is starting or growing from ever raising its default min ISR.
+aio::Task<base::Result<bool>> must_await_default_min_isr(const TopicContext& context) {
+  const Json& resource =
+      context.deps.store.clusters.find(context.topic.cluster.ns, context.topic.cluster.name);
+  if (kube::is_condition_true(resource, "Ready") || kube::is_condition_true(resource, "Stalled") ||
+      min_isr_in(context.topic.config, 0) > 0)
+    co_return false;
+  const auto cluster = parse_cluster(context);
+  if (!cluster || cluster->is_suspended || cluster->topic_defaults.min_in_sync_replicas) co_return false;
+  const std::int32_t wanted = cluster->default_min_in_sync_replicas(cluster->brokers());
+  if (wanted == 1 || replicas_of(context) != wanted) co_return false;
+  CO_TRY_ASSIGN(const Configs defaults, co_await context.admin->describe_defaults());
+  co_return min_isr_in(defaults, wanted) < wanted;
 }
 
 // A topic that went behind the operator's back took its records along: that is told, whoever made it anew.
@@ -103,11 +119,19 @@ StepResult wait_for_topic_restore(TopicContext& context) {
 }
 
 StepResult create_topic(TopicContext& context) {
-  if (context.state) co_return StepOutcome::go_on();
+  if (context.state && !is_adoption_refused(context)) co_return StepOutcome::go_on();
   if (context.is_config_invalid) co_return StepOutcome::stop();
   const auto& topic = context.topic;
   if (auto invalid = find_excessive_min_isr(topic, replicas_of(context)))
     co_return StepOutcome::stop().with(std::move(*invalid));
+  const auto must_wait = co_await must_await_default_min_isr(context);
+  if (!must_wait) co_return refused_or_failed(context, must_wait.error(), "RefusedByBroker", "");
+  if (*must_wait) {
+    co_return StepOutcome::stop()
+        .again_in(base::seconds(1))
+        .with(waiting("ClusterNotReady", "Waiting for KafkaCluster " + topic.cluster.name +
+                                             " to raise its default min.insync.replicas"));
+  }
   const bool is_cluster_whole = !has_brokers_to_come(context);
   NewTopic wanted;
   wanted.name = context.topic_name;

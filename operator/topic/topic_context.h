@@ -28,6 +28,7 @@ struct TopicContext {
   bool is_cluster_reachable = false;
   bool is_within_limits = false;   // The namespace has limits, and this reconcile has checked them.
   bool is_config_invalid = false;  // The other fields are still applied.
+  bool keeps_replicas = false;     // The replication factor must not be lowered.
   // Partitions that are to have another number of replicas, when there are any.
   struct Reassignment {
     std::size_t total = 0;
@@ -88,6 +89,8 @@ StepResult apply_topic_plan(TopicContext& context);
 // Returns false if the namespace's limits have yet to admit the topic. The resource must then neither record
 // nor change it.
 bool owns_topic(const TopicContext& context);
+// An invalid resource adopts no topic, because reverting its commit could then delete that topic.
+bool is_adoption_refused(const TopicContext& context);
 // Turns deletion protection on if the reconcile has stopped before it applied the configs.
 aio::Task<base::Result<>> apply_deletion_protection(TopicContext& context);
 

@@ -75,6 +75,10 @@ StepResult check_topic_limits(TopicContext& context) {
       .with(blocked("LimitExceeded", allowed.error().what()));
 }
 
+bool is_adoption_refused(const TopicContext& context) {
+  return context.is_config_invalid && !has_recorded_topic(context);
+}
+
 bool owns_topic(const TopicContext& context) {
   if (context.is_within_limits || has_recorded_topic(context)) return true;
   const resources::ClusterRef& name = context.topic.cluster;

@@ -79,13 +79,20 @@ class TopicPlanner {
   }
 
   bool may_set_min_isr(std::int32_t value) const {
-    if (value < live_.min_isr) return true;
-    const std::int32_t needed = std::min(value, spec_.replication_factor.value_or(0));
+    if (value <= live_.min_isr) return true;
+    // If the spec has a spare replica, that must exist too.
+    const std::int32_t needed = std::min(value + 1, spec_.replication_factor.value_or(0));
     const auto awaits_copies = [needed](const PartitionState& one) {
       return count_original_replicas(one) < needed;
     };
     return !is_min_isr_lowered_ && std::ranges::none_of(live_.layout, awaits_copies) &&
            writable_min_isr(live_.layout, live_.min_isr, value) == value;
+  }
+
+  void forget_regular_min_isr() {
+    auto marks = resources::MoveMarks::parse(live_.configs.at(resources::kLeaderMarks));
+    marks.min_isr = marks.regular_min_isr = "";
+    plan_.config_changes[resources::kLeaderMarks] = marks.to_value();
   }
 
   void plan_min_isr() {
@@ -100,6 +107,7 @@ class TopicPlanner {
     const std::int32_t value = min_isr_in(spec_.config, facts_.default_min_isr);
     if (may_set_min_isr(value)) {
       min_isr_ = value;
+      if (is_min_isr_lowered_) forget_regular_min_isr();
       return;
     }
     plan_.config_changes.erase(change);
@@ -134,9 +142,15 @@ class TopicPlanner {
   }
 
   void plan_replicas() {
-    plan_.partitions_remaining = count_changing_factor(live_.layout, spec_.replication_factor);
+    const auto loses_replicas = [this](const PartitionState& one) {
+      return count_original_replicas(one) > spec_.replication_factor;
+    };
+    if (!(facts_.is_config_invalid || facts_.keeps_replicas) ||
+        std::ranges::none_of(live_.layout, loses_replicas))
+      plan_.factor = spec_.replication_factor;
+    plan_.partitions_remaining = count_changing_factor(live_.layout, plan_.factor);
     if (plan_.partitions_remaining > 0) {
-      plan_.needs_factor_step = spec_.replication_factor || has_own_moves();
+      plan_.needs_factor_step = plan_.factor || has_own_moves();
     } else if (is_min_isr_lowered_ && std::ranges::none_of(live_.layout, &PartitionState::is_moving)) {
       plan_.needs_factor_step = true;
       // The min ISR has no effect beyond the number of replicas.
@@ -165,9 +179,9 @@ class TopicPlanner {
   const TopicState& live_;
   const bool is_min_isr_lowered_;
   bool is_min_isr_invalid_ = false;
-  std::int32_t min_isr_;  // This is in effect after the planned changes.
-  std::int32_t fewest_replicas_ =
-      INT32_MAX;  // This and the next member are as of the end of the running moves.
+  // These three values hold after the planned config changes and the running moves.
+  std::int32_t min_isr_;
+  std::int32_t fewest_replicas_ = INT32_MAX;
   std::int32_t most_replicas_ = 0;
   TopicPlan plan_;
 };

@@ -20,18 +20,21 @@ namespace penstock::reconcile {
 
 struct TopicFacts {
   const resources::KafkaTopic& spec;
-  const TopicState& live;            // Its layout includes the running reassignments.
+  const TopicState& live;            // The layout includes the running reassignments.
   Configs own;                       // The operator resets these configs once the spec no longer lists them.
-  std::int32_t default_min_isr = 1;  // It is needed only if the topic's own value is reset.
+  std::int32_t default_min_isr = 1;  // The plan reads the default only to reset the topic's own value.
   bool is_mirrored = false;
   bool is_retention_suspended = false;
-  bool is_config_invalid = false;  // Of spec.config, only deletion protection is then applied.
+  // An invalid config stops the other configs, new partitions and the removal of replicas.
+  bool is_config_invalid = false;
+  bool keeps_replicas = false;
 };
 
 struct TopicPlan {
   ConfigChanges config_changes;
   std::optional<std::int32_t> partitions;
-  std::size_t partitions_remaining = 0;  // These have yet to reach their replication factor.
+  std::optional<std::int32_t> factor;
+  std::size_t partitions_remaining = 0;  // So many partitions have yet to reach their replication factor.
   bool needs_factor_step = false;        // See change_factor().
   std::vector<Finding> findings;
 };

@@ -61,6 +61,7 @@ void ModelReplicas::advance(reconcile::PartitionState& partition, const std::vec
 
 void ModelReplicas::advance() {
   auto& admin = world_.admin;
+  admin.defaults.emplace("min.insync.replicas", "1");  // The controller sets this in a new cluster.
   auto serving = admin.brokers();
   for (const std::int32_t id : serving) admin.racks[id] = racks_ > 0 ? std::to_string(id % racks_) : "";
   std::erase_if(serving, [this](std::int32_t id) { return !world_.brokers.is_serving(id); });

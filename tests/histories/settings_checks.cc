@@ -104,6 +104,12 @@ void SettingsChecks::check_named_fields(const Json& resource, const TopicState& 
        ready_reason(resource) == "Conflict" || kube::flag_at(resource, "/spec/suspend") || !factor ||
        *factor > std::ssize(world_.admin.brokers())))
     return;
+  // An invalid resource adopts no topic, and removes no replica.
+  if (kube::text_at(resource, "/status/topicId").empty()) return;
+  const bool keeps_replicas =
+      ready_reason(resource).starts_with("Invalid") &&
+      std::ranges::any_of(topic.layout, [&](const auto& one) { return std::ssize(one.replicas) > factor; });
+  if (keeps_replicas) return;
   require(!factor || has_replication_factor(topic, *factor),
           key_of(resource) + " lacks its replication factor");
   require(!min_isr || config_of(topic, "min.insync.replicas") == std::to_string(*min_isr),

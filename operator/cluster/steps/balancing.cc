@@ -157,7 +157,9 @@ aio::Task<base::Result<BalanceProgress>> step_rebalancer(ClusterContext& context
   if (was_stepped_within(context, *entry, interval_ms_of(entry->engine) - kShortestIntervalMs) &&
       entry->progress->state != BalanceState::kBalanced)
     co_return *entry->progress;
-  const auto lock = co_await entry->lock.lock_for_cluster();
+  // A caller that has read the layout holds the lock already.
+  std::optional<MoveLock::Guard> lock;
+  if (layout == nullptr) lock = co_await entry->lock.lock_for_cluster();
   auto step = layout != nullptr ? entry->engine.step(admin, *layout, request, context.wall_ms)
                                 : entry->engine.step(admin, request, context.wall_ms);
   auto progress = co_await std::move(step);

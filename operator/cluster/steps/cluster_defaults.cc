@@ -92,18 +92,25 @@ StepResult raise_default_min_isr(const ClusterContext& context, TopicAdmin& admi
 
 }  // namespace
 
-StepResult lower_default_min_isr(ClusterContext& context) {
+// Lowers the default, or raises that of a new cluster from 1. After a failure, reconcile_cluster_defaults()
+// tries again and reports it.
+StepResult set_default_min_isr_early(ClusterContext& context) {
   const auto& meta = context.cluster.meta;
   const std::string endpoints = ready_endpoints(context.deps, meta.ns, meta.name);
-  // Only an unfinished change of the spec can keep the last step from running.
+  // Only an unfinished change of the spec can keep reconcile_cluster_defaults() from running.
   if (endpoints.empty() || !context.view || context.lacks_controller() ||
       kube::is_condition_true(*context.object, "Ready"))
     co_return StepOutcome::go_on();
   const auto admin = context.deps.admins.of(meta.key(), endpoints);
   const auto live = co_await admin->describe_defaults();
   const std::int32_t value = wanted_default_min_isr(context);
-  // The last step tries again, and reports a failure.
-  if (live && value < min_isr_in(*live, value)) (void)co_await set_default_min_isr(*admin, value);
+  const std::int32_t former = live ? min_isr_in(*live, value) : value;
+  bool is_safe = value < former;
+  if (value > former) {
+    const auto layout = co_await admin->describe_layout();
+    is_safe = layout && layout->topics.empty();
+  }
+  if (is_safe) (void)co_await set_default_min_isr(*admin, value);
   co_return StepOutcome::go_on();
 }
 
@@ -118,7 +125,7 @@ StepResult reconcile_cluster_defaults(ClusterContext& context) {
   if (!live) co_return kafka_failed(live.error());
   CO_TRY(co_await pause_orphaned_mirrors(context.deps, *admin, meta.ns, *live));
   const std::int32_t value = wanted_default_min_isr(context);
-  // A new cluster has none, and no topics.
+  // Without eligible leader replicas, a new cluster has no default.
   const std::int32_t former = min_isr_in(*live, INT32_MAX);
   if (value < former) CO_TRY(co_await set_default_min_isr(*admin, value));
   // A scale-down that is still running must not raise it again.

@@ -8,7 +8,9 @@
 #include "operator/controller/logger.h"
 #include "operator/kube/object/conditions.h"
 #include "operator/rebalance/factor_change.h"
+#include "operator/rebalance/rebalancers.h"
 #include "operator/rebalance/throttle.h"
+#include "operator/resources/topic/config_changes.h"
 
 namespace penstock::reconcile {
 namespace {
@@ -73,6 +75,25 @@ std::size_t count_on_brokers(const ClusterLayout& layout, const std::set<std::in
   return count;
 }
 
+// The brokers give some internal topics their own min ISR. One that would need all remaining replicas is
+// replaced by the cluster's default, which follows the number of brokers in both directions.
+aio::Task<base::Result<>> reset_internal_min_isrs(const ClusterContext& context, TopicAdmin& admin,
+                                                  const BalanceRequest& request) {
+  const auto is_min_isr = [](const auto& config) { return config.first.ends_with(".min.isr"); };
+  if (std::ranges::any_of(context.cluster.config, is_min_isr)) co_return base::Result<>();
+  std::vector<std::string> topics;
+  for (const auto& [topic, factor] : request.replication_factors) topics.push_back(topic);
+  CO_TRY_ASSIGN(const auto live, co_await admin.describe_topic_configs(
+                                     std::move(topics), {resources::kMinIsr, resources::kLeaderMarks}));
+  const ConfigChanges reset = {{resources::kMinIsr, std::nullopt}};
+  for (const auto& [topic, configs] : live) {
+    if (resources::lowered_min_isr(configs).empty() &&
+        min_isr_in(configs, 0) >= std::max(request.replication_factors.at(topic), 2))
+      CO_TRY(co_await admin.alter_configs(topic, reset));
+  }
+  co_return base::Result<>();
+}
+
 // Runs one step of the drain, and returns why it has stalled, if it has. `wanted` is the number of brokers
 // that remain. Internal topics with more replicas than that lose the surplus.
 aio::Task<base::Result<std::string>> drain_brokers(ClusterContext& context, TopicAdmin& admin,
@@ -88,6 +109,7 @@ aio::Task<base::Result<std::string>> drain_brokers(ClusterContext& context, Topi
     for (const std::int32_t id : without_ids(one.replicas, unfenced))
       if (context.view->find(id) == nullptr) request.leaving.insert(id);
   });
+  CO_TRY(co_await reset_internal_min_isrs(context, admin, request));
   CO_TRY_ASSIGN(BalanceProgress progress, co_await step_rebalancer(context, admin, &layout, request));
   if (progress.reason == planner::to_string(planner::NoteKind::kTooFewBrokers) &&
       count_staying(layout, request) < wanted) {
@@ -130,6 +152,8 @@ aio::Task<base::Result<std::optional<Finding>>> empty_brokers(ClusterContext& co
   if (endpoints.empty())
     co_return progressing(what + " is waiting for cluster state: no broker is reachable");
   const auto admin = context.deps.admins.of(meta.key(), endpoints);
+  const auto entry = context.deps.rebalancers.of(meta.key());
+  const auto lock = co_await entry->lock.lock_for_cluster();
   CO_TRY_ASSIGN(const auto layout, co_await admin->describe_layout());
   const std::size_t left = count_on_brokers(layout, going);
   const bool is_any_staying = std::ranges::any_of(

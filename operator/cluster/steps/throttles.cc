@@ -25,11 +25,31 @@ std::set<std::string> topics_with_own_marks(const ClusterContext& context) {
   return names;
 }
 
+// A topic without a working KafkaTopic must not wait for the end of all moves, or for all brokers. This reads
+// every topic, so it runs only once a minute.
+aio::Task<> restore_lowered_min_isrs(const ClusterContext& context) {
+  constexpr std::int64_t kIntervalMs = 60'000;
+  const auto& meta = context.cluster.meta;
+  const auto entry = context.deps.rebalancers.of(meta.key());
+  auto& checked_at_ms = entry->min_isrs_checked_at_ms;
+  if (!checked_at_ms || !entry->may_have_marks) checked_at_ms = context.wall_ms;
+  const std::string endpoints = ready_endpoints(context.deps, meta.ns, meta.name);
+  if (std::abs(context.wall_ms - *checked_at_ms) < kIntervalMs || endpoints.empty() || !context.view)
+    co_return;
+  checked_at_ms = context.wall_ms;
+  const auto admin = context.deps.admins.of(meta.key(), endpoints);
+  const auto lock = co_await entry->lock.lock_for_cluster();
+  if (const auto restored = co_await restore_min_isrs(*admin); !restored)
+    log.warn("Failed to restore min.insync.replicas after reassignments in KafkaCluster {}: {}", meta.key(),
+             restored.error().what());
+}
+
 }  // namespace
 
 // Whoever set the throttle, this operator or one that was killed: it goes when nothing is moved any more.
 StepResult remove_move_throttles(ClusterContext& context) {
   const auto& meta = context.cluster.meta;
+  co_await restore_lowered_min_isrs(context);
   // The next batch of moves needs the throttle again.
   if (context.balancing && context.balancing->progress.state == BalanceState::kRebalancing)
     co_return StepOutcome::go_on();

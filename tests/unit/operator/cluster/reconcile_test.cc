@@ -85,7 +85,8 @@ TEST(ReconcileCluster, InvalidSpecLeavesWhatRunsUntouched) {
     const char* message;
   };
   for (const Case& bad : {
-           Case{R"({"replicas":1,"storage":{"size":"1Gi","storageClassName":"other"}})",
+           Case{R"({"replicas":1,"storage":{"size":"1Gi","storageClassName":"other"},
+                "topicDefaults":{"partitions":2,"minInSyncReplicas":1},"config":{"log.retention.hours":24}})",
                 "spec.storage.storageClassName: the storage class cannot be changed, because PVC data-demo-0 "
                 "is not Pending. Remove the field. To move the data to another class, add a new pool and "
                 "remove this one"},

@@ -45,6 +45,70 @@ TEST_F(Reverts, AClientsMinIsrReturnsAfterTheCopyEvenIfTheResourceIsGone) {
   EXPECT_EQ(live().configs, (Configs{{kMinIsrName, "3"}}));
 }
 
+TEST_F(Reverts, TheMinIsrOfAPrunedTopicReturnsWhileABrokerIsDown) {
+  start(R"({"replicationFactor":1})");
+  world_.admin.are_moves_stuck = true;
+  commit(R"({"replicationFactor":3})");
+  world_.delete_topic("test");
+  world_.pods_not_ready = {"demo-2"};
+  world_.admin.are_moves_stuck = false;
+  world_.now_ms += 60'000;
+  world_.settle();
+  EXPECT_EQ(live().configs, Configs());
+}
+
+TEST_F(Reverts, AMinIsrThatIsCommittedDuringTheCopyReplacesTheOneToRestore) {
+  start(R"({"replicationFactor":1})");
+  world_.admin.are_moves_stuck = true;
+  commit(R"({"replicationFactor":3})");
+  commit(R"({"minInSyncReplicas":1})");
+  world_.admin.after_change = [this] { EXPECT_TRUE(live().configs.contains(kMinIsrName)); };
+  world_.admin.are_moves_stuck = false;
+  world_.settle();
+  EXPECT_EQ(live().configs, (Configs{{kMinIsrName, "1"}}));
+}
+
+TEST_F(Reverts, AHigherMinIsrWaitsForItsSpareReplica) {
+  start(R"({"replicationFactor":2,"minInSyncReplicas":1})");
+  world_.admin.are_moves_stuck = true;
+  commit(R"({"replicationFactor":3,"minInSyncReplicas":2})");
+  EXPECT_EQ(live().configs[kMinIsrName], "1");
+}
+
+TEST_F(Reverts, AnInvalidResourceProtectsItsTopicButDoesNotAdoptIt) {
+  world_.admin.topics["test"] = {"id-7", 1, 3, {}};
+  start(R"({"deletionProtection":true,"config":{"min.insync.replicas":2}})");
+  EXPECT_TRUE(live().configs.contains("penstock.deletion.protection"));
+  EXPECT_FALSE(world_.topic("test")["status"].contains("topicId"));
+}
+
+TEST_F(Reverts, NeitherAnInvalidConfigNorAnUpgradeRemovesReplicas) {
+  start("{}");
+  commit(R"({"replicationFactor":1,"config":{"min.insync.replicas":2}})");
+  EXPECT_EQ(live().replication_factor, 3);
+  world_.edit(kube::kKafkaTopicKind, "test", R"({"config":null})");
+  Json refused = world_.topic("test");
+  kube::set_condition(refused["status"]["conditions"],
+                      {"Stalled", "True", "InvalidSpec", "Lower spec.minInSyncReplicas first."},
+                      kube::read_meta(refused).generation, world_.kube.now);
+  world_.kube.put(kube::kKafkaTopicKind, refused);
+  world_.settle();
+  EXPECT_EQ(live().replication_factor, 3);
+  commit(R"({"minInSyncReplicas":1})");
+  EXPECT_EQ(live().replication_factor, 1);
+}
+
+TEST_F(Reverts, ATopicOfTheFirstCommitDoesNotHoldTheDefaultMinIsrBack) {
+  world_.admin.defaults[kMinIsrName] = "1";
+  world_.admin.topics["early"] = {"id-7", 1, 3, {}};
+  world_.pods_not_ready = {"demo-2"};
+  start(R"({"replicationFactor":2})");
+  world_.pods_not_ready.clear();
+  world_.settle();
+  EXPECT_EQ(live().replication_factor, 2);
+  EXPECT_EQ(world_.admin.defaults[kMinIsrName], "2");
+}
+
 TEST_F(Reverts, AFactorThatIsRemovedHalfwayIsReported) {
   start(R"({"partitions":30,"replicationFactor":1})");
   world_.admin.are_moves_stuck = true;
@@ -85,6 +149,15 @@ TEST_F(Reverts, TheDefaultMinIsrLeavesTopicsWithTwoReplicasASpare) {
   EXPECT_EQ(kube::find_condition(world_.cluster(), "Degraded")["reason"], "DefaultMinISRNotRaised");
   commit(R"({"replicationFactor":3})");
   EXPECT_EQ(world_.admin.defaults[kMinIsrName], "2");
+}
+
+TEST_F(Reverts, AScaleDownToTwoBrokersLeavesInternalTopicsASpare) {
+  start(R"({"replicationFactor":2})");
+  EXPECT_TRUE(kube::text_at(condition("Ready"), "/message").contains("fail whenever one replica is down"));
+  world_.admin.topics["__transaction_state"] = {"id-7", 2, 3, {{kMinIsrName, "2"}}};
+  commit_cluster(R"({"replicas":2})");
+  EXPECT_EQ(world_.admin.topics["__transaction_state"].configs, Configs());
+  EXPECT_EQ(world_.admin.defaults[kMinIsrName], "1");
 }
 
 TEST_F(Reverts, TheDefaultMinIsrIsLoweredWhileARestartWaits) {

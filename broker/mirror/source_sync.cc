@@ -173,6 +173,15 @@ aio::Task<> SourceSync::account_for_source(const SourceCluster& source, bool mea
   // Clients of release 0.3.0 show only the warnings.
   context_.state.warnings = topics_.warnings();
   if (const auto limit = send_buffer_.limit()) context_.state.warnings.push_back(limit->warning);
+  std::vector<std::string> deleted;
+  for (const auto& [name, topic] : context_.state.topics) {
+    if (topic.promotion && !context_.cluster.image()->topic(name)) deleted.push_back(name);
+  }
+  if (!deleted.empty())
+    context_.state.warnings.push_back(
+        fmt::format("These topics were deleted here after their promotion, and are not copied again: {}. To "
+                    "copy them, withdraw their promotion.",
+                    base::some_of(deleted)));
   if (!context_.state.released_groups.empty())
     context_.state.warnings.push_back(fmt::format(
         "The offsets of groups that have run here are not copied: {}. Delete a "

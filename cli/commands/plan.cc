@@ -199,7 +199,7 @@ const Command plan_command = {
         "This command changes nothing.\n\n"
         "exit status:\n"
         "  0  Nothing would change.\n"
-        "  1  An error occurred, or a change would be rejected.\n"
+        "  1  An error occurred, or a change would be rejected or cannot be carried out.\n"
         "  2  Something would change.\n"
         "  3  Brokers would restart, or data would be moved or deleted, or this cannot be ruled out.",
     .options = kPlanOptions,

@@ -73,7 +73,12 @@ class ClusterPlanner {
     add_move_steps(target_, steps_);
     for (const Json& set : live_.sets) {
       const resources::PoolPlan pool = resources::read_plan(set);
-      if (pool.replicas > 0 && after_.plan.find(pool.pool) == nullptr)
+      if (pool.replicas == 0 || after_.plan.find(pool.pool) != nullptr) continue;
+      if (kube::number_at(set, "/status/readyReplicas", 0) == 0)
+        steps_.push_back({Effect::kUnknown, fmt::format("pool {} has no ready node; it is stopped only if "
+                                                        "none of its nodes has ever joined the cluster",
+                                                        pool.pool)});
+      else
         steps_.push_back(
             {Effect::kRefusal,
              fmt::format(

@@ -122,7 +122,9 @@ void add_factor_steps(const KafkaTopic& topic, const LiveTopic& live, const Pred
               .bytes = std::nullopt};
   }
   const std::string text =
-      fmt::format("topic {}: {} -> {}", topic.topic_name, live.factor, counted(factor, "replica"));
+      factor == live.factor
+          ? fmt::format("topic {}: all partitions return to {}", topic.topic_name, counted(factor, "replica"))
+          : fmt::format("topic {}: {} -> {}", topic.topic_name, live.factor, counted(factor, "replica"));
   steps.push_back(totals.copies == 0 ? Step{Effect::kChange, text} : move_step(text + "; ", totals));
 }
 

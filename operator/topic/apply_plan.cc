@@ -65,12 +65,14 @@ StepResult apply_config_changes(TopicContext& context, TopicState& live, const T
 
 Finding not_enough_brokers(const TopicContext& context, std::int32_t factor, std::size_t available) {
   const auto cluster = resources::KafkaCluster::parse_valid_fields(cluster_resource_of(context));
-  // Brokers that are only down come back.
-  return {cluster && factor > cluster->brokers() ? Severity::kBlocked : Severity::kWaiting,
-          "NotEnoughBrokers",
-          fmt::format("spec.replicationFactor: {} require as many brokers, but the number of available "
-                      "brokers is {}. Add brokers to the KafkaCluster, or lower the replication factor.",
-                      replicas_text(factor), available)};
+  const bool has_too_few = cluster && factor > cluster->brokers();
+  return {
+      has_too_few ? Severity::kBlocked : Severity::kWaiting, "NotEnoughBrokers",
+      fmt::format(
+          "spec.replicationFactor: {} require as many brokers, but the number of available brokers is {}. {}",
+          replicas_text(factor), available,
+          has_too_few ? "Add brokers to the KafkaCluster, or lower the replication factor."
+                      : "Check which brokers of the KafkaCluster are not ready.")};
 }
 
 StepResult run_factor_step(TopicContext& context, const TopicPlan& plan) {
@@ -108,6 +110,9 @@ StepResult apply_replica_plan(TopicContext& context, const TopicState& live, con
                              "that, set spec.replicationFactor",
                              remaining, total)};
   }
+  if (context.reassignment && !resources::lowered_min_isr(live.configs).empty())
+    context.reassignment->message +=
+        fmt::format(". min.insync.replicas is {} until the copies finish", live.min_isr);
   const bool is_waiting =
       context.reassignment || std::ranges::count(plan.findings, Severity::kWaiting, &Finding::severity) > 0;
   StepOutcome outcome = StepOutcome::stop().again_in(is_waiting ? kReplicationInterval : kTopicDriftInterval);

@@ -26,9 +26,10 @@ Verdict judge_topic(const TopicContext& context) {
                 context.mirror + " until it is promoted"};
   }
   const std::string kept = context.state ? list_unspecified_settings(context.topic, *context.state) : "";
-  return {
-      "True", false, "Synced",
-      "The topic matches the spec" + (kept.empty() ? "" : ". It keeps what the spec does not set: " + kept)};
+  std::string message = "The topic matches the spec" + (kept.empty() ? "" : ". Not set in the spec: " + kept);
+  const auto risk = std::ranges::find(context.findings, "EveryReplicaNeeded", &Finding::reason);
+  if (risk != context.findings.end()) message += ". " + risk->message;
+  return {"True", false, "Synced", std::move(message)};
 }
 
 bool has_finding(const TopicContext& context, const std::function<bool(const Finding&)>& is_meant) {

@@ -152,6 +152,8 @@ class ReplayTest(LocalClusterTest):
             print(*entry["step"], flush=True)
             self.act(entry["step"][0], entry["step"][1:], entry["state"])
             self.sync(entry["state"]["specs"])
+        if script.stem == "cutover":
+            wait_until(lambda: "not copied again: orders" in str(self.live()["KafkaMirror/old"]), WAIT_SECONDS, "the mirror warns")
 
 
 for path in (ROOT / "tests/histories/scripts").glob("*.txt"):

@@ -22,7 +22,7 @@ spec:
   - expression: >-
       object.spec.?partitions == oldObject.spec.?partitions || !has(object.spec.partitions) ||
       object.spec.partitions >= oldObject.?status.?partitions.orValue(0)
-    message: "spec.partitions: the number of partitions cannot be decreased, so the topic keeps status.partitions"
+    message: "spec.partitions: the number of partitions cannot be decreased, so the topic keeps its current count"
   - expression: >-
       !object.spec.?suspendRetention.orValue(false) || oldObject.spec.?suspendRetention.orValue(false) ||
       oldObject.?status.?suspendRetention.orValue(true)
@@ -30,12 +30,12 @@ spec:
   - expression: >-
       !has(object.spec.storage) || object.spec.storage.size == oldObject.spec.storage.size ||
       !quantity(object.spec.storage.size).isLessThan(quantity(oldObject.?status.?volumeSize.orValue('0')))
-    message: "spec.storage.size: a volume cannot shrink, so the PVCs keep status.volumeSize"
+    message: "spec.storage.size: a volume cannot shrink, so the PVCs keep their current size"
   - expression: >-
       !object.spec.?storage.?storageClassName.hasValue() || !oldObject.?status.?boundStorageClassName.hasValue() ||
       object.spec.storage.?storageClassName == oldObject.spec.storage.?storageClassName ||
       object.spec.storage.storageClassName == oldObject.status.boundStorageClassName
-    message: "spec.storage.storageClassName: the storage class cannot be changed, so the PVCs keep status.boundStorageClassName"
+    message: "spec.storage.storageClassName: the storage class cannot be changed, so the PVCs keep their current class"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

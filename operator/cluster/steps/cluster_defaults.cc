@@ -74,10 +74,11 @@ StepResult raise_default_min_isr(const ClusterContext& context, TopicAdmin& admi
     if (count > kTopicsNamedMax) topics.push_back(fmt::format("and {} more", count - kTopicsNamedMax));
     co_return std::move(outcome).with(
         {Severity::kDegraded, "DefaultMinISRNotRaised",
-         fmt::format("The default min.insync.replicas stays at {0} instead of {1}, because one broker "
-                     "restart would stop writes to these topics with {1} replicas: {2}. Raise their "
-                     "replication factor, set their own min ISR, or set spec.topicDefaults.minInSyncReplicas",
-                     former, value, fmt::join(topics, ", "))});
+         fmt::format(
+             "The default min.insync.replicas stays at {0} instead of {1} for all topics that inherit it, "
+             "because one broker restart would stop writes to these topics with {1} replicas: {2}. Raise "
+             "their replication factor, set their own min ISR, or set spec.topicDefaults.minInSyncReplicas",
+             former, value, fmt::join(topics, ", "))});
   }
   if (would_stop_writers(layout, static_cast<std::size_t>(value))) {
     co_return std::move(outcome)

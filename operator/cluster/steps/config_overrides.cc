@@ -39,8 +39,8 @@ aio::Task<std::vector<Finding>> find_config_overrides(const ClusterContext& cont
   if (const std::string text = list_overrides(spec, defaults, context.config.live); !text.empty()) {
     findings.push_back({Severity::kDegraded, "ConfigOverridden",
                         "Dynamic cluster-wide defaults override spec.config: " + text +
-                            ". Delete them with kafka-configs.sh --entity-type brokers --entity-default, or "
-                            "set the same values in spec.config"});
+                            ". Delete them with kafka-configs.sh --entity-type brokers --entity-default "
+                            "--alter --delete-config NAME, or set the same values in spec.config"});
   }
   if (spec.empty() || !context.view) co_return findings;
   std::set<std::string> names;
@@ -62,10 +62,11 @@ aio::Task<std::vector<Finding>> find_config_overrides(const ClusterContext& cont
     brokers_by_overrides[list_overrides(spec, dynamic, {})].push_back(id);
   brokers_by_overrides.erase("");
   for (const auto& [text, ids] : brokers_by_overrides) {
-    findings.push_back({Severity::kDegraded, "ConfigOverridden",
-                        fmt::format("Dynamic configs of broker {} override spec.config: {}. Delete them with "
-                                    "kafka-configs.sh --entity-type brokers --entity-name ID",
-                                    fmt::join(ids, ", "), text)});
+    findings.push_back(
+        {Severity::kDegraded, "ConfigOverridden",
+         fmt::format("Dynamic configs of broker {} override spec.config: {}. Delete them with "
+                     "kafka-configs.sh --entity-type brokers --entity-name ID --alter --delete-config NAME",
+                     fmt::join(ids, ", "), text)});
   }
   co_return findings;
 }

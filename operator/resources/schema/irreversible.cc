@@ -16,7 +16,7 @@ std::vector<FieldError> find_irreversible_changes(const Json& object, const Json
   if (kind == "KafkaTopic" && is_changed("/spec/partitions") &&
       kube::number_at(object, "/spec/partitions", INT32_MAX) < kube::number_at(old, "/status/partitions", 0))
     changes.push_back({"spec.partitions",
-                       "the number of partitions cannot be decreased, so the topic keeps status.partitions"});
+                       "the number of partitions cannot be decreased, so the topic keeps its current count"});
   if (kind == "KafkaRestore" && is_changed("/spec/suspendRetention") &&
       kube::flag_at(object, "/spec/suspendRetention") &&
       !kube::flag_at(old, "/status/suspendRetention", true))
@@ -25,12 +25,12 @@ std::vector<FieldError> find_irreversible_changes(const Json& object, const Json
   const auto size = parse_quantity(kube::text_at(object, "/spec/storage/size"));
   if (is_changed("/spec/storage/size") && size &&
       *size < parse_quantity(kube::text_at(old, "/status/volumeSize")).value_or(0))
-    changes.push_back({"spec.storage.size", "a volume cannot shrink, so the PVCs keep status.volumeSize"});
+    changes.push_back({"spec.storage.size", "a volume cannot shrink, so the PVCs keep their current size"});
   const Json& name = kube::value_at(object, "/spec/storage/storageClassName");
   const Json& bound = kube::value_at(old, "/status/boundStorageClassName");
   if (is_changed("/spec/storage/storageClassName") && !name.is_null() && !bound.is_null() && name != bound)
     changes.push_back({"spec.storage.storageClassName",
-                       "the storage class cannot be changed, so the PVCs keep status.boundStorageClassName"});
+                       "the storage class cannot be changed, so the PVCs keep their current class"});
   return changes;
 }
 

@@ -111,7 +111,8 @@ class Reverts:
         self.assertNotIn("NOT_ENOUGH_REPLICAS", self.writer.log_tail(1_000_000))
         self.writer.stop()
         self.assertEqual(self.writer.failed, [])
-        stored = self.in_pod("/opt/kafka/bin/kafka-console-consumer.sh --topic orders --from-beginning --timeout-ms 5000", check=False).stdout
+        stored = self.in_pod("/opt/kafka/bin/kafka-console-consumer.sh --topic orders --from-beginning --timeout-ms 5000",
+                             check=False).stdout
         self.assertEqual({value for value, _, _ in self.writer.acked} - set(stored.split()), set())
         self.assertEqual(self.uids(), pods)
 

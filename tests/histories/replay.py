@@ -90,7 +90,8 @@ class ReplayTest(LocalClusterTest):
         return {"topics": topics, "settings": settings, "pausedMirrors": {name: json.loads(paused) for name, paused in mirrors}}
 
     def settle(self, state):
-        expected = {name: state[name] for name in (("reasons", "topics", "settings", "pausedMirrors") if CLUSTER in self.specs else ("reasons",))}
+        names = ("reasons", "topics", "settings", "pausedMirrors") if CLUSTER in self.specs else ("reasons",)
+        expected = {name: state[name] for name in names}
         seen = {}
 
         def matches():
@@ -116,7 +117,8 @@ class ReplayTest(LocalClusterTest):
         self.api(path_of(CLUSTER), "PATCH", {"spec": {"balancing": {"bytesPerSecond": "1Ki" if is_slow else None}}})
 
     def act(self, verb, arguments, state):
-        self.assertNotIn(verb, ("alter", "crash", "evict", "forget", "override", "racks", "recover", "wait"), "Only the model can run this step.")
+        self.assertNotIn(verb, ("alter", "crash", "evict", "forget", "override", "racks", "recover", "wait"),
+                         "Only the model can run this step.")
         if verb == "settle":
             if self.is_slow:
                 self.slow_copies(False)

@@ -1,4 +1,4 @@
-# Builds and configures Argo CD for optional.sh, which sources this file.
+# Builds and configures Argo CD for optional.sh. tests/e2e/cluster sources both files.
 #
 # The source comes from $PENSTOCK_ARGOCD_REPOSITORY, by default Argo CD's own. The Go module lacks its gitops-engine.
 # shellcheck shell=bash disable=SC2154,SC2034
@@ -66,7 +66,8 @@ END
 
 argocd_command_of() {
   command=(env "KUBECONFIG=$run/admin.conf" "PATH=$bin:$PATH" "TMPDIR=$run/argocd" "ARGOCD_BINARY_NAME=$1" ARGOCD_FAKE_IN_CLUSTER=true
-    ARGOCD_GPG_ENABLED=false ARGOCD_{TLS_DATA_PATH,SSH_DATA_PATH,PLUGINSOCKFILEPATH}="$run/argocd/empty" "$bin/argocd" --redis "127.0.0.1:$redis_port")
+    ARGOCD_GPG_ENABLED=false ARGOCD_{TLS_DATA_PATH,SSH_DATA_PATH,PLUGINSOCKFILEPATH}"=$run/argocd/empty"
+    "$bin/argocd" --redis "127.0.0.1:$redis_port")
   if [ "$1" = argocd-repo-server ]; then
     command+=(--address 127.0.0.1 --port "$repo_server_port" --metrics-address 127.0.0.1 --metrics-port 9795 --revision-cache-expiration 5s)
   else

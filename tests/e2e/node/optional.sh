@@ -6,7 +6,6 @@
 #   redis, argocd-repo-server, argocd-controller   Argo CD, in this order. It listens on loopback only.
 #   kube-router                                    Enforces NetworkPolicies on node1. Stopping it removes its rules.
 # shellcheck shell=bash disable=SC2154,SC2034
-source "$here/node/argocd.sh"
 optional_parts=(argocd-controller argocd-repo-server redis kustomize-controller source-controller kube-router)
 flux=1.9.0 kube_router=2.1.0 helm4=4.2.0
 artifact_address=127.0.0.1:9790

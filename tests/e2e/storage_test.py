@@ -109,8 +109,13 @@ class StorageTest(StorageCase):
         self.apply(manifest(3, storageClassName="standard"))
         self.wait_for("Ready", "AllBrokersReady", seconds=120)
         self.assertEqual(self.get("kafkacluster", "demo")["status"]["voters"], [0, 1, 2])
-        for bound in (manifest(3, storageClassName="other"), manifest(3)):
-            self.assertIn("after a PVC is bound", self.apply(bound, check=False).stderr)
+        pods = self.uids()
+        self.apply(manifest(3, storageClassName="standrad"))
+        self.wait_for("Ready", "InvalidSpec", "the storage class cannot be changed")
+        self.apply(manifest(3))
+        self.wait_for("Ready", "AllBrokersReady")
+        self.assertEqual(self.get("pvc", CLAIM)["spec"]["storageClassName"], "standard")
+        self.assertEqual(self.uids(), pods)
 
     def test_a_misspelled_class_is_corrected_by_delete_and_apply_with_default_permissions(self):
         self.apply(manifest(storageClassName="standrad"))

@@ -145,17 +145,17 @@ Decision<kafka::BrokerHeartbeatResponse> Controller::decide(const kafka::BrokerH
   } else if (is_fenced) {
     response.should_shut_down = request.want_shut_down;
     is_one_of_all = request.want_shut_down && is_whole_cluster_stopping();
+    // A broker sets want_fence only while it starts. Once it is unfenced, such a heartbeat is a delayed one.
     if (!request.want_shut_down && !request.want_fence && response.is_caught_up &&
         !demotions_.is_hung(id, at.now)) {
       unfence(broker, decision.records);
       is_fenced = false;
     }
-  } else if (request.want_shut_down && !request.want_fence && request.offline_log_dirs.empty() &&
+  } else if (request.want_shut_down && request.offline_log_dirs.empty() &&
              must_wait_to_stop(broker, at.now)) {
     // Its next heartbeat asks again.
-  } else if (is_one_of_all = request.want_shut_down && is_whole_cluster_stopping();
-             request.want_fence || is_one_of_all) {
-    response.should_shut_down = request.want_shut_down;
+  } else if (is_one_of_all = request.want_shut_down && is_whole_cluster_stopping(); is_one_of_all) {
+    response.should_shut_down = true;
     is_fenced = fence(broker, decision.records, kAll);
   } else if (request.want_shut_down) {
     response.should_shut_down = is_fenced = go_on_stopping(broker, at, decision.records);

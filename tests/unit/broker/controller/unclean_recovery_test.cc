@@ -77,6 +77,13 @@ TEST_F(Recovery, TheLongestLogIsElectedOnceAllHaveReported) {
   EXPECT_EQ(partition("orders").leader_recovery_state, kRecovering);
 }
 
+TEST_F(Recovery, ADelayedHeartbeatFromItsStartDoesNotFenceTheNewLeader) {
+  report_all_but_first();
+  report(1, {.last_record_epoch = 0, .end_offset = 461});
+  ASSERT_EQ(leader_after(1), 1);
+  EXPECT_EQ(leader_after(1, {1, 2, 3}, 1), 1);
+}
+
 TEST_F(Recovery, ALaterEpochBeatsALongerLog) {
   report_all_but_first();
   report(1, {.last_record_epoch = 1, .end_offset = 300});

@@ -4,13 +4,16 @@
 
 #include <algorithm>
 
+#include "broker/storage/page_cache.h"
+
 namespace penstock::storage {
 
 namespace {
 
 using base::Errc;
 
-constexpr std::int64_t kProbeStepBytes = 512 << 10;
+// Mapping a shorter range would cost more than sending it, so only its ends are checked.
+constexpr std::int64_t kMappedBytesMin = 128 << 10;
 constexpr std::size_t kWarmUpBytes = 256 << 10;
 
 struct FileRange {
@@ -18,12 +21,12 @@ struct FileRange {
   std::int64_t length = 0;
 };
 
-// Samples the range, both ends included; readahead makes holes between samples unlikely.
+// The kernel can reclaim any page between the ends, and sendfile() would wait for it on a reactor.
 bool is_cached(base::File& file, std::int64_t position, std::int64_t length) {
   std::uint8_t byte = 0;
-  for (std::int64_t at = position; at < position + length; at += kProbeStepBytes)
-    if (!file.read_cached(at, {&byte, 1})) return false;
-  return file.read_cached(position + length - 1, {&byte, 1}).value_or(0) == 1;
+  return file.read_cached(position, {&byte, 1}) &&
+         file.read_cached(position + length - 1, {&byte, 1}).value_or(0) == 1 &&
+         (length < kMappedBytesMin || !has_unread_pages(file.descriptor(), position, length));
 }
 
 base::Result<> warm_up(base::File& file, std::int64_t position, std::int64_t length) {

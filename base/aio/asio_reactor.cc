@@ -30,8 +30,9 @@ struct BlockingPool::Impl {
   bool is_stopping = false;
   std::vector<std::thread> threads;
 
-  void run() {
-    pthread_setname_np(pthread_self(), "blocking");
+  void run(Priority priority) {
+    pthread_setname_np(pthread_self(), priority == Priority::kBulk ? "bulk-blocking" : "blocking");
+    if (priority == Priority::kBulk) set_time_slice(TimeSlice::kLong);
     for (;;) {
       Reactor::Work work;
       {
@@ -46,8 +47,9 @@ struct BlockingPool::Impl {
   }
 };
 
-BlockingPool::BlockingPool(std::size_t threads) : impl_(std::make_unique<Impl>()) {
-  for (std::size_t i = 0; i < threads; ++i) impl_->threads.emplace_back([this] { impl_->run(); });
+BlockingPool::BlockingPool(std::size_t threads, Priority priority) : impl_(std::make_unique<Impl>()) {
+  for (std::size_t i = 0; i < threads; ++i)
+    impl_->threads.emplace_back([this, priority] { impl_->run(priority); });
 }
 
 BlockingPool::~BlockingPool() {
@@ -168,10 +170,15 @@ void ReactorWithThreads::run_blocking(Work work, Work done) {
   });
 }
 
-ReactorThread::ReactorThread(const base::Clock& clock, BlockingPool& pool, std::string name, TurnWatch* watch)
-    : reactor_(clock, pool), thread_([this, name = std::move(name), watch] {
+ReactorThread::ReactorThread(const base::Clock& clock, BlockingPool& pool, std::string name, TurnWatch* watch,
+                             Priority priority)
+    : reactor_(clock, pool), thread_([this, name = std::move(name), watch, priority] {
         pthread_setname_np(pthread_self(), name.substr(0, 15).c_str());
-        adapt_time_slice(reactor_);
+        if (priority == Priority::kBulk) {
+          set_time_slice(TimeSlice::kLong);
+        } else {
+          adapt_time_slice(reactor_);
+        }
         std::optional<TurnWatch::Seat> seat;
         if (watch != nullptr) seat.emplace(*watch, name);
         reactor_.run();

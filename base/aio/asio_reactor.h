@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/aio/reactor.h"
+#include "base/aio/time_slice.h"
 
 namespace boost::asio {
 class io_context;
@@ -22,7 +23,7 @@ class TurnWatch;
 // The threads on which run_blocking() work runs, in the order in which it came. Shared by reactors.
 class BlockingPool {
  public:
-  explicit BlockingPool(std::size_t threads);
+  explicit BlockingPool(std::size_t threads, Priority priority = Priority::kNormal);
   ~BlockingPool();  // Finishes what is queued, then joins.
   BlockingPool(const BlockingPool&) = delete;
   BlockingPool& operator=(const BlockingPool&) = delete;
@@ -82,7 +83,8 @@ class ReactorWithThreads final : public Reactor {
 class ReactorThread {
  public:
   // `watch` outlives the thread; null: nobody looks for long turns.
-  ReactorThread(const base::Clock& clock, BlockingPool& pool, std::string name, TurnWatch* watch = nullptr);
+  ReactorThread(const base::Clock& clock, BlockingPool& pool, std::string name, TurnWatch* watch = nullptr,
+                Priority priority = Priority::kNormal);
   ~ReactorThread();  // Stops and joins.
   AsioReactor& reactor() { return reactor_; }
   void stop_and_join();

@@ -10,6 +10,7 @@
 
 #include <boost/asio/io_context.hpp>
 
+#include "base/aio/bulk_share.h"
 #include "base/aio/sleep.h"
 #include "base/aio/socket.h"
 
@@ -55,6 +56,7 @@ class SocketStream final : public Stream {
       const ssize_t count =
           ::send(socket_.descriptor(), bytes.data(), std::min(bytes.size(), kWriteBytesMax), MSG_NOSIGNAL);
       if (count >= 0) {
+        written_bytes_ += static_cast<std::size_t>(count);
         bytes = bytes.subspan(static_cast<std::size_t>(count));
       } else if (errno == EAGAIN) {
         co_await Readiness{*this, writer_, &Socket::wait_writable};
@@ -84,7 +86,7 @@ class SocketStream final : public Stream {
 
  private:
   static constexpr int kOperationsPerTurnMax = 16;
-  static constexpr std::size_t kWriteBytesMax = 256 << 10;
+  static constexpr std::size_t kWriteBytesMax = BulkShare::kSliceBytes;
 
   // Suspends until the socket is ready or the stream is closed.
   struct Readiness {
@@ -96,6 +98,7 @@ class SocketStream final : public Stream {
     void await_suspend(std::coroutine_handle<> self) const {
       waiter = self;
       stream.operations_ = 0;
+      stream.written_bytes_ = 0;
       (stream.socket_.*wait)([slot = &waiter] { std::exchange(*slot, nullptr).resume(); });
     }
     void await_resume() const noexcept {}
@@ -104,7 +107,8 @@ class SocketStream final : public Stream {
   bool is_closed() const { return socket_.descriptor() < 0; }
 
   bool must_yield() {
-    if (++operations_ <= kOperationsPerTurnMax) return false;
+    if (++operations_ <= kOperationsPerTurnMax && written_bytes_ < kWriteBytesMax) return false;
+    written_bytes_ = 0;
     operations_ = 0;
     return true;
   }
@@ -118,8 +122,9 @@ class SocketStream final : public Stream {
   const std::string peer_;
   std::coroutine_handle<> reader_;
   std::coroutine_handle<> writer_;
-  int operations_ = 0;     // It counts the system calls since the stream last waited or yielded.
-  base::ByteSpan unread_;  // It points into `buffer_`.
+  int operations_ = 0;             // It counts the system calls since the stream last waited or yielded.
+  std::size_t written_bytes_ = 0;  // It counts the bytes that those calls sent.
+  base::ByteSpan unread_;          // It points into `buffer_`.
   std::array<std::uint8_t, 4096> buffer_;
 };
 

@@ -13,6 +13,8 @@
 namespace penstock::aio {
 
 enum class TimeSlice : std::uint8_t { kShort, kDefault, kLong };
+// A thread for bulk work always has the long slice.
+enum class Priority : std::uint8_t { kNormal, kBulk };
 
 base::Duration read_thread_cpu_time();
 

@@ -55,7 +55,7 @@ struct ReplicationConfig : base::ConfigSection {
       {.min = 1},
       base::Update::kReadOnly,
       "The maximum number of connections on which this broker fetches from one leader. Reactors beyond this "
-      "number share them."};
+      "number share them. Replicas that are catching up, being restored or mirrored use as many more."};
   base::Key<std::int32_t> replica_socket_timeout_ms{
       this,
       "replica.socket.timeout.ms",

@@ -119,6 +119,8 @@ FetchOutcome FetchShare::read_item(std::size_t i, Budget& budget) {
   if (must_wait_for_quota(*partition, item)) {
     request.bytes_max = 0;
     request.is_one_batch_guaranteed = false;
+    if (request.offset < partition->log_end_offset())
+      outcome.throttled_until = set_.quotas()->leader.ready_at();
   }
   if (!item.rack.empty()) {
     outcome.read.preferred_reader = partition->preferred_reader(item.rack, request.offset);
@@ -177,13 +179,14 @@ void FetchShare::note_follower(Partition& partition, std::size_t i, FetchOutcome
   read.high_watermark = partition.high_watermark();
   outcome.has_high_watermark_news =
       item.known_high_watermark != kafka::kNoOffset && read.high_watermark > item.known_high_watermark;
-  spend_quota(partition, item, read);
+  spend_quota(partition, item, outcome);
 }
 
-void FetchShare::spend_quota(const Partition& partition, const FetchItem& item, const ReadOutcome& read) {
+void FetchShare::spend_quota(const Partition& partition, const FetchItem& item, FetchOutcome& outcome) {
   if (item.follower.node == kafka::kNoNode || set_.quotas() == nullptr) return;
   if (!partition.is_throttled_as_leader()) return;
-  set_.quotas()->leader.spend(static_cast<std::int64_t>(read.records.size()), set_.reactor().now());
+  outcome.charged = &set_.quotas()->leader;
+  outcome.charged->spend(static_cast<std::int64_t>(outcome.read.records.size()), set_.reactor().now());
 }
 
 // KIP-73: a replica that is in sync is never held up.
@@ -257,7 +260,7 @@ aio::Task<> FetchShare::read_cold(std::vector<FetchOutcome>& outcomes, Budget& b
     has_records |= *bytes > 0;
     Partition* partition = set_.find(items_[i].key);
     if (partition != nullptr && partition->finish_read(read)) {
-      spend_quota(*partition, items_[i], read);
+      spend_quota(*partition, items_[i], outcomes[i]);
     } else {
       budget.has_records = std::ranges::any_of(outcomes, has_bytes);
       outcomes[i] = read_item(i, budget);
@@ -316,7 +319,7 @@ class Gather {
 
   bool is_satisfied() const { return must_answer_ || bytes_ >= plan_.bytes_min; }
 
-  // Until enough changed, the deadline, or the reader has gone.
+  // Until enough changed, a throttle or the deadline ends, or the reader has gone.
   aio::Task<> wait(const aio::CancelToken& disconnected) {
     const std::int64_t wanted = std::max<std::int64_t>(plan_.bytes_min - bytes_, 1);
     std::int64_t each = 1;
@@ -328,7 +331,7 @@ class Gather {
         want(part);
       const aio::Completion<bool> done;
       signal_->waiter = done;
-      const aio::TimerId timer = home_.call_at(plan_.deadline, [done] { done.set(false); });
+      const aio::TimerId timer = home_.call_at(read_again_at_, [done] { done.set(false); });
       const auto registration = disconnected.on_cancel([done] { done.set(false); });
       const bool has_changed = co_await done.wait();
       home_.cancel(timer);
@@ -419,10 +422,13 @@ class Gather {
     }
     bytes_ = 0;
     must_answer_ = false;
+    read_again_at_ = plan_.deadline;
     for (FetchOutcome& outcome : outcomes_) {
+      read_again_at_ = std::min(read_again_at_, std::max(outcome.throttled_until, base::MonoTime{}));
       const auto size = static_cast<std::int64_t>(outcome.read.records.size());
       // Each reactor kept to the limit by itself; together they must too.
       if (bytes_ > 0 && bytes_ + size > plan_.bytes_max) {
+        if (outcome.charged != nullptr) outcome.charged->refund(size, home_.now());
         outcome.read.records = {};
         outcome.read.aborted.clear();
       }
@@ -431,6 +437,8 @@ class Gather {
                      outcome.read.preferred_reader != kafka::kNoNode || outcome.has_high_watermark_news ||
                      outcome.has_more;
     }
+    // Reading again would charge the throttle for the same records.
+    must_answer_ |= bytes_ > 0 && read_again_at_ < plan_.deadline;
   }
 
   ReplicaManager& replicas_;
@@ -440,6 +448,7 @@ class Gather {
   std::vector<Part> parts_;
   std::vector<FetchOutcome> outcomes_;
   std::int64_t bytes_ = 0;
+  base::MonoTime read_again_at_;
   bool must_answer_ = false;
   bool is_follower_ = false;
 };

@@ -43,6 +43,9 @@ struct FetchOutcome {
   bool has_more = false;  // Of a disk that is slow. Not to be waited for: the reader asks again.
   // The records are being downloaded from remote storage. The partition announces when they are ready.
   bool is_downloading = false;
+  // The leader's replication throttle withholds records until this time.
+  base::MonoTime throttled_until = base::MonoTime::max();
+  ReplicationQuota* charged = nullptr;  // The records count against this throttle.
 };
 
 struct FetchPlan {
@@ -97,7 +100,7 @@ class FetchShare : public std::enable_shared_from_this<FetchShare> {
   // Reads on the blocking pool what is not in memory. An outcome stays cold if its log changed meanwhile.
   aio::Task<> read_cold(std::vector<FetchOutcome>& outcomes, Budget& budget);
   void note_follower(Partition& partition, std::size_t i, FetchOutcome& outcome);
-  void spend_quota(const Partition& partition, const FetchItem& item, const ReadOutcome& read);
+  void spend_quota(const Partition& partition, const FetchItem& item, FetchOutcome& outcome);
   bool must_wait_for_quota(const Partition& partition, const FetchItem& item) const;
 
   PartitionSet& set_;

@@ -48,7 +48,7 @@ void FetchMerger::submit(MemberId id, const kafka::FetchRequest& request, base::
   member.enter(State::kPending, now, now + base::milliseconds(request.max_wait_ms));
   terms_.replica_state = request.replica_state;
   terms_.min_bytes = request.min_bytes;
-  terms_.max_bytes = request.max_bytes;
+  member.bytes_max = request.max_bytes;
 }
 
 void FetchMerger::cancel(MemberId id, base::MonoTime now) {
@@ -81,13 +81,16 @@ base::MonoTime FetchMerger::due() const {
 // The protocol cannot end a waiting fetch early, so one that leaves a member out must return in time.
 kafka::FetchRequest FetchMerger::make_request(base::MonoTime now) {
   base::Duration wait = base::Duration::max();
+  std::int32_t bytes_max = 0;
   for (auto& [id, member] : members_) {
     if (member.state == State::kExpected) pause(id, base::MonoTime::max(), now);
     member.is_included = member.state == State::kPending;
+    if (member.is_included) bytes_max = std::max(bytes_max, member.bytes_max);
     const bool has_end = member.is_included || (member.due != base::MonoTime::max() && member.due > now);
     wait = std::min(wait, has_end ? member.due - now : (now - member.since) / kPauseWaitDivisor);
   }
   kafka::FetchRequest request = terms_;
+  request.max_bytes = bytes_max;
   request.max_wait_ms =
       std::max(static_cast<std::int32_t>(std::chrono::ceil<base::milliseconds>(wait).count()), 1);
   session_.fill(request);
@@ -109,6 +112,7 @@ std::map<FetchMerger::MemberId, kafka::FetchResponse> FetchMerger::on_response(k
         session_.on_failure();
         continue;
       }
+      if (row.records && row.records->size() > 0) session_.note_served(key);
       auto& topics = responses[owner->first].responses;
       if (topics.empty() || topics.back().topic_id != topic.topic_id)
         topics.emplace_back().topic_id = topic.topic_id;

@@ -48,6 +48,7 @@ class FetchMerger {
   enum class State : std::uint8_t { kPending, kExpected, kPaused };
   struct Member {
     FollowerSession::Partitions partitions;
+    std::int32_t bytes_max = 0;
     State state = State::kPaused;  // A paused member's partitions are not in the leader's session.
     base::MonoTime since{};
     base::MonoTime due{};  // A pending request needs a response, or a pause ends, at this time.

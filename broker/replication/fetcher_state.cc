@@ -28,6 +28,9 @@ constexpr base::Duration kFetcherSweepInterval = base::milliseconds(250);
 // A request that leaves out a flushing partition waits for at most this fraction of the flush's time so far.
 constexpr int kFlushWaitDivisor = 4;
 
+// A replica that has caught up has this long to join the ISR before it counts as bulk work again.
+constexpr base::Duration kJoinTime = base::seconds(5);
+
 // Each running refetch takes memory, a thread of the blocking pool, and disk space for a second log.
 constexpr std::size_t kRefetchesMax = 4;
 // A refetch that waits for the disk is left out of a request, which must therefore return soon.
@@ -45,10 +48,17 @@ LeaderData data_of(const kafka::FetchResponse::PartitionData& answer) {
 
 }  // namespace
 
+FetchClass fetch_class_of(const Partition& partition, bool keeps_up) {
+  const bool is_bulk =
+      (partition.is_out_of_sync_follower() && !keeps_up) || !partition.config().read_only_owner.empty();
+  return is_bulk ? FetchClass::kBulk : FetchClass::kInSync;
+}
+
 FetcherState::FetcherState(PartitionSet& set, FetcherOptions options) : set_(set), options_(options) {}
 
 bool FetcherState::add(const PartitionKey& key, std::string topic, kafka::LeaderEpoch epoch) {
   Followed& followed = followed_[key];
+  reclassified_.insert(key);
   if (!followed.topic.empty() && followed.epoch == epoch) return false;
   abandon_refetch(followed);
   followed = Followed{.topic = std::move(topic), .epoch = epoch};
@@ -68,8 +78,34 @@ void FetcherState::remove(const PartitionKey& key) {
   }
 }
 
+FetcherState::Released FetcherState::release_reclassified(base::MonoTime now) {
+  Released released;
+  std::erase_if(reclassified_, [&](const PartitionKey& key) {
+    const auto known = followed_.find(key);
+    const Partition* partition = known == followed_.end() ? nullptr : follower(key, known->second);
+    if (partition == nullptr || known->second.fetch_class(*partition, now) == options_.fetch_class)
+      return true;
+    if (refetching_.contains(key) || known->second.needs_restart || restarts_running_.contains(key))
+      return false;
+    released.insert(followed_.extract(known));
+    unsettled_.insert(key);
+    return true;
+  });
+  return released;
+}
+
+void FetcherState::adopt(Released partitions) {
+  for (const auto& [key, followed] : partitions) unsettled_.insert(key);
+  followed_.merge(partitions);
+}
+
 FollowerPosition FetcherState::Followed::position(const Partition& partition) const {
   return refetch ? refetch->position(partition) : partition.position();
+}
+
+// A leader holds its high watermark for a replica that has caught up, even before that is in the ISR.
+FetchClass FetcherState::Followed::fetch_class(const Partition& partition, base::MonoTime now) const {
+  return fetch_class_of(partition, has_caught_up || caught_up_at > now - kJoinTime);
 }
 
 Partition* FetcherState::follower(const PartitionKey& key, const Followed& followed) const {
@@ -111,7 +147,9 @@ bool FetcherState::is_ready(const Partition& partition, Followed& followed, base
     return false;
   }
   followed.flush_awaited_since.reset();
-  return throttled_until(partition, followed).value_or(now) <= now;
+  const base::MonoTime unthrottled_at = throttled_until(partition, followed).value_or(now);
+  if (unthrottled_at > now) wait_max = std::min(wait_max, unthrottled_at - now);
+  return unthrottled_at <= now;
 }
 
 bool FetcherState::examine(const PartitionKey& key, base::MonoTime now, base::Duration& wait_max) {
@@ -126,6 +164,7 @@ bool FetcherState::examine(const PartitionKey& key, base::MonoTime now, base::Du
     session_.erase(key);
     return false;
   }
+  if (followed.fetch_class(*partition, now) != options_.fetch_class) reclassified_.insert(key);
   const FollowerPosition position = followed.position(*partition);
   FetchRequest::FetchPartition wanted;
   wanted.partition = key.partition.value();
@@ -180,10 +219,15 @@ void FetcherState::on_response(const kafka::FetchResponse& response, base::MonoT
   failures_ = 0;
   for (const auto& topic : response.responses) {
     for (const Answer& answer : topic.partitions) {
-      take({.topic_id = topic.topic_id, .partition = kafka::PartitionId(answer.partition_index)}, answer, now,
-           wall_ms);
+      take({.topic_id = topic.topic_id, .partition = kafka::PartitionId(answer.partition_index)}, answer,
+           std::nullopt, now, wall_ms);
     }
   }
+}
+
+void FetcherState::on_slice(const ResponseSlice& slice, base::MonoTime now, std::int64_t wall_ms) {
+  session_.note_served(slice.key);
+  take(slice.key, slice.data, slice.from, now, wall_ms);
 }
 
 void FetcherState::on_no_response(base::MonoTime now, bool is_failure) {
@@ -193,8 +237,8 @@ void FetcherState::on_no_response(base::MonoTime now, bool is_failure) {
   ++failures_;
 }
 
-void FetcherState::take(const PartitionKey& key, const Answer& answer, base::MonoTime now,
-                        std::int64_t wall_ms) {
+void FetcherState::take(const PartitionKey& key, const Answer& answer, std::optional<Offset> from,
+                        base::MonoTime now, std::int64_t wall_ms) {
   const auto known = followed_.find(key);
   const FollowerSession::Wanted* asked = session_.find(key);
   if (known == followed_.end() || asked == nullptr) return;
@@ -203,7 +247,10 @@ void FetcherState::take(const PartitionKey& key, const Answer& answer, base::Mon
   Partition* partition = follower(key, followed);
   // The answer is about the epoch and the offset that were asked for.
   if (partition == nullptr || asked->partition.current_leader_epoch != followed.epoch.value()) return;
-  if (asked->partition.fetch_offset != followed.position(*partition).fetch_offset.value()) return;
+  if (from.value_or(Offset(asked->partition.fetch_offset)) != followed.position(*partition).fetch_offset)
+    return;
+  // An earlier slice may have started a truncation, which must be saved before the next append.
+  if (from && partition->is_truncation_unsaved()) return;
   if (followed.refetch)
     return take_refetched(*partition, followed, answer, {.monotonic = now, .wall_ms = wall_ms});
   switch (const auto error = static_cast<ErrorCode>(answer.error_code)) {
@@ -248,6 +295,8 @@ void FetcherState::take_records(Partition& partition, Followed& followed, const 
   if (!taken) return refuse(partition, followed, taken.error(), now);
   followed.failures = followed.refusals = 0;
   followed.has_caught_up = partition.log_end_offset() >= data.high_watermark;
+  if (followed.has_caught_up) followed.caught_up_at = now;
+  if (followed.fetch_class(partition, now) != options_.fetch_class) reclassified_.insert(partition.key());
   // Until a record of its own epoch is committed, a leader's high watermark can be far behind.
   if (followed.has_caught_up && partition.log().latest_epoch() == followed.epoch)
     followed.gaps.on_caught_up(requested_);

@@ -30,6 +30,7 @@
 #include "broker/replication/follower_session.h"
 #include "broker/replication/gap_guard.h"
 #include "broker/replication/log_refetch.h"
+#include "broker/replication/response_slices.h"
 #include "broker/replication/tiered_restart.h"
 #include "broker/replication/types.h"
 #include "kafka/messages/list_offsets_request.h"
@@ -40,8 +41,16 @@ namespace penstock::replication {
 class Partition;
 class PartitionSet;
 
+// Each class has its own fetchers and connections, so that no client's records wait behind a copy.
+enum class FetchClass : std::uint8_t {
+  kInSync,
+  kBulk,  // The replica is catching up outside the ISR, or a restore or a mirror fills its topic.
+};
+FetchClass fetch_class_of(const Partition& partition, bool keeps_up);
+
 struct FetcherOptions {
   kafka::NodeId self{};
+  FetchClass fetch_class = FetchClass::kInSync;
   std::int32_t partition_bytes_max = 1 << 20;
   std::int32_t response_bytes_max = 10 << 20;
   std::int32_t bytes_min = 1;
@@ -51,11 +60,38 @@ struct FetcherOptions {
 
 class FetcherState {
  public:
+  struct Followed {
+    std::string topic;
+    kafka::LeaderEpoch epoch;
+    base::MonoTime not_before{};
+    std::uint32_t failures = 0;  // In a row.
+    std::uint32_t refusals = 0;  // Of what the leader sent, in a row.
+    bool is_out_of_range = false;
+    bool needs_restart = false;  // The leader has the next offset only in remote storage.
+    bool has_caught_up = false;  // With what is committed.
+    bool has_stopped = false;    // Until the next epoch.
+    base::MonoTime caught_up_at = base::MonoTime::min();
+    std::optional<base::MonoTime> flush_awaited_since{};
+    GapGuard gaps{};
+    std::optional<kafka::Offset> refetch_from{};  // It is set while a refetch waits for its turn.
+    std::shared_ptr<LogRefetch> refetch{};
+    std::uint32_t refetch_failures = 0;  // In a row.
+
+    FollowerPosition position(const Partition& partition) const;
+    FetchClass fetch_class(const Partition& partition, base::MonoTime now) const;
+    bool is_waiting_for_refetch() const { return refetch_from || (refetch && !refetch->wants_records()); }
+  };
+  using Released = std::map<PartitionKey, Followed>;
+
   FetcherState(PartitionSet& set, FetcherOptions options);
 
   // A partition that follows this leader; again with each newer epoch. False when that is known.
   bool add(const PartitionKey& key, std::string topic, kafka::LeaderEpoch epoch);
   void remove(const PartitionKey& key);
+  // Removes the partitions that have changed their class, for adopt() of that class's fetcher. A refetch or a
+  // restart ends first. REQUIRES: no request is in flight.
+  Released release_reclassified(base::MonoTime now);
+  void adopt(Released partitions);
   bool is_empty() const { return followed_.empty(); }
   std::size_t size() const { return followed_.size(); }
 
@@ -66,6 +102,8 @@ class FetcherState {
                                                   std::int64_t wall_ms);
   // Exactly one of the two follows a request.
   void on_response(const kafka::FetchResponse& response, base::MonoTime now, std::int64_t wall_ms);
+  // Takes records that take_slices() removed from that response. Call it before the next request.
+  void on_slice(const ResponseSlice& slice, base::MonoTime now, std::int64_t wall_ms);
   // No connection, or no answer in time. Not `is_failure`: we broke it off ourselves.
   void on_no_response(base::MonoTime now, bool is_failure);
 
@@ -80,31 +118,13 @@ class FetcherState {
   // due().
   std::vector<std::shared_ptr<LogRefetch>> update_refetches(base::MonoTime now);
   void cancel_refetches();
+  bool has_refetches() const { return !refetching_.empty(); }
 
   // Returns the restarts that may begin now. The caller runs each, and reports its outcome.
   std::vector<TieredRestart> take_restarts();
   void on_restart_ended(const TieredRestart& restart, const base::Result<>& outcome, base::MonoTime now);
 
  private:
-  struct Followed {
-    std::string topic;
-    kafka::LeaderEpoch epoch;
-    base::MonoTime not_before{};
-    std::uint32_t failures = 0;  // In a row.
-    std::uint32_t refusals = 0;  // Of what the leader sent, in a row.
-    bool is_out_of_range = false;
-    bool needs_restart = false;  // The leader has the next offset only in remote storage.
-    bool has_caught_up = false;  // With what is committed.
-    bool has_stopped = false;    // Until the next epoch.
-    std::optional<base::MonoTime> flush_awaited_since{};
-    GapGuard gaps{};
-    std::optional<kafka::Offset> refetch_from{};  // It is set while a refetch waits for its turn.
-    std::shared_ptr<LogRefetch> refetch{};
-    std::uint32_t refetch_failures = 0;  // In a row.
-
-    FollowerPosition position(const Partition& partition) const;
-    bool is_waiting_for_refetch() const { return refetch_from || (refetch && !refetch->wants_records()); }
-  };
   using Answer = kafka::FetchResponse::PartitionData;
 
   // Null unless it is here and follows in the epoch that `followed` is about.
@@ -116,7 +136,8 @@ class FetcherState {
   // Returns whether the partition may be fetched now. If it may be soon, this lowers `wait_max`.
   bool is_ready(const Partition& partition, Followed& followed, base::MonoTime now,
                 base::Duration& wait_max) const;
-  void take(const PartitionKey& key, const Answer& answer, base::MonoTime now, std::int64_t wall_ms);
+  void take(const PartitionKey& key, const Answer& answer, std::optional<kafka::Offset> from,
+            base::MonoTime now, std::int64_t wall_ms);
   void take_records(Partition& partition, Followed& followed, const Answer& answer, base::MonoTime now,
                     std::int64_t wall_ms);
   // Returns false, and schedules a refetch, if the records must not be appended.
@@ -140,6 +161,8 @@ class FetcherState {
   // These partitions wait for a restart, unless they have been removed or have a new leader epoch.
   std::set<PartitionKey> restarts_waiting_;
   std::set<PartitionKey> restarts_running_;
+  // These partitions may have changed their class, or have been removed.
+  std::set<PartitionKey> reclassified_;
   // The next request examines these partitions, which may have been removed.
   std::set<PartitionKey> unsettled_;
   base::MonoTime sweep_at_{};

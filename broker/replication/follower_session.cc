@@ -50,9 +50,12 @@ void FollowerSession::fill(FetchRequest& request) {
   request.session_id = id_;
   request.session_epoch = epoch_;
   if (is_next_request_full()) {
-    for (const auto& [key, wanted] : known_) add(request, key, wanted);
-  } else {
-    for (const PartitionKey& key : changed_) add(request, key, known_.at(key));
+    for (const auto& [key, wanted] : known_) changed_.insert(changed_.end(), key);
+  }
+  const auto first = served_ ? changed_.upper_bound(*served_) : changed_.begin();
+  for (auto key = first; key != changed_.end(); ++key) add(request, *key, known_.at(*key));
+  for (auto key = changed_.begin(); key != first; ++key) add(request, *key, known_.at(*key));
+  if (!is_next_request_full()) {
     for (const auto& [key, topic] : erased_) forget(request, key, topic);
   }
   changed_.clear();

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -39,6 +40,8 @@ class FollowerSession {
   const Wanted* find(const PartitionKey& key) const;
   // False when the leader knows the session no more: the next request names everything.
   bool on_response(const kafka::FetchResponse& response);
+  // Later requests name this partition last. A leader without our session fills its response in that order.
+  void note_served(const PartitionKey& key) { served_ = key; }
   // No answer: how far the leader's session has come is unknown.
   void on_failure();
 
@@ -49,6 +52,7 @@ class FollowerSession {
   std::int32_t id_ = 0;
   std::int32_t epoch_ = 0;  // Of the next request; 0 opens a session and closes the one of id_.
   Partitions known_;
+  std::optional<PartitionKey> served_;
   // These partitions were changed or erased since the last request. An erased one keeps its topic's name.
   std::set<PartitionKey> changed_;
   std::map<PartitionKey, std::string> erased_;

@@ -8,6 +8,7 @@
 #include "broker/replication/commit_wait.h"
 #include "broker/replication/disk_reads.h"
 #include "broker/replication/offset_search.h"
+#include "broker/replication/restored_append.h"
 #include "broker/storage/truncation.h"
 #include "kafka/mirror_configs.h"
 
@@ -82,6 +83,13 @@ AppendRequest request_of(const ProduceBatch& batch, const ProduceItem& item) {
           .transaction = item.transaction,
           .owner = item.owner};
 }
+
+// The records of a restore or a mirror name the offset that they follow, so a request cannot overtake
+// another.
+bool is_bulk_copy(const ProduceBatch& batch) {
+  return !batch.transaction && !batch.items.empty() &&
+         is_restored_append(batch.items.front().owner, batch.items.front().records);
+}
 }  // namespace
 
 struct PartitionSet::Produce {
@@ -97,7 +105,13 @@ struct PartitionSet::Produce {
 
 aio::Task<std::vector<AppendOutcome>> PartitionSet::produce(ProduceBatch batch) {
   Produce produce(std::move(batch), reactor_);
-  if (should_gather(produce.batch) && gate_.enter()) {
+  if (is_bulk_copy(produce.batch) && gate_.enter()) {
+    for (std::size_t i = 0; i < produce.batch.items.size(); ++i) {
+      co_await next_bulk_slice(produce.batch.items[i].key);
+      append_when_open(produce, i);
+    }
+    gate_.leave();
+  } else if (should_gather(produce.batch) && gate_.enter()) {
     produce.is_gathered = true;
     gathered_.push_back(&produce);
     if (gathered_.size() < kGatheredMax) co_await aio::yield(reactor_);
@@ -117,6 +131,16 @@ aio::Task<std::vector<AppendOutcome>> PartitionSet::produce(ProduceBatch batch) 
   const base::Duration timeout = produce.batch.timeout;
   co_await produce.waits.wait(produce.batch.acks == 1 ? std::max(timeout, kAcksOneTimeoutMin) : timeout);
   co_return std::move(produce.outcomes);
+}
+
+// An append during a writeback can block the reactor, so bulk work waits here instead.
+aio::Task<> PartitionSet::next_bulk_slice(PartitionKey key) {
+  constexpr base::Duration kWaitMax = base::milliseconds(500);
+  constexpr base::Duration kRecheckInterval = base::microseconds(250);
+  const base::MonoTime deadline = reactor_.now() + kWaitMax;
+  while (writing_back_.contains(key) && reactor_.now() < deadline)
+    std::ignore = co_await aio::sleep_for(reactor_, kRecheckInterval);
+  co_await bulk_share_.next_slice();
 }
 
 bool PartitionSet::should_gather(const ProduceBatch& batch) {
@@ -155,24 +179,21 @@ void PartitionSet::append_gathered() {
 }
 
 void PartitionSet::append_items(Produce& produce) {
-  for (std::size_t i = 0; i < produce.batch.items.size(); ++i) {
-    if (!produce.outcomes[i].is_ok()) {
-      note_if_retriable(produce.batch.items[i], produce.outcomes[i]);
-      continue;
-    }
-    const PartitionKey& key = produce.batch.items[i].key;
-    Partition* partition = find(key);
-    if (partition == nullptr || !waker_.is_needed(*partition) || !may_append(*partition, produce, i)) {
-      append_item(produce, i);
-      continue;
-    }
-    const aio::Completion<bool> done;
-    produce.late.push_back(done);
-    waker_.wake(key, [this, &produce, i, done] {
-      append_item(produce, i);
-      done.set(true);
-    });
-  }
+  for (std::size_t i = 0; i < produce.batch.items.size(); ++i) append_when_open(produce, i);
+}
+
+void PartitionSet::append_when_open(Produce& produce, std::size_t i) {
+  if (!produce.outcomes[i].is_ok()) return note_if_retriable(produce.batch.items[i], produce.outcomes[i]);
+  const PartitionKey& key = produce.batch.items[i].key;
+  Partition* partition = find(key);
+  if (partition == nullptr || !waker_.is_needed(*partition) || !may_append(*partition, produce, i))
+    return append_item(produce, i);
+  const aio::Completion<bool> done;
+  produce.late.push_back(done);
+  waker_.wake(key, [this, &produce, i, done] {
+    append_item(produce, i);
+    done.set(true);
+  });
 }
 
 // Who may not hears it at once.
@@ -351,7 +372,9 @@ aio::Task<> PartitionSet::run_job(PartitionKey key, storage::BackgroundJob job) 
     std::ignore = co_await aio::sleep_for(reactor_, delay, hurry_.token());
     if (is_stopping_) co_return;
   }
+  if (job.may_block_appends) writing_back_.insert(key);
   const base::Result<> outcome = co_await aio::run_blocking(reactor_, [&job] { return job.run(); });
+  if (job.may_block_appends) writing_back_.extract(key);
   if (outcome) co_return;
   if (Partition* partition = find(key)) partition->fail(outcome.error().context(job.what));
 }

@@ -11,6 +11,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/aio/bulk_share.h"
 #include "base/aio/cancel.h"
 #include "base/aio/gate.h"
 #include "base/aio/reactor.h"
@@ -67,6 +68,8 @@ class PartitionSet {
   PartitionSet& operator=(const PartitionSet&) = delete;
 
   aio::Reactor& reactor() { return reactor_; }
+  // Resumes when bulk work may append one slice to the partition.
+  aio::Task<> next_bulk_slice(PartitionKey key);
 
   // Null when there is none. Not kept across a suspension.
   Partition* find(const PartitionKey& key);
@@ -197,6 +200,7 @@ class PartitionSet {
   bool should_gather(const ProduceBatch& batch);
   void append_gathered();
   void append_items(Produce& produce);
+  void append_when_open(Produce& produce, std::size_t i);
   bool may_append(const Partition& partition, const Produce& produce, std::size_t i) const;
   void append_item(Produce& produce, std::size_t i);
   void note_if_retriable(const ProduceItem& item, const AppendOutcome& outcome);
@@ -211,6 +215,7 @@ class PartitionSet {
   aio::Task<> end_truncation(PartitionKey key);
 
   aio::Reactor& reactor_;
+  aio::BulkShare bulk_share_{reactor_};
   std::unordered_map<PartitionKey, std::unique_ptr<Partition>> partitions_;
   kafka::Decompressor decompressor_;
   PeersPtr peers_;
@@ -225,7 +230,8 @@ class PartitionSet {
   bool is_stopping_ = false;
   aio::CancelSource hurry_;  // Nothing is left for later: the disk is full, or this ends.
   std::function<void()> follower_flushed_;
-  std::set<PartitionKey> truncating_;  // What background work sees to already.
+  std::multiset<PartitionKey> writing_back_;  // It has an entry for each running job that may block appends.
+  std::set<PartitionKey> truncating_;         // What background work sees to already.
   std::function<aio::Task<bool>()> save_offsets_;
   std::function<void(const base::Error&)> disk_failure_;
   Partition::DamageListener damage_found_;

@@ -9,6 +9,14 @@
 
 namespace penstock::replication {
 
+namespace {
+
+// Replicas catch up one after another. Short waits admit the next ones without closing the connection.
+constexpr std::int32_t kShortFetchWaitMs = 50;
+constexpr base::Duration kShortWaitsTime = base::seconds(2);
+
+}  // namespace
+
 ReplicaFetcher::ReplicaFetcher(Parts parts, std::unique_ptr<FetchChannel> channel)
     : parts_(std::move(parts)), state_(parts_.set, parts_.options), channel_(std::move(channel)) {}
 
@@ -39,8 +47,15 @@ void ReplicaFetcher::reconnect_if_overdue() {
 }
 
 void ReplicaFetcher::add(const PartitionKey& key, std::string topic, kafka::LeaderEpoch epoch) {
-  if (!state_.add(key, std::move(topic), epoch)) return;
-  if (is_in_flight_) interrupt_soon();
+  if (state_.add(key, std::move(topic), epoch) && is_in_flight_) interrupt_soon();
+  wake();
+}
+
+void ReplicaFetcher::adopt(FetcherState::Released partitions) {
+  state_.adopt(std::move(partitions));
+  const base::MonoTime now = reactor().now();
+  const bool has_short_wait = now < std::exchange(short_waits_until_, now + kShortWaitsTime);
+  if (is_in_flight_ && !has_short_wait) interrupt_soon();
   wake();
 }
 
@@ -107,6 +122,10 @@ kafka::BrokerEpoch ReplicaFetcher::self_epoch() const {
 aio::Task<> ReplicaFetcher::run(std::shared_ptr<ReplicaFetcher> self) {
   while (!self->is_stopped_) {
     self->run_new_refetches();
+    if (auto released = self->state_.release_reclassified(self->reactor().now()); !released.empty()) {
+      self->parts_.on_released(std::move(released));
+      continue;
+    }
     for (TieredRestart& restart : self->state_.take_restarts())
       aio::spawn(self->parts_.gate, "tiered restart", run_restart(self, std::move(restart)));
     const base::MonoTime now = self->reactor().now();
@@ -142,11 +161,16 @@ aio::Task<> ReplicaFetcher::fetch(kafka::Endpoint leader, kafka::FetchRequest re
   if (!unanswered_since_) unanswered_since_ = reactor().now();
   ++requests_;
   is_in_flight_ = true;
-  const auto response = co_await channel_->fetch(std::move(leader), std::move(request));
+  if (reactor().now() < short_waits_until_)
+    request.max_wait_ms = std::min(request.max_wait_ms, kShortFetchWaitMs);
+  const bool is_bulk = parts_.options.fetch_class == FetchClass::kBulk;
+  if (is_bulk) request.max_bytes = static_cast<std::int32_t>(window_.limit(request.max_bytes, 0));
+  auto response = co_await channel_->fetch(std::move(leader), std::move(request));
   is_in_flight_ = false;
   if (is_stopped_) co_return;
   if (response) {
     unanswered_since_.reset();
+    if (is_bulk) co_return co_await append_in_slices(std::move(*response));
     state_.on_response(*response, reactor().now(), reactor().wall_ms());
     co_return;
   }
@@ -158,6 +182,20 @@ aio::Task<> ReplicaFetcher::fetch(kafka::Endpoint leader, kafka::FetchRequest re
     logger.info("Error sending fetch request to broker {}: {}", parts_.leader, response.error().what());
   }
   state_.on_no_response(reactor().now(), code != base::Errc::kCancelled);
+}
+
+aio::Task<> ReplicaFetcher::append_in_slices(kafka::FetchResponse response) {
+  // A refetch takes one piece of records for each request, and writes it on the blocking pool.
+  const auto slices = take_slices(response, state_.has_refetches() ? SIZE_MAX : aio::BulkShare::kSliceBytes);
+  state_.on_response(response, reactor().now(), reactor().wall_ms());
+  std::int64_t bytes = 0;
+  for (const ResponseSlice& slice : slices) {
+    co_await parts_.set.next_bulk_slice(slice.key);
+    if (is_stopped_) co_return;
+    state_.on_slice(slice, reactor().now(), reactor().wall_ms());
+    bytes += std::ssize(slice.data.records->bytes);
+  }
+  if (bytes > 0) window_.on_transferred(bytes, reactor().now());
 }
 
 aio::Task<> ReplicaFetcher::look_up(kafka::Endpoint leader) {

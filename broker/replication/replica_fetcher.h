@@ -18,6 +18,7 @@
 #include "base/aio/reactor.h"
 #include "base/aio/task.h"
 #include "base/aio/transport.h"
+#include "base/transfer/window.h"
 #include "broker/replication/fetch_channel.h"
 #include "broker/replication/fetcher_state.h"
 #include "broker/replication/partition_set.h"
@@ -32,8 +33,9 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
     aio::Gate& gate;
     kafka::NodeId leader;
     FetcherOptions options;
-    base::Duration answer_wait;            // Beyond what the fetch itself may wait.
-    std::function<bool()> has_disk_space;  // See LogRefetch::Hooks.
+    base::Duration answer_wait;                               // Beyond what the fetch itself may wait.
+    std::function<bool()> has_disk_space;                     // See LogRefetch::Hooks.
+    std::function<void(FetcherState::Released)> on_released;  // It may stop this fetcher.
   };
   ReplicaFetcher(Parts parts, std::unique_ptr<FetchChannel> channel);
 
@@ -41,6 +43,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   void stop();
   void add(const PartitionKey& key, std::string topic, kafka::LeaderEpoch epoch);
   void remove(const PartitionKey& key);
+  void adopt(FetcherState::Released partitions);
   bool is_empty() const { return state_.is_empty(); }
   // Something may be due earlier than it was: peers have changed, a flush has ended.
   void wake();
@@ -50,6 +53,7 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
  private:
   static aio::Task<> run(std::shared_ptr<ReplicaFetcher> self);
   aio::Task<> fetch(kafka::Endpoint leader, kafka::FetchRequest request);
+  aio::Task<> append_in_slices(kafka::FetchResponse response);
   aio::Task<> look_up(kafka::Endpoint leader);
   aio::Task<> wait_until(base::MonoTime due);
   void run_new_refetches();
@@ -65,9 +69,13 @@ class ReplicaFetcher : public std::enable_shared_from_this<ReplicaFetcher> {
   const Parts parts_;
   FetcherState state_;
   const std::unique_ptr<FetchChannel> channel_;
+  // A bulk fetch asks for no more than covers the round trip, because more would only queue on the link.
+  transfer::Budget response_budget_{parts_.options.response_bytes_max};
+  transfer::Window window_{response_budget_, transfer::Window::kBytesMin};
   std::optional<aio::Completion<bool>> waiter_;
   std::uint64_t requests_ = 0;
   std::optional<base::MonoTime> unanswered_since_;
+  base::MonoTime short_waits_until_ = base::MonoTime::min();
   bool is_in_flight_ = false;
   bool is_stopped_ = false;
   aio::CancelSource stopping_;

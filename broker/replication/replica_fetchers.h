@@ -1,4 +1,4 @@
-// The fetchers of one reactor, one per leader that its partitions follow.
+// The fetchers of one reactor, one for each leader and FetchClass of its partitions.
 //
 // Lifetime: stop() before the gate is closed. Threads: the reactor of the PartitionSet.
 #pragma once
@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "base/aio/gate.h"
 #include "base/aio/transport.h"
@@ -17,7 +18,7 @@ namespace penstock::replication {
 
 class ReplicaFetchers {
  public:
-  using OpenChannel = std::function<std::unique_ptr<FetchChannel>(kafka::NodeId leader)>;
+  using OpenChannel = std::function<std::unique_ptr<FetchChannel>(kafka::NodeId leader, FetchClass)>;
 
   ReplicaFetchers(kafka::NodeId self, const ReplicationConfig& config, PartitionSet& set,
                   aio::Transport& transport, aio::Gate& gate, std::function<bool()> has_disk_space,
@@ -29,12 +30,17 @@ class ReplicaFetchers {
   // Epochs or addresses have changed, or a flush has ended.
   void wake();
   void stop();
+  // Returns one entry for each leader.
   std::vector<LeaderContact> contacts() const;
   void reconnect_if_overdue(kafka::NodeId leader);
   std::size_t size() const { return fetchers_.size(); }
 
  private:
-  std::shared_ptr<ReplicaFetcher> fetcher_of(kafka::NodeId leader);
+  using FetcherId = std::pair<kafka::NodeId, FetchClass>;
+
+  std::shared_ptr<ReplicaFetcher> fetcher_of(FetcherId id);
+  void move_to_other_class(FetcherId from, FetcherState::Released partitions);
+  void stop_if_empty(FetcherId id);
 
   const kafka::NodeId self_;
   const ReplicationConfig& config_;
@@ -43,8 +49,8 @@ class ReplicaFetchers {
   aio::Gate& gate_;
   const std::function<bool()> has_disk_space_;  // See LogRefetch::Hooks.
   const OpenChannel open_channel_;
-  std::map<kafka::NodeId, std::shared_ptr<ReplicaFetcher>> fetchers_;
-  std::map<PartitionKey, kafka::NodeId> leaders_;
+  std::map<FetcherId, std::shared_ptr<ReplicaFetcher>> fetchers_;
+  std::map<PartitionKey, FetcherId> fetched_by_;
   bool is_stopped_ = false;
 };
 

@@ -158,11 +158,12 @@ void ReplicaManager::connect(aio::Reactor& home, ReplicaLinks links) {
     Shard& shard = *shards_[i];
     const DirectChannel::Parts own{*shard.reactor, *links.transports[i], shard.gate, self_,
                                    base::milliseconds(config_.replica_socket_timeout_ms())};
-    shard.merged_fetchers = std::make_shared<MergedFetchers>(own);
+    for (const FetchClass fetch_class : {FetchClass::kInSync, FetchClass::kBulk})
+      shard.merged_fetchers[fetch_class] = std::make_shared<MergedFetchers>(own);
     shard.fetchers = std::make_unique<ReplicaFetchers>(
         self_, config_, shard.set, own.transport, shard.gate,
         [this] { return has_room_(kRefetchHeadroomLogs); },
-        [this, i, own](kafka::NodeId leader) -> std::unique_ptr<FetchChannel> {
+        [this, i, own](kafka::NodeId leader, FetchClass fetch_class) -> std::unique_ptr<FetchChannel> {
           // Reactors whose indexes leave the same remainder share a connection. The leader's ID selects its
           // owner.
           const auto connections = static_cast<std::size_t>(config_.fetch_connections_max());
@@ -171,8 +172,9 @@ void ReplicaManager::connect(aio::Reactor& home, ReplicaLinks links) {
           if (members == 1)
             return std::make_unique<DirectChannel>(own, std::make_shared<kafka::ReceiveTime>());
           const std::size_t owner = first + static_cast<std::size_t>(leader.value()) % members * connections;
-          return shards_[owner]->merged_fetchers->channel(own.reactor, leader,
-                                                          {i, ++shards_[i]->channels_opened});
+          return shards_[owner]
+              ->merged_fetchers.at(fetch_class)
+              ->channel(own.reactor, leader, {i, ++shards_[i]->channels_opened});
         });
     shard.set.on_follower_flushed([&shard] { shard.fetchers->wake(); });
     shard.set.set_proposal_sender([mailbox = isr_mailbox_, &shard](IsrProposal proposal) {

@@ -342,7 +342,7 @@ aio::Task<base::Result<>> ReplicaManager::stop(aio::Reactor& home, kafka::Broker
 aio::Task<base::Result<ReplicaManager::Offsets>> ReplicaManager::close_logs(Shard& shard) {
   shard.stopping.cancel();
   if (shard.fetchers) shard.fetchers->stop();
-  if (shard.merged_fetchers) shard.merged_fetchers->stop();
+  for (const auto& [fetch_class, merged] : shard.merged_fetchers) merged->stop();
   co_await shard.gate.close();
   co_await shard.set.stop();
   const std::vector<PartitionKey> keys = shard.set.keys();

@@ -8,11 +8,11 @@ namespace penstock::replication {
 
 void ReplicationQuota::spend(std::int64_t bytes, base::MonoTime now) {
   const std::int64_t rate = rate_.load(std::memory_order_relaxed);
-  if (bytes <= 0 || rate == kNoLimit) return;
+  if (bytes == 0 || rate == kNoLimit) return;
   const auto ticks = static_cast<std::int64_t>(static_cast<double>(bytes) /
                                                static_cast<double>(std::max<std::int64_t>(rate, 1)) *
                                                static_cast<double>(base::Duration(base::seconds(1)).count()));
-  const std::int64_t from = now.time_since_epoch().count();
+  const std::int64_t from = (now - kCreditMax).time_since_epoch().count();
   std::int64_t paid = paid_until_.load(std::memory_order_relaxed);
   while (!paid_until_.compare_exchange_weak(paid, std::max(paid, from) + ticks, std::memory_order_relaxed)) {
   }

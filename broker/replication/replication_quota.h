@@ -25,6 +25,8 @@ namespace penstock::replication {
 class ReplicationQuota {
  public:
   static constexpr std::int64_t kNoLimit = std::numeric_limits<std::int64_t>::max();
+  // A copy keeps this much unused time, so that its round trips do not lower its rate.
+  static constexpr base::Duration kCreditMax = base::milliseconds(20);
 
   // Another rate forgives what is owed: at a low one, a single answer may have cost hours.
   void set_rate(std::int64_t bytes_per_second) {
@@ -32,6 +34,8 @@ class ReplicationQuota {
       paid_until_.store(std::numeric_limits<std::int64_t>::min(), std::memory_order_relaxed);
   }
   void spend(std::int64_t bytes, base::MonoTime now);
+  // Takes back bytes that were spent, but not sent.
+  void refund(std::int64_t bytes, base::MonoTime now) { spend(-bytes, now); }
   bool is_spent(base::MonoTime now) const { return ready_at() > now; }
   // Long ago when nothing is spent.
   base::MonoTime ready_at() const {

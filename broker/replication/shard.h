@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <map>
 #include <memory>
 
 #include "base/aio/cancel.h"
@@ -23,8 +24,8 @@ struct ReplicaManager::Shard {
   // Touched on the reactor.
   aio::CancelSource stopping;
   aio::Gate gate;
-  std::unique_ptr<ReplicaFetchers> fetchers;        // Null when there is nobody to fetch from.
-  std::shared_ptr<MergedFetchers> merged_fetchers;  // It is null until connect() is called.
+  std::unique_ptr<ReplicaFetchers> fetchers;  // Null when there is nobody to fetch from.
+  std::map<FetchClass, std::shared_ptr<MergedFetchers>> merged_fetchers;  // Only connect() changes it.
   std::uint64_t channels_opened = 0;
   // When the oldest open transaction of what is led here began; kNoTimestamp: none is open. From any thread.
   std::atomic<std::int64_t> transaction_begun_ms = kafka::kNoTimestamp;

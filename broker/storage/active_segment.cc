@@ -181,7 +181,9 @@ std::optional<BackgroundJob> ActiveSegment::write_back() {
     return {};
   };
   written_back_ = size;
-  return BackgroundJob{fmt::format("failed to write back {}", file_->path()), std::move(start)};
+  return BackgroundJob{.what = fmt::format("failed to write back {}", file_->path()),
+                       .run = std::move(start),
+                       .may_block_appends = true};
 }
 
 std::optional<BackgroundJob> ActiveSegment::preallocate(const LogConfig& config) {

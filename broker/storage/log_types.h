@@ -72,7 +72,8 @@ struct AppendInfo {
 struct BackgroundJob {
   std::string what;  // "failed to write back orders-3"
   std::move_only_function<base::Result<>()> run;
-  std::int64_t delay_ms = 0;  // After it was taken; a restart does it as well.
+  std::int64_t delay_ms = 0;       // After it was taken; a restart does it as well.
+  bool may_block_appends = false;  // The file system locks the active segment while it allocates blocks.
 };
 
 struct ReadRequest {

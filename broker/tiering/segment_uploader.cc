@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/aio/sleep.h"
+#include "base/aio/time_slice.h"
 #include "broker/remote/log_inspection.h"
 #include "broker/remote/object_names.h"
 #include "broker/remote/remote_log.h"
@@ -106,8 +107,10 @@ aio::Task<base::Result<SegmentUploader::Prepared>> SegmentUploader::prepare(Held
   for (bool is_done = false; !is_done;) {
     if (context_.stopping.is_cancelled())
       co_return base::fail(base::Errc::kShuttingDown, "the broker is shutting down");
-    CO_TRY_ASSIGN(is_done, co_await aio::run_blocking(
-                               reactor, [&verifier] { return verifier.advance(kVerifyStepBytes); }));
+    CO_TRY_ASSIGN(is_done, co_await aio::run_blocking(reactor, [&verifier] {
+                    const aio::LongTimeSlice slice;
+                    return verifier.advance(kVerifyStepBytes);
+                  }));
   }
   const auto read_indexes = [&]() -> base::Result<IndexesObject> {
     TRY_ASSIGN(const IndexFiles files, read_index_files(held.view, lineage, index));

@@ -54,6 +54,13 @@ constexpr base::Duration kSessionSweepIntervalMax = base::milliseconds(250);
 constexpr std::size_t kWatchedConsumerPartitionsMin = 16;
 constexpr std::int16_t kFirstFetchVersionById = 13;
 
+// Shortens a wait by up to a quarter, so that those of idle followers end together. Waking a reactor costs
+// more than such a round does.
+std::int64_t aligned_wait_ms(std::int32_t wait_ms, std::int64_t wall_ms) {
+  constexpr std::int32_t kGridMs = 125;
+  return wait_ms < 4 * kGridMs ? wait_ms : wait_ms - (wall_ms + wait_ms) % kGridMs;
+}
+
 // What the whole request says, apart from its partitions.
 struct FetchTerms {
   std::int32_t replica_id = -1;
@@ -247,7 +254,9 @@ class Fetch {
     plan.items = prepare_new_targets();
     plan.bytes_max = std::min(terms_.bytes_max, quota_bytes());
     plan.bytes_min = std::min(terms_.bytes_min, quota_bytes());
-    plan.deadline = here_.now() + base::milliseconds(wait_ms);
+    plan.deadline =
+        here_.now() +
+        base::milliseconds(terms_.is_follower() ? aligned_wait_ms(wait_ms, here_.wall_ms()) : wait_ms);
     if (session_.idle) {
       plan.idle = session_.idle;
       plan.take_woken = [this] {

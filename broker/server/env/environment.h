@@ -39,6 +39,8 @@ class Environment {
   virtual aio::Reactor& health() = 0;
   // This reactor accepts the connections of broker listeners, so that no busy lane delays them.
   virtual aio::Reactor& accepting() { return *lanes().front(); }
+  // This reactor runs backups, restores and mirrors. It serves no client, and has its own blocking threads.
+  virtual aio::Reactor& bulk() { return *lanes().back(); }
   // Any thread may call this.
   virtual base::DiskActivity disk_activity() = 0;
   // Of the partitions; at least one, always the same.

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sys/statvfs.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstddef>
@@ -24,10 +25,12 @@ constexpr std::uint64_t kFileBytes = 16'384;  // For which ext4 makes one inode.
 constexpr std::size_t kQuorumThreads = 4;
 // They resolve the names of voters. With two, one slow lookup does not delay the others.
 constexpr std::size_t kHealthThreads = 2;
+// They compute, but also resolve the names of buckets and sources, which can hang.
+constexpr std::size_t kBulkThreadsMin = 4;
 constexpr std::ptrdiff_t kStoreThreads = 8;
 
 std::unique_ptr<aio::BlockingPool> make_store_pool() {
-  auto pool = std::make_unique<aio::BlockingPool>(kStoreThreads);
+  auto pool = std::make_unique<aio::BlockingPool>(kStoreThreads, aio::Priority::kBulk);
   // The latch makes each thread take one of these jobs.
   const auto marked = std::make_shared<std::latch>(kStoreThreads);
   for (std::ptrdiff_t i = 0; i < kStoreThreads; ++i) {
@@ -44,10 +47,13 @@ ThreadEnvironment::ThreadEnvironment(std::size_t lanes, std::size_t blocking_thr
     : pool_(std::make_unique<aio::BlockingPool>(blocking_threads)),
       quorum_pool_(std::make_unique<aio::BlockingPool>(kQuorumThreads)),
       health_pool_(std::make_unique<aio::BlockingPool>(kHealthThreads)),
+      bulk_pool_(std::make_unique<aio::BlockingPool>(
+          std::max(kBulkThreadsMin, std::min(lanes, blocking_threads)), aio::Priority::kBulk)),
       control_(clock_, *pool_, "control", &turn_watch_),
       quorum_(control_.reactor(), *quorum_pool_),
       health_(clock_, *health_pool_, "health"),
-      accepting_(clock_, *pool_, "acceptor") {
+      accepting_(clock_, *pool_, "acceptor"),
+      bulk_(clock_, *bulk_pool_, "bulk", nullptr, aio::Priority::kBulk) {
   net::spare_blocks::share_among(lanes);
   for (std::size_t i = 0; i < lanes; ++i) {
     lanes_.push_back(
@@ -63,6 +69,8 @@ void ThreadEnvironment::stop() {
   control_.stop_and_join();
   health_.stop_and_join();
   accepting_.stop_and_join();
+  bulk_.stop_and_join();
+  bulk_pool_.reset();
   health_pool_.reset();
   pool_.reset();
   quorum_pool_.reset();
@@ -88,6 +96,7 @@ aio::AsioReactor& ThreadEnvironment::ours(const aio::Reactor& reactor) {
     if (&lane->reactor() == &reactor) return lane->reactor();
   }
   if (&health_.reactor() == &reactor) return health_.reactor();
+  if (&bulk_.reactor() == &reactor) return bulk_.reactor();
   BASE_ASSERT(&control_.reactor() == &reactor, "a reactor of another environment");
   return control_.reactor();
 }

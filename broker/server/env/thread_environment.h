@@ -30,6 +30,7 @@ class ThreadEnvironment final : public Environment {
   aio::Reactor& quorum() override { return quorum_; }
   aio::Reactor& health() override { return health_.reactor(); }
   aio::Reactor& accepting() override { return accepting_.reactor(); }
+  aio::Reactor& bulk() override { return bulk_.reactor(); }
   base::DiskActivity disk_activity() override { return base::disk_activity(); }
   const std::vector<aio::Reactor*>& lanes() override { return lane_reactors_; }
   std::function<void(aio::Reactor::Work)> workers() override;
@@ -50,6 +51,7 @@ class ThreadEnvironment final : public Environment {
   std::unique_ptr<aio::BlockingPool> pool_;
   std::unique_ptr<aio::BlockingPool> quorum_pool_;
   std::unique_ptr<aio::BlockingPool> health_pool_;
+  std::unique_ptr<aio::BlockingPool> bulk_pool_;
   std::vector<std::unique_ptr<aio::BlockingPool>> workers_;
   std::map<std::string, std::unique_ptr<aio::BlockingPool>> store_pools_;  // The key is the directory.
   std::vector<std::unique_ptr<aio::ReactorWithThreads>> store_reactors_;
@@ -58,6 +60,7 @@ class ThreadEnvironment final : public Environment {
   aio::ReactorWithThreads quorum_;
   aio::ReactorThread health_;
   aio::ReactorThread accepting_;
+  aio::ReactorThread bulk_;
   std::vector<std::unique_ptr<aio::ReactorThread>> lanes_;
   std::vector<aio::Reactor*> lane_reactors_;
 };

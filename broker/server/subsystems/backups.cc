@@ -45,48 +45,47 @@ base::Result<std::optional<std::string>> prefix_in_query(std::string_view query)
 base::Result<> BackupSubsystem::open() {
   node().services.backup_guards = &guards_;
   if (!objects_.config().is_configured()) return {};
-  aio::Reactor& lane = node().first_lane();
+  aio::Reactor& reactor = node().bulk();
   const kafka::StoreFactory& factory = objects_.backup_factory();
   if (objects_.has_backup_store()) {
-    tiering_check_ = std::make_unique<TieringStoreCheck>(objects_.open_store(objects_.factory(), lane),
+    tiering_check_ = std::make_unique<TieringStoreCheck>(objects_.open_store(objects_.factory(), reactor),
                                                          node().environment->random());
   }
-  backup_links_ = replication_.make_links("backup");
-  restore_links_ = replication_.make_links("penstock-backup-restore");
+  backup_links_ = replication_.make_bulk_links("backup");
+  restore_links_ = replication_.make_bulk_links("penstock-backup-restore");
   service_ = std::make_unique<backup::BackupService>(backup::BackupService::Parts{
-      .reactor = lane,
+      .reactor = reactor,
       .configs = *node().services.config,
       .random = node().environment->random(),
       .budget = transfers_.budget(),
       .backup_links = *backup_links_,
       .restore_links = *restore_links_,
-      .own_store = objects_.open_store(factory, lane),
-      .root_store = objects_.open_store(factory.without_prefix(), lane),
+      .own_store = objects_.open_store(factory, reactor),
+      .root_store = objects_.open_store(factory.without_prefix(), reactor),
       .own_prefix = factory.prefix(),
       .cluster_id = node().services.cluster_id,
       .is_restore_required = config_.is_restore_required(),
       .count_store_errors = [this] { return tiering_check_ ? 0 : remote::store_error_count(); },
-      .is_compaction_paused = [this, &lane] { return guards_.is_compaction_held(lane.now()); },
+      .is_compaction_paused = [this, &reactor] { return guards_.is_compaction_held(reactor.now()); },
       .cut_order = {base::split_list(config_.position_topics()), base::split_list(config_.schema_topics())}});
-  describer_ = std::make_unique<BackupDescriber>(objects_.open_store(factory.without_prefix(), lane),
+  describer_ = std::make_unique<BackupDescriber>(objects_.open_store(factory.without_prefix(), reactor),
                                                  factory.prefix());
   return {};
 }
 
 void BackupSubsystem::start() {
-  if (service_) node().first_lane().post([this] { service_->start(); });
-  if (tiering_check_) node().first_lane().post([this] { tiering_check_->start(); });
+  if (service_) node().bulk().post([this] { service_->start(); });
+  if (tiering_check_) node().bulk().post([this] { tiering_check_->start(); });
 }
 
 aio::Task<> BackupSubsystem::stop() {
-  if (service_)
-    co_await aio::call_on(node().control(), node().first_lane(), [this] { return stop_service(); });
+  if (service_) co_await aio::call_on(node().control(), node().bulk(), [this] { return stop_service(); });
 }
 
 aio::Task<> BackupSubsystem::stop_service() {
   service_->cancel();
-  co_await backup_links_->stop(node().first_lane());
-  co_await restore_links_->stop(node().first_lane());
+  co_await backup_links_->stop(node().bulk());
+  co_await restore_links_->stop(node().bulk());
   co_await service_->stop();
   co_await describer_->stop();
   if (tiering_check_) co_await tiering_check_->stop();
@@ -146,9 +145,9 @@ void BackupSubsystem::add_routes(AdminRoutes& routes) {
       });
     }
     routes.api.add(method, path, [this, handler](net::HttpRequest request) {
-      return aio::call_on(
-          node().control(), node().first_lane(),
-          [this, handler, request = std::move(request)] { return (this->*handler)(request); });
+      return aio::call_on(node().control(), node().bulk(), [this, handler, request = std::move(request)] {
+        return (this->*handler)(request);
+      });
     });
   };
   add("GET", "/v1/object-storage", &BackupSubsystem::describe_store);

@@ -43,10 +43,10 @@ void MirrorSubsystem::start() {
 
 void MirrorSubsystem::after_image(const metadata::MetadataImage& image) {
   if (!may_run_ || service_ || !mirror::has_mirrors(image)) return;
-  links_ = replication_.make_links("mirror");
-  sockets_ = node().environment->transport(lane());
+  links_ = replication_.make_bulk_links("mirror");
+  sockets_ = node().environment->transport(node().bulk());
   service_ = std::make_unique<mirror::MirrorService>(
-      mirror::BrokerContext{.reactor = lane(),
+      mirror::BrokerContext{.reactor = node().bulk(),
                             .sockets = *sockets_,
                             .random = node().environment->random(),
                             .budget = transfers_.budget(),
@@ -54,17 +54,17 @@ void MirrorSubsystem::after_image(const metadata::MetadataImage& image) {
                             .replicas = *node().services.replicas,
                             .config = config_,
                             .cluster_id = node().services.cluster_id});
-  lane().post([this] { service_->start(); });
+  node().bulk().post([this] { service_->start(); });
 }
 
 aio::Task<> MirrorSubsystem::stop() {
   may_run_ = false;
-  if (service_) co_await aio::call_on(node().control(), lane(), [this] { return stop_service(); });
+  if (service_) co_await aio::call_on(node().control(), node().bulk(), [this] { return stop_service(); });
 }
 
 aio::Task<> MirrorSubsystem::stop_service() {
   service_->cancel();
-  co_await links_->stop(lane());
+  co_await links_->stop(node().bulk());
   co_await service_->stop();
 }
 

@@ -25,7 +25,6 @@ class MirrorSubsystem final : public Subsystem {
   aio::Task<> stop();
 
  private:
-  aio::Reactor& lane() const { return *node().environment->lanes().back(); }
   aio::Task<> stop_service();
 
   ReplicationSubsystem& replication_;

@@ -52,7 +52,7 @@ struct NodeContext {
 
   kafka::NodeId id() const { return kafka::NodeId(metadata_config.node_id()); }
   aio::Reactor& control() const { return environment->control(); }
-  aio::Reactor& first_lane() const { return *environment->lanes().front(); }
+  aio::Reactor& bulk() const { return environment->bulk(); }
   const std::string& metadata_directory() const {
     return metadata_config.log_dir().empty() ? directory : metadata_config.log_dir();
   }

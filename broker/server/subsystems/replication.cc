@@ -29,6 +29,7 @@ base::Result<> ReplicationSubsystem::open() {
   for (aio::Reactor* lane : lanes)
     links.transports.push_back(
         transports_.emplace_back(security_.transport(*lane, Doors::To::kBrokers)).get());
+  bulk_transport_ = security_.transport(node().bulk(), Doors::To::kBrokers);
   links.controller.alter_partition = [this](kafka::AlterPartitionRequest request) {
     return node().metadata->controller().ask(node().control(), std::move(request));
   };
@@ -58,6 +59,15 @@ std::unique_ptr<peers::BrokerLinks> ReplicationSubsystem::make_links(std::string
   for (aio::Reactor* lane : node().environment->lanes()) lanes.push_back({lane, &transport(*lane)});
   std::ranges::rotate(
       lanes, lanes.begin() + static_cast<std::ptrdiff_t>(kLaneStride * links_made_++ % lanes.size()));
+  return make_links_on(std::move(lanes), purpose);
+}
+
+std::unique_ptr<peers::BrokerLinks> ReplicationSubsystem::make_bulk_links(std::string_view purpose) {
+  return make_links_on({{&node().bulk(), bulk_transport_.get()}}, purpose);
+}
+
+std::unique_ptr<peers::BrokerLinks> ReplicationSubsystem::make_links_on(
+    std::vector<peers::BrokerLinks::Lane> lanes, std::string_view purpose) {
   return std::make_unique<peers::BrokerLinks>(
       peers::BrokerLinks::Parts{.lanes = std::move(lanes),
                                 .images = node().metadata->images(),

@@ -33,14 +33,20 @@ class ReplicationSubsystem final : public Subsystem {
   const replication::ReplicationConfig& config() const { return config_; }
   // `purpose` becomes part of the client ID.
   std::unique_ptr<peers::BrokerLinks> make_links(std::string_view purpose);
+  // These connections are on the bulk reactor.
+  std::unique_ptr<peers::BrokerLinks> make_bulk_links(std::string_view purpose);
   // Returns the transport to other brokers for use on `lane`.
   aio::Transport& transport(const aio::Reactor& lane) const;
 
  private:
+  std::unique_ptr<peers::BrokerLinks> make_links_on(std::vector<peers::BrokerLinks::Lane> lanes,
+                                                    std::string_view purpose);
+
   SecuritySubsystem& security_;
   StorageSubsystem& storage_;
   replication::ReplicationConfig config_;
   std::vector<std::unique_ptr<aio::Transport>> transports_;  // Each lane has one.
+  std::unique_ptr<aio::Transport> bulk_transport_;
   std::size_t links_made_ = 0;
   std::unique_ptr<replication::ReplicaManager> replicas_;
   std::unique_ptr<handlers::FetchSessions> fetch_sessions_;

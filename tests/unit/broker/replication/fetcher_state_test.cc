@@ -86,6 +86,27 @@ class FetcherStateTest : public ::testing::Test {
     state_.on_response(response, now_, kWallMs);
     scheduler_.run_for(milliseconds(20));  // What is truncated is cut on the disk.
   }
+  // Responds with three batches of two records and the start of a fourth, and returns a slice for each.
+  std::vector<ResponseSlice> respond_in_slices(int second_epoch = 3) {
+    base::ByteWriter records;
+    for (const int base : {0, 2, 4})
+      records.write_bytes(records_for(0, base, 2, base == 2 ? second_epoch : 3).records->bytes);
+    records.write_bytes(records_for(0, 6, 2).records->bytes.first(20));
+    FetchResponse response;
+    auto& topic = response.responses.emplace_back();
+    topic.topic_id = key_of(0).topic_id;
+    topic.partitions = {answer_for(0), answer_for(1)};
+    topic.partitions[0].records = kafka::RecordsRef::shared(records.take());
+    auto slices = take_slices(response, 1);
+    EXPECT_EQ(slices.size(), 3U);
+    EXPECT_EQ(topic.partitions.size(), 1U);
+    state_.on_response(response, now_, kWallMs);
+    return slices;
+  }
+  void leave_isr(int index) {
+    partition(index).follow(replica_of({1, 2}, {2}, 3, index, 2));
+    state_.add(key_of(index), "orders", LeaderEpoch(3));
+  }
   static ListOffsetsResponse offset_is(int index, std::int64_t offset) {
     ListOffsetsResponse response;
     auto& topic = response.topics.emplace_back();
@@ -341,6 +362,85 @@ TEST_F(FetcherStateTest, RemovalsAreKeptForTheNextRequestThatIsSent) {
   EXPECT_EQ(ask(), (std::vector<int>{1}));
   ASSERT_EQ(request_->forgotten_topics_data.size(), 1U);
   EXPECT_EQ(request_->forgotten_topics_data[0].partitions, (std::vector<std::int32_t>{0}));
+}
+
+TEST_F(FetcherStateTest, SlicesAreAppendedOneAtATime) {
+  ask();
+  Offset end(0);
+  for (const ResponseSlice& slice : respond_in_slices()) {
+    state_.on_slice(slice, now_, kWallMs);
+    end = end + 2;
+    EXPECT_EQ(partition(0).log_end_offset(), end);
+  }
+}
+
+TEST_F(FetcherStateTest, ARejectedSliceLeavesNoGap) {
+  ask();
+  for (const ResponseSlice& slice : respond_in_slices(9)) state_.on_slice(slice, now_, kWallMs);
+  EXPECT_EQ(partition(0).log_end_offset(), Offset(2));
+}
+
+TEST_F(FetcherStateTest, ANewLeaderEpochDiscardsTheRemainingSlices) {
+  ask();
+  for (const ResponseSlice& slice : respond_in_slices()) {
+    state_.on_slice(slice, now_, kWallMs);
+    follow(0, 4);
+  }
+  EXPECT_EQ(partition(0).log_end_offset(), Offset(2));
+}
+
+TEST_F(FetcherStateTest, AReplicaOutsideTheIsrMovesToTheBulkFetcherWithItsState) {
+  ask();
+  respond({answer_for(0, ErrorCode::kNotLeaderOrFollower)});
+  EXPECT_TRUE(state_.release_reclassified(now_).empty());
+  leave_isr(0);
+  FetcherState bulk(set_, {.self = kSelf, .fetch_class = FetchClass::kBulk});
+  bulk.adopt(state_.release_reclassified(now_));
+  EXPECT_EQ(bulk.due(now_), now_ + milliseconds(20));
+  EXPECT_EQ(state_.size(), 1U);
+  ask();
+  EXPECT_EQ(request_->forgotten_topics_data.size(), 1U);
+}
+
+TEST_F(FetcherStateTest, AReplicaThatHasCaughtUpGetsTimeToJoinTheIsr) {
+  leave_isr(0);
+  ask();
+  respond({records_for(0, 0, 2)});
+  FetchResponse::PartitionData behind = records_for(0, 2, 2);
+  behind.high_watermark = 100;
+  ask();
+  respond({behind});
+  EXPECT_TRUE(state_.release_reclassified(now_).empty());
+  now_ += seconds(6);
+  ask();
+  respond({});
+  EXPECT_EQ(state_.release_reclassified(now_).size(), 1U);
+}
+
+TEST_F(FetcherStateTest, WithoutASessionThePartitionThatWasServedIsNamedLast) {
+  ask();
+  for (const ResponseSlice& slice : respond_in_slices()) state_.on_slice(slice, now_, kWallMs);
+  EXPECT_EQ(ask(), (std::vector{1, 0}));
+}
+
+TEST_F(FetcherStateTest, ARestartFromRemoteStorageEndsBeforeItsPartitionMoves) {
+  ask();
+  respond({answer_for(0, ErrorCode::kOffsetMovedToTieredStorage)});
+  const std::vector<TieredRestart> restarts = state_.take_restarts();
+  leave_isr(0);
+  EXPECT_TRUE(state_.release_reclassified(now_).empty());
+  state_.on_restart_ended(restarts.at(0), {}, now_);
+  EXPECT_EQ(state_.release_reclassified(now_).size(), 1U);
+}
+
+TEST_F(FetcherStateTest, ATopicThatBecomesReadOnlyMovesToTheBulkFetcher) {
+  EXPECT_TRUE(state_.release_reclassified(now_).empty());
+  PartitionConfig config;
+  config.read_only_owner = "restore/nightly";
+  partition(1).set_config(config);
+  ask();
+  respond({});
+  EXPECT_TRUE(state_.release_reclassified(now_).contains(key_of(1)));
 }
 
 TEST_F(FetcherStateTest, ALostSessionIsOpenedAgain) {

@@ -17,12 +17,16 @@ TEST(ReplicationQuota, TimePaysForWhatWasCopied) {
   EXPECT_FALSE(quota.is_spent(now));
   quota.spend(500, now);
   EXPECT_TRUE(quota.is_spent(now));
-  EXPECT_EQ(quota.ready_at(), now + milliseconds(500));
+  EXPECT_EQ(quota.ready_at(), now + milliseconds(500) - ReplicationQuota::kCreditMax);
   quota.spend(1000, now);
   EXPECT_FALSE(quota.is_spent(now + milliseconds(1500)));
   now += seconds(60);
   quota.spend(100, now);
-  EXPECT_EQ(quota.ready_at(), now + milliseconds(100)) << "what was not used is not saved up";
+  EXPECT_EQ(quota.ready_at(), now + milliseconds(100) - ReplicationQuota::kCreditMax)
+      << "no more unused time is saved up";
+  quota.refund(100, now);
+  EXPECT_FALSE(quota.is_spent(now));
+  quota.spend(100, now);
   quota.set_rate(ReplicationQuota::kNoLimit);
   EXPECT_FALSE(quota.is_spent(now));
 }

@@ -251,6 +251,16 @@ TEST(ReplicationThrottle, AReplicaThatCatchesUpKeepsToTheRate) {
   }
 }
 
+// At one response for each replica.fetch.wait.max.ms, this copy would take more than a simulated minute.
+TEST(ReplicationThrottle, ALeaderRespondsAsSoonAsItsThrottleAllows) {
+  base::Properties properties = kQuick;
+  properties["replica.fetch.max.bytes"] = "2000";
+  properties["replica.fetch.wait.max.ms"] = "4000";
+  Cluster cluster(5, 3, properties);
+  cluster.create_topic({1, 2, 3}, 2, {{"leader.replication.throttled.replicas", "0:1"}});
+  EXPECT_LT(copy_time(cluster, 1, 20'000, replication::ReplicationQuota::kNoLimit), seconds(10));
+}
+
 TEST(ReplicationToTheNearest, FollowersHearOfTheHighWatermarkAtOnce) {
   for (const bool is_rack_aware : {false, true}) {
     base::Properties properties = kQuick;

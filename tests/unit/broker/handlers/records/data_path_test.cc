@@ -144,7 +144,8 @@ TEST_F(DataPathTest, NobodyWithManyPartitionsAsksWithoutEndWhileMemoryIsShort) {
   for (int i = 0; i < 300; ++i) request.topics[0].partitions.push_back({.partition = 1000 + i});
   EXPECT_EQ(time_of(request, 12), base::milliseconds(100));
   request.replica_id = 2;
-  EXPECT_EQ(time_of(request, 12), base::milliseconds(500)) << "a follower waits as long as it likes";
+  EXPECT_EQ(time_of(request, 12), base::milliseconds(400))
+      << "a follower's wait ends at a multiple of 125 ms";
   services_.fetch_sessions = &sessions_;
 }
 

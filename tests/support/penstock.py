@@ -63,6 +63,7 @@ class Broker:
     # What its command begins with, and what its environment has besides ours.
     launcher = ()
     environment = {}
+    programs = BIN
 
     def __init__(self, directory, overrides=None, quorum=("--standalone",)):
         self.directory = pathlib.Path(directory)
@@ -97,7 +98,7 @@ class Broker:
 
     def start(self, wait=True):
         with open(self.log_path, "ab") as log:
-            self.process = subprocess.Popen([*self.launcher, BIN / "penstock-broker", "--config", self.config],
+            self.process = subprocess.Popen([*self.launcher, self.programs / "penstock-broker", "--config", self.config],
                                             stdout=log, stderr=log, env={**os.environ, **self.environment})
         if wait:
             self.wait_ready()

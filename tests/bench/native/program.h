@@ -1,7 +1,7 @@
 // Provides the command line, the clock and the error exit of the benchmark's programs.
 //
 // Errors: a measurement that met an error is worthless, so every error ends the process with status 1.
-// Threads: both programs have one thread.
+// Threads: any.
 #pragma once
 
 #include <cstdint>

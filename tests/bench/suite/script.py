@@ -7,9 +7,12 @@ import statistics
 import sys
 from collections.abc import Callable
 
+import penstock
+
 from . import ROOT, BenchError, Sample, machine, page, stats
 from .results import RowResult
 from .session import QUIET_TIMEOUT_SECONDS, progress
+from .systems import KAFKA, PENSTOCK, PREVIOUS, release_programs
 
 Lines = list[list[str]]
 
@@ -25,6 +28,12 @@ def interleave(options: argparse.Namespace, runs: dict[str, Callable[[], Sample]
     return result
 
 
+def programs_of(options: argparse.Namespace) -> dict[str, pathlib.Path | None]:
+    """Returns the directory of each selected system's programs. Kafka has none."""
+    return {PENSTOCK: penstock.BIN, **({} if options.without_kafka else {KAFKA: None}),
+            **({PREVIOUS: release_programs(options.previous)} if options.previous else {})}
+
+
 def medians(result: RowResult, key: str) -> list[str]:
     return [stats.number(statistics.median(result.values(name, key))) for name in result.samples]
 
@@ -33,16 +42,24 @@ def ratio_line(label: str, result: RowResult, key: str) -> list[str]:
     return [label, *medians(result, key), str(result.ratio(key, *result.samples))]
 
 
-def parse_arguments(description: str, section: str, rows: list[str], defaults: dict[str, int], megabytes_min: int) -> argparse.Namespace:
+def parse_arguments(description: str, section: str, rows: list[str], defaults: dict[str, int], megabytes_min: int,
+                    has_peers: bool) -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
     add("--rows", default=",".join(rows), help="Comma-separated rows (default %(default)s).")
     add("--pairs", type=int, default=defaults["pairs"], help="Runs of each side of a row (default %(default)s).")
-    add("--megabytes", type=int, default=defaults["megabytes"], help="Data of one run (default %(default)s).")
+    parser.set_defaults(megabytes=0, previous=None, without_kafka=False)
+    if "megabytes" in defaults:
+        add("--megabytes", type=int, default=defaults["megabytes"], help="Data of one run (default %(default)s).")
     add("--directory", type=pathlib.Path, default=ROOT / "build/bench", help="Holds the data (default build/bench).")
     add("--page", type=pathlib.Path, help=f"Write the section {section} of this page. It needs every row and the default sizes.")
     add("--quick", action="store_true", help="Accept a busy machine.")
+    if has_peers:
+        add("--previous", metavar="DIR|REVISION", help="Also measure this earlier build.")
+        add("--without-kafka", action="store_true", help="Do not measure Kafka.")
     options = parser.parse_args()
+    if options.page and (options.previous or options.without_kafka):
+        parser.error("--page shows this build beside Kafka, so it excludes --previous and --without-kafka")
     options.rows = options.rows.split(",")
     if unknown := set(options.rows) - set(rows):
         parser.error(f"unknown rows: {', '.join(sorted(unknown))}")
@@ -56,9 +73,9 @@ def parse_arguments(description: str, section: str, rows: list[str], defaults: d
 
 
 def main(description: str, section: str, rows: list[str], defaults: dict[str, int], megabytes_min: int,
-         run: Callable[[argparse.Namespace], None]) -> None:
+         run: Callable[[argparse.Namespace], None], has_peers: bool = False) -> None:
     """`defaults` has the pairs and the megabytes, which are also the least that the page accepts."""
-    options = parse_arguments(description, section, rows, defaults, megabytes_min)
+    options = parse_arguments(description, section, rows, defaults, megabytes_min, has_peers)
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # The servers must be stopped, and their data removed.
     try:
         if options.page:

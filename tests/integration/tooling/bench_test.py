@@ -39,6 +39,12 @@ class BenchTest(unittest.TestCase):
             self.assertRegex(table, rf"\| {figure} \| [\d.,]+ \| [\d.,]+ \| [\d.]+ \(")
         self.assertEqual(list(self.directory.iterdir()), [])
 
+    def test_the_probe_measures_a_reassignment(self):
+        table = run([sys.executable, TESTS / "bench/bulk_work.py", "--quick", "--without-kafka", "--rows", "replicas", "--pairs", 1,
+                     "--megabytes", 30, "--directory", self.directory], timeout=240).stdout
+        self.assertRegex(table, r"\(`replicas`\) \| [\d.,]+ \| [\d.,]+ \([\d.,-]+\) \| [\d.]+ \|")
+        self.assertEqual(list(self.directory.iterdir()), [])
+
     def small_row(self, *options):
         return [sys.executable, TESTS / "bench/run.py", "--quick", "--systems", "penstock", "--rows", "small", "--seconds", "0.1",
                 "--directory", self.directory, *options]

@@ -76,6 +76,7 @@ void Cluster::check_fences(Host& host) {
   fence_checks.look(host.run()->parts().metadata->images().current(), now);
   const bool is_calm =
       network.is_calm() && std::ranges::none_of(hosts, [](const auto& each) { return each->is_paused(); });
+  if (!network.is_calm()) fence_checks.note_network_fault(now);
   if (!is_calm) return fence_checks.is_unsteady(now);
   const std::int64_t epoch = host.is_ready() ? host.run()->parts().lifecycle->epoch().value() : -1;
   if (!fence_checks.is_in_service(host.id(), epoch)) return fence_checks.is_unsteady(now);

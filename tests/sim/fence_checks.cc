@@ -9,6 +9,8 @@ namespace penstock::sim {
 namespace {
 // After a fault it may take so long until the controller hears of a broker again.
 constexpr base::Duration kHeard = base::seconds(3);
+// A connection attempt during the fault hangs for 4.5 s, and the next heartbeat follows 2 s later.
+constexpr base::Duration kHeardAfterNetworkFault = base::seconds(7);
 // How long everybody must have watched everybody before two deaths, for them to look like two at once.
 constexpr base::Duration kWatched = base::seconds(3);
 // As FastFence's, less what clocks may differ by.
@@ -23,7 +25,7 @@ void FenceChecks::is_well(int id, std::int64_t epoch, base::MonoTime now) {
   Broker& broker = brokers_[id];
   if (broker.epoch != epoch) {
     broker = {.epoch = epoch, .well_at = now};
-  } else if (now - unsteady_at_ > kHeard) {
+  } else if (now - unsteady_at_ > kHeard && now > network_fault_at_ + kHeardAfterNetworkFault) {
     broker.well_at = now;
   }
 }

@@ -34,6 +34,7 @@ class FenceChecks {
   void is_well(int id, std::int64_t epoch, base::MonoTime now);
   // Somebody is paused or cut off, or begins: what others can know of each other is not sure.
   void is_unsteady(base::MonoTime now) { unsteady_at_ = now; }
+  void note_network_fault(base::MonoTime now) { network_fault_at_ = now; }
   void has_died(int id, bool is_silent, base::MonoTime now);
   // A machine that is up again resets what its last life has left, and may refuse connections until its
   // broker listens.
@@ -77,6 +78,7 @@ class FenceChecks {
   std::map<int, Fence> last_;                          // By the epoch of the controller.
   std::set<std::tuple<int, int, std::int64_t>> fast_;  // Controller epoch, broker, its epoch.
   base::MonoTime unsteady_at_{};
+  base::MonoTime network_fault_at_ = base::MonoTime::min();
   base::MonoTime accused_at_{};
   int wrong_fences_ = 0;
 };

@@ -85,7 +85,9 @@ class BadPeers(unittest.TestCase):
 
     def test_b39_a_client_that_says_it_is_a_replica_commits_nothing(self):
         followers = [self.cluster.nodes[number] for number in (2, 3)]
-        before = high_watermark(self.ask(session_fetch()))[1]
+        # The leader learns a follower's broker epoch from its first fetch.
+        self.ask(produce(batch(), topic=TOPIC, acks=-1))
+        before = wait_until(lambda: high_watermark(self.ask(session_fetch()))[1], 30, "both followers have fetched")
         for node in followers:
             node.process.send_signal(signal.SIGSTOP)
         try:

@@ -12,7 +12,7 @@ sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from cluster import Cluster, kafka_release
 from file_tree import fingerprint
 from penstock import BIN, free_port, java, kcat, quick_jvm, run, wait_until
-from safety import wait_and_tell
+from safety import replica_bytes, wait_and_tell
 
 
 def wait_logged(node, text):
@@ -77,6 +77,9 @@ class Kafka3Test(unittest.TestCase):
         self.cluster.start()
         wait_logged(theirs, "RegisterControllerRecord contaning ControllerRegistration(id=1")
         wait_logged(theirs, "RegisterControllerRecord contaning ControllerRegistration(id=2")
+        # Kafka logs those records before it replicates them, and votes for no shorter log.
+        wait_until(lambda: all(node.host.encode() + node.controller_port.to_bytes(2) in replica_bytes(ours, "__cluster_metadata", 0)
+                               for node in (ours, theirs)), 60, "Penstock has both registrations")
         self.cluster.stop()
         # Kafka's voter no longer stands for election during the test.
         theirs.properties |= {"controller.quorum.election.timeout.ms": "600000", "controller.quorum.fetch.timeout.ms": "600000"}

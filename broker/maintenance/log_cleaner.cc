@@ -113,8 +113,9 @@ aio::Task<> LogCleaner::work(std::size_t worker) {
     }
     at_work_.insert(next->key);
     PartitionSet& set = replicas_.set_of(next->key);
-    const base::Result<> outcome = co_await aio::call_on(
-        home_, set.reactor(), [&] { return clean({.set = set, .key = next->key, .limits = limits_}); });
+    const Assignment assignment{.set = set, .key = next->key, .limits = limits_};
+    const base::Result<> outcome =
+        co_await aio::call_on(home_, set.reactor(), [&] { return clean(assignment); });
     at_work_.erase(next->key);
     note_outcome(next->key, outcome);
     if (!outcome && is_passing(outcome.error()))

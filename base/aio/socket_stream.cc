@@ -33,9 +33,11 @@ class SocketStream final : public Stream {
       }
       if (is_closed()) break;
       const bool is_buffered = buffer.size() < buffer_.size();
-      const ssize_t count = socket_.receive(is_buffered ? buffer_ : buffer);
+      const ssize_t count =
+          socket_.receive(is_buffered ? buffer_ : buffer.first(std::min(buffer.size(), kBytesPerTurnMax)));
       if (count < 0 && (errno == EAGAIN || errno == EINTR)) continue;
       if (count < 0) co_return failure(errno, "read from ");
+      moved_bytes_ += static_cast<std::size_t>(count);
       if (count == 0 || !is_buffered) co_return static_cast<std::size_t>(count);
       unread_ = base::ByteSpan(buffer_).first(static_cast<std::size_t>(count));
     }
@@ -54,9 +56,9 @@ class SocketStream final : public Stream {
         continue;
       }
       const ssize_t count =
-          ::send(socket_.descriptor(), bytes.data(), std::min(bytes.size(), kWriteBytesMax), MSG_NOSIGNAL);
+          ::send(socket_.descriptor(), bytes.data(), std::min(bytes.size(), kBytesPerTurnMax), MSG_NOSIGNAL);
       if (count >= 0) {
-        written_bytes_ += static_cast<std::size_t>(count);
+        moved_bytes_ += static_cast<std::size_t>(count);
         bytes = bytes.subspan(static_cast<std::size_t>(count));
       } else if (errno == EAGAIN) {
         co_await Readiness{*this, writer_, &Socket::wait_writable};
@@ -86,7 +88,7 @@ class SocketStream final : public Stream {
 
  private:
   static constexpr int kOperationsPerTurnMax = 16;
-  static constexpr std::size_t kWriteBytesMax = BulkShare::kSliceBytes;
+  static constexpr std::size_t kBytesPerTurnMax = BulkShare::kSliceBytes;
 
   // Suspends until the socket is ready or the stream is closed.
   struct Readiness {
@@ -98,7 +100,7 @@ class SocketStream final : public Stream {
     void await_suspend(std::coroutine_handle<> self) const {
       waiter = self;
       stream.operations_ = 0;
-      stream.written_bytes_ = 0;
+      stream.moved_bytes_ = 0;
       (stream.socket_.*wait)([slot = &waiter] { std::exchange(*slot, nullptr).resume(); });
     }
     void await_resume() const noexcept {}
@@ -107,8 +109,8 @@ class SocketStream final : public Stream {
   bool is_closed() const { return socket_.descriptor() < 0; }
 
   bool must_yield() {
-    if (++operations_ <= kOperationsPerTurnMax && written_bytes_ < kWriteBytesMax) return false;
-    written_bytes_ = 0;
+    if (++operations_ <= kOperationsPerTurnMax && moved_bytes_ < kBytesPerTurnMax) return false;
+    moved_bytes_ = 0;
     operations_ = 0;
     return true;
   }
@@ -122,9 +124,9 @@ class SocketStream final : public Stream {
   const std::string peer_;
   std::coroutine_handle<> reader_;
   std::coroutine_handle<> writer_;
-  int operations_ = 0;             // It counts the system calls since the stream last waited or yielded.
-  std::size_t written_bytes_ = 0;  // It counts the bytes that those calls sent.
-  base::ByteSpan unread_;          // It points into `buffer_`.
+  int operations_ = 0;           // It counts the system calls since the stream last waited or yielded.
+  std::size_t moved_bytes_ = 0;  // It counts the bytes that those calls sent or received.
+  base::ByteSpan unread_;        // It points into `buffer_`.
   std::array<std::uint8_t, 4096> buffer_;
 };
 

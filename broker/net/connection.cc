@@ -11,6 +11,8 @@ namespace penstock::net {
 namespace {
 // How much one connection may read before others of its reactor have their turn.
 constexpr std::size_t kReadsPerTurnMax = 8;
+// A connection that has sent this much lets the others run. With TLS, that is one encrypted write.
+constexpr std::size_t kWriteBytesPerTurn = 128 << 10;
 }  // namespace
 
 Connection::Connection(Session session, std::unique_ptr<Channel> channel, aio::Reactor& reactor,
@@ -371,8 +373,11 @@ void Connection::send(Slot& slot) {
 }
 
 void Connection::flush() {
-  while (!is_closed_ && !is_write_armed_ && !out_.is_empty()) {
-    if (!write_some()) return;
+  for (std::size_t written = 0; !is_closed_ && !is_write_armed_ && !out_.is_empty();) {
+    if (written >= kWriteBytesPerTurn) return reactor_.post(pause_writing());
+    const std::optional<std::size_t> bytes = write_some();
+    if (!bytes) return;
+    written += *bytes;
   }
   if (is_closed_ || !out_.is_empty()) return;
   if (pass_.request && *pass_.request < first_sequence_) pass_ = {};
@@ -401,31 +406,34 @@ void Connection::discard_input() {
   reactor_.post(std::move(again));
 }
 
-// Writes once. False when it must wait, or when the connection has ended.
-bool Connection::write_some() {
+// Returns the callback that resumes it.
+std::function<void()> Connection::pause_writing() {
+  is_write_armed_ = true;
+  return [self = shared_from_this()] {
+    self->is_write_armed_ = false;
+    if (self->is_closed_) return;
+    self->timed([&] {
+      self->flush();
+      self->go_on();
+    });
+  };
+}
+
+// Writes once. Returns no size if it must wait, or if the connection has been closed.
+std::optional<std::size_t> Connection::write_some() {
   const auto status = out_.write(*channel_);
   if (!status) {
     fail(status.error());
-    return false;
-  }
-  if (status->is_closed) {
+  } else if (status->is_closed) {
     close();
-    return false;
+  } else if (status->would_block) {
+    channel_->wait_writable(pause_writing());
+  } else {
+    set_active();
+    if (!unsent_.is_empty()) unsent_.count_sent(*limits_.tally, out_.bytes(), last_.at);
+    return status->bytes;
   }
-  if (status->would_block) {
-    is_write_armed_ = true;
-    channel_->wait_writable([self = shared_from_this()] {
-      self->is_write_armed_ = false;
-      self->timed([&] {
-        self->flush();
-        self->go_on();
-      });
-    });
-    return false;
-  }
-  set_active();
-  if (!unsent_.is_empty()) unsent_.count_sent(*limits_.tally, out_.bytes(), last_.at);
-  return true;
+  return std::nullopt;
 }
 
 }  // namespace penstock::net

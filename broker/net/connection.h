@@ -141,7 +141,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void flush();
   void linger();
   void discard_input();
-  bool write_some();
+  std::function<void()> pause_writing();
+  std::optional<std::size_t> write_some();
   void fail(const base::Error& error);
 
   Session session_;

@@ -136,10 +136,9 @@ aio::Task<std::vector<AppendOutcome>> PartitionSet::produce(ProduceBatch batch) 
 // An append during a writeback can block the reactor, so bulk work waits here instead.
 aio::Task<> PartitionSet::next_bulk_slice(PartitionKey key) {
   constexpr base::Duration kWaitMax = base::milliseconds(500);
-  constexpr base::Duration kRecheckInterval = base::microseconds(250);
   const base::MonoTime deadline = reactor_.now() + kWaitMax;
-  while (writing_back_.contains(key) && reactor_.now() < deadline)
-    std::ignore = co_await aio::sleep_for(reactor_, kRecheckInterval);
+  while (writebacks_.contains(key) && reactor_.now() < deadline)
+    std::ignore = co_await aio::sleep_until(reactor_, deadline, writebacks_.find(key)->second.token());
   co_await bulk_share_.next_slice();
 }
 
@@ -372,9 +371,10 @@ aio::Task<> PartitionSet::run_job(PartitionKey key, storage::BackgroundJob job) 
     std::ignore = co_await aio::sleep_for(reactor_, delay, hurry_.token());
     if (is_stopping_) co_return;
   }
-  if (job.may_block_appends) writing_back_.insert(key);
+  const auto writeback =
+      job.may_block_appends ? std::optional(writebacks_.emplace(key, aio::CancelSource())) : std::nullopt;
   const base::Result<> outcome = co_await aio::run_blocking(reactor_, [&job] { return job.run(); });
-  if (job.may_block_appends) writing_back_.extract(key);
+  if (writeback) writebacks_.extract(*writeback).mapped().cancel();
   if (outcome) co_return;
   if (Partition* partition = find(key)) partition->fail(outcome.error().context(job.what));
 }

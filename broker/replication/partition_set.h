@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <unordered_map>
@@ -230,8 +231,9 @@ class PartitionSet {
   bool is_stopping_ = false;
   aio::CancelSource hurry_;  // Nothing is left for later: the disk is full, or this ends.
   std::function<void()> follower_flushed_;
-  std::multiset<PartitionKey> writing_back_;  // It has an entry for each running job that may block appends.
-  std::set<PartitionKey> truncating_;         // What background work sees to already.
+  // Each running job that may block appends has an entry, which it cancels when it ends.
+  std::multimap<PartitionKey, aio::CancelSource> writebacks_;
+  std::set<PartitionKey> truncating_;  // What background work sees to already.
   std::function<aio::Task<bool>()> save_offsets_;
   std::function<void(const base::Error&)> disk_failure_;
   Partition::DamageListener damage_found_;

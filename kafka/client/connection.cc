@@ -129,9 +129,10 @@ Task<Connection::Answer> Connection::exchange(ApiKey key, Bytes frame, base::Mon
   aio::Completion<Answer> answer;
   waiting_.emplace(correlation_id, answer);
   outgoing_.push_back(std::move(frame));
-  std::string late = fmt::format("{} request to {} timed out", api_name(key), endpoint_.to_string());
-  const aio::TimerId timer = reactor_.call_at(
-      deadline, [answer, late = std::move(late)] { answer.set(fail(Errc::kTimedOut, late)); });
+  const aio::TimerId timer = reactor_.call_at(deadline, [this, answer, key] {
+    answer.set(fail(Errc::kTimedOut,
+                    fmt::format("{} request to {} timed out", api_name(key), endpoint_.to_string())));
+  });
   if (!is_writing_) aio::spawn(*gate_, "kafka client writer", write_loop(shared_from_this()));
 
   auto result = co_await answer.wait();

@@ -54,11 +54,11 @@ constexpr base::Duration kSessionSweepIntervalMax = base::milliseconds(250);
 constexpr std::size_t kWatchedConsumerPartitionsMin = 16;
 constexpr std::int16_t kFirstFetchVersionById = 13;
 
-// Shortens a wait by up to a quarter, so that those of idle followers end together. Waking a reactor costs
-// more than such a round does.
+// Shortens a wait so that those of idle followers end together. Waking a reactor costs more than such a round
+// does. The next wait then starts on the grid, and has its full length.
 std::int64_t aligned_wait_ms(std::int32_t wait_ms, std::int64_t wall_ms) {
-  constexpr std::int32_t kGridMs = 125;
-  return wait_ms < 4 * kGridMs ? wait_ms : wait_ms - (wall_ms + wait_ms) % kGridMs;
+  constexpr std::int32_t kGridMs = 500;
+  return wait_ms < kGridMs ? wait_ms : wait_ms - (wall_ms + wait_ms) % kGridMs;
 }
 
 // What the whole request says, apart from its partitions.

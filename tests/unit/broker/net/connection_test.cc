@@ -88,6 +88,21 @@ TEST_F(Fixture, AThrottledClientIsAnsweredAtOnceAndHeardLater) {
   EXPECT_EQ(sink.started, (Names{"A", "B"}));
 }
 
+TEST_F(Fixture, ALargeResponseLetsOtherWorkRunAndStaysInOrder) {
+  send({"A", "B"});
+  sink.answer("B");
+  std::string expected;
+  Response response;
+  for (int i = 0; i < 256; ++i) {
+    response.parts.push_back({.bytes = base::Bytes(4096, static_cast<std::uint8_t>(i))});
+    expected.append(4096, static_cast<char>(i));
+  }
+  sink.held["A"].set(std::move(response));
+  EXPECT_LT(wire.to_client.size(), expected.size() / 2);
+  scheduler.run_for(base::milliseconds(10));
+  EXPECT_TRUE(wire.to_client == expected + "<B>");
+}
+
 TEST_F(Fixture, SlowProduceRequestsRunOneAtATime) {
   const auto produce = [](char name) { return std::string(2, '\0') + name; };
   send({produce('a')});

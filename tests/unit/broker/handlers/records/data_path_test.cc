@@ -145,7 +145,7 @@ TEST_F(DataPathTest, NobodyWithManyPartitionsAsksWithoutEndWhileMemoryIsShort) {
   EXPECT_EQ(time_of(request, 12), base::milliseconds(100));
   request.replica_id = 2;
   EXPECT_EQ(time_of(request, 12), base::milliseconds(400))
-      << "a follower's wait ends at a multiple of 125 ms";
+      << "a follower's wait ends at a multiple of 500 ms";
   services_.fetch_sessions = &sessions_;
 }
 

@@ -29,6 +29,7 @@ if(PENSTOCK_TESTS)
 endif()
 
 penstock_submodules(base kafka broker operator cli)
+include(PenstockProfile)
 if(PENSTOCK_TESTS)
   add_subdirectory(tests)
 endif()

@@ -1,0 +1,36 @@
+# Optimizes the data path of a package with a recorded profile. See docs/adr/0046-profile-guided-optimization.md.
+set(PENSTOCK_PROFILE USE CACHE STRING "USE the recorded profile, GENERATE one (see tests/bench/record_profile.py), or OFF")
+if(NOT PENSTOCK_PROFILE MATCHES "^(USE|GENERATE|OFF)$")
+  message(FATAL_ERROR "PENSTOCK_PROFILE is '${PENSTOCK_PROFILE}'. Use USE, GENERATE or OFF.")
+endif()
+# The profile describes the code of one compiler version, with these settings.
+if(NOT (PENSTOCK_PROFILE AND PENSTOCK_OPTIMIZE_ALL AND PENSTOCK_JOIN AND CMAKE_BUILD_TYPE STREQUAL "Release")
+   OR PENSTOCK_SANITIZE OR NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64" OR CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 20)
+  return()
+endif()
+
+block()
+  # The name of a file-local function would otherwise contain the path of the build.
+  set(flags "SHELL:-mllvm -static-func-full-module-prefix=false")
+  if(PENSTOCK_PROFILE STREQUAL "GENERATE")
+    list(APPEND flags -fprofile-generate)
+    # mold 1.10 crashes on these objects.
+    target_link_options(penstock-broker PRIVATE -fprofile-generate -fuse-ld=gold)
+  else()
+    set(archive "${CMAKE_CURRENT_LIST_DIR}/broker-profile.tar.xz")
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${archive}")
+    # A new profile gets a new path, so the modules are compiled again.
+    file(SHA1 "${archive}" digest)
+    set(folder "${CMAKE_BINARY_DIR}/generated/profile-${digest}")
+    file(ARCHIVE_EXTRACT INPUT "${archive}" DESTINATION "${folder}")
+    # Clang warns of each function that has changed since, and compiles it without the profile.
+    # Code that the recording rarely ran, such as log recovery, must not be optimized for size.
+    list(APPEND flags "-fprofile-use=${folder}/broker.profdata" -Wno-backend-plugin "SHELL:-mllvm -pgso=false")
+  endif()
+  foreach(path broker/replication broker/handlers broker/storage broker/server base base/aio base/net broker/net kafka kafka/client)
+    penstock_target_name(target ${path})
+    target_compile_options(${target} PRIVATE ${flags})
+    # The linker keeps the first copy of a template, and options precede all other inputs.
+    target_link_options(penstock-broker PRIVATE $<TARGET_OBJECTS:${target}>)
+  endforeach()
+endblock()

@@ -1,0 +1,88 @@
+#!/usr/bin/env python3
+"""Runs the benchmark's workloads on an instrumented broker, and writes cmake/broker-profile.tar.xz.
+
+It needs x86-64, clang 19 and the packages of `scripts/install-deps --sanitizers`, but no idle machine. It builds in build/package.
+"""
+import argparse
+import io
+import itertools
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tarfile
+import tempfile
+
+from suite import ROOT
+from suite.rows import ROWS, Kind
+from suite.session import Session, progress
+from suite.systems import PENSTOCK
+from suite.workload import Workload
+
+ARCHIVE = ROOT / "cmake/broker-profile.tar.xz"
+SECONDS_PER_ROW = 1
+
+
+def configure(*options: str) -> None:
+    subprocess.run(["cmake", "--preset", "package", "-DPENSTOCK_TESTS=ON", *options], cwd=ROOT, check=True, stdout=subprocess.DEVNULL)
+
+
+def build(*targets: str) -> None:
+    subprocess.run(["cmake", "--build", "--preset", "package", "--target", *targets], cwd=ROOT, check=True)
+
+
+def build_instrumented_broker(directory: pathlib.Path) -> None:
+    try:
+        configure("-DPENSTOCK_PROFILE=GENERATE")
+        build("penstock-broker")
+        shutil.move(ROOT / "build/package/bin/penstock-broker", directory)
+    finally:
+        configure()
+
+
+def run_workloads(directory: pathlib.Path) -> None:
+    os.environ["LLVM_PROFILE_FILE"] = str(directory / "%p.profraw")
+    session = Session(directory, {PENSTOCK: directory}, pairs=1, warmup_window_seconds=0, warmup_seconds_max=0, needs_quiet=False)
+    rows = [row for row in ROWS if row.kind in (Kind.LOAD, Kind.BACKLOG)]
+    for (replicas, is_secured), of_cluster in itertools.groupby(rows, lambda row: (row.replicas, row.is_secured)):
+        with session.start([PENSTOCK], replicas, is_secured or replicas == 1, is_secured) as (system,):
+            for row in of_cluster:
+                progress(f"running {row.name}")
+                session.run_unmeasured(Workload(row, SECONDS_PER_ROW, "", ""), system)
+                for topic in sorted(system.topics):
+                    system.delete_topic(topic)
+            # A broker writes its counters when it exits normally.
+            for process in system.processes:
+                process.terminate()
+            for process in system.processes:
+                counters = directory / f"{process.pid}.profraw"
+                if process.wait(120) != 0 or not counters.exists() or counters.stat().st_size == 0:
+                    sys.exit(f"A broker exited with status {process.returncode} and wrote no profile. See --help for the requirements.")
+
+
+def write_archive(directory: pathlib.Path) -> None:
+    merged = directory / "broker.profdata"
+    # --sparse omits the functions that never ran, so that the compiler does not take them for cold.
+    subprocess.run(["llvm-profdata-19", "merge", "--sparse", "-o", merged, *directory.glob("*.profraw")], check=True)
+    member = tarfile.TarInfo(merged.name)
+    member.size = merged.stat().st_size
+    with tarfile.open(ARCHIVE, "w:xz") as archive:
+        archive.addfile(member, io.BytesIO(merged.read_bytes()))
+
+
+def main() -> None:
+    argparse.ArgumentParser(description=__doc__).parse_args()
+    if not shutil.which("llvm-profdata-19"):
+        sys.exit("llvm-profdata-19 is not in PATH. Run: scripts/install-deps --sanitizers")
+    configure()
+    if "PENSTOCK_BIN" not in os.environ:
+        build("penstock", "bench-load")
+    with tempfile.TemporaryDirectory(prefix="profile-", dir=ROOT / "build") as name:
+        for step in build_instrumented_broker, run_workloads, write_archive:
+            step(pathlib.Path(name))
+    progress(f"wrote {ARCHIVE}")
+
+
+if __name__ == "__main__":
+    main()

@@ -21,5 +21,7 @@ foreach(program bench-load bench-floor bench-probe)
 endforeach()
 set_target_properties(bench-load bench-floor bench-probe PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/tests")
 set_target_properties(bench_common bench-load PROPERTIES UNITY_BUILD ${PENSTOCK_JOIN})
+add_custom_target(benchmarks DEPENDS penstock penstock-broker penstock-local penstock-operator
+                  bench-floor bench-load bench-planner bench-probe)
 
 penstock_test(unit.bench LABEL unit TIMEOUT 60 COMMAND ${CMAKE_SOURCE_DIR}/tests/unit/bench/suite_test.py)

@@ -3,7 +3,7 @@
 
     cmake --preset package -DPENSTOCK_TESTS=ON
     ninja -C build/package penstock penstock-broker bench-load bench-probe
-    sudo tests/bench/bulk_work.py --page docs/benchmarks.md
+    sudo tests/bench/bulk_work.py
     tests/bench/bulk_work.py --quick --without-kafka --previous DIR --pairs 1 --rows idle,replicas
 
 The row full-link needs root. The programs come from PENSTOCK_BIN, and Kafka's jars from PENSTOCK_KAFKA_LIBS.
@@ -16,9 +16,10 @@ import pathlib
 import statistics
 import tempfile
 
-from suite import Sample, machine, page, script, timeline
+from suite import Sample, machine, script, timeline
 from suite.bulk_cluster import NODES, BulkCluster, Setup
 from suite.bulk_rows import BULK_ROWS, BulkRow
+from suite.page import TIMELINE_FILE
 from suite.probe import probing
 from suite.report import median_cell, table
 from suite.results import RowResult
@@ -27,8 +28,7 @@ from suite.stats import number
 
 from links import Links  # isort: skip  The suite package puts it on the path.
 
-SECTION = "bulk-work"
-PLOT_ROW, PLOT_FILE = "plot", "benchmark-timeline.svg"
+PLOT_ROW = "plot"
 DEFAULTS = {"pairs": 3, "megabytes": 600}
 
 
@@ -50,7 +50,7 @@ def measure_setup(options: argparse.Namespace, setup: Setup, names: list[str], r
         for system in systems.values():
             system.warm_up()
         if setup is Setup.PLAIN and PLOT_ROW in options.rows:
-            plot = (options.page.parent / "images" if options.page else options.directory) / PLOT_FILE
+            plot = options.directory / TIMELINE_FILE
             plot.write_text(timeline.draw({name: timeline.record(system, options.megabytes) for name, system in systems.items()}))
             progress(f"wrote {plot}")
             for system in systems.values() if names else ():
@@ -89,9 +89,7 @@ def run(options: argparse.Namespace) -> None:
     finally:
         if results:  # A row that fails does not discard the earlier ones.
             print(section_text(options, results))
-    if options.page:
-        page.write_sections(options.page, {SECTION: section_text(options, results)})
 
 
 if __name__ == "__main__":
-    script.main(__doc__, SECTION, [PLOT_ROW, *BULK_ROWS], DEFAULTS, megabytes_min=30, run=run, has_peers=True)
+    script.main(__doc__, [PLOT_ROW, *BULK_ROWS], DEFAULTS, megabytes_min=30, run=run, has_peers=True)

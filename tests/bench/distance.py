@@ -3,7 +3,7 @@
 
     cmake --preset package -DPENSTOCK_TESTS=ON
     ninja -C build/package penstock penstock-broker bench-load
-    sudo tests/bench/distance.py --page docs/benchmarks.md      Measure every row, and write the page's section.
+    sudo tests/bench/distance.py
     sudo tests/bench/distance.py --quick --pairs 1 --megabytes 150 --rows kafka
 
 It runs in its own network namespace. The programs come from PENSTOCK_BIN, and Kafka from the releases that scripts/test --ci downloads.
@@ -16,7 +16,7 @@ import statistics
 import tempfile
 from collections.abc import Callable
 
-from suite import BenchError, Sample, copiers, distant, machine, page, script, stats, tiered
+from suite import BenchError, Sample, copiers, distant, machine, script, stats, tiered
 from suite.distant import REGION_MS, ZONE_MS
 from suite.link import Link
 from suite.report import table
@@ -26,7 +26,6 @@ from suite.script import Lines, ratio_line
 
 import isolation  # isort: skip
 
-SECTION = "distance"
 DEFAULTS = {"pairs": 3, "megabytes": 1000}
 PARTITIONS, MANY_PARTITIONS = 24, 1000
 SEGMENT_BYTES = 100_000_000
@@ -129,8 +128,7 @@ ROWS = {row.__name__: row for row in (Benchmark.kafka, Benchmark.penstock, Bench
 
 
 def section_text(options: argparse.Namespace, lines: Lines) -> str:
-    control = pathlib.Path("/proc/sys/net/ipv4/tcp_congestion_control").read_text().strip()
-    return (f"Measured on {machine.describe(options.directory)}, with TCP's {control}.\nA figure is the median of {options.pairs} "
+    return (f"Measured on {machine.describe(options.directory)}.\nA figure is the median of {options.pairs} "
             f"interleaved runs with {options.megabytes:,} MB. The mirror from Kafka copies a third of that, and the tiered read\n"
             f"and the large backup {BUCKET_DATA_FACTOR} times as much. A ratio is the first divided by the second: "
             "the geometric mean over the pairs, with the range in parentheses.\n\n"
@@ -147,9 +145,7 @@ def run(options: argparse.Namespace) -> None:
     finally:
         if lines:  # A row that fails does not discard the earlier ones.
             print(section_text(options, lines))
-    if options.page:
-        page.write_sections(options.page, {SECTION: section_text(options, lines)})
 
 
 if __name__ == "__main__":
-    script.main(__doc__, SECTION, list(ROWS), DEFAULTS, megabytes_min=150, run=run)
+    script.main(__doc__, list(ROWS), DEFAULTS, megabytes_min=150, run=run)

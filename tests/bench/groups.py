@@ -3,7 +3,7 @@
 
     tests/bench/groups.py [--pairs 3] [--warmups 8]
 
-Run it on an idle machine. docs/benchmarks.md describes the workloads.
+Run it on an idle machine. docs/benchmark-methods.md describes the workloads.
 """
 import argparse
 import asyncio
@@ -135,8 +135,8 @@ def compare(name: str, workload: Callable[[Node], Figures], ours: Node, kafka: N
     for figure in pairs[0][ours]:
         ratios = [pair[ours][figure] / pair[kafka][figure] for pair in pairs]
         medians = " | ".join(f"{statistics.median(pair[node][figure] for pair in pairs):,.3f}" for node in (ours, kafka))
-        print(f"| {name}, {figure} | {medians} | {statistics.geometric_mean(ratios):.2f} ({min(ratios):.2f}-{max(ratios):.2f}) |",
-              "" if is_settled else "Kafka's CPU time had not settled.", flush=True)
+        print(f"| {name}, {figure} | {medians}{'' if is_settled else ' (not settled)'} |",
+              f"{statistics.geometric_mean(ratios):.2f} ({min(ratios):.2f}-{max(ratios):.2f}) |", flush=True)
 
 
 def main() -> None:

@@ -3,7 +3,7 @@
 
     cmake --preset package -DPENSTOCK_TESTS=ON
     ninja -C build/package penstock penstock-broker bench-load
-    tests/bench/mirroring.py --page docs/benchmarks.md
+    tests/bench/mirroring.py
     tests/bench/mirroring.py --quick --pairs 1 --megabytes 20
 
 The programs come from PENSTOCK_BIN, and MirrorMaker from the Kafka release that scripts/test --ci has downloaded.
@@ -15,10 +15,9 @@ import pathlib
 import tempfile
 from collections.abc import Callable
 
-from suite import Sample, copiers, machine, page, script, stats
+from suite import Sample, copiers, machine, script, stats
 from suite.report import table
 
-SECTION = "mirroring"
 DEFAULTS = {"pairs": 5, "megabytes": 300}
 WARM_UP_RUNS = 2
 MANY_PARTITIONS = 1000
@@ -47,13 +46,10 @@ ROWS = {"copy": compare_copies, "memory": measure_memory}
 def run(options: argparse.Namespace) -> None:
     with tempfile.TemporaryDirectory(prefix="data-", dir=options.directory) as directory:
         lines = [line for name in options.rows for line in ROWS[name](options, pathlib.Path(directory))]
-    text = (f"Measured on {machine.describe(options.directory)}.\nEach figure is the median of {options.pairs} interleaved runs with "
-            f"{options.megabytes:,} MB. A ratio is the geometric mean over the pairs, with its range.\n\n"
-            + table(["Figure", "Mirror", "MirrorMaker 2", "Ratio"], lines))
-    print(text)
-    if options.page:
-        page.write_sections(options.page, {SECTION: text})
+    print(f"Measured on {machine.describe(options.directory)}.\nEach figure is the median of {options.pairs} interleaved runs with "
+          f"{options.megabytes:,} MB. A ratio is the geometric mean over the pairs, with its range.\n\n"
+          + table(["Figure", "Mirror", "MirrorMaker 2", "Ratio"], lines))
 
 
 if __name__ == "__main__":
-    script.main(__doc__, SECTION, list(ROWS), DEFAULTS, megabytes_min=1, run=run)
+    script.main(__doc__, list(ROWS), DEFAULTS, megabytes_min=1, run=run)

@@ -3,7 +3,7 @@
 
     cmake --preset package -DPENSTOCK_TESTS=ON
     ninja -C build/package penstock penstock-broker bench-load
-    tests/bench/object_storage.py --page docs/benchmarks.md      Measure every row, and write the page's section.
+    tests/bench/object_storage.py
     tests/bench/object_storage.py --quick --pairs 1 --megabytes 60 --rows read
 
 The programs come from PENSTOCK_BIN, and minio from PATH.
@@ -16,13 +16,11 @@ import statistics
 import tempfile
 from collections.abc import Callable, Sequence
 
-from suite import BenchError, Sample, machine, page, script, stats, tiered
+from suite import BenchError, Sample, machine, script, stats, tiered
 from suite.report import table
 from suite.results import RowResult
 from suite.script import Lines, medians, ratio_line
-from suite.session import progress
 
-SECTION = "object-storage"
 DEFAULTS = {"pairs": 5, "megabytes": 600}
 SEGMENTS = 20  # The data of a run fills this many segments.
 MEGABYTES_MIN = 60  # A segment must hold at least two batches.
@@ -128,10 +126,7 @@ def run(options: argparse.Namespace) -> None:
             bucket.server.close()
             if lines:  # A row that fails does not discard the earlier ones.
                 print(section_text(options, lines))
-    if options.page:
-        page.write_sections(options.page, {SECTION: section_text(options, lines)})
-        progress(f"wrote {options.page}")
 
 
 if __name__ == "__main__":
-    script.main(__doc__, SECTION, list(ROWS), DEFAULTS, MEGABYTES_MIN, run)
+    script.main(__doc__, list(ROWS), DEFAULTS, MEGABYTES_MIN, run)

@@ -2,9 +2,9 @@
 """Benchmarks Penstock against a warm Apache Kafka and the floor, and writes docs/benchmarks.md.
 
     cmake --preset package -DPENSTOCK_TESTS=ON
-    ninja -C build/package penstock penstock-broker bench-load bench-floor bench-planner bench-rdkafka
-    tests/bench/run.py                                        Measure the rows, and write the page.
-    tests/bench/run.py --rows all                             Also run the other benchmarks, which need every target built.
+    ninja -C build/package benchmarks
+    sudo tests/bench/run.py                                   Measure everything on the page, and write it.
+    sudo tests/bench/run.py --rows all                        Also run the other benchmarks, which need every target built.
     tests/bench/run.py --quick --rows small --previous DIR    Compare two builds on one row.
 
 Results are saved after each row, and the same command resumes an interrupted run. The page is written only when every row
@@ -14,6 +14,7 @@ The clients come from PENSTOCK_BIN, and Kafka's jars from PENSTOCK_KAFKA_LIBS.
 import argparse
 import hashlib
 import itertools
+import os
 import pathlib
 import resource
 import shutil
@@ -24,14 +25,15 @@ from collections.abc import Sequence
 from suite import ROOT, BenchError, machine, page, report
 from suite.results import Results
 from suite.rows import MEMORY, ROW_BY_NAME, ROWS, Kind
-from suite.scripts import SCRIPTS, run_script
+from suite.scripts import PAGE_SCRIPTS, ROOT_SCRIPTS, SCRIPTS, run_script
 from suite.session import QUIET_TIMEOUT_SECONDS, Session, progress
 from suite.systems import BENCH_PROGRAMS, FLOOR, KAFKA, PAGE_SYSTEMS, PENSTOCK, PREVIOUS, SYSTEMS, release_programs
 from suite.workload import Workload
 
 import penstock  # isort: skip  The suite package puts it on the path.
 
-ROW_GROUPS = {"load": [*ROW_BY_NAME, MEMORY], "scripts": [*SCRIPTS], "all": [*ROW_BY_NAME, MEMORY, *SCRIPTS]}
+LOAD_ROWS = [*ROW_BY_NAME, MEMORY]
+ROW_GROUPS = {"page": [*LOAD_ROWS, *PAGE_SCRIPTS], "load": LOAD_ROWS, "scripts": [*SCRIPTS], "all": [*LOAD_ROWS, *SCRIPTS]}
 # These defaults are also the least that the page accepts.
 DEFAULTS = {"pairs": 5, "seconds": 3, "warmup_window": 15, "warmup_max": 900}
 LAST_RELEASE = (ROOT / "tests/fixtures/releases.txt").read_text().split()[-1]
@@ -41,7 +43,8 @@ FREE_GB_PER_WINDOW_SECOND = 2
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
-    add("--rows", default="load", help=f"Comma-separated rows, or load (the default), scripts or all: {', '.join(ROW_GROUPS['all'])}.")
+    add("--rows", help="Comma-separated rows, or page (the default), load (the default with --quick), scripts or all: "
+                       f"{', '.join(ROW_GROUPS['all'])}.")
     add("--systems", help=f"Comma-separated systems (default {','.join(PAGE_SYSTEMS)}, and {PREVIOUS} with --previous).")
     add("--penstock", type=pathlib.Path, default=penstock.BIN, metavar="DIR", help="The build to measure (default PENSTOCK_BIN).")
     add("--previous", metavar="DIR|REVISION", help=f"The earlier build, or a revision to build (default {LAST_RELEASE}).")
@@ -50,7 +53,6 @@ def parse_arguments() -> argparse.Namespace:
     add("--warmup-window", type=float, metavar="SECONDS", help="Length of the windows that show whether Kafka is warm (default 15).")
     add("--warmup-max", type=float, metavar="SECONDS", help="Longest warm-up of Kafka for one row (default 900).")
     add("--directory", type=pathlib.Path, default=ROOT / "build/bench", help="Holds the data and the results (default build/bench).")
-    add("--page", type=pathlib.Path, default=ROOT / "docs/benchmarks.md", help="The page to write (default docs/benchmarks.md).")
     add("--again", action="store_true", help="Measure the selected rows even if they have saved results.")
     add("--quick", action="store_true", help="Accept a busy machine and save nothing. The default is 3 pairs of penstock,previous.")
     add("--client-args", default="", metavar="ARGS", help="With --quick: more arguments for bench-load or the perf tool.")
@@ -62,7 +64,8 @@ def parse_arguments() -> argparse.Namespace:
             setattr(options, name, value)
         if not getattr(options, name) > 0:
             parser.error(f"--{name.replace('_', '-')} must be positive")
-    options.rows = [name for word in options.rows.split(",") for name in ROW_GROUPS.get(word, [word])]
+    words = options.rows.split(",") if options.rows else ["load" if options.quick else "page"]
+    options.rows = [name for word in words for name in ROW_GROUPS.get(word, [word])]
     default_systems = [PENSTOCK, PREVIOUS] if options.quick else SYSTEMS if options.previous else PAGE_SYSTEMS
     systems = options.systems.split(",") if options.systems else default_systems
     options.systems = [system for system in SYSTEMS if system in systems]
@@ -72,8 +75,10 @@ def parse_arguments() -> argparse.Namespace:
         parser.error("--client-args and --wrap change the measurement, so they need --quick")
     if options.penstock.resolve() != penstock.BIN and set(options.rows) & set(SCRIPTS):
         parser.error("the scripts measure the build in PENSTOCK_BIN, so set that variable instead of --penstock")
-    if options.systems == [FLOOR] and (without := [name for name in options.rows if name in ROW_GROUPS["load"] and not has_floor(name)]):
+    if options.systems == [FLOOR] and (without := [name for name in options.rows if name in LOAD_ROWS and not has_floor(name)]):
         parser.error(f"these rows have no floor: {', '.join(without)}")
+    if os.geteuid() != 0 and (privileged := [name for name in options.rows if name in ROOT_SCRIPTS]):
+        parser.error(f"these rows create network namespaces, and need root: {', '.join(privileged)}")
     options.directory = options.directory.resolve()
     return options
 
@@ -93,12 +98,16 @@ def is_measured(results: Results, name: str, systems: Sequence[str]) -> bool:
 def describe_setup(options: argparse.Namespace, programs: dict[str, pathlib.Path]) -> dict[str, str]:
     files = {name: directory / "penstock-broker" for name, directory in programs.items()}
     files |= {name: BENCH_PROGRAMS / name for name in ("bench-load", "bench-floor")} | {"cli": penstock.BIN / "kafka-topics.sh"}
+    if set(options.rows) & set(SCRIPTS):
+        files |= {name: penstock.BIN / name for name in ("penstock-operator", "penstock-local")}
+        files |= {name: BENCH_PROGRAMS / name for name in ("bench-probe", "bench-planner")}
     needs_java = KAFKA in options.systems or any(row.kind is Kind.JAVA_TOOL for row in ROWS if row.name in options.rows)
     if needs_java:
         files[KAFKA] = next(penstock.KAFKA_LIBS.glob("kafka_2.*.jar"), penstock.KAFKA_LIBS / "kafka_2.13-*.jar")
     if missing := [str(path) for path in files.values() if not path.is_file()]:
         raise BenchError(f"These files do not exist: {', '.join(missing)}. See --help to build them; scripts/test --ci fetches Kafka.")
-    if missing := [name for name in ("kcat", *(["java"] if needs_java else [])) if not shutil.which(name)]:
+    tools = ("kcat", *(["java"] if needs_java else []), *(["minio"] if "object-storage" in options.rows else []))
+    if missing := [name for name in tools if not shutil.which(name)]:
         raise BenchError(f"These programs are not in PATH: {', '.join(missing)}. Install them and run the same command again.")
     checksums = {} if options.quick else {name: hashlib.sha256(path.read_bytes()).hexdigest() for name, path in files.items()}
     return checksums | {name: f"{getattr(options, name):g}" for name in DEFAULTS}
@@ -146,8 +155,8 @@ def run_scripts(options: argparse.Namespace, results: Results) -> list[str]:
 
 def run(options: argparse.Namespace) -> None:
     is_full_strength = not options.quick and all(getattr(options, name) >= least for name, least in DEFAULTS.items())
-    if is_full_strength and set(ROW_GROUPS["load"]) <= set(options.rows) and set(PAGE_SYSTEMS) <= set(options.systems):
-        page.check_markers(options.page)
+    if is_full_strength:
+        page.check_manual(ROOT)
     programs = {PENSTOCK: options.penstock.resolve()}
     if PREVIOUS in options.systems:
         programs[PREVIOUS] = release_programs(options.previous or LAST_RELEASE)
@@ -163,10 +172,10 @@ def run(options: argparse.Namespace) -> None:
     failed_scripts = run_scripts(options, results)
     sections = report.sections(results) | report.script_sections(results)
     print("\n\n".join(text for name, text in sections.items() if not (options.quick and name == "conditions")))
-    if is_full_strength and all(is_measured(results, name, PAGE_SYSTEMS) for name in ROW_GROUPS["load"]):
-        page.check_markers(options.page)
-        page.write(options.page, results.only(PAGE_SYSTEMS))
-        progress(f"wrote {options.page}")
+    is_complete = all(is_measured(results, name, PAGE_SYSTEMS) for name in LOAD_ROWS) and set(PAGE_SCRIPTS) <= set(results.scripts)
+    if is_full_strength and is_complete:
+        page.write_manual(ROOT, results.only(PAGE_SYSTEMS), options.directory)
+        progress(f"wrote {', '.join(page.SECTIONS_BY_PAGE)}")
     elif not options.quick:
         progress(f"wrote {options.directory / 'report.md'}; the page needs every row and system, with at least the default settings")
     if failed_scripts:

@@ -2,9 +2,9 @@
 //
 // Its one thread receives a request, writes its batch and sends the response. All requests that are ready
 // share one epoll wait, and one fdatasync per partition. Followers pull with Fetch, and a batch is
-// acknowledged when all of them have fetched past it. No fetch returns only to report the high watermark, or
-// times out. The floor has no validation, producer state, index files, metrics, metadata log or recovery, and
-// serves only bench-load.
+// acknowledged when all of them have fetched past it. No fetch returns only to report the high watermark. The
+// floor has no validation, producer state, index files, metrics, metadata log or recovery, and serves only
+// bench-load.
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
@@ -29,6 +29,7 @@ constexpr Option kFloorOptions[] = {
      "Position of this node in --ports. It leads partition P if P modulo the node count equals it."},
     {"--partitions", "6", "Partitions of the topic. Every node has a replica of each."},
     {"--directory", ".", "An empty directory for the logs."},
+    {"--fetch-wait-ms", "0", "Answer all waiting fetches at this interval, or never if it is 0."},
     {"--fsync", "0", "1 syncs a batch before it is acknowledged. It needs a single node."},
     {"--tls-pem", "", "Use TLS with the key and certificate in this file. It needs a single node."},
 };
@@ -60,6 +61,7 @@ class Floor {
         nodes_(static_cast<int>(ports_.size())),
         node_(options.integer("--node", 0, nodes_ - 1)),
         syncs_(options.integer("--fsync", 0, 1) == 1),
+        fetch_wait_ns_(options.integer("--fetch-wait-ms", 0) * kSecondNs / 1000),
         tls_(tls_server_context(options.text("--tls-pem"))) {
     if (nodes_ > 1 && (syncs_ || tls_ != nullptr)) fail("--fsync and --tls-pem need a single node");
     for (int i = 0; i < options.integer("--partitions", nodes_, 100'000); ++i) {
@@ -76,8 +78,12 @@ class Floor {
       if (leader == node_) continue;
       follow(leaders_.emplace_back(loop_, Address{"127.0.0.1", ports_[leader]}, nullptr), leader);
     }
-    while (true) {
-      loop_.run_once(kNever);
+    for (std::int64_t expiry_ns = fetch_wait_ns_ > 0 ? 0 : kNever;;) {
+      loop_.run_once(expiry_ns);
+      if (expiry_ns != kNever && now_ns() >= expiry_ns) {
+        expiry_ns = (now_ns() / fetch_wait_ns_ + 1) * fetch_wait_ns_;
+        expire_fetches();
+      }
       respond_to_peers();
       // The batches that were appended share one sync, and their producers need not wait for other
       // partitions.
@@ -204,6 +210,13 @@ class Floor {
     peer.fetch.reset();
   }
 
+  void expire_fetches() {
+    for (FloorPeer& peer : peers_) {
+      if (std::exchange(peer.fetch, std::nullopt) && !peer.connection->is_closed())
+        respond(peer, peer.fetch_correlation_id, kafka::FetchResponse{.responses = {{}}});
+    }
+  }
+
   void respond_to_peers() {
     peers_.remove_if([](const FloorPeer& peer) { return peer.connection->is_closed(); });
     for (FloorPeer& peer : peers_) {
@@ -257,6 +270,7 @@ class Floor {
   const int nodes_;
   const int node_;
   const bool syncs_;
+  const std::int64_t fetch_wait_ns_;
   const TlsContext tls_;
   EventLoop loop_;
   std::vector<FloorPartition> partitions_;

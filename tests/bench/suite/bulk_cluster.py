@@ -50,8 +50,11 @@ class BulkCluster(tiered.Brokers):
         self.directory, self.programs, self.links, self.store = directory, programs, links, directory / "store"
         self.store.mkdir(parents=True)
         self.settings = tiered.SETTINGS | {"log.cleaner.backoff.ms": "200", "auto.create.topics.enable": "false"}
+        self.settings["log.segment.delete.delay.ms"] = "500"  # With 0, Kafka's scheduler polls without a pause.
         if setup is Setup.STORE:
             self.settings |= tiered.TIERING | {"penstock.object.store.directory": str(self.store)}
+            # A mirror could otherwise wait 5 s before it copies, and that idle time would lower its row's latency.
+            self.settings["penstock.mirror.sync.interval.ms"] = "200"
         cluster = Cluster(directory, dict.fromkeys(NODES, "broker,controller"), self.settings, of_kafka=() if programs else NODES,
                           hosts=links.hosts if links else None)
         stack.callback(cluster.kill)

@@ -6,13 +6,16 @@ import os
 import pathlib
 import tempfile
 import time
+import zlib
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 import penstock
 from other_cluster import OtherCluster
 
 from . import copiers
 from .bulk_cluster import NODES, BulkCluster, Setup, configure, spread
+from .machine import CORES
 from .tiered import TOPIC, wait
 
 Work = Iterator[Callable[[], object]]
@@ -38,6 +41,21 @@ def control(system: BulkCluster, megabytes: int) -> Work:
 
     with tempfile.TemporaryFile(dir=system.directory) as file:
         yield write
+
+
+def unthrottled_control(system: BulkCluster, megabytes: int) -> Work:
+    """Writes the same bytes as fast as it can, with one thread for each core."""
+    def write(_: int) -> None:
+        with tempfile.NamedTemporaryFile(dir=directory, delete=False) as file:
+            for _ in range(2 * megabytes // CORES):
+                zlib.crc32(block)
+                file.write(block)
+                # This starts the writeback without waiting for it, as a broker does.
+                os.posix_fadvise(file.fileno(), file.tell() - len(block), len(block), os.POSIX_FADV_DONTNEED)
+
+    block = os.urandom(1 << 20)
+    with tempfile.TemporaryDirectory(dir=system.directory) as directory, ThreadPoolExecutor(CORES) as pool:
+        yield lambda: list(pool.map(write, range(CORES)))
 
 
 def add_replicas(system: BulkCluster, megabytes: int, throttle: int | None = OPERATOR_THROTTLE) -> Work:
@@ -161,6 +179,7 @@ class BulkRow:
 BULK_ROWS = {
     "idle": BulkRow("Nothing", idle),
     "control": BulkRow("Control: another process writes and syncs", control),
+    "control-unthrottled": BulkRow("Control: it writes without a throttle", unthrottled_control),
     "replicas": BulkRow("One replica becomes three", add_replicas),
     "unthrottled": BulkRow("One replica becomes three, without a throttle", functools.partial(add_replicas, throttle=None)),
     "partitions": BulkRow("1,000 partitions are created", create_partitions),

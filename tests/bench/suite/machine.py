@@ -100,4 +100,6 @@ def describe(directory: pathlib.Path) -> str:
     memory_gib = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") / 2**30
     file_system = subprocess.check_output(["df", "--output=fstype", directory], text=True).split()[-1]
     kernel = ".".join(platform.release().split(".")[:2])
-    return f"{datetime.date.today()}, {models[0]}, {CORES} cores, {memory_gib:.0f} GiB of memory, Linux {kernel}, {file_system}"
+    congestion = pathlib.Path("/proc/sys/net/ipv4/tcp_congestion_control").read_text().strip()
+    return (f"{datetime.date.today()}, {models[0]}, {CORES} cores, {memory_gib:.0f} GiB of memory, Linux {kernel}, {file_system}, "
+            f"TCP {congestion}")

@@ -1,13 +1,20 @@
 """Writes sections into a Markdown page, each between the lines `<!-- bench: NAME -->` and `<!-- /bench -->`."""
 import pathlib
 import re
+import shutil
 from collections.abc import Iterable
 
 from . import BenchError, report
 from .plots import plots
 from .results import Results
+from .scripts import PAGE_SCRIPTS
+from .summary import summary_table
 
-REQUIRED_SECTIONS = ("load", "plots", "conditions", "memory")
+TIMELINE_FILE = "benchmark-timeline.svg"
+LOAD_SECTIONS = ("machine", "load", "plots", "memory")
+PAGE = "docs/benchmarks.md"
+SECTIONS_BY_PAGE = {PAGE: ("summary", *LOAD_SECTIONS, *PAGE_SCRIPTS), "docs/benchmark-methods.md": ("conditions",),
+                    "README.md": ("summary",)}
 END = "<!-- /bench -->"
 # A section that lacks its end marker must not reach into the next one.
 SECTION = re.compile(rf"^<!-- bench: (\S+) -->\n(?:(?!<!-- bench: ).*\n)*?{END}$", re.MULTILINE)
@@ -17,7 +24,7 @@ def marked(name: str, content: str) -> str:
     return f"<!-- bench: {name} -->\n\n{content}\n\n{END}"
 
 
-def check_markers(page: pathlib.Path, names: Iterable[str] = REQUIRED_SECTIONS) -> None:
+def check_markers(page: pathlib.Path, names: Iterable[str]) -> None:
     present = SECTION.findall(page.read_text())
     if missing := [name for name in names if name not in present]:
         raise BenchError(f"{page} lacks these sections: {', '.join(missing)}. Add the lines <!-- bench: NAME --> and {END} for each.")
@@ -38,7 +45,24 @@ def write_sections(page: pathlib.Path, sections: dict[str, str]) -> None:
     page.write_text(SECTION.sub(lambda old: marked(old[1], sections[old[1]]) if old[1] in sections else old[0], page.read_text()))
 
 
+def check_manual(checkout: pathlib.Path) -> None:
+    for name, sections in SECTIONS_BY_PAGE.items():
+        check_markers(checkout / name, sections)
+
+
+def write_manual(checkout: pathlib.Path, results: Results, directory: pathlib.Path) -> None:
+    """Replaces every figure of the manual. The results must be complete, and `directory` must have their timeline."""
+    check_manual(checkout)
+    sections = report.sections(results) | report.script_sections(results)
+    sections["summary"] = summary_table(sections)
+    shutil.copy(directory / TIMELINE_FILE, checkout / "docs/images" / TIMELINE_FILE)
+    write(checkout / PAGE, results)
+    for name in SECTIONS_BY_PAGE:
+        write_sections(checkout / name, sections)
+
+
 def write_report(path: pathlib.Path, results: Results) -> None:
     """Writes a page of its own that has every result."""
-    path.write_text("".join(f"## {name}\n\n{marked(name, 'Not measured.')}\n\n" for name in (*REQUIRED_SECTIONS, *results.scripts)))
+    names = (*LOAD_SECTIONS, "conditions", *results.scripts)
+    path.write_text("".join(f"## {name}\n\n{marked(name, 'Not measured.')}\n\n" for name in names))
     write(path, results)

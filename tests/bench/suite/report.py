@@ -1,11 +1,12 @@
 """Formats the results as Markdown sections."""
 import statistics
+import textwrap
 from collections.abc import Iterable, Sequence
 
 from .memory import CONNECTIONS, PARTITIONS
 from .results import Results, RowResult
 from .rows import MEMORY, ROWS, Figure, Row
-from .scripts import SCRIPTS
+from .scripts import PAGE_SCRIPTS, SCRIPTS
 from .stats import number, spread
 from .systems import FLOOR, KAFKA, PENSTOCK, SYSTEMS
 
@@ -53,13 +54,7 @@ def load_section(results: Results) -> str:
               *(f"÷ {system.capitalize()}" for system in systems if system != PENSTOCK)]
     lines = [["" if index else f"{row.title} (`{row.name}`)", figure.label, *figure_cells(row, result, figure, systems)]
              for row, result in measured_rows(results) for index, figure in enumerate(row.figures)]
-    notes = [f"- `{row.name}` has no floor. {row.why_no_floor}" for row, _ in measured_rows(results)
-             if row.why_no_floor and FLOOR in systems]
-    method = (f"Measured on {results.machine}.\nEach row has {results.setup['pairs']} interleaved runs on each system, with windows of "
-              f"{results.setup['seconds']} s. A figure is the median. A ratio is Penstock divided by\nthe other system: the geometric mean "
-              "over the pairs, with the range in parentheses. A bold ratio means that the other broker is ahead,\n"
-              'and "within noise" that the 95% confidence interval of that ratio contains 1.')
-    return "\n\n".join(filter(None, [method, table(header, lines), "\n".join(notes)]))
+    return table(header, lines)
 
 
 def conditions_section(results: Results) -> str:
@@ -78,8 +73,10 @@ def conditions_section(results: Results) -> str:
               "Idle systems, cores", "All other work, cores"]
     keys = ("client_cores", "idle_systems_cores", "other_cores")
     lines = [[f"`{row.name}`", *kafka_cells(result), *(largest(result, key) for key in keys)] for row, result in measured_rows(results)]
-    return (f"{table(header, lines)}\n\nThe last three columns give the median for the system where it was highest. "
-            "All other work includes the idle systems,\nkernel threads, and time that the hypervisor took.")
+    notes = "\n".join(f"- `{row.name}` has no floor. {row.why_no_floor}" for row, _ in measured_rows(results) if row.why_no_floor)
+    return (f"Each row has {results.setup['pairs']} runs on each system, with windows of {results.setup['seconds']} s.\n\n"
+            f"{table(header, lines)}\n\nThe last three columns give the median for the system where it was highest. "
+            f"All other work includes the idle systems,\nkernel threads, and time that the hypervisor took.\n\n{notes}").strip()
 
 
 def memory_section(results: Results) -> str:
@@ -94,13 +91,27 @@ def memory_section(results: Results) -> str:
                  [[label, *(cell(result.values(system, key)) for system in result.samples)] for key, label in labels.items()])
 
 
+def table_lines(text: str) -> list[str]:
+    return [line.strip() for line in text.splitlines() if line.startswith("|")]
+
+
+def script_section(name: str, output: str) -> str:
+    """Keeps only the table of a script that the page shows, because the manual describes its method."""
+    lines = table_lines(output) if name in PAGE_SCRIPTS else []
+    source = "Kafka, from" if name.endswith("-kafka") else "Penstock, from" if f"{name}-kafka" in SCRIPTS else "From"
+    text = ["```text", *(textwrap.fill(line, 120, subsequent_indent="  ") for line in output.strip().splitlines()), "```"]
+    return f"{source} `{SCRIPTS[name].split(' --directory')[0]}`:\n\n" + "\n".join(lines or text)
+
+
 def script_sections(results: Results) -> dict[str, str]:
-    return {name: f"Output of `{SCRIPTS[name]}`:\n\n```text\n{output.strip()}\n```" for name, output in results.scripts.items()}
+    return {name: script_section(name, output) for name, output in results.scripts.items()}
 
 
 def sections(results: Results) -> dict[str, str]:
     """Returns the text of each section that has results, by the name in its marker."""
-    found = {"load": load_section(results), "conditions": conditions_section(results)} if measured_rows(results) else {}
+    found = {"machine": f"Measured on {results.machine}."}
+    if measured_rows(results):
+        found |= {"load": load_section(results), "conditions": conditions_section(results)}
     if MEMORY in results.rows:
         found[MEMORY] = memory_section(results)
     return found

@@ -1,4 +1,4 @@
-"""The options, the runs and the table lines of a benchmark that writes one section of docs/benchmarks.md."""
+"""The options, the runs and the table lines of a benchmark that prints one table of docs/benchmarks.md."""
 import argparse
 import os
 import pathlib
@@ -9,7 +9,7 @@ from collections.abc import Callable
 
 import penstock
 
-from . import ROOT, BenchError, Sample, machine, page, stats
+from . import ROOT, BenchError, Sample, machine, stats
 from .results import RowResult
 from .session import QUIET_TIMEOUT_SECONDS, progress
 from .systems import KAFKA, PENSTOCK, PREVIOUS, release_programs
@@ -42,7 +42,7 @@ def ratio_line(label: str, result: RowResult, key: str) -> list[str]:
     return [label, *medians(result, key), str(result.ratio(key, *result.samples))]
 
 
-def parse_arguments(description: str, section: str, rows: list[str], defaults: dict[str, int], megabytes_min: int,
+def parse_arguments(description: str, rows: list[str], defaults: dict[str, int], megabytes_min: int,
                     has_peers: bool) -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
@@ -52,34 +52,26 @@ def parse_arguments(description: str, section: str, rows: list[str], defaults: d
     if "megabytes" in defaults:
         add("--megabytes", type=int, default=defaults["megabytes"], help="Data of one run (default %(default)s).")
     add("--directory", type=pathlib.Path, default=ROOT / "build/bench", help="Holds the data (default build/bench).")
-    add("--page", type=pathlib.Path, help=f"Write the section {section} of this page. It needs every row and the default sizes.")
     add("--quick", action="store_true", help="Accept a busy machine.")
     if has_peers:
         add("--previous", metavar="DIR|REVISION", help="Also measure this earlier build.")
         add("--without-kafka", action="store_true", help="Do not measure Kafka.")
     options = parser.parse_args()
-    if options.page and (options.previous or options.without_kafka):
-        parser.error("--page shows this build beside Kafka, so it excludes --previous and --without-kafka")
     options.rows = options.rows.split(",")
     if unknown := set(options.rows) - set(rows):
         parser.error(f"unknown rows: {', '.join(sorted(unknown))}")
     if options.pairs < 1 or options.megabytes < megabytes_min:
         parser.error(f"--pairs must be positive, and --megabytes at least {megabytes_min}")
-    is_reduced = set(options.rows) != set(rows) or any(getattr(options, name) < least for name, least in defaults.items())
-    if options.page and (options.quick or is_reduced):
-        parser.error("--page needs a quiet machine, every row, and at least the default --pairs and --megabytes")
     options.directory = options.directory.resolve()
     return options
 
 
-def main(description: str, section: str, rows: list[str], defaults: dict[str, int], megabytes_min: int,
+def main(description: str, rows: list[str], defaults: dict[str, int], megabytes_min: int,
          run: Callable[[argparse.Namespace], None], has_peers: bool = False) -> None:
-    """`defaults` has the pairs and the megabytes, which are also the least that the page accepts."""
-    options = parse_arguments(description, section, rows, defaults, megabytes_min, has_peers)
+    """`defaults` has the pairs and the megabytes."""
+    options = parse_arguments(description, rows, defaults, megabytes_min, has_peers)
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # The servers must be stopped, and their data removed.
     try:
-        if options.page:
-            page.check_markers(options.page, [section])
         options.directory.mkdir(parents=True, exist_ok=True)
         run(options)
     except (BenchError, OSError) as error:

@@ -160,14 +160,14 @@ class Floor(System):
     def start(self) -> None:
         """The processes start with the topic."""
 
-    def create_topic(self, topic: str, row: Row) -> None:
+    def create_topic(self, topic: str, row: Row, *options: object) -> None:
         tls = ("--tls-pem", self.identity.both) if row.tls and self.identity else ()
         ports = ",".join(map(str, [self.tls_port] if tls else self.ports))
         for node in range(len(self.ports)):
             logs = self.directory / f"data-{node}" / f"{topic}-all"
             logs.mkdir(parents=True)
             self.spawn([BENCH_PROGRAMS / "bench-floor", "--ports", ports, "--node", node, "--partitions", row.partitions,
-                        "--directory", logs, "--fsync", int(row.fsync), *tls])
+                        "--directory", logs, "--fsync", int(row.fsync), *tls, *options])
         self.topics.add(topic)
 
     def delete_topic(self, topic: str) -> None:

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Checks the benchmark's statistics, tables, saved results and page writer."""
 import pathlib
+import shutil
 import sys
 import tempfile
 import unittest
@@ -11,7 +12,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "bench"))
 from suite import ROOT, BenchError, machine, page, plots, report, stats
 from suite.results import Results, RowResult
 from suite.rows import MEMORY, ROWS
-from suite.scripts import SCRIPTS
+from suite.scripts import PAGE_SCRIPTS, SCRIPTS
 from suite.stats import Ratio
 from suite.systems import PAGE_SYSTEMS
 
@@ -118,13 +119,29 @@ class FilesTest(unittest.TestCase):
         results.scripts["metrics"] = "A backslash: \\1\n"
         page.write(self.page, results)
         text = self.page.read_text()
-        self.assertRegex(text, r"(?s)^Before\.\n<!-- bench: load -->\n\nMeasured on .*<!-- /bench -->\nBetween\.\n.*After\.\n$")
+        self.assertRegex(text, r"(?s)^Before\.\n<!-- bench: load -->\n\n\| Row .*<!-- /bench -->\nBetween\.\n.*After\.\n$")
         self.assertNotIn("Stale.", text)
         self.assertIn(kept, text)
         self.assertIn("A backslash: \\1\n```", text)
         self.assertIn("| No floor |", lines_with(text, "(`transactions-3`)")[0])
         page.write(self.page, results)
         self.assertEqual(self.page.read_text(), text)
+
+    def test_one_run_replaces_every_section_of_the_manual(self):
+        shutil.copytree(ROOT / "docs", self.directory / "docs")
+        shutil.copy(ROOT / "README.md", self.directory)
+        pages = [self.directory / name for name in page.SECTIONS_BY_PAGE]
+        for path in pages:
+            page.write_sections(path, dict.fromkeys(page.SECTION.findall(path.read_text()), "Stale."))
+        (self.directory / page.TIMELINE_FILE).write_text("<svg/>")
+        results = complete_results().only(PAGE_SYSTEMS)
+        results.scripts = dict.fromkeys(PAGE_SCRIPTS, "Progress.\n| leader | 10 | 0.4 |\n| The first consumed record | 1 | 2 |\n")
+        self.assertRaisesRegex(BenchError, "one line with `idle`", page.write_manual, self.directory, results, self.directory)
+        results.scripts["bulk-work"] = "| `idle` | 1 | 2 | 3 | 4 | 5 |\n| `replicas` | 1 | 2.5 (2-3) | 3 | 4 | 50 (9-1,000), **2 failed** |"
+        page.write_manual(self.directory, results, self.directory)
+        self.assertNotRegex("".join(path.read_text() for path in pages), r"Stale\.|Progress\.")
+        self.assertIn("one replica to three | 2.5 | 50, **2 failed** |", (self.directory / "README.md").read_text())
+        self.assertEqual((self.directory / "docs/images" / page.TIMELINE_FILE).read_text(), "<svg/>")
 
     def test_a_section_without_its_end_marker_is_refused(self):
         self.page.write_text(f"<!-- bench: load -->\nText by a person.\n{page.marked('plots', '')}\n")

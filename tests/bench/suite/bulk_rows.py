@@ -130,6 +130,9 @@ def compact(system: BulkCluster, megabytes: int) -> Work:
         penstock.run(["kcat", "-b", system.cluster.bootstrap, "-P", "-t", TOPIC, "-K:", "-X", "batch.size=65536", "-l", records.name])
         sizes = {(node, partition): system.replica_bytes(node, partition) for partition, nodes in enumerate(spread(3)) for node in nodes}
         yield run
+        # A Kafka broker that starts later would apply these configs to the next topic of the same name.
+        system.tool("kafka-configs.sh", "--alter", "--topic", TOPIC, "--delete-config",
+                    "cleanup.policy,min.cleanable.dirty.ratio,segment.bytes")
 
 
 def back_up(system: BulkCluster, megabytes: int) -> Work:

@@ -4,7 +4,7 @@
     tests/bench/many_brokers.py
     tests/bench/many_brokers.py --quick --previous DIR --pairs 1 --rows 30
 
-It needs the programs of tests/bench/bulk_work.py. It does not measure Kafka, because thirty JVMs do not fit on one machine.
+It needs the CMake target `benchmarks`. It does not measure Kafka, because thirty JVMs do not fit on one machine.
 """
 import argparse
 import functools

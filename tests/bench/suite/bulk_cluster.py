@@ -50,7 +50,6 @@ class BulkCluster(tiered.Brokers):
         self.directory, self.programs, self.links, self.store = directory, programs, links, directory / "store"
         self.store.mkdir(parents=True)
         self.settings = tiered.SETTINGS | {"log.cleaner.backoff.ms": "200", "auto.create.topics.enable": "false"}
-        self.settings["log.segment.delete.delay.ms"] = "500"  # With 0, Kafka's scheduler polls without a pause.
         if setup is Setup.STORE:
             self.settings |= tiered.TIERING | {"penstock.object.store.directory": str(self.store)}
             # A mirror could otherwise wait 5 s before it copies, and that idle time would lower its row's latency.

@@ -78,6 +78,8 @@ def scale_up(system: BulkCluster, megabytes: int) -> Work:
     with system.topic(spread(3), megabytes // 2):
         yield lambda: system.reassign([[*replicas[:2], 4] for replicas in spread(3)], OPERATOR_THROTTLE)
     node.stop()
+    # A fenced broker would delay every later controlled shutdown.
+    system.tool("kafka-cluster.sh", "unregister", "--id", node.node_id)
 
 
 def catch_up(system: BulkCluster, megabytes: int) -> Work:

@@ -30,8 +30,8 @@ def check_markers(page: pathlib.Path, names: Iterable[str]) -> None:
         raise BenchError(f"{page} lacks these sections: {', '.join(missing)}. Add the lines <!-- bench: NAME --> and {END} for each.")
 
 
-def write(page: pathlib.Path, results: Results) -> None:
-    """Replaces the page's sections that have results, and writes the plots to `images` beside it."""
+def write(page: pathlib.Path, results: Results) -> dict[str, str]:
+    """Replaces the page's sections that have results, writes the plots to `images` beside it, and returns the sections."""
     sections, drawn = report.sections(results) | report.script_sections(results), plots(results)
     (page.parent / "images").mkdir(exist_ok=True)
     for name, (_, svg) in drawn.items():
@@ -39,6 +39,7 @@ def write(page: pathlib.Path, results: Results) -> None:
     if drawn:
         sections["plots"] = "\n\n".join(f"![{title}](images/{name})" for name, (title, _) in drawn.items())
     write_sections(page, sections)
+    return sections
 
 
 def write_sections(page: pathlib.Path, sections: dict[str, str]) -> None:
@@ -53,10 +54,9 @@ def check_manual(checkout: pathlib.Path) -> None:
 def write_manual(checkout: pathlib.Path, results: Results, directory: pathlib.Path) -> None:
     """Replaces every figure of the manual. The results must be complete, and `directory` must have their timeline."""
     check_manual(checkout)
-    sections = report.sections(results) | report.script_sections(results)
+    sections = write(checkout / PAGE, results)
     sections["summary"] = summary_table(sections)
     shutil.copy(directory / TIMELINE_FILE, checkout / "docs/images" / TIMELINE_FILE)
-    write(checkout / PAGE, results)
     for name in SECTIONS_BY_PAGE:
         write_sections(checkout / name, sections)
 

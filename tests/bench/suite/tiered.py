@@ -25,7 +25,8 @@ from .rows import LARGE
 from .systems import BENCH_PROGRAMS, WAIT_SECONDS
 
 TOPIC = "load"
-SETTINGS = {"penstock.log.level": "warn", "log.segment.delete.delay.ms": "0", "log.retention.check.interval.ms": "200",
+# With a deletion delay of 0, Kafka's scheduler polls without a pause.
+SETTINGS = {"penstock.log.level": "warn", "log.segment.delete.delay.ms": "500", "log.retention.check.interval.ms": "200",
             "offsets.topic.replication.factor": "1", "transaction.state.log.replication.factor": "1"}
 TIERING = {"remote.log.storage.system.enable": "true", "remote.log.manager.task.interval.ms": "200",
            "rlmm.config.remote.log.metadata.topic.min.isr": "1", "rlmm.config.remote.log.metadata.topic.num.partitions": "3"}

@@ -27,6 +27,13 @@ std::map<std::string, StoredDefinition> stored_definitions(const metadata::Metad
   return definitions;
 }
 
+bool has_revision(const metadata::MetadataImage& image, const std::string& name,
+                  const std::string& revision) {
+  const metadata::Configs& configs = image.configs({metadata::ResourceType::kBroker, ""});
+  const auto spec = configs.find(std::string(kafka::kMirrorSpecPrefix) + name);
+  return spec != configs.end() && spec_revision(spec->second) == revision;
+}
+
 Definition parse_definition(const std::string& name, const StoredDefinition& stored,
                             const MirrorConfig& config) {
   Definition definition{.name = name, .revision = spec_revision(stored.spec)};

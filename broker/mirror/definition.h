@@ -23,6 +23,8 @@ struct StoredDefinition {
 
 bool has_mirrors(const metadata::MetadataImage& image);
 std::map<std::string, StoredDefinition> stored_definitions(const metadata::MetadataImage& image);
+// Returns false once the mirror is deleted, or has another spec.
+bool has_revision(const metadata::MetadataImage& image, const std::string& name, const std::string& revision);
 
 struct Definition {
   std::string name;

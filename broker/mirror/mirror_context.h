@@ -19,6 +19,7 @@ struct MirrorContext {
   const ClusterClient& cluster;
   const std::string& name;
   const Spec& spec;
+  const std::string& revision;
   StateLog& log;
   // Two loops change this, so a reference to one of its topics does not last across a suspension.
   MirrorState& state;

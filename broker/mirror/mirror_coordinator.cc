@@ -30,8 +30,13 @@ MirrorCoordinator::MirrorCoordinator(const BrokerContext& broker, Definition def
     : definition_(std::move(definition)),
       spec_(effective_spec(definition_)),
       cluster_(broker.reactor, broker.links, kLocalTimeout, stopping_.token()),
-      context_{broker, cluster_, definition_.is_dry_run() ? spec_.dry_run_of : definition_.name,
-               spec_,  log,      log.states().mirrors[definition_.name]} {
+      context_{broker,
+               cluster_,
+               definition_.is_dry_run() ? spec_.dry_run_of : definition_.name,
+               spec_,
+               definition_.revision,
+               log,
+               log.states().mirrors[definition_.name]} {
   if (const auto real = log.states().mirrors.find(spec_.dry_run_of); real != log.states().mirrors.end()) {
     context_.state = real->second;
     context_.state.revision.clear();

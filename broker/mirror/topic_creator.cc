@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/config_text.h"
+#include "broker/mirror/definition.h"
 #include "broker/peers/read_only_writes.h"
 #include "broker/replication/types.h"
 #include "kafka/client/admin_client.h"
@@ -99,7 +100,11 @@ std::map<std::string, std::string> TopicCreator::initial_configs(const NewTopic&
 
 aio::Task<base::Result<>> TopicCreator::create(NewTopic topic) const {
   const ClusterClient& cluster = context_.cluster;
-  if (TopicPtr existing = cluster.image()->topic(topic.name)) {
+  const metadata::ImagePtr current = cluster.image();
+  // The coordinator briefly outlives its spec. A topic that was deleted or created since then is not its own.
+  if (!has_revision(*current, context_.name, context_.revision))
+    co_return base::fail(base::Errc::kUnavailable, "the mirror was changed or deleted");
+  if (TopicPtr existing = current->topic(topic.name)) {
     if (!read_local_topic(cluster.image(), context_.name, topic.name))
       CO_TRY(co_await begin_claim(topic, std::move(existing)));
     co_return co_await finish_claim(topic);

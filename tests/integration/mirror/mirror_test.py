@@ -97,6 +97,20 @@ class PenstockSourceTest(MirrorTest):
         self.mirror("delete", "old")
         self.assertIn("no mirrors", self.mirror("list"))
 
+    def test_a_deleted_mirror_does_not_recreate_a_topic(self):
+        def is_coordinated():
+            return 'penstock_mirror_lag_records{mirror="old"}' in metrics(self.standby_cluster.nodes[1])
+
+        # Only some rounds delete the topic before the coordinator's last pass.
+        for _ in range(6):
+            self.create()
+            self.wait_copied(self.source, "orders")
+            wait_until(is_coordinated, WAIT_SECONDS, "the mirror has metrics")
+            self.mirror("delete", "old", "--force")
+            results(self.standby.admin.delete_topics(["orders"]))
+            wait_until(lambda: not is_coordinated(), WAIT_SECONDS, "the coordinator has stopped")
+            self.assertNotIn("orders", self.standby.admin.list_topics(timeout=WAIT_SECONDS).topics)
+
     def test_a_failover_needs_no_source_and_reports_what_is_missing(self):
         self.source.transaction("orders", "unfinished", None)
         self.create()

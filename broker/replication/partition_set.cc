@@ -135,7 +135,8 @@ aio::Task<std::vector<AppendOutcome>> PartitionSet::produce(ProduceBatch batch) 
 
 // An append during a writeback can block the reactor, so bulk work waits here instead.
 aio::Task<> PartitionSet::next_bulk_slice(PartitionKey key) {
-  constexpr base::Duration kWaitMax = base::milliseconds(500);
+  // The call can take more than a second on a saturated disk. A mirror's append times out after 5 s.
+  constexpr base::Duration kWaitMax = base::seconds(3);
   const base::MonoTime deadline = reactor_.now() + kWaitMax;
   while (writebacks_.contains(key) && reactor_.now() < deadline)
     std::ignore = co_await aio::sleep_until(reactor_, deadline, writebacks_.find(key)->second.token());

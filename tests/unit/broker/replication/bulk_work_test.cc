@@ -59,12 +59,15 @@ TEST_P(BulkWorkTest, ASliceWaitsForTheWritebackOfItsOwnLogOnly) {
   kafka::RecordBatchBuilder builder({});
   builder.append(kWallMs, std::nullopt, base::as_bytes(value));
   const base::Bytes large = builder.build().value();
-  // Simulated time stands still, so the writeback after the third batch cannot end.
-  for (int i = 0; i < 3; ++i) {
-    ProduceBatch batch = produce_to({0});
-    batch.items[0].records = *buffers_.emplace_back(std::make_unique<base::Bytes>(large));
-    ASSERT_TRUE(run(manager_->produce(home_, std::move(batch)), {})[0].is_ok());
-  }
+  // Simulated time stands still, so the writeback that these batches start cannot end.
+  const auto start_writeback = [&] {
+    for (int i = 0; i < 3; ++i) {
+      ProduceBatch batch = produce_to({0});
+      batch.items[0].records = *buffers_.emplace_back(std::make_unique<base::Bytes>(large));
+      ASSERT_TRUE(run(manager_->produce(home_, std::move(batch)), {})[0].is_ok());
+    }
+  };
+  start_writeback();
   const Running<bool> own(reactor, finish(set.next_bulk_slice(key_of(0))));
   const Running<bool> other(reactor, finish(set.next_bulk_slice(key_of(1))));
   scheduler_.run_for({});
@@ -72,6 +75,18 @@ TEST_P(BulkWorkTest, ASliceWaitsForTheWritebackOfItsOwnLogOnly) {
   EXPECT_TRUE(other.is_done());
   scheduler_.run_for(milliseconds(10));
   EXPECT_TRUE(own.is_done());
+
+  // A slice outwaits a saturated disk, but does not wait indefinitely.
+  constexpr base::Duration kHangMax = base::seconds(300);
+  reactor.set_blocking_max(kHangMax);
+  start_writeback();
+  reactor.set_blocking_max(std::nullopt);
+  const Running<bool> late(reactor, finish(set.next_bulk_slice(key_of(0))));
+  scheduler_.run_for(base::seconds(2));
+  EXPECT_FALSE(late.is_done());
+  scheduler_.run_for(base::seconds(2));
+  EXPECT_TRUE(late.is_done());
+  scheduler_.run_for(kHangMax);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, BulkWorkTest, ::testing::Range(1, 3));

@@ -147,7 +147,12 @@ aio::Task<> TopicSync::sync_topic(Round& round, const std::string& name) {
                                     : co_await create(round, name, source);
   if (synced) co_return;
   round.unsettled.insert(name);
-  if (const auto problem = topic_problem_of(synced.error())) round.problems[name] = *problem;
+  std::optional<Problem> problem = topic_problem_of(synced.error());
+  // A transient error does not show that the known reason for a missing copy is gone.
+  const auto known = context_.state.topics.find(name);
+  if (!problem && known != context_.state.topics.end() && known->second.phase == kNotMirrored)
+    problem = known->second.problem;
+  if (problem) round.problems[name] = std::move(*problem);
 }
 
 aio::Task<base::Result<>> TopicSync::create(Round& round, const std::string& name,

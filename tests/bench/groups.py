@@ -24,6 +24,7 @@ import kafka_schema as schema  # noqa: E402
 from cluster import Cluster, Node  # noqa: E402
 from kafka_wire import Connection  # noqa: E402
 from penstock import KAFKA_LIBS, kcat, topics, wait_until  # noqa: E402
+from suite import report, stats  # noqa: E402
 
 JVM = ("-Xms1g", "-Xmx1g", "-XX:+UseParallelGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
        "-Dorg.slf4j.simpleLogger.log.kafka.server.KafkaRaftServer=info")
@@ -123,6 +124,11 @@ def start(stack: contextlib.ExitStack, is_kafka: bool) -> Node:
     return node
 
 
+def figure_row(label: str, ours: list[float], kafka: list[float], is_settled: bool) -> str:
+    our_median, kafka_median = (stats.number(statistics.median(values)) for values in (ours, kafka))
+    return report.table_row([label, our_median, kafka_median + ("" if is_settled else " (not settled)"), str(stats.Ratio.of(ours, kafka))])
+
+
 def compare(name: str, workload: Callable[[Node], Figures], ours: Node, kafka: Node, options: argparse.Namespace) -> None:
     workload(ours)
     previous, is_settled = workload(kafka)["CPU seconds"], False
@@ -133,10 +139,8 @@ def compare(name: str, workload: Callable[[Node], Figures], ours: Node, kafka: N
             break
     pairs = [{node: workload(node) for node in (ours, kafka)[::(-1) ** number]} for number in range(options.pairs)]
     for figure in pairs[0][ours]:
-        ratios = [pair[ours][figure] / pair[kafka][figure] for pair in pairs]
-        medians = " | ".join(f"{statistics.median(pair[node][figure] for pair in pairs):,.3f}" for node in (ours, kafka))
-        print(f"| {name}, {figure} | {medians}{'' if is_settled else ' (not settled)'} |",
-              f"{statistics.geometric_mean(ratios):.2f} ({min(ratios):.2f}-{max(ratios):.2f}) |", flush=True)
+        our_values, kafka_values = ([pair[node][figure] for pair in pairs] for node in (ours, kafka))
+        print(figure_row(f"{name}, {figure}", our_values, kafka_values, is_settled), flush=True)
 
 
 def main() -> None:

@@ -15,8 +15,9 @@ import time
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from connect import lines_connector, lines_workers
-from many_topics import KINDS, Bench, is_ready, peak_mb, writes_of
+from many_topics import KINDS, Bench, is_ready, peak_mib, writes_of
 from penstock import BIN, run, wait_until
+from suite.report import print_figures, table
 
 
 def connect_records() -> int:
@@ -28,8 +29,12 @@ def observe(bench: Bench, title: str, seconds: int, writes: int) -> None:
     records, cpu = connect_records(), bench.cpu()[0]
     time.sleep(seconds)
     bench.api.connection.close()
-    print(f"{title}: in {seconds} s, {writes_of(bench.health) - writes} writes to Kubernetes, {connect_records() - records} records in "
-          f"Connect's topics, {(bench.cpu()[0] - cpu) / seconds:.1%} of a core, at most {peak_mb(bench.operator.pid):.1f} MiB", flush=True)
+    print_figures({
+        f"{title}: API writes in {seconds} s": writes_of(bench.health) - writes,
+        f"{title}: new records in Connect's topics": connect_records() - records,
+        f"{title}: % of a core": 100 * (bench.cpu()[0] - cpu) / seconds,
+        f"{title}: peak resident MiB": peak_mib(bench.operator.pid),
+    })
 
 
 def measure(bench: Bench, home: pathlib.Path, options: argparse.Namespace) -> None:
@@ -44,13 +49,14 @@ def measure(bench: Bench, home: pathlib.Path, options: argparse.Namespace) -> No
         if time.monotonic() - begin > 900:
             sys.exit("The connectors are not Ready after 15 minutes.")
         time.sleep(2)
-    print(f"{options.connectors} KafkaConnectors are Ready after {time.monotonic() - begin:.0f} s", flush=True)
+    print(table(["The operator with KafkaConnectors", "Value"], []))
+    print_figures({f"Seconds until {options.connectors:,} are Ready": round(time.monotonic() - begin)})
     time.sleep(20)  # The last rebalance has then shown in every status.
-    observe(bench, "settled", options.settled, writes_of(bench.health))
+    observe(bench, "Settled", options.settled, writes_of(bench.health))
     bench.operator.terminate()
     bench.operator.wait(60)
     bench.start_operator()
-    observe(bench, "after a restart of the operator", options.settled, 0)
+    observe(bench, "Restarted", options.settled, 0)
 
 
 def main() -> None:

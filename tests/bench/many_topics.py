@@ -28,6 +28,7 @@ sys.path.insert(0, str(ROOT / "tests" / "support"))
 from penstock import BIN, wait_until  # noqa: E402
 from ports import free_port  # noqa: E402
 from suite.machine import cpu_seconds, memory_mb  # noqa: E402
+from suite.report import print_figures, table, table_row  # noqa: E402
 
 KINDS = "/apis/penstock.dev/v1alpha1/namespaces/default/"
 
@@ -70,7 +71,7 @@ def passes_of(health):
     return metric(health, r'controller_runtime_reconcile_total\{controller="kafkatopic",result="\w+"\}')
 
 
-def peak_mb(pid):
+def peak_mib(pid):
     return int(re.search(r"VmHWM:\s+(\d+)", pathlib.Path(f"/proc/{pid}/status").read_text())[1]) / 1024
 
 
@@ -122,16 +123,21 @@ class Bench:
         with concurrent.futures.ThreadPoolExecutor(8) as pool:
             list(pool.map(lambda first: create_some(self.address, range(first, count, 8)), range(8)))
         created = time.monotonic()
-        print(f"{count} KafkaTopics created in {created - begin:.1f} s", flush=True)
+        print_figures({f"Seconds to create {count:,} KafkaTopics": created - begin})
         last = KINDS + f"kafkatopics/topic-{count - 1:05}"
         wait_until(lambda: is_ready(self.api.call("GET", last)), 600, "the last topic is Ready")
         while not all(is_ready(one) for one in self.api.call("GET", KINDS + "kafkatopics")["items"]):
             time.sleep(1)
         operator, local, brokers = (after - first for after, first in zip(self.cpu(), before))
-        print(f"all are Ready {time.monotonic() - created:.1f} s after the last create returned; seconds of a processor: "
-              f"operator {operator:.1f}, API server {local:.1f}, brokers {brokers:.1f}; the operator had at most "
-              f"{peak_mb(self.operator.pid):.1f} MB; for each topic {(writes_of(self.health) - writes) / count:.2f} writes "
-              f"and {(passes_of(self.health) - passes) / count:.2f} passes", flush=True)
+        print_figures({
+            "Further seconds until all are Ready": time.monotonic() - created,
+            "Until Ready: CPU seconds": operator,
+            "Until Ready: CPU seconds of the API server": local,
+            "Until Ready: CPU seconds of the brokers": brokers,
+            "Until Ready: peak resident MiB": peak_mib(self.operator.pid),
+            "Until Ready: API writes per topic": (writes_of(self.health) - writes) / count,
+            "Until Ready: reconciles per topic": (passes_of(self.health) - passes) / count,
+        })
 
     def settle(self):
         time.sleep(30)
@@ -139,9 +145,13 @@ class Bench:
         time.sleep(self.options.settled)
         self.api.connection.close()  # The server ends one that says nothing for long; the next call opens another.
         operator, _, brokers = ((after - first) / self.options.settled for after, first in zip(self.cpu(), cpu))
-        print(f"settled: {memory_mb(self.operator.pid):.1f} MB, {operator:.1%} of a processor and {brokers:.1%} for the "
-              f"brokers, {writes_of(self.health) - writes} writes and {passes_of(self.health) - passes} passes in "
-              f"{self.options.settled} s", flush=True)
+        print_figures({
+            "Settled: anonymous MB": memory_mb(self.operator.pid),
+            "Settled: % of a core": 100 * operator,
+            "Settled: % of a core for the brokers": 100 * brokers,
+            f"Settled: API writes in {self.options.settled} s": writes_of(self.health) - writes,
+            f"Settled: reconciles in {self.options.settled} s": passes_of(self.health) - passes,
+        })
 
     def restart(self):
         """What the next operator has to do with topics that are as asked."""
@@ -151,9 +161,12 @@ class Bench:
         self.start_operator()
         # Its resources are listed and each has had its pass.
         wait_until(lambda: self.answers() and passes_of(self.health) >= self.options.topics, 300, "all have had a pass")
-        print(f"after a restart: a pass over each topic within {time.monotonic() - begin:.1f} s, "
-              f"{cpu_seconds(self.operator.pid):.1f} s of a processor, at most {peak_mb(self.operator.pid):.1f} MB, "
-              f"{writes_of(self.health)} writes", flush=True)
+        print_figures({
+            "Restarted: seconds to reconcile every topic": time.monotonic() - begin,
+            "Restarted: CPU seconds": cpu_seconds(self.operator.pid),
+            "Restarted: peak resident MiB": peak_mib(self.operator.pid),
+            "Restarted: API writes": writes_of(self.health),
+        })
 
     def answers(self):
         try:
@@ -180,7 +193,7 @@ class Bench:
             self.api.call("POST", KINDS + "kafkatopics", topic(name, "mute"))
         wait_until(lambda: all(is_ready(self.api.call("GET", KINDS + "kafkatopics/" + one)) for one in names), 120,
                    "its topics are Ready")
-        print(f"a topic is Ready after (median, longest): {self.waits('calm')}", flush=True)
+        print(table_row(["Time until a new topic is Ready: median, longest", self.waits("calm")]), flush=True)
         brokers = self.brokers("mute")
         for pid in brokers:
             os.kill(pid, signal.SIGSTOP)
@@ -189,7 +202,7 @@ class Bench:
                 changed = self.api.call("GET", KINDS + "kafkatopics/" + name)
                 changed["spec"]["config"]["retention.ms"] = 7200000
                 self.api.call("PUT", KINDS + "kafkatopics/" + name, changed)
-            print(f"while {len(names)} topics wait for a cluster that is silent: {self.waits('beside')}", flush=True)
+            print(table_row([f"The same while {len(names)} topics wait for a frozen cluster", self.waits("beside")]), flush=True)
         finally:
             for pid in brokers:
                 os.kill(pid, signal.SIGCONT)
@@ -198,7 +211,8 @@ class Bench:
 def measure(options, home, start):
     bench = Bench(options, home, start)
     bench.make_cluster("demo")
-    print(f"idle: {memory_mb(bench.operator.pid):.1f} MB", flush=True)
+    print(table(["The operator with KafkaTopics", "Value"], []))
+    print_figures({"Without topics: anonymous MB": memory_mb(bench.operator.pid)})
     if options.topics:
         bench.create()
         bench.settle()

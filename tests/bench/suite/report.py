@@ -3,6 +3,7 @@ import statistics
 import textwrap
 from collections.abc import Iterable, Sequence
 
+from . import outage_rows
 from .memory import CONNECTIONS, PARTITIONS
 from .results import Results, RowResult
 from .rows import MEMORY, ROWS, Figure, Row
@@ -11,8 +12,18 @@ from .stats import number, spread
 from .systems import FLOOR, KAFKA, PENSTOCK, SYSTEMS
 
 
+def table_row(cells: Sequence[str]) -> str:
+    return f"| {' | '.join(cells)} |"
+
+
 def table(header: Sequence[str], lines: Iterable[Sequence[str]]) -> str:
-    return "\n".join([f"| {' | '.join(header)} |", "|---" * len(header) + "|", *(f"| {' | '.join(line)} |" for line in lines)])
+    return "\n".join([table_row(header), "|---" * len(header) + "|", *map(table_row, lines)])
+
+
+def print_figures(figures: dict[str, float]) -> None:
+    """Prints rows of a table with two columns at once, so that a later failure does not lose them. Counts stay exact."""
+    for label, value in figures.items():
+        print(table_row([label, f"{value:,}" if isinstance(value, int) else number(value)]), flush=True)
 
 
 def measured_rows(results: Results) -> list[tuple[Row, RowResult]]:
@@ -57,6 +68,15 @@ def load_section(results: Results) -> str:
     return table(header, lines)
 
 
+def no_floor_notes(rows: Iterable[Row]) -> str:
+    names_by_reason: dict[str, list[str]] = {}
+    for row in rows:
+        if row.why_no_floor:
+            names_by_reason.setdefault(row.why_no_floor, []).append(f"`{row.name}`")
+    return "\n".join(f"- {' and '.join(names)} {'has' if len(names) == 1 else 'have'} no floor. {reason}"
+                     for reason, names in names_by_reason.items())
+
+
 def conditions_section(results: Results) -> str:
     """Shows what a reader needs to judge whether the runs were fair."""
     def largest(result: RowResult, key: str) -> str:
@@ -73,7 +93,7 @@ def conditions_section(results: Results) -> str:
               "Idle systems, cores", "All other work, cores"]
     keys = ("client_cores", "idle_systems_cores", "other_cores")
     lines = [[f"`{row.name}`", *kafka_cells(result), *(largest(result, key) for key in keys)] for row, result in measured_rows(results)]
-    notes = "\n".join(f"- `{row.name}` has no floor. {row.why_no_floor}" for row, _ in measured_rows(results) if row.why_no_floor)
+    notes = no_floor_notes(row for row, _ in measured_rows(results))
     return (f"Each row has {results.setup['pairs']} runs on each system, with windows of {results.setup['seconds']} s.\n\n"
             f"{table(header, lines)}\n\nThe last three columns give the median for the system where it was highest. "
             f"All other work includes the idle systems,\nkernel threads, and time that the hypervisor took.\n\n{notes}").strip()
@@ -97,6 +117,8 @@ def table_lines(text: str) -> list[str]:
 
 def script_section(name: str, output: str) -> str:
     """Keeps only the table of a script that the page shows, because the manual describes its method."""
+    if name.startswith("outages") and (cases := outage_rows.rows(output)):
+        output = table(outage_rows.HEADER, cases)
     lines = table_lines(output) if name in PAGE_SCRIPTS else []
     source = "Kafka, from" if name.endswith("-kafka") else "Penstock, from" if f"{name}-kafka" in SCRIPTS else "From"
     text = ["```text", *(textwrap.fill(line, 120, subsequent_indent="  ") for line in output.strip().splitlines()), "```"]

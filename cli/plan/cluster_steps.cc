@@ -127,6 +127,7 @@ class ClusterPlanner {
     const auto live = resources::recorded_address(
         find_named(live_.config_maps, resources::addresses_name(after_.cluster)), node.pod, after.name);
     if (!live) return false;
+    if (after.is_at_host_address() && before.node_address_type != after.node_address_type) return true;
     const auto host_of = [](const resources::EndpointSettings& one) {
       return one.advertised_host.empty() ? one.load_balancer_ip : one.advertised_host;
     };

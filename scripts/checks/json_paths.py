@@ -21,7 +21,7 @@ KUBERNETES_FIELDS = {
              "ingress", "initContainers", "leaseDurationSeconds", "leaseTransitions", "limits", "loadBalancerClass", "maxUnavailable",
              "nodeAffinity", "nodeName", "nodeSelector", "ordinals", "parentRefs", "ports", "renewTime", "selector", "storageClassName",
              "taints", "template", "tolerations", "unschedulable", "volumeClaimTemplates", "volumeName", "volumes"},
-    "status": {"allocatedResourceStatuses", "allocatedResources", "capacity", "containerStatuses", "hostIP", "ingress",
+    "status": {"addresses", "allocatedResourceStatuses", "allocatedResources", "capacity", "containerStatuses", "hostIP", "ingress",
                "initContainerStatuses", "lastFailureTime", "loadBalancer", "parents", "podIP", "updateRevision"},
 }
 

@@ -7,6 +7,7 @@
 #include "operator/cluster/key_secrets.h"
 #include "operator/controller/ownership.h"
 #include "operator/resources/desired/listener_objects.h"
+#include "operator/resources/desired/pod_security.h"
 #include "operator/resources/schema/diff.h"
 #include "operator/resources/schema/pod_template.h"
 
@@ -39,7 +40,8 @@ bool has_former_addresses(const ClusterContext& context) {
   return std::ranges::any_of(context.pods(), [&context](const Json* pod) {
     const std::string arguments = kube::list_at(resources::main_container(*pod), "/args").dump();
     const auto loses_host = [&arguments](const resources::Listener& listener) {
-      return listener.is_at_host_address() && arguments.contains("{" + listener.name + ".host}");
+      return listener.is_external() && arguments.contains("{" + listener.name + ".port}") &&
+             !arguments.contains(resources::advertised_address(listener, ""));
     };
     return arguments.contains("--addresses") &&
            (resources::address_changes(*pod) != context.plan.address_changes ||

@@ -6,6 +6,7 @@
 #include "operator/cluster/balancing.h"
 #include "operator/cluster/former_listeners.h"
 #include "operator/cluster/key_secrets.h"
+#include "operator/cluster/node_addresses.h"
 #include "operator/controller/ownership.h"
 #include "operator/resources/cluster/listener_checks.h"
 #include "operator/resources/desired/listener_objects.h"
@@ -177,9 +178,18 @@ bool is_everywhere(const ClusterContext& context, const Listener& listener) {
 
 struct Opened {
   resources::Addresses addresses;
+  NodeAddresses nodes;
   std::string pending;  // This names a Service or Route that has no address yet.
   // One problem stands for all, because the routes or load balancers of all brokers usually fail alike.
   std::optional<resources::ListenerProblem> problem;
+
+  // Returns an empty string while the pod's node or its address is unknown.
+  std::string node_host(const Listener& listener, const Json& pod) const {
+    std::string ip = kube::text_at(pod, "/status/hostIP");
+    if (listener.node_address_type.empty()) return ip;
+    const auto found = nodes.hosts.by_key.find(resources::node_host_key(listener.name, ip));
+    return found == nodes.hosts.by_key.end() ? "" : found->second;
+  }
 
   void note(std::optional<resources::ListenerProblem> found) {
     if (found && (!problem || (found->is_failure && !problem->is_failure))) problem = std::move(found);
@@ -230,8 +240,9 @@ aio::Task<Result<ServedListener>> open(ClusterContext& context, const Listener& 
     (entrance.node ? opened.addresses[entrance.node->pod][listener.name] : bootstrap) = *address;
     served.hosts.insert(address->host);
   }
-  if (listener.is_at_host_address())
-    for (const Json* pod : context.pods()) served.hosts.insert(kube::text_at(*pod, "/status/hostIP"));
+  if (listener.is_at_host_address()) {
+    for (const Json* pod : context.pods()) served.hosts.insert(opened.node_host(listener, *pod));
+  }
   served.hosts.erase("");
   served.bootstrap =
       bootstrap.host.empty() ? at_machines(served.hosts, bootstrap.port) : bootstrap.to_string();
@@ -244,7 +255,10 @@ StepResult reconcile_listeners(ClusterContext& context) {
   const std::vector<Listener> listeners = listeners_in(context.cluster.security, context.plan.node_tls);
   std::optional<Finding>& lacks = context.security.lacks;
   note_lack(context, co_await close_others(context, listeners));
+  StepOutcome outcome = StepOutcome::go_on();
   Opened opened;
+  opened.nodes = resolve_node_addresses(context, listeners, outcome);
+  if (!lacks) lacks = opened.nodes.obstacle;
   for (const Listener& listener : listeners) {
     auto invalid = find_changed(context, listener);
     if (!invalid) invalid = find_invalid_address(context, listener);
@@ -261,14 +275,21 @@ StepResult reconcile_listeners(ClusterContext& context) {
     served->is_everywhere = is_everywhere(context, listener);
     context.security.listeners.push_back(std::move(*served));
   }
-  StepOutcome outcome = StepOutcome::go_on();
   if (opened.problem) note_problem(context, *opened.problem, outcome);
   if (!lacks && !opened.pending.empty())
     lacks = progressing("Waiting for " + opened.pending + " to be assigned an external address or node port");
-  if (lacks || opened.addresses.empty()) co_return outcome;
   const Json& live =
       context.deps.store.config_maps.find(context.cluster.meta.ns, addresses_name(context.cluster));
-  Json addresses = build_addresses(context.cluster, opened.addresses, live, advertised_outside(context));
+  if (lacks) {
+    // The pods stay as they are, but one that moves to a new node still needs that node's entry to start.
+    if (opened.nodes.obstacle) co_return outcome;
+    if (Json extended = with_new_nodes(context.cluster, opened.nodes.hosts, live); !extended.is_null())
+      CO_TRY(co_await apply_if_needed(context.deps, kube::kConfigMapKind, std::move(extended)));
+    co_return outcome;
+  }
+  if (opened.addresses.empty()) co_return outcome;
+  Json addresses = build_addresses(context.cluster, opened.addresses, opened.nodes.hosts, live,
+                                   advertised_outside(context));
   context.plan.address_changes = resources::address_changes(addresses);
   CO_TRY(co_await apply_if_needed(context.deps, kube::kConfigMapKind, std::move(addresses)));
   co_return outcome;

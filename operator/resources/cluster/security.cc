@@ -68,6 +68,7 @@ Listener read_listener(const std::string& cluster_name, const Json& item) {
     listener.alternative_names.push_back(canonical_host(name));
   listener.load_balancer_class = kube::text_at(item, "/loadBalancerClass");
   listener.external_traffic_policy = kube::text_at(item, "/externalTrafficPolicy");
+  listener.node_address_type = kube::text_at(item, "/preferredNodePortAddressType");
   if (item.contains("allocateLoadBalancerNodePorts"))
     listener.allocates_node_ports = kube::flag_at(item, "/allocateLoadBalancerNodePorts");
   for (const Json& range : kube::list_at(item, "/loadBalancerSourceRanges"))

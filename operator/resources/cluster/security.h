@@ -48,6 +48,7 @@ struct Listener {
   std::vector<std::string> alternative_names;
   std::string load_balancer_class;
   std::string external_traffic_policy;
+  std::string node_address_type;  // If it is empty, brokers advertise their pod's status.hostIP.
   std::optional<bool> allocates_node_ports;
   std::vector<std::string> source_ranges;
   // Handed on to Kubernetes as they are; empty where they are not given.

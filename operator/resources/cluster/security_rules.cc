@@ -95,6 +95,10 @@ bool has_type_for_node_ports(const Json& listener) {
           !has_broker_field(listener, "/nodePort"));
 }
 
+bool has_type_for_node_addresses(const Json& listener) {
+  return listener["type"] == "NodePort" || !has_field(listener, "/preferredNodePortAddressType");
+}
+
 bool has_type_for_load_balancers(const Json& listener) {
   return listener["type"] == "LoadBalancer" ||
          (!has_any_field(listener, {"/loadBalancerSourceRanges", "/loadBalancerClass",
@@ -197,6 +201,9 @@ constexpr auto kSecurityRules = std::to_array<Rule>({
      "!has(b.nodePort)))))",
      "nodePort and externalTrafficPolicy require type NodePort or LoadBalancer", false,
      each<has_type_for_node_ports>},
+    {kSecuredKind, "spec.listeners",
+     "self.all(l, l.type == 'NodePort' || !has(l.preferredNodePortAddressType))",
+     "preferredNodePortAddressType requires type NodePort", false, each<has_type_for_node_addresses>},
     {kSecuredKind, "spec.listeners",
      "self.all(l, l.type == 'LoadBalancer' || (!has(l.loadBalancerSourceRanges) && !has(l.loadBalancerClass) "
      "&& !has(l.allocateLoadBalancerNodePorts) "

@@ -142,10 +142,13 @@ std::optional<Address> recorded_address(const Json& config_map, const std::strin
 
 std::string addresses_name(const KafkaCluster& cluster) { return cluster.meta.name + "-addresses"; }
 
-Json build_addresses(const KafkaCluster& cluster, const Addresses& addresses, const Json& live,
-                     const std::set<std::string>& kept) {
+Json build_addresses(const KafkaCluster& cluster, const Addresses& addresses, const NodeHosts& nodes,
+                     const Json& live, const std::set<std::string>& kept) {
   Json object = object_of(cluster, "v1", "ConfigMap", addresses_name(cluster), "addresses");
-  bool has_changed = false;
+  bool has_changed = nodes.has_changed;
+  std::string node_lines;
+  for (const auto& [key, host] : nodes.by_key)
+    node_lines += base::replace_all(key, ":", "\\:") + "=" + bracketed(host) + "\n";
   for (const auto& [pod, by_listener] : addresses) {
     const base::Properties before =
         base::parse_properties(kube::member_text(kube::value_at(live, "/data"), pod))
@@ -163,11 +166,29 @@ Json build_addresses(const KafkaCluster& cluster, const Addresses& addresses, co
       const bool is_there = ("\n" + text).contains("\n" + key + "=");
       if (!is_there && kept.contains(key.substr(0, key.find('.')))) add(key, value);
     }
-    object["data"][pod] = std::move(text);
+    object["data"][pod] = text + node_lines;
   }
   object["metadata"]["annotations"][kAddressChangesAnnotation] =
       std::to_string(address_changes(live) + std::int64_t{has_changed});
   return sealed(std::move(object));
+}
+
+Json with_new_nodes(const KafkaCluster& cluster, const NodeHosts& nodes, const Json& live) {
+  Addresses pods;
+  std::set<std::string> listeners;
+  NodeHosts merged{nodes.by_key};
+  std::set<std::string> known;
+  for (const auto& [pod, text] : kube::text_map(kube::object_at(live, "/data"))) {
+    pods.try_emplace(pod);
+    const base::Properties entries = base::parse_properties(text).value_or(base::Properties());
+    for (const auto& [key, value] : entries) {
+      if (key.ends_with(".port")) listeners.insert(key.substr(0, key.find('.')));
+      if (merged.by_key.contains(key) && known.insert(key).second)
+        merged.by_key[key] = base::trim(value, "[]");
+    }
+  }
+  if (pods.empty() || known.size() == merged.by_key.size()) return {};
+  return build_addresses(cluster, pods, merged, live, listeners);
 }
 
 std::int32_t address_changes(const Json& config_map) {

@@ -54,13 +54,25 @@ std::optional<Address> address_of(const KafkaCluster& cluster, const Entrance& e
 std::optional<Address> recorded_address(const Json& config_map, const std::string& pod,
                                         const std::string& listener);
 
+// The hosts that brokers advertise on each Kubernetes node, for listeners that select an address type.
+struct NodeHosts {
+  std::map<std::string, std::string> by_key;
+  bool has_changed = false;  // This is true if a node with a broker has another host than before.
+};
+inline std::string node_host_key(const std::string& listener, const std::string& node_ip) {
+  return listener + "@" + node_ip;
+}
+
 // By pod, then by listener.
 using Addresses = std::map<std::string, std::map<std::string, Address>>;
 std::string addresses_name(const KafkaCluster& cluster);
 // A ConfigMap with a file for each broker's --addresses. `live`: the one that there is, or null; what it has
 // of the listeners in `kept` stays.
-Json build_addresses(const KafkaCluster& cluster, const Addresses& addresses, const Json& live,
-                     const std::set<std::string>& kept);
+Json build_addresses(const KafkaCluster& cluster, const Addresses& addresses, const NodeHosts& nodes,
+                     const Json& live, const std::set<std::string>& kept);
+// Returns that ConfigMap with entries for the given nodes, without changing any address that it has. Returns
+// null if no node is new.
+Json with_new_nodes(const KafkaCluster& cluster, const NodeHosts& nodes, const Json& live);
 std::int32_t address_changes(const Json& config_map);
 
 // Returns the DNS name that is the subject of a listener's Certificate, or an empty string if none has at

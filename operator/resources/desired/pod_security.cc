@@ -159,8 +159,11 @@ void add_security(const KafkaCluster& cluster, const Pool& pool, const Plan& pla
 
 std::string advertised_address(const Listener& listener, const std::string& pod_host) {
   if (!listener.is_external()) return pod_host + ":" + std::to_string(listener.port);
-  const std::string host = listener.is_at_host_address() ? std::string("$(") + kHostAddressVariable + ")"
-                                                         : "{" + listener.name + ".host}";
+  std::string host = "{" + listener.name + ".host}";
+  if (listener.is_at_host_address()) {
+    host = std::string("$(") + kHostAddressVariable + ")";
+    if (!listener.node_address_type.empty()) host = "{" + node_host_key(listener.name, host) + "}";
+  }
   return host + ":{" + listener.name + ".port}";
 }
 

@@ -795,6 +795,10 @@ spec:
                       type: string
                       enum: [Cluster, Local]
                       description: External traffic policy of the Services, for types NodePort and LoadBalancer. Local preserves the client's IP address. Defaults to Cluster.
+                    preferredNodePortAddressType:
+                      type: string
+                      enum: [ExternalDNS, ExternalIP, InternalDNS, InternalIP, Hostname]
+                      description: Type of node address that brokers advertise, for type NodePort without advertised hosts. If a node has none, the first that it has of ExternalDNS, ExternalIP, InternalDNS, InternalIP and Hostname applies. The operator needs permission to read nodes. If omitted, brokers advertise their node's primary IP address, which is usually private.
                     loadBalancerSourceRanges:
                       type: array
                       description: Client CIDR ranges that the load balancers accept, for type LoadBalancer.
@@ -866,6 +870,8 @@ spec:
                   message: type Internal must not set bootstrap, annotations, labels, brokers, advertisedHostTemplate or advertisedPort; it accepts only bootstrap.alternativeNames
                 - rule: 'self.all(l, l.type in [''NodePort'', ''LoadBalancer''] || (!has(l.externalTrafficPolicy) && (!has(l.bootstrap) || !has(l.bootstrap.nodePort)) && (!has(l.brokers) || l.brokers.all(b, !has(b.nodePort)))))'
                   message: nodePort and externalTrafficPolicy require type NodePort or LoadBalancer
+                - rule: 'self.all(l, l.type == ''NodePort'' || !has(l.preferredNodePortAddressType))'
+                  message: preferredNodePortAddressType requires type NodePort
                 - rule: 'self.all(l, l.type == ''LoadBalancer'' || (!has(l.loadBalancerSourceRanges) && !has(l.loadBalancerClass) && !has(l.allocateLoadBalancerNodePorts) && (!has(l.bootstrap) || !has(l.bootstrap.loadBalancerIP)) && (!has(l.brokers) || l.brokers.all(b, !has(b.loadBalancerIP)))))'
                   message: loadBalancerSourceRanges, loadBalancerClass, allocateLoadBalancerNodePorts and loadBalancerIP require type LoadBalancer
                 - rule: 'self.all(l, l.type != ''NodePort'' || !has(l.tls) || !has(l.tls.issuerRef) || has(l.advertisedHostTemplate) || (has(l.brokers) && l.brokers.exists(b, has(b.advertisedHost))))'

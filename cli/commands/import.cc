@@ -267,7 +267,7 @@ constexpr Verb kImportVerbs[] = {
      "for errors, 3 for security findings, 2 for warnings, and otherwise 0.\n\n"
      "examples:\n"
      "  penstock import bitnami -f values.yaml --release shop --chart-version 29.3.14 --mirror\n"
-     "  helm get values shop -o yaml | penstock import bitnami -f - --release shop",
+     "  helm get values --all shop -o yaml | penstock import bitnami -f - --release shop",
      kImportBitnamiOptions, run_import_bitnami},
 };
 

@@ -6,22 +6,13 @@
 
 #include "base/text.h"
 #include "cli/import/configs.h"
+#include "cli/import/pod_template.h"
 #include "cli/import/results.h"
+#include "cli/import/service_annotations.h"
 #include "operator/kube/object/object.h"
 
 namespace penstock::importer {
 namespace {
-
-bool mentions_any(const std::string& text, std::initializer_list<std::string_view> words) {
-  const std::string lower = base::to_lower(text);
-  return std::ranges::any_of(words, [&lower](std::string_view word) { return lower.contains(word); });
-}
-
-// Such an annotation claims a DNS name, an IP address or a load balancer for one Service.
-bool claims_an_address(const std::string& key) {
-  return mentions_any(key, {"external-dns", "hostname", "balancer-name", "pip-name", "dns-label", "eip-alloc",
-                            "loadbalancerips", "/ips", "-ipv4", "-ipv6", "ip-addresses"});
-}
 
 // A key moves to the listener if all brokers have it, or if it may be what keeps a load balancer private.
 void share_service_keys(const Field& origin, const std::string& group, Json& result) {
@@ -33,24 +24,48 @@ void share_service_keys(const Field& origin, const std::string& group, Json& res
       values[key].push_back(value);
   }
   for (const auto& [key, all] : values) {
-    if (claims_an_address(key) || std::ranges::count(all, all.front()) != std::ssize(all)) continue;
+    if (claims_an_address(key, all.front()) || std::ranges::count(all, all.front()) != std::ssize(all))
+      continue;
     const bool is_on_bootstrap = kube::object_at(*services.front(), "/" + group).contains(key);
     const bool is_on_all_brokers = all.size() == services.size() ||
                                    (!is_on_bootstrap && all.size() > 1 && all.size() + 1 == services.size());
-    if (!is_on_all_brokers &&
-        !mentions_any(key + "=" + all.front(),
-                      {"internal", "private", "intranet", "address-pool", "subnet", "source-range"}))
-      continue;
+    const bool restricts = may_restrict_access(key, all.front());
+    if (!is_on_all_brokers && !restricts) continue;
     result[group][key] = all.front();
     if (all.size() < services.size())
-      origin.report(Severity::kNote,
-                    fmt::format("The key {} now applies to all Services of the listener.", key), kNoAction);
+      origin.report(restricts ? Severity::kNote : Severity::kWarning,
+                    fmt::format("The key {} now applies to all Services of the listener.", key),
+                    restricts ? kNoAction : "Check that it suits the bootstrap Service.");
     for (Json* service : services) {
       if (!service->contains(group)) continue;
       (*service)[group].erase(key);
       if ((*service)[group].empty()) service->erase(group);
     }
   }
+}
+
+bool keeps_annotation(const Target& target, const Field& field, const std::string& key,
+                      const std::string& value) {
+  if (is_harmless_annotation(key)) return true;
+  if (is_tracking_key(key)) {
+    field.report(Severity::kNote,
+                 "This key would assign the new Services to the old release, so they omit it.", kNoAction);
+    return false;
+  }
+  if (!claims_an_address(key, value)) {
+    field.report(Severity::kSecurity,
+                 "This annotation is kept, but its effect is unknown. It may control who can connect, or "
+                 "refer to the old cluster's load balancer.",
+                 "Remove it if it names something that the old cluster uses. If it restricts access, move it "
+                 "to the listener's annotations.");
+    return true;
+  }
+  if (target.options.keeps_addresses || claims_dns_name(key)) return keeps_address(target, field);
+  field.report(Severity::kSecurity,
+               "This annotation is dropped, because it selects the old cluster's load balancer or IP "
+               "address. The new load balancer may be public even if that one is private.",
+               "Check the listener's annotations. To keep this one, import with --addresses keep.");
+  return false;
 }
 
 }  // namespace
@@ -143,8 +158,14 @@ void copy_address(const Target& target, const Field& address, const char* key, J
 void copy_service_annotations(const Target& target, const Field& annotations, Json& service) {
   for (const auto& [key, field] : annotations.members()) {
     const std::string value = field.text().value_or("");
-    if (!claims_an_address(key) || keeps_address(target, field)) service["annotations"][key] = value;
+    if (keeps_annotation(target, field, key, value)) service["annotations"][key] = value;
   }
+}
+
+bool advertises_node_addresses(const Json& result) {
+  return kube::text_at(result, "/type") == "NodePort" && !result.contains("advertisedHostTemplate") &&
+         std::ranges::none_of(kube::list_at(result, "/brokers"),
+                              [](const Json& one) { return one.contains("advertisedHost"); });
 }
 
 void finish_external_listener(const Field& origin, Json& result) {

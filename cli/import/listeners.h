@@ -26,7 +26,10 @@ void keep_reachable(const Field& origin, Json& result);
 bool keeps_address(const Target& target, const Field& address);
 // Sets service[key] if keeps_address() is true. `service` is the bootstrap or an item of brokers.
 void copy_address(const Target& target, const Field& address, const char* key, Json& service);
+// Reports each annotation that is not known to be harmless.
 void copy_service_annotations(const Target& target, const Field& annotations, Json& service);
+// Returns whether the listener is a NodePort without advertised hosts.
+bool advertises_node_addresses(const Json& result);
 // Moves what the Services share to the listener, so that it also applies to brokers that are added later, and
 // sets allowInsecure if needed. REQUIRES: result["brokers"] has an item for each broker.
 void finish_external_listener(const Field& origin, Json& result);

@@ -39,10 +39,27 @@ bool locate_values(Source& source, const std::string& option, Release& release) 
   const auto has = [&values](std::string_view key) { return values.contains(key); };
   if (values.is_object() && (values.empty() || std::ranges::any_of(base::split(kChartKeys, ' '), has)))
     return true;
-  release.values.report(
-      Severity::kError, "Found no values of Bitnami's Kafka chart.",
-      "Pass a values file, not rendered manifests. If the values are nested, name their path with --key.");
+  release.values.report(Severity::kError, "Found no values of Bitnami's Kafka chart.",
+                        "Pass the output of `helm get values --all`, not rendered manifests. If the values "
+                        "are nested, name their path with --key.");
   return false;
+}
+
+// Without --all, Helm prints only the user's overrides, not the values.yaml of an umbrella chart.
+void report_missing_umbrella_values(const Field& values) {
+  // Flux and Argo CD nest the values of the chart itself below these keys.
+  const std::string& path = values.path();
+  const bool is_subchart = !path.empty() && !path.ends_with("values") && !path.ends_with("valuesObject");
+  // Only complete values are likely to have all of these defaults.
+  const auto has = [&values](std::string_view key) { return values.peek().contains(key); };
+  const bool is_complete =
+      std::ranges::all_of(base::split("clusterDomain extraDeploy image serviceAccount", ' '), has);
+  if (is_complete || (!is_subchart && !values.peek().empty())) return;
+  values.report(Severity::kWarning,
+                "The values of an umbrella chart may be missing, so the result may have fewer brokers, "
+                "smaller volumes or other listeners than the old cluster.",
+                "Import the output of `helm get values --all RELEASE -o yaml`, or pass the umbrella's "
+                "values.yaml with the first -f.");
 }
 
 void name_release(const ChartOptions& chart, Release& release) {
@@ -157,6 +174,7 @@ Translation translate(std::span<const Input> inputs, const ImportOptions& option
   if (locate_values(source, chart.key, release)) {
     release.is_version_assumed = chart.version == 0;
     release.version = release.is_version_assumed ? infer_version(release.values) : chart.version;
+    report_missing_umbrella_values(release.values);
     name_release(chart, release);
     if (release.version != 0) translate_release(source, release, findings, results);
   }

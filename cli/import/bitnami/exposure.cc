@@ -24,8 +24,35 @@ void copy_node_port(const Release& release, const Field& field, Json& service) {
 void copy_chart_annotations(const Release& release, const Field& annotations, Json& service) {
   if (annotations.drop_placeholder()) return;
   const Field mapping = annotations.peek().is_string() ? structured(annotations) : annotations;
-  for (const auto& [key, value] : mapping.members()) value.drop_placeholder();
+  for (const auto& [key, value] : mapping.members()) {
+    value.drop_placeholder();
+    if (const Json& earlier = kube::object_at(service, "/annotations");
+        earlier.contains(key) && earlier[key] != value.peek())
+      value.report(Severity::kSecurity,
+                   "The values set this annotation of a Service twice, and the result has this value.",
+                   "Compare it with the old Service, because the precedence depends on the chart's version.");
+  }
   copy_service_annotations(release, mapping, service);
+}
+
+// The chart adds its common metadata to every Service.
+void copy_common_metadata(const Release& release, const Json& type, Json& service) {
+  const Field annotations = release["commonAnnotations"];
+  copy_chart_annotations(release, type == "LoadBalancer" ? annotations : structured(annotations), service);
+  copy_template_keys(structured(release["commonLabels"]), "labels", service);
+}
+
+bool discovers_addresses(const Release& release) {
+  return release[release.version >= 32 ? "defaultInitContainers.autoDiscovery.enabled"
+                                       : "externalAccess.autoDiscovery.enabled"]
+      .flag()
+      .value_or(false);
+}
+
+// Returns whether the chart advertises status.hostIP, which is also the operator's default.
+bool uses_host_ips(const Release& release, const Field& service) {
+  const bool is_requested = service["useHostIPs"].flag().value_or(false);
+  return is_requested || (release.has_roles() && !at(service, "domain") && discovers_addresses(release));
 }
 
 // Returns the settings that all Services of a listener share.
@@ -47,16 +74,15 @@ Json shared_settings(const Release& release, const Field& service) {
 
 Json chart_broker(const Release& release, const Field& service, const Json& shared, std::int64_t ordinal) {
   Json broker = Json::object();
+  if (shared["type"] == "LoadBalancer")
+    copy_chart_annotations(release, item_of(service, "loadBalancerAnnotations", ordinal), broker);
+  copy_common_metadata(release, shared["type"], broker);
   copy_chart_annotations(release, at(service, "annotations"), broker);
   copy_template_keys(structured(at(service, "labels")), "labels", broker);
   if (shared["type"] == "LoadBalancer") {
-    copy_chart_annotations(release, item_of(service, "loadBalancerAnnotations", ordinal), broker);
     const Field address = item_of(service, "loadBalancerIPs", ordinal);
     copy_address(release, address, "loadBalancerIP", broker);
-    if (!release[release.version >= 32 ? "defaultInitContainers.autoDiscovery.enabled"
-                                       : "externalAccess.autoDiscovery.enabled"]
-             .flag()
-             .value_or(false))
+    if (!discovers_addresses(release))
       copy_address(release, either(item_of(service, "loadBalancerNames", ordinal), address), "advertisedHost",
                    broker);
     return broker;
@@ -74,6 +100,7 @@ Json chart_broker(const Release& release, const Field& service, const Json& shar
 // The chart's main Service is the external bootstrap if it has the listener's type.
 void add_chart_bootstrap(const Release& release, Json& result) {
   const Field service = release["service"];
+  copy_common_metadata(release, result["type"], result["bootstrap"]);
   if (result["type"] == "ClusterIP" || service["type"].peek() != result["type"]) {
     if (result["type"] == "LoadBalancer")
       release["externalAccess"].report(
@@ -94,6 +121,7 @@ void add_chart_bootstrap(const Release& release, Json& result) {
 void translate_external_access(const Release& release, Json& result) {
   const Field access = release["externalAccess"];
   Json shared;
+  bool has_only_host_ips = true;
   for (const NodeGroup& group : release.groups) {
     if (!group.has_brokers) continue;
     const Field service = at(access, release.has_roles() ? group.name + ".service" : "service");
@@ -104,11 +132,20 @@ void translate_external_access(const Release& release, Json& result) {
           "All Services of a listener have the same type, port, load balancer class and source ranges.",
           "Give controller and broker the same settings in the input.");
     shared = own;
+    if (!uses_host_ips(release, service)) has_only_host_ips = false;
     for (std::int64_t ordinal = 0; ordinal < group.replicas; ++ordinal)
       result["brokers"].emplace_back(chart_broker(release, service, shared, ordinal))["id"] =
           group.first_id + ordinal;
   }
   result.update(shared);
+  if (advertises_node_addresses(result) && !has_only_host_ips) {
+    result["preferredNodePortAddressType"] = "ExternalIP";
+    access.report(Severity::kWarning,
+                  "Each broker advertises the ExternalIP of its node, or an internal address if the node has "
+                  "none. This may differ from the chart's address, for example behind NAT.",
+                  "Compare status.listeners with the old addresses. If needed, change "
+                  "preferredNodePortAddressType or set advertisedHostTemplate.");
+  }
   if (const std::int64_t port = kube::number_at(shared, "/port", 0);
       port < 1024 || port == client_port(release)) {
     result["port"] = client_port(release) == 9094 ? 9095 : 9094;

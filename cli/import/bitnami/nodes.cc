@@ -1,6 +1,8 @@
 // Translates the sizes and the placement of the chart's StatefulSets.
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "base/text.h"
 #include "cli/import/bitnami/release.h"
 #include "cli/import/pod_template.h"
@@ -90,6 +92,7 @@ Fields context_of(const Field& context) {
   }
   Fields fields = fields_of(context);
   std::erase_if(fields, [](const auto& one) { return one.first == "enabled" || !one.second.unless_empty(); });
+  for (auto& [key, field] : fields) field = unquoted(field);
   return fields;
 }
 
@@ -120,9 +123,9 @@ Json chart_pod_template(const Release& release, const NodeGroup& group) {
                   {}};
   for (const char* key : {"nodeSelector", "tolerations", "topologySpreadConstraints", "hostAliases"})
     pod.spec.emplace(key, structured(at(node, key)));
-  for (const char* key :
-       {"priorityClassName", "schedulerName", "runtimeClassName", "terminationGracePeriodSeconds"})
+  for (const char* key : {"priorityClassName", "schedulerName", "runtimeClassName"})
     pod.spec.emplace(key, at(node, key));
+  pod.spec.emplace("terminationGracePeriodSeconds", unquoted(at(node, "terminationGracePeriodSeconds")));
   for (const char* key : {"dnsPolicy", "dnsConfig"}) pod.spec.emplace(key, release[key]);
   pod.spec.emplace("affinity", affinity_of(group));
   pod.spec.emplace("imagePullSecrets", pull_secrets_of(release));
@@ -146,6 +149,13 @@ void add_group(Release& release, const std::string& name, const Field& node, std
   group.has_controllers = name == "controller";
   group.has_brokers = !group.has_controllers || !node["controllerOnly"].flag().value_or(false);
   group.storage = storage_of(release, group.storage_field);
+  if (!count || !at(group.storage_field, "size"))
+    node.report(
+        Severity::kNote,
+        fmt::format(
+            "The chart's defaults complete the size of these nodes: replicaCount {}, persistence.size {}.",
+            replicas, kube::text_at(group.storage, "/size")),
+        "If the old cluster differs, import the output of `helm get values --all`.");
   group.resources = resources_of(release, node);
   group.old_labels = {{"app.kubernetes.io/name", release.chart_name},
                       {"app.kubernetes.io/instance", release.helm_name},

@@ -39,6 +39,8 @@ Field at(const Field& parent, std::string_view path);
 Field either(const Field& first, const Field& second);
 // Returns a list or a mapping that the chart also accepts as YAML in a string. It drops a Helm template.
 Field structured(const Field& field);
+// Returns a quoted integer as a number, as the chart renders it. Any other field is returned unchanged.
+Field unquoted(const Field& field);
 // Consumes a string. A Helm template is an error.
 std::string literal_text(const Field& field, const std::string& otherwise = "");
 // Returns the major version whose values these are, with a warning. If that is ambiguous, it returns 0.

@@ -41,6 +41,13 @@ Field structured(const Field& field) {
   return field.with_value(parsed ? std::move(*parsed) : Json());
 }
 
+Field unquoted(const Field& field) {
+  Json number = Json::parse(kube::text_at(field.peek(), ""), nullptr, false);
+  if (!number.is_number_integer()) return field;
+  field.take();
+  return field.with_value(std::move(number));
+}
+
 std::string literal_text(const Field& field, const std::string& otherwise) {
   return field.drop_placeholder() ? otherwise : field.text().value_or(otherwise);
 }

@@ -25,26 +25,16 @@ constexpr StorageName kStorageNames[] = {
     {"statusStorageTopic", "status.storage.topic", "connect-cluster-status"},
 };
 
-void add_worker_image(const Field& old, Json& spec) {
-  const Field build = old["build"];
-  const std::string built = kube::text_at(build.peek(), "/output/image");
-  build.drop(Severity::kWarning,
-             "The operator builds no images, so the workers run the image that Strimzi last pushed.",
-             "Check spec.image and its pull secrets. To change the plugins, build the image yourself, or use "
-             "spec.plugins.");
-  // With a build, Strimzi uses spec.image only as the base.
-  const std::string image = old["image"].text().value_or("");
-  const std::string version = old["version"].text().value_or("4.1.0");
-  spec["image"] = !built.empty() ? built : !image.empty() ? image : "apache/kafka:" + version;
-  if (built.empty() && image.empty()) {
-    old["image"].report(Severity::kWarning, "The resource names no image, so the workers run Apache Kafka's.",
-                        "Check spec.image. It needs Kafka 3.9 or later.");
-  } else if (version.starts_with("2.") || (version.starts_with("3.") && !version.starts_with("3.9"))) {
-    old["version"].report(Severity::kWarning, "The workers need Kafka 3.9 or later to become ready.",
-                          "Build the image again from a newer release.");
-  }
-  old["plugins"].drop(Severity::kWarning, "Plugins from image volumes are not carried over.",
-                      "List them in spec.plugins, each with the path of its jars. Their images need cp.");
+// Source: FORBIDDEN_PREFIXES of Strimzi's KafkaConnectSpec.
+bool is_ignored_worker_config(std::string_view name) {
+  static constexpr std::string_view kPrefixes[] = {"plugin.path",
+                                                   "rest.",
+                                                   "listeners",
+                                                   "security.",
+                                                   "consumer.interceptor.classes",
+                                                   "producer.interceptor.classes",
+                                                   "prometheus.metrics.reporter."};
+  return std::ranges::any_of(kPrefixes, [name](std::string_view prefix) { return name.starts_with(prefix); });
 }
 
 void add_worker_config(const Field& old, Json& spec) {
@@ -61,12 +51,9 @@ void add_worker_config(const Field& old, Json& spec) {
                  "Check whether you depend on this config.");
       continue;
     }
-    if (kube::text_at(value.peek(), "").starts_with("io.strimzi.kafka.Kubernetes")) {
-      value.report(Severity::kWarning,
-                   "This config provider reads from the Kubernetes API, and the workers have a new "
-                   "ServiceAccount without a token.",
-                   "Use spec.secrets and ${dir:/mnt/secrets/NAME:KEY}. Or grant NAME-workers access, and set "
-                   "automountServiceAccountToken in spec.podTemplate.");
+    if (is_ignored_worker_config(name)) {
+      value.drop(Severity::kNote, "Strimzi ignores this config, so it is omitted.", kNoAction);
+      continue;
     }
     spec["config"][name] = value.take();
   }
@@ -166,6 +153,19 @@ void add_worker_template(const Field& old, Json& spec) {
   if (!pod.empty()) spec["podTemplate"]["spec"] = std::move(pod);
 }
 
+// The operator recognizes Strimzi's own images by name, but not those that are built from them.
+void keep_worker_user_id(const Field& old, Json& spec) {
+  constexpr int kStrimziUserId = 1001;
+  const std::string image = "/" + kube::text_at(spec, "/image");
+  const Json& context = kube::value_at(spec, "/podTemplate/spec/securityContext");
+  if (image.contains("/strimzi/") || context.contains("runAsUser") ||
+      !(context.is_null() || context.is_object()))
+    return;
+  spec["podTemplate"]["spec"]["securityContext"]["runAsUser"] = kStrimziUserId;
+  old["image"].report(Severity::kWarning, "The workers run as user 1001, which Strimzi's base image has.",
+                      "On OpenShift, which assigns user IDs, remove runAsUser from spec.podTemplate.");
+}
+
 }  // namespace
 
 std::pair<std::string, std::string> cluster_of_connect(const Source& connect) {
@@ -193,11 +193,15 @@ Json translate_connect(const Migration& migration, Source& connect) {
       "The workers start with 0 replicas, because two copies of a connector would write twice.",
       fmt::format("Stop the old workers and promote their three topics. Then set spec.replicas to {}.",
                   old["replicas"].integer().value_or(3)));
-  add_worker_image(old, spec);
+  const bool keeps_image = translate_worker_image(migration, old, spec);
   add_worker_config(old, spec);
+  translate_config_providers(old["config"], keeps_image, spec);
+  add_builtin_providers(connect, spec);
+  check_provider_variables(old["config"], spec);
   add_worker_user(migration, old, ns, spec);
   if (old["resources"]) spec["resources"] = old["resources"].take();
   add_worker_template(old, spec);
+  if (keeps_image) keep_worker_user_id(old, spec);
   if (spec.contains("secrets") && ns != connect.ns())
     old.report(Severity::kWarning, "The workers read the Secrets of spec.secrets from their namespace.",
                "Copy them to the new namespace before you apply the result.");

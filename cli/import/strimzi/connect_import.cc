@@ -10,6 +10,11 @@ bool may_be_same_namespace(const std::string& one, const std::string& other) {
   return one == other || one.empty() || other.empty();
 }
 
+bool is_connector_of(const Source& connect, const Source& connector) {
+  return may_be_same_namespace(connector.ns(), connect.ns()) &&
+         kube::label_of(connector.object(), kStrimziClusterLabel) == connect.name();
+}
+
 const Migration* migration_of_connect(std::span<const Migration> migrations, const Source& connect) {
   const auto [name, ns] = cluster_of_connect(connect);
   const Migration* found = nullptr;
@@ -50,7 +55,10 @@ void ConnectImport::translate(std::span<const Migration> migrations) {
       continue;
     }
     const std::size_t first_finding = findings_.size();
-    const Json translated = translate_connect(*migration, *connect);
+    Json translated = translate_connect(*migration, *connect);
+    for (const Source* connector : connectors_) {
+      if (is_connector_of(*connect, *connector)) add_builtin_providers(*connector, translated["spec"]);
+    }
     if (add_unless_flawed(*connect, translated, first_finding) &&
         kube::annotation_of(connect->object(), kUseConnectorsAnnotation) == "true")
       translate_connectors(*connect, translated);
@@ -66,8 +74,7 @@ void ConnectImport::translate(std::span<const Migration> migrations) {
 void ConnectImport::translate_connectors(const Source& connect, const Json& translated) {
   std::vector<Source*> others;
   for (Source* connector : connectors_) {
-    if (!may_be_same_namespace(connector->ns(), connect.ns()) ||
-        kube::label_of(connector->object(), kStrimziClusterLabel) != connect.name()) {
+    if (!is_connector_of(connect, *connector)) {
       others.push_back(connector);
       continue;
     }

@@ -16,10 +16,6 @@ Json translate_connector(const Json& connect, Source& connector) {
       value.drop(Severity::kNote, "Strimzi takes this config from the resource's own fields too.", kNoAction);
       continue;
     }
-    if (kube::text_at(value.peek(), "").contains("${strimzi")) {
-      value.report(Severity::kWarning, "The workers do not have Strimzi's built-in config providers.",
-                   "Use ${env:NAME} or ${dir:/mnt/secrets/NAME:KEY}.");
-    }
     if (name.ends_with("bootstrap.servers")) {
       value.report(Severity::kWarning,
                    "This address is unchanged, so it may still be that of the old cluster.",
@@ -27,6 +23,7 @@ Json translate_connector(const Json& connect, Source& connector) {
     }
     spec["config"][name] = value.take();
   }
+  check_provider_variables(old["config"], connect["spec"]);
   if (const auto version = old["version"].text()) spec["config"]["connector.plugin.version"] = *version;
   const bool is_paused = old["pause"].flag().value_or(false);
   const auto state =

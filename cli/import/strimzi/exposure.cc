@@ -47,6 +47,15 @@ std::string_view add_gateways(const Field& configuration, Json& exposed) {
   return {};
 }
 
+// The operator falls back in Strimzi's order, so ExternalDNS is equivalent to Strimzi's default.
+void add_node_address_type(const Field& preferred, Json& result) {
+  if (!advertises_node_addresses(result)) {
+    preferred.drop(Severity::kNote, "The listener does not advertise the addresses of nodes.", kNoAction);
+    return;
+  }
+  result["preferredNodePortAddressType"] = preferred.text().value_or("ExternalDNS");
+}
+
 class Exposure {
  public:
   Exposure(const Migration& migration, const Field& configuration, std::string type)
@@ -250,6 +259,7 @@ void translate_exposure(const Migration& migration, const Field& listener, Json&
         "To keep the clients' address, set the listener's bootstrap.host after you delete the old Route.");
   }
   Exposure(migration, configuration, *type).add_to(result);
+  add_node_address_type(configuration["preferredNodePortAddressType"], result);
   finish_external_listener(listener, result);
 }
 

@@ -24,6 +24,17 @@ bool may_be_imported(std::string_view document) {
   return unexplained_versions > 0;
 }
 
+std::string why_skipped(std::string_view document, int line) {
+  const std::string reason = "The document that starts here is not a valid manifest. It is skipped";
+  if (document.contains("KafkaConnect")) {
+    // The padding gives the error the line number that it has in the file.
+    const auto parsed =
+        resources::parse_manifest(std::string(static_cast<std::size_t>(line - 1), '\n').append(document));
+    if (!parsed) return reason + ": " + parsed.error().what() + ".";
+  }
+  return reason + ", because it is not a Kafka, KafkaNodePool, KafkaTopic or KafkaUser.";
+}
+
 // Replaces each invalid, unrelated document with empty lines, so that the others keep their line numbers.
 // At a limit it leaves the remaining documents to the reader, which then refuses the file.
 std::string without_unrelated_flaws(const std::string& file, std::string_view text,
@@ -47,9 +58,8 @@ std::string without_unrelated_flaws(const std::string& file, std::string_view te
       findings.push_back({.severity = Severity::kWarning,
                           .file = file,
                           .line = line,
-                          .reason = "The document that starts here is not a valid manifest. It is skipped, "
-                                    "because it is not a Kafka, KafkaNodePool, KafkaTopic or KafkaUser.",
-                          .action = "If it should be one of these, correct it and import again."});
+                          .reason = why_skipped(one, line),
+                          .action = "If you need it, correct it and import again."});
       kept += "---" + std::string(static_cast<std::size_t>(lines), '\n');
       ++skipped;
     }

@@ -86,6 +86,15 @@ Json translate_mirror(const Migration& migration);
 std::pair<std::string, std::string> cluster_of_connect(const Source& connect);
 Json translate_connect(const Migration& migration, Source& connect);
 
+// worker_image.cc returns whether the workers keep their image. Otherwise they run Apache Kafka's.
+bool translate_worker_image(const Migration& migration, const Field& old, Json& spec);
+
+// In config_providers.cc, `spec` is that of the new KafkaConnect.
+void translate_config_providers(const Field& config, bool keeps_image, Json& spec);
+// Declares those of Strimzi's implicit providers that the config of a KafkaConnect or KafkaConnector uses.
+void add_builtin_providers(const Source& user, Json& spec);
+void check_provider_variables(const Field& config, const Json& spec);
+
 // connector.cc takes the translated KafkaConnect.
 Json translate_connector(const Json& connect, Source& connector);
 

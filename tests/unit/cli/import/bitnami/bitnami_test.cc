@@ -124,6 +124,51 @@ TEST(ImportBitnami, KeepsEachBrokersAddress) {
             yaml("[{id: 0, nodePort: 30001, advertisedHost: example.com}]"));
 }
 
+TEST(ImportBitnami, EachServiceGetsTheCommonMetadata) {
+  const std::string annotations = "{service.beta.kubernetes.io/azure-load-balancer-internal: 'true'}";
+  const std::string exposed = "controller: {replicaCount: 1}, externalAccess: {enabled: true}, ";
+  const Imported one = from_values(exposed + "commonLabels: {a: b}, commonAnnotations: " + annotations, 29);
+  EXPECT_EQ(one.spec("/listeners/1/annotations"), yaml(annotations));
+  EXPECT_EQ(one.spec("/listeners/1/labels"), yaml("{a: b}"));
+  EXPECT_TRUE(
+      from_values(exposed + "commonAnnotations: {a: b}").has(Severity::kSecurity, "commonAnnotations.a"));
+  EXPECT_EQ(from_values(exposed + "commonAnnotations: {a: '{{ .Values.b }}'}").status(), 1);
+}
+
+TEST(ImportBitnami, NodePortsKeepTheirAddressType) {
+  const auto type_with = [](const std::string& service, const std::string& access = "") {
+    return from_values("externalAccess: {enabled: true, controller: {service: {type: NodePort, " + service +
+                           "}}, " + access + "}",
+                       29)
+        .spec("/listeners/1/preferredNodePortAddressType");
+  };
+  EXPECT_EQ(type_with(""), "ExternalIP");
+  EXPECT_EQ(type_with("useHostIPs: true"), nullptr);
+  EXPECT_EQ(type_with("domain: example.com"), nullptr);
+  EXPECT_EQ(type_with("", "autoDiscovery: {enabled: true}"), nullptr);
+}
+
+TEST(ImportBitnami, WarnsThatAnUmbrellasValuesMayBeMissing) {
+  const Imported one = from_values("kafka: {enabled: true}", 15);
+  EXPECT_TRUE(one.has(Severity::kWarning, "kafka"));
+  EXPECT_TRUE(one.report().contains("helm get values --all"));
+  EXPECT_TRUE(from_values("", 15).report().contains("umbrella"));
+  for (const char* values :
+       {"replicaCount: 3",
+        "kafka: {clusterDomain: cluster.local, extraDeploy: [], image: {}, serviceAccount: {}}"})
+    EXPECT_FALSE(from_values(values, 15).report().contains("umbrella")) << values;
+}
+
+TEST(ImportBitnami, ReadsQuotedNumbers) {
+  const std::string quoted =
+      "replicaCount: '3', terminationGracePeriodSeconds: '90', podSecurityContext: {fsGroup: '7'}, service: "
+      "{ports: {client: '9192'}}";
+  std::string bare = quoted;
+  std::erase(bare, '\'');
+  EXPECT_EQ(from_values(quoted, 15).spec(), from_values(bare, 15).spec());
+  EXPECT_EQ(from_values("terminationGracePeriodSeconds: 90s", 15).status(), 1);
+}
+
 TEST(ImportBitnami, NeverWeakensAListenerSilently) {
   EXPECT_EQ(from_values("listeners: {client: {protocol: SSL}}").spec("/listeners/0/authentication"),
             yaml("[{type: MutualTLS}]"));

@@ -20,7 +20,8 @@ TEST(ImportConnect, KeepsTheGroupTheTopicsAndTheMountsAndStartsNoWorker) {
       image: 'shop/connect:7', groupId: cdc, configStorageTopic: connect-cluster-configs,
       offsetStorageTopic: cdc-offsets, statusStorageTopic: connect-cluster-status,
       config: {offset.flush.interval.ms: 500}, secrets: [{name: postgres}],
-      podTemplate: {spec: {volumes: [{name: ext-db, secret: {secretName: postgres}}], containers: [{name: connect,
+      podTemplate: {spec: {securityContext: {runAsUser: 1001},
+        volumes: [{name: ext-db, secret: {secretName: postgres}}], containers: [{name: connect,
           env: [{name: KAFKA_HEAP_OPTS, value: -Xmx1g}],
           volumeMounts: [{name: ext-db, mountPath: /opt/kafka/external-configuration/db}]}]}}})"));
   EXPECT_TRUE(one.has(Severity::kWarning, "spec.build"));
@@ -43,6 +44,39 @@ TEST(ImportConnect, ReportsAddressesInAConnectorsConfig) {
       cluster() + connect_named_old("image: i") +
       member("KafkaConnector", "c", "class: a.B, config: {history.bootstrap.servers: 'old:9092'}"));
   EXPECT_TRUE(one.report().contains("This address is unchanged")) << one.report();
+}
+
+TEST(ImportConnect, ChoosesAVersionThatTheOperatorCanRun) {
+  const auto with = [](const std::string& spec) {
+    return Imported(cluster(kPlain + ", version: 4.0.1") + connect_named_old(spec));
+  };
+  EXPECT_EQ(with("").at("KafkaConnect", "/spec/image"), "apache/kafka:4.0.1");
+  EXPECT_EQ(with("version: 3.5.1").at("KafkaConnect", "/spec/image"), "apache/kafka:3.9.1");
+  EXPECT_EQ(with("version: 4.2").at("KafkaConnect", "/spec/image"), "apache/kafka:4.2.0");
+  for (const char* spec : {"image: i", "image: 'k:0.40.0-kafka-3.7.0', version: 4.0.0", "version: latest"})
+    EXPECT_TRUE(with(spec).has(Severity::kWarning, "spec.version")) << spec;
+  EXPECT_FALSE(with("image: 'k:0.45.0-kafka-3.9.0'").has(Severity::kWarning, "spec.version"));
+}
+
+TEST(ImportConnect, HasOnlyTheConfigsThatAppliedAndTheProvidersThatExist) {
+  const Imported one(
+      connect_named_old(R"(config: {plugin.path: /x, rest.port: 1, config.providers: 's,e',
+      config.providers.s.class: io.strimzi.kafka.KubernetesSecretConfigProvider,
+      config.providers.e.class: io.strimzi.kafka.EnvVarConfigProvider})") +
+      member("KafkaConnector", "c",
+             "class: a.B, config: {a: '${s:n:k}', b: '${strimzifile:/f:k}', c: '${topic}${e:X}'}"));
+  EXPECT_EQ(one.at("KafkaConnect", "/spec/config"), yaml(R"({config.providers: 'e,strimzifile',
+      config.providers.e.class: org.apache.kafka.common.config.provider.EnvVarConfigProvider,
+      config.providers.strimzifile.class: org.apache.kafka.common.config.provider.FileConfigProvider})"));
+  EXPECT_TRUE(one.has(Severity::kNote, "spec.config.plugin.path"));
+  EXPECT_TRUE(one.has(Severity::kWarning, "spec.config.a"));
+  EXPECT_FALSE(one.has(Severity::kWarning, "spec.config.c"));
+}
+
+TEST(ImportConnect, NamesTheSyntaxErrorOfASkippedResource) {
+  const Imported one(cluster() + "---\nkind: KafkaConnect\nspec:\n\treplicas: 1\n");
+  EXPECT_EQ(one.status(), 2);
+  EXPECT_TRUE(one.report().contains("line 14: ") && one.report().contains("not tabs")) << one.report();
 }
 
 TEST(ImportConnect, OmitsAFlawedResourceAndKeepsTheRest) {

@@ -17,7 +17,8 @@ TEST(ImportListeners, KeepsTlsAndAuthentication) {
             yaml("{name: one, port: 9094, authentication: [{type: ScramSha512}]}"));
   EXPECT_EQ(
       Imported(with_listener("type: nodeport, tls: true, authentication: {type: tls}")).spec("/listeners/0"),
-      yaml("{name: one, port: 9094, type: NodePort, tls: {}, authentication: [{type: MutualTLS}]}"));
+      yaml("{name: one, port: 9094, type: NodePort, preferredNodePortAddressType: ExternalDNS, tls: {}, "
+           "authentication: [{type: MutualTLS}]}"));
 }
 
 TEST(ImportListeners, AMistypedSecuritySettingIsNeverReadAsAbsent) {
@@ -121,8 +122,9 @@ TEST(ImportListeners, OverridesFollowTheirBrokersToTheNewIds) {
 TEST(ImportListeners, ReportsAnInsecureExternalListener) {
   const Imported one(
       with_listener("type: nodeport, tls: true, configuration: {bootstrap: {nodePort: 32100}}"));
-  EXPECT_EQ(one.spec("/listeners/0"), yaml("{name: one, port: 9094, type: NodePort, tls: {}, bootstrap: "
-                                           "{nodePort: 32100}, allowInsecure: true}"));
+  EXPECT_EQ(one.spec("/listeners/0"),
+            yaml("{name: one, port: 9094, type: NodePort, tls: {}, bootstrap: "
+                 "{nodePort: 32100}, allowInsecure: true, preferredNodePortAddressType: ExternalDNS}"));
   EXPECT_TRUE(one.has(Severity::kSecurity, kFirstListener));
   EXPECT_TRUE(one.has(Severity::kWarning, kFirstListener + ".configuration.bootstrap.nodePort"));
 }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "cli/decode/avro_encoder.h"
 #include "cli/decode/avro_types.h"
 #include "cli/decode/logical_text.h"
 #include "cli/decode/payload_reader.h"
@@ -196,12 +197,22 @@ class AvroConverter {
 
 class AvroSchema final : public Schema {
  public:
-  explicit AvroSchema(AvroTypes types) : types_(std::move(types)) {}
+  AvroSchema(const SchemaSource& source, AvroTypes types) : Schema(source), types_(std::move(types)) {}
 
-  SchemaType type() const override { return SchemaType::kAvro; }
+  Result<std::string_view> decode(const Payload& payload, JsonWriter& out) const override {
+    TRY(AvroConverter(types_, payload, out).convert());
+    const AvroType& root = types_.table[types_.root];
+    if (root.kind != AvroKind::kUnion) return root.full_name;
+    // A topic with several types of events has a union as its root.
+    TRY_ASSIGN(const std::int64_t branch, PayloadReader(payload.bytes).zigzag());
+    return types_.table[root.children[static_cast<std::size_t>(branch)]].full_name;
+  }
 
-  Result<> decode(const Payload& payload, JsonWriter& out) const override {
-    return AvroConverter(types_, payload, out).convert();
+  Result<PayloadEncoder> encoder(std::string_view, bool has_schema_id) const override {
+    const auto append = [this, has_schema_id](const JsonValue& value, std::string& out) {
+      return append_avro(types_, value, has_schema_id, out);
+    };
+    return PayloadEncoder{types_.table[types_.root].full_name, append};
   }
 
  private:
@@ -212,7 +223,7 @@ class AvroSchema final : public Schema {
 
 Result<SharedSchema> compile_avro_schema(const SchemaSource& source) {
   TRY_ASSIGN(AvroTypes types, compile_avro_types(source));
-  return std::make_shared<AvroSchema>(std::move(types));
+  return std::make_shared<AvroSchema>(source, std::move(types));
 }
 
 }  // namespace penstock::decode

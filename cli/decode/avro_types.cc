@@ -1,6 +1,7 @@
 #include "cli/decode/avro_types.h"
 
 #include <algorithm>
+#include <cctype>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -37,6 +38,7 @@ constexpr struct {
     {"decimal", AvroKind::kBytes, AvroLogical::kDecimal},
     {"decimal", AvroKind::kFixed, AvroLogical::kDecimal},
     {"uuid", AvroKind::kFixed, AvroLogical::kUuid, 0, 16},
+    {"uuid", AvroKind::kString, AvroLogical::kUuid},
     {"duration", AvroKind::kFixed, AvroLogical::kDuration, 0, 12},
     {"date", AvroKind::kInt, AvroLogical::kDate},
     {"time-millis", AvroKind::kInt, AvroLogical::kTime, 3},
@@ -61,6 +63,19 @@ std::unexpected<base::Error> invalid_avro(std::string_view why) {
 base::Result<> check_avro_name(std::string_view name) {
   if (name.size() <= kSchemaNameBytesMax) return {};
   return invalid_avro(fmt::format("a name or a namespace exceeds {} bytes", kSchemaNameBytesMax));
+}
+
+// libavro accepts only ASCII identifiers as the names of types, while fastavro and registries accept any
+// name.
+std::string libavro_name(std::string_view name) {
+  const std::size_t start = name.rfind('.') + 1;
+  std::string escaped(name.substr(0, start));
+  for (std::size_t i = start; i < name.size(); ++i) {
+    const auto c = static_cast<unsigned char>(name[i]);
+    const bool is_valid = c == '_' || (i == start ? std::isalpha(c) : std::isalnum(c)) != 0;
+    escaped += is_valid ? std::string(1, name[i]) : fmt::format("_x{:02x}_", c);
+  }
+  return escaped;
 }
 
 // Reduces a schema to what determines the encoding. libavro rejects three things that Java accepts: a default
@@ -117,7 +132,7 @@ class AvroOutliner {
     TRY(check_avro_name(name));
     TRY(check_avro_name(space));
     if (space.empty()) space = kNullNamespace;
-    outline["name"] = name;
+    outline["name"] = libavro_name(name);
     if (space != enclosing) outline["namespace"] = space;
     defined_.insert(fmt::format("{}.{}", space, name));
     return std::string(space);
@@ -129,9 +144,10 @@ class AvroOutliner {
                                               "double", "bytes",   "string", "record", "error",
                                               "enum",   "array",   "map",    "fixed"};
     if (std::ranges::find(kKeywords, name) != std::end(kKeywords)) return name;
-    if (defined_.contains(fmt::format("{}.{}", space, name))) return name;
+    if (defined_.contains(name) || defined_.contains(fmt::format("{}.{}", space, name)))
+      return libavro_name(name);
     const std::string moved = fmt::format("{}{}{}", kNullNamespace, name.starts_with('.') ? "" : ".", name);
-    return defined_.contains(moved) ? moved : name;
+    return defined_.contains(moved) ? libavro_name(moved) : name;
   }
 
   std::set<std::string> defined_;  // These are the full names of the types so far.
@@ -149,14 +165,34 @@ void read_logical_type(const Json& schema, AvroType& type) {
     if (is_scaled && (!scale.is_number_unsigned() || scale.get<std::uint64_t>() > INT32_MAX)) continue;
     type.logical = known.logical;
     type.digits = is_scaled ? scale.get<int>() : known.digits;
+    if (attribute(schema, "precision").is_number_unsigned())
+      type.precision = schema["precision"].get<std::int64_t>();
   }
 }
 
 base::Result<> add_name(const Json& name, AvroType& type) {
   if (!name.is_string()) return invalid_avro("the name of a field or a symbol is missing or is not a string");
   TRY(check_avro_name(name.get_ref<const std::string&>()));
+  type.positions.emplace(name.get<std::string>(), type.names.size());
   type.names.push_back(base::json_string(name.get_ref<const std::string&>()));
   return {};
+}
+
+base::Result<> add_avro_field(const Json& field, AvroType& record) {
+  TRY(add_name(attribute(field, "name"), record));
+  record.fields.push_back({field["name"].get<std::string>()});
+  if (!field.contains("default")) return {};
+  TRY_ASSIGN(JsonValue value, parse_json(field["default"].dump()));
+  record.fields.back().default_value = std::make_shared<JsonValue>(std::move(value));
+  return {};
+}
+
+std::string avro_full_name(avro_schema_t parsed, const Json& schema) {
+  if (!is_avro_named_type(parsed)) return avro_schema_type_name(parsed);
+  const auto& written = schema["name"].get_ref<const std::string&>();
+  const std::string name = written.substr(written.rfind('.') + 1);
+  const char* space = avro_schema_namespace(parsed);
+  return space == nullptr || space == AvroOutliner::kNullNamespace ? name : fmt::format("{}.{}", space, name);
 }
 
 // Walks libavro's tree together with the JSON that it was parsed from.
@@ -167,7 +203,7 @@ class AvroTableBuilder {
     const std::size_t index = table_.size();
     table_.emplace_back();
     if (is_avro_named_type(parsed)) named_[parsed] = index;
-    AvroType type;
+    AvroType type{.full_name = avro_full_name(parsed, schema)};
     for (const auto& [theirs, ours] : kAvroKinds) {
       if (theirs == avro_typeof(parsed)) type.kind = ours;
     }
@@ -191,7 +227,7 @@ class AvroTableBuilder {
     switch (type.kind) {
       case AvroKind::kRecord:
         for (const Json& field : attribute(schema, "fields")) {
-          TRY(add_name(attribute(field, "name"), type));
+          TRY(add_avro_field(field, type));
           TRY(add_child(avro_schema_record_field_get_by_index(parsed, position++), field["type"], type));
         }
         return {};

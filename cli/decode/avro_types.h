@@ -8,9 +8,11 @@
 
 #include <cstdint>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "base/error.h"
+#include "cli/decode/json_document.h"
 #include "cli/decode/schema.h"
 
 namespace penstock::decode {
@@ -34,6 +36,11 @@ enum class AvroKind {
 
 enum class AvroLogical { kNone, kDecimal, kUuid, kDate, kTime, kTimestamp, kLocalTimestamp, kDuration };
 
+struct AvroField {
+  std::string name;
+  std::shared_ptr<const JsonValue> default_value{};
+};
+
 struct AvroType {
   AvroKind kind = AvroKind::kNull;
   AvroLogical logical = AvroLogical::kNone;
@@ -43,6 +50,12 @@ struct AvroType {
   std::vector<std::size_t> children{};
   // These are the names of a record's fields or an enum's symbols, as JSON strings.
   std::vector<std::string> names{};
+  std::string full_name{};  // An unnamed type has the name of its kind, such as "string".
+
+  // Only encoding needs the rest.
+  std::int64_t precision = 0;  // If this is 0, a decimal may have any number of digits.
+  std::vector<AvroField> fields{};
+  std::unordered_map<std::string, std::size_t> positions{};  // These are the fields or symbols by name.
 };
 
 struct AvroTypes {

@@ -21,7 +21,8 @@ base::Result<Frame> read_frame(const EncodedField& field) {
   return frame;
 }
 
-base::Result<> write_frame(const Schema& schema, Frame frame, JsonWriter& out) {
+// Returns the name of the payload's type.
+base::Result<std::string_view> write_frame(const Schema& schema, Frame frame, JsonWriter& out) {
   if (frame.payload.size() > kPayloadBytesMax) {
     return base::fail(base::Errc::kLimitExceeded,
                       fmt::format("the payload exceeds {} MiB", kPayloadBytesMax >> 20));
@@ -30,16 +31,19 @@ base::Result<> write_frame(const Schema& schema, Frame frame, JsonWriter& out) {
   if (frame.id && schema.type() == SchemaType::kProtobuf) {
     TRY_ASSIGN(indexes, take_message_indexes(frame.header_rest ? *frame.header_rest : frame.payload));
   }
-  TRY(schema.decode({frame.payload, frame.id.has_value(), indexes}, out));
-  return out.check(0);
+  TRY_ASSIGN(const std::string_view record_type,
+             schema.decode({frame.payload, frame.id.has_value(), indexes}, out));
+  TRY(out.check(0));
+  return record_type;
 }
 
 DecodedField decode_frame(const Schema& schema, const Frame& frame) {
   JsonWriter out;
-  const base::Result<> written = write_frame(schema, frame, out);
+  const auto written = write_frame(schema, frame, out);
   DecodedField decoded{.type = schema.type(), .cost_bytes = out.cost_bytes()};
   if (written) {
     decoded.json = out.take();
+    decoded.record_type = *written;
   } else {
     decoded.json = base::fail(written.error());
   }
@@ -71,13 +75,18 @@ DecodedField decode_with_file(const Schema& schema, const EncodedField& field, F
 
 }  // namespace
 
+SharedSchema SchemaFiles::find(std::string_view topic, bool is_key) const {
+  const auto& by_topic = is_key ? of_keys : of_values;
+  for (const std::string_view name : {topic, std::string_view()}) {
+    if (const auto found = by_topic.find(name); found != by_topic.end()) return found->second;
+  }
+  return nullptr;
+}
+
 std::optional<DecodedField> decode_field(const EncodedField& field, const SchemaFiles& files,
                                          const SchemaLookup& lookup) {
-  const auto& by_topic = field.is_key ? files.of_keys : files.of_values;
-  for (const std::string_view topic : {field.topic, std::string_view()}) {
-    if (const auto found = by_topic.find(topic); found != by_topic.end())
-      return decode_with_file(*found->second, field, files.framing);
-  }
+  if (const SharedSchema file = files.find(field.topic, field.is_key))
+    return decode_with_file(*file, field, files.framing);
   if (!lookup) return std::nullopt;
   const auto frame = read_frame(field);
   if (!frame) return DecodedField{base::fail(frame.error())};

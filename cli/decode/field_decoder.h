@@ -24,6 +24,8 @@ struct SchemaFiles {
   Framing framing = Framing::kAuto;
 
   bool empty() const { return of_keys.empty() && of_values.empty(); }
+  // Returns null if no file applies.
+  SharedSchema find(std::string_view topic, bool is_key) const;
 };
 
 // Returns a schema of the registry. Its errors become the reason why a field was not decoded.
@@ -41,6 +43,8 @@ struct DecodedField {
   SchemaType type = SchemaType::kAvro;  // It is meaningful only if there is JSON.
   std::optional<SchemaId> id{};         // A schema file has no ID.
   std::size_t cost_bytes = 0;           // This measures the work, even that of a failed attempt.
+  // This is the name of the Avro type or the Protobuf message, or the title of the JSON schema, if any.
+  std::string record_type{};
 };
 
 inline std::string_view schema_header_name(bool is_key) {

@@ -3,8 +3,20 @@
 #include "cli/decode/json_writer.h"
 #include "cli/decode/logical_text.h"
 #include "cli/decode/payload_reader.h"
+#include "cli/decode/payload_writer.h"
 
 namespace penstock::decode {
+
+void append_schema_prefix(std::string& out, std::int32_t id) {
+  out += '\0';
+  append_little_endian(out, std::byteswap(id));
+}
+
+void append_message_indexes(std::string& out, const std::vector<std::int32_t>& indexes) {
+  // The first message is abbreviated to one zero.
+  if (indexes.size() != 1 || indexes.front() != 0) append_zigzag(out, std::ssize(indexes));
+  for (const std::int32_t index : indexes) append_zigzag(out, index);
+}
 
 std::optional<SchemaId> take_schema_prefix(std::string_view& bytes) {
   if (bytes.size() < 5 || bytes.front() != 0) return std::nullopt;

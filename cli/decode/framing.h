@@ -1,4 +1,4 @@
-// Reads the schema ID that Confluent's serializers put before a payload or in a header.
+// Reads and writes the schema ID that Confluent's serializers put before a payload or in a header.
 //
 // A prefix is the byte 0 and a big-endian 32-bit ID. A header is that, or the byte 1 and a 16-byte GUID. For
 // Protobuf, the message indexes follow the ID: a count and that many indexes, all as zigzag varints.
@@ -28,6 +28,9 @@ struct SchemaId {
   friend auto operator<=>(const SchemaId&, const SchemaId&) = default;
   std::string text() const { return guid.empty() ? std::to_string(number) : guid; }
 };
+
+void append_schema_prefix(std::string& out, std::int32_t id);
+void append_message_indexes(std::string& out, const std::vector<std::int32_t>& indexes);
 
 // Each of these functions removes what it reads from the front of `bytes`.
 

@@ -4,17 +4,21 @@
 
 #include "base/json_depth.h"
 #include "base/text_decoding.h"
+#include "cli/decode/json_validator.h"
 
 namespace penstock::decode {
 namespace {
 
 class JsonSchema final : public Schema {
  public:
-  SchemaType type() const override { return SchemaType::kJson; }
+  explicit JsonSchema(const SchemaSource& source) : Schema(source) {
+    if (const auto root = parse_json_leniently(source.texts.back().text))
+      title_ = base::repair_utf8(root->string_at("title").substr(0, kSchemaNameBytesMax)).text;
+  }
 
-  base::Result<> decode(const Payload& encoded, JsonWriter& out) const override {
+  base::Result<std::string_view> decode(const Payload& encoded, JsonWriter& out) const override {
     std::string_view payload = encoded.bytes;
-    if (base::is_json_deeper_than(payload, kNestingMax)) return out.check(kNestingMax + 1);
+    if (base::is_json_deeper_than(payload, kNestingMax)) TRY(out.check(kNestingMax + 1));
     // The parser would take a zero byte for the end of the text.
     if (payload.contains('\0') || !nlohmann::json::accept(payload))
       return base::fail(base::Errc::kCorrupt, "the payload is not valid JSON");
@@ -26,12 +30,28 @@ class JsonSchema final : public Schema {
       if (is_in_string || static_cast<std::uint8_t>(c) > ' ') out.raw(c);
       if (c == '\\') out.raw(payload[++i]);
     }
-    return {};
+    return title_;
   }
+
+  base::Result<PayloadEncoder> encoder(std::string_view, bool) const override {
+    const auto rules = std::make_shared<JsonRules>(source());
+    TRY(rules->compile());
+    const auto append = [rules](const JsonValue& value, std::string& out) -> base::Result<> {
+      TRY(validate_json(*rules, value));
+      JsonWriter json;
+      write_json(value, json);
+      out += json.take();
+      return {};
+    };
+    return PayloadEncoder{title_, append, {}, {rules->unchecked().begin(), rules->unchecked().end()}};
+  }
+
+ private:
+  std::string title_;
 };
 
 }  // namespace
 
-SharedSchema json_schema() { return std::make_shared<JsonSchema>(); }
+SharedSchema json_schema(const SchemaSource& source) { return std::make_shared<JsonSchema>(source); }
 
 }  // namespace penstock::decode

@@ -1,5 +1,6 @@
 // Decodes the payload of a JSON Schema record, which is already JSON. It checks the syntax and removes the
-// whitespace, but does not validate the value against the schema.
+// whitespace, but does not validate the value against the schema. Only encoding does, so only encoding needs
+// a valid schema.
 //
 // Threads: any.
 #pragma once
@@ -8,6 +9,6 @@
 
 namespace penstock::decode {
 
-SharedSchema json_schema();
+SharedSchema json_schema(const SchemaSource& source);
 
 }  // namespace penstock::decode

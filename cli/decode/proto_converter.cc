@@ -5,20 +5,14 @@
 #include <cstdlib>
 
 #include <fmt/format.h>
-#include <google/protobuf/wire_format_lite.h>
 
 #include "cli/decode/logical_text.h"
+#include "cli/decode/proto_fields.h"
 
 namespace penstock::decode {
 namespace {
 
 using ProtoField = ProtoConverter::Field;
-
-WireType wire_type_of(const ProtoField& field) {
-  using google::protobuf::internal::WireFormatLite;
-  return static_cast<WireType>(
-      WireFormatLite::WireTypeForFieldType(static_cast<WireFormatLite::FieldType>(field.type())));
-}
 
 base::Result<> check_wire_types(const ProtoField& field, WireFields values) {
   for (const WireField& value : values) {
@@ -73,7 +67,7 @@ base::Result<> ProtoConverter::convert(const Message& message, std::string_view 
   const WireField whole{.bytes = payload};
   const base::Result<> done = write_message(message, {&whole, 1}, 0);
   if (done || field_ == nullptr) return done;
-  return base::fail(done.error().context("field " + field_->full_name()));
+  return base::fail(done.error().context("field " + with_declared_names(field_->full_name())));
 }
 
 base::Result<> ProtoConverter::write_message(const Message& message, WireFields parts, int depth) {
@@ -138,7 +132,7 @@ base::Result<> ProtoConverter::write_fields(const Message& message, WireFields f
     const WireFields values = occurrences_of(fields, field.number());
     if (oneof != nullptr ? chosen != &field : values.empty() && field.has_presence()) continue;
     field_ = &field;
-    out_.key(field.name());
+    out_.key(declared_name(field));
     TRY(write_field(field, values, depth));
   }
   field_ = outer;

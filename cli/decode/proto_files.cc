@@ -12,6 +12,7 @@
 
 #include "base/base64.h"
 #include "cli/decode/proto_builtins.h"
+#include "cli/decode/proto_fields.h"
 
 namespace penstock::decode {
 namespace {
@@ -99,11 +100,8 @@ void blank_custom_options(pb::Message& message) {
   }
 }
 
-base::Result<> parse_proto(const std::string& name, const std::string& text, pb::FileDescriptorProto& file) {
-  if (text.find_first_of(" ;{\n") == std::string::npos) {
-    if (file.ParseFromString(base::decode_base64(text))) return {};
-    return invalid_proto(name, "it is neither a .proto file nor a descriptor in base64");
-  }
+base::Result<> parse_proto_text(const std::string& name, const std::string& text,
+                                pb::FileDescriptorProto& file) {
   if (is_proto_too_deep(text)) return invalid_proto(name, "it is nested too deeply");
   FirstProtoError error;
   pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
@@ -111,6 +109,57 @@ base::Result<> parse_proto(const std::string& name, const std::string& text, pb:
   pb::compiler::Parser parser;
   parser.RecordErrorsTo(&error);
   if (!parser.Parse(&tokens, &file) || !error.text.empty()) return invalid_proto(name, error.text);
+  return {};
+}
+
+constexpr std::string_view kEditionsLimit =
+    "Protobuf Editions are supported only as .proto text of edition 2023 or 2024 that sets no features";
+
+// An enum's type is not resolved yet, so its values stay unpacked, which every parser accepts too.
+void pack_repeated_numbers(pb::DescriptorProto& message) {
+  for (auto& field : *message.mutable_field()) {
+    if (field.label() == pb::FieldDescriptorProto::LABEL_REPEATED && field.has_type() &&
+        pb::FieldDescriptor::IsTypePackable(static_cast<pb::FieldDescriptor::Type>(field.type())))
+      field.mutable_options()->set_packed(true);
+  }
+  for (auto& nested : *message.mutable_nested_type()) pack_repeated_numbers(nested);
+}
+
+// libprotobuf 3.21 predates Editions. With its default features, an edition has the grammar of proto3, and
+// the explicit presence, defaults and extensions of proto2. The tokenizer is at the word "edition".
+base::Result<> parse_proto_edition(const std::string& name, pb::io::Tokenizer& tokens,
+                                   pb::FileDescriptorProto& file) {
+  std::string statement;
+  for (int i = 0; i < 3 && tokens.Next(); ++i) statement += tokens.current().text;
+  std::ranges::replace(statement, '"', '\'');
+  if (statement != "='2023';" && statement != "='2024';") return invalid_proto(name, kEditionsLimit);
+  std::string text = "syntax = 'proto3';";
+  for (int line = 0; tokens.Next();) {
+    const std::string& before = tokens.previous().text;
+    if (tokens.current().text == "features" && (before == "option" || before == "[" || before == ","))
+      return invalid_proto(name, kEditionsLimit);
+    for (; line < tokens.current().line; ++line) text += '\n';
+    text += tokens.current().text + ' ';
+  }
+  TRY(parse_proto_text(name + " (Protobuf Editions, read with the grammar of proto3)", text, file));
+  file.set_syntax("proto2");
+  for (auto& message : *file.mutable_message_type()) pack_repeated_numbers(message);
+  return {};
+}
+
+base::Result<> parse_proto(const std::string& name, const std::string& text, pb::FileDescriptorProto& file) {
+  if (is_proto_descriptor(text)) {
+    if (!file.ParseFromString(base::decode_base64(text)))
+      return invalid_proto(name, "it is neither a .proto file nor a descriptor in base64");
+    if (file.syntax() == "editions") return invalid_proto(name, kEditionsLimit);
+    return {};
+  }
+  FirstProtoError error;
+  pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
+  pb::io::Tokenizer tokens(&stream, &error);
+  if (!tokens.Next() || tokens.current().text != "edition") return parse_proto_text(name, text, file);
+  TRY(parse_proto_edition(name, tokens, file));
+  if (!error.text.empty()) return invalid_proto(name, error.text);
   return {};
 }
 
@@ -144,6 +193,9 @@ class ProtoFileBuilder {
     file.clear_source_code_info();
     TRY(check_proto_names(file));
     blank_custom_options(file);
+    for (auto& message : *file.mutable_message_type()) {
+      if (file.syntax() == "proto3") rename_conflicting_fields(message);
+    }
     for (const std::string& path : file.dependency()) TRY(import(path));
     FirstProtoError error;
     const pb::FileDescriptor* built = pool_.BuildFileCollectingErrors(file, &error);

@@ -11,6 +11,10 @@
 
 namespace penstock::decode {
 
+inline bool is_proto_descriptor(std::string_view text) {
+  return text.find_first_of(" ;{\n") == std::string_view::npos;
+}
+
 // Returns the schema's own file, which the pool owns. An import may be missing if no field needs it.
 // ERRORS: kInvalidArgument, kLimitExceeded.
 base::Result<const google::protobuf::FileDescriptor*> build_proto_files(

@@ -5,6 +5,8 @@
 #include <google/protobuf/descriptor.pb.h>
 
 #include "cli/decode/proto_converter.h"
+#include "cli/decode/proto_encoder.h"
+#include "cli/decode/proto_fields.h"
 #include "cli/decode/proto_files.h"
 
 namespace penstock::decode {
@@ -25,10 +27,32 @@ const ProtoMessage* nested_message_at(const ProtoMessage& parent, std::int32_t i
   return nullptr;
 }
 
+std::vector<std::int32_t> indexes_of(const ProtoMessage& message, MapEntries entries) {
+  const ProtoMessage* parent = message.containing_type();
+  if (parent == nullptr) return {message.index()};
+  std::vector<std::int32_t> indexes = indexes_of(*parent, entries);
+  indexes.push_back(0);
+  for (int i = 0; i < message.index(); ++i) {
+    if (entries == MapEntries::kCounted || !parent->nested_type(i)->options().map_entry()) ++indexes.back();
+  }
+  return indexes;
+}
+
+void add_message_names(const ProtoMessage& message, std::vector<std::string>& names) {
+  if (!message.options().map_entry()) names.push_back(message.full_name());
+  for (int i = 0; i < message.nested_type_count(); ++i) add_message_names(*message.nested_type(i), names);
+}
+
+base::Result<std::string_view> convert_message(const ProtoMessage& message, const Payload& payload,
+                                               JsonWriter& out) {
+  TRY(ProtoConverter(out).convert(message, payload.bytes));
+  return message.full_name();
+}
+
 // Converts the payload as the only one of two messages that it matches exactly.
-base::Result<> convert_matching_message(const ProtoMessage& first, const ProtoMessage& second,
-                                        const Payload& payload, JsonWriter& out) {
-  int match_count = 0;
+base::Result<std::string_view> convert_matching_message(const ProtoMessage& first, const ProtoMessage& second,
+                                                        const Payload& payload, JsonWriter& out) {
+  std::vector<std::string_view> matches;
   for (const ProtoMessage* message : {&first, &second}) {
     JsonWriter trial;
     ProtoConverter converter(trial);
@@ -39,46 +63,88 @@ base::Result<> convert_matching_message(const ProtoMessage& first, const ProtoMe
     out.raw(json);
     out.charge(cost_bytes - json.size());
     // A limit leaves it unknown whether the payload matches.
-    if (!done && done.error().code() == base::Errc::kLimitExceeded) return done;
-    if (is_match) ++match_count;
+    if (!done && done.error().code() == base::Errc::kLimitExceeded) return base::fail(done.error());
+    if (is_match) matches.push_back(message->full_name());
   }
-  if (match_count == 1) return {};
+  if (matches.size() == 1) return matches.front();
   return base::fail(
       base::Errc::kCorrupt,
       fmt::format(
           "the message indexes [{}] are ambiguous: they select {} if map entries are counted and {} if "
           "not, and the payload matches {}; name the message with a schema file, as in FILE#MESSAGE",
           fmt::join(payload.indexes, ", "), first.full_name(), second.full_name(),
-          match_count == 0 ? "neither" : "both"));
+          matches.empty() ? "neither" : "both"));
 }
 
 class ProtoSchema final : public Schema {
  public:
-  base::Result<> build(const SchemaSource& source) {
-    TRY_ASSIGN(file_, build_proto_files(source, pool_));
-    if (source.message.empty()) return {};
-    named_ = pool_.FindMessageTypeByName(source.message);
-    if (named_ == nullptr) named_ = pool_.FindMessageTypeByName(file_->package() + "." + source.message);
-    if (named_ != nullptr) return {};
-    return base::fail(base::Errc::kInvalidArgument,
-                      fmt::format("{} has no message {}", file_->name(), source.message));
+  using Schema::Schema;
+
+  base::Result<> build() {
+    TRY_ASSIGN(file_, build_proto_files(source(), pool_));
+    if (source().message.empty()) return {};
+    TRY_ASSIGN(named_, find_message(source().message));
+    return {};
   }
 
-  SchemaType type() const override { return SchemaType::kProtobuf; }
+  std::vector<SchemaText> readable_texts() const override {
+    std::vector<SchemaText> texts = source().texts;
+    for (auto& [name, text] : texts) {
+      const auto* file = pool_.FindFileByName(name);
+      if (file != nullptr && is_proto_descriptor(text)) text = with_declared_names(file->DebugString());
+    }
+    return texts;
+  }
 
-  base::Result<> decode(const Payload& payload, JsonWriter& out) const override {
-    if (named_ != nullptr) return ProtoConverter(out).convert(*named_, payload.bytes);
+  std::vector<std::string> message_names() const override {
+    std::vector<std::string> names;
+    for (int i = 0; i < file_->message_type_count(); ++i) add_message_names(*file_->message_type(i), names);
+    return names;
+  }
+
+  base::Result<PayloadEncoder> encoder(std::string_view name, bool has_schema_id) const override {
+    const ProtoMessage* message = named_ != nullptr ? named_ : message_at({}, MapEntries::kCounted);
+    if (!name.empty()) {
+      TRY_ASSIGN(message, find_message(std::string(name)));
+    }
+    if (message == nullptr)
+      return base::fail(base::Errc::kInvalidArgument, file_->name() + " has no message");
+    if (has_schema_id && message->file() != file_) {
+      return base::fail(base::Errc::kInvalidArgument,
+                        fmt::format("the message {} is imported; use the schema of {} instead",
+                                    message->full_name(), message->file()->name()));
+    }
+    // Deserializers count the messages that the registered schema spells out.
+    const std::string& text = source().texts.back().text;
+    const bool has_entries = is_proto_descriptor(text) || text.contains("option map_entry");
+    const auto append = [message](const JsonValue& value, std::string& out) {
+      return append_proto(*message, value, out);
+    };
+    return PayloadEncoder{message->full_name(), append,
+                          indexes_of(*message, has_entries ? MapEntries::kCounted : MapEntries::kSkipped)};
+  }
+
+  base::Result<std::string_view> decode(const Payload& payload, JsonWriter& out) const override {
+    if (named_ != nullptr) return convert_message(*named_, payload, out);
     const ProtoMessage* counted = message_at(payload.indexes, MapEntries::kCounted);
     const ProtoMessage* skipped = message_at(payload.indexes, MapEntries::kSkipped);
     if (counted != nullptr && skipped != nullptr && counted != skipped)
       return convert_matching_message(*counted, *skipped, payload, out);
     if (const ProtoMessage* message = counted != nullptr ? counted : skipped)
-      return ProtoConverter(out).convert(*message, payload.bytes);
+      return convert_message(*message, payload, out);
     return base::fail(base::Errc::kCorrupt, fmt::format("the schema has no message at the indexes [{}]",
                                                         fmt::join(payload.indexes, ", ")));
   }
 
  private:
+  base::Result<const ProtoMessage*> find_message(const std::string& name) const {
+    for (const std::string& full_name : {name, file_->package() + "." + name}) {
+      const ProtoMessage* message = pool_.FindMessageTypeByName(full_name);
+      if (message != nullptr && !message->options().map_entry()) return message;
+    }
+    return base::fail(base::Errc::kInvalidArgument, fmt::format("{} has no message {}", file_->name(), name));
+  }
+
   // Returns null if the indexes select nothing, or a map entry.
   const ProtoMessage* message_at(std::span<const std::int32_t> indexes, MapEntries entries) const {
     const std::int32_t first = indexes.empty() ? 0 : indexes.front();
@@ -97,8 +163,8 @@ class ProtoSchema final : public Schema {
 }  // namespace
 
 base::Result<SharedSchema> compile_proto_schema(const SchemaSource& source) {
-  auto schema = std::make_shared<ProtoSchema>();
-  TRY(schema->build(source));
+  auto schema = std::make_shared<ProtoSchema>(source);
+  TRY(schema->build());
   return schema;
 }
 

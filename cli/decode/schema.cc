@@ -27,7 +27,7 @@ base::Result<SharedSchema> compile_schema(const SchemaSource& source) {
   }
   if (source.type == SchemaType::kAvro) return compile_avro_schema(source);
   if (source.type == SchemaType::kProtobuf) return compile_proto_schema(source);
-  return json_schema();
+  return json_schema(source);
 }
 
 }  // namespace penstock::decode

@@ -1,4 +1,4 @@
-// A compiled Avro, Protobuf or JSON schema, which converts payloads to JSON.
+// A compiled Avro, Protobuf or JSON schema, which converts payloads to and from JSON.
 //
 // Bounds:  the constants below, and those of json_writer.h.
 // Threads: a Schema is immutable, so any thread may use it.
@@ -31,7 +31,7 @@ enum class SchemaType { kAvro, kProtobuf, kJson };
 std::string_view type_name(SchemaType type);
 
 struct SchemaText {
-  std::string name;  // For Protobuf, this is the path by which other files import it.
+  std::string name;  // For Protobuf and JSON Schema, other texts refer to this one by this name.
   std::string text;
 };
 
@@ -41,7 +41,7 @@ struct SchemaSource {
   std::vector<SchemaText> texts{};
   // If set, this Protobuf message is used instead of the one that the indexes select, or the first one.
   std::string message{};
-  // If set, it returns a Protobuf import that is not among the texts.
+  // If set, it returns a Protobuf import, or the file of a $ref, that is not among the texts.
   std::function<std::optional<std::string>(const std::string& path)> find_import{};
 };
 
@@ -51,12 +51,37 @@ struct Payload {
   std::span<const std::int32_t> indexes{};  // These select a Protobuf message, and are not negative.
 };
 
+struct JsonValue;
+
+// The schema outlives its encoder.
+struct PayloadEncoder {
+  std::string record_type;
+  // Appends the payload. After an error, `out` is incomplete. ERRORS: kInvalidArgument, kLimitExceeded.
+  std::function<base::Result<>(const JsonValue& value, std::string& out)> append;
+  std::vector<std::int32_t> indexes{};  // These select the Protobuf message.
+  std::vector<std::string> unchecked_keywords{};
+};
+
 class Schema {
  public:
+  explicit Schema(SchemaSource source) : source_(std::move(source)) {}
   virtual ~Schema() = default;
-  virtual SchemaType type() const = 0;
+
+  SchemaType type() const { return source_.type; }
+  const SchemaSource& source() const { return source_; }
+  // Returns the source's texts for display. A Protobuf descriptor is printed as a .proto file.
+  virtual std::vector<SchemaText> readable_texts() const { return source_.texts; }
+  // Returns the full names of the Protobuf messages that the schema's own file declares.
+  virtual std::vector<std::string> message_names() const { return {}; }
+
+  // Returns the name of the payload's type, which the schema owns.
   // After an error, the writer's text is incomplete. ERRORS: kCorrupt, kLimitExceeded.
-  virtual base::Result<> decode(const Payload& payload, JsonWriter& out) const = 0;
+  virtual base::Result<std::string_view> decode(const Payload& payload, JsonWriter& out) const = 0;
+  // FieldEncoder::create() describes the message and the errors.
+  virtual base::Result<PayloadEncoder> encoder(std::string_view message, bool has_schema_id) const = 0;
+
+ private:
+  SchemaSource source_;
 };
 
 using SharedSchema = std::shared_ptr<const Schema>;

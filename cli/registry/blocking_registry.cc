@@ -9,11 +9,23 @@
 namespace penstock::registry {
 namespace {
 
-aio::Task<> fetch_and_stop(aio::AsioReactor& reactor, RegistryClient& client, decode::SchemaId id,
-                           base::Result<decode::SchemaSource>& fetched) {
+template <typename T, typename Fetch>
+aio::Task<> fetch_and_stop(aio::AsioReactor& reactor, const Fetch& fetch, base::Result<T>& fetched) {
   co_await aio::yield(reactor);
-  fetched = co_await client.fetch(reactor, std::move(id));
+  fetched = co_await fetch(reactor);
   reactor.post([&reactor] { reactor.stop(); });
+}
+
+template <typename T, typename Fetch>
+base::Result<T> fetch_on_thread(const base::SystemClock& clock, const Fetch& fetch) {
+  base::Result<T> fetched;
+  std::thread([&] {
+    aio::BlockingPool pool(1);
+    aio::AsioReactor reactor(clock, pool);
+    aio::start_detached(fetch_and_stop(reactor, fetch, fetched));
+    reactor.run();
+  }).join();
+  return fetched;
 }
 
 }  // namespace
@@ -21,14 +33,18 @@ aio::Task<> fetch_and_stop(aio::AsioReactor& reactor, RegistryClient& client, de
 base::Result<decode::SharedSchema> BlockingRegistry::find(const decode::SchemaId& id) {
   if (auto cached = cache_.find(id)) return std::move(*cached);
   if (auto error = client_.outage(clock_.now())) return base::fail(std::move(*error));
-  base::Result<decode::SchemaSource> fetched;
-  std::thread([&] {
-    aio::BlockingPool pool(1);
-    aio::AsioReactor reactor(clock_, pool);
-    aio::start_detached(fetch_and_stop(reactor, client_, id, fetched));
-    reactor.run();
-  }).join();
-  return cache_.add(id, fetched);
+  return cache_.add(id, fetch_on_thread<decode::SchemaSource>(
+                            clock_, [&](aio::AsioReactor& reactor) { return client_.fetch(reactor, id); }));
+}
+
+base::Result<RegisteredSchema> BlockingRegistry::fetch_for_encoding(std::int32_t id) {
+  return fetch_on_thread<RegisteredSchema>(
+      clock_, [&](aio::AsioReactor& reactor) { return client_.fetch_for_encoding(reactor, id); });
+}
+
+base::Result<std::optional<RegisteredSchema>> BlockingRegistry::fetch_latest(const std::string& subject) {
+  return fetch_on_thread<std::optional<RegisteredSchema>>(
+      clock_, [&](aio::AsioReactor& reactor) { return client_.fetch_latest(reactor, subject); });
 }
 
 }  // namespace penstock::registry

@@ -47,6 +47,40 @@ base::Result<decode::SchemaType> type_of(const Json& schema) {
   return base::fail(base::Errc::kUnsupported, fmt::format("the schema type {} is not supported", name));
 }
 
+// A proxy, or a wrong path in the URL, also causes a status 404, but not these codes.
+bool is_subject_not_found(const net::HttpClientResponse& response) {
+  constexpr int kSubjectNotFound = 40401;
+  constexpr int kVersionNotFound = 40402;
+  if (response.status != 404) return false;
+  const Json body = parse_body(response.body);
+  return body.contains("error_code") &&
+         (body["error_code"] == kSubjectNotFound || body["error_code"] == kVersionNotFound);
+}
+
+base::Result<std::int32_t> id_of(const Json& schema) {
+  if (schema.contains("id") && schema["id"].is_number_unsigned() && schema["id"] > 0 &&
+      schema["id"] <= INT32_MAX)
+    return schema["id"].get<std::int32_t>();
+  return base::fail(base::Errc::kCorrupt, "the registry's response has no valid schema ID");
+}
+
+// Skipping a rule could write a field in clear text that must be encrypted.
+base::Result<> check_no_write_rules(const Json& schema) {
+  for (const char* group : {"domainRules", "encodingRules"}) {
+    if (!schema.contains("ruleSet") || !schema["ruleSet"].contains(group)) continue;
+    for (const Json& rule : schema["ruleSet"][group]) {
+      if (text_at(rule, "mode") == "READ" || (rule.contains("disabled") && rule["disabled"] == true))
+        continue;
+      return base::fail(
+          base::Errc::kUnsupported,
+          fmt::format(
+              "cannot apply the schema's {:.40} rule \"{:.100}\"; produce with a Confluent serializer",
+              text_at(rule, "type"), text_at(rule, "name")));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 struct RegistryClient::Fetch {
@@ -55,6 +89,9 @@ struct RegistryClient::Fetch {
   aio::Transport& tls;
   const RegistryCredentials& credentials;
   base::MonoTime deadline;
+  Purpose purpose;
+  std::int32_t id = 0;
+  bool is_subject_missing = false;
   decode::SchemaSource source{};
   std::set<std::string> requested{};
   std::size_t received_bytes = 0;
@@ -66,6 +103,27 @@ std::optional<base::Error> RegistryClient::outage(base::MonoTime now) const {
 
 aio::Task<base::Result<decode::SchemaSource>> RegistryClient::fetch(aio::AsioReactor& reactor,
                                                                     decode::SchemaId id) {
+  const std::string path = fmt::format("/schemas/{}/{}", id.guid.empty() ? "ids" : "guids", id.text());
+  CO_TRY_ASSIGN(auto found, co_await fetch_path(reactor, path, Purpose::kDecodeById));
+  co_return std::move(found->source);
+}
+
+aio::Task<base::Result<RegisteredSchema>> RegistryClient::fetch_for_encoding(aio::AsioReactor& reactor,
+                                                                             std::int32_t id) {
+  CO_TRY_ASSIGN(auto found,
+                co_await fetch_path(reactor, fmt::format("/schemas/ids/{}", id), Purpose::kEncodeById));
+  co_return RegisteredSchema{id, std::move(found->source)};
+}
+
+aio::Task<base::Result<std::optional<RegisteredSchema>>> RegistryClient::fetch_latest(
+    aio::AsioReactor& reactor, std::string subject) {
+  return fetch_path(reactor, fmt::format("/subjects/{}/versions/latest", rest::encode_value(subject)),
+                    Purpose::kEncodeBySubject);
+}
+
+aio::Task<base::Result<std::optional<RegisteredSchema>>> RegistryClient::fetch_path(aio::AsioReactor& reactor,
+                                                                                    std::string path,
+                                                                                    Purpose purpose) {
   if (auto error = outage(reactor.now())) co_return base::fail(std::move(*error));
   const auto credentials =
       co_await aio::run_blocking(reactor, [this] { return load_credentials(settings_); });
@@ -75,17 +133,19 @@ aio::Task<base::Result<decode::SchemaSource>> RegistryClient::fetch(aio::AsioRea
   aio::AsioTransport sockets(reactor);
   kafka::HttpsTransport tls(reactor, sockets, random, credentials->tls,
                             net::ProxySettings::from_environment());
-  Fetch fetch{reactor, sockets, tls, *credentials,
-              reactor.now() + kTimeoutsPerFetch * settings_.request_timeout};
-  const std::string path = fmt::format("/schemas/{}/{}", id.guid.empty() ? "ids" : "guids", id.text());
-  CO_TRY(co_await add_schema(fetch, "the schema", path));
-  co_return std::move(fetch.source);
+  Fetch fetch{
+      reactor, sockets, tls, *credentials, reactor.now() + kTimeoutsPerFetch * settings_.request_timeout,
+      purpose};
+  const base::Result<> added = co_await add_schema(fetch, "the schema", path);
+  if (fetch.is_subject_missing) co_return std::nullopt;
+  CO_TRY(added);
+  co_return RegisteredSchema{fetch.id, std::move(fetch.source)};
 }
 
 aio::Task<base::Result<>> RegistryClient::add_schema(Fetch& fetch, std::string name, std::string path) {
   const bool is_root = fetch.requested.empty();
-  // Only Protobuf refers to a text by the reference's name.
-  const bool is_by_name = fetch.source.type == decode::SchemaType::kProtobuf;
+  // Avro does not refer to a text by the reference's name.
+  const bool is_by_name = fetch.source.type != decode::SchemaType::kAvro;
   if (!fetch.requested.insert(is_by_name ? name : path).second) co_return base::Result<>();
   if (fetch.requested.size() > decode::kSchemaTextsMax) {
     co_return base::fail(base::Errc::kLimitExceeded,
@@ -95,8 +155,13 @@ aio::Task<base::Result<>> RegistryClient::add_schema(Fetch& fetch, std::string n
   if (is_root) {
     CO_TRY_ASSIGN(fetch.source.type, type_of(schema));
   }
+  if (is_root && fetch.purpose == Purpose::kEncodeBySubject) {
+    CO_TRY_ASSIGN(fetch.id, id_of(schema));
+  }
+  const bool is_for_encoding = fetch.purpose != Purpose::kDecodeById;
+  if (is_root && is_for_encoding) CO_TRY(check_no_write_rules(schema));
   // A JSON payload is decoded without its schema.
-  if (fetch.source.type != decode::SchemaType::kJson && schema.contains("references")) {
+  if ((is_for_encoding || fetch.source.type != decode::SchemaType::kJson) && schema.contains("references")) {
     for (const Json& reference : schema["references"]) {
       const std::string subject = text_at(reference, "subject");
       if (subject.empty() || !reference.contains("version") || !reference["version"].is_number_integer())
@@ -132,6 +197,8 @@ aio::Task<base::Result<Json>> RegistryClient::get_json(Fetch& fetch, std::string
       continue;
     }
     preferred_url_ = index;
+    fetch.is_subject_missing = fetch.purpose == Purpose::kEncodeBySubject && fetch.requested.size() == 1 &&
+                               is_subject_not_found(*response);
     if (response->status != 200) co_return base::fail(status_error(*response).context(where));
     if ((fetch.received_bytes += response->body.size()) > 2 * decode::kSchemaBytesMax)
       co_return base::fail(base::Errc::kLimitExceeded, "the schema and its references are too large");

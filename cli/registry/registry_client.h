@@ -23,6 +23,16 @@ class AsioReactor;
 
 namespace penstock::registry {
 
+struct RegisteredSchema {
+  std::int32_t id = 0;
+  decode::SchemaSource source{};
+};
+
+// Returns the subject that Confluent's serializers use by default.
+inline std::string subject_of(std::string_view topic, bool is_key) {
+  return std::string(topic) + (is_key ? "-key" : "-value");
+}
+
 class RegistryClient {
  public:
   explicit RegistryClient(const RegistrySettings& settings) : settings_(settings) {}
@@ -34,9 +44,21 @@ class RegistryClient {
   // load_credentials().
   aio::Task<base::Result<decode::SchemaSource>> fetch(aio::AsioReactor& reactor, decode::SchemaId id);
 
+  // The next two functions return a schema for encoding. Unlike fetch(), they include the references of a
+  // JSON schema, and fail with kUnsupported if the schema has rules that apply to writes, such as field
+  // encryption.
+  aio::Task<base::Result<RegisteredSchema>> fetch_for_encoding(aio::AsioReactor& reactor, std::int32_t id);
+  // Returns nothing only if the registry's own error code says that the subject does not exist.
+  aio::Task<base::Result<std::optional<RegisteredSchema>>> fetch_latest(aio::AsioReactor& reactor,
+                                                                        std::string subject);
+
  private:
   struct Fetch;
+  enum class Purpose { kDecodeById, kEncodeById, kEncodeBySubject };
 
+  // Only kEncodeBySubject sets the ID, and only it may return nothing.
+  aio::Task<base::Result<std::optional<RegisteredSchema>>> fetch_path(aio::AsioReactor& reactor,
+                                                                      std::string path, Purpose purpose);
   // Adds the references of the schema at `path`, and then the schema, under `name`.
   aio::Task<base::Result<>> add_schema(Fetch& fetch, std::string name, std::string path);
   aio::Task<base::Result<nlohmann::json>> get_json(Fetch& fetch, std::string path);

@@ -35,6 +35,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         elif found := registry.find(self.parts()):
             is_serialized = "format=serialized" in self.path
             self.reply(200, found if is_serialized else {**found, "schema": registry.texts.get(found["schema"], found["schema"])})
+        elif self.parts()[0] == "subjects":
+            self.reply(404, {"error_code": 40401, "message": "Subject not found"})
         else:
             self.reply(404, {"error_code": 40403, "message": "Schema not found"})
 
@@ -72,8 +74,8 @@ class FakeRegistry(http.server.ThreadingHTTPServer):
         return added
 
     def find(self, path):
-        for one in self.schemas:
+        for one in reversed(self.schemas):
             if path in (["schemas", "ids", str(one["id"])], ["schemas", "guids", one["guid"]],
-                        ["subjects", one["subject"], "versions", str(one["version"])]):
+                        ["subjects", one["subject"], "versions", str(one["version"])], ["subjects", one["subject"], "versions", "latest"]):
                 return one
         return None

@@ -11,10 +11,10 @@ import libraries
 sys.path.insert(0, str(libraries.confluent_serializers()))
 from confluent_kafka import Producer
 from confluent_kafka.schema_registry import Schema, SchemaReference, SchemaRegistryClient, header_schema_id_serializer
-from confluent_kafka.schema_registry.avro import AvroSerializer
+from confluent_kafka.schema_registry.avro import AvroDeserializer, AvroSerializer
 from confluent_kafka.schema_registry.confluent.type import decimal_pb2
-from confluent_kafka.schema_registry.json_schema import JSONSerializer
-from confluent_kafka.schema_registry.protobuf import ProtobufSerializer
+from confluent_kafka.schema_registry.json_schema import JSONDeserializer, JSONSerializer
+from confluent_kafka.schema_registry.protobuf import ProtobufDeserializer, ProtobufSerializer
 from confluent_kafka.serialization import MessageField, SerializationContext
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory, timestamp_pb2
 from google.type import date_pb2
@@ -90,6 +90,13 @@ def order_serializers(registry, **config):
     return {"avro": (AvroSerializer(client, avro, conf=config), AVRO_ORDER),
             "protobuf": (ProtobufSerializer(Order, client, config), PROTO_ORDER),
             "json": (JSONSerializer(json, client, conf=config), JSON_ORDER)}
+
+
+def deserializers(registry, validate=True):
+    """Returns confluent-kafka's deserializer of orders for each format."""
+    client = SchemaRegistryClient({"url": registry.url})
+    return {"avro": AvroDeserializer(client, conf=CONFIG), "protobuf": ProtobufDeserializer(Order, CONFIG, client),
+            "json": JSONDeserializer(None, schema_registry_client=client, conf={**CONFIG, "validate": validate})}
 
 
 def fill(broker, registry):

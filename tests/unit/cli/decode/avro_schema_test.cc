@@ -94,6 +94,18 @@ TEST(AvroSchema, ANameFallsBackToTheNullNamespace) {
   EXPECT_EQ(out.take(), R"({"a":"OUTER","b":"INNER","c":"INNER","d":"OUTER","e":"","f":[""]})");
 }
 
+TEST(AvroSchema, ATypeMayHaveAnyNameAndARootUnionReportsItsBranch) {
+  EXPECT_EQ(avro(R"({"type":"record","name":"order-created","fields":[{"name":"id","type":"int"}]})", "\2"),
+            R"({"id":1})");
+  const auto compiled = compile_schema({SchemaType::kAvro, {{"test", R"(["int",
+      {"type":"record","name":"1-ä","namespace":"my-shop","fields":[
+        {"name":"a","type":["null","1-ä"]},{"name":"b","type":["null","my-shop.1-ä"]}]}])"}}});
+  ASSERT_TRUE(compiled) << compiled.error().what();
+  JsonWriter out;
+  EXPECT_EQ((*compiled)->decode({"\2\0\0"sv}, out).value(), "my-shop.1-ä");
+  EXPECT_EQ((*compiled)->decode({"\0\0"sv}, out).value(), "int");
+}
+
 TEST(AvroSchema, NamesAndNamespacesAreBounded) {
   for (const std::string_view pattern :
        {R"({"type":"fixed","size":0,"name":"@"})", R"({"type":"fixed","size":0,"name":"@.F"})",

@@ -74,6 +74,29 @@ TEST(ProtoSchema, MessageIndexesMayCountMapEntries) {
   EXPECT_EQ(nested(3, ""), "error: the schema has no message at the indexes [0, 3]");
 }
 
+TEST(ProtoSchema, NamesMayDifferOnlyInCaseAndUnderscores) {
+  EXPECT_EQ(proto("message Row { int32 id = 1; bool deleted = 2; string __deleted = 3; }", "\x08\1"),
+            R"({"id":1,"deleted":false,"__deleted":""})");
+  EXPECT_EQ(proto("message M { bool A = 1; map<bool, bool> a = 2; }", ""), R"({"A":false,"a":{}})");
+  EXPECT_TRUE(proto("message M { bool a = 1; bool a = 2; }", "").contains("already defined"));
+}
+
+TEST(ProtoSchema, EditionsAreReadOnlyWithTheirDefaultFeatures) {
+  const auto edition = [](const std::string& rest) {
+    return decoded(SchemaType::kProtobuf, "// Rows.\nedition = " + rest, "\x08\1");
+  };
+  EXPECT_EQ(edition("\"2023\"; message Row { int32 id = 1; bool features = 2 [default = true]; }"),
+            R"({"id":1})");
+  for (const char* rest :
+       {"'2030';", "'2023'; option features.message_encoding = DELIMITED;", "'2024'; export message M {}"})
+    EXPECT_TRUE(edition(rest).contains("Protobuf Editions")) << rest;
+}
+
+TEST(ProtoSchema, ADescriptorIsShownAsText) {
+  const auto schema = compile_schema({SchemaType::kProtobuf, {{"test", "IgMKAU0="}}}).value();
+  EXPECT_TRUE(schema->readable_texts().back().text.contains("message M {"));
+}
+
 TEST(ProtoSchema, NamesAndNamespacesAreBounded) {
   for (const std::string_view pattern :
        {"package @; message M {}", "message @ { message N {} }", "message M { enum @ { A = 0; } }",

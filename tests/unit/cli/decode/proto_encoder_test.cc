@@ -1,0 +1,71 @@
+#include <gtest/gtest.h>
+
+#include "tests/unit/cli/decode/decoded.h"
+
+namespace penstock::decode::proto_encoder_test {
+namespace {
+
+using namespace std::literals;
+
+constexpr const char* kSchema = R"(syntax = 'proto3';
+    import 'google/protobuf/any.proto'; import 'google/protobuf/duration.proto';
+    import 'google/protobuf/struct.proto'; import 'google/protobuf/wrappers.proto';
+    message M { oneof o {
+      int32 my_id = 1; sint32 s = 2; fixed64 f = 3; E e = 4; bool __e = 5; Lists lists = 6;
+      google.protobuf.Any any = 7; google.protobuf.Duration span = 8; google.protobuf.Value json = 9;
+      google.protobuf.BytesValue wrapped = 10; } }
+    enum E { A = 0; }
+    message Lists { repeated sfixed32 n = 1; map<bool, M> m = 2; message Key { int32 b = 2; string a = 1; } })";
+
+std::string proto(std::string_view json) { return round_trip(SchemaType::kProtobuf, kSchema, json); }
+
+TEST(ProtoEncoder, DecodedValuesEncodeBack) {
+  for (const char* json :
+       {R"({"my_id":0})", R"({"my_id":-1})", R"({"s":-2147483648})", R"({"f":18446744073709551615})",
+        R"({"e":"A"})", R"({"e":-7})", R"({"__e":true})", R"({"lists":{"n":[-1,0],"m":{"false":{}}}})",
+        R"({"any":{"@type":"x/M","value":{"s":1}}})", R"({"any":{"type_url":"x/Other","value":"AA=="}})",
+        R"({"span":"-0.500s"})", R"({"span":"3600s"})", R"({"json":null})",
+        R"({"json":{"a":[null,0,"",false,{},[]]}})", R"({"wrapped":""})"})
+    EXPECT_EQ(proto(json), json);
+  EXPECT_EQ(proto(R"({"myId":"7","s":null})"), R"({"my_id":7})");
+}
+
+TEST(ProtoEncoder, BytesAreThoseOfGeneratedCode) {
+  EXPECT_EQ(encoded(SchemaType::kProtobuf, kSchema, "{}", 1), "\0\0\0\0\1\0"sv);
+  EXPECT_EQ(encoded(SchemaType::kProtobuf, kSchema, R"({"b":0,"a":""})", 1, "Lists.Key"),
+            "\0\0\0\0\1\4\2\0"sv);
+  EXPECT_EQ(encoded(SchemaType::kProtobuf, kSchema, R"({"b":1,"a":"x"})", {}, "Lists.Key"), "\x0a\1x\x10\1");
+  EXPECT_EQ(
+      encoded(SchemaType::kProtobuf, "edition = '2023'; message M { int32 a = 1; repeated bool b = 2; }",
+              R"({"a":0,"b":[true]})"),
+      "\x08\0\x12\1\1"sv);
+  EXPECT_TRUE(
+      encoded(SchemaType::kProtobuf, kSchema, "{}", 1, "google.protobuf.Any").contains("is imported"));
+}
+
+TEST(ProtoEncoder, GroupsExtensionsAndRequiredFields) {
+  const std::string schema =
+      "message M { optional group G = 1 { required int32 a_b = 2; } extensions 3; } extend M { optional "
+      "int32 e = 3; }";
+  EXPECT_EQ(encoded(SchemaType::kProtobuf, schema, R"({"g":{"a_b":1},"[e]":2})"), "\x0b\x10\1\x0c\x18\2");
+  EXPECT_EQ(encoded(SchemaType::kProtobuf, schema, R"({"g":{}})"),
+            "error: field g.a_b: it is required, but is missing");
+  EXPECT_TRUE(encoded(SchemaType::kProtobuf, schema, R"({"g":{"a_b":1,"aB":2}})").contains("also given as"));
+}
+
+TEST(ProtoEncoder, AMismatchNamesTheField) {
+  const std::pair<const char*, const char*> cases[] = {{R"({"x":1})", "x"},
+                                                       {R"({"99":[1]})", "99"},
+                                                       {R"({"s":1,"f":1})", "f"},
+                                                       {R"({"f":-1})", "f"},
+                                                       {R"({"e":"B"})", "e"},
+                                                       {R"({"span":"1m"})", "span"},
+                                                       {R"({"lists":{"n":[1,null]}})", "lists.n[1]"},
+                                                       {R"({"lists":{"m":{"no":{}}}})", "lists.m.no"},
+                                                       {R"({"any":{"@type":"x/Other"}})", "any.@type"}};
+  for (const auto& [json, path] : cases)
+    EXPECT_TRUE(proto(json).starts_with("error: field "s + path + ": ")) << proto(json);
+}
+
+}  // namespace
+}  // namespace penstock::decode::proto_encoder_test

@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
+#include "base/text_decoding.h"
 #include "cli/client/client_config.h"
 #include "cli/client/kafka_tool.h"
 #include "cli/client/rdkafka_handle.h"
@@ -18,6 +20,8 @@
 #include "cli/framework/progress.h"
 #include "cli/framework/refuse.h"
 #include "cli/records/line_reader.h"
+#include "cli/records/record_encoder.h"
+#include "cli/records/schema_options.h"
 
 namespace penstock::cli {
 
@@ -44,6 +48,24 @@ constexpr OptionSpec kProduceOptions[] = {
     {"producer-property", "NAME=VALUE", "Alias for --command-property.", 0, true},
     {"command-config", "FILE", "Properties file for the producer, such as TLS and SASL settings."},
     {"producer.config", "FILE", "Alias for --command-config."},
+    {"schema-registry", "URL",
+     "Encode each line of JSON with this registry's latest schemas of TOPIC-value and TOPIC-key."},
+    kSchemaRegistryConfigOption,
+    kSchemaRegistrySecretsOption,
+    {"value-subject", "SUBJECT", "Encode values with the latest schema of this subject."},
+    {"value-schema-id", "ID",
+     "Encode values with this registered schema. With a schema file, write this ID without checking it."},
+    {"value-schema", "FILE",
+     "Encode values with this Avro, Protobuf or JSON schema. For Avro, repeat the option to give referenced "
+     "schemas first.",
+     0, true},
+    {"value-message", "NAME", "Protobuf message of the values (default: the schema's first)."},
+    {"key-subject", "SUBJECT", "Like --value-subject, for keys."},
+    {"key-schema-id", "ID", "Like --value-schema-id, for keys."},
+    {"key-schema", "FILE", "Like --value-schema, for keys. Repeatable.", 0, true},
+    {"key-message", "NAME", "Like --value-message, for keys."},
+    kProtoPathOption,
+    kSchemaFramingOption,
     {"request-required-acks", "ACKS",
      "Acknowledgments required (acks): 0, 1, or -1 for all in-sync replicas (default -1)."},
     {"compression-codec", "CODEC",
@@ -207,6 +229,7 @@ struct Sender {
   rd_kafka_t* producer;
   const std::string& topic;
   LineReader& reader;
+  const RecordEncoder& encoder;
   Delivery& delivery;
   bool is_sync;
   std::size_t line_bytes_max;
@@ -219,15 +242,35 @@ struct Sender {
     return send(producer, topic, record, reader.line_number(), block_ms);
   }
 
-  // A line that cannot be sent costs the others nothing. ERRORS: a line that cannot be read.
+  Result<> stop_at_line(std::string_view why) const {
+    return refuse(
+        fmt::format("line {}: {}. This line and those after it were not sent.", reader.line_number(), why));
+  }
+
+  // A line that cannot be sent costs the others nothing. ERRORS: a line that cannot be read or encoded.
   Result<> take(const LineSplitter::Line& line) {
     if (line.size > line_bytes_max) {
       reader.skip();
+      if (encoder.encodes_values())
+        return stop_at_line(fmt::format("The line is longer than {} bytes", line_bytes_max));
       delivery.fail(reader.line_number(), topic, std::nullopt, line.size,
                     fmt::format("the line is longer than {} bytes (max.request.size)", line_bytes_max));
       return {};
     }
-    TRY_ASSIGN(const InputRecord record, reader.read(line.text));
+    std::string_view text = line.text;
+    if (encoder.encodes_values()) {
+      if (text.starts_with(base::kByteOrderMark)) text.remove_prefix(base::kByteOrderMark.size());
+      if (base::trim(text).empty()) {
+        reader.skip();
+        return {};
+      }
+    }
+    TRY_ASSIGN(InputRecord record, reader.read(text));
+    if (const auto encoded = encoder.encode(record); !encoded) {
+      const std::string& why = encoded.error().what();
+      return stop_at_line(why.contains("end of input") ? why + "; put each record on one line, as jq -c does"
+                                                       : why);
+    }
     const auto sent = enqueue(record);
     if (!sent) {
       const auto size = [](const std::optional<std::string>& text) {
@@ -292,6 +335,7 @@ Result<int> run_produce(const Options& options) {
     reader_properties["key.separator"] = *separator;
   }
   TRY_ASSIGN(LineReader reader, LineReader::make(reader_properties));
+  TRY_ASSIGN(const RecordEncoder encoder, RecordEncoder::of(options, *topic, reader.parses_key()));
   Delivery delivery;
   TRY_ASSIGN(const Properties properties, read_producer_properties(options));
   TRY_ASSIGN(const KafkaHandle producer, make_producer(options, properties, delivery));
@@ -299,8 +343,10 @@ Result<int> run_produce(const Options& options) {
   const auto block_ms = integer_property(properties, "max.block.ms").transform([](std::int64_t ms) {
     return static_cast<int>(std::min<std::int64_t>(ms, INT32_MAX));
   });
-  Sender sender{producer.get(), *topic, reader, delivery, options.has("sync"), line_bytes_max(producer.get()),
-                block_ms};
+  // JSON may be much longer than the record that it becomes.
+  const std::size_t line_limit =
+      encoder.encodes_values() ? decode::kDecodedBytesMax : line_bytes_max(producer.get());
+  Sender sender{producer.get(), *topic, reader, encoder, delivery, options.has("sync"), line_limit, block_ms};
   const auto done = read_and_send(sender);
   if (!done) fmt::print(stderr, "ERROR {}\n", done.error().what());
   wait_for_brokers(producer.get());
@@ -324,6 +370,7 @@ const Command produce_command = {
         "With parse.headers=true and parse.key=true, a line has the form h1:v1,h2:v2<tab>key<tab>value.\n\n"
         "examples:\n"
         "  echo 'id7:hello' | penstock produce test -K :\n"
+        "  echo '{\"id\": 7}' | penstock produce orders --schema-registry http://localhost:8081\n"
         "  echo 'id7:hello' | kafka-console-producer.sh --topic test --property parse.key=true \\\n"
         "      --property key.separator=:",
     .options = kProduceOptions,

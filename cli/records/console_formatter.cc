@@ -19,6 +19,7 @@ namespace {
 nlohmann::json schema_json(const DecodedPart& part) {
   nlohmann::json json;
   json["type"] = part.schema_type;
+  if (!part.record_type.empty()) json["name"] = part.record_type;
   if (part.schema_id && part.schema_id->guid.empty()) json["id"] = part.schema_id->number;
   if (part.schema_id && !part.schema_id->guid.empty()) json["guid"] = part.schema_id->guid;
   return json;

@@ -129,7 +129,9 @@ std::optional<LineSplitter::Line> LineSplitter::next(bool is_end) {
     if (buffer_[at_] == '\n') ++at_;
     skips_newline_ = false;
   }
-  const std::size_t end = std::min(buffer_.find_first_of("\r\n", at_), buffer_.size());
+  // find_first_of() would call memchr() for each byte.
+  std::size_t end = at_;
+  while (end < buffer_.size() && buffer_[end] != '\n' && buffer_[end] != '\r') ++end;
   begun_.text.append(buffer_, at_, std::min(end - at_, line_bytes_max_ - begun_.text.size()));
   begun_.size += end - at_;
   if (end == buffer_.size()) {

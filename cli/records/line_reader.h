@@ -30,6 +30,7 @@ class LineReader {
 
   // One line without its end. ERRORS: kInvalidArgument naming the line's number.
   base::Result<InputRecord> read(std::string_view line);
+  bool parses_key() const { return parses_key_; }
   // Counts a line that is not to be read.
   void skip() { ++line_number_; }
   // Of the last line; the first is 1.

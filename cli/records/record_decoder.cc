@@ -81,7 +81,8 @@ std::optional<DecodedPart> RecordDecoder::decode_part(std::string_view topic, co
   }
   auto decoded = decode::decode_field(field, files_, lookup_);
   if (!decoded) return std::nullopt;
-  return DecodedPart{std::move(decoded->json), decode::type_name(decoded->type), std::move(decoded->id)};
+  return DecodedPart{std::move(decoded->json), decode::type_name(decoded->type), std::move(decoded->id),
+                     std::move(decoded->record_type)};
 }
 
 }  // namespace penstock::cli

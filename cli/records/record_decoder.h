@@ -19,6 +19,7 @@ struct DecodedPart {
   base::Result<std::string> text;
   std::string_view schema_type{};
   std::optional<decode::SchemaId> schema_id{};
+  std::string record_type{};
 };
 
 // Each function returns nothing for a part that is null, or that is to be printed as it is.

@@ -1,4 +1,4 @@
-// The options that tell `penstock consume` and `penstock console` where schemas are.
+// The options that tell `penstock produce`, `consume` and `console` where schemas are.
 //
 // Threads: one. It reads files.
 #pragma once

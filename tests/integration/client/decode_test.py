@@ -66,7 +66,8 @@ class DecodeTest(unittest.TestCase):
                 self.registry.requests.clear()
                 records = self.records(topic, "--schema-registry", self.registry.url)
                 self.assertEqual([(one["key"], one["value"]) for one in records[:3]], [(key, value), (key, value), (key, None)])
-                self.assertEqual([sorted(one["valueSchema"]) for one in records[:2]], [["id", "type"], ["guid", "type"]])
+                self.assertEqual([sorted(one["valueSchema"]) for one in records[:2]], [["id", "name", "type"], ["guid", "name", "type"]])
+                self.assertEqual(records[0]["valueSchema"]["name"], "Order" if topic == "json" else "shop.Order")
                 schemas = [path for path in self.registry.requests if path.startswith("/schemas/")]
                 self.assertEqual(len(schemas), len(set(schemas)), "each schema is fetched once")
 

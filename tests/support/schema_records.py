@@ -78,7 +78,7 @@ PROTO_ORDER = Order(**SHARED, total={"value": (-123450).to_bytes(3, "big", signe
                     due=PROTO_DECODED["due"], card={"last4": 42}, signature=b"\0\xff")
 
 
-def order_serializers(registry, **config):
+def order_serializers(registry, validate=True, **config):
     """Returns a serializer and an order for each format. It also makes the registry return Protobuf schemas as text."""
     client, config = SchemaRegistryClient({"url": registry.url}), {**CONFIG, **config}
     for file in PROTO_FILES:
@@ -89,7 +89,7 @@ def order_serializers(registry, **config):
     json = Schema((SCHEMAS / "order.schema.json").read_text(), "JSON", [SchemaReference("address.json", "address-json", 1)])
     return {"avro": (AvroSerializer(client, avro, conf=config), AVRO_ORDER),
             "protobuf": (ProtobufSerializer(Order, client, config), PROTO_ORDER),
-            "json": (JSONSerializer(json, client, conf=config), JSON_ORDER)}
+            "json": (JSONSerializer(json, client, conf={**config, "validate": validate}), JSON_ORDER)}
 
 
 def deserializers(registry, validate=True):

@@ -11,7 +11,11 @@
 namespace penstock::decode {
 namespace {
 
-bool is_zoned(const std::optional<ParsedTime>& time) { return time && time->has_zone; }
+// The parsers accept more spellings than RFC 3339 does.
+bool is_strict_time(const std::string& text) {
+  static const RE2 kZoned(R"(\S+([Zz]|[+-]\d\d:\d\d))");
+  return RE2::FullMatch(text, kZoned);
+}
 
 template <int kFamily>
 bool is_ip_address(const std::string& text) {
@@ -42,9 +46,8 @@ bool is_absolute_uri(const std::string& text) {
 
 constexpr std::pair<std::string_view, FormatCheck> kFormatChecks[] = {
     {"date", [](const std::string& text) { return parse_date(text).has_value(); }},
-    {"time", [](const std::string& text) { return is_zoned(parse_time_of_day(text)); }},
-    {"date-time",
-     [](const std::string& text) { return !text.contains(' ') && is_zoned(parse_timestamp(text)); }},
+    {"time", [](const std::string& text) { return parse_time_of_day(text) && is_strict_time(text); }},
+    {"date-time", [](const std::string& text) { return parse_timestamp(text) && is_strict_time(text); }},
     {"uuid", [](const std::string& text) { return parse_uuid(text).has_value(); }},
     {"ipv4", is_ip_address<AF_INET>},
     {"ipv6", is_ip_address<AF_INET6>},

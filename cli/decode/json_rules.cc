@@ -82,6 +82,10 @@ bool is_among(std::string_view name, std::initializer_list<std::string_view> nam
   return std::ranges::find(names, name) != names.end();
 }
 
+bool is_unsupported_assertion(std::string_view name) {
+  return is_among(name, {"unevaluatedProperties", "unevaluatedItems", "$dynamicRef", "$recursiveRef"});
+}
+
 bool is_annotation(std::string_view name) {
   return name.starts_with("connect.") || name.starts_with("confluent:") ||
          is_among(name, {"$schema", "$id", "id", "$anchor", "$dynamicAnchor", "$recursiveAnchor", "$comment",
@@ -157,6 +161,11 @@ std::string re2_syntax_of(std::string_view pattern) {
 
 }  // namespace
 
+bool is_json_assertion(std::string_view name) {
+  return is_unsupported_assertion(name) ||
+         std::ranges::find(kKeywordSpecs, name, &KeywordSpec::name) != std::end(kKeywordSpecs);
+}
+
 std::string canonical_text(const JsonValue& value) {
   if (value.is_string()) return base::json_string(value.text);
   if (const auto number = ExactNumber::parse(value.text))
@@ -187,8 +196,7 @@ base::Result<> JsonRules::compile() {
 base::Result<> JsonRules::add_keyword(const JsonValue& schema, const JsonValue& argument) {
   const std::string_view name = argument.name;
   if (is_annotation(name)) return {};
-  if (is_among(name, {"unevaluatedProperties", "unevaluatedItems", "$dynamicRef", "$recursiveRef"}))
-    return argument.is_true() ? base::Result<>() : uncheckable(name);
+  if (is_unsupported_assertion(name)) return argument.is_true() ? base::Result<>() : uncheckable(name);
   const JsonDraft draft = references_.draft_of(schema);
   const auto* spec = std::ranges::find(kKeywordSpecs, name, &KeywordSpec::name);
   if (spec == std::end(kKeywordSpecs)) {

@@ -61,6 +61,9 @@ struct JsonRule {
   std::unordered_set<std::string> allowed{};  // These are the canonical texts of an enum or a const.
 };
 
+// Returns whether the name is a standard keyword that constrains a value.
+bool is_json_assertion(std::string_view name);
+
 // Two values have the same text exactly if JSON Schema considers them equal.
 std::string canonical_text(const JsonValue& value);
 

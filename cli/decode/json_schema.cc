@@ -1,5 +1,7 @@
 #include "cli/decode/json_schema.h"
 
+#include <algorithm>
+
 #include <nlohmann/json.hpp>
 
 #include "base/json_depth.h"
@@ -50,7 +52,22 @@ class JsonSchema final : public Schema {
   std::string title_;
 };
 
+bool has_json_schema_keyword(const JsonValue& schema) {
+  if (schema.find("fields") != nullptr) return false;
+  return std::ranges::any_of(schema.items, [](const JsonValue& one) {
+    if (one.name == "items") return has_json_schema_keyword(one);
+    if (one.name == "type")
+      return one.is_array() || one.text == "object" || one.text == "integer" || one.text == "number";
+    return one.name == "$schema" || one.name == "$id" || is_json_assertion(one.name);
+  });
+}
+
 }  // namespace
+
+bool looks_like_json_schema(std::string_view text) {
+  const auto schema = parse_json_leniently(text);
+  return schema && has_json_schema_keyword(*schema);
+}
 
 SharedSchema json_schema(const SchemaSource& source) { return std::make_shared<JsonSchema>(source); }
 

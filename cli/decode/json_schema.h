@@ -9,6 +9,9 @@
 
 namespace penstock::decode {
 
+// Returns whether the text has a keyword or a type that JSON Schema has and Avro lacks.
+bool looks_like_json_schema(std::string_view text);
+
 SharedSchema json_schema(const SchemaSource& source);
 
 }  // namespace penstock::decode

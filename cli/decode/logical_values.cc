@@ -61,7 +61,10 @@ std::optional<ParsedTime> parse_time_of_day(std::string_view text) {
   }
   time.has_zone = !text.empty();
   if (text.empty() || text == "Z" || text == "z") return time;
-  const auto offset = hours_and_minutes_as_seconds(text.substr(1));
+  std::string zone(text.substr(1));
+  if (zone.size() == 2) zone += "00";
+  if (zone.size() == 4) zone.insert(2, ":");
+  const auto offset = hours_and_minutes_as_seconds(zone);
   if (!offset || (text.front() != '+' && text.front() != '-')) return std::nullopt;
   time.seconds += text.front() == '+' ? -*offset : *offset;
   return time;

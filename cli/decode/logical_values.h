@@ -23,6 +23,7 @@ struct ParsedTime {
 
 // Returns the days since 1970.
 std::optional<std::int64_t> parse_date(std::string_view text);
+// An offset may also be written as +0100 or +01.
 std::optional<ParsedTime> parse_time_of_day(std::string_view text);
 // A space may take the place of the T.
 std::optional<ParsedTime> parse_timestamp(std::string_view text);

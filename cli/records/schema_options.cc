@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "base/text_decoding.h"
 #include "cli/client/client_config.h"
+#include "cli/decode/json_schema.h"
 #include "cli/framework/refuse.h"
 
 namespace penstock::cli {
@@ -49,13 +50,9 @@ base::Result<decode::SchemaType> schema_type_of(const std::string& path, const s
   const std::string name = base::to_lower(path);
   if (name.ends_with(".proto")) return decode::SchemaType::kProtobuf;
   if (name.ends_with(".avsc") || base::is_json_deeper_than(text)) return decode::SchemaType::kAvro;
-  const auto json = nlohmann::json::parse(text, nullptr, false, /*ignore_comments=*/true);
-  if (json.is_discarded()) return refuse(path + " is not valid JSON, and its name does not end in .proto");
-  const bool has_keyword = std::ranges::any_of(
-      std::array{"$schema", "$id", "$ref", "properties", "oneOf", "anyOf", "allOf"},
-      [&json](const char* keyword) { return json.contains(keyword) && !json.contains("fields"); });
-  const bool is_object = json.contains("type") && json["type"] == "object";
-  return has_keyword || is_object ? decode::SchemaType::kJson : decode::SchemaType::kAvro;
+  if (!nlohmann::json::accept(text, /*ignore_comments=*/true))
+    return refuse(path + " is not valid JSON, and its name does not end in .proto");
+  return decode::looks_like_json_schema(text) ? decode::SchemaType::kJson : decode::SchemaType::kAvro;
 }
 
 base::Result<> add_schema_file(const SchemaFileArgument& argument, std::vector<std::string> import_paths,

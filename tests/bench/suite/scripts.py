@@ -29,7 +29,7 @@ PAGE_SCRIPTS = {
     "operator": "tests/bench/many_topics.py --settled 30 --silent 0",
     "connectors": "tests/bench/many_connectors.py --settled 30",
     "decoding": "tests/bench/decoding.py --records 50000",
-    "encoding": "tests/bench/decoding.py --encode --records 50000",
+    "encoding": "tests/bench/decoding.py --encode --records 20000",
     "planner": "bench-planner skewed",
 }
 ROOT_SCRIPTS = ("bulk-work", "outages", "outages-kafka", "distance")

@@ -41,7 +41,8 @@ TEST(AvroEncoder, DecodedValuesEncodeBack) {
 
 TEST(AvroEncoder, OtherSpellingsAndDefaults) {
   EXPECT_EQ(avro(kDecimal, "12345678901234567890.1"), R"("12345678901234567890.10")");
-  EXPECT_EQ(avro(kMillis, R"("2024-03-01 00:30:00+01:00")"), R"("2024-02-29T23:30:00.000Z")");
+  for (const std::string zone : {"+01:00", "+0100", "+01"})
+    EXPECT_EQ(avro(kMillis, "\"2024-03-01 00:30:00" + zone + '"'), R"("2024-02-29T23:30:00.000Z")");
   EXPECT_EQ(avro(R"(["null","int"])", R"({"int":1.0e3})"), "1000");
   EXPECT_EQ(avro(record("R", R"({"name":"a","type":["bytes","string"],"default":"\u0000\u00ff"})"), "{}"),
             R"({"a":"AP8="})");

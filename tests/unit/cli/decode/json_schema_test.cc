@@ -1,3 +1,5 @@
+#include "cli/decode/json_schema.h"
+
 #include <gtest/gtest.h>
 
 #include "tests/unit/cli/decode/decoded.h"
@@ -8,6 +10,15 @@ namespace {
 TEST(JsonSchema, KeepsDigitsAndOrderOnOneLine) {
   EXPECT_EQ(decoded(SchemaType::kJson, "{}", "{\n \"b\": \"\\\" \\\\\", \"a\": 0.10000000000000000001 }"),
             R"({"b":"\" \\","a":0.10000000000000000001})");
+}
+
+TEST(JsonSchema, AnyAssertionDistinguishesItFromAvro) {
+  for (const char* text :
+       {R"({"type":"string","maxLength":3})", R"({"type":"array","items":{"type":"number"}})"})
+    EXPECT_TRUE(looks_like_json_schema(text)) << text;
+  for (const char* text :
+       {R"(["int"])", R"({"type":"string"})", R"({"type":"record","$id":"a","fields":[]})"})
+    EXPECT_FALSE(looks_like_json_schema(text)) << text;
 }
 
 TEST(JsonSchema, RejectsWhatIsInvalidOrTooDeep) {

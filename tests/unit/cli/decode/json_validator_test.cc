@@ -23,6 +23,7 @@ TEST(JsonValidator, EachKeywordAcceptsAndRejects) {
       {R"("maxLength":1)", R"("ä")", R"("ab")"},
       {R"("pattern":"^\\u00e4")", R"("äb")", R"("bä")"},
       {R"("format":"date-time")", R"("2024-02-29T13:00:00Z")", R"("2024-02-29T13:00:00")"},
+      {R"("format":"time")", R"("13:00:00+01:00")", R"("13:00:00+0100")"},
       {R"("format":"email")", R"("a.b@example.com")", R"("a@b c")"},
       {R"("format":"uri")", R"("urn:a%20b")", R"("/a")"},
       {R"("items":[true],"additionalItems":false)", "[1]", "[1,2]"},

@@ -24,6 +24,9 @@ class BackupSource;
 using view::Json;
 using Answer = aio::Task<base::Result<Json>>;
 
+// A call that did nothing because the user must confirm it returns this field and `error`, with status 428.
+inline constexpr const char* kNeedsConfirmation = "needsConfirmation";
+
 // All of it outlives the call.
 struct Call {
   aio::Reactor& reactor;
@@ -45,6 +48,11 @@ base::Result<std::int64_t> needed_number(const Json& values, const char* name, s
                                          std::int64_t high);
 // Null when it is missing.
 const Json& value_in(const Json& values, const char* name);
+
+// These are bits of a topic's authorized operations (KIP-430).
+inline constexpr std::int32_t kMayReadTopic = 1 << 3;
+inline constexpr std::int32_t kMayWriteTopic = 1 << 4;
+inline constexpr std::int32_t kMayDescribeTopicConfigs = 1 << 10;
 
 // With what the user may do to it.
 using TopicMetadata = kafka::MetadataResponse::MetadataResponseTopic;
@@ -82,6 +90,13 @@ Answer offsets_call(const Call& call);
 
 // record_calls.cc. One step of a search (record_scan.h).
 Answer records_call(const Call& call);
+// The request names a record instead of a schema ID, so that the topic's ACLs apply.
+Answer record_schema_call(const Call& call);
+
+// produce_calls.cc. Returns `key` and `value`, each null, {problem}, or a schema (topic_schemas.h).
+Answer produce_schemas_call(const Call& call);
+// With `keySchema` or `valueSchema`, which may have an `id` and a `message`, that part is JSON to encode.
+// A raw part that has or may have a schema needs confirmation, unless `confirmRaw` is true.
 Answer produce_call(const Call& call);
 
 }  // namespace penstock::console

@@ -113,7 +113,7 @@ class Scanner {
     DecodedRecord decoded{.key = decode_part(record, true)};
     if (!has_key(record, decoded)) return count_undecoded(decoded);
     decoded.value = decode_part(record, false);
-    if (!has_text(record, decoded)) return count_undecoded(decoded);
+    if (!has_text(record, decoded) || !has_field(record, decoded)) return count_undecoded(decoded);
     Found found = found_of(record, std::move(decoded));
     if (batch.is_transactional() && found.offset >= fetched_.last_stable) found.transaction = "pending";
     if (batch.is_transactional() && aborting_.contains(batch.producer_id().value()))
@@ -163,6 +163,11 @@ class Scanner {
     return std::ranges::any_of(record.headers(), [this](const kafka::RecordHeader& header) {
       return has_text(base::as_bytes(header.key)) || has_text(header.value);
     });
+  }
+
+  bool has_field(const kafka::Record& record, const DecodedRecord& decoded) const {
+    const Bytes json = decoded.value ? json_bytes(decoded.value) : record.value;
+    return !query_.field || (json && query_.field->matches(base::as_text(*json)));
   }
 
   Found found_of(const kafka::Record& record, DecodedRecord decoded) const {
@@ -224,6 +229,7 @@ Json json_of(const std::optional<Field>& field) {
   decoded["size"] = field->decoded_size;
   decoded["cut"] = field->decoded->json->size() < field->decoded_size;
   decoded["type"] = decode::type_name(field->decoded->type);
+  decoded["name"] = field->decoded->record_type.substr(0, 2 * decode::kSchemaNameBytesMax);
   if (field->decoded->id) decoded["schemaId"] = field->decoded->id->text();
   return json;
 }

@@ -17,6 +17,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "cli/console/field_filter.h"
 #include "cli/decode/field_decoder.h"
 
 namespace penstock::console {
@@ -24,9 +25,10 @@ namespace penstock::console {
 inline constexpr std::size_t kStepBytesMax = 16 << 20;
 
 struct RecordQuery {
-  std::int64_t from = 0, to = 0;      // `to` is not included.
-  std::optional<std::string> key{};   // The whole key.
-  std::optional<std::string> text{};  // Anywhere in key, value or headers, in any case.
+  std::int64_t from = 0, to = 0;       // `to` is not included.
+  std::optional<std::string> key{};    // The whole key.
+  std::optional<std::string> text{};   // Anywhere in key, value or headers, in any case.
+  std::optional<FieldFilter> field{};  // It applies to the value, decoded or plain JSON.
   std::size_t limit = 1;
   bool keeps_last = false;  // Of more than `limit`. Else the step ends with the last that fits.
   bool is_whole = false;    // Fields are cut at a megabyte, not at a few kilobytes.
@@ -72,8 +74,8 @@ struct Step {
 base::Result<Step> scan_records(Fetched fetched, const RecordQuery& query);
 
 // A field is {size, cut} with `text`, or with `base64` when it is not UTF-8 or has control characters.
-// If a schema applies, it also has `error`, or `decoded`: {size, cut, text, type} and perhaps `schemaId`. The
-// decoded JSON travels as text, so that the browser rounds no number.
+// If a schema applies, it also has `error`, or `decoded`: {size, cut, text, type, name} and perhaps
+// `schemaId`. The decoded JSON travels as text, so that the browser rounds no number.
 nlohmann::json json_of(const Step& step, std::int32_t partition);
 
 }  // namespace penstock::console

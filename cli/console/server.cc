@@ -61,6 +61,8 @@ constexpr struct {
     {"topic", topic_call},
     {"offsets", offsets_call},
     {"records", records_call},
+    {.name = "record-schema", .answer = record_schema_call, .at_once = 4},
+    {.name = "produce-schemas", .answer = produce_schemas_call, .writes = true, .at_once = 4},
     {"produce", produce_call, true},
 };
 
@@ -100,7 +102,8 @@ net::HttpReply refusal(int status, const std::string& why) { return reply(status
 
 Task<net::HttpReply> reply_with(Answer answer) {
   const Result<Json> json = co_await std::move(answer);
-  co_return json ? reply(200, *json) : refusal(status_of(json.error().code()), json.error().what());
+  if (!json) co_return refusal(status_of(json.error().code()), json.error().what());
+  co_return reply(json->contains(kNeedsConfirmation) ? 428 : 200, *json);
 }
 
 class Server {

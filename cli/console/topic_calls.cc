@@ -12,8 +12,6 @@ using base::fail;
 namespace {
 
 constexpr std::size_t kSizedTopicsMax = 100;
-constexpr std::int32_t kMayWrite = 1 << 4;  // Among authorized operations (KIP-430).
-constexpr std::int32_t kMayDescribeConfigs = 1 << 10;
 
 view::ClusterQuery all_about(std::vector<std::string> names, bool may_describe, bool with_min_isr) {
   return {.topics = std::move(names),
@@ -59,13 +57,13 @@ Answer topic_sizes_call(const Call& call) {
 Answer topic_call(const Call& call) {
   CO_TRY_ASSIGN(const std::string name, needed_text(call.values, "name"));
   CO_TRY_ASSIGN(const TopicMetadata metadata, co_await metadata_of(call.admin, name));
-  const bool with_min_isr = (metadata.topic_authorized_operations & kMayDescribeConfigs) != 0;
+  const bool with_min_isr = (metadata.topic_authorized_operations & kMayDescribeTopicConfigs) != 0;
   CO_TRY_ASSIGN(const auto cluster,
                 co_await view::read_cluster(call.admin, all_about({name}, call.may_describe, with_min_isr)));
   if (cluster.topics.empty()) co_return fail(Errc::kNotFound, "Topic " + name + " does not exist.");
   Json json = view::json_of(cluster.topics[0]);
   json["gaps"] = view::json_of(cluster.gaps);
-  json["mayWrite"] = (metadata.topic_authorized_operations & kMayWrite) != 0 && !metadata.is_internal;
+  json["mayWrite"] = (metadata.topic_authorized_operations & kMayWriteTopic) != 0 && !metadata.is_internal;
   if (const auto traffic = call.watcher.history().traffic_of(name)) {
     json["bytesIn"] = traffic->bytes_in;
     json["bytesOut"] = traffic->bytes_out;

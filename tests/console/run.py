@@ -31,9 +31,9 @@ import admin_stage  # noqa: E402
 import connectors_stage  # noqa: E402
 import group_members  # noqa: E402
 import kafka_wire  # noqa: E402
+import schemas_stage  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from console import HANGS_ALLOWED, Console, commit, create_topics, fill_guarded, guarded_broker, hang, produce, tell, token_console  # noqa: E402
-from fake_registry import FakeRegistry  # noqa: E402
 from penstock import BIN, Broker, run, wait_until  # noqa: E402
 from secure import SecureBroker  # noqa: E402
 
@@ -203,18 +203,6 @@ def balancing(stack, directory, stages, browse):
     browse("waiting", console)
 
 
-def schemas(stack, directory, stages, browse):
-    import schema_records  # It installs the serializers.
-    broker = Broker(directory).start()
-    stack.callback(broker.kill)
-    registry = stack.enter_context(FakeRegistry())
-    create_topics(broker, schema_records.TOPICS)
-    schema_records.fill(broker, registry)
-    console = Console(broker.bootstrap, {1: broker}, "--schema-registry", registry.url)
-    stack.callback(console.stop)
-    browse("schemas", console)
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--shots", default="")
@@ -235,7 +223,7 @@ def main():
         subprocess.run(["node", HERE / "balancing_test.js"], check=True)
     for names, stage in (({"vendor"}, lambda _, directory, *rest: check_vendor(directory)), ({"data", "down"}, three_brokers),
                          ({"reader"}, reader), ({"token"}, token), ({"groups"}, group_types), ({"many"}, many),
-                         ({"balancing"}, balancing), ({"admin"}, admin_stage.run), ({"schemas"}, schemas),
+                         ({"balancing"}, balancing), ({"admin"}, admin_stage.run), ({"schemas"}, schemas_stage.run),
                          ({"connectors"}, connectors_stage.run)):
         if names & stages:
             with tempfile.TemporaryDirectory(prefix="penstock-console-") as directory, contextlib.ExitStack() as stack:

@@ -67,7 +67,17 @@ const STAGES = {
       for (const text of ['id: 9007199254740993', `note: "${HTML}"`, ...shown]) await page.locator('.tree', {hasText: text}).first().waitFor();
       await page.getByText('Bytes', {exact: true}).last().click();
       await see(/^0000 {2}00 00 00 00/);
+      await page.locator('.record[open] .type', {hasText: /^Order$/}).waitFor();
       await check(`decoded-${topic}`);
+      await page.getByRole('button', {name: 'Show schema'}).last().click();
+      await page.locator('.schema', {hasText: /"Order"|message Order /}).waitFor();
+      await check(`schema-${topic}`);
+      await page.getByRole('button', {name: 'Close'}).click();
+      for (const [filter, result] of [['city', 'Use PATH=VALUE'], ['note=Zürich', 'No matching records.'], ['address.city=Zürich', /^2 shown .* complete/]]) {
+        await page.getByLabel('Field').fill(filter);
+        await page.keyboard.press('Enter');
+        await see(result);
+      }
     }
     await go('topics/undecodable');
     await page.locator('.record > summary', {hasText: /unknown.*not decoded/}).press('Enter');

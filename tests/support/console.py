@@ -1,4 +1,5 @@
 """`penstock console` as a process, its calls, and a broker with users whose rights differ."""
+import base64
 import http.client
 import json
 import pathlib
@@ -45,6 +46,14 @@ def ask(address, call, values=None, headers=None, tls=None):
         return reply.status, json.load(reply) if "json" in reply.getheader("Content-Type") else reply.read().decode()
     finally:
         connection.close()
+
+
+def stored_records(console, topic):
+    """Returns the bytes of the key and the value of each record in partition 0."""
+    def stored(field):
+        return field and (field["text"].encode() if "text" in field else base64.b64decode(field["base64"]))
+    step = console.call("records", topic=topic, partition=0, limit=100, to=100, **{"from": 0})[1]
+    return [(stored(one["key"]), stored(one["value"])) for one in step["records"]]
 
 
 def tell(broker, api, version, **values):

@@ -1,5 +1,8 @@
 // A dialog that writes one record.
 import {h, patch} from './dom.js';
+import {Encoding} from './encoding.js';
+
+const NEEDS_CONFIRMATION = 428;
 
 function headersOf(text) {
   return text.split('\n').filter((line) => line.trim()).map((line) => {
@@ -9,7 +12,7 @@ function headersOf(text) {
   });
 }
 
-// `done(text)` is told where the record went.
+// Returns the dialog and the function that opens it. `done(text)` reports where the record was written.
 export function produceDialog(life, topic, done) {
   const key = h('input', {placeholder: 'none'});
   const partition = h('input', {type: 'number', min: 0, placeholder: 'automatic'});
@@ -17,22 +20,50 @@ export function produceDialog(life, topic, done) {
   const headers = h('textarea', {rows: 2, spellcheck: 'false', placeholder: 'name: value'});
   const send = h('button.primary', 'Produce');
   const refusal = h('', {role: 'alert'});
-  async function onsubmit(event) {
-    event.preventDefault();
-    send.disabled = true;
+  const lookup = h('.stack');
+  const encodings = {key: new Encoding('Key'), value: new Encoding('Value')};
+
+  async function produce(confirmRaw) {
+    fields.disabled = true;
+    patch(refusal);
     try {
       const at = await life.ask('produce', {topic, key: key.value || null, value: value.value, headers: headersOf(headers.value),
-        partition: partition.value === '' ? null : Number(partition.value)});
-      patch(refusal);
+        partition: partition.value === '' ? null : Number(partition.value),
+        keySchema: encodings.key.choice, valueSchema: encodings.value.choice, confirmRaw});
       dialog.close();
       done(`Written to partition ${at.partition} at offset ${at.offset}.`);
     } catch (error) {
-      patch(refusal, h('p.notice.bad', error.message));
+      if (error.status === NEEDS_CONFIRMATION) patch(lookup);
+      patch(refusal, error.status !== NEEDS_CONFIRMATION ? h('p.notice.bad', error.message) : h('.notice.warn.confirm', h('p', error.message),
+        h('button', {type: 'button', onclick: () => produce(true)}, 'Write raw bytes anyway')));
     }
+    fields.disabled = false;
+    if (dialog.open) value.focus();
+    send.scrollIntoView({block: 'nearest'});
+  }
+
+  async function open() {
+    send.disabled = true;
+    patch(refusal);
+    patch(lookup, h('p.quiet', 'Looking for schemas …'));
+    dialog.showModal();
+    const found = await life.ask('produce-schemas', {topic}).catch(({message}) => ({value: {problem: message}}));
+    for (const part of ['key', 'value']) encodings[part].offer(found[part]);
+    const failed = ['value', 'key'].find((part) => found[part]?.problem);
+    patch(lookup, failed && h('p.notice.warn', `Cannot encode the ${failed} with a schema: ${found[failed].problem}`));
     send.disabled = false;
   }
-  const dialog = h('dialog', {'aria-label': 'Produce a record'}, h('form.stack', {onsubmit}, h('h2.name', `Produce to ${topic}`),
-    h('.tools', h('label', 'Key', key), h('label', 'Partition', partition)), h('label', 'Value', value), h('label', 'Headers', headers), refusal,
-    h('.pager', h('button', {type: 'button', onclick: () => dialog.close()}, 'Cancel'), send)));
-  return dialog;
+
+  function onsubmit(event) {
+    event.preventDefault();
+    produce(false);
+  }
+  // A confirmation applies only to the record for which it was requested.
+  const oninput = () => refusal.querySelector('.confirm')?.remove();
+  const fields = h('fieldset.stack', h('.tools', h('label', 'Key', key), h('label', 'Partition', partition)), encodings.key.element,
+    h('label', 'Value', value), encodings.value.element, h('label', 'Headers', headers), lookup, refusal,
+    h('.pager', h('button', {type: 'button', onclick: () => dialog.close()}, 'Cancel'), send));
+  const dialog = h('dialog.roomy', {'aria-label': 'Produce a record'},
+    h('form.stack', {onsubmit, oninput}, h('h2.name', `Produce to ${topic}`), fields));
+  return {dialog, open};
 }

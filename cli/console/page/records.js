@@ -1,10 +1,11 @@
-// The record browser: from either end, an offset or a time; by key or text; and what arrives, as it arrives.
+// The record browser: from either end, an offset or a time; by key, field or text; and what arrives, as it arrives.
 import {h, patch} from './dom.js';
 import {bytes, count, number, time} from './format.js';
 import {empty, pill} from './parts.js';
 import {produceDialog} from './produce.js';
 import {Scan} from './scan.js';
-import {glimpse, schemaName, whole} from './value.js';
+import {schemaName, showSchema, typeTag} from './schema.js';
+import {glimpse, whole} from './value.js';
 
 const ROWS_AT_ONCE = 50;
 const ROWS_MAX = 1000;
@@ -14,27 +15,29 @@ const BYTES_MAX = 256 << 20;
 // And one second of the live tail.
 const TAIL_BYTES_MAX = 8e6;
 
-function details(record) {
+function details(record, onschema) {
   const copy = (field) => field?.text && !field.cut && navigator.clipboard && h('button', {onclick: () => navigator.clipboard.writeText(field.text)}, 'Copy');
   const part = (title, field, ...content) => h('.part', h('.row', h('strong', title), field && h('span.quiet', bytes(field.size)),
-    field?.decoded && h('span.quiet', schemaName(field)), copy(field?.decoded ?? field)), content);
+    field?.decoded && [field.decoded.name && h('span.name', field.decoded.name), h('span.quiet', schemaName(field.decoded)),
+      h('button', {onclick: () => onschema(field.decoded, field === record.key)}, 'Show schema')], copy(field?.decoded ?? field)), content);
   return [record.key && part('Key', record.key, whole(record.key)), part('Value', record.value, whole(record.value)),
     record.headerCount > 0 && part('Headers', null, record.headers.map((header) => h('.header', h('span.key', `${header.key}: `), whole(header.value))),
       record.headerCount > record.headers.length && h('p.quiet', `And ${number(record.headerCount - record.headers.length)} more.`))];
 }
 
-function row(record, onopen) {
+function row(record, onschema, onopen) {
   if (record.flaw) return h('p.notice.warn', `Cannot display partition ${record.partition}, offset ${record.offset}: ${record.flaw}`);
   const body = h('.opened');
   const ontoggle = async ({target}) => {
     if (!target.open || body.hasChildNodes()) return;
-    patch(body, details(record));
+    patch(body, details(record, onschema));
     const complete = await onopen(record);
-    if (complete) body.replaceChildren(h('', details(complete)));
+    if (complete) body.replaceChildren(h('', details(complete, onschema)));
   };
   return h('details.record', {ontoggle}, h('summary', h('time', time(record.timestamp, true)),
     h('span.where', `${record.partition} · ${record.offset}`), h('span.key', glimpse(record.key)),
-    h('span.value', record.transaction && pill(record.transaction === 'aborted' ? 'bad' : 'warn', record.transaction), glimpse(record.value))), body);
+    h('span.value', record.transaction && pill(record.transaction === 'aborted' ? 'bad' : 'warn', record.transaction),
+      record.value?.decoded && typeTag(record.value.decoded), glimpse(record.value))), body);
 }
 
 class Browser {
@@ -45,6 +48,7 @@ class Browser {
   status = h('span.quiet');
   told = h('span', {role: 'status'});
   foot = h('');
+  dialogs = h('');
   stop = h('button', {hidden: true, onclick: () => this.search.isStopped = true}, 'Stop');
   from = h('select', {onchange: () => this.chooseStart()},
     ['Newest', 'Oldest', 'Offset', 'Time'].map((name) => h('option', name)));
@@ -52,6 +56,7 @@ class Browser {
   time = h('input', {type: 'datetime-local', step: 1});
   partition = h('input', {type: 'number', min: 0, placeholder: 'all'});
   key = h('input', {placeholder: 'any'});
+  field = h('input', {placeholder: 'address.city=Paris', spellcheck: 'false'});
   text = h('input', {type: 'search', placeholder: 'in key, value or headers'});
   live = h('input', {type: 'checkbox', checked: true});
 
@@ -63,7 +68,7 @@ class Browser {
     };
     this.form = h('form.tools.query', {onsubmit}, h('label', 'From', this.from), h('label', {hidden: true}, 'Offset', this.offset),
       h('label', {hidden: true}, 'Time', this.time), h('label', 'Partition', this.partition), h('label', 'Key', this.key),
-      h('label.grow', 'Text', this.text), h('button', 'Search'));
+      h('label.grow', 'Field', this.field), h('label.grow', 'Text', this.text), h('button', 'Search'));
   }
 
   chooseStart() {
@@ -87,8 +92,8 @@ class Browser {
 
   begin() {
     if (!this.topic) return;
-    const filter = {topic: this.name, key: this.key.value || null, text: this.text.value || null};
-    this.search = {partition: this.partition.value, isFiltered: Boolean(filter.key || filter.text),
+    const filter = {topic: this.name, key: this.key.value || null, field: this.field.value || null, text: this.text.value || null};
+    this.search = {partition: this.partition.value, isFiltered: Boolean(filter.key || filter.field || filter.text),
       read: (range) => this.life.ask('records', {...filter, ...range})};
     this.live.disabled = this.from.value !== 'Newest';
     this.list.replaceChildren();
@@ -113,7 +118,7 @@ class Browser {
     search.isBusy = false;
     if (search !== this.search) return;
     search.hasFailed = Boolean(failure);
-    if (failure?.status === 403) this.live.checked = false;
+    if ([400, 403].includes(failure?.status)) this.live.checked = false;
     this.life.tell(this, failure);
     this.stop.hidden = true;
     this.report(search);
@@ -157,7 +162,9 @@ class Browser {
   }
 
   row(record) {
-    return row(record, async ({partition, offset, isCut}) => {
+    const onschema = (decoded, isKey) => showSchema(this.dialogs, decoded,
+      this.life.ask('record-schema', {topic: this.name, partition: record.partition, offset: record.offset, isKey}));
+    return row(record, onschema, async ({partition, offset, isCut}) => {
       this.live.checked = false;
       if (!isCut) return null;
       const step = await this.life.ask('records', {topic: this.name, partition, from: offset, to: offset + 1, limit: 1, whole: true})
@@ -182,8 +189,8 @@ class Browser {
 
 export function records(life, session, name, onTopic) {
   const browser = new Browser(life, name);
-  const dialog = produceDialog(life, name, (text) => patch(browser.told, text));
-  const produce = h('button.primary', {hidden: true, onclick: () => dialog.showModal()}, 'Produce');
+  const {dialog, open} = produceDialog(life, name, (text) => patch(browser.told, text));
+  const produce = h('button.primary', {hidden: true, onclick: open}, 'Produce');
   onTopic.push((topic) => {
     produce.hidden = !session.mayWrite || !topic.mayWrite;
     browser.onTopic(topic);
@@ -191,5 +198,5 @@ export function records(life, session, name, onTopic) {
   return [browser.form, h('.card.flush',
     h('.row.bar', h('label.check', browser.live, 'Live'), browser.status, browser.stop, browser.told, produce),
     h('.record.titles', {'aria-hidden': 'true'}, ['Time', 'Partition · offset', 'Key', 'Value'].map((title) => h('span', title))),
-    browser.list, browser.foot), dialog];
+    browser.list, browser.foot, browser.dialogs), dialog];
 }

@@ -6,7 +6,6 @@ import {pill} from './parts.js';
 
 const CHILDREN_AT_ONCE = 100;
 const HEX_BYTES_MAX = 4096;
-const SCHEMA_TYPES = {AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema'};
 
 // A number as it was written: 64-bit ids do not survive as JavaScript's numbers.
 class Digits {
@@ -68,10 +67,6 @@ export function glimpse(field) {
   if (field?.error) return [pill('warn', 'not decoded'), glimpse({...field, error: null})];
   if (!field || !field.size) return h('span.quiet', field ? 'empty' : 'null');
   return field.text?.slice(0, 300) ?? h('span.digits', hex(octets(field, 48)));
-}
-
-export function schemaName({decoded}) {
-  return decoded && `${SCHEMA_TYPES[decoded.type]}, ${decoded.schemaId ? `schema ${decoded.schemaId}` : 'schema file'}`;
 }
 
 export function whole(field) {

@@ -1,0 +1,94 @@
+#include "cli/console/field_filter.h"
+
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "base/json_depth.h"
+#include "base/text.h"
+
+namespace penstock::console {
+
+// Each handler returns whether parsing continues.
+class FieldFilter::Matcher final : public nlohmann::json::json_sax_t {
+ public:
+  explicit Matcher(const FieldFilter& filter) : filter_(filter), rest_(filter.path_) {}
+
+  bool has_matched() const { return has_matched_; }
+
+  bool null() override { return scalar(filter_.literal_ == "null"); }
+  bool boolean(bool value) override { return scalar(filter_.literal_ == (value ? "true" : "false")); }
+  // Integers are compared as text, because a double would round 64-bit IDs.
+  bool number_integer(std::int64_t value) override {
+    return scalar(filter_.literal_ == std::to_string(value));
+  }
+  bool number_unsigned(std::uint64_t value) override {
+    return scalar(filter_.literal_ == std::to_string(value));
+  }
+  bool number_float(double value, const std::string&) override { return scalar(filter_.number_ == value); }
+  bool string(std::string& value) override { return scalar(filter_.unquoted_ == value); }
+  bool binary(binary_t&) override { return true; }
+  bool start_array(std::size_t) override { return true; }
+  bool end_array() override { return true; }
+  bool parse_error(std::size_t, const std::string&, const nlohmann::json::exception&) override {
+    return false;
+  }
+
+  bool start_object(std::size_t) override {
+    parents_.push_back(rest_);
+    return std::ssize(parents_) <= base::kJsonDepthMax;
+  }
+
+  bool key(std::string& name) override {
+    const Rest& parent = parents_.back();
+    const bool is_on_path =
+        parent && parent->starts_with(name) && parent->substr(name.size()).starts_with('.');
+    rest_ = is_on_path ? Rest(parent->substr(name.size() + 1)) : std::nullopt;
+    return true;
+  }
+
+  bool end_object() override {
+    rest_ = parents_.back();
+    parents_.pop_back();
+    return true;
+  }
+
+ private:
+  // This is the part of the path below a value, or nothing if the value is not on the path.
+  using Rest = std::optional<std::string_view>;
+
+  bool scalar(bool is_equal) {
+    has_matched_ = is_equal && rest_ && rest_->empty();
+    return !has_matched_;
+  }
+
+  const FieldFilter& filter_;
+  Rest rest_;
+  std::vector<Rest> parents_;
+  bool has_matched_ = false;
+};
+
+base::Result<FieldFilter> FieldFilter::parse(std::string_view text) {
+  const std::size_t equals = text.find('=');
+  const std::string_view path = base::trim(text.substr(0, equals));
+  // Another operator, such as != or ==, would silently match nothing.
+  if (equals == std::string_view::npos || path.empty() || std::string_view("!<>").contains(path.back()) ||
+      text.substr(equals).starts_with("=="))
+    return base::fail(base::Errc::kInvalidArgument,
+                      "Invalid field filter. Use PATH=VALUE, as in address.city=Paris.");
+  FieldFilter filter;
+  filter.path_ = std::string(path) + '.';
+  filter.literal_ = base::trim(text.substr(equals + 1));
+  const auto value = nlohmann::json::parse(filter.literal_, nullptr, false);
+  filter.unquoted_ = value.is_string() ? value.get<std::string>() : filter.literal_;
+  if (value.is_number()) filter.number_ = value.get<double>();
+  return filter;
+}
+
+bool FieldFilter::matches(std::string_view json) const {
+  Matcher matcher(*this);
+  nlohmann::json::sax_parse(json, &matcher);
+  return matcher.has_matched();
+}
+
+}  // namespace penstock::console

@@ -77,9 +77,12 @@ void add_config_values(const Release& release, Fields& configs) {
 
 // This default deletes records, so it applies only if the chart's version is known.
 void add_default_retention(const Release& release, Fields& configs) {
-  if (configs.contains("log.retention.bytes")) return;
   const Field field = release["logRetentionBytes"];
-  if (release.is_version_assumed) {
+  // The output of `helm get values --all` includes the default, which the user may not know about.
+  const bool is_set = configs.contains("log.retention.bytes");
+  if (is_set && (configs.at("log.retention.bytes").path() != field.path() || field.peek() != "_1073741824"))
+    return;
+  if (!is_set && release.is_version_assumed) {
     field.report(Severity::kWarning,
                  "Before version 24, the chart keeps only 1 GiB of each partition by default. The result has "
                  "no such limit.",
@@ -90,7 +93,7 @@ void add_default_retention(const Release& release, Fields& configs) {
       Severity::kWarning,
       "The result has the chart's default of log.retention.bytes, which keeps only 1 GiB of each partition.",
       "To keep more, change it in spec.config.");
-  override_config("log.retention.bytes", field.with_value(1 << 30), configs);
+  if (!is_set) override_config("log.retention.bytes", field.with_value(1 << 30), configs);
 }
 
 // Since version 24 the chart mounts a server.properties, and the image then ignores these variables.

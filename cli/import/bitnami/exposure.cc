@@ -4,6 +4,7 @@
 #include "cli/import/bitnami/release.h"
 #include "cli/import/listeners.h"
 #include "cli/import/pod_template.h"
+#include "cli/import/service_annotations.h"
 #include "operator/kube/object/object.h"
 
 namespace penstock::importer::bitnami {
@@ -52,7 +53,8 @@ bool discovers_addresses(const Release& release) {
 // Returns whether the chart advertises status.hostIP, which is also the operator's default.
 bool uses_host_ips(const Release& release, const Field& service) {
   const bool is_requested = service["useHostIPs"].flag().value_or(false);
-  return is_requested || (release.has_roles() && !at(service, "domain") && discovers_addresses(release));
+  // Since version 22.1, a domain takes precedence.
+  return (is_requested || discovers_addresses(release)) && (release.version < 22 || !at(service, "domain"));
 }
 
 // Returns the settings that all Services of a listener share.
@@ -63,12 +65,15 @@ Json shared_settings(const Release& release, const Field& service) {
            .choice({{"LoadBalancer", "LoadBalancer"}, {"NodePort", "NodePort"}, {"ClusterIP", "ClusterIP"}})
            .value_or("LoadBalancer")},
       {"port", config_count(at(service, release.version < 15 ? "port" : "ports.external")).value_or(9094)}};
+  for (const char* key : {"usePodIPs", "publishNotReadyAddresses"}) {
+    if (service[key].peek() == false) service[key].take();
+  }
+  const bool allocates_node_ports = service["allocateLoadBalancerNodePorts"].flag().value_or(true);
   if (shared["type"] != "LoadBalancer") return shared;
   for (const char* key : {"loadBalancerClass", "loadBalancerSourceRanges"}) {
     if (const Field field = at(service, key)) shared[key] = field.take();
   }
-  if (!service["allocateLoadBalancerNodePorts"].flag().value_or(true))
-    shared["allocateLoadBalancerNodePorts"] = false;
+  if (!allocates_node_ports) shared["allocateLoadBalancerNodePorts"] = false;
   return shared;
 }
 
@@ -88,7 +93,11 @@ Json chart_broker(const Release& release, const Field& service, const Json& shar
     return broker;
   }
   const Field domain = at(service, "domain");
-  copy_address(release, domain, "advertisedHost", broker);
+  if (shared["type"] == "NodePort" && uses_host_ips(release, service)) {
+    domain.drop(Severity::kNote, "The chart advertises host IPs instead of this domain.", kNoAction);
+  } else {
+    copy_address(release, domain, "advertisedHost", broker);
+  }
   if (shared["type"] == "NodePort") {
     copy_node_port(release, item_of(service, "nodePorts", ordinal), broker);
   } else if (broker.contains("advertisedHost")) {
@@ -116,6 +125,20 @@ void add_chart_bootstrap(const Release& release, Json& result) {
     copy_address(release, at(service, "loadBalancerIP"), "loadBalancerIP", result["bootstrap"]);
 }
 
+// The bootstrap's load balancer may be new, so it could be public although those of the brokers are private.
+void check_bootstrap_annotations(const Field& access, const Json& result) {
+  for (const Json& broker : kube::list_at(result, "/brokers")) {
+    for (const auto& [key, value] : kube::text_map(kube::object_at(broker, "/annotations"))) {
+      if (claims_dns_name(key) || kube::object_at(result, "/bootstrap/annotations").contains(key)) continue;
+      access.report(Severity::kSecurity,
+                    fmt::format("The bootstrap's load balancer lacks a broker's annotation {}, so it may be "
+                                "public even if the broker's is private.",
+                                key),
+                    "Set the listener's bootstrap.annotations.");
+    }
+  }
+}
+
 }  // namespace
 
 void translate_external_access(const Release& release, Json& result) {
@@ -133,6 +156,15 @@ void translate_external_access(const Release& release, Json& result) {
           "Give controller and broker the same settings in the input.");
     shared = own;
     if (!uses_host_ips(release, service)) has_only_host_ips = false;
+    for (const char* key : {"loadBalancerAnnotations", "loadBalancerIPs"}) {
+      if (const Field list = at(service, key); list && release.version >= 15 &&
+                                               own["type"] == "LoadBalancer" &&
+                                               std::ssize(list.peek()) != group.replicas)
+        list.report(Severity::kSecurity,
+                    "The chart ignores this list, because its length differs from replicaCount, but the "
+                    "import reads it.",
+                    "Compare the result with the old Services.");
+    }
     for (std::int64_t ordinal = 0; ordinal < group.replicas; ++ordinal)
       result["brokers"].emplace_back(chart_broker(release, service, shared, ordinal))["id"] =
           group.first_id + ordinal;
@@ -158,6 +190,7 @@ void translate_external_access(const Release& release, Json& result) {
   }
   add_chart_bootstrap(release, result);
   finish_external_listener(access, result);
+  if (result["type"] == "LoadBalancer") check_bootstrap_annotations(access, result);
 }
 
 }  // namespace penstock::importer::bitnami

@@ -84,7 +84,22 @@ Field affinity_of(const NodeGroup& group) {
   return node["affinity"].with_value(std::move(affinity));
 }
 
-Fields context_of(const Field& context) {
+// OpenShift rejects pods with these IDs, so the chart can remove them. With `auto`, the platform is unknown,
+// but the default IDs only suit Bitnami's image anyway.
+void drop_adapted_ids(const Release& release, Fields& context) {
+  constexpr int kBitnamiUserId = 1001;
+  const std::string mode = literal_text(release.global("compatibility.openshift.adaptSecurityContext"));
+  for (const char* key : {"runAsUser", "runAsGroup", "fsGroup"}) {
+    const auto id = context.find(key);
+    if (id == context.end() || !(mode == "force" || (mode == "auto" && id->second.peek() == kBitnamiUserId)))
+      continue;
+    id->second.drop(Severity::kNote, "OpenShift would reject this ID, so the operator's default applies.",
+                    kNoAction);
+    context.erase(id);
+  }
+}
+
+Fields context_of(const Release& release, const Field& context) {
   if (!context["enabled"].flag().value_or(true)) {
     context.drop(Severity::kNote, "The new pods have the operator's security context.",
                  "To change it, edit spec.podTemplate.");
@@ -93,6 +108,7 @@ Fields context_of(const Field& context) {
   Fields fields = fields_of(context);
   std::erase_if(fields, [](const auto& one) { return one.first == "enabled" || !one.second.unless_empty(); });
   for (auto& [key, field] : fields) field = unquoted(field);
+  drop_adapted_ids(release, fields);
   return fields;
 }
 
@@ -118,8 +134,8 @@ Json chart_pod_template(const Release& release, const NodeGroup& group) {
   PodSettings pod{pod_labels_of(release, node),
                   structured(at(node, "podAnnotations")),
                   {},
-                  context_of(at(node, "podSecurityContext")),
-                  context_of(at(node, "containerSecurityContext")),
+                  context_of(release, at(node, "podSecurityContext")),
+                  context_of(release, at(node, "containerSecurityContext")),
                   {}};
   for (const char* key : {"nodeSelector", "tolerations", "topologySpreadConstraints", "hostAliases"})
     pod.spec.emplace(key, structured(at(node, key)));

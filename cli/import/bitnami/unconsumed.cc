@@ -43,17 +43,19 @@ constexpr DroppedValues kDroppedValues[] = {
     {"listeners.controller listeners.interbroker sasl.interbroker sasl.controller sasl.interBrokerMechanism "
      "sasl.controllerMechanism auth.interBrokerProtocol auth.controllerProtocol "
      "auth.sasl.interBrokerMechanism auth.sasl.jaas.interBrokerUser auth.sasl.jaas.interBrokerPassword "
-     "interBrokerListenerName",
+     "interBrokerListenerName auth.jaas.interBrokerUser auth.saslInterBrokerMechanism",
      Severity::kNote, "The nodes authenticate each other with the operator's certificates.",
      "If a client uses the nodes' listener or user, give it a KafkaUser."},
-    {"tls auth.tls", Severity::kNote, "The operator issues the certificates of TLS listeners.",
+    {"tls auth.tls auth.tlsEndpointIdentificationAlgorithm", Severity::kNote,
+     "The operator issues the certificates of TLS listeners.",
      "To use your own, set a listener's tls.certificateRef or tls.issuerRef."},
     {"sasl.client.users sasl.enabledMechanisms sasl.existingSecret sasl.oauthbearer auth.sasl.mechanisms "
      "auth.sasl.jaas.clientUsers auth.sasl.jaas.existingSecret listeners.external.protocol "
      "listeners.external.name",
      Severity::kNote, "No translated listener uses this value."},
     {"image global.imageRegistry global.security volumePermissions defaultInitContainers "
-     "initContainerResources externalAccess.autoDiscovery",
+     "initContainerResources externalAccess.autoDiscovery brokerRackAssignmentApiVersion "
+     "brokerRackAwareness.azureApiVersion",
      Severity::kNote, "The brokers run Penstock's image, without init containers.",
      "To use another registry, set spec.image."},
     {"heapOpts log4j log4j2 existingLog4jConfigMap existingLog4j2ConfigMap logPersistence", Severity::kNote,
@@ -83,13 +85,16 @@ constexpr DroppedValues kDroppedValues[] = {
      "Check --chart-version, and whether the result is still restrictive enough without it."},
 };
 
-// The new cluster behaves as these values say.
+// The new cluster behaves as these values say, or they are defaults that have no effect.
 constexpr std::string_view kValuesThatHold =
     "clusterDomain=cluster.local service.type=ClusterIP service.sessionAffinity=None "
     "service.externalTrafficPolicy=Cluster service.allocateLoadBalancerNodePorts=true "
     "service.headless.publishNotReadyAddresses=false hostNetwork=false hostIPC=false "
     "networkPolicy.allowExternalEgress=true networkPolicy.addExternalClientAccess=true "
-    "networkPolicy.enabled=true networkPolicy.enabled=false";
+    "networkPolicy.enabled=true networkPolicy.enabled=false "
+    "externalAccess.controller.forceExpose=false "
+    "command=/scripts/setup.sh auth.jaas.clientUsers=user "
+    "auth.saslMechanisms=plain,scram-sha-256,scram-sha-512";
 
 bool is_switched_off(const Json& value) {
   if (value.is_structured())
@@ -102,16 +107,25 @@ bool is_below(std::string_view path, std::string_view parent) {
          (path[parent.size()] == '.' || path[parent.size()] == '[');
 }
 
+bool value_holds(std::string_view path, const Json& value) {
+  if (is_switched_off(value)) return true;
+  if (value.is_array()) return value.size() == 1 && value_holds(path, value.front());
+  if (value.is_object()) {
+    for (const auto& [key, member] : value.items())
+      if (!value_holds(fmt::format("{}.{}", path, key), member)) return false;
+    return true;
+  }
+  const std::string text = value.is_string() ? value.get<std::string>() : value.dump();
+  return std::ranges::count(base::split(kValuesThatHold, ' '), fmt::format("{}={}", path, text)) > 0;
+}
+
 void report_value(const Release& release, const Field& field) {
-  if (is_switched_off(field.peek())) return;
   std::string_view path = field.path();
   if (is_below(path, release.values.path())) path.remove_prefix(release.values.path().size() + 1);
   for (const std::string_view role : {"controller", "broker"}) {
     if (is_below(path, role)) path.remove_prefix(role.size() + 1);
   }
-  if (field.peek().is_primitive() && std::ranges::count(base::split(kValuesThatHold, ' '),
-                                                        fmt::format("{}={}", path, config_string(field))) > 0)
-    return;
+  if (value_holds(path, field.peek())) return;
   for (const DroppedValues& row : kDroppedValues) {
     for (const std::string_view known : base::split(row.paths, ' ')) {
       if (path == known || is_below(path, known)) return field.drop(row.severity, row.reason, row.action);

@@ -45,6 +45,8 @@ TEST(ImportBitnami, AppliesTheDefaultsOfTheChartsVersion) {
   EXPECT_EQ(old.spec("/replicas"), 1);
   EXPECT_EQ(old.spec("/listeners/0/authentication"), nullptr);
   EXPECT_EQ(old.spec("/config/log.retention.bytes"), 1 << 30);
+  EXPECT_TRUE(from_values("replicaCount: 1, logRetentionBytes: _1073741824", 18)
+                  .has(Severity::kWarning, "logRetentionBytes"));
 }
 
 TEST(ImportBitnami, AnAssumedVersionIsReportedAndDeletesNoRecords) {
@@ -146,6 +148,59 @@ TEST(ImportBitnami, NodePortsKeepTheirAddressType) {
   EXPECT_EQ(type_with("useHostIPs: true"), nullptr);
   EXPECT_EQ(type_with("domain: example.com"), nullptr);
   EXPECT_EQ(type_with("", "autoDiscovery: {enabled: true}"), nullptr);
+}
+
+TEST(ImportBitnami, OlderChartsAlsoDiscoverHostIps) {
+  const auto listener = [](const std::string& service, int version) {
+    return from_values(
+               "externalAccess: {enabled: true, autoDiscovery: {enabled: true}, service: {type: NodePort, " +
+                   service + "}}",
+               version)
+        .spec("/listeners/1");
+  };
+  EXPECT_EQ(listener("", 15).value("preferredNodePortAddressType", ""), "");
+  EXPECT_EQ(listener("domain: example.com", 21), listener("", 21));
+  EXPECT_TRUE(listener("domain: example.com", 23).dump().contains("example.com"));
+}
+
+TEST(ImportBitnami, ReportsLoadBalancersWhoseAnnotationsDiffer) {
+  const auto report = [](const std::string& replicas, const std::string& service) {
+    return from_values(
+               "replicaCount: " + replicas + ", externalAccess: {enabled: true, service: {" + service + "}}",
+               23)
+        .report();
+  };
+  const std::string shared = "annotations: {service.beta.kubernetes.io/aws-load-balancer-type: external}";
+  const std::string pools =
+      "loadBalancerAnnotations: [{metallb.io/address-pool: a}, {metallb.io/address-pool: b}]";
+  EXPECT_TRUE(report("1", shared).contains("may be public"));
+  EXPECT_FALSE(report("2", shared).contains("may be public"));
+  EXPECT_TRUE(report("2", pools).contains("may be public"));
+  EXPECT_FALSE(report("2", pools).contains("ignores this list"));
+  EXPECT_TRUE(report("3", pools).contains("ignores this list"));
+}
+
+TEST(ImportBitnami, TheDefaultsInCompleteValuesAreNotReportedAsIgnored) {
+  const Imported one = from_values(
+      "command: [/scripts/setup.sh], service: {headless: {publishNotReadyAddresses: false, labels: {}}}, "
+      "auth: {jaas: {clientUsers: [user], interBrokerUser: admin}}, "
+      "externalAccess: {enabled: true, service: {usePodIPs: false}}",
+      14);
+  EXPECT_FALSE(one.report().contains("no counterpart")) << one.report();
+  EXPECT_TRUE(from_values("replicaCount: 1, command: [/mine.sh]", 14).has(Severity::kWarning, "command"));
+}
+
+TEST(ImportBitnami, OmitsTheIdsThatTheChartRemovesOnOpenShift) {
+  const auto context = [](const std::string& mode) {
+    return from_values(
+               "controller: {podSecurityContext: {fsGroup: 1001, runAsUser: 7}}, global: {compatibility: "
+               "{openshift: {adaptSecurityContext: " +
+               mode + "}}}")
+        .spec("/podTemplate/spec/securityContext");
+  };
+  EXPECT_EQ(context("disabled"), yaml("{fsGroup: 1001, runAsUser: 7}"));
+  EXPECT_EQ(context("auto"), yaml("{runAsUser: 7}"));
+  EXPECT_EQ(context("force"), nullptr);
 }
 
 TEST(ImportBitnami, WarnsThatAnUmbrellasValuesMayBeMissing) {

@@ -40,13 +40,12 @@ std::string primary_node_ip(const Json& node) {
   return {};
 }
 
-// All brokers' files have the same node entries.
 base::Properties recorded_node_hosts(const ClusterContext& context, const std::string& listener) {
   const Json& files = kube::object_at(
       context.deps.store.config_maps.find(context.cluster.meta.ns, addresses_name(context.cluster)), "/data");
-  if (files.empty()) return {};
-  base::Properties hosts =
-      base::parse_properties(kube::text_at(files.front(), "")).value_or(base::Properties());
+  base::Properties hosts;
+  for (const Json& file : files)
+    hosts.merge(base::parse_properties(kube::text_at(file, "")).value_or(base::Properties()));
   const std::string prefix = resources::node_host_key(listener, "");
   std::erase_if(hosts, [&prefix](const auto& entry) { return !entry.first.starts_with(prefix); });
   for (auto& [key, host] : hosts) host = std::string(base::trim(host, "[]"));
@@ -79,6 +78,7 @@ void add_nodes_with_brokers(const ClusterContext& context, const resources::List
     const Json& node = store.nodes.find("", kube::text_at(*pod, "/spec/nodeName"));
     const std::string ip = kube::text_at(*pod, "/status/hostIP", primary_node_ip(node));
     if (ip.empty()) continue;
+    hosts.node_ip_by_pod[kube::name_of(*pod)] = ip;
     const std::string key = resources::node_host_key(listener.name, ip);
     std::string host = preferred_node_address(node, listener.node_address_type.c_str());
     if (const auto before = recorded.find(key); before != recorded.end()) {

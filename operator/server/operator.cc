@@ -272,7 +272,8 @@ void Operator::on_change(kube::Kind kind, const Json& object) {
 void Operator::on_node_change(const std::string& node) {
   if (!is_working_) return;
   for (const Json* pod : store_.pods.all()) {
-    if (kube::text_at(*pod, "/spec/nodeName") != node) continue;
+    // An autoscaler adds a node for an unscheduled broker, which may need that node's address to start.
+    if (kube::text_at(*pod, "/spec/nodeName", node) != node) continue;
     if (const std::string name = cluster_of(*pod); !name.empty())
       controller_of(kube::kKafkaClusterKind).add(kube::namespace_of(*pod) + "/" + name);
   }

@@ -10,7 +10,7 @@ import unittest
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 import libraries  # noqa: E402
-from kubernetes import CLUSTER, ONE_BROKER, ROOT, NamespaceTest, condition, kcat, kubectl, records, wait_until  # noqa: E402
+from kubernetes import BIN, CLUSTER, ONE_BROKER, ROOT, NamespaceTest, condition, kcat, kubectl, records, wait_until  # noqa: E402
 from kubernetes_load import IS_OUR_NODE, client_pod  # noqa: E402
 
 STANDARD = """\
@@ -56,6 +56,10 @@ POOLED = """\
   - {name: plain, port: 9092}
   - {name: sasl, port: 9094, type: ClusterIP, tls: {}, authentication: [{type: Plain}], brokers: [{id: 0, labels: {a: b}}]}
   authorization: {type: Simple}
+"""
+PREFERRING = """\
+  listeners:
+  - {name: out, port: 9094, type: %s, allowInsecure: true, preferredNodePortAddressType: %s}
 """
 OPENSHIFT = """\
   listeners:
@@ -161,6 +165,25 @@ class ClientTest(ListenerTest):
         wait_until(lambda: "300Mi" in json.dumps(self.get("pod", "demo-quorum-1000")), 110, "the controller has its new limit")
         self.wait_ready("kafkacluster", "demo")
         self.assertEqual(self.get("pod", "demo-0")["metadata"]["uid"], uid)
+
+
+class NodeAddressTest(ListenerTest):
+    def test_a_node_port_advertises_the_preferred_address(self):
+        refused = self.apply(ONE_BROKER + PREFERRING % ("ClusterIP", "Hostname"), check=False)
+        self.assertIn("preferredNodePortAddressType requires type NodePort", refused.stderr)
+        self.start_cluster(topic=False, manifest=ONE_BROKER + PREFERRING % ("NodePort", "InternalIP"))
+        address = next(row["bootstrapServers"] for row in self.status()["listeners"] if row["name"] == "out")
+        self.assertIn(f"broker 0 at {address.rpartition(':')[0]}:", kcat(address, "-L"))
+
+        changed = ONE_BROKER + PREFERRING % ("NodePort", "Hostname")
+        plan = subprocess.run([f"{BIN}/penstock", "plan", "-n", self.namespace, "-f", "-"], input=changed, capture_output=True,
+                              text=True, timeout=60)
+        self.assertIn("a change to the advertised addresses", plan.stdout, plan.stderr)
+        self.start_cluster(topic=False, manifest=changed)
+        pod = self.get("pod", "demo-0")
+        hosts = {one["type"]: one["address"] for one in self.get("node", pod["spec"]["nodeName"])["status"]["addresses"]}
+        self.assertIn(f"broker 0 at {hosts['Hostname']}:", kcat(address, "-L"))
+        self.assertEqual(pod["status"]["containerStatuses"][0]["restartCount"], 0)
 
 
 class HealthTest(ListenerTest):

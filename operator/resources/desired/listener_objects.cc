@@ -26,6 +26,16 @@ void add_endpoint_metadata(const EndpointSettings& settings, Json& object) {
 
 std::string bracketed(const std::string& host) { return host.contains(':') ? "[" + host + "]" : host; }
 
+std::string node_host_lines(const auto& entries, const std::string& node_ip = "") {
+  std::string lines;
+  for (const auto& [key, host] : entries) {
+    if (node_ip.empty() ? key.contains('@') : key.ends_with(node_host_key("", node_ip)))
+      lines +=
+          base::replace_all(key, ":", "\\:") + "=" + bracketed(std::string(base::trim(host, "[]"))) + "\n";
+  }
+  return lines;
+}
+
 }  // namespace
 
 std::string Address::to_string() const { return bracketed(host) + ":" + std::to_string(port); }
@@ -146,9 +156,8 @@ Json build_addresses(const KafkaCluster& cluster, const Addresses& addresses, co
                      const Json& live, const std::set<std::string>& kept) {
   Json object = object_of(cluster, "v1", "ConfigMap", addresses_name(cluster), "addresses");
   bool has_changed = nodes.has_changed;
-  std::string node_lines;
-  for (const auto& [key, host] : nodes.by_key)
-    node_lines += base::replace_all(key, ":", "\\:") + "=" + bracketed(host) + "\n";
+  constexpr std::size_t kNodeLinesBytesMax = 768 << 10;  // A ConfigMap holds 1 MiB.
+  const std::string node_lines = node_host_lines(nodes.by_key);
   for (const auto& [pod, by_listener] : addresses) {
     const base::Properties before =
         base::parse_properties(kube::member_text(kube::value_at(live, "/data"), pod))
@@ -166,7 +175,18 @@ Json build_addresses(const KafkaCluster& cluster, const Addresses& addresses, co
       const bool is_there = ("\n" + text).contains("\n" + key + "=");
       if (!is_there && kept.contains(key.substr(0, key.find('.')))) add(key, value);
     }
-    object["data"][pod] = text + node_lines;
+    if (node_lines.size() * addresses.size() <= kNodeLinesBytesMax) {
+      text += node_lines;
+    } else if (const auto ip = nodes.node_ip_by_pod.find(pod); ip != nodes.node_ip_by_pod.end()) {
+      text += node_host_lines(nodes.by_key, ip->second);
+    } else {
+      // A recreated pod usually returns to its node.
+      base::Properties former = before;
+      for (auto& [key, host] : former)
+        if (nodes.by_key.contains(key)) host = nodes.by_key.at(key);
+      text += node_host_lines(former);
+    }
+    object["data"][pod] = std::move(text);
   }
   object["metadata"]["annotations"][kAddressChangesAnnotation] =
       std::to_string(address_changes(live) + std::int64_t{has_changed});
@@ -176,18 +196,16 @@ Json build_addresses(const KafkaCluster& cluster, const Addresses& addresses, co
 Json with_new_nodes(const KafkaCluster& cluster, const NodeHosts& nodes, const Json& live) {
   Addresses pods;
   std::set<std::string> listeners;
-  NodeHosts merged{nodes.by_key};
-  std::set<std::string> known;
+  NodeHosts merged{nodes.by_key, nodes.node_ip_by_pod};
   for (const auto& [pod, text] : kube::text_map(kube::object_at(live, "/data"))) {
     pods.try_emplace(pod);
     const base::Properties entries = base::parse_properties(text).value_or(base::Properties());
     for (const auto& [key, value] : entries) {
       if (key.ends_with(".port")) listeners.insert(key.substr(0, key.find('.')));
-      if (merged.by_key.contains(key) && known.insert(key).second)
-        merged.by_key[key] = base::trim(value, "[]");
+      if (merged.by_key.contains(key)) merged.by_key[key] = base::trim(value, "[]");
     }
   }
-  if (pods.empty() || known.size() == merged.by_key.size()) return {};
+  if (pods.empty() || merged.by_key.empty()) return {};
   return build_addresses(cluster, pods, merged, live, listeners);
 }
 

@@ -57,6 +57,7 @@ std::optional<Address> recorded_address(const Json& config_map, const std::strin
 // The hosts that brokers advertise on each Kubernetes node, for listeners that select an address type.
 struct NodeHosts {
   std::map<std::string, std::string> by_key;
+  std::map<std::string, std::string> node_ip_by_pod;
   bool has_changed = false;  // This is true if a node with a broker has another host than before.
 };
 inline std::string node_host_key(const std::string& listener, const std::string& node_ip) {
@@ -67,11 +68,12 @@ inline std::string node_host_key(const std::string& listener, const std::string&
 using Addresses = std::map<std::string, std::map<std::string, Address>>;
 std::string addresses_name(const KafkaCluster& cluster);
 // A ConfigMap with a file for each broker's --addresses. `live`: the one that there is, or null; what it has
-// of the listeners in `kept` stays.
+// of the listeners in `kept` stays. If the nodes' entries would exceed 768 KiB in all files together, each
+// file has only those of its pod's node.
 Json build_addresses(const KafkaCluster& cluster, const Addresses& addresses, const NodeHosts& nodes,
                      const Json& live, const std::set<std::string>& kept);
 // Returns that ConfigMap with entries for the given nodes, without changing any address that it has. Returns
-// null if no node is new.
+// null if there are no nodes or no files.
 Json with_new_nodes(const KafkaCluster& cluster, const NodeHosts& nodes, const Json& live);
 std::int32_t address_changes(const Json& config_map);
 

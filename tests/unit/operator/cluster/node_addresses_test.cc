@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/config.h"
+#include "operator/resources/desired/listener_objects.h"
 #include "tests/unit/operator/world/secure_world.h"
 
 namespace penstock::reconcile::node_addresses_test {
@@ -124,6 +125,27 @@ TEST_F(NodePortAddresses, NewNodesAreListedUpToABoundWhileAnotherListenerWaits) 
   EXPECT_EQ(entry("out.port"), "31001");
   EXPECT_LT(files().dump().size(), 512U << 10);
   EXPECT_EQ(world_.restarts(), 3);
+}
+
+TEST(NodeAddressFiles, ThoseOfALargeClusterFitInAConfigMap) {
+  resources::Addresses addresses;
+  resources::NodeHosts nodes;
+  const std::string host(55, 'a');
+  for (int i = 0; i < 150; ++i) {
+    const std::string pod = fmt::format("demo-{}", i);
+    addresses[pod]["out"].port = 31000 + i;
+    nodes.node_ip_by_pod[pod] = fmt::format("10.0.0.{}", i);
+    nodes.by_key["out@" + nodes.node_ip_by_pod[pod]] = host;
+  }
+  const Json live = build_addresses({}, addresses, nodes, {}, {});
+  ASSERT_LT(live.dump().size(), 1U << 20);
+  EXPECT_EQ(live["data"]["demo-1"], "out.port=31001\nout@10.0.0.1=" + host + "\n");
+  nodes.node_ip_by_pod.erase("demo-1");
+  nodes.by_key.erase("out@10.0.0.1");
+  EXPECT_EQ(build_addresses({}, addresses, nodes, live, {}), live);
+  EXPECT_EQ(with_new_nodes({}, nodes, live), live);
+  nodes.node_ip_by_pod["demo-1"] = "10.0.0.2";
+  EXPECT_EQ(with_new_nodes({}, nodes, live)["data"]["demo-1"], "out.port=31001\nout@10.0.0.2=" + host + "\n");
 }
 
 }  // namespace

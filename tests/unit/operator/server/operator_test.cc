@@ -80,6 +80,24 @@ TEST(Operator, WritesNothingWhenAllIsSettled) {
   EXPECT_EQ(running.world.admin.changes, changes);
 }
 
+TEST(Operator, ListsANewNodeAtOnceWhileABrokerIsUnscheduled) {
+  Running running;
+  running.add(kube::kKafkaClusterKind, "demo", R"({"replicas":1,"storage":{"size":"1Gi"},"listeners":[
+      {"name":"out","port":9094,"type":"NodePort","allowInsecure":true,"bootstrap":{"nodePort":32094},
+       "brokers":[{"id":0,"nodePort":31000}],"preferredNodePortAddressType":"ExternalIP"}]})");
+  running.run_for(base::seconds(10));
+  Json pod = running.world.kube.find(kube::kPodKind, "kafka", "demo-0");
+  pod["spec"].erase("nodeName");
+  running.world.kube.put(kube::kPodKind, pod);
+  running.scheduler.run_for(base::seconds(2));
+  running.world.kube.put(kube::kNodeKind, Json::parse(R"({"metadata":{"name":"new","namespace":""},
+      "status":{"addresses":[{"type":"InternalIP","address":"10.0.0.9"}]}})"));
+  running.scheduler.run_for(base::milliseconds(500));
+  EXPECT_TRUE(running.world.kube.find(kube::kConfigMapKind, "kafka", "demo-addresses")
+                  .dump()
+                  .contains("out@10.0.0.9"));
+}
+
 // Its image may be upgraded before the definitions and its rights are.
 TEST(Operator, ServesClustersAndTopicsWithoutTheKindOfUsers) {
   for (const base::Errc error : {base::Errc::kNotFound, base::Errc::kPermissionDenied}) {

@@ -18,14 +18,9 @@ class FieldFilter::Matcher final : public nlohmann::json::json_sax_t {
 
   bool null() override { return scalar(filter_.literal_ == "null"); }
   bool boolean(bool value) override { return scalar(filter_.literal_ == (value ? "true" : "false")); }
-  // Integers are compared as text, because a double would round 64-bit IDs.
-  bool number_integer(std::int64_t value) override {
-    return scalar(filter_.literal_ == std::to_string(value));
-  }
-  bool number_unsigned(std::uint64_t value) override {
-    return scalar(filter_.literal_ == std::to_string(value));
-  }
-  bool number_float(double value, const std::string&) override { return scalar(filter_.number_ == value); }
+  bool number_integer(std::int64_t value) override { return number(std::to_string(value)); }
+  bool number_unsigned(std::uint64_t value) override { return number(std::to_string(value)); }
+  bool number_float(double, const std::string& text) override { return number(text); }
   bool string(std::string& value) override { return scalar(filter_.unquoted_ == value); }
   bool binary(binary_t&) override { return true; }
   bool start_array(std::size_t) override { return true; }
@@ -57,8 +52,17 @@ class FieldFilter::Matcher final : public nlohmann::json::json_sax_t {
   // This is the part of the path below a value, or nothing if the value is not on the path.
   using Rest = std::optional<std::string_view>;
 
+  bool is_at_field() const { return rest_ && rest_->empty(); }
+
+  // A double would round long IDs and decimals.
+  bool number(std::string_view text) {
+    if (!filter_.number_ || !is_at_field()) return true;
+    const auto value = decode::ExactNumber::parse(text);
+    return scalar(value && std::is_eq(value->compare(*filter_.number_)));
+  }
+
   bool scalar(bool is_equal) {
-    has_matched_ = is_equal && rest_ && rest_->empty();
+    has_matched_ = is_equal && is_at_field();
     return !has_matched_;
   }
 
@@ -81,7 +85,7 @@ base::Result<FieldFilter> FieldFilter::parse(std::string_view text) {
   filter.literal_ = base::trim(text.substr(equals + 1));
   const auto value = nlohmann::json::parse(filter.literal_, nullptr, false);
   filter.unquoted_ = value.is_string() ? value.get<std::string>() : filter.literal_;
-  if (value.is_number()) filter.number_ = value.get<double>();
+  if (value.is_number()) filter.number_ = decode::ExactNumber::parse(filter.literal_);
   return filter;
 }
 

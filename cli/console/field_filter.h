@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "cli/decode/exact_number.h"
 
 namespace penstock::console {
 
@@ -27,7 +28,7 @@ class FieldFilter {
 
   std::string path_;  // A dot follows each name.
   std::string literal_, unquoted_;
-  std::optional<double> number_;
+  std::optional<decode::ExactNumber> number_;
 };
 
 }  // namespace penstock::console

@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/aio/sleep.h"
+#include "base/text.h"
 #include "cli/console/calls.h"
 #include "cli/console/record_fetch.h"
 #include "cli/console/topic_schemas.h"
@@ -70,6 +71,8 @@ Task<Result<PartBytes>> bytes_of_part(const Call& call, TopicSchemas& schemas, R
   if (!choice.is_object())
     co_return fail(Errc::kInvalidArgument,
                    fmt::format("{} must be an object or null.", part.schema_parameter));
+  // Serializers do not encode null, and neither does `penstock produce`.
+  if (base::trim(*text) == "null") co_return PartBytes();
   auto encoded = co_await encode_part(call, schemas, part, std::move(*text));
   if (!encoded)
     co_return fail(
@@ -80,7 +83,8 @@ Task<Result<PartBytes>> bytes_of_part(const Call& call, TopicSchemas& schemas, R
 // Returns an empty text if no confirmation is needed. It names both parts, because one confirmation covers
 // both.
 Task<std::string> raw_bytes_warning(const Call& call, TopicSchemas& schemas) {
-  if (value_in(call.values, "confirmRaw") == true) co_return "";
+  const Json& confirmed = value_in(call.values, "confirmRaw");
+  if (confirmed.is_null() || confirmed == true) co_return "";
   std::string reasons;
   for (const RecordPart part : {kKeyPart, kValuePart}) {
     if (value_in(call.values, part.name).is_null() || !value_in(call.values, part.schema_parameter).is_null())

@@ -42,6 +42,21 @@ await withBrowser(url, shots, async ({page, see, go, check}) => {
     await produce('edited');
     await confirm.click();
     await see('Written to partition 0 at offset 2.');
+    await open('avro');
+    await input('Key').fill('"order-1"');
+    await page.route('**/api/produce', async (route) => {
+      await page.keyboard.press('Escape');
+      await dialog.waitFor({state: 'hidden'});
+      await route.continue();
+    }, {times: 1});
+    await produce('{');
+    await see('invalid JSON');
+    await page.route('**/api/produce-schemas', (route) => route.abort(), {times: 1});
+    await open('bare');
+    await produce('null');
+    await dialog.getByRole('button', {name: 'Retry schema lookup'}).click();
+    await produce('null');
+    await see('Tombstone written to partition 0 at offset 3.');
     await open('undecodable');
     await see('keywords are not checked: "isPrime"');
     await dialog.getByText('from subject undecodable-value').click();

@@ -30,6 +30,6 @@ def run(stack: contextlib.ExitStack, directory: Path, _stages: set[str], browse:
             context = orders.SerializationContext(topic, orders.MessageField.VALUE)
             assert last[0] == first[0], f"{topic}: the key is {last[0]}"
             assert deserialize(last[1], context) == deserialize(first[1], context), f"{topic}: the value is {last[1]}"
-        first, encoded, raw = stored_records(console, "bare")
-        assert (encoded[1], raw[1]) == (first[1], b"edited")
+        first, encoded, raw, tombstone = stored_records(console, "bare")
+        assert (encoded[1], raw[1], tombstone[1]) == (first[1], b"edited", None)
     browse("outage", console, "produce_view.js")

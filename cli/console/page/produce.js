@@ -22,34 +22,45 @@ export function produceDialog(life, topic, done) {
   const refusal = h('', {role: 'alert'});
   const lookup = h('.stack');
   const encodings = {key: new Encoding('Key'), value: new Encoding('Value')};
+  let hasLookupFailed = false;
 
   async function produce(confirmRaw) {
     fields.disabled = true;
-    patch(refusal);
+    patch(refusal, h('p.quiet', 'Writing …'));
     try {
       const at = await life.ask('produce', {topic, key: key.value || null, value: value.value, headers: headersOf(headers.value),
         partition: partition.value === '' ? null : Number(partition.value),
         keySchema: encodings.key.choice, valueSchema: encodings.value.choice, confirmRaw});
       dialog.close();
-      done(`Written to partition ${at.partition} at offset ${at.offset}.`);
+      const isTombstone = encodings.value.choice && value.value.trim() === 'null';
+      done(`${isTombstone ? 'Tombstone written' : 'Written'} to partition ${at.partition} at offset ${at.offset}.`);
     } catch (error) {
+      // The user may have pressed Escape during a slow request.
+      if (dialog.isConnected && !dialog.open) dialog.showModal();
       if (error.status === NEEDS_CONFIRMATION) patch(lookup);
       patch(refusal, error.status !== NEEDS_CONFIRMATION ? h('p.notice.bad', error.message) : h('.notice.warn.confirm', h('p', error.message),
-        h('button', {type: 'button', onclick: () => produce(true)}, 'Write raw bytes anyway')));
+        h('button', {type: 'button', onclick: () => produce(true)}, 'Write raw bytes anyway'),
+        hasLookupFailed && [' ', h('button', {type: 'button', onclick: findSchemas}, 'Retry schema lookup')]));
     }
     fields.disabled = false;
     if (dialog.open) value.focus();
     send.scrollIntoView({block: 'nearest'});
   }
 
-  async function open() {
+  function open() {
+    dialog.showModal();
+    findSchemas();
+  }
+
+  async function findSchemas() {
     send.disabled = true;
     patch(refusal);
     patch(lookup, h('p.quiet', 'Looking for schemas …'));
-    dialog.showModal();
+    value.focus();
     const found = await life.ask('produce-schemas', {topic}).catch(({message}) => ({value: {problem: message}}));
     for (const part of ['key', 'value']) encodings[part].offer(found[part]);
     const failed = ['value', 'key'].find((part) => found[part]?.problem);
+    hasLookupFailed = Boolean(failed);
     patch(lookup, failed && h('p.notice.warn', `Cannot encode the ${failed} with a schema: ${found[failed].problem}`));
     send.disabled = false;
   }

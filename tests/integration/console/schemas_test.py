@@ -44,12 +44,12 @@ class SchemasTest(GuardedConsoleTest):
         self.assertEqual(producer.flush(60), 0)
 
     def written(self, topic: str, **values: Any) -> bytes | None:
-        offset = self.ok("produce", "", topic=topic, **values)["offset"]
+        offset = self.ok("produce", "", topic=topic, **{"confirmRaw": False, **values})["offset"]
         return stored_records(self.console, topic)[offset][1]
 
     def refused(self, status: int, pattern: str, topic: str, **values: Any) -> None:
         before = stored_records(self.console, topic)
-        actual, response = self.console.call("produce", topic=topic, **values)
+        actual, response = self.console.call("produce", topic=topic, **{"confirmRaw": False, **values})
         self.assertEqual(actual, status, response)
         self.assertRegex(response["error"], pattern)
         self.assertEqual(stored_records(self.console, topic), before)
@@ -87,6 +87,18 @@ class SchemasTest(GuardedConsoleTest):
         self.assertEqual(self.written("late", value="text"), b"text")
         self.registry.register("late-value", {"schema": '"string"'})
         self.refused(428, "late-value", "late", value="text")
+
+    def test_a_client_that_cannot_confirm_writes_without_a_schema_lookup(self) -> None:
+        self.topic_with("legacy", self.framed)
+        self.registry.requests.clear()
+        self.assertEqual(self.ok("produce", "", topic="legacy", key="k", value="text"), {"partition": 0, "offset": 1})
+        self.assertEqual(self.registry.requests, [])
+
+    def test_json_null_is_a_tombstone(self) -> None:
+        self.topic_with("optional")
+        self.registry.register("optional-value", {"schema": '["null", "string"]'})
+        self.assertIsNone(self.written("optional", key="k", value="null\n", valueSchema={}))
+        self.assertEqual(self.written("optional", key="k", value="null", confirmRaw=True), b"null")
 
     def test_a_failing_registry_does_not_prove_that_there_is_no_schema(self) -> None:
         with FakeRegistry() as registry:
@@ -143,6 +155,12 @@ class SchemasTest(GuardedConsoleTest):
             self.assertEqual(([one["offset"] for one in step["records"]], step["undecoded"]), (offsets, 1), field)
         for field in ("id", "=1", "id!=1", "id==1", "id=" + "1" * 2000):
             self.assertEqual(self.search("mixed", field=field)[0], 400, field)
+
+    def test_the_field_filter_compares_numbers_exactly(self) -> None:
+        self.topic_with("exact", b'{"n": 10}', b'{"n": 18446744073709551617}', b'{"n": 123456789012345678.91}')
+        for number, offsets in {"10.0": [0], "1e1": [0], "-10": [], "18446744073709551617": [1], "18446744073709551618": [],
+                                "123456789012345678.910": [2], "123456789012345678.92": []}.items():
+            self.assertEqual([one["offset"] for one in self.search("exact", field=f"n={number}")[1]["records"]], offsets, number)
 
     def test_false_schema_ids_cause_few_requests_and_hide_no_real_one(self) -> None:
         self.topic_with("numbers", *((0x10000000 + 7919 * number).to_bytes(5) for number in range(2000)), self.framed)

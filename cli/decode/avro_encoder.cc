@@ -144,6 +144,9 @@ class AvroEncoder {
                is_in_default_ ? avro_default_bytes_of(value) : avro_bytes_of(type, value));
     if (type.kind == AvroKind::kFixed && bytes.size() != type.size_bytes)
       return mismatch_at(value, fmt::format("expected {} bytes, but got {}", type.size_bytes, bytes.size()));
+    // A default can be empty, which Java's BigInteger rejects.
+    if (type.logical == AvroLogical::kDecimal && bytes.empty())
+      return expected_at(value, "a decimal of at least one byte");
     if (has_length) append_zigzag(out_, std::ssize(bytes));
     out_ += bytes;
     return {};

@@ -40,6 +40,12 @@ Matched<std::string> avro_duration_of(const JsonValue& value) {
 }  // namespace
 
 Matched<std::int64_t> avro_integer_of(const AvroType& type, const JsonValue& value) {
+  if (value.is_number() && type.logical == AvroLogical::kTime) {
+    TRY_ASSIGN(const std::int64_t ticks, integer_of<std::int64_t>(value));
+    const std::int64_t ticks_per_day = *ParsedTime{86'400}.ticks(type.digits);
+    if (ticks >= 0 && ticks < ticks_per_day) return ticks;
+    return expected_at(value, fmt::format("a time of day from 0 to {}", ticks_per_day - 1));
+  }
   if (value.is_number() && type.kind == AvroKind::kLong) return integer_of<std::int64_t>(value);
   if (value.is_number()) {
     TRY_ASSIGN(const std::int64_t integer, integer_of<std::int32_t>(value));

@@ -1,6 +1,7 @@
 #include "cli/decode/proto_encoder.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -52,6 +53,20 @@ Matched<std::uint64_t> integer_bits(const JsonValue& value, bool is_zigzag = fal
   return is_zigzag ? to_zigzag(static_cast<std::int64_t>(integer)) : static_cast<std::uint64_t>(integer);
 }
 
+Matched<std::uint64_t> enum_bits(const FieldDescriptor& field, const JsonValue& value) {
+  if (value.is_null() && can_hold_null(field)) return 0U;
+  const auto& type = *field.enum_type();
+  if (const auto* symbol = value.is_string() ? type.FindValueByName(value.text) : nullptr)
+    return static_cast<std::uint64_t>(symbol->number());
+  if (value.is_number()) {
+    TRY_ASSIGN(const std::int32_t number, integer_of<std::int32_t>(value));
+    // A proto2 parser treats a field with an undeclared number as not set.
+    const bool is_open = field.file()->syntax() == google::protobuf::FileDescriptor::SYNTAX_PROTO3;
+    if (is_open || type.FindValueByNumber(number) != nullptr) return static_cast<std::uint64_t>(number);
+  }
+  return expected_at(value, "a value of the enum " + type.full_name());
+}
+
 // REQUIRES: the field is not a string, bytes or a message.
 Matched<std::uint64_t> scalar_bits(const FieldDescriptor& field, const JsonValue& value) {
   switch (field.cpp_type()) {
@@ -72,11 +87,7 @@ Matched<std::uint64_t> scalar_bits(const FieldDescriptor& field, const JsonValue
       return std::bit_cast<std::uint64_t>(real);
     }
     case FieldDescriptor::CPPTYPE_ENUM:
-      if (value.is_number()) return integer_bits<std::int32_t>(value);
-      if (value.is_null() && can_hold_null(field)) return 0U;
-      if (const auto* symbol = value.is_string() ? field.enum_type()->FindValueByName(value.text) : nullptr)
-        return static_cast<std::uint64_t>(symbol->number());
-      return expected_at(value, "a value of the enum " + field.enum_type()->full_name());
+      return enum_bits(field, value);
     default:
       if (!value.is_boolean()) return expected_at(value, "true or false");
       return value.is_true() ? 1U : 0U;
@@ -92,6 +103,11 @@ class ProtoEncoder {
   }
 
  private:
+  // timestamp.proto and duration.proto specify these ranges.
+  static constexpr std::int64_t kTimestampSecondsMin = -62'135'596'800;
+  static constexpr std::int64_t kTimestampSecondsMax = 253'402'300'799;
+  static constexpr std::int64_t kDurationSecondsMax = 315'576'000'000;
+
   struct GivenField {
     const FieldDescriptor* field;
     const JsonValue* value;
@@ -161,6 +177,7 @@ class ProtoEncoder {
   Matched<> write_map(const FieldDescriptor& field, const JsonValue& object, int depth) {
     if (!object.is_object()) return expected_at(object, "an object");
     const FieldDescriptor& key_field = *field.message_type()->field(0);
+    std::set<std::string> encoded_keys;  // "1" and "01" are the same integer.
     for (const JsonValue& value : object.items) {
       const bool is_boolean =
           key_field.type() == FieldDescriptor::TYPE_BOOL && (value.name == "true" || value.name == "false");
@@ -168,6 +185,8 @@ class ProtoEncoder {
       const std::size_t start = begin_sized(field.number());
       if (const Matched<> done = write_tagged(key_field, key, depth); !done)
         return mismatch_at(value, "invalid key: " + done.error().why);
+      if (key_field.type() != FieldDescriptor::TYPE_STRING && !encoded_keys.insert(out_.substr(start)).second)
+        return mismatch_at(value, "the map already has this key");
       TRY(write_tagged(*field.message_type()->field(1), value, depth));
       end_sized(start);
     }
@@ -202,6 +221,8 @@ class ProtoEncoder {
 
   Matched<> write_any(const Descriptor& any, const JsonValue& object, int depth) {
     const std::string_view url = object.string_at("@type");
+    if (!url.contains('/'))
+      return expected_at(*object.find("@type"), "a URL such as \"type.googleapis.com/shop.Order\"");
     const Descriptor* packed =
         any.file()->pool()->FindMessageTypeByName(std::string(url.substr(url.rfind('/') + 1)));
     if (packed == nullptr)
@@ -220,6 +241,8 @@ class ProtoEncoder {
     const auto time = parse_timestamp(value.text);
     if (!time || !time->has_zone)
       return expected_at(value, "a time with a zone, such as \"2024-02-29T13:00:00Z\"");
+    if (time->seconds < kTimestampSecondsMin || time->seconds > kTimestampSecondsMax)
+      return expected_at(value, "a time in the years 1 to 9999");
     write_unless_zero(1, time->seconds);
     write_unless_zero(2, time->nanos);
     return {};
@@ -234,7 +257,9 @@ class ProtoEncoder {
     const std::string nanos = std::string(10, '0') + number->digits +
                               std::string(static_cast<std::size_t>(number->exponent + 9), '0');
     const std::int64_t sign = number->is_negative ? -1 : 1;
-    write_unless_zero(1, sign * std::stoll(nanos.substr(0, nanos.size() - 9)));
+    const std::int64_t seconds = std::stoll(nanos.substr(0, nanos.size() - 9));
+    if (seconds > kDurationSecondsMax) return expected_at(value, "a duration of at most 10,000 years");
+    write_unless_zero(1, sign * seconds);
     write_unless_zero(2, sign * std::stoll(nanos.substr(nanos.size() - 9)));
     return {};
   }

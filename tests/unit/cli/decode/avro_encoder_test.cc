@@ -73,6 +73,14 @@ TEST(AvroEncoder, NothingIsRoundedOrGuessed) {
         << json;
 }
 
+TEST(AvroEncoder, ValuesThatJavaCannotReadAreRefused) {
+  const std::string time = R"({"type":"int","logicalType":"time-millis"})";
+  EXPECT_EQ(avro(time, "86399999"), R"("23:59:59.999")");
+  for (const char* json : {"-1", "86400000"}) EXPECT_TRUE(avro(time, json).contains("a time of day")) << json;
+  EXPECT_TRUE(avro(record("R", R"({"name":"a","default":"","type":)"s + kDecimal + "}"), "{}")
+                  .contains("its default cannot be used"));
+}
+
 TEST(AvroEncoder, AMismatchNamesTheField) {
   const std::string tree = record("R", R"({"name":"a","type":["null",{"type":"array","items":"R"}]})");
   EXPECT_EQ(avro(tree, R"({"a":[{"a":null},{}]})"), "error: field a[1].a: it is required, but is missing");

@@ -53,6 +53,17 @@ TEST(ProtoEncoder, GroupsExtensionsAndRequiredFields) {
   EXPECT_TRUE(encoded(SchemaType::kProtobuf, schema, R"({"g":{"a_b":1,"aB":2}})").contains("also given as"));
 }
 
+TEST(ProtoEncoder, ValuesThatConsumersLoseOrRejectAreRefused) {
+  const std::string schema = R"(import 'google/protobuf/timestamp.proto'; enum E { A = 1; }
+      message M { optional E e = 1; map<int32, bool> m = 2; optional google.protobuf.Timestamp t = 3; })";
+  EXPECT_EQ(encoded(SchemaType::kProtobuf, schema, R"({"e":1})"), "\x08\1");
+  for (const char* json : {R"({"e":2})", R"({"m":{"1":true,"01":false}})",
+                           R"({"t":"0001-01-01T00:00:00+01:00"})", R"({"t":"9999-12-31T23:59:59-01:00"})"})
+    EXPECT_TRUE(encoded(SchemaType::kProtobuf, schema, json).starts_with("error: field ")) << json;
+  for (const char* json : {R"({"span":"-315576000001s"})", R"({"any":{"@type":"M","value":{}}})"})
+    EXPECT_TRUE(proto(json).starts_with("error: field ")) << json;
+}
+
 TEST(ProtoEncoder, AMismatchNamesTheField) {
   const std::pair<const char*, const char*> cases[] = {{R"({"x":1})", "x"},
                                                        {R"({"99":[1]})", "99"},

@@ -46,10 +46,8 @@ base::Result<RecordDecoder> RecordDecoder::of(const Options& options, const base
   // A variable must not change what a script reads from a pipe.
   TRY_ASSIGN(SchemaOptions schemas, read_schema_options(options, RegistryVariables::kIgnored));
   decoder.files_ = std::move(schemas.files);
-  if (schemas.registry) {
-    const auto client = std::make_shared<registry::BlockingRegistry>(std::move(*schemas.registry));
-    decoder.lookup_ = [client](const decode::SchemaId& id) { return client->find(id); };
-  }
+  if (schemas.registry)
+    decoder.registry_ = std::make_shared<registry::BlockingRegistry>(std::move(*schemas.registry));
   return decoder;
 }
 
@@ -74,12 +72,15 @@ std::optional<DecodedPart> RecordDecoder::decode_part(std::string_view topic, co
   const std::optional<std::string_view>& bytes = is_key ? record.key : record.value;
   if (!bytes) return std::nullopt;
   if (deserializer.number) return DecodedPart{decode::java_number_text(*deserializer.number, *bytes)};
-  if (!deserializer.uses_schemas || (files_.empty() && !lookup_)) return std::nullopt;
+  if (!deserializer.uses_schemas || (files_.empty() && !registry_)) return std::nullopt;
   decode::EncodedField field{topic, is_key, *bytes};
   for (const auto& [name, value] : record.headers) {
     if (name == decode::schema_header_name(is_key)) field.schema_header = value;
   }
-  auto decoded = decode::decode_field(field, files_, lookup_);
+  decode::SchemaLookup lookup;
+  if (registry_)
+    lookup = [&](const decode::SchemaId& id) { return registry_->find(id, field.topic, field.is_key); };
+  auto decoded = decode::decode_field(field, files_, lookup);
   if (!decoded) return std::nullopt;
   return DecodedPart{std::move(decoded->json), decode::type_name(decoded->type), std::move(decoded->id),
                      std::move(decoded->record_type)};

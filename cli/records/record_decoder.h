@@ -3,6 +3,7 @@
 // Threads: one. It blocks while it fetches a schema.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -11,6 +12,10 @@
 #include "cli/decode/java_numbers.h"
 #include "cli/framework/options.h"
 #include "cli/records/record_printer.h"
+
+namespace penstock::registry {
+class BlockingRegistry;
+}
 
 namespace penstock::cli {
 
@@ -46,7 +51,7 @@ class RecordDecoder {
 
   Deserializer of_keys_, of_values_, of_headers_;
   decode::SchemaFiles files_;
-  decode::SchemaLookup lookup_;
+  std::shared_ptr<registry::BlockingRegistry> registry_;
 };
 
 }  // namespace penstock::cli

@@ -30,11 +30,26 @@ base::Result<T> fetch_on_thread(const base::SystemClock& clock, const Fetch& fet
 
 }  // namespace
 
-base::Result<decode::SharedSchema> BlockingRegistry::find(const decode::SchemaId& id) {
-  if (auto cached = cache_.find(id)) return std::move(*cached);
+base::Result<decode::SharedSchema> BlockingRegistry::find(const decode::SchemaId& id, std::string_view topic,
+                                                          bool is_key) {
+  auto cached = cache_.find(id);
+  if (cached && !*cached && cached->error().code() == base::Errc::kLimitExceeded) {
+    cache_latest(subject_of(topic, is_key));
+    cached = cache_.find(id);
+  }
+  if (cached) return std::move(*cached);
   if (auto error = client_.outage(clock_.now())) return base::fail(std::move(*error));
   return cache_.add(id, fetch_on_thread<decode::SchemaSource>(
                             clock_, [&](aio::AsioReactor& reactor) { return client_.fetch(reactor, id); }));
+}
+
+// After a failure, the record keeps the error of its own ID.
+void BlockingRegistry::cache_latest(const std::string& subject) {
+  base::MonoTime& next_fetch = next_fetch_by_subject_[subject];
+  if (clock_.now() < next_fetch) return;
+  const auto latest = fetch_latest(subject);
+  next_fetch = clock_.now() + decode::SchemaCache::kFailureLifetime;
+  if (latest && *latest) (void)cache_.add({(*latest)->id}, (*latest)->source);
 }
 
 base::Result<RegisteredSchema> BlockingRegistry::fetch_for_encoding(std::int32_t id) {

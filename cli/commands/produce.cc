@@ -1,9 +1,11 @@
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <charconv>
 #include <chrono>
 #include <cstring>
+#include <functional>
 
 #include <fmt/format.h>
 
@@ -117,6 +119,8 @@ class Delivery {
         "ERROR line {}: Error when sending message to topic {} with key: {}, value: {} with error: {}\n",
         line, topic, size(key_bytes), size(value_bytes), why);
   }
+  void succeed() { ++written_; }
+  std::int64_t written() const { return written_; }
   // Returns whether all were sent.
   bool finish() const {
     if (failed_ > 0) fmt::print(stderr, "ERROR Lines that were not sent: {}\n", failed_);
@@ -125,13 +129,14 @@ class Delivery {
 
  private:
   std::int64_t failed_ = 0;
+  std::int64_t written_ = 0;
 };
 
 // The line's number goes with the record, as librdkafka's opaque pointer.
 void* to_opaque(std::int64_t line) { return reinterpret_cast<void*>(static_cast<std::intptr_t>(line)); }
 
 void on_delivery(rd_kafka_t*, const rd_kafka_message_t* message, void* opaque) {
-  if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) return;
+  if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) return static_cast<Delivery*>(opaque)->succeed();
   const auto size = [](const void* data, std::size_t bytes) {
     return data == nullptr ? std::nullopt : std::optional(bytes);
   };
@@ -225,6 +230,27 @@ Result<> send(rd_kafka_t* producer, const std::string& topic, const InputRecord&
   return fail(Errc::kCancelled, "interrupted before a broker acknowledged the record");
 }
 
+// Returns nothing for a blank line between lines of JSON. ERRORS: the line cannot be parsed or encoded.
+Result<std::optional<InputRecord>> record_of_line(const LineSplitter::Line& line, LineReader& reader,
+                                                  const RecordEncoder& encoder) {
+  const auto invalid = [number = reader.line_number() + 1](std::string_view why) {
+    return refuse(fmt::format("line {}: {}", number, why));
+  };
+  std::string_view text = line.text;
+  if (line.size > text.size()) return invalid(fmt::format("The line is longer than {} bytes", text.size()));
+  if (encoder.has_schema() && text.starts_with(base::kByteOrderMark))
+    text.remove_prefix(base::kByteOrderMark.size());
+  if (encoder.has_schema() && base::trim(text).empty()) {
+    reader.skip();
+    return std::nullopt;
+  }
+  TRY_ASSIGN(InputRecord record, reader.read(text));
+  const Result<> encoded = encoder.encode(record);
+  if (encoded) return record;
+  const std::string& why = encoded.error().what();
+  return invalid(why.contains("end of input") ? why + "; put each record on one line, as jq -c does" : why);
+}
+
 struct Sender {
   rd_kafka_t* producer;
   const std::string& topic;
@@ -242,52 +268,34 @@ struct Sender {
     return send(producer, topic, record, reader.line_number(), block_ms);
   }
 
-  Result<> stop_at_line(std::string_view why) const {
-    return refuse(
-        fmt::format("line {}: {}. This line and those after it were not sent.", reader.line_number(), why));
-  }
-
   // A line that cannot be sent costs the others nothing. ERRORS: a line that cannot be read or encoded.
   Result<> take(const LineSplitter::Line& line) {
-    if (line.size > line_bytes_max) {
+    if (line.size > line_bytes_max && !encoder.has_schema()) {
       reader.skip();
-      if (encoder.encodes_values())
-        return stop_at_line(fmt::format("The line is longer than {} bytes", line_bytes_max));
       delivery.fail(reader.line_number(), topic, std::nullopt, line.size,
                     fmt::format("the line is longer than {} bytes (max.request.size)", line_bytes_max));
       return {};
     }
-    std::string_view text = line.text;
-    if (encoder.encodes_values()) {
-      if (text.starts_with(base::kByteOrderMark)) text.remove_prefix(base::kByteOrderMark.size());
-      if (base::trim(text).empty()) {
-        reader.skip();
-        return {};
-      }
-    }
-    TRY_ASSIGN(InputRecord record, reader.read(text));
-    if (const auto encoded = encoder.encode(record); !encoded) {
-      const std::string& why = encoded.error().what();
-      return stop_at_line(why.contains("end of input") ? why + "; put each record on one line, as jq -c does"
-                                                       : why);
-    }
-    const auto sent = enqueue(record);
+    TRY_ASSIGN(const auto record, record_of_line(line, reader, encoder));
+    if (!record) return {};
+    const auto sent = enqueue(*record);
     if (!sent) {
       const auto size = [](const std::optional<std::string>& text) {
         return text ? std::optional(text->size()) : std::nullopt;
       };
-      delivery.fail(reader.line_number(), topic, size(record.key), size(record.value), sent.error().what());
+      delivery.fail(reader.line_number(), topic, size(record->key), size(record->value), sent.error().what());
     }
     while (is_sync && !is_interrupted() && rd_kafka_outq_len(producer) > 0) rd_kafka_poll(producer, 100);
     return {};
   }
 };
 
-Result<> read_and_send(Sender& sender) {
+Result<> for_each_input_line(rd_kafka_t* producer, std::size_t line_limit,
+                             const std::function<Result<>(const LineSplitter::Line&)>& take) {
   constexpr std::size_t kReadBytes = 64 << 10;
   const bool prompts = ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1;
   std::string buffer(kReadBytes, '\0');
-  LineSplitter lines(sender.line_bytes_max);
+  LineSplitter lines(line_limit);
   for (bool is_end = false; !is_end && !is_interrupted();) {
     if (prompts) {
       print_out(">");
@@ -298,10 +306,33 @@ Result<> read_and_send(Sender& sender) {
     if (size < 0) return fail(base::Error::from_errno(errno, "Failed to read standard input"));
     is_end = size == 0;
     lines.add(std::string_view(buffer).substr(0, static_cast<std::size_t>(size)));
-    while (const auto line = lines.next(is_end)) TRY(sender.take(*line));
-    rd_kafka_poll(sender.producer, 0);
+    while (const auto line = lines.next(is_end)) TRY(take(*line));
+    rd_kafka_poll(producer, 0);
   }
   return {};
+}
+
+// Encodes a regular file without sending it, and rewinds it. A pipe can be read only once, and may never end.
+Result<> check_input_file(const Sender& sender) {
+  struct stat status{};
+  if (::fstat(STDIN_FILENO, &status) != 0 || !S_ISREG(status.st_mode)) return {};
+  const off_t start = ::lseek(STDIN_FILENO, 0, SEEK_CUR);
+  LineReader reader = sender.reader;
+  TRY(for_each_input_line(sender.producer, sender.line_bytes_max,
+                          [&](const LineSplitter::Line& line) -> Result<> {
+                            TRY(record_of_line(line, reader, sender.encoder));
+                            return {};
+                          }));
+  if (is_interrupted()) return fail(Errc::kCancelled, "Interrupted while checking standard input");
+  if (::lseek(STDIN_FILENO, start, SEEK_SET) < 0)
+    return fail(base::Error::from_errno(errno, "Failed to rewind standard input"));
+  return {};
+}
+
+Result<> read_and_send(Sender& sender) {
+  if (sender.encoder.has_schema()) TRY(check_input_file(sender));
+  return for_each_input_line(sender.producer, sender.line_bytes_max,
+                             [&](const LineSplitter::Line& line) { return sender.take(line); });
 }
 
 // What was read is sent, however long it takes: librdkafka gives each record up in its own time. Who stops
@@ -345,11 +376,13 @@ Result<int> run_produce(const Options& options) {
   });
   // JSON may be much longer than the record that it becomes.
   const std::size_t line_limit =
-      encoder.encodes_values() ? decode::kDecodedBytesMax : line_bytes_max(producer.get());
+      encoder.has_schema() ? decode::kDecodedBytesMax : line_bytes_max(producer.get());
   Sender sender{producer.get(), *topic, reader, encoder, delivery, options.has("sync"), line_limit, block_ms};
   const auto done = read_and_send(sender);
   if (!done) fmt::print(stderr, "ERROR {}\n", done.error().what());
   wait_for_brokers(producer.get());
+  if (!done && encoder.has_schema())
+    fmt::print(stderr, "ERROR Records written before the command stopped: {}\n", delivery.written());
   // Kafka's tool only logs records that it could not send, unless it waits for each with --sync.
   const bool are_failures_ignored = is_kafka_tool_mode() && !options.has("sync") && !is_interrupted();
   return (delivery.finish() || are_failures_ignored) && done ? 0 : 1;

@@ -97,8 +97,9 @@ base::Result<> encode_record_part(const std::optional<decode::FieldEncoder>& enc
                                   std::optional<std::string>& text) {
   if (!encoder || !text) return {};
   if (base::trim(*text) == "null") {
-    text.reset();
-    return {};
+    // jq prints null for a mistyped path, and a tombstone deletes its key from a compacted topic.
+    return refuse(fmt::format(
+        "The {} is null; to write tombstones and null keys, set the reader property null.marker=null", part));
   }
   auto bytes = encoder->encode(*text);
   if (!bytes) {

@@ -18,9 +18,9 @@ class RecordEncoder {
   // ERRORS: those of read_schema_options(), RegistryClient and FieldEncoder::create().
   static base::Result<RecordEncoder> of(const Options& options, const std::string& topic, bool has_keys);
 
-  bool encodes_values() const { return of_values_.has_value(); }
-  // Replaces each part that has a schema. JSON's null becomes a null part, which is how a consumer prints
-  // one. ERRORS: those of FieldEncoder::encode().
+  bool has_schema() const { return of_keys_ || of_values_; }
+  // Replaces each part that has a schema and is not null.
+  // ERRORS: the part is JSON's null; those of FieldEncoder::encode().
   base::Result<> encode(InputRecord& record) const;
 
  private:

@@ -4,6 +4,7 @@ import base64
 import itertools
 import json
 import pathlib
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -58,7 +59,7 @@ class EncodeTest(unittest.TestCase):
                 options = (topic, *self.with_registry, "--property")
                 printed = self.penstock("consume", *options, "print.key=true", "--from-beginning", "--max-messages", 3).stdout
                 before = len(self.stored(topic))
-                self.penstock("produce", *options, "parse.key=true", *MESSAGE[topic], text=printed)
+                self.penstock("produce", *options, "parse.key=true", "--property", "null.marker=null", *MESSAGE[topic], text=printed)
                 keys, values = self.stored(topic, "key"), self.stored(topic)
                 self.assertEqual(keys[before:], keys[:3])
                 read = [deserialize(value, SerializationContext(topic, MessageField.VALUE)) for value in (values[0], *values[before:])]
@@ -89,7 +90,20 @@ class EncodeTest(unittest.TestCase):
                 done = self.penstock("produce", topic, *self.with_registry, "--value-subject", f"{name}-value", *MESSAGE[name],
                                      text="\n".join(map(json.dumps, lines)), status=1)
                 self.assertRegex(done.stderr, r"line 2: Failed to encode the value as \S*Order: field address.city: ")
+                self.assertIn("Records written before the command stopped: 1\n", done.stderr)
                 self.assertEqual(len(self.stored(topic)), 1)
+
+    def test_a_file_is_written_only_if_every_line_matches(self):
+        topic, file, header = self.new_topic(), self.directory / "lines", "already read\n"
+        self.registry.register(f"{topic}-value", {"schema": '"int"'})
+        command = [BIN / "penstock", "produce", topic, "-K", ":", *self.with_registry, "--bootstrap-server", self.broker.bootstrap]
+        for last, reason in (("b:1.5", "line 3: Failed"), ("b:null", "null.marker=null"), ("2", "line number 3"), ("b:2", "")):
+            file.write_text(f"{header}a:1\n\n{last}")
+            with file.open("rb", buffering=0) as lines:
+                lines.seek(len(header))
+                done = subprocess.run(command, stdin=lines, capture_output=True, text=True, timeout=60)
+            self.assertIn(reason, done.stderr)
+            self.assertEqual((done.returncode, self.stored(topic, "key")), (1, []) if reason else (0, [b"a", b"b"]))
 
     def test_nothing_is_written_without_a_usable_schema(self):
         topic, file = self.new_topic(), SCHEMAS / "order.proto"
@@ -116,12 +130,14 @@ class EncodeTest(unittest.TestCase):
 
     def test_false_schema_ids_cause_few_requests_and_hide_no_record(self):
         topic, producer = self.new_topic(), Producer({"bootstrap.servers": self.broker.bootstrap})
-        for value in (*(number.to_bytes(5) for number in range(100_000, 102_000)), self.stored("avro")[0]):
+        for number, schema in ((100_001, '"int"'), (100_002, '"long"')):
+            self.registry.register(f"{topic}-value", {"schema": schema})["id"] = number
+        for value in (*(number.to_bytes(5) + b"\2" for number in (*range(102_000, 104_000), 100_001, 100_002)), self.stored("avro")[0]):
             producer.produce(topic, value)
         self.assertEqual(producer.flush(60), 0)
         self.registry.requests.clear()
         lines = self.penstock("consume", topic, "--exit-at-end", "-o", "json", *self.with_registry, status=1).stdout.splitlines()
-        self.assertEqual(json.loads(lines[-1])["value"], AVRO_DECODED)
+        self.assertEqual([json.loads(line).get("value") for line in lines[-3:]], [1, 1, AVRO_DECODED])
         self.assertLess(len(self.registry.requests), 200)
 
 

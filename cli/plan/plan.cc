@@ -145,7 +145,8 @@ void add_declared_effects(const Resource& resource, Steps& steps) {
     restart->pods.push_back(fmt::format("{}-{}", resources::workers_name(kube::name_of(resource.after)), i));
 }
 
-Steps steps_of(const Resource& resource, const std::map<std::string, Target>& targets) {
+Steps steps_of(const Resource& resource, const std::vector<Resource>& all,
+               const std::map<std::string, Target>& targets) {
   Steps steps;
   if (!resource.after.is_null()) {
     for (const auto& error :
@@ -165,6 +166,7 @@ Steps steps_of(const Resource& resource, const std::map<std::string, Target>& ta
       steps.push_back({Effect::kRefusal, resources::join({change})});
   }
   if (kind == "KafkaCluster") add_cluster_steps(targets.at(cluster_key(resource.either())), steps);
+  if (kind == "KafkaConnect" || kind == "KafkaConnector") add_connect_steps(resource, all, steps);
   if (kind == "KafkaTopic") add_topic_steps(resource, targets.at(cluster_key(resource.either())), steps);
   return steps;
 }
@@ -246,7 +248,7 @@ std::vector<Item> make_plan(const std::vector<Resource>& resources, const LiveCl
   for (const Resource& resource : resources) {
     const Json& object = resource.either();
     items.push_back({planned_kind_of(object), kube::namespace_of(object), kube::name_of(object),
-                     steps_of(resource, targets)});
+                     steps_of(resource, resources, targets)});
   }
   return items;
 }

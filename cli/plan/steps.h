@@ -28,8 +28,9 @@ resources::ClusterIdentity live_identity(const LiveCluster& live, const resource
 resources::PoolPlan live_pool_plan(const LiveCluster& live, const resources::KafkaCluster& cluster,
                                    const std::string& pool);
 
-// REQUIRES of both: the resource is valid.
+// REQUIRES of each: the resource is valid.
 void add_cluster_steps(const Target& target, Steps& steps);
 void add_topic_steps(const Resource& resource, const Target& target, Steps& steps);
+void add_connect_steps(const Resource& resource, const std::vector<Resource>& all, Steps& steps);
 
 }  // namespace penstock::plan

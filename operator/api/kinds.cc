@@ -115,7 +115,9 @@ constexpr auto kConnectFields = std::to_array<FieldEffect>({
 });
 
 Consequence connect_deletion(const Json& /*connect*/) {
-  return {kNone, "the workers and their connectors stop, and their configs and offsets stay"};
+  return {kNone,
+          "the workers and their connectors stop; only a KafkaConnect with the same group ID and topics "
+          "continues from their offsets"};
 }
 
 constexpr auto kConnectorFields = std::to_array<FieldEffect>({
@@ -123,7 +125,9 @@ constexpr auto kConnectorFields = std::to_array<FieldEffect>({
 });
 
 Consequence connector_deletion(const Json& /*connector*/) {
-  return {kNone, "the connector is deleted, and its offsets and topics stay"};
+  return {kNone,
+          "the connector is deleted, and its topics stay; only a connector of the same name continues from "
+          "its offsets"};
 }
 
 }  // namespace

@@ -126,7 +126,7 @@ spec:
                 type: string
                 maxLength: 240
                 pattern: ^[a-zA-Z0-9._-]+$
-                description: The group.id of the workers. Defaults to NAMESPACE.NAME.connect. It cannot be changed.
+                description: The group.id of the workers. Defaults to NAMESPACE.NAME.connect. It cannot be changed. When you rename or move the resource, set it to the previous status.groupId, or source connectors start from the beginning.
               configStorageTopic:
                 type: string
                 maxLength: 249

@@ -56,6 +56,23 @@ TEST(PlanEffects, CountTheWorkersThatRestart) {
   EXPECT_FALSE(plan_of({}, "image: a").contains("workers restart"));
 }
 
+TEST(PlanEffects, ARenameInKafkaConnectAbandonsOffsetsUnlessItKeepsTheirName) {
+  Json connector = resource("KafkaConnect", "image: a");
+  connector["kind"] = "KafkaConnector";
+  connector["spec"] = {{"connectRef", {{"name", "a"}}}, {"class", "Source"}};
+  for (const auto& [old, field, name] :
+       {std::tuple(resource("KafkaConnect", "image: a"), "groupId", "kafka.a.connect"),
+        std::tuple(connector, "connectorName", "a")}) {
+    Json renamed = old;
+    renamed["metadata"]["name"] = "b";
+    const std::vector<Item> items = make_plan({Resource{old, {}}, Resource{{}, renamed}}, {});
+    EXPECT_EQ(exit_status(items), 3);
+    EXPECT_TRUE(plan_text(items).contains(std::string(field) + " to " + name)) << plan_text(items);
+    renamed["spec"][field] = name;
+    EXPECT_EQ(exit_status(make_plan({Resource{old, {}}, Resource{{}, renamed}}, {})), 2);
+  }
+}
+
 TEST(PlanEffects, PruningABackupFollowsItsPolicy) {
   expect_status(3, "KafkaBackup", "deletionPolicy: Delete", nullptr);
   expect_status(2, "KafkaBackup", "deletionPolicy: Delete, pinned: true", nullptr);

@@ -61,6 +61,9 @@ class KafkaTopicAdmin final : public TopicAdmin {
   aio::Task<base::Result<FeatureLevels>> describe_features() override;
   aio::Task<base::Result<>> update_features(FeatureLevels levels, bool is_downgrade) override;
   aio::Task<base::Result<>> unregister_controller(std::int32_t controller) override;
+  aio::Task<base::Result<>> replay_records(std::string topic, RecordVisitor visit) override;
+  aio::Task<base::Result<>> append_records(std::string topic, KeyedRecords records,
+                                           std::int64_t wall_ms) override;
   aio::Task<base::Result<>> describe_mirrors(mirror::MirrorStates& into) override;
   kafka::AccessAdmin& access() override { return access_; }
 

@@ -7,10 +7,12 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -117,6 +119,11 @@ struct NewTopic {
   Configs configs;
 };
 
+using KeyedRecords = std::vector<std::pair<std::string, std::string>>;
+// A tombstone has no value. An error ends the replay.
+using RecordVisitor =
+    std::function<base::Result<>(std::string_view key, std::optional<std::string_view> value)>;
+
 class TopicAdmin {
  public:
   virtual ~TopicAdmin() = default;
@@ -176,6 +183,12 @@ class TopicAdmin {
   virtual aio::Task<base::Result<>> update_features(FeatureLevels levels, bool is_downgrade) = 0;
   // Succeeds also if no such controller is registered.
   virtual aio::Task<base::Result<>> unregister_controller(std::int32_t controller) = 0;
+
+  // Visits the committed, keyed records of partition 0. It succeeds only if it reaches the high watermark.
+  virtual aio::Task<base::Result<>> replay_records(std::string topic, RecordVisitor visit) = 0;
+  // Appends one batch to partition 0 with acks=all. A retry can append it twice.
+  virtual aio::Task<base::Result<>> append_records(std::string topic, KeyedRecords records,
+                                                   std::int64_t wall_ms) = 0;
 
   // Mirrors are defined by dynamic defaults, and this reads what their coordinator last reported.
   virtual aio::Task<base::Result<>> describe_mirrors(mirror::MirrorStates& into) = 0;

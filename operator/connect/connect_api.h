@@ -13,6 +13,7 @@
 namespace penstock::reconcile {
 
 inline constexpr int kConnectRestPort = 8083;
+inline constexpr const char* kConnectHealthPath = "/health";
 
 struct ConnectRequest {
   std::string method = "GET";

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/text.h"
+#include "operator/connect/config_topic.h"
 #include "operator/connect/connector_state.h"
 #include "operator/connect/owners.h"
 #include "operator/connect/worker_client.h"
@@ -29,6 +30,7 @@ constexpr std::int64_t kPropagationMs = 4'000;
 constexpr std::int64_t kRejectionRetryMs = 30'000;
 constexpr std::int64_t kRestartMemoryMs = 900'000;
 constexpr std::int64_t kUnassignedMsMax = 120'000;
+constexpr std::int64_t kOutdatedTasksMsMax = 60'000;
 constexpr std::int64_t kConnectorStallMs = 600'000;
 
 class ConnectorPass {
@@ -181,7 +183,28 @@ class ConnectorPass {
     Verdict verdict = judge_connector(*resource_, status_, *state_);
     if (verdict.reason == "NoTasks")
       verdict.is_stalled = has_passed(status_, "/lastChangeTime", kConnectorStallMs);
+    if (verdict.reason == "Running" && !was_ready()) co_return co_await verify_tasks(std::move(verdict));
     co_return verdict;
+  }
+
+  bool was_ready() const {
+    return kube::is_condition_true(*resource_, "Ready") &&
+           kube::number_at(status_, "/observedGeneration", 0) == meta_.generation;
+  }
+
+  // If taskConfigs() throws, the REST API reports the new config, and the old tasks as running.
+  aio::Task<Verdict> verify_tasks(Verdict running) {
+    ConfigTopic topic(deps_, connect());
+    const auto stored = co_await topic.read(name_);
+    if (!stored) co_return *judge({topic.unavailable(stored.error())});
+    const auto own = stored->find(name_);
+    if (own == stored->end() || own->second.tasks_digest == own->second.config_digest) co_return running;
+    co_return Verdict{"False", has_passed(status_, "/lastChangeTime", kOutdatedTasksMsMax), "TasksOutdated",
+                      fmt::format("The connector has not generated tasks for its new config, so they run "
+                                  "with the previous one. Search the log of {} "
+                                  "for \"Failed to reconfigure\". If there is no error, set spec.state to "
+                                  "Stopped and back to Running",
+                                  state_->connector.worker)};
   }
 
   bool has_settled() const { return has_passed(status_, "/lastChangeTime", kPropagationMs); }

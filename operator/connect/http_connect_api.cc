@@ -24,6 +24,7 @@ aio::Task<base::Result<ConnectResponse>> HttpConnectApi::exchange(std::string ho
   CO_TRY_ASSIGN(const auto stream, co_await transport_.connect(host, kConnectRestPort, start + kReadTimeout));
   if (is_stopped_) co_return base::fail(base::Errc::kShuttingDown, "the operator is shutting down");
   const bool is_read = request.method == "GET";
+  const base::Duration read_timeout = request.target == kConnectHealthPath ? kHealthTimeout : kReadTimeout;
   net::HttpClientRequest http{.method = std::move(request.method),
                               .target = std::move(request.target),
                               .host = "worker",
@@ -32,7 +33,7 @@ aio::Task<base::Result<ConnectResponse>> HttpConnectApi::exchange(std::string ho
   if (!is_read) http.body = std::move(request.body);
   streams_.insert(stream.get());
   auto response = co_await net::http_exchange(reactor_, *stream, std::move(http),
-                                              start + (is_read ? kReadTimeout : kWriteTimeout));
+                                              start + (is_read ? read_timeout : kWriteTimeout));
   streams_.erase(stream.get());
   if (!response) co_return base::fail(response.error());
   if (response->status == 0) co_return base::fail(base::Errc::kUnavailable, "the connection was closed");

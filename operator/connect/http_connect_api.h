@@ -17,6 +17,8 @@ namespace penstock::reconcile {
 class HttpConnectApi final : public ConnectApi {
  public:
   static constexpr base::Duration kReadTimeout = base::seconds(5);
+  // An unhealthy worker responds after ten seconds.
+  static constexpr base::Duration kHealthTimeout = base::seconds(12);
   // A worker validates a config against the external system, and gives up after 90 seconds itself.
   static constexpr base::Duration kWriteTimeout = base::seconds(95);
   static constexpr base::Duration kSilenceMemory = base::seconds(10);

@@ -53,4 +53,16 @@ const kube::Json* find_connector_owner(const Store& store, const std::string& ns
   return owner;
 }
 
+std::map<std::string, const kube::Json*> find_connector_owners(
+    const std::vector<const kube::Json*>& candidates, const std::string& ns, const std::string& connect) {
+  std::map<std::string, const kube::Json*> owners;
+  for (const kube::Json* resource : candidates) {
+    const std::string name = resources::connector_name(*resource);
+    if (!claims_connector(*resource, ns, connect, name)) continue;
+    const kube::Json*& owner = owners[name];
+    if (owner == nullptr || is_older(*resource, *owner)) owner = resource;
+  }
+  return owners;
+}
+
 }  // namespace penstock::reconcile

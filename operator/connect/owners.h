@@ -4,7 +4,9 @@
 // Threads: It has pure functions. Lifetime: A returned pointer is valid until the store changes.
 #pragma once
 
+#include <map>
 #include <string>
+#include <vector>
 
 #include "operator/controller/store.h"
 
@@ -19,5 +21,8 @@ bool claims_connector(const kube::Json& resource, const std::string& ns, const s
 // Returns the KafkaConnector that owns a connector, or null.
 const kube::Json* find_connector_owner(const Store& store, const std::string& ns, const std::string& connect,
                                        const std::string& connector);
+// Returns the owners among these KafkaConnectors, by the names of their connectors.
+std::map<std::string, const kube::Json*> find_connector_owners(
+    const std::vector<const kube::Json*>& candidates, const std::string& ns, const std::string& connect);
 
 }  // namespace penstock::reconcile

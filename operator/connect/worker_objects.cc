@@ -9,6 +9,7 @@
 #include "operator/connect/connect_api.h"
 #include "operator/connect/worker_config.h"
 #include "operator/kube/kind.h"
+#include "operator/resources/connect/worker_image.h"
 #include "operator/resources/desired/build_json.h"
 #include "operator/resources/schema/pod_template.h"
 
@@ -17,9 +18,6 @@ namespace {
 
 using kube::Json;
 using resources::sealed;
-
-// The images of Apache Kafka and of Confluent run as this user, and the others allow any.
-constexpr int kWorkerUserId = 1000;
 
 std::string workers_name_of(const Json& connect) { return resources::workers_name(kube::name_of(connect)); }
 
@@ -87,7 +85,7 @@ Json worker_container(const Json& connect, const resources::BuildOptions& option
   const auto probe = [](const char* path) {
     return Json{{"httpGet", {{"path", path}, {"port", kConnectRestPort}}}, {"timeoutSeconds", 11}};
   };
-  container["readinessProbe"] = probe("/health");
+  container["readinessProbe"] = probe(kConnectHealthPath);
   container["readinessProbe"]["periodSeconds"] = 5;
   // /health also fails while the brokers are down, which no restart of a worker would correct.
   container["livenessProbe"] = probe("/");
@@ -137,7 +135,9 @@ Json worker_template(const Json& connect, const WorkerPlan& plan, const resource
   result["metadata"]["annotations"][resources::kDefaultContainerAnnotation] = resources::kWorkerContainer;
   Json& pod =
       result["spec"] = {{"serviceAccountName", workers_name_of(connect)}, {"enableServiceLinks", false}};
-  pod["securityContext"] = {{"runAsNonRoot", true}, {"runAsUser", kWorkerUserId}, {"fsGroup", kWorkerUserId}};
+  pod["securityContext"] = {{"runAsNonRoot", true},
+                            {"runAsUser", resources::worker_user_id(connect)},
+                            {"fsGroup", resources::kDefaultWorkerUserId}};
   pod["securityContext"]["seccompProfile"]["type"] = "RuntimeDefault";
   pod["topologySpreadConstraints"][0] = {{"maxSkew", 1},
                                          {"topologyKey", "kubernetes.io/hostname"},

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "operator/connect/connector_guard.h"
 #include "operator/connect/owners.h"
 #include "operator/connect/unmanaged_connectors.h"
 #include "operator/connect/worker_client.h"
@@ -19,6 +20,7 @@
 #include "operator/controller/logger.h"
 #include "operator/controller/ownership.h"
 #include "operator/pki/x509.h"
+#include "operator/resources/connect/worker_image.h"
 #include "operator/resources/schema/pod_template.h"
 #include "operator/resources/spec_checks.h"
 
@@ -42,7 +44,8 @@ class WorkersPass {
         status_(kube::object_at(resource, "/status")) {}
 
   aio::Task<base::Result<PassOutcome>> run() {
-    const base::Result<Verdict> verdict = co_await apply();
+    base::Result<Verdict> verdict = co_await apply();
+    if (verdict && kube::number_at(live_set(), "/spec/replicas", 0) > 0) co_await supervise(*verdict);
     co_await observe();
     CO_TRY(co_await report_verdict(
         deps_, kube::kKafkaConnectKind, resource_, status_,
@@ -111,6 +114,10 @@ class WorkersPass {
     // Workers that run keep their config, but can always be scaled to 0.
     if (inputs.obstacle && is_running && plan.replicas > 0) co_return *judge({*inputs.obstacle});
     if (inputs.obstacle) co_return co_await stop_workers(*inputs.obstacle);
+    if (!is_running && plan.replicas > 0) {
+      ConnectorGuard guard(deps_, *resource_, wall_ms_);
+      if (const auto obstacle = co_await guard.prepare_start()) co_return co_await stop_workers(*obstacle);
+    }
     co_return co_await apply_workers(std::move(plan), std::move(inputs));
   }
 
@@ -173,6 +180,21 @@ class WorkersPass {
     const auto removed =
         co_await deps_.kube.remove(kube::kPodKind, stuck->ns, stuck->name, {.uid = stuck->uid});
     co_return removed || removed.error().code() != base::Errc::kConflict ? removed : base::Result<>();
+  }
+
+  aio::Task<> supervise(Verdict& verdict) {
+    ConnectorGuard guard(deps_, *resource_, wall_ms_);
+    const std::optional<Finding> finding = co_await guard.check_unready_workers();
+    if (finding && !verdict.is_stalled) verdict = *judge({*finding});
+    for (const auto& ignored : resources::find_ignored_worker_variables(*resource_))
+      verdict.message += ". Warning: " + resources::join({ignored});
+    if (const ConfigTopic topic(deps_, *resource_); !topic.is_allowed()) {
+      verdict.message += fmt::format(
+          ". Warning: connectors can be stopped only while a worker is ready, because spec.allowedNamespaces "
+          "of the "
+          "KafkaCluster does not give this namespace the topic {}",
+          topic.name());
+    }
   }
 
   aio::Task<> observe() {

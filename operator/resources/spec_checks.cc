@@ -11,6 +11,7 @@
 #include "operator/resources/backup/topic_restore.h"
 #include "operator/resources/cluster/listener_checks.h"
 #include "operator/resources/connect/kafka_connect.h"
+#include "operator/resources/connect/worker_image.h"
 #include "operator/resources/desired/object_storage_pods.h"
 #include "operator/resources/mirror/kafka_mirror.h"
 #include "operator/resources/schema/validation.h"
@@ -62,6 +63,7 @@ void check_mirror_spec(const Json& object, SpecProblems& problems) {
 
 void check_connect_spec(const Json& object, SpecProblems& problems) {
   problems.errors = check_worker_config(object);
+  problems.warnings = find_ignored_worker_variables(object);
   if (!connect_names(object).offset_topic.contains("offset")) {
     problems.warnings.push_back(
         {"spec.offsetStorageTopic",

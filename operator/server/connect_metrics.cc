@@ -12,6 +12,16 @@ void add_connect_metrics(const reconcile::Store& store, MetricsText& text) {
     text.sample({{"namespace", kube::namespace_of(*connect)}, {"connect", kube::name_of(*connect)}},
                 kube::number_at(*connect, "/status/readyReplicas", 0));
   }
+  text.family(
+      "penstock_connect_desired_workers", "gauge",
+      "Workers of the KafkaConnect that should run. It is 0 while they wait for a mirror or a restore.");
+  for (const kube::Json* connect : store.resources_of(kube::kKafkaConnectKind).all()) {
+    const std::string reason = kube::text_at(kube::find_condition(*connect, "Ready"), "/reason");
+    const bool is_standby =
+        reason == "WaitingForMirror" || reason == "TopicsReadOnly" || reason == "RestoreNotConfirmed";
+    text.sample({{"namespace", kube::namespace_of(*connect)}, {"connect", kube::name_of(*connect)}},
+                is_standby ? 0 : kube::number_at(*connect, "/spec/replicas", 1));
+  }
   const auto add_connectors = [&](std::int64_t (*value_of)(const kube::Json&)) {
     for (const kube::Json* connector : store.resources_of(kube::kKafkaConnectorKind).all()) {
       text.sample({{"namespace", kube::namespace_of(*connector)},

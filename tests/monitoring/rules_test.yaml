@@ -290,6 +290,21 @@ tests:
   promql_expr_test:
   - {eval_time: 9m, expr: &ConnectorFails 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockConnectorFails",alertstate="firing"})'}
   - {eval_time: 10m, expr: *ConnectorFails, exp_samples: [{labels: '{namespace="n",connect="c",connector="a"}', value: 1}]}
+- name: PenstockConnectWorkersDown, but not at 0 replicas; a connector that is not Ready alerts only if it has workers
+  interval: 1m
+  input_series:
+  - {series: 'penstock_connect_ready_workers{namespace="n",connect="down"}', values: 0x20}
+  - {series: 'penstock_connect_desired_workers{namespace="n",connect="down"}', values: 2x20}
+  - {series: 'penstock_connect_ready_workers{namespace="n",connect="off"}', values: 0x20}
+  - {series: 'penstock_connect_desired_workers{namespace="n",connect="off"}', values: 0x20}
+  - {series: 'penstock_connect_ready_workers{namespace="n",connect="up"}', values: 1x20}
+  - {series: 'penstock_connect_desired_workers{namespace="n",connect="up"}', values: 2x20}
+  - {series: 'penstock_connector_ready{namespace="n",connect="off",connector="a"}', values: 0x20}
+  - {series: 'penstock_connector_ready{namespace="n",connect="up",connector="b"}', values: 0x20}
+  promql_expr_test:
+  - {eval_time: 9m, expr: &WorkersDown 'count without (alertname, alertstate, severity) (ALERTS{alertname="PenstockConnectWorkersDown",alertstate="firing"})'}
+  - {eval_time: 10m, expr: *WorkersDown, exp_samples: [{labels: '{namespace="n",connect="down"}', value: 1}]}
+  - {eval_time: 10m, expr: *ConnectorFails, exp_samples: [{labels: '{namespace="n",connect="up",connector="b"}', value: 1}]}
 - name: PenstockBackupTooOld; not if a backup completes in time, nor for the weekly schedule of cluster c or for cluster d, which has no backup
   interval: 4m
   input_series:

@@ -8,6 +8,7 @@
 The rules are the chart's with seconds for their minutes. The chart's PodMonitors choose among the pods of penstock-local and label them.
 """
 import argparse
+import json
 import os
 import pathlib
 import sys
@@ -18,7 +19,7 @@ import dashboards
 from causes import CAUSES, LABELS, World, disk
 from prometheus import CHART, Prometheus, discovered, program, rendered, scrape_configs
 
-from connect import lines_manifests
+from connect import lines_manifests, resource
 from local_cluster import LocalClusterTest
 from penstock import BIN, free_port, kcat, run, wait_until
 
@@ -100,6 +101,14 @@ class WithOperator(LocalClusterTest):
             self.prometheus.wait_firing("PenstockOperatorFails", {"namespace": "penstock-system"})
         finally:
             self.start_local()
+        self.prometheus.wait_quiet()
+
+    def test_PenstockConnectWorkersDown(self):
+        workers = resource("KafkaConnect", "broken", clusterRef={"name": "demo"}, image="unused", command=["/bin/false"])
+        self.write(self.manifests / "connect.yaml", json.dumps(workers))
+        self.prometheus.wait_firing("PenstockConnectWorkersDown", {"namespace": "default", "connect": "broken"})
+        workers["spec"]["replicas"] = 0
+        self.write(self.manifests / "connect.yaml", json.dumps(workers))
         self.prometheus.wait_quiet()
 
     def test_PenstockConnectorFails(self):

@@ -183,14 +183,25 @@ groups:
 
 - name: penstock.clients
   rules:
+  - alert: PenstockConnectWorkersDown
+    expr: |
+      max by (namespace, connect) (penstock_connect_ready_workers) == 0
+        and max by (namespace, connect) (penstock_connect_desired_workers) > 0
+    for: 10m
+    labels: {severity: critical}
+    annotations:
+      summary: "No worker of KafkaConnect {{ $labels.namespace }}/{{ $labels.connect }} is ready."
+      runbook: docs/runbooks/connect-workers-down.md
   - alert: PenstockConnectorFails
     # A task that the operator restarts runs for a moment before it fails again, which must not end the alert.
     expr: |
       max by (namespace, connect, connector) (max_over_time(penstock_connector_failed_tasks[2m])) > 0
+        or (max by (namespace, connect, connector) (penstock_connector_ready) == 0
+          unless on (namespace, connect) penstock_connect_ready_workers == 0)
     for: 10m
     labels: {severity: warning}
     annotations:
-      summary: "KafkaConnector {{ $labels.namespace }}/{{ $labels.connector }} has failed tasks."
+      summary: "KafkaConnector {{ $labels.namespace }}/{{ $labels.connector }} has failed tasks or is not Ready."
       runbook: docs/runbooks/connector-fails.md
   - alert: PenstockProduceSlow
     expr: |

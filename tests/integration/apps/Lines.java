@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.connect.connector.Task;
 import org.apache.kafka.connect.data.Schema;
@@ -23,12 +24,19 @@ public class Lines {
         .define("file", ConfigDef.Type.STRING, ConfigDef.Importance.HIGH, "The file.")
         .define("topic", ConfigDef.Type.STRING, "", ConfigDef.Importance.HIGH, "Where a source writes.");
 
+    /** The config "fault" makes this throw or hang. */
+    private static List<Map<String, String>> tasksOf(Map<String, String> config) {
+        if ("throw".equals(config.get("fault"))) throw new ConnectException("Failed to list the tables");
+        while ("hang".equals(config.get("fault"))) LockSupport.park();
+        return List.of(config);
+    }
+
     public static class Source extends SourceConnector {
         private Map<String, String> config;
 
         @Override public void start(Map<String, String> given) { config = given; }
         @Override public Class<? extends Task> taskClass() { return Reader.class; }
-        @Override public List<Map<String, String>> taskConfigs(int atMost) { return List.of(config); }
+        @Override public List<Map<String, String>> taskConfigs(int atMost) { return tasksOf(config); }
         @Override public void stop() { }
         @Override public ConfigDef config() { return CONFIG; }
         @Override public String version() { return "1"; }
@@ -39,7 +47,7 @@ public class Lines {
 
         @Override public void start(Map<String, String> given) { config = given; }
         @Override public Class<? extends Task> taskClass() { return Writer.class; }
-        @Override public List<Map<String, String>> taskConfigs(int atMost) { return List.of(config); }
+        @Override public List<Map<String, String>> taskConfigs(int atMost) { return tasksOf(config); }
         @Override public void stop() { }
         @Override public ConfigDef config() { return CONFIG; }
         @Override public String version() { return "1"; }

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Runs manifests/examples/connect on the local runtime: Debezium streams an outbox table over TLS, as a KafkaUser with ACLs."""
+"""Runs the outbox example and the procedures of the Kafka Connect pages on the local runtime, over TLS and with their ACLs."""
 import base64
+import copy
 import json
 import os
 import signal
@@ -10,7 +11,7 @@ import unittest
 import yaml
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
-from connect import QUICK_WORKER, RESOURCES, ROOT, ready_condition, worker_command
+from connect import QUICK_WORKER, RESOURCES, ROOT, lines_connector, lines_workers, ready_condition, resource, worker_command
 from local_cluster import LocalClusterTest
 from penstock import BIN, KAFKA_LIBS, run, wait_until
 from postgres import Postgres
@@ -31,9 +32,37 @@ def includes(live, given):
     return len(live) == len(given) and all(map(includes, live, given)) if isinstance(given, list) else live == given
 
 
-class OutboxCase(LocalClusterTest):
+class ConnectCase(LocalClusterTest):
     starts_empty = True
     operator_options = ()
+
+    def file_of(self, one):
+        return self.manifests / f"{one['kind']}-{one['metadata']['name']}.yaml"
+
+    def apply(self, *resources):
+        for one in resources:
+            self.write(self.file_of(one), json.dumps(one))
+
+    def live(self, one):
+        items = self.api(f"{RESOURCES}/{one['kind'].lower()}s")["items"]
+        return next((item for item in items if item["metadata"]["name"] == one["metadata"]["name"]), None)
+
+    def wait_for(self, one, reason):
+        """Returns the status once the Ready condition has this reason for the spec of `one`."""
+        def with_reason():
+            live = self.live(one)
+            return live and includes(live["spec"], one["spec"]) and ready_condition(live).get("reason") == reason and live["status"]
+        return wait(with_reason, lambda: f"{reason}: {(self.live(one) or {}).get('status')}\n{self.logs()}")
+
+    def penstock(self, *arguments, check=True):
+        return run([BIN / "penstock", *arguments, "--kubeconfig", self.home / "kubeconfig"], check=check, timeout=TIMEOUT)
+
+    def worker_pids(self):
+        return {pod["metadata"]["name"]: pod["metadata"]["annotations"].get("penstock.dev/pid") for pod in self.api(PODS)["items"]
+                if "penstock.dev/connect" in pod["metadata"]["labels"]}
+
+
+class OutboxCase(ConnectCase):
     brokers_and_workers = (1, 1)
 
     def setUp(self):
@@ -57,35 +86,14 @@ class OutboxCase(LocalClusterTest):
         self.apply(self.cluster, admin, self.user, self.connect, self.connector)
         self.wait_for(self.connector, "Running")
 
-    def file_of(self, one):
-        return self.manifests / f"{one['kind']}-{one['metadata']['name']}.yaml"
-
-    def apply(self, *resources):
-        for one in resources:
-            self.write(self.file_of(one), json.dumps(one))
-
     def set_database_password(self, password):
         self.postgres.run(f"ALTER ROLE debezium PASSWORD '{password}'")
         self.apply({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "shop-db"}, "stringData": {"password": password}})
-
-    def live(self, one):
-        items = self.api(f"{RESOURCES}/{one['kind'].lower()}s")["items"]
-        return next((item for item in items if item["metadata"]["name"] == one["metadata"]["name"]), None)
-
-    def wait_for(self, one, reason):
-        """Returns the status once the Ready condition has this reason for the spec of `one`."""
-        def with_reason():
-            live = self.live(one)
-            return live and includes(live["spec"], one["spec"]) and ready_condition(live).get("reason") == reason and live["status"]
-        return wait(with_reason, lambda: f"{reason}: {(self.live(one) or {}).get('status')}\n{self.logs()}")
 
     def insert(self, count=50):
         self.postgres.run("INSERT INTO outbox (aggregatetype, aggregateid, type, payload) SELECT 'order', n % 7, 'created', to_jsonb(n) "
                           f"FROM generate_series({self.rows}, {self.rows + count - 1}) n")
         self.rows += count
-
-    def penstock(self, *arguments, check=True):
-        return run([BIN / "penstock", *arguments, "--kubeconfig", self.home / "kubeconfig"], check=check, timeout=TIMEOUT)
 
     def delivered(self):
         secret = self.api("/api/v1/namespaces/default/secrets/admin")["data"]
@@ -98,10 +106,6 @@ class OutboxCase(LocalClusterTest):
     def wait_delivered(self):
         wait(lambda: set(self.delivered()) == set(range(self.rows)),
              lambda: f"{self.rows} rows, but {len(set(self.delivered()))}: {self.live(self.connector)['status']}\n{self.logs()}")
-
-    def worker_pids(self):
-        return {pod["metadata"]["name"]: pod["metadata"]["annotations"].get("penstock.dev/pid") for pod in self.api(PODS)["items"]
-                if "penstock.dev/connect" in pod["metadata"]["labels"]}
 
 
 class OutboxTest(OutboxCase):
@@ -201,6 +205,150 @@ class FaultsTest(OutboxCase):
         self.restore()
         self.wait_delivered()
         self.wait_for(self.connector, "Running")
+
+
+class ProceduresTest(ConnectCase):
+    """A source copies a file to a topic, and sinks copy that to other files."""
+
+    def start_workers(self, *sinks, is_exactly_once=False):
+        cluster, topic, admin = yaml.safe_load_all((ROOT / "manifests/quickstart-secure.yaml").read_text())
+        cluster["spec"]["replicas"] = 1
+        topic["spec"].update(partitions=1, replicationFactor=1, minInSyncReplicas=1)
+        self.connect = lines_workers(self.home, userRef={"name": "workers"}, podTemplate={"spec": {"terminationGracePeriodSeconds": 10}})
+        group = "default.files.connect"
+        # These are the ACLs of docs/operations/connect.md.
+        acls = [("Group", group, "Read"), ("Topic", group + "-", "Create Read Write DescribeConfigs"), ("Topic", "test", "Read Write"),
+                ("Group", "connect-", "Read Delete")]
+        if is_exactly_once:
+            self.connect["spec"]["config"]["exactly.once.source.support"] = "enabled"
+            acls += [("TransactionalId", name, "Write") for name in ("connect-cluster-" + group, group + "-")]
+        user = resource("KafkaUser", "workers", clusterRef={"name": "demo"}, authentication={"type": "ScramSha512"}, authorization={
+            "acls": [{"resource": {"type": kind, "name": name, "patternType": "Prefixed"}, "operations": operations.split()}
+                     for kind, name, operations in acls]})
+        self.lines = []
+        self.add_lines()
+        self.connectors = {name: lines_connector(name, self.home / name) for name in ("source", *sinks)}
+        for name in sinks:
+            self.connectors[name]["spec"]["class"] = "Lines$Sink"
+            self.connectors[name]["spec"]["config"]["topics"] = "test"
+        self.cluster, self.user = cluster, user
+        self.apply(cluster, topic, admin, user, self.connect, *self.connectors.values())
+        for name in sinks:
+            self.wait_copied(name, self.lines)
+
+    def add_lines(self):
+        self.lines = [str(number) for number in range(len(self.lines) + 1000)]
+        self.write(self.home / "source", "\n".join(self.lines))
+
+    def copied(self, name):
+        return (self.home / name).read_text().split() if (self.home / name).exists() else []
+
+    def wait_copied(self, name, lines):
+        wait(lambda: len(self.copied(name)) >= len(lines), lambda: f"{name} has {len(lines)} lines\n{self.logs()}")
+        self.assertTrue(self.copied(name) == lines, f"{name} has other lines, {len(self.copied(name))} in all")
+
+    def change(self, one, reason, config=None, **spec):
+        one["spec"].update(spec)
+        one["spec"]["config"].update(config or {})
+        self.apply(one)
+        return self.wait_for(one, reason)
+
+    def delete(self, *resources):
+        for one in resources:
+            self.file_of(one).unlink()
+        wait(lambda: not any(map(self.live, resources)), "the resources are gone")
+
+    def offsets(self, name, method, *options):
+        address = self.api(f"{PODS}/{self.connect['metadata']['name']}-workers-0")["status"]["podIP"]
+        return run(["curl", "--fail-with-body", "-X", method, *options, f"http://{address}:8083/connectors/{name}/offsets"]).stdout
+
+    def test_changes_without_workers_apply_before_a_task_runs(self):
+        names = ("stopped", "paused", "deleted", "moved")
+        self.start_workers(*names, "kept")
+        stopped, paused, deleted, moved = map(self.connectors.get, names)
+        self.change(self.connect, "Stopped", replicas=0)
+        self.add_lines()
+        self.change(stopped, "WorkersNotReady", state="Stopped")
+        self.change(paused, "WorkersNotReady", state="Paused")
+        self.change(moved, "WorkersNotReady", {"file": str(self.home / "elsewhere")})
+        self.delete(deleted)
+        self.change(self.connect, "WorkersStarting", replicas=1)
+        # Without the operator, no request can stop a sink just in time.
+        self.kill("penstock-operator")
+        self.wait_copied("kept", self.lines)
+        self.start_operator()
+        self.wait_for(stopped, "Stopped")
+        self.wait_for(paused, "Paused")
+        self.wait_copied("elsewhere", self.lines[1000:])
+        self.assertEqual([len(self.copied(name)) for name in names], [1000] * 4)
+
+        saved = self.offsets("stopped", "GET")
+        self.offsets("stopped", "DELETE")
+        self.assertEqual(json.loads(self.offsets("stopped", "GET")), {"offsets": []})
+        self.offsets("stopped", "PATCH", "--json", saved)
+        self.change(stopped, "Running", state="Running")
+        self.wait_copied("stopped", self.lines)
+
+    def test_a_connector_that_cannot_generate_tasks_is_reported_and_can_be_paused(self):
+        self.start_workers("sink")
+        sink = self.connectors["sink"]
+        self.change(sink, "TasksOutdated", {"fault": "throw"})
+        self.assertIn("Failed to reconfigure", (self.home / "logs/files-workers-0.log").read_text())
+        del sink["spec"]["config"]["fault"]
+        self.change(sink, "Running")
+
+        self.change(sink, "WorkersNotReady", {"fault": "hang"})
+        self.assertIn("The connector sink blocks pod files-workers-0", str(self.wait_for(self.connect, "WorkerBlocked")))
+        self.change(sink, "Paused", state="Paused")
+        self.wait_for(self.connect, "WorkersReady")
+        self.change(sink, "Running", {"fault": "none"}, state="Running")
+        self.add_lines()
+        self.wait_copied("sink", self.lines)
+
+    def test_renamed_workers_continue_from_their_offsets(self):
+        self.start_workers("sink", is_exactly_once=True)
+        group = self.wait_for(self.connect, "WorkersReady")["groupId"]
+        self.delete(self.connect, *self.connectors.values())
+        self.connect["metadata"]["name"] = "renamed"
+        self.connect["spec"]["groupId"] = group
+        for name, one in self.connectors.items():
+            one["metadata"]["name"] = "renamed-" + name
+            one["spec"].update(connectRef={"name": "renamed"}, connectorName=name)
+        self.apply(self.connect, *self.connectors.values())
+        self.wait_for(self.connectors["source"], "Running")
+        self.add_lines()
+        self.wait_copied("sink", self.lines)
+
+        self.change(self.connectors["source"], "Stopped", state="Stopped")
+        self.offsets("source", "DELETE")
+        self.change(self.connectors["source"], "Running", state="Running")
+        self.wait_copied("sink", self.lines * 2)
+
+    def test_a_promotion_starts_the_workers_of_a_standby(self):
+        self.start_workers("sink", "stopped")
+        standby = copy.deepcopy([self.cluster, self.user, self.connect, *self.connectors.values()])
+        for one in standby[3:]:
+            one["spec"].update(connectRef={"name": "standby-files"}, connectorName=one["metadata"]["name"])
+        for one in standby:
+            one["metadata"]["name"] = "standby-" + one["metadata"]["name"]
+        cluster, user, connect, _, _, stopped = standby
+        cluster["spec"]["listeners"][0]["port"] = 9194
+        target = user["spec"]["clusterRef"] = {"name": "standby-demo"}
+        connect["spec"].update(clusterRef=target, userRef={"name": "standby-workers"}, groupId="default.files.connect")
+        stopped["spec"]["state"] = "Stopped"
+        secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "old", "labels": {"penstock.dev/mirror-source": "true"}},
+                  "data": self.api("/api/v1/namespaces/default/secrets/admin")["data"]}
+        mirror = resource("KafkaMirror", "old", clusterRef=target,
+                          source={"bootstrapServers": "localhost:9094", "secretRef": {"name": "old"}})
+        self.apply(secret, mirror, *standby)
+        self.wait_for(connect, "TopicsReadOnly")
+        self.change(self.connect, "Stopped", replicas=0)
+        self.add_lines()
+        mirror["spec"]["promote"] = [{"topics": ["*"], "mode": "Planned"}]
+        self.apply(mirror)
+        self.wait_copied("sink", self.lines)
+        self.wait_for(stopped, "Stopped")
+        self.assertEqual(len(self.copied("stopped")), 1000)
 
 
 if __name__ == "__main__":

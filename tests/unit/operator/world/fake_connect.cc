@@ -62,6 +62,7 @@ aio::Task<base::Result<ConnectResponse>> FakeConnect::call(std::string host, Con
 }
 
 ConnectResponse FakeConnect::respond(const json& pod, const ConnectRequest& request) {
+  if (request.target == kConnectHealthPath) return connect_error(500, health_message);
   auto& connectors = clusters[kube::label_of(pod, resources::kConnectLabel)];
   const std::vector<std::string> path = base::split_words(request.target, "/?");
   if (path.size() == 1 && request.method == "POST") {

@@ -33,6 +33,7 @@ class FakeConnect final : public ConnectApi {
   std::vector<std::string> writes;     // Each is "METHOD TARGET".
   std::set<std::string> hanging_pods;  // Their calls time out.
   std::string reported_pod;            // If it is set, the status names this worker.
+  std::string health_message;
   std::int64_t write_ms = 0;
   bool is_rebalancing = false;
   bool loses_write_responses = false;

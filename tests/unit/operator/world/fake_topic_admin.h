@@ -39,6 +39,18 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
     return std::shared_ptr<TopicAdmin>(std::shared_ptr<void>(), this);
   }
   void forget(const std::string& cluster_key) override { forgotten = cluster_key; }
+  aio::Task<base::Result<>> replay_records(std::string topic, RecordVisitor visit) override {
+    CO_TRY(check_answers());
+    for (const auto& [key, value] : records[topic])
+      CO_TRY(visit(key, value.empty() ? std::nullopt : std::optional<std::string_view>(value)));
+    co_return base::Result<>();
+  }
+  aio::Task<base::Result<>> append_records(std::string topic, KeyedRecords batch, std::int64_t) override {
+    if (rejects_records) co_return base::fail(base::Errc::kUnavailable, "NOT_ENOUGH_REPLICAS");
+    CO_TRY(begin_change());
+    records[topic].insert(records[topic].end(), batch.begin(), batch.end());
+    co_return end_change();
+  }
   aio::Task<base::Result<>> describe_mirrors(mirror::MirrorStates& into) override {
     CO_TRY(check_answers());
     into = mirrors;
@@ -343,6 +355,8 @@ class FakeTopicAdmin final : public TopicAdmin, public TopicAdmins {
   std::int64_t copied_bytes = 0;  // This is the size of each replica that is being added.
   std::map<std::int32_t, std::int64_t> capacity_bytes;    // The other brokers do not report their volumes.
   std::map<std::int32_t, std::int64_t> usable_bytes_max;  // Files that await deletion have this effect.
+  std::map<std::string, KeyedRecords> records;            // An empty value is a tombstone.
+  bool rejects_records = false;
   bool denies_log_dirs = false;
   Configs defaults;
   mirror::MirrorStates mirrors;

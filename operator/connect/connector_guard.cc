@@ -1,0 +1,138 @@
+#include "operator/connect/connector_guard.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "operator/connect/owners.h"
+#include "operator/connect/worker_client.h"
+#include "operator/controller/logger.h"
+
+namespace penstock::reconcile {
+namespace {
+
+// Each health check can take ten seconds.
+constexpr std::size_t kHealthChecksMax = 3;
+constexpr std::int64_t kHealthRotationMs = 60'000;
+
+TargetState allowed_state(const StoredConnector& stored, const Json* resource) {
+  if (resource == nullptr) return stored.is_managed ? TargetState::kStopped : TargetState::kStarted;
+  const std::string wanted = kube::text_at(*resource, "/spec/state", "Running");
+  if (wanted != "Running") return wanted == "Paused" ? TargetState::kPaused : TargetState::kStopped;
+  // A connector keeps running with its previous config if the new one is known to be invalid.
+  const bool is_rejected = !resources::check_connector_config(*resource).empty() ||
+                           (!kube::object_at(*resource, "/status/rejection").empty() &&
+                            kube::int_at(*resource, "/status/observedGeneration") ==
+                                kube::int_at(*resource, "/metadata/generation"));
+  const bool has_config =
+      stored.config_digest == connector_config_digest(resources::connector_config(*resource, ""));
+  return has_config || is_rejected ? TargetState::kStarted : TargetState::kStopped;
+}
+
+// A failed health check names what the worker's herder thread is doing (KIP-1017).
+std::string blocking_connector(const std::string& message) {
+  constexpr std::string_view kStage = "is currently generating task configs for connector ";
+  const std::size_t stage = message.find(kStage);
+  if (stage == std::string::npos) return {};
+  const std::string rest = message.substr(stage + kStage.size());
+  const std::size_t end = rest.rfind(", which began at ");
+  return end == std::string::npos ? "" : rest.substr(0, end);
+}
+
+}  // namespace
+
+ConnectorGuard::ConnectorGuard(Deps& deps, const Json& connect, std::int64_t wall_ms)
+    : deps_(deps), meta_(kube::read_meta(connect)), wall_ms_(wall_ms), topic_(deps, connect) {}
+
+std::map<std::string, TargetState> ConnectorGuard::plan_suspensions(
+    const std::vector<const Json*>& connectors) const {
+  auto owners = find_connector_owners(connectors, meta_.ns, meta_.name);
+  std::map<std::string, TargetState> states;
+  for (const auto& [name, stored] : stored_) {
+    if (const TargetState state = allowed_state(stored, owners[name]); state > stored.state)
+      states[name] = state;
+  }
+  return states;
+}
+
+aio::Task<base::Result<>> ConnectorGuard::suspend_connectors(bool is_starting) {
+  CO_TRY_ASSIGN(stored_, co_await topic_.read());
+  if (stored_.empty() ||
+      (!is_starting && plan_suspensions(deps_.store.resources_of(kube::kKafkaConnectorKind).all()).empty()))
+    co_return base::Result<>();
+  // The cache may lack a change that was applied together with the KafkaConnect.
+  CO_TRY_ASSIGN(const Json list, co_await deps_.kube.list(kube::kKafkaConnectorKind, {.ns = meta_.ns}));
+  std::vector<const Json*> live;
+  for (const Json& resource : kube::list_at(list, "/items")) live.push_back(&resource);
+  for (const auto& [name, state] : plan_suspensions(live)) {
+    CO_TRY(co_await topic_.suspend(name, state, wall_ms_));
+    stored_[name].state = state;
+  }
+  co_return base::Result<>();
+}
+
+aio::Task<std::optional<Finding>> ConnectorGuard::prepare_start() {
+  const auto suspended = co_await suspend_connectors(true);
+  if (!suspended) co_return topic_.unavailable(suspended.error());
+  co_return std::nullopt;
+}
+
+aio::Task<std::optional<ConnectorGuard::BlockedWorker>> ConnectorGuard::find_blocked_worker(
+    std::vector<Json> pods) {
+  if (pods.size() > kHealthChecksMax) {
+    std::ranges::rotate(pods, pods.begin() + wall_ms_ / kHealthRotationMs % std::ssize(pods));
+    pods.resize(kHealthChecksMax);
+  }
+  for (const Json& pod : pods) {
+    const auto health =
+        co_await deps_.connect->call(kube::text_at(pod, "/status/podIP"), {.target = kConnectHealthPath});
+    if (!health) continue;
+    if (std::string connector = blocking_connector(error_message_of(*health)); !connector.empty())
+      co_return BlockedWorker{kube::read_meta(pod), std::move(connector)};
+  }
+  co_return std::nullopt;
+}
+
+aio::Task<base::Result<>> ConnectorGuard::unblock(BlockedWorker worker) {
+  CO_TRY(co_await suspend_connectors(false));
+  // Unless the topic proves that the connector is suspended or deleted, it would block the new pod too.
+  const auto stored = stored_.find(worker.connector);
+  if (stored_.empty() || (stored != stored_.end() && stored->second.state == TargetState::kStarted))
+    co_return base::Result<>();
+  log.warn("Deleting pod {}, which the connector {} blocks", worker.pod.key(), worker.connector);
+  co_return co_await deps_.kube.remove(kube::kPodKind, worker.pod.ns, worker.pod.name,
+                                       {.uid = worker.pod.uid});
+}
+
+aio::Task<std::optional<Finding>> ConnectorGuard::check_unready_workers() {
+  std::vector<Json> unready;
+  bool has_ready = false;
+  for (const Json* pod : worker_pods(deps_, meta_.ns, meta_.name)) {
+    if (is_pod_ready(*pod)) {
+      has_ready = true;
+    } else if (!kube::is_being_deleted(*pod) && !kube::text_at(*pod, "/status/podIP").empty()) {
+      unready.push_back(*pod);
+    }
+  }
+  if (!has_ready) {
+    // Without their topic the workers fail every health check, and their pods' status reports that.
+    if (const auto suspended = co_await suspend_connectors(false); !suspended) {
+      log.info("Failed to check the connectors of KafkaConnect {}: {}", meta_.key(),
+               suspended.error().what());
+      co_return std::nullopt;
+    }
+  }
+  const auto worker = co_await find_blocked_worker(std::move(unready));
+  if (!worker) co_return std::nullopt;
+  if (const auto unblocked = co_await unblock(*worker); !unblocked)
+    log.info("Failed to unblock pod {}: {}", worker->pod.key(), unblocked.error().what());
+  co_return blocked(
+      "WorkerBlocked",
+      fmt::format(
+          "The connector {} blocks pod {}, because its taskConfigs() does not return. Set spec.state of "
+          "its KafkaConnector to Paused or Stopped, and the operator restarts the pod",
+          worker->connector, worker->pod.name));
+}
+
+}  // namespace penstock::reconcile

@@ -37,12 +37,41 @@ std::string fields_that_keep_offsets(const Json& old) {
   return fields;
 }
 
+std::string workers_key(const Json& connector) {
+  return kube::namespace_of(connector) + "/" + kube::text_at(connector, "/spec/connectRef/name");
+}
+
+// A source's offsets are in the topic of its KafkaConnect. Only a sink has topics to consume.
+void add_move_step(const Json& old, const Json& created, const std::vector<Resource>& all, Steps& steps) {
+  const Json& config = kube::object_at(created, "/spec/config");
+  if (workers_key(old) == workers_key(created) || config.contains("topics") ||
+      config.contains("topics.regex"))
+    return;
+  const auto find_workers = [&all](const Json& connector) {
+    return std::ranges::find_if(all, [&](const Resource& one) {
+      return is_kafka_connect(one.either()) && kube::read_meta(one.either()).key() == workers_key(connector);
+    });
+  };
+  const auto from = find_workers(old);
+  const auto to = find_workers(created);
+  if (from != all.end() && to != all.end() && shares_offsets(from->either(), to->either())) return;
+  steps.push_back(
+      {Effect::kLoss,
+       fmt::format("it starts from the beginning unless you copy its offsets from KafkaConnect {}",
+                   workers_key(old))});
+}
+
 }  // namespace
 
 void add_connect_steps(const Resource& resource, const std::vector<Resource>& all, Steps& steps) {
   const Json& created = resource.after;
   const auto precedes = [&](const Resource& one) { return shares_offsets(created, one.before); };
-  if (!resource.before.is_null() || std::ranges::any_of(all, precedes)) return;
+  if (!resource.before.is_null()) return;
+  for (const Resource& old : all) {
+    if (!is_kafka_connect(created) && old.after.is_null() && precedes(old))
+      add_move_step(old.before, created, all, steps);
+  }
+  if (std::ranges::any_of(all, precedes)) return;
   if (is_kafka_connect(created))
     steps.push_back({Effect::kNote, "source connectors start from the beginning unless the topic " +
                                         offsets_name(created) + " has their offsets"});

@@ -73,6 +73,24 @@ TEST(PlanEffects, ARenameInKafkaConnectAbandonsOffsetsUnlessItKeepsTheirName) {
   }
 }
 
+TEST(PlanEffects, ASourceLeavesItsOffsetsWithItsKafkaConnect) {
+  const Json from = resource("KafkaConnect", "image: a");
+  Json to = from;
+  to["metadata"]["name"] = "b";
+  const auto source_of = [](Json object) {
+    object["kind"] = "KafkaConnector";
+    object["spec"] = {{"connectRef", {{"name", object["metadata"]["name"]}}},
+                      {"class", "Source"},
+                      {"connectorName", "orders"}};
+    return object;
+  };
+  const Resource old{source_of(from), {}};
+  const Resource moved{{}, source_of(to)};
+  EXPECT_EQ(exit_status(make_plan({Resource{from, from}, Resource{to, to}, old, moved}, {})), 3);
+  to["spec"]["groupId"] = "kafka.a.connect";
+  EXPECT_EQ(exit_status(make_plan({Resource{from, {}}, Resource{{}, to}, old, moved}, {})), 2);
+}
+
 TEST(PlanEffects, PruningABackupFollowsItsPolicy) {
   expect_status(3, "KafkaBackup", "deletionPolicy: Delete", nullptr);
   expect_status(2, "KafkaBackup", "deletionPolicy: Delete, pinned: true", nullptr);

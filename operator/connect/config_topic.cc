@@ -55,7 +55,8 @@ aio::Task<base::Result<StoredConnectors>> ConfigTopic::read(std::string only) {
   if (!is_allowed_) co_return connectors;
   if (!admin_) co_return base::fail(base::Errc::kUnavailable, "no broker is ready");
   CO_TRY_ASSIGN(const auto topic, co_await admin_->describe(name_));
-  if (!topic) co_return connectors;
+  // Workers refuse a topic with several partitions, which is probably a large one that was named by mistake.
+  if (!topic || topic->partitions > 1) co_return connectors;
   const RecordVisitor visit = [&](std::string_view key,
                                   std::optional<std::string_view> value) -> base::Result<> {
     for (const std::string_view prefix :
@@ -75,7 +76,7 @@ aio::Task<base::Result<>> ConfigTopic::suspend(std::string connector, TargetStat
                                                std::int64_t wall_ms) {
   const bool stops = state == TargetState::kStopped;
   KeyedRecords records;
-  // A worker runs any task that a stopped connector still has.
+  // Like a worker's stop, this removes the tasks, so that the connector resumes with new ones.
   if (stops) records.emplace_back(kTasksCommitKeyPrefix + connector, R"({"tasks":0})");
   records.emplace_back(kTargetStateKeyPrefix + connector,
                        Json{{"state", "PAUSED"}, {"state.v2", stops ? "STOPPED" : "PAUSED"}}.dump());

@@ -20,7 +20,9 @@ enum class TargetState : std::uint8_t { kStarted, kPaused, kStopped };
 
 struct StoredConnector {
   std::string config_digest;
-  std::string tasks_digest;  // This is the digest of the config from which its tasks were generated.
+  // This is the digest of the config from which its tasks were generated. It is empty if compaction removed
+  // that.
+  std::string tasks_digest;
   bool is_managed = false;
   TargetState state = TargetState::kStarted;
 };

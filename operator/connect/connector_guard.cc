@@ -16,18 +16,18 @@ namespace {
 constexpr std::size_t kHealthChecksMax = 3;
 constexpr std::int64_t kHealthRotationMs = 60'000;
 
-TargetState allowed_state(const StoredConnector& stored, const Json* resource) {
+TargetState wanted_state(const StoredConnector& stored, const Json* resource) {
   if (resource == nullptr) return stored.is_managed ? TargetState::kStopped : TargetState::kStarted;
   const std::string wanted = kube::text_at(*resource, "/spec/state", "Running");
-  if (wanted != "Running") return wanted == "Paused" ? TargetState::kPaused : TargetState::kStopped;
-  // A connector keeps running with its previous config if the new one is known to be invalid.
-  const bool is_rejected = !resources::check_connector_config(*resource).empty() ||
-                           (!kube::object_at(*resource, "/status/rejection").empty() &&
-                            kube::int_at(*resource, "/status/observedGeneration") ==
-                                kube::int_at(*resource, "/metadata/generation"));
-  const bool has_config =
-      stored.config_digest == connector_config_digest(resources::connector_config(*resource, ""));
-  return has_config || is_rejected ? TargetState::kStarted : TargetState::kStopped;
+  if (wanted == "Running") return TargetState::kStarted;
+  return wanted == "Paused" ? TargetState::kPaused : TargetState::kStopped;
+}
+
+bool has_rejected_config(const Json& resource) {
+  return !resources::check_connector_config(resource).empty() ||
+         (!kube::object_at(resource, "/status/rejection").empty() &&
+          kube::int_at(resource, "/status/observedGeneration") ==
+              kube::int_at(resource, "/metadata/generation"));
 }
 
 // A failed health check names what the worker's herder thread is doing (KIP-1017).
@@ -50,8 +50,15 @@ std::map<std::string, TargetState> ConnectorGuard::plan_suspensions(
   auto owners = find_connector_owners(connectors, meta_.ns, meta_.name);
   std::map<std::string, TargetState> states;
   for (const auto& [name, stored] : stored_) {
-    if (const TargetState state = allowed_state(stored, owners[name]); state > stored.state)
-      states[name] = state;
+    const Json* resource = owners[name];
+    TargetState state = wanted_state(stored, resource);
+    if (state == TargetState::kStarted && resource != nullptr &&
+        stored.config_digest != connector_config_digest(resources::connector_config(*resource, ""))) {
+      // Unless it blocks a worker, it keeps running if the new config is invalid or a worker can validate it.
+      const bool blocks = std::ranges::count(blocked_, name, &BlockedWorker::connector) > 0;
+      if (blocks || (!has_ready_worker_ && !has_rejected_config(*resource))) state = TargetState::kStopped;
+    }
+    if (state > stored.state) states[name] = state;
   }
   return states;
 }
@@ -78,8 +85,7 @@ aio::Task<std::optional<Finding>> ConnectorGuard::prepare_start() {
   co_return std::nullopt;
 }
 
-aio::Task<std::optional<ConnectorGuard::BlockedWorker>> ConnectorGuard::find_blocked_worker(
-    std::vector<Json> pods) {
+aio::Task<> ConnectorGuard::find_blocked_workers(std::vector<Json> pods) {
   if (pods.size() > kHealthChecksMax) {
     std::ranges::rotate(pods, pods.begin() + wall_ms_ / kHealthRotationMs % std::ssize(pods));
     pods.resize(kHealthChecksMax);
@@ -89,33 +95,34 @@ aio::Task<std::optional<ConnectorGuard::BlockedWorker>> ConnectorGuard::find_blo
         co_await deps_.connect->call(kube::text_at(pod, "/status/podIP"), {.target = kConnectHealthPath});
     if (!health) continue;
     if (std::string connector = blocking_connector(error_message_of(*health)); !connector.empty())
-      co_return BlockedWorker{kube::read_meta(pod), std::move(connector)};
+      blocked_.push_back({kube::read_meta(pod), std::move(connector)});
   }
-  co_return std::nullopt;
 }
 
-aio::Task<base::Result<>> ConnectorGuard::unblock(BlockedWorker worker) {
+aio::Task<base::Result<>> ConnectorGuard::restart_blocked_workers() {
   CO_TRY(co_await suspend_connectors(false));
-  // Unless the topic proves that the connector is suspended or deleted, it would block the new pod too.
-  const auto stored = stored_.find(worker.connector);
-  if (stored_.empty() || (stored != stored_.end() && stored->second.state == TargetState::kStarted))
-    co_return base::Result<>();
-  log.warn("Deleting pod {}, which the connector {} blocks", worker.pod.key(), worker.connector);
-  co_return co_await deps_.kube.remove(kube::kPodKind, worker.pod.ns, worker.pod.name,
-                                       {.uid = worker.pod.uid});
+  for (const BlockedWorker& worker : blocked_) {
+    // Unless the topic proves that the connector is suspended or deleted, it would block the new pod too.
+    const auto stored = stored_.find(worker.connector);
+    if (stored_.empty() || (stored != stored_.end() && stored->second.state == TargetState::kStarted))
+      continue;
+    log.warn("Deleting pod {}, which the connector {} blocks", worker.pod.key(), worker.connector);
+    CO_TRY(
+        co_await deps_.kube.remove(kube::kPodKind, worker.pod.ns, worker.pod.name, {.uid = worker.pod.uid}));
+  }
+  co_return base::Result<>();
 }
 
 aio::Task<std::optional<Finding>> ConnectorGuard::check_unready_workers() {
   std::vector<Json> unready;
-  bool has_ready = false;
   for (const Json* pod : worker_pods(deps_, meta_.ns, meta_.name)) {
     if (is_pod_ready(*pod)) {
-      has_ready = true;
+      has_ready_worker_ = true;
     } else if (!kube::is_being_deleted(*pod) && !kube::text_at(*pod, "/status/podIP").empty()) {
       unready.push_back(*pod);
     }
   }
-  if (!has_ready) {
+  if (!has_ready_worker_) {
     // Without their topic the workers fail every health check, and their pods' status reports that.
     if (const auto suspended = co_await suspend_connectors(false); !suspended) {
       log.info("Failed to check the connectors of KafkaConnect {}: {}", meta_.key(),
@@ -123,16 +130,17 @@ aio::Task<std::optional<Finding>> ConnectorGuard::check_unready_workers() {
       co_return std::nullopt;
     }
   }
-  const auto worker = co_await find_blocked_worker(std::move(unready));
-  if (!worker) co_return std::nullopt;
-  if (const auto unblocked = co_await unblock(*worker); !unblocked)
-    log.info("Failed to unblock pod {}: {}", worker->pod.key(), unblocked.error().what());
+  co_await find_blocked_workers(std::move(unready));
+  if (blocked_.empty()) co_return std::nullopt;
+  if (const auto restarted = co_await restart_blocked_workers(); !restarted)
+    log.info("Failed to restart the blocked workers of KafkaConnect {}: {}", meta_.key(),
+             restarted.error().what());
   co_return blocked(
       "WorkerBlocked",
       fmt::format(
           "The connector {} blocks pod {}, because its taskConfigs() does not return. Set spec.state of "
           "its KafkaConnector to Paused or Stopped, and the operator restarts the pod",
-          worker->connector, worker->pod.name));
+          blocked_.front().connector, blocked_.front().pod.name));
 }
 
 }  // namespace penstock::reconcile

@@ -31,14 +31,16 @@ class ConnectorGuard {
 
   std::map<std::string, TargetState> plan_suspensions(const std::vector<const Json*>& connectors) const;
   aio::Task<base::Result<>> suspend_connectors(bool is_starting);
-  aio::Task<std::optional<BlockedWorker>> find_blocked_worker(std::vector<Json> pods);
-  aio::Task<base::Result<>> unblock(BlockedWorker worker);
+  aio::Task<> find_blocked_workers(std::vector<Json> pods);
+  aio::Task<base::Result<>> restart_blocked_workers();
 
   Deps& deps_;
   const kube::ObjectMeta meta_;
   const std::int64_t wall_ms_;
   ConfigTopic topic_;
   StoredConnectors stored_;
+  std::vector<BlockedWorker> blocked_;
+  bool has_ready_worker_ = false;
 };
 
 }  // namespace penstock::reconcile

@@ -166,9 +166,11 @@ class ConnectorPass {
     if (has_settled()) CO_TRY(co_await change(has_config));
     if (const Json& rejection = kube::object_at(status_, "/rejection"); !rejection.empty()) {
       const std::string reason = kube::text_at(rejection, "/reason");
-      co_return Verdict{
-          "False", reason != "WorkerError", reason,
-          (exists ? "The connector keeps its previous config. " : "") + kube::text_at(rejection, "/message")};
+      const char* effect = state_ && state_request(*state_, wanted_) == "resume"
+                               ? "The connector does not resume until its config is accepted or reverted. "
+                               : "The connector keeps its previous config. ";
+      co_return Verdict{"False", reason != "WorkerError", reason,
+                        (exists ? effect : "") + kube::text_at(rejection, "/message")};
     }
     // A restart is no reason to hide the failure.
     if (state_ && state_->count("Failed") > 0 && has_config)
@@ -199,12 +201,16 @@ class ConnectorPass {
     if (!stored) co_return *judge({topic.unavailable(stored.error())});
     const auto own = stored->find(name_);
     if (own == stored->end() || own->second.tasks_digest == own->second.config_digest) co_return running;
+    // After compaction, a reverted config looks like one without tasks. A worker that starts ignores the
+    // tasks of both.
+    const char* problem =
+        own->second.tasks_digest.empty()
+            ? "The tasks are older than the connector's config, and may run with a previous one"
+            : "The connector has not generated tasks for its new config, so they run with the previous one";
     co_return Verdict{"False", has_passed(status_, "/lastChangeTime", kOutdatedTasksMsMax), "TasksOutdated",
-                      fmt::format("The connector has not generated tasks for its new config, so they run "
-                                  "with the previous one. Search the log of {} "
-                                  "for \"Failed to reconfigure\". If there is no error, set spec.state to "
-                                  "Stopped and back to Running",
-                                  state_->connector.worker)};
+                      fmt::format("{}. Search the log of {} for \"Failed to reconfigure\". If there is no "
+                                  "recent error, set spec.state to Stopped and back to Running",
+                                  problem, state_->connector.worker)};
   }
 
   bool has_settled() const { return has_passed(status_, "/lastChangeTime", kPropagationMs); }

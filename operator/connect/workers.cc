@@ -191,8 +191,7 @@ class WorkersPass {
     if (const ConfigTopic topic(deps_, *resource_); !topic.is_allowed()) {
       verdict.message += fmt::format(
           ". Warning: connectors can be stopped only while a worker is ready, because spec.allowedNamespaces "
-          "of the "
-          "KafkaCluster does not give this namespace the topic {}",
+          "of the KafkaCluster does not give this namespace the topic {}",
           topic.name());
     }
   }

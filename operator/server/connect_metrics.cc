@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/kube/object/conditions.h"
+#include "operator/resources/backup/restore.h"
 
 namespace penstock::server {
 
@@ -17,8 +18,11 @@ void add_connect_metrics(const reconcile::Store& store, MetricsText& text) {
       "Workers of the KafkaConnect that should run. It is 0 while they wait for a mirror or a restore.");
   for (const kube::Json* connect : store.resources_of(kube::kKafkaConnectKind).all()) {
     const std::string reason = kube::text_at(kube::find_condition(*connect, "Ready"), "/reason");
-    const bool is_standby =
-        reason == "WaitingForMirror" || reason == "TopicsReadOnly" || reason == "RestoreNotConfirmed";
+    const kube::Json& cluster = store.clusters.find(
+        kube::text_at(*connect, "/spec/clusterRef/namespace", kube::namespace_of(*connect)),
+        kube::text_at(*connect, "/spec/clusterRef/name"));
+    const bool is_standby = resources::is_awaiting_restore(cluster) || reason == "WaitingForMirror" ||
+                            reason == "TopicsReadOnly" || reason == "RestoreNotConfirmed";
     text.sample({{"namespace", kube::namespace_of(*connect)}, {"connect", kube::name_of(*connect)}},
                 is_standby ? 0 : kube::number_at(*connect, "/spec/replicas", 1));
   }

@@ -12,6 +12,7 @@ import yaml
 
 sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from connect import QUICK_WORKER, RESOURCES, ROOT, lines_connector, lines_workers, ready_condition, resource, worker_command
+from libraries import of_python
 from local_cluster import LocalClusterTest
 from penstock import BIN, KAFKA_LIBS, run, wait_until
 from postgres import Postgres
@@ -304,6 +305,34 @@ class ProceduresTest(ConnectCase):
         self.change(sink, "Running", {"fault": "none"}, state="Running")
         self.add_lines()
         self.wait_copied("sink", self.lines)
+
+    def test_only_committed_config_records_count(self):
+        sys.path.insert(0, str(of_python("confluent-kafka")))
+        from confluent_kafka import Producer  # noqa: PLC0415 (The other tests do not need it installed.)
+
+        self.start_workers("sink", "mistyped", is_exactly_once=True)
+        sink, mistyped = self.connectors["sink"], self.connectors["mistyped"]
+        topic = self.change(self.connect, "Stopped", replicas=0)["groupId"] + "-configs"
+        secret = {key: base64.b64decode(value) for key, value in self.api("/api/v1/namespaces/default/secrets/admin")["data"].items()}
+        producer = Producer({"bootstrap.servers": "localhost:9094", "security.protocol": "SASL_SSL", "sasl.mechanism": "SCRAM-SHA-512",
+                             "sasl.username": "admin", "sasl.password": secret["password"].decode(),
+                             "ssl.ca.pem": secret["ca.crt"].decode(), "transactional.id": "leader"})
+        producer.init_transactions(TIMEOUT)
+        producer.begin_transaction()
+        producer.produce(topic, key="connector-sink", value=None)
+        self.assertEqual(producer.flush(TIMEOUT), 0)
+        self.add_lines()
+        self.change(sink, "WorkersNotReady", state="Stopped")
+        self.change(mistyped, "WorkersNotReady", {"errors.tolerance": "al"})
+        self.change(self.connect, "ConfigTopicUnavailable", replicas=1)
+        producer.abort_transaction(TIMEOUT)
+        self.wait_for(self.connect, "WorkersStarting")
+        self.assertIn("Requesting to stop the connector sink", (self.home / "penstock-operator.log").read_text())
+        self.wait_for(sink, "Stopped")
+        wait(lambda: "does not resume" in str(self.wait_for(mistyped, "InvalidConfig")), "the status reports the stop")
+        self.change(mistyped, "Running", {"errors.tolerance": "all"})
+        self.wait_copied("mistyped", self.lines)
+        self.assertEqual(len(self.copied("sink")), 1000)
 
     def test_renamed_workers_continue_from_their_offsets(self):
         self.start_workers("sink", is_exactly_once=True)

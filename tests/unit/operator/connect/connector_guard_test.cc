@@ -33,6 +33,10 @@ class StoredWorld : public ConnectWorld {
   }
   void store_tasks() { records().emplace_back("commit-outbox", R"({"tasks":1})"); }
   void edit_connector(const char* patch) { edit(kube::kKafkaConnectorKind, "outbox", patch); }
+  bool has_pod(const char* name) const {
+    const Json pod = kube.find(kube::kPodKind, "kafka", name);
+    return pod.is_object() && !kube::is_being_deleted(pod);
+  }
   // Returns the records that the operator has appended.
   KeyedRecords scale(int replicas) {
     const auto before = std::ssize(records());
@@ -84,18 +88,56 @@ TEST(ConnectorGuard, LeavesTheTopicOfAnotherNamespaceAlone) {
 TEST(ConnectorGuard, RestartsABlockedWorkerOnlyAfterItsConnectorIsSuspended) {
   StoredWorld world;
   world.pods_not_ready = {"main-workers-1"};
-  world.connect.health_message =
-      "The worker is currently generating task configs for connector outbox, which began at noon.";
+  world.connect.blocked_pods["main-workers-1"] = "outbox";
   EXPECT_EQ(world.scale(2), KeyedRecords());
   EXPECT_EQ(reason_in(world.workers()), "WorkerBlocked");
   world.edit_connector(R"({"state":"Paused"})");
   for (const bool rejects : {true, false}) {
     world.admin.rejects_records = rejects;
     world.pass_over_user(world.workers());
-    const Json pod = world.kube.find(kube::kPodKind, "kafka", "main-workers-1");
-    EXPECT_EQ(pod.is_object() && !kube::is_being_deleted(pod), rejects);
+    EXPECT_EQ(world.has_pod("main-workers-1"), rejects);
   }
   EXPECT_EQ(world.records().back(), kPause.back());
+}
+
+TEST(ConnectorGuard, RestartsEachWorkerThatASuspendedConnectorBlocks) {
+  StoredWorld world;
+  world.pods_not_ready = {"main-workers-0", "main-workers-1", "main-workers-2"};
+  world.connect.blocked_pods = {
+      {"main-workers-0", "manual"}, {"main-workers-1", "outbox"}, {"main-workers-2", "outbox"}};
+  world.scale(3);
+  world.edit_connector(R"({"state":"Stopped"})");
+  world.pass_over_user(world.workers());
+  EXPECT_TRUE(world.has_pod("main-workers-0"));
+  EXPECT_FALSE(world.has_pod("main-workers-1") || world.has_pod("main-workers-2"));
+}
+
+TEST(ConnectorGuard, StopsOnlyTheBlockingConnectorForANewConfigWhileAWorkerIsReady) {
+  for (const std::string blocker : {"manual", "outbox"}) {
+    StoredWorld world;
+    world.pods_not_ready = {"main-workers-1"};
+    world.connect.blocked_pods["main-workers-1"] = blocker;
+    world.scale(2);
+    world.edit_connector(R"({"config":{"invalid":1}})");
+    world.pass_over_user(world.workers());
+    EXPECT_EQ(world.records().back() == kStop.back(), blocker == "outbox");
+  }
+}
+
+TEST(ConnectorGuard, LeavesATopicWithSeveralPartitionsAlone) {
+  StoredWorld world;
+  world.admin.topics[kTopic].partitions = 2;
+  world.edit_connector(R"({"state":"Stopped"})");
+  EXPECT_EQ(world.scale(1), KeyedRecords());
+}
+
+TEST(ConnectorTasks, HaveAnUnknownConfigAfterCompaction) {
+  StoredWorld world;
+  world.records().clear();
+  world.store_tasks();
+  world.store_config();
+  world.scale(1);
+  EXPECT_TRUE(world.connector().dump().contains("may run with a previous one"));
 }
 
 TEST(ConnectorTasks, AreNotReadyWithThePreviousConfig) {
@@ -113,10 +155,14 @@ TEST(ConnectorTasks, AreNotReadyWithThePreviousConfig) {
 }
 
 TEST(ConnectMetrics, AStandbyDesiresNoWorker) {
-  for (const auto& [reason, count] : {std::pair("TopicsReadOnly", "0"), std::pair("WorkersFailing", "2")}) {
+  for (const auto& [reason, count] : {std::pair("TopicsReadOnly", "0"), std::pair("WorkersFailing", "2"),
+                                      std::pair("ClusterNotReady", "0")}) {
     Json connect = Json::parse(R"({"metadata":{"name":"m","namespace":"n"},"spec":{"replicas":2}})");
     connect["status"]["conditions"][0] = {{"type", "Ready"}, {"reason", reason}};
     Store store;
+    store.clusters.put(
+        Json::parse(R"({"metadata":{"name":"copy","namespace":"n"},"spec":{"restoreFrom":{}}})"));
+    if (reason == std::string("ClusterNotReady")) connect["spec"]["clusterRef"]["name"] = "copy";
     store.of(kube::kKafkaConnectKind).put(connect);
     server::MetricsText text;
     server::add_connect_metrics(store, text);

@@ -62,7 +62,12 @@ aio::Task<base::Result<ConnectResponse>> FakeConnect::call(std::string host, Con
 }
 
 ConnectResponse FakeConnect::respond(const json& pod, const ConnectRequest& request) {
-  if (request.target == kConnectHealthPath) return connect_error(500, health_message);
+  if (request.target == kConnectHealthPath) {
+    const auto blocked = blocked_pods.find(kube::name_of(pod));
+    if (blocked == blocked_pods.end()) return connect_error(503, "Worker is still starting up.");
+    return connect_error(500, "The worker is currently generating task configs for connector " +
+                                  blocked->second + ", which began at noon.");
+  }
   auto& connectors = clusters[kube::label_of(pod, resources::kConnectLabel)];
   const std::vector<std::string> path = base::split_words(request.target, "/?");
   if (path.size() == 1 && request.method == "POST") {

@@ -30,10 +30,10 @@ class FakeConnect final : public ConnectApi {
   aio::Task<base::Result<ConnectResponse>> call(std::string host, ConnectRequest request) override;
 
   std::map<std::string, std::map<std::string, Connector>> clusters;
-  std::vector<std::string> writes;     // Each is "METHOD TARGET".
-  std::set<std::string> hanging_pods;  // Their calls time out.
-  std::string reported_pod;            // If it is set, the status names this worker.
-  std::string health_message;
+  std::vector<std::string> writes;                  // Each is "METHOD TARGET".
+  std::set<std::string> hanging_pods;               // Their calls time out.
+  std::string reported_pod;                         // If it is set, the status names this worker.
+  std::map<std::string, std::string> blocked_pods;  // Each value is the connector that hangs.
   std::int64_t write_ms = 0;
   bool is_rebalancing = false;
   bool loses_write_responses = false;

@@ -184,7 +184,7 @@ aio::Task<base::Result<>> FetchChannel::fetch(LedPartitions partitions, std::int
   std::ranges::sort(partitions, {}, [](const auto& led) { return std::pair(led->served_at, led->key()); });
   CO_TRY_ASSIGN(std::vector<LocalWrite> writes, co_await request_records(partitions, bytes_max));
   for (const LocalWrite& write : writes) {
-    round_.bytes += write.step.discarded_bytes;
+    round_.bytes += write.step.discarded_bytes + write.step.surveyed_bytes;
     for (const base::Bytes& records : write.step.appends) round_.bytes += std::ssize(records);
   }
   co_await write_local_logs(context_, owner_, writes);

@@ -48,6 +48,7 @@ base::Result<LocalLog> LocalLog::of(std::int64_t start, std::int64_t end, base::
 }
 
 std::int64_t PartitionCopy::fetch_offset() const {
+  if (mode_ == Mode::kSurvey) return survey_.fetch_offset();
   if (mode_ == Mode::kCheckTransactions) return checked_until_.value_or(local_.end);
   return mode_ == Mode::kCompare ? local_.last_records.front().offset : std::max(local_.end, skip_to_);
 }
@@ -59,6 +60,7 @@ void PartitionCopy::set_rules(const CopyRules& rules) {
 
 void PartitionCopy::on_local_log(LocalLog log) {
   local_ = std::move(log);
+  survey_.on_local_log(local_.start, local_.end);
   need_ = Need::kFetch;
   mode_ = local_.last_records.empty() ? Mode::kCopy : Mode::kCompare;
   skip_to_ = 0;
@@ -78,7 +80,7 @@ void PartitionCopy::stop(std::string reason, std::string message) {
 
 PartitionCopy::Step PartitionCopy::on_fetched(const FetchedPartition& fetched) {
   Step step;
-  if (fetched.error == kafka::ErrorCode::kOffsetOutOfRange) {
+  if (fetched.error == kafka::ErrorCode::kOffsetOutOfRange && mode_ != Mode::kSurvey) {
     need_ = Need::kSourceStart;
   } else if (fetched.error != kafka::ErrorCode::kNone || fetched.high_watermark < 0) {
     restart();
@@ -92,6 +94,10 @@ PartitionCopy::Step PartitionCopy::on_fetched(const FetchedPartition& fetched) {
   } else if (mode_ == Mode::kCheckTransactions) {
     check_transactions(fetched);
     step.discarded_bytes = std::ssize(fetched.records);
+  } else if (mode_ == Mode::kSurvey) {
+    // The last copied records are compared again, because the source may have changed meanwhile.
+    if (!survey_.read(fetched.records)) restart();
+    step.surveyed_bytes = std::ssize(fetched.records);
   } else if (mode_ == Mode::kCopy || compare(fetched, step)) {
     copy(fetched, step);
   }
@@ -210,7 +216,7 @@ base::Result<base::ByteSpan> PartitionCopy::new_batches(base::ByteSpan records) 
 
 // A gap may hide a tombstone or a marker for a record that the copy has. Half of delete.retention.ms is kept
 // as a margin, as in replication/gap_guard.h.
-bool PartitionCopy::allows_gap(const FetchedPartition& fetched) {
+bool PartitionCopy::allows_gap(const FetchedPartition& fetched, base::ByteSpan& batches) {
   const std::int64_t behind_ms = base::saturating_sub(fetched.received_ms, sync_point_.synced_ms());
   if (local_.start == local_.end || behind_ms < rules_.delete_retention_ms / 2) return true;
   // The copy is about to delete every record for which it could miss something.
@@ -221,6 +227,14 @@ bool PartitionCopy::allows_gap(const FetchedPartition& fetched) {
     checked_until_ = std::max(std::ranges::min(ended_, {}, &OpenTransaction::first_offset).first_offset,
                               fetched.log_start);
     mode_ = Mode::kCheckTransactions;
+    return false;
+  }
+  if (const auto bytes = survey_.proven_bytes(batches)) {
+    batches = batches.first(*bytes);
+    return !batches.empty();
+  }
+  if (survey_.start(fetched.log_start, fetched.high_watermark)) {
+    mode_ = Mode::kSurvey;
     return false;
   }
   stop("SourceDataLost",
@@ -282,9 +296,10 @@ base::Result<> PartitionCopy::append(base::Bytes batches, Step& step) {
 void PartitionCopy::copy(const FetchedPartition& fetched, Step& step) {
   const std::int64_t position = fetch_offset();
   if (local_.start == local_.end) sync_point_.raise(fetched.requested_ms);
-  const auto batches = new_batches(fetched.has_disk_space ? fetched.records : base::ByteSpan());
+  auto batches = new_batches(fetched.has_disk_space ? fetched.records : base::ByteSpan());
   step.backs_off = !fetched.has_disk_space;
-  if (batches && replication::has_offset_gap(*batches, kafka::Offset(position)) && !allows_gap(fetched))
+  if (batches && replication::has_offset_gap(*batches, kafka::Offset(position)) &&
+      !allows_gap(fetched, *batches))
     return;
   base::Bytes own = prepare_batches(batches.value_or(base::ByteSpan()), fetched.received_ms);
   // A source that has deleted all its records starts where it ends, and the copy must end there too.
@@ -309,6 +324,7 @@ void PartitionCopy::copy(const FetchedPartition& fetched, Step& step) {
     return;
   }
   corrupt_responses_ = rejections_ = 0;
+  survey_.on_appended(*batches);
   sync_point_.observe(local_.end, fetched.high_watermark, fetched.requested_ms);
   if (fetched.log_start > local_.start && fetched.log_start <= local_.end)
     step.log_start = local_.start = fetched.log_start;

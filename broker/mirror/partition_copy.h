@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "broker/mirror/source_survey.h"
 #include "broker/mirror/sync_point.h"
 #include "kafka/error_codes.h"
 #include "kafka/mirror/gap_check.h"
@@ -71,6 +72,7 @@ class PartitionCopy {
     bool backs_off = false;
     bool is_unverified = false;        // The source no longer has the records to compare.
     std::int64_t discarded_bytes = 0;  // These are fetched again to confirm the gap before them.
+    std::int64_t surveyed_bytes = 0;
   };
 
   Need need() const { return need_; }
@@ -95,6 +97,7 @@ class PartitionCopy {
     kProbe,  // It fetches at the local end only to learn whether the source's log reaches that far.
     kCopy,
     kCheckTransactions,  // It reads the open transactions again, to learn which the source still has.
+    kSurvey,
   };
 
   // Returns whether copying may go on with this response.
@@ -106,7 +109,8 @@ class PartitionCopy {
   base::Bytes prepare_batches(base::ByteSpan batches, std::int64_t time_ms);
   base::Result<> append(base::Bytes batches, Step& step);
   base::Result<base::ByteSpan> new_batches(base::ByteSpan records);
-  bool allows_gap(const FetchedPartition& fetched);
+  // It may shorten `batches` to those whose gaps are allowed.
+  bool allows_gap(const FetchedPartition& fetched, base::ByteSpan& batches);
   void stop(std::string reason, std::string message);
 
   Need need_ = Need::kLocalLog;
@@ -121,6 +125,7 @@ class PartitionCopy {
   std::optional<std::int64_t> checked_until_;  // It is set once kCheckTransactions has started.
   SyncPoint sync_point_;
   GapCheck gaps_;
+  SourceSurvey survey_;
   int rejections_ = 0;
   int corrupt_responses_ = 0;
   Problem stop_reason_;

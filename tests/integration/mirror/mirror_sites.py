@@ -16,7 +16,7 @@ from confluent_kafka import admin
 
 WAIT_SECONDS = 120
 SMALL = {"penstock.reactors": "2", "transaction.state.log.num.partitions": "1", "offsets.topic.num.partitions": "1",
-         "share.coordinator.state.topic.num.partitions": "1", "auto.create.topics.enable": "false"}
+         "share.coordinator.state.topic.num.partitions": "1", "auto.create.topics.enable": "false", "log.cleaner.backoff.ms": "200"}
 QUICK_MIRROR = {"penstock.mirror.sync.interval.ms": "100", "penstock.mirror.cutover.quiet.ms": "300"}
 
 

@@ -97,6 +97,18 @@ class PenstockSourceTest(MirrorTest):
         self.mirror("delete", "old")
         self.assertIn("no mirrors", self.mirror("list"))
 
+    def test_the_first_copy_of_an_idle_compacted_topic_may_outlast_its_delete_retention(self):
+        self.source.create("profiles", 1, {"cleanup.policy": "compact", "delete.retention.ms": "1", "segment.bytes": "1048576",
+                                           "min.cleanable.dirty.ratio": "0"})
+        producer = self.source.producer(**{"batch.size": 50_000})
+        for index in range(8000):
+            producer.produce("profiles", "x" * 1000, str(index // 2 if index < 6000 else index))
+        self.assertEqual(producer.flush(WAIT_SECONDS), 0)
+        wait_until(lambda: len(self.source.read("profiles")) == 5000, WAIT_SECONDS, "the source is compacted")
+        self.create()
+        self.mirror("promote", "old", "--all")
+        self.assertEqual(self.standby.read("profiles"), self.source.read("profiles"))
+
     def test_a_deleted_mirror_does_not_recreate_a_topic(self):
         def is_coordinated():
             return 'penstock_mirror_lag_records{mirror="old"}' in metrics(self.standby_cluster.nodes[1])

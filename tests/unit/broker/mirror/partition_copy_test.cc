@@ -1,5 +1,7 @@
 #include "broker/mirror/partition_copy.h"
 
+#include <map>
+
 #include <gtest/gtest.h>
 
 #include "broker/replication/restored_append.h"
@@ -167,6 +169,57 @@ TEST_F(PartitionCopyTest, AcceptsAGapOnlyWhileNoTombstoneCanHaveExpired) {
   EXPECT_EQ(fetch(batch_of(21, 1), 100).appends.size(), 1);
   EXPECT_TRUE(fetch_after_gap(batch_of(30, 1), 100).appends.empty());
   EXPECT_EQ(stop_reason(), "SourceDataLost");
+}
+
+// The source has the even offsets below 40, and every response takes longer than delete.retention.ms.
+class SlowFirstCopyTest : public PartitionCopyTest {
+ protected:
+  // Compaction removes a value and its tombstone just before the request with the given number.
+  void run(int compacts_at, std::int64_t value, std::int64_t tombstone) {
+    copy_ = {};
+    copy_.set_rules({.delete_retention_ms = kDeleteRetentionMs});
+    copied_.clear();
+    for (std::int64_t offset = 0; offset < 40; offset += 2)
+      source_[offset] = batch_of(offset, 1, std::string(20'000, 'v'));
+    for (int request = 0; copy_.local_end() < 39 && copy_.need() != Need::kStop; ++request) {
+      ASSERT_LT(request, 500);
+      if (request == compacts_at) ASSERT_EQ(source_.erase(value) + source_.erase(tombstone), 2);
+      if (copy_.need() == Need::kLocalLog)
+        copy_.on_local_log(
+            LocalLog::of(0, copy_.local_end(), copied_.empty() ? base::Bytes() : copied_.rbegin()->second)
+                .value());
+      base::Bytes records;
+      auto next = source_.lower_bound(copy_.fetch_offset());
+      for (int count = 0; count <= request % 5 && next != source_.end(); ++count)
+        records = joined(std::move(records), next++->second);
+      const std::int64_t end_before = copy_.local_end();
+      now_ms_ += kDeleteRetentionMs;
+      fetch(records, 39);
+      copied_.insert(source_.lower_bound(end_before), source_.lower_bound(copy_.local_end()));
+    }
+  }
+
+  std::map<std::int64_t, base::Bytes> source_, copied_;
+};
+
+TEST_F(SlowFirstCopyTest, CompletesIfTheSourceIsIdle) {
+  run(-1, 0, 0);
+  EXPECT_EQ(stop_reason(), "");
+  EXPECT_EQ(copied_.size(), 20);
+}
+
+TEST_F(SlowFirstCopyTest, StopsExactlyIfItHasAValueWhoseTombstoneIsGone) {
+  int stops = 0;
+  for (const std::int64_t value : {0, 10, 28}) {
+    for (int request = 0; request < 40; ++request) {
+      run(request, value, 30);
+      const bool lacks_tombstone = copied_.contains(value) && !copied_.contains(30);
+      ASSERT_EQ(stop_reason(), lacks_tombstone ? "SourceDataLost" : "") << value << " at " << request;
+      if (lacks_tombstone) ASSERT_LE(copy_.local_end(), 30);
+      stops += lacks_tombstone ? 1 : 0;
+    }
+  }
+  EXPECT_GT(stops, 10);
 }
 
 TEST_F(PartitionCopyTest, PassesAnOffsetOnlyForALaterBatch) {

@@ -134,6 +134,7 @@ aio::Task<base::Result<Manifest>> create_backup(JobContext& job, std::string nam
   const base::Result<> cleaned = co_await delete_leftovers(job.bucket, job.random, cleanup);
   if (!cleaned && cleaned.error().code() != base::Errc::kConflict)
     job.progress.warn("The objects of a failed backup were not deleted: " + cleaned.error().what());
+  for (std::string& warning : cleanup.warnings) job.progress.warn(std::move(warning));
   co_return co_await create_new_backup(job, std::move(name), is_full);
 }
 

@@ -30,11 +30,18 @@ std::unexpected<base::Error> store_failed(const objects::StoreError& error) {
                     error.what());
 }
 
-aio::Task<objects::StoreResult<>> remove_all(objects::ObjectStore& store, std::vector<std::string> keys,
-                                             aio::CancelToken cancel) {
-  const auto failed = co_await store.remove_batch(std::move(keys), std::move(cancel));
-  if (!failed.empty()) co_return std::unexpected(failed.front().error);
-  co_return objects::StoreResult<>{};
+bool is_rejection(const objects::StoreError& error) {
+  return error.fault() == Fault::kDenied || error.fault() == Fault::kInvalidRequest;
+}
+
+aio::Task<objects::StoreResult<std::vector<objects::FailedDelete>>> remove_all(objects::ObjectStore& store,
+                                                                               std::vector<std::string> keys,
+                                                                               aio::CancelToken cancel) {
+  auto failed = co_await store.remove_batch(std::move(keys), std::move(cancel));
+  for (const objects::FailedDelete& failure : failed) {
+    if (!is_rejection(failure.error)) co_return std::unexpected(failure.error);
+  }
+  co_return failed;
 }
 
 }  // namespace
@@ -95,8 +102,7 @@ auto Bucket::with_retries(Call call) -> decltype(call()) {
 // its content proves nothing.
 aio::Task<bool> Bucket::is_rejected_repeat(objects::StoreError error, std::string key,
                                            base::ByteSpan content) {
-  const bool is_rejected = error.fault() == Fault::kDenied || error.fault() == Fault::kInvalidRequest;
-  if (!is_rejected || key.starts_with(kRestoreFolder)) co_return false;
+  if (!is_rejection(error) || key.starts_with(kRestoreFolder)) co_return false;
   const auto stored = co_await get(std::move(key), std::ssize(content));
   co_return stored && *stored&& std::ranges::equal(**stored, content);
 }
@@ -120,10 +126,17 @@ aio::Task<base::Result<std::optional<base::Bytes>>> Bucket::get(std::string key,
 }
 
 aio::Task<base::Result<>> Bucket::remove(std::vector<std::string> keys) {
+  CO_TRY_ASSIGN(const auto refused, co_await remove_unprotected(std::move(keys)));
+  if (!refused.empty()) co_return store_failed(refused.front().error);
+  co_return base::Result<>{};
+}
+
+aio::Task<base::Result<std::vector<objects::FailedDelete>>> Bucket::remove_unprotected(
+    std::vector<std::string> keys) {
   for (std::string& key : keys) key = full_key(key);
   const auto removed = co_await with_retries([&] { return remove_all(store_, keys, options_.cancel); });
   if (!removed) co_return store_failed(removed.error());
-  co_return base::Result<>{};
+  co_return *removed;
 }
 
 aio::Task<base::Result<objects::ListPage>> Bucket::list_unfiltered(std::string folder,

@@ -61,6 +61,9 @@ class Bucket {
   // Returns nullopt only if the store proves that the object is absent.
   aio::Task<base::Result<std::optional<base::Bytes>>> get(std::string key, std::int64_t bytes_max);
   aio::Task<base::Result<>> remove(std::vector<std::string> keys);
+  // Returns the objects that the store refuses to delete, such as those with a snapshot or a legal hold.
+  aio::Task<base::Result<std::vector<objects::FailedDelete>>> remove_unprotected(
+      std::vector<std::string> keys);
   // The keys in the results are relative to `folder`. Objects that fail is_backup_key() are left out, so
   // nothing deletes them, and a page may be empty without being the last.
   aio::Task<base::Result<objects::ListPage>> list_page(std::string folder, std::string page_token);

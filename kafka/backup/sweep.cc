@@ -27,6 +27,11 @@ class Sweep {
     CO_TRY(co_await load_references(""));
     for (const std::string_view folder : {kDataFolder, kHistoryFolder, kMetadataFolder, kUnfinishedFolder})
       CO_TRY(co_await sweep_folder(std::string(folder)));
+    if (refused_count_ > 0)
+      progress_.warn(
+          fmt::format("The store refused to delete {} of the unreferenced objects. The next backup or "
+                      "deletion tries again. The first error was: {}",
+                      refused_count_, first_refusal_));
     co_return base::Result<>{};
   }
 
@@ -120,11 +125,16 @@ class Sweep {
         // A mark stays for as long as its object.
         const std::size_t name_end = key.size() - (key.ends_with(kDamagedSuffix) ? kDamagedSuffix.size() : 0);
         if (needed_.contains(key.substr(name_at, name_end - name_at))) continue;
+        // One marker stays, so that the next backup repeats the sweep.
+        if (top == kUnfinishedFolder && refused_count_ > 0 && !std::exchange(has_kept_marker_, true))
+          continue;
         unreferenced.push_back(std::move(key));
         bytes += object.size_bytes;
       }
       CO_TRY(co_await lock_.renew());
-      CO_TRY(co_await bucket_.remove(std::move(unreferenced)));
+      CO_TRY_ASSIGN(const auto refused, co_await bucket_.remove_unprotected(std::move(unreferenced)));
+      if (refused_count_ == 0 && !refused.empty()) first_refusal_ = refused.front().error.what();
+      refused_count_ += refused.size();
       progress_.bytes_done += bytes;
       token = std::move(page.next_page_token);
     } while (!token.empty());
@@ -143,6 +153,9 @@ class Sweep {
   std::optional<std::string> loaded_until_;
   std::string folder_;
   std::set<std::string> needed_;  // These are the referenced names in `folder_`.
+  std::size_t refused_count_ = 0;
+  std::string first_refusal_;
+  bool has_kept_marker_ = false;
 };
 
 }  // namespace

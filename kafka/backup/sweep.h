@@ -14,6 +14,7 @@
 namespace penstock::backup {
 
 // REQUIRES: `lock` is held for a deletion.
+// Objects that the store refuses to delete stay, with a warning in `progress`.
 // It holds about `references_max` references to indexes, and rereads the backups' metadata for the next ones.
 aio::Task<base::Result<>> sweep(Bucket& bucket, Lock& lock, Progress& progress,
                                 std::size_t references_max = 100'000);

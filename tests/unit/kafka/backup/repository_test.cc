@@ -83,6 +83,23 @@ TEST_F(Repository, FaultsOfTheStoreNeverCostAnotherBackupAndNothingLeaks) {
   }
 }
 
+TEST_F(Repository, AnObjectThatCannotBeDeletedBlocksNoOtherCleanup) {
+  add_backup("old", {"snapshotted"});
+  memory.inject = [](testing::StoreOperation operation, const std::string& key) {
+    return operation == testing::StoreOperation::kDelete && key.ends_with(chunk_of("snapshotted"))
+               ? testing::StoreInjection{.fault = objects::Fault::kInvalidRequest}
+               : testing::StoreInjection{};
+  };
+  ASSERT_TRUE(remove("old"));
+  add_backup("new", {"b"}, "zebra");
+  ASSERT_TRUE(remove("new"));
+  EXPECT_TRUE(progress.warnings.at(0).contains(chunk_of("snapshotted")));
+  EXPECT_EQ(memory.objects.size(), 2) << "Only the chunk and one marker stay.";
+  memory.inject = nullptr;
+  ASSERT_TRUE(calls.wait(delete_leftovers(bucket, random, progress)));
+  EXPECT_TRUE(memory.objects.empty());
+}
+
 TEST_F(Repository, AnUnreadableBackupStopsTheDeletionOfObjects) {
   for (const std::string& key :
        {"manifests/new/" + id_of("new"), "metadata/" + id_of("new"), "data/topic-id/0/" + index_of("new")}) {

@@ -1,4 +1,5 @@
 """A mock of the XML API of Google Cloud Storage. It checks bearer tokens, but not the signatures of HMAC keys."""
+import datetime
 import email.utils
 from xml.sax.saxutils import escape
 
@@ -24,6 +25,7 @@ def rejection(request: Handler) -> Response | None:
 class FakeGcs(FakeS3):
     def __init__(self, add_cleanup: AddCleanup) -> None:
         self.hashes: dict[str, str] = {}
+        self.changes_over_limit: list[str] = []  # Google allows one change per object per second.
         super().__init__(add_cleanup)
 
     def settings(self, credentials: str) -> dict[str, str]:
@@ -43,6 +45,8 @@ class FakeGcs(FakeS3):
         if method != "PUT" and key not in self.objects:
             return error(404, "NoSuchKey")
         if method in ("PUT", "DELETE"):
+            if key in self.objects and datetime.datetime.now(datetime.UTC) - self.objects[key][1] < datetime.timedelta(seconds=1):
+                self.changes_over_limit.append(key)
             return super().call_object(method, key, body, None)
         content, modified = self.objects[key]
         if byte_range:

@@ -9,6 +9,7 @@
 #include "base/aio/sleep.h"
 #include "base/objects/http/checksums.h"
 #include "base/objects/http/http_store.h"
+#include "base/objects/s3/change_pacer.h"
 #include "base/objects/s3/gcs_token_api.h"
 #include "base/objects/s3/responses.h"
 #include "base/objects/store_try.h"
@@ -76,7 +77,9 @@ class S3Store final : public http::HttpStore {
       request.headers[settings_.is_gcs ? kGcsHashHeader : kCrc32cHeader] =
           fmt::format("{}{}", settings_.is_gcs ? kGcsCrc32c : "", http::encode_crc32c(receipt.crc32c));
     }
+    STORE_CO_TRY(co_await pacer_.wait({&key, 1}, cancel));
     STORE_CO_TRY(co_await call_without_absence(std::move(request), cancel));
+    if (settings_.is_gcs) pacer_.on_changed({&key, 1});
     co_return receipt;
   }
 
@@ -152,7 +155,12 @@ class S3Store final : public http::HttpStore {
 
   aio::Task<StoreResult<std::vector<FailedDelete>>> do_remove(std::span<const std::string> keys,
                                                               aio::CancelToken cancel) override {
-    if (settings_.is_gcs) co_return co_await remove_singly(keys, kConcurrentDeletesMax, cancel);
+    if (settings_.is_gcs) {
+      STORE_CO_TRY(co_await pacer_.wait(keys, cancel));
+      std::vector<FailedDelete> failed = co_await remove_singly(keys, kConcurrentDeletesMax, cancel);
+      pacer_.on_changed(keys);
+      co_return failed;
+    }
     if (keys.size() > 1) {
       // Some servers do not implement DeleteObjects, and OpenSSL in FIPS mode has no MD5.
       auto failed = co_await remove_together(keys, cancel);
@@ -178,6 +186,7 @@ class S3Store final : public http::HttpStore {
   }
 
   const S3Settings settings_;
+  ChangePacer pacer_{reactor()};
 };
 
 }  // namespace

@@ -144,6 +144,7 @@ class Google(CloudTest):
                       self.store({"CLOUDSDK_AUTH_ACCESS_TOKEN": GOOGLE_TOKEN}, credentials="environment")):
             self.assertEqual(store.call("check"), ("ok", ""))
             self.assertEqual(store.call("delete", "a", "b"), ("ok", ""))
+        self.assertEqual(self.server.changes_over_limit, [])
 
     def test_the_checksum_is_sent_and_verified(self) -> None:
         store = self.store()

@@ -64,12 +64,14 @@ Task<Result<Answer>> list_topics_verb(Asked asked) {
     };
     const bool is_hidden = topic.is_internal && !asked.options.has("internal") && !only_unhealthy;
     if (patterns.empty() ? is_hidden : std::ranges::none_of(patterns, matches)) continue;
-    if (only_unhealthy && topic.health() < view::Health::kUnderReplicated) continue;
+    if (only_unhealthy && !topic.is_restoring && topic.health() < view::Health::kUnderReplicated) continue;
     has_any = true;
     if (asked.format != Format::kTable) answer.json["topics"].push_back(view::summary_of(topic));
     table.add({topic.name, std::to_string(topic.partitions.size()),
                std::to_string(topic.replication_factor()), number_text(topic.records()),
-               size_text(topic.bytes()), std::string(view::health_name(topic.health()))});
+               size_text(topic.bytes()),
+               fmt::format("{}{}", view::health_name(topic.health()),
+                           topic.is_restoring ? ", restore incomplete" : "")});
   }
   answer.text = table.text();
   if (!has_any && patterns.empty() && !only_unhealthy)
@@ -83,6 +85,10 @@ std::string topic_text(const view::Topic& topic, const view::Configs& configs) {
                                  counted(std::ssize(topic.partitions), "partition"),
                                  counted(static_cast<std::int64_t>(topic.replication_factor()), "replica"));
   if (topic.min_isr) text += fmt::format(", min.insync.replicas={}", *topic.min_isr);
+  if (topic.is_restoring)
+    text +=
+        "\nIts restore is incomplete, so it may lack records and rejects producers. If the restore has "
+        "failed, repeat it.";
   Columns table({"PARTITION", "LEADER", "REPLICAS", "IN-SYNC", "START", "END", "SIZE", "HEALTH"});
   for (const view::Partition& one : topic.partitions) {
     std::string health(view::health_name(topic.health_of(one)));
@@ -234,7 +240,8 @@ Result<int> run_grow(const Options& options) {
 
 constexpr OptionSpec kListTopicsOptions[] = {
     {"internal", "", "Include internal topics."},
-    {"unhealthy", "", "Show only topics that have offline or under-replicated partitions."},
+    {"unhealthy", "",
+     "Show only topics that have offline or under-replicated partitions, or an incomplete restore."},
     PENSTOCK_SHOW_OPTIONS,
 };
 constexpr OptionSpec kShowTopicsOptions[] = {PENSTOCK_SHOW_OPTIONS};

@@ -75,6 +75,8 @@ struct Topic {
   bool is_internal = false;
   std::vector<Partition> partitions;    // By index.
   std::optional<std::int32_t> min_isr;  // With min_isr: min.insync.replicas as it is set.
+  // With min_isr, this is true while a restore that is running or has failed owns the topic.
+  bool is_restoring = false;
 
   const Partition* partition(std::int32_t index) const;
   std::size_t replication_factor() const;

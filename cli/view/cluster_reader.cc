@@ -18,6 +18,8 @@
 #include "kafka/messages/list_partition_reassignments_response.h"
 #include "kafka/messages/metadata_request.h"
 #include "kafka/messages/metadata_response.h"
+#include "kafka/restore_configs.h"
+#include "kafka/topic_lifecycle.h"
 
 namespace penstock::view {
 
@@ -203,11 +205,15 @@ class Reader {
   }
 
   Task<> read_min_isr() {
-    ConfigQuery query{.keys = {"min.insync.replicas"}, .patience = query_.patience};
+    ConfigQuery query{.keys = {"min.insync.replicas", std::string(kafka::kReadOnlyConfig)},
+                      .patience = query_.patience};
     for (const Topic& topic : cluster_.topics) query.names.push_back(topic.name);
     const std::vector<Configs> all = co_await read_configs(admin_, std::move(query));
     for (std::size_t i = 0; i < all.size(); ++i) {
       if (all[i].error) add_gap(cluster_.gaps, {"configs", {}, *all[i].error});
+      if (const Config* owner = all[i].find(kafka::kReadOnlyConfig))
+        cluster_.topics[i].is_restoring =
+            owner->value.value_or("").starts_with(kafka::lifecycle::kRestoreOwnerPrefix);
       const Config* config = all[i].find("min.insync.replicas");
       if (config == nullptr || !config->value) continue;
       const std::string& text = *config->value;

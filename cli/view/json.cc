@@ -124,6 +124,7 @@ Json summary_of(const Topic& topic) {
   json["replicationFactor"] = topic.replication_factor();
   json["minInSync"] = or_null(topic.min_isr);
   json["health"] = health_name(topic.health());
+  if (topic.is_restoring) json["restoring"] = true;
   json["records"] = or_null(topic.records());
   json["bytes"] = or_null(topic.bytes());
   return json;

@@ -7,7 +7,7 @@ sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 from backup_cluster import RESTORE_CLIENT, WAIT_SECONDS, BackupTest, admin, ck, gaps, numbered, results  # noqa: E402
 from kafka_wire import batch  # noqa: E402
 from odd_client import ERRORS  # noqa: E402
-from penstock import kcat, wait_until  # noqa: E402
+from penstock import BIN, kcat, run, wait_until  # noqa: E402
 
 
 def produce_error(site, topic, client="producer"):
@@ -101,6 +101,8 @@ class TopicRestoreTest(BackupTest):
         site.start()
         self.assertEqual([produce_error(site, "orders"), produce_error(site, "orders", RESTORE_CLIENT)], ["POLICY_VIOLATION"] * 2)
         self.assertEqual(produce_error(site, "other"), "NONE")
+        unhealthy = [BIN / "penstock", "topics", "list", "--unhealthy", "--bootstrap-server", site.cluster.bootstrap]
+        self.assertRegex(run(unhealthy).stdout, r"HEALTH\norders .*, restore incomplete\n$")
         with self.assertRaisesRegex(ck.KafkaException, "POLICY_VIOLATION"):
             results(site.admin.create_partitions([admin.NewPartitions("orders", 2)]))
         site.throttle(RESTORE_CLIENT, "producer_byte_rate", None)
@@ -108,6 +110,7 @@ class TopicRestoreTest(BackupTest):
         self.check_same(site.read("orders"), expected)
         self.assertEqual(site.configs("orders"), {"max.message.bytes": "2000000"})
         self.assertEqual(produce_error(site, "orders"), "NONE")
+        self.assertNotIn("orders", run(unhealthy).stdout)
 
     def test_records_that_the_configs_of_an_existing_topic_would_delete_are_reported(self):
         site = self.site("source", overrides={"log.retention.check.interval.ms": "20"})

@@ -1,6 +1,7 @@
 #include "cli/client/session.h"
 
 #include <algorithm>
+#include <filesystem>
 
 #include <fmt/format.h>
 
@@ -13,6 +14,7 @@
 #include "cli/client/detour.h"
 #include "cli/client/rdkafka_handle.h"
 #include "cli/client/socket_session.h"
+#include "kafka/client/librdkafka_properties.h"
 #include "kafka/login/tool_security.h"
 #include "operator/kube/http_client.h"
 
@@ -78,6 +80,15 @@ void take_admin_timeouts(base::Properties& properties, AdminOptions& client) {
 
 }  // namespace
 
+base::Properties as_java_properties(base::Properties properties) {
+  if (std::error_code unused;
+      std::filesystem::is_directory(property_or(properties, "ssl.ca.location", ""), unused)) {
+    warn_ignored_property("ssl.ca.location", "this tool reads CAs from a file, but not from a directory");
+    properties.erase("ssl.ca.location");
+  }
+  return kafka::with_java_names(std::move(properties));
+}
+
 base::Result<kafka::ClientSecurity> take_security(base::Properties& properties) {
   base::PosixDisk disk;
   auto security = kafka::tool_security(properties, disk);
@@ -102,7 +113,8 @@ base::Result<AdminOptions> admin_options_of(const Options& options) {
 
 base::Result<AdminOptions> admin_options_of(const Options& options, base::Properties properties,
                                             Unknown unknown) {
-  TRY_ASSIGN(properties, validated_properties(ClientType::kAdmin, options, std::move(properties)));
+  TRY_ASSIGN(properties,
+             validated_properties(ClientType::kAdmin, options, as_java_properties(std::move(properties))));
   AdminOptions client;
   TRY_ASSIGN(client.bootstrap, bootstrap_of(options, properties));
   TRY_ASSIGN(client.security, take_security(properties));

@@ -25,6 +25,8 @@ struct AdminOptions : kafka::AdminClientOptions {
 
 // Takes out of the properties what is about TLS and SASL. ERRORS: those of kafka::client_security().
 base::Result<kafka::ClientSecurity> take_security(base::Properties& properties);
+// Translates librdkafka's connection and security properties, which take_security() does not read.
+base::Properties as_java_properties(base::Properties properties);
 // From --bootstrap-server and --command-config. ERRORS: kInvalidArgument for a bad value, kUnsupported for a
 // sasl.mechanism that we do not have; those of reading the files.
 base::Result<AdminOptions> admin_options_of(const Options& options);

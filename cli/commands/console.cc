@@ -62,6 +62,9 @@ constexpr OptionSpec kConsoleOptions[] = {
 // ERRORS: kInvalidArgument, also when others could act under a name that is not theirs.
 Result<> read_console_client(const Options& options, console::Settings& settings) {
   TRY_ASSIGN(auto properties, properties_of(options, {"command-config"}, {"command-property"}));
+  // Only sasl.jaas.config lets every visitor act as one user.
+  properties.erase("sasl.username");
+  properties = as_java_properties(std::move(properties));
   AdminOptions& client = settings.client;
   TRY_ASSIGN(client.bootstrap, bootstrap_of(options, properties));
   bool has_login = properties.contains("sasl.jaas.config");

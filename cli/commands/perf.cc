@@ -63,6 +63,7 @@ aio::Task<int> count_records(kafka::AdminClient& admin, std::string name, Result
 Result<std::int64_t> records_in(const Options& options, Common common) {
   AdminOptions client;
   TRY_ASSIGN(client.bootstrap, kafka::parse_endpoints(common.bootstrap));
+  common.properties = as_java_properties(std::move(common.properties));
   TRY_ASSIGN(client.security, take_security(common.properties));
   client.call_timeout = base::seconds(5);
   Result<std::int64_t> records = 0;

@@ -7,6 +7,7 @@
 
 #include "base/disk.h"
 #include "base/text.h"
+#include "kafka/client/librdkafka_properties.h"
 #include "kafka/mirror/json_fields.h"
 #include "kafka/sasl/login.h"
 #include "kafka/tls/pem_export.h"
@@ -26,17 +27,6 @@ constexpr std::array<std::string_view, 7> kVerbatimProperties = {"bootstrap.serv
                                                                  "ssl.enabled.protocols",
                                                                  "ssl.cipher.suites",
                                                                  "ssl.endpoint.identification.algorithm"};
-
-constexpr auto kLibrdkafkaNames = std::to_array<std::pair<const char*, const char*>>({
-    {"metadata.broker.list", "bootstrap.servers"},
-    {"sasl.mechanisms", "sasl.mechanism"},
-    {"ssl.ca.location", "ssl.truststore.location"},
-    {"ssl.ca.pem", "ssl.truststore.certificates"},
-    {"ssl.certificate.location", "ssl.keystore.location"},
-    {"ssl.certificate.pem", "ssl.keystore.certificate.chain"},
-    {"ssl.key.location", "penstock.ssl.key.location"},
-    {"ssl.key.pem", "ssl.keystore.key"},
-});
 
 base::Properties verbatim_properties(const base::Properties& client) {
   base::Properties kept;
@@ -82,37 +72,6 @@ bool lacks_sasl_login(const base::Properties& properties) {
          property_of(properties, "sasl.jaas.config").empty();
 }
 
-std::string jaas_config_of(std::string_view mechanism, const std::string& user, const std::string& password) {
-  const auto quoted = [](std::string text) {
-    for (const auto& [plain, escaped] :
-         {std::pair("\\", "\\\\"), std::pair("\"", "\\\""), std::pair("\n", "\\n"), std::pair("\r", "\\r")})
-      text = base::replace_all(std::move(text), plain, escaped);
-    return '"' + text + '"';
-  };
-  return fmt::format("org.apache.kafka.common.security.{} required username={} password={};",
-                     mechanism == "PLAIN" ? "plain.PlainLoginModule" : "scram.ScramLoginModule", quoted(user),
-                     quoted(password));
-}
-
-// Adds the Java client's properties for those of librdkafka. A property that is already set wins.
-base::Properties with_java_names(base::Properties client) {
-  for (const auto& [theirs, ours] : kLibrdkafkaNames) {
-    if (const auto found = client.find(theirs); found != client.end()) client.emplace(ours, found->second);
-  }
-  for (const auto& [theirs, type] :
-       {std::pair("ssl.ca.location", "ssl.truststore.type"), std::pair("ssl.ca.pem", "ssl.truststore.type"),
-        std::pair("ssl.certificate.location", "ssl.keystore.type"),
-        std::pair("ssl.certificate.pem", "ssl.keystore.type")}) {
-    if (client.contains(theirs)) client.emplace(type, "PEM");
-  }
-  if (property_of(client, "ssl.endpoint.identification.algorithm") == "none")
-    client["ssl.endpoint.identification.algorithm"] = "";
-  if (client.contains("sasl.username") && lacks_sasl_login(client))
-    client["sasl.jaas.config"] = jaas_config_of(property_of(client, "sasl.mechanism"),
-                                                client["sasl.username"], client["sasl.password"]);
-  return client;
-}
-
 base::Result<> check_no_files(const base::Properties& properties) {
   for (const auto& [name, value] : properties) {
     if (name.ends_with(".location") || name == kafka::kAwsProfile)
@@ -142,7 +101,7 @@ base::Result<> embed_token_options(const base::Properties& client, const StoreRe
 }  // namespace
 
 base::Result<base::Properties> with_jaas_file_login(base::Properties client) {
-  client = with_java_names(std::move(client));
+  client = kafka::with_java_names(std::move(client));
   if (kafka::uses_tokens(client)) {
     TRY_ASSIGN(kafka::TokenOptions options, kafka::own_token_options_of(client));
     client.merge(options.values);
@@ -152,13 +111,13 @@ base::Result<base::Properties> with_jaas_file_login(base::Properties client) {
   if (!lacks_sasl_login(client) || !kafka::check_client_mechanism(mechanism)) return client;
   TRY_ASSIGN(kafka::JaasOptions options, kafka::client_jaas_options(mechanism, ""));
   TRY_ASSIGN(const kafka::SaslLogin login, kafka::sasl_login(mechanism, std::move(options)));
-  client["sasl.jaas.config"] = jaas_config_of(mechanism, login.user, login.password.text);
+  client["sasl.jaas.config"] = kafka::jaas_config_of(mechanism, login.user, login.password.text);
   return client;
 }
 
 base::Result<std::string> source_settings_text(const base::Properties& properties,
                                                const StoreReader& read_store) {
-  const base::Properties client = with_java_names(properties);
+  const base::Properties client = kafka::with_java_names(properties);
   base::Properties settings = verbatim_properties(client);
   if (kafka::uses_tokens(client)) TRY(embed_token_options(client, read_store, settings));
   const auto protocol = settings.find("security.protocol");

@@ -97,6 +97,11 @@ class KafkaUsers(LocalClusterTest):
         read = run(["kcat", *(f"-X{name}={(second / key).read_text()}" for name, key in keys.items()),
                     f"-Xssl.ca.location={second}/ca.crt", "-C", "-e", "-t", "shop.orders"])
         self.assertEqual(read.stdout.split(), names)
+        keys["sasl.mechanisms"] = keys.pop("sasl.mechanism")
+        librdkafka = second / "librdkafka.properties"
+        librdkafka.write_text("".join(f"{name}={(second / key).read_text()}\n" for name, key in keys.items())
+                              + f"ssl.ca.location={second}/ca.crt\n")
+        self.assertIn("shop.orders", run([BIN / "penstock", "topics", "list", "--command-config", librdkafka]).stdout)
         self.api(USERS + "shop.api", "PATCH", {"spec": {"authentication": {"rotationOverlap": "0s"}}})
         self.wait_told(first, "Authentication failed")
         self.tool(second, "topics", "--list")

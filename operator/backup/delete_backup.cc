@@ -131,7 +131,16 @@ aio::Task<base::Result<bool>> delete_from_bucket(BackupContext& context, const B
   }
   Json request = {{"action", "Delete"}, {"backup", name}};
   const JobOutcome job = co_await advance_job(broker.api, std::move(request), status, context.wall_ms);
-  if (job.state == JobOutcome::State::kCompleted) co_return true;
+  if (job.state == JobOutcome::State::kCompleted) {
+    for (const std::string& text : job.warnings) {
+      Finding warning{Severity::kWarning, "BackupLeftBehind",
+                      fmt::format("Backup {} was deleted. {}", name, text)};
+      warning.about = name;
+      log.warn("{}", warning.message);
+      co_await tell(context.deps, context.cluster, std::move(warning), context.wall_ms);
+    }
+    co_return true;
+  }
   if (job.reason == "BackupCorrupt") {
     if (co_await accept_unswept_deletion(context, broker, name, job.message)) co_return true;
   }

@@ -69,7 +69,11 @@ JobOutcome observe_job(const Json& job, Json& status, std::int64_t wall_ms) {
   const std::string state = kube::text_at(job, "/state");
   if (state == "Completed") {
     status.erase("job");
-    return {.state = JobOutcome::State::kCompleted, .result = kube::object_at(job, "/result")};
+    JobOutcome outcome{.state = JobOutcome::State::kCompleted, .result = kube::object_at(job, "/result")};
+    for (const Json& warning : kube::list_at(job, "/warnings")) {
+      if (warning.is_string()) outcome.warnings.push_back(warning.get<std::string>());
+    }
+    return outcome;
   }
   Json& record = status["job"];
   if (state == "Failed")

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include <nlohmann/json.hpp>
 
@@ -26,7 +27,8 @@ struct JobOutcome {
   State state = State::kWaiting;
   std::string reason{};  // It is set for kFailed.
   std::string message{};
-  kube::Json result{};  // It describes the backup for kCompleted.
+  kube::Json result{};                  // It describes the backup for kCompleted.
+  std::vector<std::string> warnings{};  // These are set for kCompleted.
 };
 
 // Starts or observes the job for `request`, and updates the fields `job` and `warnings` of `status`.

@@ -135,6 +135,26 @@ bool holds_for_verification(const BackupContext& context) {
   return request.contains("pendingBackup") || kube::text_at(request, "/last/state") == "Failed";
 }
 
+// A backup that the store refuses to delete must not keep the others from expiring. Only a few are passed
+// over, because reverting the rules does not bring back a backup that is Deleting.
+void set_aside_failed(BackupContext& context, std::vector<Seen>& deleting) {
+  constexpr std::size_t kFailedDeletionsMax = 3;
+  std::vector<Seen> due;
+  for (const Seen& backup : deleting) {
+    if (!kube::text_at(*backup, "/status/job/id").empty()) {
+      due = {backup};
+      break;
+    }
+    const base::Duration pause = time_until_retry(kube::object_at(*backup, "/status"), context.wall_ms);
+    if (pause > base::Duration::zero() && !is_pinned_backup(*backup)) {
+      context.requeue_in(pause);
+    } else {
+      due.push_back(backup);
+    }
+  }
+  if (!due.empty() || deleting.size() <= kFailedDeletionsMax) deleting = std::move(due);
+}
+
 aio::Task<base::Result<>> expire_completed(BackupContext& context, RetentionRules rules) {
   const std::string location = resources::backup_location_in(kube::object_at(context.cluster, "/status"));
   const auto is_foreign = [&](const Seen& backup) {
@@ -147,6 +167,7 @@ aio::Task<base::Result<>> expire_completed(BackupContext& context, RetentionRule
   std::erase_if(completed, is_foreign);
   std::erase_if(completed, is_pinned_seen);
   const auto is_old = [&](const Seen& backup) { return has_minimum_age(context, rules, *backup); };
+  set_aside_failed(context, deleting);
   if (deleting.empty() && (completed.size() <= rules.keep || std::ranges::none_of(completed, is_old)))
     co_return base::Result<>();
   Seen backup = deleting.empty() ? nullptr : deleting.back();

@@ -64,6 +64,22 @@ TEST(Retention, APinEndsADeletionThatHasRemovedNothing) {
   EXPECT_EQ(world.stored_names().size(), 2U);
 }
 
+TEST(Retention, ContinuesPastWhatTheStoreRefusesToDelete) {
+  BackupWorld world(kKeepOne);
+  world.bucket.do_work = [](Json& job) {
+    if (job["action"] != "Delete") return "";
+    job["warnings"] = Json::array({"The store refused to delete an object."});
+    return job["backup"] == kFirst ? "StoreError" : "";
+  };
+  world.settle();
+  world.advance_hours(4);
+  EXPECT_EQ(world.stored_names(), (Names{kFirst, "demo-20260102-0400"}));
+  EXPECT_TRUE(world.has_event("Warning", "BackupLeftBehind"));
+  world.bucket.do_work = nullptr;
+  world.advance_hours(1);
+  EXPECT_EQ(world.stored_names(), Names{"demo-20260102-0500"});
+}
+
 TEST(Retention, APinOutranksTheDeletionPolicy) {
   BackupWorld world;
   world.add_backup("kept", "Delete");

@@ -33,7 +33,7 @@ class FakeBackups {
 
   // This does a job's work. It returns the reason of a failure, an empty string for success, or nothing while
   // the job is still running.
-  std::function<std::optional<std::string>(const Json& job)> do_work;
+  std::function<std::optional<std::string>(Json& job)> do_work;
   // The backups are stored by location and name.
   std::map<std::string, std::map<std::string, Json>> stores;
   std::map<std::string, std::string> faults;  // Every access to these locations fails.

@@ -77,7 +77,8 @@ std::optional<std::string> given_bootstrap(const Options& options, const Propert
   // To some tools --broker-list is a list of ids.
   const std::string list = options.value_or("broker-list", "");
   if (list.find_first_not_of("0123456789,- ") != std::string::npos) return list;
-  const auto found = properties.find("bootstrap.servers");
+  auto found = properties.find("bootstrap.servers");
+  if (found == properties.end()) found = properties.find("metadata.broker.list");
   return found == properties.end() ? std::nullopt : std::optional(found->second);
 }
 

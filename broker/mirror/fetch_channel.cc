@@ -225,8 +225,9 @@ aio::Task<base::Result<std::vector<LocalWrite>>> FetchChannel::request_records(
   const auto outcome = uses_session ? session_.on_response(*response) : SourceSession::Outcome::kComplete;
   if (outcome != SourceSession::Outcome::kLost) CO_TRY(check_response(response->error_code));
   round_.is_overloaded = response->throttle_time_ms > 0;
-  FetchedRows rows = rows_of(partitions, *response, outcome == SourceSession::Outcome::kChanges,
-                             {.requested_ms = requested_ms, .received_ms = context_.reactor.wall_ms()});
+  FetchedRows rows =
+      rows_of(partitions, *response, outcome == SourceSession::Outcome::kChanges,
+              {.requested_ms = requested_ms, .received_ms = context_.reactor.wall_ms(), .broker = broker_});
   const bool is_by_name = !connection_->common_version(kafka::FetchRequest::kApiKey,
                                                        kafka::FetchByName::kHighestVersion + 1, highest);
   if (is_by_name) drop_late_rows(partitions, rows, context_.reactor.now());

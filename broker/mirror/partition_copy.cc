@@ -80,6 +80,7 @@ void PartitionCopy::stop(std::string reason, std::string message) {
 
 PartitionCopy::Step PartitionCopy::on_fetched(const FetchedPartition& fetched) {
   Step step;
+  if (std::exchange(source_broker_, fetched.broker) != fetched.broker) survey_.discard();
   if (fetched.error == kafka::ErrorCode::kOffsetOutOfRange && mode_ != Mode::kSurvey) {
     need_ = Need::kSourceStart;
   } else if (fetched.error != kafka::ErrorCode::kNone || fetched.high_watermark < 0) {

@@ -59,6 +59,7 @@ struct FetchedPartition {
   std::int64_t requested_ms = 0;
   std::int64_t received_ms = 0;
   bool has_disk_space = true;  // Without it, the copy only follows the source's log start.
+  kafka::NodeId broker = kafka::kNoNode;
 };
 
 class PartitionCopy {
@@ -126,6 +127,7 @@ class PartitionCopy {
   SyncPoint sync_point_;
   GapCheck gaps_;
   SourceSurvey survey_;
+  kafka::NodeId source_broker_ = kafka::kNoNode;
   int rejections_ = 0;
   int corrupt_responses_ = 0;
   Problem stop_reason_;

@@ -49,6 +49,7 @@ void SourceSurvey::on_appended(base::ByteSpan batches) {
 
 bool SourceSurvey::start(std::int64_t log_start, std::int64_t high_watermark) {
   if (!copied_ || !first_offset_ || log_start > *first_offset_) return false;
+  if (phase_ == Phase::kReadAhead || phase_ == Phase::kReadCopied) return true;
   phase_ = Phase::kReadAhead;
   read_ = *copied_;
   end_offset_ = high_watermark;
@@ -58,6 +59,7 @@ bool SourceSurvey::start(std::int64_t log_start, std::int64_t high_watermark) {
 }
 
 bool SourceSurvey::read(base::ByteSpan records) {
+  if (phase_ == Phase::kNone) return false;
   if (phase_ == Phase::kReadCopied) return read_copied(records);
   read_ahead(records);
   return true;

@@ -7,7 +7,8 @@
 //
 // It knows the copied records only if it has seen every append since the local log was empty.
 //
-// Bounds:  16,384 checkpoints of 16 bytes, for about 1 GiB of batches. A longer log needs several surveys.
+// Bounds:  16,384 checkpoints of 16 bytes, for about 1 GiB of batches. A longer log needs several surveys,
+//          each of which reads all copied offsets.
 // Threads: a deterministic value.
 #pragma once
 
@@ -25,7 +26,10 @@ class SourceSurvey {
   void on_local_log(std::int64_t start, std::int64_t end);
   void on_appended(base::ByteSpan batches);
 
-  // Returns false if no survey can succeed.
+  // Each replica compacts its own log, so a survey holds for one broker of the source.
+  void discard() { phase_ = Phase::kNone; }
+
+  // Resumes an interrupted survey, or starts one. Returns false if none can succeed.
   bool start(std::int64_t log_start, std::int64_t high_watermark);
   // These two require a running survey. read() returns whether it is still running.
   std::int64_t fetch_offset() const { return read_.offset; }
@@ -44,7 +48,7 @@ class SourceSurvey {
     void add(const kafka::RecordBatchView& batch);
     bool operator==(const Checkpoint&) const = default;
   };
-  enum class Phase : std::uint8_t { kReadAhead, kReadCopied, kProven };
+  enum class Phase : std::uint8_t { kNone, kReadAhead, kReadCopied, kProven };
 
   void read_ahead(base::ByteSpan records);
   bool read_copied(base::ByteSpan records);
@@ -52,7 +56,7 @@ class SourceSurvey {
   std::optional<std::int64_t> first_offset_;
   std::optional<Checkpoint> copied_;
   std::optional<Checkpoint> before_last_append_;
-  Phase phase_ = Phase::kReadAhead;
+  Phase phase_ = Phase::kNone;
   Checkpoint read_;
   std::int64_t end_offset_ = 0;
   std::vector<Checkpoint> checkpoints_;

@@ -1,5 +1,6 @@
 #include "broker/mirror/partition_copy.h"
 
+#include <functional>
 #include <map>
 
 #include <gtest/gtest.h>
@@ -44,7 +45,7 @@ class PartitionCopyTest : public ::testing::Test {
   void read_local_log() { copy_.on_local_log(LocalLog::of(0, 10, batch_of(8, 2)).value()); }
   PartitionCopy::Step fetch(const base::Bytes& records, std::int64_t high_watermark,
                             std::int64_t log_start = 0) {
-    return copy_.on_fetched({{}, high_watermark, log_start, records, now_ms_, now_ms_});
+    return copy_.on_fetched({{}, high_watermark, log_start, records, now_ms_, now_ms_, true, broker_});
   }
   PartitionCopy::Step fetch_after_gap(const base::Bytes& records, std::int64_t high_watermark) {
     EXPECT_EQ(fetch(records, high_watermark).discarded_bytes, std::ssize(records));
@@ -59,6 +60,7 @@ class PartitionCopyTest : public ::testing::Test {
 
   PartitionCopy copy_;
   std::int64_t now_ms_ = 1;
+  kafka::NodeId broker_{1};
 };
 
 TEST_F(PartitionCopyTest, ComparesTheLastRecordsAndShiftsProducerIds) {
@@ -194,17 +196,36 @@ class SlowFirstCopyTest : public PartitionCopyTest {
         records = joined(std::move(records), next++->second);
       const std::int64_t end_before = copy_.local_end();
       now_ms_ += kDeleteRetentionMs;
-      fetch(records, 39);
+      if (fetch(records, 39).surveyed_bytes > 0) on_surveyed_();
       copied_.insert(source_.lower_bound(end_before), source_.lower_bound(copy_.local_end()));
     }
   }
 
   std::map<std::int64_t, base::Bytes> source_, copied_;
+  std::function<void()> on_surveyed_ = [] {};
 };
 
 TEST_F(SlowFirstCopyTest, CompletesIfTheSourceIsIdle) {
   run(-1, 0, 0);
   EXPECT_EQ(stop_reason(), "");
+  EXPECT_EQ(copied_.size(), 20);
+}
+
+TEST_F(SlowFirstCopyTest, ResumesASurveyAfterEachPause) {
+  on_surveyed_ = [this] { copy_.restart(); };
+  run(-1, 0, 0);
+  EXPECT_EQ(copied_.size(), 20);
+}
+
+TEST_F(SlowFirstCopyTest, RepeatsASurveyOnAnotherReplica) {
+  int surveys = 0;
+  on_surveyed_ = [&] {
+    if (copy_.need() != Need::kLocalLog) return;
+    ++surveys;
+    broker_ = kafka::NodeId(2);
+  };
+  run(-1, 0, 0);
+  EXPECT_EQ(surveys, 2);
   EXPECT_EQ(copied_.size(), 20);
 }
 

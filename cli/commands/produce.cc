@@ -248,6 +248,7 @@ Result<std::optional<InputRecord>> record_of_line(const LineSplitter::Line& line
   const Result<> encoded = encoder.encode(record);
   if (encoded) return record;
   const std::string& why = encoded.error().what();
+  if (why.contains("invalid literal")) return invalid(why + "; put a string in double quotes");
   return invalid(why.contains("end of input") ? why + "; put each record on one line, as jq -c does" : why);
 }
 
@@ -366,7 +367,14 @@ Result<int> run_produce(const Options& options) {
     reader_properties["key.separator"] = *separator;
   }
   TRY_ASSIGN(LineReader reader, LineReader::make(reader_properties));
-  TRY_ASSIGN(const RecordEncoder encoder, RecordEncoder::of(options, *topic, reader.parses_key()));
+  const auto chosen = RecordEncoder::of(options, *topic, reader.parses_key());
+  // A registry that is down is not a usage error.
+  if (!chosen && (chosen.error().code() == Errc::kTimedOut || chosen.error().code() == Errc::kUnavailable)) {
+    fmt::print(stderr, "ERROR {}\n", chosen.error().what());
+    return 1;
+  }
+  if (!chosen) return fail(chosen.error());
+  const RecordEncoder& encoder = *chosen;
   Delivery delivery;
   TRY_ASSIGN(const Properties properties, read_producer_properties(options));
   TRY_ASSIGN(const KafkaHandle producer, make_producer(options, properties, delivery));

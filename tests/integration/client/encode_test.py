@@ -13,7 +13,7 @@ sys.path.insert(0, __file__.rsplit("/tests/", 1)[0] + "/tests/support")
 import schema_records
 from console import create_topics
 from fake_registry import FakeRegistry
-from penstock import BIN, Broker, run
+from penstock import BIN, Broker, free_port, run
 from schema_records import AVRO_DECODED, JSON_ORDER, PROTO_DECODED, SCHEMAS
 
 # isort: split
@@ -97,7 +97,8 @@ class EncodeTest(unittest.TestCase):
         topic, file, header = self.new_topic(), self.directory / "lines", "already read\n"
         self.registry.register(f"{topic}-value", {"schema": '"int"'})
         command = [BIN / "penstock", "produce", topic, "-K", ":", *self.with_registry, "--bootstrap-server", self.broker.bootstrap]
-        for last, reason in (("b:1.5", "line 3: Failed"), ("b:null", "null.marker=null"), ("2", "line number 3"), ("b:2", "")):
+        for last, reason in (("b:1.5", "line 3: Failed"), ("b:null", "null.marker=null"), ("2", "line number 3"),
+                             ("b:x", "double quotes"), ("b:2", "")):
             file.write_text(f"{header}a:1\n\n{last}")
             with file.open("rb", buffering=0) as lines:
                 lines.seek(len(header))
@@ -120,6 +121,10 @@ class EncodeTest(unittest.TestCase):
                                 (("--key-schema", file), "--key-separator")):
             self.assertIn(reason, self.penstock("produce", topic, *options, text="1\n", status=1).stderr)
         self.assertEqual(self.stored(topic), [])
+
+    def test_a_registry_that_is_down_is_not_a_usage_error(self):
+        done = self.penstock("produce", self.new_topic(), "--schema-registry", f"http://127.0.0.1:{free_port()}", text="1", status=1)
+        self.assertNotIn("usage", done.stderr.lower())
 
     def test_the_latest_version_is_used_and_unchecked_keywords_are_listed(self):
         topic = self.new_topic()

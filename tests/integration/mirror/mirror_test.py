@@ -133,7 +133,8 @@ class PenstockSourceTest(MirrorTest):
             self.source.write("orders", 10)
         self.source.commit("billing", "orders", 133)
         self.wait_status(lambda status: status["lagRecords"] >= 20 and status["syncedGroups"] == 1, "the mirror is behind")
-        self.assertGreaterEqual(metrics(self.standby_cluster.nodes[1])['penstock_mirror_lag_records{mirror="old"}'], 10)
+        wait_until(lambda: metrics(self.standby_cluster.nodes[1]).get('penstock_mirror_lag_records{mirror="old"}', 0) >= 10,
+                   WAIT_SECONDS, "the metric has the lag")
         self.source_cluster.kill()
         self.standby_cluster.kill()
         self.standby_cluster.start()

@@ -71,8 +71,10 @@ Task<Result<PartBytes>> bytes_of_part(const Call& call, TopicSchemas& schemas, R
   if (!choice.is_object())
     co_return fail(Errc::kInvalidArgument,
                    fmt::format("{} must be an object or null.", part.schema_parameter));
-  // Serializers do not encode null, and neither does `penstock produce`.
-  if (base::trim(*text) == "null") co_return PartBytes();
+  // Serializers write a tombstone for null. As in `penstock produce`, that must be requested explicitly.
+  if (base::trim(*text) == "null")
+    co_return fail(Errc::kInvalidArgument,
+                   fmt::format("Nothing was written. To write a null {0}, leave the {0} out.", part.name));
   auto encoded = co_await encode_part(call, schemas, part, std::move(*text));
   if (!encoded)
     co_return fail(

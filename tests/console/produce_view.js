@@ -56,6 +56,7 @@ await withBrowser(url, shots, async ({page, see, go, check}) => {
     await produce('null');
     await dialog.getByRole('button', {name: 'Retry schema lookup'}).click();
     await produce('null');
+    await dialog.getByRole('button', {name: 'Write a tombstone'}).click();
     await see('Tombstone written to partition 0 at offset 3.');
     await open('undecodable');
     await see('keywords are not checked: "isPrime"');

@@ -24,22 +24,21 @@ export function produceDialog(life, topic, done) {
   const encodings = {key: new Encoding('Key'), value: new Encoding('Value')};
   let hasLookupFailed = false;
 
-  async function produce(confirmRaw) {
+  async function produce(text, confirmRaw) {
     fields.disabled = true;
     patch(refusal, h('p.quiet', 'Writing …'));
     try {
-      const at = await life.ask('produce', {topic, key: key.value || null, value: value.value, headers: headersOf(headers.value),
+      const at = await life.ask('produce', {topic, key: key.value || null, value: text, headers: headersOf(headers.value),
         partition: partition.value === '' ? null : Number(partition.value),
         keySchema: encodings.key.choice, valueSchema: encodings.value.choice, confirmRaw});
       dialog.close();
-      const isTombstone = encodings.value.choice && value.value.trim() === 'null';
-      done(`${isTombstone ? 'Tombstone written' : 'Written'} to partition ${at.partition} at offset ${at.offset}.`);
+      done(`${text === null ? 'Tombstone written' : 'Written'} to partition ${at.partition} at offset ${at.offset}.`);
     } catch (error) {
       // The user may have pressed Escape during a slow request.
       if (dialog.isConnected && !dialog.open) dialog.showModal();
       if (error.status === NEEDS_CONFIRMATION) patch(lookup);
       patch(refusal, error.status !== NEEDS_CONFIRMATION ? h('p.notice.bad', error.message) : h('.notice.warn.confirm', h('p', error.message),
-        h('button', {type: 'button', onclick: () => produce(true)}, 'Write raw bytes anyway'),
+        h('button', {type: 'button', onclick: () => produce(text, true)}, 'Write raw bytes anyway'),
         hasLookupFailed && [' ', h('button', {type: 'button', onclick: findSchemas}, 'Retry schema lookup')]));
     }
     fields.disabled = false;
@@ -67,7 +66,13 @@ export function produceDialog(life, topic, done) {
 
   function onsubmit(event) {
     event.preventDefault();
-    produce(false);
+    if (encodings.value.choice && value.value.trim() === 'null') {
+      patch(refusal, h('.notice.warn.confirm', h('p', 'A null value is a tombstone, which deletes its key from a compacted topic.'),
+        h('button', {type: 'button', onclick: () => produce(null, false)}, 'Write a tombstone')));
+      send.scrollIntoView({block: 'nearest'});
+    } else {
+      produce(value.value, false);
+    }
   }
   // A confirmation applies only to the record for which it was requested.
   const oninput = () => refusal.querySelector('.confirm')?.remove();

@@ -94,10 +94,11 @@ class SchemasTest(GuardedConsoleTest):
         self.assertEqual(self.ok("produce", "", topic="legacy", key="k", value="text"), {"partition": 0, "offset": 1})
         self.assertEqual(self.registry.requests, [])
 
-    def test_json_null_is_a_tombstone(self) -> None:
+    def test_a_tombstone_must_be_explicit(self) -> None:
         self.topic_with("optional")
         self.registry.register("optional-value", {"schema": '["null", "string"]'})
-        self.assertIsNone(self.written("optional", key="k", value="null\n", valueSchema={}))
+        self.refused(400, "leave the value out", "optional", key="k", value="null\n", valueSchema={})
+        self.assertIsNone(self.written("optional", key="k", valueSchema={}))
         self.assertEqual(self.written("optional", key="k", value="null", confirmRaw=True), b"null")
 
     def test_a_failing_registry_does_not_prove_that_there_is_no_schema(self) -> None:

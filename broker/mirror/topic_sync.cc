@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "base/aio/concurrently.h"
+#include "base/config_text.h"
 #include "kafka/messages/create_partitions_request.h"
 #include "kafka/messages/create_partitions_response.h"
 #include "kafka/mirror/deleted_mirrors.h"
@@ -123,7 +124,9 @@ aio::Task<base::Result<>> TopicSync::sync(SourceCluster source, bool checks_conf
   note_configs(round.configs, checks_configs);
   co_await aio::run_concurrently(context_.broker.reactor, names.size(), kRequestsAtOnce,
                                  [&](std::size_t i) { return sync_topic(round, names[i]); });
-  std::erase_if(suspicions_, [&](const auto& entry) { return !round.unsettled.contains(entry.first); });
+  const auto is_settled = [&](const auto& entry) { return !round.unsettled.contains(entry.first); };
+  std::erase_if(suspicions_, is_settled);
+  std::erase_if(increases_, is_settled);
   problems_ = std::move(round.problems);
   unsettled_ = std::move(round.unsettled);
   co_return base::Result<>{};
@@ -203,7 +206,12 @@ aio::Task<base::Result<>> TopicSync::follow(Round& round, const LocalTopic& loca
   if (!configs->second) co_return base::fail(configs->second.error());
   ClusterClient::ConfigChanges changes;
   for (const auto& [name, value] : configs->second->values) {
-    if (local.text(name) != value) changes[name] = value;
+    if (local.text(name) == value) continue;
+    if (name == "delete.retention.ms" && must_delay_delete_retention(local, value)) {
+      round.unsettled.insert(local.name());
+    } else {
+      changes[name] = value;
+    }
   }
   // A KafkaTopic may set these, but the local retention must never exceed the retention that is copied.
   const bool follows_tiering = local.text("remote.storage.enable").empty() ||
@@ -213,6 +221,17 @@ aio::Task<base::Result<>> TopicSync::follow(Round& round, const LocalTopic& loca
     changes.insert(configs->second->tiering.begin(), configs->second->tiering.end());
   if (changes.empty()) co_return base::Result<>{};
   co_return co_await alter_local_topic(context_.cluster, context_.name, local, std::move(changes));
+}
+
+// PartitionCopy judges gaps by the copy's delete.retention.ms. Tombstones from before an increase can expire
+// under the old value, so the increase waits until the copy has all of them.
+bool TopicSync::must_delay_delete_retention(const LocalTopic& local, const std::string& value) {
+  const auto wanted_ms = base::parse_config_integer(base::ConfigType::kLong, value);
+  if (!wanted_ms || *wanted_ms <= local.number("delete.retention.ms", 0)) return false;
+  PendingIncrease& increase = increases_[local.name()];
+  if (increase.delete_retention_ms != *wanted_ms) increase = {*wanted_ms, context_.broker.reactor.wall_ms()};
+  const auto state = context_.state.topics.find(local.name());
+  return state == context_.state.topics.end() || state->second.synced_ms < increase.first_seen_ms;
 }
 
 aio::Task<base::Result<>> TopicSync::add_partitions(const LocalTopic& local, std::size_t count) const {

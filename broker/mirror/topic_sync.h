@@ -45,11 +45,17 @@ class TopicSync {
     std::size_t topic_count = 0;
   };
 
+  struct PendingIncrease {
+    std::int64_t delete_retention_ms = 0;
+    std::int64_t first_seen_ms = 0;
+  };
+
   aio::Task<base::Result<>> describe_unlisted(Round& round);
   bool is_wanted(const Round& round, const std::string& name) const;
   void note_configs(const ConfigsByTopic& all, bool is_complete);
   aio::Task<> sync_topic(Round& round, const std::string& name);
   aio::Task<base::Result<>> follow(Round& round, const LocalTopic& local, const SourceTopic& source);
+  bool must_delay_delete_retention(const LocalTopic& local, const std::string& value);
   aio::Task<base::Result<>> stop_if_confirmed(const LocalTopic& local, Problem why);
   aio::Task<base::Result<>> add_partitions(const LocalTopic& local, std::size_t count) const;
   aio::Task<base::Result<>> create(Round& round, const std::string& name, const SourceTopic& source);
@@ -63,6 +69,7 @@ class TopicSync {
   std::set<std::string> cluster_configs_;
   std::set<std::string> tiered_topics_;
   std::map<std::string, int> suspicions_;  // These count the syncs in a row that would stop a topic.
+  std::map<std::string, PendingIncrease> increases_;  // Only unsettled topics have one.
 };
 
 }  // namespace penstock::mirror

@@ -75,6 +75,7 @@ class PenstockSourceTest(MirrorTest):
         results(self.source.admin.create_partitions([admin.NewPartitions("orders", 3)]))
         self.source.write("orders", 5, partition=2)
         self.source.set_config("orders", "max.message.bytes", "2000000")
+        self.source.set_config("orders", "delete.retention.ms", "999999999")
         self.source.commit("billing", "orders", 50)
         open_transaction = self.source.transaction("orders", "late", None)
         self.assertIn("stays in effect", self.mirror("promote", "old", "--all", "--wait", "0"))
@@ -86,6 +87,7 @@ class PenstockSourceTest(MirrorTest):
             self.assertEqual(self.standby.read("orders", isolation), self.source.read("orders", isolation))
         self.assertEqual(self.standby.committed("billing", "orders"), 50)
         self.assertEqual(self.standby.config("orders", "max.message.bytes"), "2000000")
+        self.assertEqual(self.standby.config("orders", "delete.retention.ms"), "999999999")
         # These producers have the IDs that the source's had.
         self.standby.write("orders", 100, text="new")
         self.standby.transaction("orders", "kept", "commit")
@@ -108,6 +110,31 @@ class PenstockSourceTest(MirrorTest):
         self.create()
         self.mirror("promote", "old", "--all")
         self.assertEqual(self.standby.read("profiles"), self.source.read("profiles"))
+
+    def test_a_raised_delete_retention_does_not_hide_expired_tombstones(self):
+        self.source.create("profiles", 1, {"cleanup.policy": "compact", "delete.retention.ms": "1", "segment.ms": "1",
+                                           "min.cleanable.dirty.ratio": "0"})
+        producer = self.source.producer()
+
+        def write(key, value):
+            producer.produce("profiles", value, key)
+            self.assertEqual(producer.flush(WAIT_SECONDS), 0)
+
+        def has_expired():
+            write("other", "value")
+            return not any("deleted" in record for record in self.source.read("profiles"))
+
+        # The first record uses up the throttle for the rest of the test.
+        write("deleted", "x" * 900_000)
+        self.create("--topics", "profiles", "--bytes-per-second", "1024")
+        self.wait_copied(self.source, "profiles")
+        write("deleted", None)
+        wait_until(has_expired, WAIT_SECONDS, "the tombstone has expired")
+        for name in ("delete.retention.ms", "retention.ms"):
+            self.source.set_config("profiles", name, "999999999")
+        wait_until(lambda: self.standby.config("profiles", "retention.ms") == "999999999", WAIT_SECONDS, "the configs are synchronized")
+        self.mirror("update", "old", "--bytes-per-second", "100000000")
+        self.wait_reason("profiles", "SourceDataLost")
 
     def test_a_deleted_mirror_does_not_recreate_a_topic(self):
         def is_coordinated():

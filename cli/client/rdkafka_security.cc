@@ -7,9 +7,11 @@
 
 #include <fmt/format.h>
 
+#include "cli/client/client_properties.h"
 #include "cli/client/rdkafka_handle.h"
 #include "cli/client/rdkafka_tokens.h"
 #include "cli/client/session.h"
+#include "kafka/client/librdkafka_properties.h"
 #include "kafka/messages/metadata_request.h"
 #include "kafka/messages/metadata_response.h"
 #include "kafka/tls/pem_export.h"
@@ -37,6 +39,17 @@ Result<> try_login(const kafka::ClientSecurity& security, const std::string& boo
     co_return 0;
   });
   return done;
+}
+
+// A file with librdkafka's names may use TLS settings that only librdkafka supports. Its password is checked
+// if the admin client can connect in the same way.
+Result<> check_librdkafka_password(const Properties& properties, const std::string& bootstrap) {
+  if (!properties.contains("sasl.username") ||
+      property_or(properties, "enable.ssl.certificate.verification", "true") != "true")
+    return {};
+  base::PosixDisk disk;
+  const auto security = kafka::client_security(kafka::with_java_names(properties), disk);
+  return security && security->login ? try_login(*security, bootstrap) : Result<>();
 }
 
 // Only of a file does librdkafka take a whole chain. This one is on no disk, and lasts as long as the
@@ -69,8 +82,12 @@ Result<Properties> tls_properties(const kafka::ClientSecurity& security, const P
 }  // namespace
 
 Result<Properties> secured_for_rdkafka(Properties properties, const std::string& bootstrap) {
-  for (const char* name : {"sasl.username", "sasl.mechanisms", "ssl.ca.location", "ssl.key.location"})
-    if (properties.contains(name)) return properties;
+  for (const char* name : {"sasl.username", "sasl.mechanisms", "ssl.ca.location", "ssl.key.location"}) {
+    if (!properties.contains(name) || properties.contains("sasl.jaas.config")) continue;
+    TRY(check_librdkafka_password(properties, bootstrap));
+    return properties;
+  }
+  if (properties.contains("sasl.jaas.config")) properties = as_java_properties(std::move(properties));
   const Properties javas = properties;
   TRY_ASSIGN(const kafka::ClientSecurity security, take_security(properties));
   if (!security.tls && !security.login) return properties;

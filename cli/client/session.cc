@@ -123,6 +123,8 @@ base::Result<AdminOptions> admin_options_of(const Options& options, base::Proper
   for (const auto& [name, value] : properties) {
     if (name == "client.id") {
       client.client_id = value;
+    } else if ((name == "sasl.username" || name == "sasl.password") && !client.security.login) {
+      warn_ignored_property(name, "it needs a SASL security.protocol");
     } else if (name != "bootstrap.servers" && unknown == Unknown::kAreMistakes) {
       const bool is_for_records = is_java_property(name) && !is_java_property(ClientType::kAdmin, name);
       warn_ignored_property(

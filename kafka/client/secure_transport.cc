@@ -185,7 +185,10 @@ Result<ClientSecurity> client_tls(const base::Properties& properties, base::Disk
 Result<ClientSecurity> client_security(const base::Properties& properties, base::Disk& disk) {
   TRY_ASSIGN(ClientSecurity security, client_tls(properties, disk));
   if (base::to_upper(security_property(properties, "security.protocol", "")).starts_with("SASL")) {
-    const std::string mechanism = security_property(properties, "sasl.mechanism", "GSSAPI");
+    const std::string mechanism = security_property(properties, "sasl.mechanism", "");
+    if (mechanism.empty())
+      return fail(Errc::kUnsupported,
+                  "config sasl.mechanism is not set, and its default, GSSAPI, is not supported");
     if (const auto supported = check_client_mechanism(mechanism); !supported)
       return fail(Errc::kUnsupported,
                   fmt::format("config sasl.mechanism: {} with a password, or {} or {} with a token",

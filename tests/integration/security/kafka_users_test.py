@@ -102,6 +102,13 @@ class KafkaUsers(LocalClusterTest):
         librdkafka.write_text("".join(f"{name}={(second / key).read_text()}\n" for name, key in keys.items())
                               + f"ssl.ca.location={second}/ca.crt\n")
         self.assertIn("shop.orders", run([BIN / "penstock", "topics", "list", "--command-config", librdkafka]).stdout)
+        valid = librdkafka.read_text()
+        jaas = 'sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="a" password="b";'
+        for mistake in ("sasl.password=wrong", jaas):
+            librdkafka.write_text(valid + mistake)
+            done = run([BIN / "penstock", "consume", "--topic", "shop.orders", "--command-config", librdkafka], check=False)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn("Authentication failed", done.stdout + done.stderr)
         self.api(USERS + "shop.api", "PATCH", {"spec": {"authentication": {"rotationOverlap": "0s"}}})
         self.wait_told(first, "Authentication failed")
         self.tool(second, "topics", "--list")

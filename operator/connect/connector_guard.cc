@@ -46,7 +46,7 @@ ConnectorGuard::ConnectorGuard(Deps& deps, const Json& connect, std::int64_t wal
     : deps_(deps), meta_(kube::read_meta(connect)), wall_ms_(wall_ms), topic_(deps, connect) {}
 
 std::map<std::string, TargetState> ConnectorGuard::plan_suspensions(
-    const std::vector<const Json*>& connectors) const {
+    const std::vector<const Json*>& connectors, bool is_starting) const {
   auto owners = find_connector_owners(connectors, meta_.ns, meta_.name);
   std::map<std::string, TargetState> states;
   for (const auto& [name, stored] : stored_) {
@@ -54,9 +54,11 @@ std::map<std::string, TargetState> ConnectorGuard::plan_suspensions(
     TargetState state = wanted_state(stored, resource);
     if (state == TargetState::kStarted && resource != nullptr &&
         stored.config_digest != connector_config_digest(resources::connector_config(*resource, ""))) {
-      // Unless it blocks a worker, it keeps running if the new config is invalid or a worker can validate it.
+      // Workers never start with an outdated config. Unless it blocks a worker, a running connector continues
+      // if the new config is invalid or a worker can validate it.
       const bool blocks = std::ranges::count(blocked_, name, &BlockedWorker::connector) > 0;
-      if (blocks || (!has_ready_worker_ && !has_rejected_config(*resource))) state = TargetState::kStopped;
+      if (is_starting || blocks || (!has_ready_worker_ && !has_rejected_config(*resource)))
+        state = TargetState::kStopped;
     }
     if (state > stored.state) states[name] = state;
   }
@@ -66,13 +68,14 @@ std::map<std::string, TargetState> ConnectorGuard::plan_suspensions(
 aio::Task<base::Result<>> ConnectorGuard::suspend_connectors(bool is_starting) {
   CO_TRY_ASSIGN(stored_, co_await topic_.read());
   if (stored_.empty() ||
-      (!is_starting && plan_suspensions(deps_.store.resources_of(kube::kKafkaConnectorKind).all()).empty()))
+      (!is_starting &&
+       plan_suspensions(deps_.store.resources_of(kube::kKafkaConnectorKind).all(), false).empty()))
     co_return base::Result<>();
   // The cache may lack a change that was applied together with the KafkaConnect.
   CO_TRY_ASSIGN(const Json list, co_await deps_.kube.list(kube::kKafkaConnectorKind, {.ns = meta_.ns}));
   std::vector<const Json*> live;
   for (const Json& resource : kube::list_at(list, "/items")) live.push_back(&resource);
-  for (const auto& [name, state] : plan_suspensions(live)) {
+  for (const auto& [name, state] : plan_suspensions(live, is_starting)) {
     CO_TRY(co_await topic_.suspend(name, state, wall_ms_));
     stored_[name].state = state;
   }

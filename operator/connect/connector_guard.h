@@ -29,7 +29,8 @@ class ConnectorGuard {
     std::string connector;
   };
 
-  std::map<std::string, TargetState> plan_suspensions(const std::vector<const Json*>& connectors) const;
+  std::map<std::string, TargetState> plan_suspensions(const std::vector<const Json*>& connectors,
+                                                      bool is_starting) const;
   aio::Task<base::Result<>> suspend_connectors(bool is_starting);
   aio::Task<> find_blocked_workers(std::vector<Json> pods);
   aio::Task<base::Result<>> restart_blocked_workers();

@@ -30,10 +30,11 @@ aio::Task<base::Result<WorkerInputs>> read_user(Deps& deps, std::string ns, std:
   const auto user = resources::KafkaUser::parse(resource);
   if (cluster_of(resource) != cluster ||
       (user && !user->identity.has_password() && !user->identity.has_certificate())) {
-    co_return WorkerInputs{blocked(
-        "InvalidUser", fmt::format("spec.userRef: KafkaUser {} must belong to KafkaCluster {}, and have "
-                                   "the authentication type ScramSha512 or MutualTLS",
-                                   name, cluster.key()))};
+    co_return WorkerInputs{
+        blocked("InvalidUser",
+                fmt::format("spec.userRef: KafkaUser {} must belong to KafkaCluster {}, and have "
+                            "the authentication type ScramSha512 or MutualTLS. For OAuth, omit spec.userRef",
+                            name, cluster.key()))};
   }
   const Finding not_ready =
       waiting("UserNotReady", fmt::format("KafkaUser {} is not Ready. Check its status", name));

@@ -1,5 +1,6 @@
 #include "operator/connect/worker_start.h"
 
+#include <algorithm>
 #include <memory>
 #include <vector>
 
@@ -10,6 +11,7 @@
 #include "kafka/restore_configs.h"
 #include "operator/api/kinds.h"
 #include "operator/controller/dependent.h"
+#include "operator/resources/backup/topic_restore.h"
 #include "operator/resources/connect/kafka_connect.h"
 #include "operator/resources/desired/lineage.h"
 #include "operator/resources/mirror/kafka_mirror.h"
@@ -35,6 +37,23 @@ std::optional<Finding> find_pending_mirror(const Store& store, const resources::
   return std::nullopt;
 }
 
+// A restore cannot fill a topic that a worker has written to. A failed KafkaRestore may stay in Git after
+// another has replaced it, so it counts only while the topic is missing.
+std::optional<Finding> find_pending_restore(const Store& store, const resources::ClusterRef& cluster,
+                                            const std::string& topic, bool topic_exists) {
+  for (const Json* restore : store.restores_of(cluster.ns, cluster.name)) {
+    const bool is_pending = resources::is_topic_restore_unfinished(*restore) ||
+                            (!topic_exists && kube::text_at(*restore, "/status/state") == "Failed");
+    const auto restored = resources::restored_topics_of(*restore);
+    if (!is_pending || std::ranges::count(restored, topic, &resources::RestoredTopic::target) == 0) continue;
+    return waiting("TopicsReadOnly",
+                   fmt::format("KafkaRestore {} has not restored the topic {}. The workers start when the "
+                               "topic is restored, or when that KafkaRestore is deleted",
+                               kube::name_of(*restore), topic));
+  }
+  return std::nullopt;
+}
+
 // Returns the backup's name, the cluster ID of a copy from volume snapshots, or else an empty string.
 std::string restore_of(const Store& store, const resources::ClusterRef& cluster) {
   for (const Json* claim : store.claims.with_label(cluster.ns, resources::kClusterLabel, cluster.name)) {
@@ -55,6 +74,8 @@ aio::Task<base::Result<std::optional<Finding>>> find_start_obstacle(Deps& deps, 
   CO_TRY_ASSIGN(const TopicStates states, co_await admin->describe_topics(topics));
   for (const std::string& topic : topics) {
     const auto state = states.find(topic);
+    if (auto restore = find_pending_restore(deps.store, cluster, topic, state != states.end()))
+      co_return restore;
     if (state == states.end()) {
       if (auto mirror = find_pending_mirror(deps.store, cluster, topic)) co_return mirror;
       continue;

@@ -50,7 +50,7 @@ TEST(ConnectorGuard, SuspendsWhatChangedWithoutWorkers) {
   for (const auto& [patch, expected] :
        {std::pair("{}", KeyedRecords()), std::pair(R"({"state":"Paused"})", kPause),
         std::pair(R"({"state":"Stopped"})", kStop), std::pair(R"({"config":{"a":1}})", kStop),
-        std::pair(R"({"config":{"tasks.max":2,"a":1}})", KeyedRecords())}) {
+        std::pair(R"({"config":{"tasks.max":2,"a":1}})", kStop)}) {
     StoredWorld world;
     world.edit_connector(patch);
     EXPECT_EQ(world.scale(1), expected) << patch;

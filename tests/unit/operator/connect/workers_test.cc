@@ -111,6 +111,24 @@ TEST(KafkaConnect, WaitsWhileItsTopicsAreMirrored) {
   EXPECT_EQ(reason_in(world.workers()), "WorkersReady");
 }
 
+TEST(KafkaConnect, WaitsForARestoreOfItsTopics) {
+  for (const auto& [state, topic_exists, reason] :
+       {std::tuple("Pending", true, "TopicsReadOnly"), std::tuple("Failed", false, "TopicsReadOnly"),
+        std::tuple("Failed", true, "WorkersReady"), std::tuple("Completed", true, "WorkersReady")}) {
+    ConnectWorld world;
+    if (topic_exists)
+      world.admin.topics[kConfigTopic] = {.id = "id", .partitions = 1, .replication_factor = 1};
+    Json restore = Json::parse(R"({"metadata":{"name":"r","namespace":"kafka"},
+      "spec":{"clusterRef":{"name":"demo"},"backup":"b","topics":[{"name":"old"}]}})");
+    restore["spec"]["topics"][0]["as"] = kConfigTopic;
+    restore["status"]["state"] = state;
+    world.kube.put(kube::kKafkaRestoreKind, restore);
+    world.add_connect();
+    world.run_for(1);
+    EXPECT_EQ(reason_in(world.workers()), reason) << state;
+  }
+}
+
 TEST(KafkaConnect, StopsWithoutItsClusterAndForAnOlderOwnerOfItsTopics) {
   ConnectWorld world;
   world.add_connect();

@@ -47,6 +47,13 @@ aio::Task<base::Result<>> prove_namespace_active(BackupContext& context, const J
   co_return base::Result<>();
 }
 
+// The Event is on the KafkaCluster, because the KafkaBackup is about to be deleted.
+aio::Task<> warn_of_remaining_objects(BackupContext& context, std::string backup_name, Finding warning) {
+  warning.about = std::move(backup_name);
+  log.warn("{}", warning.message);
+  co_await tell(context.deps, context.cluster, std::move(warning), context.wall_ms);
+}
+
 // A deletion removes the manifest first, and then keeps all objects if another backup is unreadable. The
 // first deletion that succeeds removes them, so waiting here would keep retention from reaching that backup.
 aio::Task<bool> accept_unswept_deletion(BackupContext& context, const BackupBroker& broker, std::string name,
@@ -58,9 +65,7 @@ aio::Task<bool> accept_unswept_deletion(BackupContext& context, const BackupBrok
       fmt::format(
           "Backup {} was deleted, but its objects remain in {} until the unreadable backup is deleted: {}",
           name, broker.location, cause)};
-  warning.about = name;
-  log.warn("{}", warning.message);
-  co_await tell(context.deps, context.cluster, std::move(warning), context.wall_ms);
+  co_await warn_of_remaining_objects(context, name, std::move(warning));
   co_return true;
 }
 
@@ -135,9 +140,7 @@ aio::Task<base::Result<bool>> delete_from_bucket(BackupContext& context, const B
     for (const std::string& text : job.warnings) {
       Finding warning{Severity::kWarning, "BackupLeftBehind",
                       fmt::format("Backup {} was deleted. {}", name, text)};
-      warning.about = name;
-      log.warn("{}", warning.message);
-      co_await tell(context.deps, context.cluster, std::move(warning), context.wall_ms);
+      co_await warn_of_remaining_objects(context, name, std::move(warning));
     }
     co_return true;
   }

@@ -1507,7 +1507,7 @@ spec:
             - rule: '!has(self.topicDefaults) || !has(self.topicDefaults.replicationFactor) || self.topicDefaults.replicationFactor <= self.replicas + (has(self.pools) ? self.pools.filter(p, ''Broker'' in p.roles && has(p.replicas)).map(p, p.replicas).sum() : 0)'
               message: topicDefaults.replicationFactor must not exceed the number of brokers
             - rule: '!has(self.topicDefaults) || !has(self.topicDefaults.minInSyncReplicas) || [self.replicas + (has(self.pools) ? self.pools.filter(p, ''Broker'' in p.roles && has(p.replicas)).map(p, p.replicas).sum() : 0)].all(n, self.topicDefaults.minInSyncReplicas <= (has(self.topicDefaults.replicationFactor) ? self.topicDefaults.replicationFactor : (n < 3 ? n : 3)))'
-              message: topicDefaults.minInSyncReplicas must not exceed replicationFactor (by default the number of brokers, up to 3), or every produce request with acks=all would fail
+              message: topicDefaults.minInSyncReplicas must not exceed replicationFactor (by default the number of brokers, up to 3)
             - rule: '!has(self.resources) || !has(self.podTemplate) || !has(self.podTemplate.resources)'
               message: podTemplate.resources is deprecated and cannot be combined with resources; remove podTemplate.resources
             - rule: '!has(self.networkPolicy) || self.networkPolicy != ''None'' || !has(self.listeners) || self.listeners.all(l, !has(l.networkPolicyPeers))'

@@ -155,7 +155,7 @@ spec:
                 description: If true, the operator pauses reconciliation of this topic.
             x-kubernetes-validations:
             - rule: '!has(self.minInSyncReplicas) || !has(self.replicationFactor) || self.minInSyncReplicas <= self.replicationFactor'
-              message: minInSyncReplicas must not exceed replicationFactor, or every produce request with acks=all would fail
+              message: minInSyncReplicas must not exceed replicationFactor
             - rule: has(self.topicName) == has(oldSelf.topicName) && (!has(self.topicName) || self.topicName == oldSelf.topicName)
               message: topicName cannot be changed; create a new KafkaTopic instead
           status:

@@ -1872,7 +1872,7 @@ spec:
             - rule: '!has(self.topicDefaults) || !has(self.topicDefaults.replicationFactor) || self.topicDefaults.replicationFactor <= self.replicas + (has(self.pools) ? self.pools.filter(p, ''Broker'' in p.roles && has(p.replicas)).map(p, p.replicas).sum() : 0)'
               message: topicDefaults.replicationFactor must not exceed the number of brokers
             - rule: '!has(self.topicDefaults) || !has(self.topicDefaults.minInSyncReplicas) || [self.replicas + (has(self.pools) ? self.pools.filter(p, ''Broker'' in p.roles && has(p.replicas)).map(p, p.replicas).sum() : 0)].all(n, self.topicDefaults.minInSyncReplicas <= (has(self.topicDefaults.replicationFactor) ? self.topicDefaults.replicationFactor : (n < 3 ? n : 3)))'
-              message: topicDefaults.minInSyncReplicas must not exceed replicationFactor (by default the number of brokers, up to 3), or every produce request with acks=all would fail
+              message: topicDefaults.minInSyncReplicas must not exceed replicationFactor (by default the number of brokers, up to 3)
             - rule: '!has(self.resources) || !has(self.podTemplate) || !has(self.podTemplate.resources)'
               message: podTemplate.resources is deprecated and cannot be combined with resources; remove podTemplate.resources
             - rule: '!has(self.networkPolicy) || self.networkPolicy != ''None'' || !has(self.listeners) || self.listeners.all(l, !has(l.networkPolicyPeers))'
@@ -3789,7 +3789,7 @@ spec:
                 description: If true, the operator pauses reconciliation of this topic.
             x-kubernetes-validations:
             - rule: '!has(self.minInSyncReplicas) || !has(self.replicationFactor) || self.minInSyncReplicas <= self.replicationFactor'
-              message: minInSyncReplicas must not exceed replicationFactor, or every produce request with acks=all would fail
+              message: minInSyncReplicas must not exceed replicationFactor
             - rule: has(self.topicName) == has(oldSelf.topicName) && (!has(self.topicName) || self.topicName == oldSelf.topicName)
               message: topicName cannot be changed; create a new KafkaTopic instead
           status:

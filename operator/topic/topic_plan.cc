@@ -193,9 +193,9 @@ TopicPlan plan_topic(const TopicFacts& facts) { return TopicPlanner(facts).plan(
 std::optional<Finding> find_excessive_min_isr(const resources::KafkaTopic& spec, std::int32_t factor) {
   const std::int32_t min_isr = min_isr_in(spec.config, 0);
   if (min_isr <= factor) return std::nullopt;
-  return blocked("InvalidSpec", fmt::format("spec.minInSyncReplicas: {} exceeds the topic's replication "
-                                            "factor of {}, so every produce request with acks=all would fail",
-                                            min_isr, factor));
+  return blocked("InvalidSpec",
+                 fmt::format("spec.minInSyncReplicas: {} exceeds the topic's replication factor of {}",
+                             min_isr, factor));
 }
 
 std::size_t count_changing_factor(const std::vector<PartitionState>& layout,

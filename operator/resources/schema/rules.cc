@@ -200,7 +200,7 @@ constexpr auto kRules = std::to_array<Rule>({
      "p.replicas).sum() : 0)].all(n, self.topicDefaults.minInSyncReplicas <= "
      "(has(self.topicDefaults.replicationFactor) ? self.topicDefaults.replicationFactor : (n < 3 ? n : 3)))",
      "topicDefaults.minInSyncReplicas must not exceed replicationFactor (by default the number of brokers, "
-     "up to 3), or every produce request with acks=all would fail",
+     "up to 3)",
      false,
      [](const Json& self, const Json&) {
        return min_isr_fits(self.value("topicDefaults", Json::object()),
@@ -238,8 +238,8 @@ constexpr auto kRules = std::to_array<Rule>({
     {kTopic, "spec",
      "!has(self.minInSyncReplicas) || !has(self.replicationFactor) || self.minInSyncReplicas <= "
      "self.replicationFactor",
-     "minInSyncReplicas must not exceed replicationFactor, or every produce request with acks=all would fail",
-     false, [](const Json& self, const Json&) { return min_isr_fits(self, 0); }},
+     "minInSyncReplicas must not exceed replicationFactor", false,
+     [](const Json& self, const Json&) { return min_isr_fits(self, 0); }},
     {kTopic, "spec",
      "has(self.topicName) == has(oldSelf.topicName) && (!has(self.topicName) || self.topicName == "
      "oldSelf.topicName)",

@@ -263,8 +263,7 @@ TEST(ReconcileTopic, MinIsrAboveTheClustersReplicasIsRefusedBeforeTheTopicIsMade
   world.settle();
   EXPECT_EQ(reason(world.topic("test")), "InvalidSpec");
   EXPECT_EQ(message(world.topic("test")),
-            "spec.minInSyncReplicas: 2 exceeds the topic's replication factor of 1, so every produce request "
-            "with acks=all would fail");
+            "spec.minInSyncReplicas: 2 exceeds the topic's replication factor of 1");
   EXPECT_TRUE(world.admin.topics.empty());
   world.edit(kube::kKafkaTopicKind, "test", R"({"minInSyncReplicas":1})");
   world.settle();

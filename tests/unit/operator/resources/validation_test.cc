@@ -59,11 +59,11 @@ TEST(Validation, RefusesBadResourcesNamingTheField) {
       {"min ISR above RF",
        cluster(R"({"replicas":1,"storage":{"size":"1Gi"},"topicDefaults":{"minInSyncReplicas":2}})"),
        "spec: topicDefaults.minInSyncReplicas must not exceed replicationFactor (by default the number of "
-       "brokers, up to 3), or every produce request with acks=all would fail"},
+       "brokers, up to 3)"},
       {"min ISR above the brokers",
        cluster(R"({"replicas":5,"storage":{"size":"1Gi"},"topicDefaults":{"minInSyncReplicas":4}})"),
        "spec: topicDefaults.minInSyncReplicas must not exceed replicationFactor (by default the number of "
-       "brokers, up to 3), or every produce request with acks=all would fail"},
+       "brokers, up to 3)"},
       {"RF above brokers", cluster(R"({"storage":{"size":"1Gi"},"topicDefaults":{"replicationFactor":4}})"),
        "spec: topicDefaults.replicationFactor must not exceed the number of brokers"},
       {"an operator's key", cluster(R"({"storage":{"size":"1Gi"},"config":{"node.id":7}})"),
@@ -119,8 +119,7 @@ TEST(Validation, RefusesBadResourcesNamingTheField) {
        "spec.topicName: Kafka's internal topics cannot be managed by a KafkaTopic"},
       {"topic min ISR above RF",
        topic(R"({"clusterRef":{"name":"a"},"replicationFactor":1,"minInSyncReplicas":2})"),
-       "spec: minInSyncReplicas must not exceed replicationFactor, or every produce request with acks=all "
-       "would fail"},
+       "spec: minInSyncReplicas must not exceed replicationFactor"},
       {"a typed topic key", topic(R"({"clusterRef":{"name":"a"},"config":{"min.insync.replicas":1}})"),
        "spec.config: use spec.minInSyncReplicas for min.insync.replicas"},
       {"two wrong fields", topic(R"({"clusterRef":{"name":"a"},"partitions":0,"replicationFactor":0})"),

@@ -54,8 +54,8 @@ std::map<std::string, TargetState> ConnectorGuard::plan_suspensions(
     TargetState state = wanted_state(stored, resource);
     if (state == TargetState::kStarted && resource != nullptr &&
         stored.config_digest != connector_config_digest(resources::connector_config(*resource, ""))) {
-      // Workers never start with an outdated config. Unless it blocks a worker, a running connector continues
-      // if the new config is invalid or a worker can validate it.
+      // A start from 0 replicas runs no outdated config. Unless it blocks a worker, a running connector
+      // continues if the new config is invalid or a worker can validate it.
       const bool blocks = std::ranges::count(blocked_, name, &BlockedWorker::connector) > 0;
       if (is_starting || blocks || (!has_ready_worker_ && !has_rejected_config(*resource)))
         state = TargetState::kStopped;

@@ -124,6 +124,17 @@ TEST(ConnectorGuard, StopsOnlyTheBlockingConnectorForANewConfigWhileAWorkerIsRea
   }
 }
 
+TEST(ConnectorGuard, StopsARunningConnectorWithoutAReadyWorkerOnlyForAValidConfig) {
+  for (const auto& [patch, expected] : {std::pair(R"({"config":{"a":1}})", kStop),
+                                        std::pair(R"({"config":{"tasks.max":2,"a":1}})", KeyedRecords())}) {
+    StoredWorld world;
+    world.pods_not_ready = {"main-workers-0"};
+    ASSERT_EQ(world.scale(1), KeyedRecords());
+    world.edit_connector(patch);
+    EXPECT_EQ(world.scale(1), expected) << patch;
+  }
+}
+
 TEST(ConnectorGuard, LeavesATopicWithSeveralPartitionsAlone) {
   StoredWorld world;
   world.admin.topics[kTopic].partitions = 2;

@@ -9,10 +9,11 @@ import unittest
 
 TESTS = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(TESTS / "support"), str(TESTS / "fixtures")]
-from content import committed_offsets, records
+from content import BROKER, call, committed_offsets, records
+from other_cluster import other_cluster
 from penstock import BIN, kcat, run, wait_until
 from programs import BACKUP, FIXTURES, FixtureBroker, format_version, releases
-from standby import mirror, standby_content
+from standby import DELETED_MIRROR, mirror, standby_content
 from workload import create_topic
 from write import write_standby
 
@@ -25,6 +26,8 @@ class StandbyTest(unittest.TestCase):
         self.assertEqual(standby_content(broker), expected)
         if broker.version >= 5:
             self.check_protected_topic(broker, expected)
+        if broker.version >= 6:
+            self.check_deleted_mirror(broker)
 
         create_topic(address, "witness", 1, {"retention.ms": 1})
         kcat(broker, "-P", "-t", "witness", input_text="expires\n")
@@ -52,6 +55,25 @@ class StandbyTest(unittest.TestCase):
         broker.backup("restore", BACKUP, "--topic", "protected:earlier", "--group", "job", "--until", until.isoformat())
         self.assertEqual(records(broker.bootstrap, "earlier"), [first])
         self.assertEqual(committed_offsets({1: broker.bootstrap})["job"], ["earlier-0@1 'of job'"])
+
+    def check_deleted_mirror(self, broker):
+        """Recreates the mirror together with its planned cutover, as the operator does. The deleted topic must not return."""
+        def topics():
+            return [one["Name"] for one in call(broker.bootstrap, "Metadata", 12, Topics=None)["Topics"]]
+
+        def is_promoted():
+            status = json.loads(mirror(broker, "status", "-o", "json", name=DELETED_MIRROR))
+            return status["topics"].get("excluded", {}).get("phase") == "Promoted"
+
+        with other_cluster(broker.directory / "source", "excluded") as source:
+            create_topic(source.bootstrap, "later")
+            spec = {"source": source.bootstrap, "promote": [{"mode": "Planned", "topics": ["excluded"]}]}
+            configs = [{"Name": f"penstock.mirror.{part}.{DELETED_MIRROR}", "Value": json.dumps(value)}
+                       for part, value in (("spec", spec), ("source", {"bootstrap.servers": source.bootstrap}))]
+            call(broker.bootstrap, "IncrementalAlterConfigs", 1,
+                 Resources=[{"ResourceType": BROKER, "ResourceName": "", "Configs": configs}])
+            wait_until(lambda: "later" in topics() and is_promoted(), 60, "the mirror has handled both topics")
+            self.assertNotIn("excluded", topics())
 
     def test_topics_stay_protected_until_they_are_promoted(self):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="penstock-test-")))

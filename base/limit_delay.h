@@ -1,0 +1,48 @@
+// The limits that can delay clients or replicas, and the time for which each has done so. The broker exports
+// that time as penstock_limit_delay_seconds_total, and `penstock doctor` reports it with the limit's remedy.
+//
+// To add a limit, add an enumerator, a row of kLimits in the same position, and a row in
+// docs/operations/limits.md.
+//
+// Threads: any.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "base/clock.h"
+
+namespace penstock::base {
+
+enum class Limit : std::uint8_t {
+  kRequestMemory,
+  kLeaderReplicationThrottle,
+  kFollowerReplicationThrottle,
+};
+
+struct LimitDescription {
+  Limit limit;
+  std::string_view name;     // This is the value of the metric's label, so it must not change.
+  std::string_view config;   // This broker config sets the limit. It is empty for a fixed limit.
+  std::string_view delayed;  // This completes the sentence "The limit is delaying ...".
+  std::string_view remedy;   // This is an instruction without a final period.
+};
+
+inline constexpr LimitDescription kLimits[] = {
+    {Limit::kRequestMemory, "request_memory", "queued.max.request.bytes", "requests",
+     "Give the broker more memory, or raise queued.max.request.bytes"},
+    {Limit::kLeaderReplicationThrottle, "leader_replication_throttle", "leader.replication.throttled.rate",
+     "replicas that catch up from this broker", "Remove the throttle"},
+    {Limit::kFollowerReplicationThrottle, "follower_replication_throttle",
+     "follower.replication.throttled.rate", "replicas that catch up on this broker", "Remove the throttle"},
+};
+
+inline constexpr std::string_view kLimitDelayMetric = "penstock_limit_delay_seconds_total";
+
+// Adds the time that one request, connection or transfer has waited. A negative time counts as zero. The
+// doctor compares samples that are two seconds apart, so count a longer wait in parts while it lasts.
+void count_delay(Limit limit, Duration delay);
+// Returns the sum since the process started.
+microseconds counted_delay(Limit limit);
+
+}  // namespace penstock::base

@@ -18,6 +18,9 @@ enum class Limit : std::uint8_t {
   kRequestMemory,
   kLeaderReplicationThrottle,
   kFollowerReplicationThrottle,
+  kDiskReads,
+  kRemoteReads,
+  kRemoteFetchQuota,
 };
 
 struct LimitDescription {
@@ -26,15 +29,24 @@ struct LimitDescription {
   std::string_view config;   // This broker config sets the limit. It is empty for a fixed limit.
   std::string_view delayed;  // This completes the sentence "The limit is delaying ...".
   std::string_view remedy;   // This is an instruction without a final period.
+  bool is_routine = false;   // Any replay of old records can reach it, so the doctor reports only a note.
 };
 
 inline constexpr LimitDescription kLimits[] = {
     {Limit::kRequestMemory, "request_memory", "queued.max.request.bytes", "requests",
      "Give the broker more memory, or raise queued.max.request.bytes"},
     {Limit::kLeaderReplicationThrottle, "leader_replication_throttle", "leader.replication.throttled.rate",
-     "replicas that catch up from this broker", "Remove the throttle"},
+     "replicas that catch up from this broker",
+     "Raise the throttle, which is in bytes per second, or remove it"},
     {Limit::kFollowerReplicationThrottle, "follower_replication_throttle",
-     "follower.replication.throttled.rate", "replicas that catch up on this broker", "Remove the throttle"},
+     "follower.replication.throttled.rate", "replicas that catch up on this broker",
+     "Raise the throttle, which is in bytes per second, or remove it"},
+    {Limit::kDiskReads, "disk_reads", "background.threads", "reads of old records from disk",
+     "Use a faster disk, or raise background.threads if the disk is not saturated", true},
+    {Limit::kRemoteReads, "remote_reads", "", "reads from tiered storage",
+     "Replay fewer partitions at a time, or add brokers", true},
+    {Limit::kRemoteFetchQuota, "remote_fetch_quota", "remote.log.manager.fetch.max.bytes.per.second",
+     "reads from tiered storage", "Raise the quota", true},
 };
 
 inline constexpr std::string_view kLimitDelayMetric = "penstock_limit_delay_seconds_total";

@@ -149,7 +149,10 @@ aio::Task<> Look::read_broker_configs(std::int32_t id) {
   if (result.error_code == kafka::to_wire(ErrorCode::kInvalidRequest)) co_return tell_other("another broker");
   if (is_refused(what, result.error_code)) co_return;
   std::map<std::string, std::string> configs;
-  for (const auto& config : result.configs) configs[config.name] = config.value.value_or("");
+  for (const auto& config : result.configs) {
+    configs[config.name] = config.value.value_or("");
+    broker.config_sources[config.name] = config.config_source;
+  }
   broker.is_controller = configs["process.roles"].contains("controller");
   broker.leader_rate = rate_of(configs["leader.replication.throttled.rate"]);
   broker.follower_rate = rate_of(configs["follower.replication.throttled.rate"]);

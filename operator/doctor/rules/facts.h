@@ -78,6 +78,7 @@ struct Gauges {
   ObjectStorageMetrics object_storage{};
   MirrorsMetrics mirrors{};
   AccountMetrics accounts{};
+  std::map<std::string, double> limit_delay_seconds{};  // The key is a name from base/limit_delay.h.
 };
 
 struct DiskFacts {
@@ -102,6 +103,9 @@ struct BrokerFacts {
   std::optional<Gauges> gauges;
   std::string restoring_backup{};  // This names the backup of an unfinished restore.
   bool requires_restore = false;   // The broker is configured to wait for a restore, and none has completed.
+  // These are the values of DescribeConfigs' config_source that need another command than a broker's own.
+  enum ConfigSource : std::int8_t { kClusterDefault = 3, kStatic = 4 };
+  std::map<std::string, std::int8_t> config_sources{};
 };
 
 struct QuorumFacts {

@@ -68,6 +68,8 @@ void blame_broker(const Case& found, Finding& effect, std::int32_t broker);
 std::optional<Remedy> disk_relief_remedy(const Case& found, std::int32_t id);
 // Returns how to raise a replication throttle, if Penstock has set it for a rebalance.
 std::optional<Remedy> own_throttle_remedy(const Case& found, std::int64_t rate);
+// Returns how to lift the leader or follower replication throttle of a known broker.
+Remedy throttle_remedy(const Case& found, std::int32_t id, bool is_leader);
 
 void check_resources(Case& found);
 void check_object_storage(Case& found);
@@ -80,6 +82,7 @@ void check_bootstrap(Case& found);
 void check_brokers(Case& found);
 void check_quorum(Case& found);
 void check_moves(Case& found);
+void check_limit_delays(Case& found);
 void check_replicas(Case& found);
 void check_min_isr(Case& found);
 void check_acks(Case& found);

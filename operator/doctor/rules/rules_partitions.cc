@@ -57,36 +57,10 @@ constexpr LackWords kLackWords[] = {
     {"PartitionsUnderReplicated", Severity::kWarning, "Partitions are under-replicated", "under-replicated"},
 };
 
-void tell_lack(Case& found, Lack lack, const Lacking& lacking) {
-  const LackWords& words = kLackWords[lack];
-  Finding& finding = found.add(words.reason, words.severity, kCluster, words.summary);
-  finding.evidence = {counted(std::ssize(lacking.names), "partition") + ": " + some_of(lacking.names)};
-  std::vector<std::string> missing;
-  for (const auto& [id, count] : lacking.by_broker) {
-    missing.push_back(fmt::format("broker {} ({})", id, counted(count, "partition")));
-    blame_broker(found, finding, id);
-    found.blame(finding, broker_name(id), {"ReplicationThrottled"});
-  }
-  finding.evidence.push_back("Replicas are offline or out of sync on " + some_of(missing));
-  // Followers that are well may not get through to their leader.
-  if (finding.causes.empty()) {
-    for (const std::int32_t leader : lacking.leaders) blame_broker(found, finding, leader);
-  }
-  finding.remedies = {{finding.causes.empty()
-                           ? "Wait for the replicas to catch up, and verify that this list gets shorter"
-                           : "Fix the cause, then verify that this list gets shorter",
-                       found.ask(fmt::format("kafka-topics.sh --describe --{}-partitions", words.option))}};
-  if (lack != kOffline) return;
-  finding.remedies.push_back(
-      {"Run an unclean leader election only for a partition whose in-sync replicas are permanently lost. "
-       "This LOSES the records that only those replicas have",
-       found.ask("kafka-leader-election.sh --election-type unclean --topic TOPIC --partition PARTITION")});
-}
-
 // The slowest throttle on the way to a broker.
 struct Narrows {
   std::int32_t broker = -1;
-  const char* side = "";
+  std::string_view side{};
   std::int64_t rate = -1;
 };
 
@@ -105,6 +79,50 @@ Narrows narrows_of(const Facts& facts, std::int32_t id, const Inflow& inflow) {
   take(id, "follower", &BrokerFacts::follower_rate);
   for (const std::int32_t leader : inflow.leaders) take(leader, "leader", &BrokerFacts::leader_rate);
   return narrows;
+}
+
+// Without a broker's metrics, only its config shows that a throttle may be the cause.
+void suggest_unmeasured_throttle(const Case& found, const Lacking& lacking, Finding& finding) {
+  for (const auto& [id, count] : lacking.by_broker) {
+    const Narrows narrows = narrows_of(found.now, id, {.names = {}, .leaders = lacking.leaders});
+    if (narrows.rate < 0) continue;
+    const std::optional<Gauges>& gauges = found.now.brokers.at(narrows.broker).gauges;
+    if (gauges && !gauges->limit_delay_seconds.empty()) continue;
+    finding.evidence.push_back(
+        fmt::format("{}.replication.throttled.rate of broker {} is {}/s, which may delay them", narrows.side,
+                    narrows.broker, bytes_text(narrows.rate)));
+    finding.remedies.push_back(throttle_remedy(found, narrows.broker, narrows.side == "leader"));
+    return;
+  }
+}
+
+void tell_lack(Case& found, Lack lack, const Lacking& lacking) {
+  const LackWords& words = kLackWords[lack];
+  Finding& finding = found.add(words.reason, words.severity, kCluster, words.summary);
+  finding.evidence = {counted(std::ssize(lacking.names), "partition") + ": " + some_of(lacking.names)};
+  std::vector<std::string> missing;
+  for (const auto& [id, count] : lacking.by_broker) {
+    missing.push_back(fmt::format("broker {} ({})", id, counted(count, "partition")));
+    blame_broker(found, finding, id);
+    found.blame(finding, broker_name(id), {"ReplicationThrottled", "ReplicaRecoveryThrottled"});
+  }
+  for (const std::int32_t leader : lacking.leaders)
+    found.blame(finding, broker_name(leader), {"ReplicaRecoveryThrottled"});
+  finding.evidence.push_back("Replicas are offline or out of sync on " + some_of(missing));
+  // Followers that are well may not get through to their leader.
+  if (finding.causes.empty()) {
+    for (const std::int32_t leader : lacking.leaders) blame_broker(found, finding, leader);
+  }
+  finding.remedies = {{finding.causes.empty()
+                           ? "Wait for the replicas to catch up, and verify that this list gets shorter"
+                           : "Fix the cause, then verify that this list gets shorter",
+                       found.ask(fmt::format("kafka-topics.sh --describe --{}-partitions", words.option))}};
+  if (lack != kOffline && finding.causes.empty()) suggest_unmeasured_throttle(found, lacking, finding);
+  if (lack != kOffline) return;
+  finding.remedies.push_back(
+      {"Run an unclean leader election only for a partition whose in-sync replicas are permanently lost. "
+       "This LOSES the records that only those replicas have",
+       found.ask("kafka-leader-election.sh --election-type unclean --topic TOPIC --partition PARTITION")});
 }
 
 void check_inflow(Case& found, std::int32_t id, const Inflow& inflow) {
@@ -126,12 +144,7 @@ void check_inflow(Case& found, std::int32_t id, const Inflow& inflow) {
             id));
     cause.evidence = {fmt::format("{}.replication.throttled.rate of broker {} is {}/s, with {} left to copy",
                                   narrows.side, narrows.broker, bytes_text(narrows.rate), bytes_text(left))};
-    cause.remedies = {
-        {"Raise the throttle, which is in bytes per second, or remove it",
-         found.ask(
-             fmt::format("kafka-configs.sh --alter --broker {} --delete-config {}.replication.throttled.rate",
-                         narrows.broker, narrows.side))}};
-    if (auto own = own_throttle_remedy(found, narrows.rate)) cause.remedies = {std::move(*own)};
+    cause.remedies = {throttle_remedy(found, narrows.broker, narrows.side == "leader")};
   }
   if (!crawls && !stands && broker != nullptr && !broker->is_fenced) return;
   Finding& finding = found.add("ReassignmentStuck", Severity::kWarning, broker_name(id),

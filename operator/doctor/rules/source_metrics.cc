@@ -3,6 +3,7 @@
 #include <cmath>
 #include <functional>
 
+#include "base/limit_delay.h"
 #include "base/metrics_parser.h"
 #include "operator/doctor/rules/sources.h"
 
@@ -64,6 +65,8 @@ void take_labelled(const Sample& sample, Gauges& gauges) {
   } else if (sample.name == "penstock_acks_one_batches_total" && sample.value > 0 &&
              gauges.acks_one_batches.size() < kAcksOneTopicsMax) {
     gauges.acks_one_batches[sample.label("topic")] = sample.count();
+  } else if (sample.name == base::kLimitDelayMetric && gauges.limit_delay_seconds.size() < kListedMax) {
+    gauges.limit_delay_seconds[sample.label("limit")] = sample.value;
   } else if (sample.name == "penstock_throttled_seconds" && gauges.throttled.size() < kListedMax) {
     gauges.throttled.push_back(
         {sample.label("quota"), sample.label("user"), sample.label("client"), sample.value});

@@ -1,0 +1,105 @@
+// The rule for the limits of base/limit_delay.h that are delaying clients or replicas.
+#include <algorithm>
+
+#include "base/limit_delay.h"
+#include "operator/doctor/rules/rules.h"
+
+namespace penstock::diagnosis {
+namespace {
+
+// A limit is reported if its waits add up to this share of the time between the samples.
+constexpr double kDelayedShareMin = 0.25;
+
+// Returns whether this throttle can delay a running replica that is out of sync, but is not being added.
+bool delays_recovery(const Facts& facts, std::int32_t id, bool is_leader) {
+  const auto is_affected = [&](const PartitionFacts& partition) {
+    return std::ranges::any_of(partition.replicas, [&](std::int32_t replica) {
+      const BrokerFacts* broker = facts.broker(replica);
+      return (is_leader ? partition.leader : replica) == id && broker != nullptr && !broker->is_fenced &&
+             std::ranges::count(partition.isr, replica) + std::ranges::count(partition.adding, replica) == 0;
+    });
+  };
+  return std::ranges::any_of(facts.topics, [&](const auto& entry) {
+    return std::ranges::any_of(entry.second.partitions, is_affected);
+  });
+}
+
+std::string limit_summary(std::int32_t id, const base::LimitDescription& limit) {
+  return fmt::format("The limit {} of broker {} is delaying {}",
+                     limit.config.empty() ? limit.name : limit.config, id, limit.delayed);
+}
+
+// A throttle that delays only a reassignment does what it was set for, so that is a note.
+void report_throttle(Case& found, std::int32_t id, const base::LimitDescription& limit,
+                     std::string evidence) {
+  const bool is_leader = limit.limit == base::Limit::kLeaderReplicationThrottle;
+  const bool is_harmful = delays_recovery(found.now, id, is_leader);
+  Finding& finding =
+      found.add(is_harmful ? "ReplicaRecoveryThrottled" : "LimitReached",
+                is_harmful ? Severity::kWarning : Severity::kNote, broker_name(id), limit_summary(id, limit));
+  finding.evidence = {std::move(evidence)};
+  const BrokerFacts& broker = found.now.brokers.at(id);
+  if (const std::int64_t rate = is_leader ? broker.leader_rate : broker.follower_rate; rate >= 0)
+    finding.evidence.push_back(fmt::format("The rate is {}/s", bytes_text(rate)));
+  finding.remedies = {throttle_remedy(found, id, is_leader)};
+}
+
+void report_limit(Case& found, std::int32_t id, const base::LimitDescription& limit, std::string evidence) {
+  if (limit.limit == base::Limit::kLeaderReplicationThrottle ||
+      limit.limit == base::Limit::kFollowerReplicationThrottle)
+    return report_throttle(found, id, limit, std::move(evidence));
+  if (limit.limit == base::Limit::kRequestMemory && found.has(broker_name(id), {"RequestsWait"})) return;
+  Finding& finding = found.add("LimitReached", limit.is_routine ? Severity::kNote : Severity::kWarning,
+                               broker_name(id), limit_summary(id, limit));
+  finding.evidence = {std::move(evidence)};
+  if (limit.config.empty()) {
+    finding.remedies = {{fmt::format("{}. Then check again", limit.remedy), found.ask("penstock doctor")}};
+  } else {
+    finding.remedies = {{fmt::format("{}. To see the current value", limit.remedy),
+                         found.ask(fmt::format("kafka-configs.sh --describe --all --broker {}", id)) +
+                             fmt::format(" | grep {}", limit.config)}};
+  }
+  found.blame(finding, broker_name(id), {"DiskSlow"});
+}
+
+}  // namespace
+
+Remedy throttle_remedy(const Case& found, std::int32_t id, bool is_leader) {
+  const BrokerFacts& broker = found.now.brokers.at(id);
+  if (auto own = own_throttle_remedy(found, is_leader ? broker.leader_rate : broker.follower_rate))
+    return std::move(*own);
+  const base::LimitDescription& limit = base::kLimits[std::to_underlying(
+      is_leader ? base::Limit::kLeaderReplicationThrottle : base::Limit::kFollowerReplicationThrottle)];
+  const std::string config(limit.config);
+  const auto source = broker.config_sources.find(config);
+  const bool is_known = source != broker.config_sources.end();
+  const bool is_default = is_known && source->second == BrokerFacts::kClusterDefault;
+  const bool is_static = is_known && source->second == BrokerFacts::kStatic;
+  // A value from server.properties cannot be deleted at run time, but it can be overridden.
+  return {
+      std::string(limit.remedy),
+      found.ask(fmt::format(
+          "kafka-configs.sh --alter {} {}",
+          is_default ? "--entity-type brokers --entity-default" : fmt::format("--broker {}", id),
+          is_static ? fmt::format("--add-config {}={}", config, INT64_MAX) : "--delete-config " + config))};
+}
+
+void check_limit_delays(Case& found) {
+  for (const auto& [id, broker] : found.now.brokers) {
+    const Gauges* earlier = found.earlier_gauges(id);
+    if (!broker.gauges || earlier == nullptr || found.between_ms() <= 0) continue;
+    for (const base::LimitDescription& limit : base::kLimits) {
+      const auto before = earlier->limit_delay_seconds.find(std::string(limit.name));
+      const auto now = broker.gauges->limit_delay_seconds.find(std::string(limit.name));
+      if (before == earlier->limit_delay_seconds.end() || now == broker.gauges->limit_delay_seconds.end())
+        continue;
+      const double seconds = now->second - before->second;
+      if (seconds * 1000 < kDelayedShareMin * static_cast<double>(found.between_ms())) continue;
+      report_limit(
+          found, id, limit,
+          fmt::format("The waits added up to {:.1f} s in {}", seconds, span_text(found.between_ms())));
+    }
+  }
+}
+
+}  // namespace penstock::diagnosis

@@ -16,15 +16,17 @@ namespace penstock::replication {
 inline constexpr base::Duration kRestMax = base::milliseconds(200);
 
 // Resumes when `bytes` that were read or written since `since` are no more than so many in a second, or soon
-// after `is_stopping` is set. Awaited on `reactor`.
-inline aio::Task<> keep_pace(aio::Reactor& reactor, std::int64_t bytes, double bytes_per_second,
-                             base::MonoTime since, const std::atomic<bool>& is_stopping) {
+// after `is_stopping` is set. Awaited on `reactor`. `Rate` is a double, or an atomic one that may change
+// during the wait.
+template <typename Rate>
+aio::Task<> keep_pace(aio::Reactor& reactor, std::int64_t bytes, const Rate& bytes_per_second,
+                      base::MonoTime since, const std::atomic<bool>& is_stopping) {
   constexpr double kSecondsMax = 3600;
-  const double seconds = std::min(static_cast<double>(bytes) / bytes_per_second, kSecondsMax);
-  const base::MonoTime until =
-      since + std::chrono::duration_cast<base::Duration>(std::chrono::duration<double>(seconds));
-  while (reactor.now() < until && !is_stopping) {
-    const base::Duration left = until - reactor.now();
+  while (!is_stopping) {
+    const std::chrono::duration<double> cost(
+        std::min(static_cast<double>(bytes) / bytes_per_second, kSecondsMax));
+    const base::Duration left = since + std::chrono::duration_cast<base::Duration>(cost) - reactor.now();
+    if (left <= base::Duration::zero()) break;
     std::ignore = co_await aio::sleep_for(reactor, std::min<base::Duration>(left, kRestMax));
   }
 }

@@ -87,6 +87,7 @@ void LogCleaner::start() {
 
 void LogCleaner::set_limits(const CleanerLimits& limits) {
   limits_ = limits;
+  io_bytes_per_second_ = limits.io_bytes_per_second;
   if (!is_started_) return;
   for (std::size_t i = 0; i < limits_.threads; ++i) {
     if (workers_.insert(i).second) aio::spawn(gate_, "log cleaner", work(i));
@@ -307,7 +308,7 @@ aio::Task<base::Result<>> LogCleaner::run_cleaning(const Assignment& assignment,
       CO_TRY(lasting);
     }
     co_await keep_pace(set.reactor(), run.stats().bytes_read + run.stats().bytes_written - before,
-                       assignment.limits.io_bytes_per_second, since, is_stopping_);
+                       io_bytes_per_second_, since, is_stopping_);
   }
   Partition* partition = find();
   if (partition == nullptr) co_return gone();

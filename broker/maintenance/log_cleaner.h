@@ -50,7 +50,7 @@ class LogCleaner {
 
   void start();
   aio::Task<> stop();
-  // For the logs that are cleaned from now on.
+  // The I/O rate applies at once, and the other limits apply to the next cleaning.
   void set_limits(const CleanerLimits& limits);
 
  private:
@@ -86,6 +86,7 @@ class LogCleaner {
   ReplicaManager& replicas_;
   aio::Reactor& home_;
   CleanerLimits limits_;
+  std::atomic<double> io_bytes_per_second_ = 0;  // Running cleanings read this on their own reactors.
   const base::Hash128 hash_key_;
   const Hooks hooks_;
   std::vector<Candidate> due_;      // Found last, the dirtiest at the end.

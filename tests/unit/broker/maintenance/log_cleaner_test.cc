@@ -240,6 +240,37 @@ TEST_P(LogCleanerTest, FinishesWhileRetentionKeepsDroppingTheFirstSegment) {
   EXPECT_TRUE(log(0).cleaned_until().has_value());
 }
 
+TEST_P(LogCleanerTest, AHigherRateAppliesToTheRunningCleaning) {
+  limits_.io_bytes_per_second = 1;
+  host(1, {}, {1}, log_);
+  append(0, 70);
+  start();
+  scheduler_.run_for(seconds(5));
+  EXPECT_FALSE(log(0).cleaned_until().has_value());
+  limits_.io_bytes_per_second = 1e6;
+  cleaner_->set_limits(limits_);
+  scheduler_.run_for(seconds(5));
+  EXPECT_TRUE(log(0).cleaned_until().has_value());
+}
+
+TEST_P(LogCleanerTest, KeepsCleaningWhileProducersExceedItsRate) {
+  host(1, {}, {1}, log_);
+  const base::MonoTime from = scheduler_.now();
+  append(0, 20);
+  const double write_rate = static_cast<double>(log(0).size_bytes()) /
+                            std::chrono::duration<double>(scheduler_.now() - from).count();
+  for (const int overload : {2, 10}) {
+    limits_.io_bytes_per_second = write_rate / overload;
+    const auto before = log(0).cleaned_until();
+    start();
+    for (int i = 0; i < 100 && log(0).cleaned_until() == before; ++i) append(0, 20);
+    EXPECT_NE(log(0).cleaned_until(), before);
+    scheduler_.run_for(seconds(200) * overload);
+    EXPECT_LT(log(0).size_bytes(), 3 * log_.segment_bytes);
+    stop();
+  }
+}
+
 TEST_P(LogCleanerTest, RetentionThatWaitedForACleaningRunsRightAfterIt) {
   log_.is_deleted = true;
   log_.retention_ms = -1;
